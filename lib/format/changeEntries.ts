@@ -4,7 +4,8 @@ import { operationPauseMs, splitIntoOperations } from '../core/cluster/operation
 /** Turns a list of changes into the entries that are displayed. Every change is in exactly one entry. */
 
 export interface ChangeEntry<T extends Change = Change> {
-  readonly kind: 'change' | 'operation' | 'rewrites'
+  /** A `batch` changes the same fields of many objects, most of them only once. Nothing shows that it is noise. */
+  readonly kind: 'change' | 'operation' | 'batch' | 'rewrites'
   /** The newest of `changes`, which gives the entry its place in the list. */
   readonly change: T
   /** Newest first. */
@@ -63,7 +64,7 @@ export function entriesOf<T extends Change>(changes: readonly T[]): ChangeEntry<
   }
   const related = changes.filter(({ grouping }) => grouping !== undefined)
   // Rewrites come first, because each round of a script that runs kubectl is also a command.
-  for (const group of rewritesIn(related)) add('rewrites', group)
+  for (const group of rewritesIn(related)) add(group.length >= 2 * countObjects(group) ? 'rewrites' : 'batch', group)
   for (const group of operationsIn(related.filter((change) => !groups.has(change)))) add('operation', group)
   return changes
     .filter((change) => (groups.get(change)?.change ?? change) === change)

@@ -15,7 +15,7 @@ import { ManifestSteps } from './ManifestSteps'
 import { Steps } from './Steps'
 import '../history/object/object.css'
 
-const MAX_OMISSIONS_SHOWN = 20
+const MAX_NOTES_SHOWN = 24
 
 type Scope = { readonly prefix?: string; readonly namespace?: string; readonly app?: string | undefined }
 
@@ -96,14 +96,16 @@ function TransactionSteps({ cluster, what, at, epoch, file, children }: Transact
   if (query.data === undefined) return queryState(query, { failed: 'The rollback could not be prepared' })
   const { isScript, text } = query.data
   const name = `${file}.${isScript ? 'sh' : 'txn'}`
-  const notes = text.match(/(?<=^# )(left out: |keys restored ).*/gm) ?? []
+  const notes = text.match(/(?<=^# ).*/gm) ?? []
   return (
     <Steps
       onDownload={() => saveFile(name, new Blob([text]))}
       command={`${isScript ? 'sh' : 'etcdctl txn <'} ${shellQuote(name)}`}
     >
       {children}
-      <pre>{[...notes.slice(0, -1).slice(0, MAX_OMISSIONS_SHOWN), ...notes.slice(-1)].join('\n')}</pre>
+      <pre style={{ whiteSpace: 'pre-wrap' }}>
+        {[...notes.slice(0, -1).slice(0, MAX_NOTES_SHOWN), ...notes.slice(-1)].join('\n')}
+      </pre>
       <p>The transaction fails if one of its keys has changed since this dialog opened.</p>
     </Steps>
   )

@@ -150,7 +150,8 @@ export function busiestWriters(changes: readonly Change[]): string[] {
   const counts = new Map<string, number>()
   for (const { kind, change, changes: writes } of entriesOf(changes)) {
     const name = change.by?.user ?? change.manager
-    if (kind === 'rewrites' && name !== null) counts.set(name, (counts.get(name) ?? 0) + writes.length)
+    if ((kind === 'rewrites' || kind === 'batch') && name !== null)
+      counts.set(name, (counts.get(name) ?? 0) + writes.length)
   }
   return [...counts].flatMap(([name, count]) => (count >= changes.length / 10 ? name : [])).sort()
 }

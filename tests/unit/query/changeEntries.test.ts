@@ -42,8 +42,10 @@ it('folds an operator with many objects and a script that runs kubectl, but not 
   for (let at = 0; at <= 12; at++) write('kubectl-patch', 'cron', { ran: `${at}` })
   for (let at = 0; at <= 3; at++) write('kubectl-edit', 'prices', { apple: `${at}` })
   const changes = await list({ op: ['update'] })
-  expect(shapeOf(changes)).toEqual(['change 1', 'change 1', 'change 1', 'rewrites 12', 'rewrites 30'])
+  expect(shapeOf(changes)).toEqual(['change 1', 'change 1', 'change 1', 'rewrites 12', 'batch 30'])
   expect(heartbeatLines(entriesOf(changes)[3].change)).toBeNull()
+  for (let at = 0; at < 30; at++) write('tide', `state-${at}`, { lastSync: '3' })
+  expect(shapeOf(await list({ op: ['update'] }))[0]).toBe('rewrites 60')
 })
 
 it('folds a field of a plain JSON value, but never a value without fields', async () => {

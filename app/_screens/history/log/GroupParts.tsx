@@ -21,7 +21,7 @@ export function groupNameParts({ kind, change, changes }: ChangeEntry): ReturnTy
 }
 
 function detailOf({ kind, change, changes }: ChangeEntry): string {
-  if (kind === 'rewrites') return `, newest: ${change.summary}`
+  if (kind !== 'operation') return `, newest: ${change.summary}`
   const objects = changes.filter((one) => !isHelmRecord(one)).reverse()
   const names = [...new Set(objects.map(objectNameParts).map(({ kind, name }) => `${kind} ${name}`))]
   if (names.length === 0) return ' to Helm’s own records'
