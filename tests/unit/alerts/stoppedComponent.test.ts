@@ -2,6 +2,7 @@ import { expect, it } from 'vitest'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { backtest } from '@/lib/alerts/evaluation/backtest'
 import { controllerStoppedSeconds } from '@/lib/alerts/evaluation/states/controllerState'
+import { systemClock } from '@/lib/core/clock'
 import { testDatabase } from '../store/testDatabase'
 import { change, isoOf, timeOf } from '../workloads/testObjects'
 
@@ -52,4 +53,41 @@ it.each([
   const live = await controllerStoppedSeconds.read(reader, cluster, { fromMs: toMs, toMs, windowMs: 0, isNow: true })
   const open = expected.filter(([, to]) => to === null)
   expect(live({ nowMs: toMs })).toMatchObject(open.map(() => ({ labels: { component: name }, value: 800 })))
+})
+
+const nextDay = 25 * 3_600
+
+it.each([
+  ['keeps a proved stop', 20, 100, 0, [nextDay - 100]],
+  ['keeps a stop that is over a day old', 20, 100, 20, [nextDay + 100]],
+  ['finds and dates a stop that began while nothing was recorded', 0, 500, 20, [nextDay - 300]],
+  ['waits for the proof of such a stop', 0, 500, 2, []],
+  ['ends a stop if the Lease was renewed', 20, nextDay, 2, []],
+  ['still ignores a Lease that was never seen in use', 20, -nextDay, 20, []],
+])('a new epoch %s', async (_case, roundsBefore, renewed, roundsAfter, expected) => {
+  const { reader, writer, ownership, cluster, append } = await testDatabase({
+    ...systemClock,
+    nowMs: () => timeOf(100),
+  })
+  const record = (second: number, renewedAt: number, length: number) =>
+    append([
+      {
+        ...lease(second, 'kube-system', 'kube-scheduler', { renewTime: isoOf(renewedAt) }),
+        origin: 'resync',
+        atSource: 'bound',
+        atMs: timeOf(renewedAt),
+      },
+      ...Array.from({ length }, (_, at) => lease(second + 1 + at * 10, 'kube-node-lease', 'n1')),
+    ])
+  await record(100, Math.min(100, renewed), roundsBefore)
+  await writer.openEpoch(cluster, ownership, { etcdClusterId: 'b', reason: 'restored', atMs: timeOf(nextDay) })
+  await record(nextDay, renewed, roundsAfter)
+  const nowMs = timeOf(nextDay + roundsAfter * 10)
+  const live = await controllerStoppedSeconds.read(reader, cluster, {
+    fromMs: nowMs,
+    toMs: nowMs,
+    windowMs: 0,
+    isNow: true,
+  })
+  expect(live({ nowMs }).map(({ value }) => value)).toEqual(expected)
 })

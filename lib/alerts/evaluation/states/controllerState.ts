@@ -61,21 +61,71 @@ async function* stopsOf(
   for (let atMs = range.fromMs; atMs <= range.toMs; atMs += stepMs) {
     const last = await firstOf(reader, cluster, range.isNow ? lease : { ...lease, toMs: atMs }, 'desc')
     if (last === undefined && range.isNow) return
-    if (last !== undefined && atMs - last.atMs < (range.isNow ? stepMs : expirySlackMs)) continue
+    if (last?.origin === 'watch' && atMs - last.atMs < (range.isNow ? stepMs : expirySlackMs)) continue
     const next = await firstOf(reader, cluster, { ...lease, fromMs: (last?.atMs ?? atMs) + 1 }, 'asc')
     const endedMs = next?.atMs ?? Number.POSITIVE_INFINITY
-    const provedMs = last === undefined ? null : await proofOfStop(reader, cluster, last, next)
-    if (last !== undefined && provedMs !== null) yield { renewedMs: last.atMs, provedMs, endedMs }
+    const stop =
+      last && ((await carriedStop(reader, cluster, last, next)) ?? (await provedStop(reader, cluster, last, next)))
+    if (stop) yield { ...stop, endedMs }
     atMs = Math.max(atMs, endedMs)
   }
 }
 
-/** Returns when enough other Leases had been renewed after this version expired, or null if that did not happen. */
-async function proofOfStop(reader: StoreReader, cluster: ClusterRef, last: ChangeRow, next: ChangeRow | undefined) {
-  const { epoch, key, revision, atMs } = last
+type Proof = Omit<Stop, 'endedMs'>
+
+/** Reading the Lease again, as a new epoch does, is no renewal. A stop that was proved before therefore goes on. */
+async function carriedStop(
+  reader: StoreReader,
+  cluster: ClusterRef,
+  last: ChangeRow,
+  next: ChangeRow | undefined,
+): Promise<Proof | null> {
+  if (last.origin !== 'resync') return null
+  const [earlier] = await reader.changes(cluster, { key: last.key }, { order: 'desc', limit: 1, after: last })
+  if (earlier === undefined) return null
+  const [before, after] = [await leaseAt(reader, cluster, earlier, last), await leaseAt(reader, cluster, last, next)]
+  if (before === null || after === null || after.renewMs > before.renewMs) return null
+  const end = earlier.epoch === last.epoch ? last : undefined
+  const stop = (await carriedStop(reader, cluster, earlier, end)) ?? (await provedStop(reader, cluster, earlier, end))
+  return stop && { ...stop, provedMs: Math.max(stop.provedMs, last.atMs) }
+}
+
+/** Finds when enough other Leases had been renewed after this version expired. Null if that did not happen. */
+async function provedStop(
+  reader: StoreReader,
+  cluster: ClusterRef,
+  last: ChangeRow,
+  next: ChangeRow | undefined,
+): Promise<Proof | null> {
+  const { epoch, atMs } = last
   const renewalFrom = (fromMs: number) =>
     firstOf(reader, cluster, { epoch, resources: ['leases'], ops: ['update'], fromMs }, 'asc')
   if ((await renewalFrom(atMs + stepMs)) === undefined) return null
+  const lease = await leaseAt(reader, cluster, last, next)
+  if (lease === null) return null
+  // A Lease that was already abandoned when it was first read can be left from before leader election was turned off.
+  if ((await firstReadMs(reader, cluster, last)) - lease.renewMs > dayMs) return null
+  let fromMs = atMs + lease.durationMs + expirySlackMs
+  for (let round = 0; round < rounds; round++) {
+    const renewal = await renewalFrom(fromMs)
+    if (renewal === undefined || (next !== undefined && renewal.atMs >= next.atMs)) return null
+    fromMs = renewal.atMs + minRoundMs
+  }
+  // The component's own clock is used only for a write that was not seen as it happened.
+  const wasSeen = last.origin === 'watch' && last.atSource === 'observed'
+  return { renewedMs: wasSeen ? atMs : Math.min(atMs, lease.renewMs), provedMs: fromMs - minRoundMs }
+}
+
+async function firstReadMs(reader: StoreReader, cluster: ClusterRef, last: ChangeRow): Promise<number> {
+  const { atMs, atSource, epoch } = (await firstOf(reader, cluster, { key: last.key }, 'asc')) ?? last
+  if (atSource === 'observed') return atMs
+  // A listed Lease is dated by its own `renewTime`, however late it was read.
+  const epochs = (await reader.cluster(cluster.name))?.epochs
+  return Math.max(atMs, epochs?.find((one) => one.epoch === epoch)?.startedMs ?? atMs)
+}
+
+async function leaseAt(reader: StoreReader, cluster: ClusterRef, last: ChangeRow, next: ChangeRow | undefined) {
+  const { epoch, key, revision, atMs } = last
   // The value before the next write is unknown if retention has removed renewals in between.
   const row = await reader
     .valueAt(cluster, epoch, key, next?.epoch === epoch ? next.revision - 1n : revision)
@@ -85,15 +135,7 @@ async function proofOfStop(reader: StoreReader, cluster: ClusterRef, last: Chang
     })
   const { leaseDurationSeconds, renewTime } = objectIn(row && recordedObject(row), 'spec')
   if (typeof leaseDurationSeconds !== 'number') return null
-  // A Lease that was already abandoned when it was first read can be left from before leader election was turned off.
-  if (atMs - Date.parse(String(renewTime)) > dayMs) return null
-  let fromMs = atMs + leaseDurationSeconds * 1000 + expirySlackMs
-  for (let round = 0; round < rounds; round++) {
-    const renewal = await renewalFrom(fromMs)
-    if (renewal === undefined || (next !== undefined && renewal.atMs >= next.atMs)) return null
-    fromMs = renewal.atMs + minRoundMs
-  }
-  return fromMs - minRoundMs
+  return { durationMs: leaseDurationSeconds * 1000, renewMs: Date.parse(String(renewTime)) || atMs }
 }
 
 const firstOf = async (reader: StoreReader, cluster: ClusterRef, filter: ChangeFilter, order: 'asc' | 'desc') =>
