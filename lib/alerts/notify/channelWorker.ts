@@ -7,6 +7,7 @@ import type { NotificationRow, NotifyWriter, StoreReader } from '../../store'
 import type { DecryptedChannel } from './channels/decryptedChannel'
 import type { Deliver } from './deliver'
 import { notification } from './notification'
+import { opensIncidents } from './senders/incident'
 import { maxRetryDelayMs, notSent, type SendOutcome } from './sendOutcome'
 
 /**
@@ -38,8 +39,11 @@ const maxMessageBackoffMs = 10 * 60_000
 const waitingPageSize = 200
 /** After a message has failed this often, the next message of its group may be sent first. */
 const maxAttemptsInOrder = 5
-/** HTTP statuses that one bad message can cause. Other statuses indicate a problem with the receiver or network. */
-const messageSpecificStatuses: ReadonlySet<number | null> = new Set([403, 500])
+/**
+ * HTTP statuses that one bad message can cause. DingTalk and Feishu reject a message with 200. Other statuses indicate
+ * a problem with the receiver or network.
+ */
+const messageSpecificStatuses: ReadonlySet<number | null> = new Set([200, 403, 500])
 /** A message that is still undelivered after this time is outdated, and is marked as failed. */
 export const giveUpAfterMs = dayMs
 /** How often a worker with waiting messages checks whether a user has reset the channel's backoff. */
@@ -58,6 +62,8 @@ interface MessageFailure {
 interface DueMessage {
   readonly row: NotificationRow
   readonly next: NotificationRow | undefined
+  /** The oldest message of the group, if `row` goes ahead of it. */
+  readonly overtaken?: NotificationRow
 }
 
 export class ChannelWorker {
@@ -137,25 +143,29 @@ export class ChannelWorker {
     const isDue = ({ id }: NotificationRow) => (this.#failed.get(id)?.nextMs ?? 0) <= this.#options.clock.nowMs()
     if (isDue(oldest)) return { row: oldest, next }
     const canOvertake = oldest.attempts >= maxAttemptsInOrder && this.#failed.get(oldest.id)?.isMessageSpecific === true
-    return canOvertake && next !== undefined && isDue(next) ? { row: next, next: undefined } : null
+    return canOvertake && next !== undefined && isDue(next) ? { row: next, next: undefined, overtaken: oldest } : null
   }
 
-  async #sendDue({ row, next }: DueMessage, failures: number): Promise<void> {
-    const outcome = await this.#attempt(row, failures)
+  async #sendDue({ row, next, overtaken }: DueMessage, failures: number): Promise<void> {
+    const outcome = await this.#attempt(row, failures, overtaken)
     if (outcome.ok || outcome.refused || outcome.retryAfterMs !== null || !messageSpecificStatuses.has(outcome.status))
       return
     // Try the group's next message. If that succeeds, the failed message is dropped as outdated. Do not wait first: an
     // outage could end during the wait, and a deliverable message would then be dropped.
-    if (next !== undefined && row.attempts + 1 >= maxAttemptsInOrder) await this.#attempt(next, failures)
+    if (next !== undefined && row.attempts + 1 >= maxAttemptsInOrder) await this.#attempt(next, failures, row)
   }
 
-  async #attempt(row: NotificationRow, failures: number): Promise<SendOutcome> {
+  async #attempt(row: NotificationRow, failures: number, overtaken?: NotificationRow): Promise<SendOutcome> {
     const { writer, clock } = this.#options
     const outcome = await this.#send(row)
     const atMs = clock.nowMs()
     if (outcome.ok) {
       this.#failed.delete(row.id)
       this.#lastSentMs = atMs
+      if (overtaken !== undefined && this.#endsPageOfChanges(overtaken)) {
+        const error = 'A message was dropped, because it would have ended the page about a newer change.'
+        await writer.recordFailure(overtaken, { atMs, error, giveUp: true, failures: 0, nextTryMs: null })
+      }
       // A change is in only one message. It is recorded apart from its group, so that no older message is dropped.
       await writer.recordSent(this.#reportsChanges(row) ? { ...row, groupKey: row.key } : row, atMs)
       return outcome
@@ -176,6 +186,12 @@ export class ChannelWorker {
       isMessageSpecific || outcome.refused ? null : atMs + (outcome.retryAfterMs ?? this.#backoffMs(failures))
     await writer.recordFailure(row, { atMs, error, giveUp, failures: isMessageSpecific ? 0 : failures, nextTryMs })
     return outcome
+  }
+
+  /** A resolution or an acknowledgement of changes is queued only behind no other message, so it is the oldest. */
+  #endsPageOfChanges(row: NotificationRow): boolean {
+    if (!opensIncidents(this.#channel.target) || !this.#reportsChanges(row)) return false
+    return notification.parse(row.document).reason !== 'firing'
   }
 
   #reportsChanges({ document }: NotificationRow): boolean {

@@ -47,6 +47,8 @@ export const groupDocument = z.object({
   firingSeverities: z.array(notifiedAlert.shape.severity).optional(),
   /** The rank of the highest severity that each rule had in the last message. */
   lastRanks: z.record(z.string(), z.number()).optional(),
+  /** The same for the last message about each rule, if that was recent. */
+  recentRanks: z.record(z.string(), z.object({ rank: z.number(), sentMs: z.number() })).optional(),
   /** The kinds of cause that messages have stated, by the ID of the incident. */
   statedKinds: z.record(z.string(), z.array(z.string())).optional(),
   /** When the unsent alerts are due, for display. */
@@ -64,7 +66,8 @@ export type GroupDocument = z.infer<typeof groupDocument>
 
 /** Why an alert is muted, and when to check again. */
 export interface Mute {
-  readonly by: 'silence' | 'quiet hours' | 'inhibition' | 'incident' | 'aftermath'
+  /** A `later silence` began after the change or the end of the alert, so it only delays the message. */
+  readonly by: 'silence' | 'later silence' | 'quiet hours' | 'inhibition' | 'incident' | 'aftermath'
   readonly untilMs: number
 }
 
@@ -79,4 +82,6 @@ export interface GroupRules {
   readonly sendAcknowledged: boolean
   /** If true, the receiver keeps an alert open until it is resolved, so it needs the resolution of a change too. */
   readonly tracksAlerts: boolean
+  /** If true, the receiver can resolve only a whole group. */
+  readonly resolvesGroups: boolean
 }

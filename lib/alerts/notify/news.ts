@@ -38,6 +38,19 @@ export function ranksOf(included: readonly GroupMember[]): Record<string, number
 export const lastRankOf = (alert: Alert, { lastRanks, members }: GroupDocument): number =>
   (lastRanks ?? ranksOf(members.filter(({ told }) => told)))[subjectOf(alert)] ?? -1
 
+/** Returns the value of `GroupDocument.recentRanks` after a message with the `included` alerts. */
+export function recentRanksAfter({ recentRanks = {} }: GroupDocument, included: readonly GroupMember[], nowMs: number) {
+  const kept = Object.entries(recentRanks).filter(([, { sentMs }]) => Math.abs(nowMs - sentMs) < defaultGroupIntervalMs)
+  const added = Object.entries(ranksOf(included)).map(([subject, rank]) => [subject, { rank, sentMs: nowMs }] as const)
+  return Object.fromEntries([...kept, ...added])
+}
+
+/** Rules that take turns are each missing from the last message, but the channel still knows them. */
+function knownRankOf(alert: Alert, group: GroupDocument): number {
+  const recent = group.recentRanks?.[subjectOf(alert)]
+  return recent && alert.startsMs - recent.sentMs < defaultGroupIntervalMs ? recent.rank : lastRankOf(alert, group)
+}
+
 /** Whether the member's incident now has a severe cause that no message of the group has stated. */
 export function hasWorseCause(one: GroupMember, group: GroupDocument, causes: Causes): boolean {
   const kind = causes?.get(one.alert.id)?.kind ?? ''
@@ -63,7 +76,7 @@ export function hasNews(unsent: readonly GroupMember[], group: GroupDocument, ru
     // An alert that has joined an incident would not have waited for any interval in a group of its own.
     const hasJoined = isOfIncident && alert.rule !== incidentRule
     if (told || wasCovered || (keepsInterval && !hasJoined)) return false
-    return severityRank[alert.severity] > lastRankOf(alert, group) || hasWorseCause(one, group, causes)
+    return severityRank[alert.severity] > knownRankOf(alert, group) || hasWorseCause(one, group, causes)
   })
 }
 

@@ -21,6 +21,8 @@ export const notifiedAlert = z.object({
   annotations: labels,
   summary: z.string(),
   value: z.number().nullable(),
+  /** When `value` was measured. */
+  evaluatedMs: z.number().optional(),
   threshold: z.number(),
   comparison: z.string(),
   unit: z.string(),
@@ -94,6 +96,7 @@ export function notifiedAlertOf(alert: AcknowledgeableAlert): NotifiedAlert {
     annotations: { ...alert.annotations },
     summary: alert.summary,
     value: alert.value,
+    evaluatedMs: alert.evaluatedMs,
     threshold: alert.threshold,
     comparison: alert.comparison,
     unit: alert.unit,

@@ -1,10 +1,12 @@
-import type { Alert } from '../../contract'
+import { type Alert, isChangeEvent } from '../../contract'
 import { timeOrNull } from '../../core/time/instant'
 import type { AcknowledgeableAlert, StoreReader } from '../../store'
 import type { DecryptedChannel } from './channels/decryptedChannel'
-import { labelsOf } from './notification'
+import { changeMsOf } from './message/entries'
+import { labelsOf, notifiedAlertOf } from './notification'
 import { quietUntil } from './quietHours'
 import { documentOf, routesOf } from './routes'
+import { compileSilences, endedSilencesMs, type Silencing } from './silencing'
 
 type Unsent = NonNullable<Alert['unsent']>
 
@@ -17,6 +19,7 @@ export function deliveryOutlook(reader: StoreReader, channels: readonly Decrypte
   const routes = routesOf(channels)
   const quietEnds = new Map<string, number | null>()
   let members: ReturnType<typeof readMembers> | undefined
+  let silencing: Promise<Silencing> | undefined
   let health: ReturnType<StoreReader['channelHealth']> | undefined
 
   return async (alert: AcknowledgeableAlert, notified: readonly { channelId: string; state: string }[]) => {
@@ -25,6 +28,12 @@ export function deliveryOutlook(reader: StoreReader, channels: readonly Decrypte
     const unsent: Unsent = []
     if (matching.length === 0 && notified.length === 0) {
       unsent.push({ channel: null, reason: routes.length === 0 ? 'no-channel' : 'no-match', at: null })
+    }
+    if (isChangeEvent(alert) && matching.length > 0 && notified.length === 0) {
+      silencing ??= reader.silences(nowMs - endedSilencesMs).then(compileSilences)
+      const silence = (await silencing).of(labels, changeMsOf(notifiedAlertOf(alert)))
+      if (silence !== null)
+        return [{ channel: null, reason: 'silence', at: timeOrNull(silence.endsMs) }] satisfies Unsent
     }
     for (const { channel } of matching) {
       const add = (reason: Unsent[number]['reason'], atMs: number | null) =>

@@ -20,6 +20,7 @@ import {
   isCriticalIncident,
   lastRankOf,
   ranksOf,
+  recentRanksAfter,
   statedKindsAfter,
 } from './news'
 import type { Notification, NotificationReason } from './notification'
@@ -102,8 +103,8 @@ export function sortOut(group: GroupDocument, sendResolved: boolean, { muteOf }:
     // This was only the last stage of a more severe alert that the channel knows.
     if (one.wasSuperseded && lastRankOf(one.alert, group) > severityRank[one.alert.severity]) return false
     // This alert ended before the channel was notified of it. Send it anyway, unless it is silenced or inhibited. Quiet
-    // hours and the wait for an incident only delay it.
-    return mute === null || mute.by === 'quiet hours' || mute.by === 'incident'
+    // hours, a later silence and the wait for an incident only delay it.
+    return mute === null || mute.by === 'quiet hours' || mute.by === 'later silence' || mute.by === 'incident'
   })
   return { members, muted }
 }
@@ -283,7 +284,11 @@ function planMessage(
   const isRelapse = wasCritical && included.some((one) => !one.told && isCriticalIncident(one))
   const relapses = isRelapse ? (group.relapses ?? 0) + 1 : group.relapses
   const sent = { lastMs: nowMs, lastSeverity, firingSeverities, relapses }
-  const stated = { lastRanks: ranksOf(included), statedKinds: statedKindsAfter(group, included, causes) }
+  const stated = {
+    lastRanks: ranksOf(included),
+    recentRanks: recentRanksAfter(group, included, nowMs),
+    statedKinds: statedKindsAfter(group, included, causes),
+  }
   const next = { ...group, ...sent, ...stated, members: remaining, newsSinceMs: null, flushMs: null }
   const unmuted = remaining.filter(({ alert }) => !mutedIds.has(alert.id))
   const planned = planWait(next, [repeatTime(next, unmuted, rules)], muted, rules, nowMs)

@@ -1,4 +1,6 @@
 import { createHash } from 'node:crypto'
+import { isChangeEvent } from '../../contract'
+import { dayMs } from '../../core/time/lengths'
 import type { AcknowledgeableAlert, NotifyGroupRow, NotifyWriter, Ownership, StoreReader } from '../../store'
 import { incidentRule } from '../builtin/memberRules'
 import { firingAlerts } from '../handlers/firingAlerts'
@@ -8,12 +10,13 @@ import { eventRuleOf, planEvents, usesAllowance } from './events/planEvents'
 import type { GroupDocument, GroupMember, Mute } from './groupDocument'
 import type { CurrentCause } from './incidents/corrections'
 import { type IncidentAlerts, incidentAlertsAt, type recentIncidents } from './incidents/incidentAlerts'
+import { changeMsOf } from './message/entries'
 import type { WithContext } from './message/withContext'
 import { commonLabels, labelsOf, type Notification, notifiedAlertOf } from './notification'
 import { planGroup } from './planGroup'
 import { isQuiet, quietStepMs } from './quietHours'
 import { type ChannelRoute, documentOf, emptyGroup, routesOf } from './routes'
-import { compileSilences, type Silencing } from './silencing'
+import { compileSilences, endedSilencesMs, type Silencing } from './silencing'
 
 /**
  * Turns alert transitions into outbox messages. A cursor marks the last processed transition. Each transition is
@@ -120,7 +123,7 @@ export class Planner {
     const channels = await this.#options.loadChannels()
     this.#groupKeys.clear()
     await this.#options.writer.dropOtherChannels(channels.map((channel) => channel.id))
-    this.#silencing = compileSilences(await this.#options.reader.silences(nowMs))
+    this.#silencing = compileSilences(await this.#options.reader.silences(nowMs - endedSilencesMs), nowMs)
     this.#routes = routesOf(channels)
   }
 
@@ -307,8 +310,12 @@ export class Planner {
   }
 
   #muteOf({ alert, told, supersededBy }: GroupMember, channel: DecryptedChannel, nowMs: number): Mute | null {
+    // What is already over is silenced by its own time, and stays muted until its group drops it.
+    const overMs = told ? null : isChangeEvent(alert) ? changeMsOf(alert) : alert.endsMs
+    if (overMs !== null && this.#silencing.covers(alert.labels, overMs))
+      return { by: 'silence', untilMs: nowMs + dayMs }
     const silence = this.#silencing.of(alert.labels, nowMs)
-    if (silence !== null) return { by: 'silence', untilMs: silence.endsMs }
+    if (silence !== null) return { by: overMs === null ? 'silence' : 'later silence', untilMs: silence.endsMs }
     if (supersededBy !== null && (alert.firing || !told)) {
       return { by: 'inhibition', untilMs: nowMs + inhibitionCheckMs }
     }

@@ -5,6 +5,8 @@ import { compileMatchers } from '../rules/labelMatch'
 import type { DecryptedChannel } from './channels/decryptedChannel'
 import { type GroupDocument, type GroupRules, groupDocument } from './groupDocument'
 import { resendMs } from './senders/alertmanager'
+import { hasStateField } from './senders/customBody'
+import { opensIncidents } from './senders/incident'
 
 /** An enabled channel with its filter and timing. */
 export interface ChannelRoute {
@@ -31,12 +33,26 @@ function rulesOf(channel: DecryptedChannel): GroupRules {
   const { groupWaitMs, groupIntervalMs, repeatIntervalMs, sendResolved, target } = channel
   if (target.kind === 'alertmanager') {
     const immediate = { groupWaitMs: 0, groupIntervalMs: 0, repeatIntervalMs: resendMs }
-    return { ...immediate, sendResolved, keepAlive: true, sendAcknowledged: false, tracksAlerts: true }
+    return {
+      ...immediate,
+      sendResolved,
+      keepAlive: true,
+      sendAcknowledged: false,
+      resolvesGroups: false,
+      tracksAlerts: true,
+    }
   }
-  const sendAcknowledged = target.kind === 'pagerduty' || target.kind === 'opsgenie'
-  const tracksAlerts = sendAcknowledged || target.kind === 'webhook'
+  const sendAcknowledged = opensIncidents(target)
+  const tracksAlerts = sendAcknowledged || (target.kind === 'webhook' && hasStateField(target.body))
   const timing = { groupWaitMs, groupIntervalMs, repeatIntervalMs }
-  return { ...timing, sendResolved, keepAlive: false, sendAcknowledged, tracksAlerts }
+  return {
+    ...timing,
+    sendResolved,
+    keepAlive: false,
+    sendAcknowledged,
+    resolvesGroups: opensIncidents(target),
+    tracksAlerts,
+  }
 }
 
 export const emptyGroup: GroupDocument = { members: [], newsSinceMs: null, lastMs: null }

@@ -1,7 +1,7 @@
 import { dayMs } from '../../core/time/lengths'
 import type { SilenceRow } from '../../store'
 import { compileMatchers } from '../rules/labelMatch'
-import { firstTime } from './weeklySchedule'
+import { firstTime, isScheduled } from './weeklySchedule'
 
 /** Finds the silence that matches an alert's labels, including alertname, severity and cluster. */
 export interface Silencing {
@@ -10,9 +10,14 @@ export interface Silencing {
   /** The same for silences that name one incident. Silencing the whole rule `etcdIncident` must not mute other rules. */
   ofIncident: Silencing['of']
   readonly hasIncidents: boolean
+  /** Whether `of` has a result. It does not look for the end, so it is fast for many different times. */
+  covers(labels: Readonly<Record<string, string>>, atMs: number): boolean
 }
 
-export function compileSilences(silences: readonly SilenceRow[]): Silencing {
+/** An ended silence still applies to the changes that were made during it, which can be reported much later. */
+export const endedSilencesMs = 7 * dayMs
+
+export function compileSilences(silences: readonly SilenceRow[], fromMs = 0): Silencing {
   const compiled = silences.map((silence) => ({
     silence,
     matches: compileMatchers(silence.matchers),
@@ -24,10 +29,16 @@ export function compileSilences(silences: readonly SilenceRow[]): Silencing {
       some
         .flatMap(({ matches, activeAt }) => (matches(labels) ? (activeAt(nowMs) ?? []) : []))
         .sort((a, b) => b.endsMs - a.endsMs)[0] ?? null
-  const ofIncidents = compiled.filter(({ silence }) =>
-    silence.matchers.some(({ name, op }) => name === 'incident' && op === '='),
+  const ofIncidents = compiled.filter(
+    ({ silence }) =>
+      silence.endsMs > fromMs && silence.matchers.some(({ name, op }) => name === 'incident' && op === '='),
   )
-  return { of: among(compiled), ofIncident: among(ofIncidents), hasIncidents: ofIncidents.length > 0 }
+  const covers: Silencing['covers'] = (labels, atMs) =>
+    compiled.some(
+      ({ matches, silence: { startsMs, endsMs, schedule = [] } }) =>
+        startsMs <= atMs && atMs < endsMs && matches(labels) && (schedule.length === 0 || isScheduled(schedule, atMs)),
+    )
+  return { covers, of: among(compiled), ofIncident: among(ofIncidents), hasIncidents: ofIncidents.length > 0 }
 }
 
 /** Remembers its last result, because all alerts are checked at the same time and time zones are slow. */

@@ -68,6 +68,9 @@ export function planEvents(stored: GroupDocument, rules: GroupRules, context: Ev
   if (due.size > 0 && isClear) {
     const left = members.filter((one) => !due.has(one))
     const reason = left.some(({ told }) => told) ? 'changed' : 'resolved'
+    // Any message that leaves the group open would page again if a responder has closed the incident.
+    if (reason === 'changed' && rules.resolvesGroups)
+      return { group: { ...group, members: left }, dueMs: nowMs, message: null }
     const alerts = [...due].map(({ alert }) => alert)
     return send(reason, { ...group, members: left, resolvedMs: nowMs }, alerts)
   }

@@ -47,8 +47,10 @@ export function entryText(entry: Entry, context: TextContext, stated: readonly s
   const heading = stated.includes(summary) ? [] : [cut(statusLine(alert, summary))]
   if (channel.template.body !== undefined) {
     const filled = cut(fillTemplate(channel.template.body, templateValues(entry, context)))
-    // The labels of a template describe one change, so the heading has to account for the others.
-    return [...(alerts.length > 1 && !filled.includes(summary) ? heading : []), filled].join('\n')
+    if (alerts.length === 1) return filled
+    // The labels of a template describe one change, so further lines have to account for the others.
+    const times = timeLines(entry, channel).filter((line) => !filled.includes(line))
+    return [...(filled.includes(summary) ? [] : heading), filled, ...changeLines(entry).map(cut), ...times].join('\n')
   }
   const details = [...changeLines(entry), ...detailLines(alert).filter((line) => !stated.includes(line))]
   const references =

@@ -11,7 +11,7 @@ export type EventTimes = Pick<NotifiedAlert, 'event' | 'activeMs'>
 export async function eventTimes(
   reader: StoreReader,
   cluster: ClusterRef,
-  { labels, firing, startsMs, activeMs, endsMs, comparison, threshold }: NotifiedAlert,
+  { labels, firing, startsMs, activeMs, endsMs, comparison, threshold, value, evaluatedMs }: NotifiedAlert,
   measure: AlertRuleInput['measure'] | undefined,
 ): Promise<EventTimes> {
   if (labels.incident !== undefined) {
@@ -23,7 +23,10 @@ export async function eventTimes(
   }
   if (measure?.kind !== 'state' || activeMs === undefined || !comparison.startsWith('>')) return {}
   // These states measure how long a problem has lasted, so it is older than the alert by at least the threshold.
-  if (measure.state.endsWith('-seconds')) return { activeMs: activeMs - threshold * 1_000 }
+  if (measure.state.endsWith('-seconds')) {
+    const measured = value === null || evaluatedMs === undefined ? [] : [evaluatedMs - value * 1_000]
+    return { activeMs: Math.min(activeMs - threshold * 1_000, ...measured) }
+  }
   if (!countsLeaderChanges(measure)) return {}
   const changes = await reader.leaderChanges(cluster, activeMs - windowMsOf(measure), endsMs ?? startsMs)
   const times = changes.filter(({ planned }) => !planned || measure.state === 'leader-changes').map(({ atMs }) => atMs)

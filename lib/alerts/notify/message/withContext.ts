@@ -58,8 +58,9 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
   }
   const times = bestEffort<EventTimes>(failureLog, 'cannot add the times of an event to a notification')
   const timesOf = (alert: NotifiedAlert) => {
-    const { cluster, rule, threshold, activeMs, endsMs, labels } = alert
-    return times(JSON.stringify([cluster, rule, threshold, activeMs, endsMs, labels.incident]), async () =>
+    const { cluster, rule, threshold, activeMs, endsMs, labels, value, evaluatedMs } = alert
+    const duration = alert.unit === 'seconds' && [value, evaluatedMs]
+    return times(JSON.stringify([cluster, rule, threshold, activeMs, endsMs, labels.incident, duration]), async () =>
       eventTimes(reader, await clusterOf(scope, cluster), alert, (await ruleOf(alert))?.measure),
     )
   }
@@ -67,10 +68,17 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
     failureLog,
     'cannot group the changes of a notification',
   )
-  const operationOf = async ({ cluster, annotations }: NotifiedAlert, { alerts }: Message) => {
-    const ids = alerts.filter((one) => one.cluster === cluster).flatMap((one) => one.annotations.change_id ?? [])
-    const found = await operations(`${cluster} ${ids}`, () => operationsOfChanges(scope, cluster, ids))
-    return found?.get(annotations.change_id ?? '')
+  // Listing the IDs for each alert would take quadratic time. All alerts of a message belong to one cluster.
+  const byMessage = new Map<Message, ReturnType<typeof operations>>()
+  const operationOf = async ({ cluster, annotations }: NotifiedAlert, message: Message) => {
+    if (!byMessage.has(message)) {
+      const ids = message.alerts.flatMap((one) => one.annotations.change_id ?? [])
+      byMessage.set(
+        message,
+        operations(`${cluster} ${ids}`, () => operationsOfChanges(scope, cluster, ids)),
+      )
+    }
+    return (await byMessage.get(message))?.get(annotations.change_id ?? '')
   }
   const explained = async (
     alert: NotifiedAlert,

@@ -30,6 +30,10 @@ export function customBody(template: string, channel: DecryptedChannel, delivery
   return filled(messageText(channel, delivery, { fits: (message) => Buffer.byteLength(filled(message)) <= bodyBytes }))
 }
 
+/** Whether a program can tell a resolution from a new alert. A body without such a field is only text for people. */
+export const hasStateField = (template: string | undefined): boolean =>
+  template === undefined || /"\{\{\s*\$?(status|endsAt)\s*\}\}"/.test(template)
+
 const errorResponse = z.union([
   z.object({ errcode: z.number().refine((code) => code !== 0) }),
   // Feishu's error codes have four or more digits. Other receivers report success as the code 1 or 200.

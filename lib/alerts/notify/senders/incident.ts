@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import type { Severity } from '@/lib/contract'
+import type { DecryptedChannel } from '../channels/decryptedChannel'
 import type { Notification } from '../notification'
 
 /**
@@ -13,6 +14,8 @@ export interface IncidentStep {
   /** The deduplication key of a group and severity. It has at most 50 characters. */
   readonly key: string
 }
+
+export const opensIncidents = ({ kind }: DecryptedChannel['target']) => kind === 'pagerduty' || kind === 'opsgenie'
 
 const severities = ['critical', 'warning', 'info'] as const
 

@@ -150,6 +150,16 @@ describe('a notification', () => {
     expect((await withContext(resolved)).event).toEqual({ fromMs: ago(21), toMs: ago(11) })
   })
 
+  it.each([0, 3_600])('dates a stopped scheduler by its last renewal, %i s after the alert fired', async (seconds) => {
+    const measured = { evaluatedMs: nowMs + seconds * 1_000, value: 100 + seconds, threshold: 0 }
+    const { activeMs } = await withContext({
+      rule: 'ControlPlaneComponentStopped',
+      activeMs: nowMs - 5_000,
+      ...measured,
+    })
+    expect(activeMs).toBe(nowMs - 100_000)
+  })
+
   it('dates a problem that had to last before its alert became active', async () => {
     const { activeMs } = await withContext({ rule: 'ServiceLostEndpoints', activeMs: nowMs, threshold: 300 })
     expect(activeMs).toBe(nowMs - 5 * minuteMs)

@@ -1,6 +1,10 @@
 // @module-tag slow
 
 import { expect, it } from 'vitest'
+import { ClusterRules } from '@/lib/alerts/engine/clusterRules'
+import { openClusterView } from '@/lib/alerts/evaluation/clusterView'
+import { deliveryOutlook } from '@/lib/alerts/notify/outlook'
+import { alertRuleInput } from '@/lib/contract'
 import { down, fakeChannel, minuteMs, notifyFixture } from './notifyFixture'
 
 const url = 'http://receiver.test/'
@@ -18,6 +22,10 @@ async function running(settings = {}) {
   return {
     ...fixture,
     until,
+    channel,
+    madeAt: (seconds: number) => ({
+      annotations: { change_at: new Date(fixture.startMs + seconds * 1_000).toISOString() },
+    }),
     async change(seconds: number, id: string, overrides = {}) {
       await until(seconds)
       await fixture.alert(id, 'firing', { ...event, ...overrides })
@@ -83,6 +91,10 @@ it.each([
   [{ kind: 'ntfy', url, topic: 'etcd' }, []],
   [{ kind: 'telegram', botToken: '1:a', chat: '1' }, []],
   [{ kind: 'email', host: 'mail.test', from: 'a@example.com', to: ['b@example.com'] }, []],
+  [{ kind: 'webhook', url, body: '{"text":"{{ title }}"}' }, []],
+  [{ kind: 'webhook', url, body: '{"text":"{{ status }}: {{ summary }}"}' }, []],
+  [{ kind: 'webhook', url, body: '{"id":"{{ url }}","state":"{{$status}}"}' }, ['400 resolved a']],
+  [{ kind: 'webhook', url, body: { alert: { end: '{{ endsAt }}' } } }, ['400 resolved a']],
   [{ kind: 'webhook', url }, ['400 resolved a']],
   [{ kind: 'pagerduty', routingKey: 'k' }, ['400 resolved a']],
   [{ kind: 'opsgenie', apiKey: 'k' }, ['400 resolved a']],
@@ -145,4 +157,110 @@ it('passes an acknowledgement on to PagerDuty once', async () => {
   await until(20)
   await restartAfter(() => operator.acknowledgeAlert('a', { by: 'ada', note: '' }))
   expect(await sentBy(100)).toEqual(['7 firing a', '20 acknowledged a'])
+})
+
+it('still sends the resolution of a condition to a webhook for chat', async () => {
+  const { change, end, sentBy } = await running({ target: { kind: 'webhook', url, body: { text: '{{ text }}' } } })
+  await change(0, 'outage', { annotations: {} })
+  await end(400, 'outage')
+  expect(await sentBy(450)).toEqual(['0 firing outage', '400 resolved outage'])
+})
+
+it.each([
+  [{ kind: 'pagerduty', routingKey: 'k' }, ['510 resolved b']],
+  [{ kind: 'opsgenie', apiKey: 'k' }, ['510 resolved b']],
+  [{ kind: 'webhook', url }, ['310 changed a', '610 resolved b']],
+])('resolves overlapping changes at %j with %j', async (target, expected) => {
+  const { change, end, sentBy } = await running({ target })
+  await change(0, 'a')
+  await change(200, 'b')
+  await end(310, 'a')
+  await end(510, 'b')
+  expect(await sentBy(700)).toEqual(['7 firing a', '207 firing b', ...expected])
+})
+
+it.each([
+  ['a change', true, 300, ['800 firing a']],
+  ['a change', true, 450, ['800 firing a']],
+  ['a condition', false, 300, ['800 resolved a']],
+  ['a condition', false, 450, []],
+])(
+  'a later silence leaves of %s (%s) that ends at %i s in quiet hours %j',
+  async (_what, isChange, endsAt, expected) => {
+    const { change, end, until, silence, madeAt, sentBy, restartAfter } = await running({
+      quietHours: [{ from: '00:00', to: '00:30' }],
+    })
+    await change(0, 'a', isChange ? madeAt(0) : { annotations: {} })
+    if (endsAt < 400) await end(endsAt, 'a')
+    await until(400)
+    await restartAfter(() => silence({ forMs: 120_000 }))
+    if (endsAt > 400) await end(endsAt, 'a')
+    expect(await sentBy(900)).toEqual(expected)
+  },
+)
+
+it('never sends a change that was made during a silence, and says so, but sends the next one', async () => {
+  const { change, end, until, silence, madeAt, sentBy, restartAfter, reader, channel, clock } = await running()
+  await restartAfter(() => silence({ forMs: minuteMs }))
+  await change(30, 'a', madeAt(30))
+  await until(70)
+  await restartAfter()
+  await change(80, 'late', madeAt(50))
+  await change(90, 'b', madeAt(90))
+  expect(await sentBy(200)).toEqual(['97 firing b'])
+  const outlook = deliveryOutlook(reader, [channel], clock.nowMs())
+  expect(await outlook(await reader.alert('a'), [])).toMatchObject([{ reason: 'silence' }])
+  await end(400, 'a', 'late', 'b')
+  expect(await sentBy(800)).toHaveLength(1)
+  expect(await reader.notifyGroups()).toEqual([])
+})
+
+it.each([
+  [200, ['a']],
+  [500, ['a', 'b']],
+])('sends a change within a minute while HTTP %i rejects %j', async (status, rejected) => {
+  const { change, sentBy, responders } = await running()
+  responders.set('one', ({ notification }) => (notification.alerts[0].id === 'c' ? null : { ...down(), status }))
+  for (const [at, id] of rejected.entries()) await change(at * 30, id)
+  await change(60, 'c')
+  expect(await sentBy(120)).toEqual([expect.stringContaining('firing c')])
+})
+
+it.each([
+  [{ kind: 'pagerduty', routingKey: 'k' }, []],
+  [{ kind: 'opsgenie', apiKey: 'k' }, []],
+  [{ kind: 'webhook', url }, ['resolved']],
+])('after a change has overtaken a resolution, %j gets %j', async (target, late) => {
+  const { change, end, until, responders, received } = await running({ target })
+  responders.set('one', ({ notification }) => (notification.reason === 'resolved' ? { ...down(), status: 500 } : null))
+  await change(0, 'a')
+  await end(400, 'a')
+  await change(430, 'b')
+  await until(500)
+  responders.clear()
+  await until(1_200)
+  expect(received.map(({ notification }) => notification.reason)).toEqual(['firing', 'firing', ...late])
+})
+
+it('sends chat no resolution of a change that release 1.3 left open', async () => {
+  const { change, until, restartAfter, alert, reader, startMs, clock, sentBy } = await running()
+  await change(0, 'a', { annotations: { change_id: 'e1-1' } })
+  await until(400)
+  await restartAfter(async () => {
+    const stored = await reader.alert('a')
+    const state = { ...stored, heldMs: 0, firedMs: startMs, details: { changeId: 'e1-1' } }
+    const rules = new ClusterRules(stored.cluster, openClusterView(reader, stored.cluster), [{ ...stored, state }])
+    const rule = alertRuleInput.parse({
+      name: 'Edits',
+      measure: { kind: 'changes', where: {}, by: ['revision'], windowMs: 5 * minuteMs },
+      comparison: '>',
+      thresholds: [{ severity: 'warning', value: 0, forMs: 0 }],
+    })
+    rules.setRules([{ id: stored.ruleId, rule }])
+    const options = { nowMs: clock.nowMs(), maxStepMs: minuteMs, signal: new AbortController().signal }
+    const [{ phase, annotations }] = (await rules.evaluateCycle(options, 0)).alerts
+    expect(phase).toBe('resolved')
+    await alert('a', phase, { annotations })
+  })
+  expect(await sentBy(800)).toEqual(['0 firing a'])
 })

@@ -39,8 +39,21 @@ describe('a message about changes', () => {
       template: { body: '{{ author }} {{ labels.name }}' },
     })
     expect(entries.map(({ text }) => text)).toEqual([
-      `prod: Custom: ada made 42 changes: ${operation.title}\nada s0`,
+      `prod: Custom: ada made 42 changes: ${operation.title}\nada s0\nAmong them: ${many(5, (at) => `configmaps shop/s${at}`).join(', ')}\nChanged by ada from 2026-03-01 03:20:08 UTC to 2026-03-01 03:20:10 UTC`,
       'ben flags',
+    ])
+  })
+
+  it.each(['{{ summary }}', '{{ summary }}\n{{ times }}'])('names the objects and the time once with %j', (body) => {
+    const changes = [...'ab'].map((id) => changeOf(id, 'ada', 10, { operation }))
+    expect(
+      bodyText(write(changes, { template: { body } }))
+        .split('\n')
+        .sort(),
+    ).toEqual([
+      'Changed by ada at 2026-03-01 03:20:10 UTC',
+      'Changed: configmaps shop/a, configmaps shop/b',
+      `prod: Custom: ada made 2 changes: ${operation.title}`,
     ])
   })
 

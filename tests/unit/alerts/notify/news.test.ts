@@ -34,7 +34,7 @@ async function running(kind: string, settings = {}) {
   }
   return {
     incident,
-    async set(seconds: number, id: keyof typeof alerts, phase = 'firing', overrides = {}) {
+    async set(seconds: number, id: string, phase = 'firing', overrides = {}) {
       await until(seconds)
       await fixture.alert(id, phase, { ...alerts[id], ...overrides })
     },
@@ -176,3 +176,13 @@ it.each(['builtin', 'settings'])(
     expect(usersRules({ clusters: ['prod'] })).toHaveLength(builtInRules.length)
   },
 )
+
+it('does not treat rules that return in turn as news, until one has not been sent for an interval', async () => {
+  const { set, sentBy } = await running('unknown', { sendResolved: false })
+  for (let at = 0; at < 640; at += 40) {
+    const [name, id] = [at % 80 === 0 ? 'service' : 'route', `at${at}`] as const
+    await set(at, id, 'firing', alerts[name])
+    await set(at + 30, id, 'resolved')
+  }
+  expect((await sentBy(640)).map((line) => Number.parseInt(line, 10))).toEqual([0, 40, 320, 620])
+})

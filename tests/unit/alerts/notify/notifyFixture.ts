@@ -23,6 +23,8 @@ export interface NotifyFixture {
   readonly databaseUrl: string
   readonly operator: Awaited<ReturnType<typeof openOperatorWriter>>
   readonly reader: Awaited<ReturnType<typeof testDatabase>>['reader']
+  readonly append: Awaited<ReturnType<typeof testDatabase>>['append']
+  readonly ownership: Ownership
   /** Writes an alert and its transition. */
   alert(id: string, kind: StoredPhase, overrides?: Partial<AlertInput>): Promise<void>
   alerts(ids: readonly string[], kind: StoredPhase, overrides?: Partial<AlertInput>): Promise<void>
@@ -119,6 +121,8 @@ export async function notifyFixture(
     databaseUrl,
     operator,
     reader: record.reader,
+    append: record.append,
+    ownership,
     alert: (id, kind, overrides = {}) => write([alertOf(id, kind, overrides)]),
     alerts: (ids, kind, overrides) => write(ids.map((id) => alertOf(id, kind, overrides))),
     changeLeader: (planned) =>
