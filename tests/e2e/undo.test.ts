@@ -83,3 +83,19 @@ it('offers the transactions that undo the update and the creation of a plain key
     expect(readFileSync(await download(dialog, 'Download'), 'utf8')).toMatch(operation)
   }
 })
+
+it('turns a search on History into a rule for that cluster, whose preview has the same change', async () => {
+  await plane.kubectl(['create', 'configmap', 'flags', '--from-literal=level=verbose'])
+  await until('the change', async () => (await get('kube/changes?name=flags')).items[0])
+  const { page } = await openTab(await browser.newContext(), `${product.address}/c/kube/history?resource=cm&q=verbose`)
+  await page.getByRole('link', { name: 'Alert on this' }).click()
+  await page.getByRole('cell', { name: /kubectl-create created configmaps default\/flags/ }).waitFor()
+  await page.getByRole('button', { name: 'Save rule' }).click()
+  const saved = async () =>
+    (await (await fetch(`${product.address}/api/v1/alert-rules`)).json()).items.filter(
+      ({ source }) => source === 'database',
+    )
+  await expect
+    .poll(saved)
+    .toMatchObject([{ clusters: ['kube'], measure: { where: { resources: ['cm'], search: 'verbose' } } }])
+})

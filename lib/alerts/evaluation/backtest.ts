@@ -28,6 +28,8 @@ export interface BacktestOptions {
   readonly fromMs: number
   readonly toMs: number
   readonly intervalMs: number
+  /** The present time. The changes that still wait for their author are left out. */
+  readonly nowMs?: number
   /** Whether the response includes the measured values. */
   readonly series: boolean
   /** Additional thresholds to count firings for. They use the pending period of the rule's lowest severity. */

@@ -7,22 +7,24 @@ import type { ClusterRef } from '../../store'
 import { selectionOf } from './changeSelection'
 import { tallyLimit } from './changeTally'
 
-type Options = Pick<FeedScope, 'reader' | 'signal'> & TimeSpan & { readonly cluster: ClusterRef }
+type Options = Pick<FeedScope, 'reader' | 'signal'> &
+  TimeSpan & { readonly cluster: ClusterRef; readonly nowMs?: number }
 
 /** Returns the changes that a rule would have reported in a time range, oldest first. */
 export async function replayChanges(
-  { reader, signal, fromMs, toMs, ...options }: Options,
+  { reader, signal, fromMs, toMs, nowMs = Infinity, ...options }: Options,
   where: ChangeSelector,
 ): Promise<FedChange[]> {
   const head = await reader.commitMark(options.cluster)
   const cluster = await reader.cluster(options.cluster.name)
   if (cluster === null) return []
-  const subscription = { ...selectionOf(reader, cluster, where), filter: { toMs }, waitsFrom: null, isReplay: true }
+  const waitsFrom = where.people || where.authors !== undefined ? ('change' as const) : null
+  const subscription = { ...selectionOf(reader, cluster, where), filter: { toMs }, waitsFrom, isReplay: true }
   const changes: FedChange[] = []
   let cursor = startFeed(fromMs)
   do {
     signal?.throwIfAborted()
-    const page = await readFeed({ reader, signal, nowMs: toMs, head, cluster }, subscription, cursor)
+    const page = await readFeed({ reader, signal, nowMs, head, cluster }, subscription, cursor)
     cursor = page.cursor
     if (changes.push(...page.changes) > tallyLimit)
       throw badRequest('measure', `More than ${tallyLimit} changes match. Add a filter or shorten the range.`)

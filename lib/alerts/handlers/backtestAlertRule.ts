@@ -31,6 +31,7 @@ export async function backtestAlertRule(
     cluster,
     rule,
     ...parseRange(range, scope.nowMs),
+    nowMs: scope.nowMs,
     intervalMs,
     series,
     thresholds,

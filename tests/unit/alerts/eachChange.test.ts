@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest'
 import { maxOpenPerAuthor } from '@/lib/alerts/evaluation/eventSeries'
+import { replayChanges } from '@/lib/alerts/evaluation/replayChanges'
 import { changes } from '@/lib/query/changes/changes'
 import { changeFeed } from '@/lib/query/changes/feed/changeFeed'
 import { eachChangeRule, feedHistory } from '../../support/history/feedHistory'
@@ -191,4 +192,13 @@ it('reports a plain key that was written between the last evaluation of the old 
   await edit('', { ...plain, atSource: 'bound', atMs: history.nowMs + hourMs })
   await history.evaluate(hourMs, { upgradedMs: history.nowMs + 1_000 })
   expect(await history.fired()).toHaveLength(1)
+})
+
+it('leaves a change out of the preview of People only while it waits for its author', async () => {
+  const { history, edit } = await watching()
+  await history.audit([{ user: 'ada', atMs: history.nowMs }])
+  await edit('state', { manager: 'operator' })
+  const previewAfter = (ms: number) =>
+    replayChanges({ ...history, fromMs: 0, toMs: history.nowMs + ms, nowMs: history.nowMs + ms }, { people: true })
+  expect([(await previewAfter(5_000)).length, (await previewAfter(90_000)).length]).toEqual([0, 1])
 })

@@ -135,6 +135,7 @@ const inputs: Partial<Record<EndpointName, { query?: Record<string, string>; bod
   requests: { query: { kind: 'refused' } },
   sendLogs: { body: [{ member: 'a', log: '2026-01-01 00:00:00.000000 I | embed: ready to serve client requests' }] },
   sendAuditEvents: { body: { kind: 'EventList', items: [event] } },
+  changeFeed: { body: {} },
   addIncidentNote: { body: { text: 'The disk was replaced.' } },
   restorePreview: { query: { revision: '5' } },
   reportBackup: {

@@ -25,7 +25,7 @@ export function newRuleFrom(search: Pick<URLSearchParams, 'get'>): AlertRuleInpu
   const expr = search.get('expr')
   if (expr) return { ...newRule, ...promqlCondition(expr), comparison: '>' }
   const where = selectorIn(search.get('where'))
-  if (where !== null) return { ...newRule, ...eachChangeCondition(where) }
+  if (where !== null) return { ...newRule, ...eachChangeCondition(where), clusters: [search.get('only') ?? []].flat() }
   const metric = search.get('metric')
   if (metric !== null) {
     const condition = metricCondition(metric, search.get('agg'), search.get('match'))

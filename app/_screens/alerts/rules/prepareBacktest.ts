@@ -4,6 +4,7 @@ import { roundFigure } from '@/app/_charts/roundFigure'
 import { formatDuration, formatTimestamp, plural } from '@/app/_client/format'
 import { durationMs } from '@/app/_client/urlState'
 import type { AlertRuleInput, BacktestInput, BacktestResponse, LeaderChange } from '@/lib/contract'
+import { eventMeasureOf } from '@/lib/contract/plain'
 import type { TimeSpan } from '@/lib/core/time/timeSpan'
 
 /** Converts a backtest response to text, chart bands, series and table rows. */
@@ -42,7 +43,8 @@ export function backtestRequest(rule: AlertRuleInput, cluster: string, span: Tim
     rule: { ...rule, name: rule.name.trim() === '' ? 'New rule' : rule.name, enabled: true, clusters: [] },
     cluster,
     from: String(span.fromMs),
-    to: String(span.toMs),
+    // The preview of a rule that reports each change must include the one that the user has just seen on History.
+    to: eventMeasureOf(rule) === null ? String(span.toMs) : 'now',
     intervalMs: fineIntervals.find(([spanMs]) => length <= spanMs)?.[1] ?? DEFAULT_INTERVAL_MS,
     series: true,
     thresholds: rule.comparison === 'any' ? [] : otherThresholds(rule),
@@ -85,7 +87,8 @@ function missingDataNote(result: BacktestResponse): string {
   const measured = (result.series ?? []).flatMap(({ points }) => points.find(([, value]) => value !== null)?.[0] ?? [])
   const fromMs = Math.min(...measured)
   const late = fromMs - Date.parse(result.from) > (Date.parse(result.to) - Date.parse(result.from)) / 50
-  return measured.length > 0 && late
+  // A change has no series before it is made, which does not mean that nothing was recorded.
+  return measured.length > 0 && late && result.firings[0]?.change === undefined
     ? `; nothing was measured before ${formatTimestamp(fromMs, Date.parse(result.to))}`
     : ''
 }

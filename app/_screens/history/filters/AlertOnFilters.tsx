@@ -10,7 +10,10 @@ export function AlertOnFilters({ cluster, filters }: { cluster: string; filters:
   const where = ruleSelectorOf(filters)
   if (useDenialReason('createAlertRule') !== null || where === null) return null
   return (
-    <LinkButton href={screenHref(cluster, 'alerts/rules/new', { where: JSON.stringify(where) })} icon="alerts">
+    <LinkButton
+      href={screenHref(cluster, 'alerts/rules/new', { where: JSON.stringify(where), only: cluster })}
+      icon="alerts"
+    >
       Alert on this
     </LinkButton>
   )
