@@ -31,6 +31,31 @@ it.each([
   expect(details.cause ?? '').toMatch(cause)
 })
 
+it.each([
+  [1, 'the latest change'],
+  [2, '2 of these changes'],
+])('the alert says so if a cause explains only %i of 3 elections', async (count, share) => {
+  const [recording] = faultRecordings('killed-leaders-1')
+  const { toMs: nowMs } = recording.truth
+  const cluster = await replayFault(db.writer, {
+    ...recording,
+    truth: { ...recording.truth, seed: 100 + count },
+    changes: [],
+  })
+  await db.analyze({ reader: db.reader, nowMs }, cluster.name)
+  const analysisResults = async (...query) =>
+    (await db.reader.analysisResults(...query))
+      .filter(({ document }) => document[0].kind === 'crash')
+      .toSorted((a, b) => a.atMs - b.atMs)
+      .slice(-count)
+  const evaluate = await unplannedLeaderChanges.read({ ...db.reader, analysisResults }, cluster, {
+    fromMs: nowMs,
+    toMs: nowMs,
+    windowMs: 900_000,
+  })
+  expect(evaluate({ nowMs, series: () => [] })[0].details.cause).toContain(`. Likely cause of ${share}: `)
+})
+
 it('the overview names the incident beside the rule that calls its elections unexplained', async () => {
   const [recording] = faultRecordings('killed-leaders-1')
   const nowMs = recording.truth.toMs + 180_000

@@ -107,10 +107,11 @@ function detailsOf(
     : `${plural(found.length, 'leader change')} (${types.join(', ')})`
   const cause = causes.get(newest.atMs)
   const caused = found.filter(({ atMs }) => causes.get(atMs) === cause).length
+  const share = caused === 1 ? 'the latest change' : `${formatCount(caused)} of these changes`
   return {
     details: {
       ...(cause && {
-        cause: `. ${likelyCauseLabel}${caused < found.length ? ` of ${formatCount(caused)}` : ''}: ${cause}`,
+        cause: `. ${likelyCauseLabel}${caused < found.length ? ` of ${share}` : ''}: ${cause}`,
       }),
       ...(term > 0n ? { term: String(term) } : {}),
       from: fromName ?? 'unknown',
