@@ -190,7 +190,7 @@ describe.each(texts)('a text that contains %s', (_what, text) => {
     // None of these receivers may interpret the text as Markdown.
     expect(JSON.stringify(teams)).not.toContain('"TextBlock"')
     expect(discord).toMatchObject({ allowed_mentions: { parse: [] } })
-    expect(discord.embeds[0].description).toMatch(/^```\n[^`]*\n```$/)
+    expect(discord.embeds[0].description).toMatch(/^```\n[^`]*\n```(\n(Details|Runbook): <http[^\s<>`]+>)+$/)
     expect(telegram).not.toHaveProperty('parse_mode')
     expect(ntfy).not.toHaveProperty('markdown')
     expect(JSON.stringify(slack)).not.toMatch(/<[!@#h]/)

@@ -20,10 +20,21 @@ export const countsChanges = (alert: NotifiedAlert) => isChangeEvent(alert) && a
 export const changeMsOf = ({ annotations, startsMs }: NotifiedAlert): number =>
   Date.parse(annotations.change_at ?? '') || startsMs
 
+/** Changes that arrive together can have the same time, so the revision decides within the second that is displayed. */
+function newestFirst(a: NotifiedAlert, b: NotifiedAlert): number {
+  const second = (alert: NotifiedAlert) => Math.floor(changeMsOf(alert) / 1_000)
+  const revision = ({ labels }: NotifiedAlert) => Number(labels.revision) || 0
+  return second(b) - second(a) || revision(b) - revision(a) || changeMsOf(b) - changeMsOf(a)
+}
+
+/** Names the changed object, if the rule's labels identify it. */
+export const objectOf = ({ labels: { resource, namespace, name, key } }: NotifiedAlert): string | undefined =>
+  name ? `${resource ?? ''} ${namespace ? `${namespace}/` : ''}${name}` : key
+
 /** Returns the entries in reading order. A message about changes starts with the newest, and others keep their order. */
 export function entriesOf(alerts: readonly NotifiedAlert[]): Entry[] {
   const ordered = alerts.every(({ annotations }) => annotations.change_id !== undefined)
-    ? alerts.toSorted((a, b) => Number(b.firing) - Number(a.firing) || changeMsOf(b) - changeMsOf(a))
+    ? alerts.toSorted((a, b) => Number(b.firing) - Number(a.firing) || newestFirst(a, b))
     : alerts
   const groups = groupBy(ordered, (one) =>
     one.operation === undefined || countsChanges(one)
@@ -42,9 +53,17 @@ export function entriesOf(alerts: readonly NotifiedAlert[]): Entry[] {
   })
 }
 
-/** Every firing rule and author gets one entry before any gets a second, so that a bulk change cannot hide an edit. */
+/**
+ * Every firing rule and author gets one entry before any gets a second, and then every changed object does. Neither a
+ * bulk change nor a repeated one can then hide an edit.
+ */
 export function byImportance(entries: readonly Entry[]): Entry[] {
   const firing = entries.filter(({ alert }) => alert.firing)
-  const topics = groupBy(firing, ({ alert }) => JSON.stringify([alert.rule, authorOf(alert), countsChanges(alert)]))
-  return [...new Set([...[...topics.values()].flatMap((group) => group.slice(0, 1)), ...firing, ...entries])]
+  const firstOfEach = (keyOf: (entry: Entry) => unknown) =>
+    [...groupBy(firing, (entry) => JSON.stringify(keyOf(entry))).values()].flatMap((group) => group.slice(0, 1))
+  const topics = firstOfEach(({ alert }) => [alert.rule, authorOf(alert), countsChanges(alert)])
+  const objects = firstOfEach(({ alert, alerts }) =>
+    isChangeEvent(alert) ? [alert.cluster, ...new Set(alerts.map(objectOf).sort())] : alert.id,
+  )
+  return [...new Set([...topics, ...objects, ...firing, ...entries])]
 }

@@ -11,7 +11,8 @@ import {
   runbookUrlOf,
 } from '../channels/decryptedChannel'
 import { detailLines, isoOf, type NotifiedAlert } from '../notification'
-import { authorOf, changeMsOf, type Entry } from './entries'
+import { authorOf, changeMsOf, type Entry, objectOf } from './entries'
+import { isLink, type Line, type Link } from './lines'
 import { shorten } from './shorten'
 import { dateTimeIn } from './zonedTime'
 
@@ -40,29 +41,33 @@ export const statusLine = (alert: NotifiedAlert, summary: string) =>
  * Writes an entry without the lines that the message has already `stated`. Its summary and its details can each take
  * `room` characters. Its author, times and links are never cut.
  */
-export function entryText(entry: Entry, context: TextContext, stated: readonly string[], room: number): string {
+export function entryLines(entry: Entry, context: TextContext, stated: readonly string[], room: number): Line[] {
   const { alert, alerts, summary } = entry
   const { channel, notification, externalUrl } = context
   const cut = (text: string) => shorten(displayable(text), room)
   const heading = stated.includes(summary) ? [] : [cut(statusLine(alert, summary))]
   if (channel.template.body !== undefined) {
     const filled = cut(fillTemplate(channel.template.body, templateValues(entry, context)))
-    if (alerts.length === 1) return filled
+    if (alerts.length === 1) return [filled]
     // The labels of a template describe one change, so further lines have to account for the others.
     const times = timeLines(entry, channel).filter((line) => !filled.includes(line))
-    return [...(filled.includes(summary) ? [] : heading), filled, ...changeLines(entry).map(cut), ...times].join('\n')
+    return [...(filled.includes(summary) ? [] : heading), filled, ...changeLines(entry).map(cut), ...times]
   }
   const details = [...changeLines(entry), ...detailLines(alert).filter((line) => !stated.includes(line))]
   const references =
     notification.reason === 'test'
-      ? [`Details: ${alertUrl(externalUrl, alert)}`]
+      ? [{ label: 'Details', url: alertUrl(externalUrl, alert) }]
       : [
           ...linkLines(alert, externalUrl, room),
           cut(ruleLine(alert)),
           ...timeLines(entry, channel),
           ...acknowledgementLines(alert).map(cut),
         ]
-  return [...heading, ...withinRoom(details.map(displayable), room), ...references.map(displayable)].join('\n')
+  return [
+    ...heading,
+    ...withinRoom(details.map(displayable), room),
+    ...references.map((line) => (isLink(line) ? line : displayable(line))),
+  ]
 }
 
 /** Shortens the longest lines first, so that a long quotation does not displace the cause or the next step. */
@@ -80,23 +85,20 @@ function withinRoom(details: readonly string[], room: number): string[] {
 
 function changeLines({ alerts }: Entry): string[] {
   if (alerts.length === 1) return []
-  const listed = alerts.slice(0, listedChanges).map(({ labels: { resource, namespace, name, key }, summary }) => {
-    const object = name && `${resource ?? ''} ${namespace ? `${namespace}/` : ''}${name}`
-    return oneLine(object || key || summary)
-  })
-  return [`${alerts.length > listedChanges ? 'Among them' : 'Changed'}: ${[...new Set(listed)].join(', ')}`]
+  const objects = [...new Set(alerts.map((alert) => oneLine(objectOf(alert) || alert.summary)))]
+  return [`${objects.length > listedChanges ? 'Among them' : 'Changed'}: ${objects.slice(0, listedChanges).join(', ')}`]
 }
 
-function linkLines(alert: NotifiedAlert, externalUrl: string, room: number): string[] {
+function linkLines(alert: NotifiedAlert, externalUrl: string, room: number): Link[] {
   const links = {
     Diff: changeUrlOf(externalUrl, alert),
     'Recovery plan': recoveryUrlOf(externalUrl, alert),
     Details: alertUrl(externalUrl, alert),
     Runbook: runbookUrlOf(externalUrl, alert),
   }
-  return Object.entries(links)
-    .filter(([, url]) => url !== null && (room >= roomForLinks || url === links.Details))
-    .map(([label, url]) => `${label}: ${url}`)
+  return Object.entries(links).flatMap(([label, url]) =>
+    url !== null && (room >= roomForLinks || url === links.Details) ? { label, url: displayable(url) } : [],
+  )
 }
 
 function ruleLine(alert: NotifiedAlert): string {

@@ -2,8 +2,8 @@ import type { DecryptedChannel, Delivery } from '../channels/decryptedChannel'
 import { detailLines, type NotifiedAlert } from '../notification'
 import { churnLines, omissionLines } from './closingText'
 import { byImportance, type Entry, entriesOf } from './entries'
-import { entryText, oneLine } from './entryText'
-import { shorten } from './shorten'
+import { entryLines, oneLine, statusLine } from './entryText'
+import { type Line, plainText } from './lines'
 import { titleText } from './titleText'
 
 /** A notification as plain text, for receivers that display text. */
@@ -15,13 +15,15 @@ export interface MessageText {
   readonly entries: readonly EntryText[]
   /** Accounts for what the entries omit. It is empty if they omit nothing. */
   readonly closing: string
+  readonly closingLines: readonly Line[]
 }
 
 interface EntryText {
   readonly alert: NotifiedAlert
-  /** A single line for the title of a card. */
+  /** A single line of any length for the title of a card. */
   readonly heading: string
   readonly text: string
+  readonly lines: readonly Line[]
 }
 
 interface MessageLimits {
@@ -57,24 +59,26 @@ export function messageText(
   const written = (entry: Entry, room: number): EntryText => {
     // Alerts of one group usually have the same health and cause lines, so only the first has them.
     const stated = entry !== lead ? detailLines(lead.alert) : inTitle ? [lead.summary] : []
-    const heading = shorten(oneLine(entry.summary), lineLength)
-    return { alert: entry.alert, heading, text: entryText(entry, context, stated, room) }
+    const heading = oneLine(statusLine(entry.alert, entry.summary))
+    const lines = entryLines(entry, context, stated, room)
+    return { alert: entry.alert, heading, text: plainText(lines), lines }
   }
   /** `texts` belong to the first entries of `ranked`. */
   const messageOf = (texts: readonly EntryText[], maxAuthors = alerts.length): MessageText => {
     const byEntry = new Map(texts.map((text, at) => [ranked[at], text]))
     const omitted = ranked.slice(texts.length).flatMap((entry) => entry.alerts)
-    const closing = [
-      ...omissionLines(omitted, delivery.externalUrl, maxAuthors),
+    const closingLines = [
+      ...omissionLines(alerts, omitted, delivery.externalUrl, maxAuthors),
       ...churnLines(alerts, texts.map(({ text }) => text).join('\n')),
-    ].join('\n')
-    return { title, lead, entries: all.flatMap((entry) => byEntry.get(entry) ?? []), closing }
+    ]
+    const closing = plainText(closingLines)
+    return { title, lead, entries: all.flatMap((entry) => byEntry.get(entry) ?? []), closing, closingLines }
   }
 
   const minRoom = Math.min(...rooms)
   const texts = ranked.slice(0, entriesLimit).map((entry) => {
     const fitsAlone = (text: EntryText) =>
-      fits(entry === lead ? messageOf([text]) : { title, lead, entries: [text], closing: '' })
+      fits(entry === lead ? messageOf([text]) : { title, lead, entries: [text], closing: '', closingLines: [] })
     return written(entry, rooms.find((room) => fitsAlone(written(entry, room))) ?? minRoom)
   })
   for (let count = texts.length; count > 0; count--) {

@@ -1,5 +1,7 @@
 import { alertUrl, type Sender } from '../channels/decryptedChannel'
+import { isLink, type Line } from '../message/lines'
 import { type MessageText, messageText } from '../message/messageText'
+import { shorten } from '../message/shorten'
 import { postJson } from '../network/postJson'
 import { notSent } from '../sendOutcome'
 
@@ -7,6 +9,7 @@ import { notSent } from '../sendOutcome'
 const embedsLimit = 10
 const charactersLimit = 6_000
 const descriptionLimit = 4_096
+const titleLimit = 256
 /** The message flag SUPPRESS_NOTIFICATIONS. */
 const silentFlag = 1 << 12
 const colours = { info: 0x1565c0, warning: 0xb26a00, critical: 0xb3261e, resolved: 0x2e7d32 }
@@ -17,15 +20,22 @@ export const sendDiscord: Sender<'discord'> = async (channel, delivery, network)
   if (url === undefined) return notSent('The incoming webhook URL is not set.')
   // Discord rejects a message if a link's host has no dot. The link is then omitted, but the text still has the URL.
   const isLinkable = /\../.test(new URL(delivery.externalUrl).hostname)
-  const embedsOf = ({ entries, closing }: MessageText): { title?: string; description: string }[] => [
-    ...entries.map(({ alert, heading, text }) => ({
-      title: heading,
-      ...(isLinkable && { url: alertUrl(delivery.externalUrl, alert) }),
-      color: colours[alert.firing ? alert.severity : 'resolved'],
-      description: codeBlock(text),
-    })),
-    ...(closing === '' ? [] : [{ description: codeBlock(closing) }]),
-  ]
+  const embedsOf = ({ entries, closingLines }: MessageText): { title?: string; description: string }[] => {
+    const cards = entries.map(({ alert, heading, lines }) => {
+      const title = fittingTitle(heading)
+      return {
+        title: escapeMarkdown(title),
+        ...(isLinkable && { url: alertUrl(delivery.externalUrl, alert) }),
+        color: colours[alert.firing ? alert.severity : 'resolved'],
+        description: descriptionOf(lines.filter((line) => line !== title)),
+      }
+    })
+    if (closingLines.length === 0) return cards
+    const list = closingLines.find(isLink)
+    // Discord shows the URL of an embed only as the link of its title.
+    const link = list && isLinkable && { title: 'Not shown here', url: list.url }
+    return [...cards, { ...link, description: descriptionOf(closingLines) }]
+  }
   const fits = (message: MessageText) => {
     const embeds = embedsOf(message)
     return (
@@ -48,6 +58,21 @@ export const sendDiscord: Sender<'discord'> = async (channel, delivery, network)
     },
     network,
   )
+}
+
+/** Escaping can double the length of a title. */
+function fittingTitle(heading: string): string {
+  const title = shorten(heading, titleLimit)
+  return escapeMarkdown(title).length <= titleLimit ? title : shorten(heading, titleLimit / 2)
+}
+
+/** Links follow the code block, because they are not clickable inside it. */
+function descriptionOf(lines: readonly Line[]): string {
+  const prose = lines.filter((line) => !isLink(line)).join('\n')
+  const links = lines
+    .filter(isLink)
+    .map(({ label, url }) => `${label}: <${url.replace(/[\s<>`]/g, encodeURIComponent)}>`)
+  return [...(prose === '' ? [] : [codeBlock(prose)]), ...links].join('\n')
 }
 
 /** A code block prevents labels from being rendered as Markdown. */

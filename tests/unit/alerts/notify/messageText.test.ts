@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { parseUrlState } from '@/app/_client/urlState'
 import { bodyText, messageText } from '@/lib/alerts/notify/message/messageText'
 import { shorten } from '@/lib/alerts/notify/message/shorten'
 import { leaderChurnRule } from '@/lib/contract'
@@ -60,6 +61,60 @@ describe('a message about changes', () => {
   it('keeps an older edit beside many changes of another author', () => {
     const { entries } = write([edit, ...many(60, (at) => changeOf(`c${at}`, 'ada', at))])
     expect([entries[0].alert.id, entries.at(-1).alert.id]).toEqual(['c0', 'flags'])
+  })
+
+  const patches = many(25, (at) => changeOf(`p${at}`, 'ada', at, { labels: edit.labels }))
+  const repeated = [changeOf('image', 'ada', 60), changeOf('binding', 'ada', 50), ...patches]
+
+  it('gives each author an entry, and then each object', () => {
+    const ids = (count: number) =>
+      messageText(fakeChannel('c'), deliveryOf([edit, ...repeated]), {
+        fits: ({ entries }) => entries.length <= count,
+      }).entries.map(({ alert }) => alert.id)
+    expect(ids(2)).toEqual(['p0', 'flags'])
+    expect(ids(5)).toEqual(['p0', 'p1', 'binding', 'image', 'flags'])
+  })
+
+  it('names the other objects of an operation that changed one repeatedly', () => {
+    expect(bodyText(write(repeated.map((one) => ({ ...one, operation }))))).toContain(
+      'Changed: configmaps shop/flags, configmaps shop/binding, configmaps shop/image\n',
+    )
+  })
+
+  it('orders the changes of one second by revision', () => {
+    const changes = ['998', '1002', '999'].map((revision, at) =>
+      changeOf(revision, 'ada', at ? 0.5 : 0.4, { labels: { revision } }),
+    )
+    expect(write(changes).entries.map(({ alert }) => alert.id)).toEqual(['1002', '999', '998'])
+  })
+
+  it('links to the time range of its changes, if all times are known', () => {
+    const rangeOf = (alerts) => parseUrlState(new URL(write(alerts).closing.split('Full list: ')[1]).searchParams).range
+    expect(rangeOf(repeated)).toMatchObject({ fromMs: firedMs - 70_000, toMs: firedMs + 10_000 })
+    expect(rangeOf(many(30, (at) => changeOf(`c${at}`, 'ada', 0)))).toMatchObject({ fromMs: firedMs - 10_000 })
+    expect(rangeOf([...repeated, changeOf('rest', 'ada', 99, { labels: { omitted: '1' } })])).toBeNull()
+  })
+
+  it('has a Discord card with its title once, and only its own links outside the code block', async () => {
+    const { url, requests } = await startHttpReceiver()
+    const change = changeOf('a', '_ada_', 0, {
+      surroundings: '```\nDiff: https://other.example',
+      runbookUrl: 'https://wiki.example/a> b',
+    })
+    await deliver(fakeChannel('c', { target: { kind: 'discord', url } }), deliveryOf([change, edit]))
+    const [{ title, description }] = JSON.parse(requests[0].body).embeds
+    expect(title).toBe('prod: Custom: \\_ada\\_ changed configmaps shop/a')
+    expect(description.split('\n')).toEqual([
+      '```',
+      '´´´',
+      'Diff: https://other.example',
+      'Rule: Custom (warning) on prod',
+      'Changed by _ada_ at 2026-03-01 03:20:20 UTC',
+      '```',
+      'Diff: <https://scope.example/c/prod/history?at=a>',
+      'Details: <https://scope.example/c/prod/alerts/firing/a>',
+      'Runbook: <https://wiki.example/a%3E%20b>',
+    ])
   })
 
   it('marks an estimated time', () => {

@@ -72,9 +72,15 @@ const readers = {
     for (const { title = '', description, url } of embeds) {
       atMost(title.length, 256)
       atMost(description.length, 4_096)
-      if (title) expect([idsIn(description), idsIn(url)]).toEqual([idsIn(title), idsIn(title)])
+      if (title === 'Not shown here') expect(description).toContain(`Full list: <${url}>`)
+      else expect([idsIn(description), idsIn(url)]).toEqual([idsIn(title), idsIn(title)])
     }
-    return { title: content, blocks: embeds.map(({ description }) => /^```\n([^`]*)\n```$/.exec(description)[1]) }
+    const blocks = embeds.map(({ title, description, color }) => {
+      const [, prose, rest] = /^```\n([^`]*)\n```((?:\n[\w ]+: <\S+>)+)$/.exec(description)
+      const links = rest.replace(/[<>]/g, '')
+      return color ? `${title}${links}\n${prose}` : prose + links
+    })
+    return { title: content, blocks }
   },
   telegram({ text }) {
     atMost(text.length, 4_096)
@@ -143,7 +149,7 @@ it.each(cases.flatMap((kind) => seeds.map((seed) => [kind, seed])))('%s is whole
 
   const text = blocks.join('\n')
   const ownLink =
-    /^https:\/\/scope\.example\/c\/prod\/(alerts(\/history|\/firing\/item\d+x(#runbook)?)?|history\?at=item\d+x)$/
+    /^https:\/\/scope\.example\/c\/prod\/(alerts(\/history|\/firing\/item\d+x(#runbook)?)?|history\?(at=item\d+x|range=\S+Z\.\.\S+Z))$/
   expect(`${title} ${text}`.match(/\bht\S*/g).filter((one) => one !== wiki && !ownLink.test(one))).toEqual([])
   expect(title + text).not.toMatch(/\p{Cs}|\ufffd|\u200d …/u)
   const required = alerts.flatMap(
