@@ -160,6 +160,11 @@ describe('the live engine and the backtest', () => {
     const reader: StoreReader = {
       ...full,
       samples: (of, query, signal) => full.samples(of, { ...query, toMs: Math.min(query.toMs, clock.nowMs) }, signal),
+      commitMark: async () => ({
+        epoch: 1,
+        revision: String(record.record.rows.findLast(({ atMs }) => atMs <= clock.nowMs)?.revision ?? 0),
+        lateSeq: 0,
+      }),
       changes: async (of, filter, page) =>
         (await full.changes(of, filter, page)).filter(({ atMs }) => atMs <= clock.nowMs),
     }

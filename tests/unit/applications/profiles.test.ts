@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { expect, it, onTestFinished } from 'vitest'
-import { compileSelector } from '@/lib/alerts/evaluation/changeTally'
+import { replayChanges } from '@/lib/alerts/evaluation/replayChanges'
 import { readConfig } from '@/lib/config/file/configFile'
 import { applications } from '@/lib/query/applications/applications'
 import { compare } from '@/lib/query/changes/compare'
@@ -66,7 +66,8 @@ it.each([
   const expected = selected.map((at) => rows[at])
   expect(await read({ resources: [resource] })).toEqual(expected)
   expect(await read({ notResources: [resource] })).toEqual(rows.filter((row) => !expected.includes(row)))
-  expect(rows.filter(compileSelector({ resources: [resource] }))).toEqual(expected)
+  const range = { ...scope, cluster, fromMs: 0, toMs: 4e12 }
+  expect(await replayChanges(range, { resources: [resource] })).toMatchObject(expected)
 })
 
 it('ignores update_time of APISIX in summaries, diffs and comparisons', async () => {
