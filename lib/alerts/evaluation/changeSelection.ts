@@ -1,6 +1,8 @@
 import type { ChangeSelector } from '../../contract'
+import { isApplicationResource } from '../../core/cluster/resourceLabel'
+import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
 import type { Subscription } from '../../query/changes/feed/readFeed'
-import type { ClusterRef, StoreReader } from '../../store'
+import type { ChangeRow, ClusterRef, StoreReader } from '../../store'
 import { changedPath } from './changeInspection'
 
 /** Converts a rule's selector to the parameters of History, and to a test of the three filters that only rules have. */
@@ -31,4 +33,14 @@ export function selectionOf(
       (text === undefined || `${Buffer.from(change.key)}\n${change.summary ?? ''}`.toLowerCase().includes(text)) &&
       hasPath(change),
   }
+}
+
+/** Returns false only for a change that the selector cannot match, such as a Lease renewal for a rule about Nodes. */
+export function mayMatch(where: ChangeSelector, { significance, namespace, resource }: ChangeRow): boolean {
+  if (where.significances?.includes(significance) === false) return false
+  if (namespace && where.namespaces?.includes(namespace) === false) return false
+  if (where.resources === undefined || resource === null || isApplicationResource(resource)) return true
+  return where.resources.some(
+    (text) => text.startsWith('-') || resolveTypedResource(text, [resource]).includes(resource),
+  )
 }

@@ -3,7 +3,7 @@ import { AppError } from '../../core/errors'
 import { contentsOf } from '../../query/applications/contents'
 import type { ClusterRef, StoreReader } from '../../store'
 import { groupingBy } from './changeLabels'
-import { selectionOf } from './changeSelection'
+import { mayMatch, selectionOf } from './changeSelection'
 import { ChangeTally, type TallyOptions } from './changeTally'
 import { membershipMetrics } from './currentMembers'
 import { type Dependencies, lookbackMs } from './dependencies'
@@ -178,9 +178,7 @@ function collect(dependencies: readonly Dependencies[]): Collected {
     for (const { where, by, windowMs } of needs.changes) {
       tallies.set(changesId(where, by, windowMs), (reader, cluster) => ({
         ...selectionOf(reader, cluster, where),
-        mayMatch: ({ significance, namespace }) =>
-          where.significances?.includes(significance) !== false &&
-          (!namespace || where.namespaces?.includes(namespace) !== false),
+        mayMatch: (change) => mayMatch(where, change),
         waitsFrom: 'change',
         groupOf: groupingBy(by),
         windowMs,

@@ -5,7 +5,7 @@ import { counted, node, nodeLease, objectWriter } from '../../support/history/ob
 import { openWorkloadDatabase } from '../../support/history/workloadDatabase'
 
 const windowMs = 600_000
-const where = { resources: ['nodes'] }
+const where = { resources: ['Node'] }
 
 /** Opens a live view of a cluster with one ready Node. Each evaluation is two seconds after the last. */
 async function liveView() {
@@ -37,7 +37,7 @@ async function liveView() {
 it('reads neither workloads nor leader changes again after a Lease renewal', async () => {
   const { calls, evaluateAfter } = await liveView()
   expect(await evaluateAfter(nodeLease(1))).toEqual({ notReady: 0, leaderChanges: 0, nodeWrites: 1 })
-  expect(calls.filter((name) => name !== 'samples')).toEqual(['changes'])
+  expect(calls.filter((name) => name !== 'samples')).toEqual(['commitMark', 'changes'])
 })
 
 it('sees a failed Node and a leader change at the next evaluation', async () => {
