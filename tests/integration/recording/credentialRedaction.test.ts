@@ -35,8 +35,6 @@ it('stores no planted credential, and purges one that a later rule covers while 
     writeFileSync(file, JSON.stringify({ clusters: [{ name: 'prod', endpoints: etcd.endpoints, redact }], alerts }))
   configure({})
   const late = 'late-value'
-  for (const value of ['early', late]) await client.put('/app/late').value(value)
-  for (const { key, value } of planted) await client.put(key).value(value)
 
   const product = await startProduct({ ETCDSCOPE_CONFIG: file })
   onTestFinished(product.dispose)
@@ -61,6 +59,12 @@ it('stores no planted credential, and purges one that a later rule covers while 
   const fileContent = () =>
     ['', '-wal'].map((end) => readFileSync(`${product.databaseUrl.slice(5)}${end}`, 'latin1')).join()
 
+  // A first read sends nothing. The writes of a pause are stored together, so the first message has all of them.
+  await until('a live recording', async () => JSON.parse(await api('clusters/prod')).state === 'live')
+  await product.stop()
+  for (const value of ['early', late]) await client.put('/app/late').value(value)
+  for (const { key, value } of planted) await client.put(key).value(value)
+  await product.start()
   await until('a notification of the change', () => receiver.requests.some(({ body }) => body.includes(late)))
   const shown = await until('the planted keys to be shown', async () => {
     const text = await everythingShown()
