@@ -1,5 +1,6 @@
 import type { Change } from '../contract'
 import { operationPauseMs, splitIntoOperations } from '../core/cluster/operations'
+import { groupBy } from '../core/groupBy'
 
 /** Turns a list of changes into the entries that are displayed. Every change is in exactly one entry. */
 
@@ -24,13 +25,8 @@ const keyOf = (change: Change): string => change.key ?? change.keyBase64 ?? ''
 export const countObjects = (changes: readonly Change[]): number => new Set(changes.map(keyOf)).size
 
 function groupsOf<T>(items: readonly T[], idOf: (item: T) => string | undefined): T[][] {
-  const groups = new Map<string, T[]>()
-  for (const item of items) {
-    const id = idOf(item)
-    if (id === undefined) continue
-    const group = groups.get(id) ?? []
-    if (group.push(item) === 1) groups.set(id, group)
-  }
+  const groups = groupBy(items, idOf)
+  groups.delete(undefined)
   return [...groups.values()]
 }
 
