@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { clusterName, hexId, int64, time } from '../api/common'
+import { freshness } from './freshness'
 import { prometheusStatus } from './prometheus'
 import { unreadableResource } from './unreadable'
 
@@ -86,6 +87,7 @@ export const cluster = z.object({
   state: collectorState,
   error: z.string().nullable().describe('The current error, if any.'),
   since: time.describe('When the current state began.'),
+  freshness: freshness.optional(),
   asOf: time
     .optional()
     .describe(

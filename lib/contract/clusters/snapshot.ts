@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { int64, time } from '../api/common'
 import { profile } from '../applications/profile'
 import { alarm, backfill, clusterLabels, collectorState, foreignEndpoint, lastObserved, restriction } from './cluster'
+import { confirmations, outdatedResource } from './freshness'
 import { member, memberUrls } from './member'
 import { prometheusCursor, prometheusStatus } from './prometheus'
 import { unreadableResource } from './unreadable'
@@ -38,6 +39,10 @@ export const clusterSnapshot = z.object({
   lastSeen: z.array(z.object({ epoch: z.number().int(), at: time, revision: int64 })).optional(),
   /** The time of the last write of Kubernetes. Set only while it has stopped renewing its Leases. */
   writesStoppedAt: time.optional(),
+  /** The evidence from which `freshnessOf` answers. Each collector continues that of its predecessor. */
+  confirmed: confirmations.optional(),
+  /** The recorded resources that are known for less long than the other keys. */
+  outdatedResources: z.array(outdatedResource).optional(),
   backfill: backfill.optional(),
   /** Set while the collector is overloaded. Its next snapshot can then be late. */
   overloaded: z.boolean().optional(),

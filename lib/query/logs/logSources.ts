@@ -16,7 +16,7 @@ export async function logSources(scope: Scope, input: InputOf<'logSources'>): Pr
       return {
         ...source,
         isUnknownMember: names.length > 0 && source.member !== '' && !names.includes(source.member),
-        state: stateOf(row, scope.nowMs),
+        state: logSourceState(row, scope.nowMs),
         lastLineAt: timeOrNull(lastLineMs),
         updatedAt: timeOf(updatedMs),
       }
@@ -25,7 +25,7 @@ export async function logSources(scope: Scope, input: InputOf<'logSources'>): Pr
   }
 }
 
-function stateOf({ type, error, updatedMs }: LogSourceRow, nowMs: number): LogSource['state'] {
+export function logSourceState({ type, error, updatedMs }: LogSourceRow, nowMs: number): LogSource['state'] {
   if (type === 'push' || type === 'import') return 'received'
   if (nowMs - updatedMs > 2.5 * logSourceHeartbeatMs) return 'stopped'
   return error === null ? 'reading' : 'failing'

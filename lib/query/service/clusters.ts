@@ -1,8 +1,10 @@
 import {
   type Cluster,
+  type Freshness,
   type InputOf,
   type Member,
   memberListDeniedMessage,
+  outdatedParts,
   quorumOf,
   type ResponseOf,
   unscrapedMembersMessage,
@@ -13,12 +15,12 @@ import type { ClusterRow, EpochRow, GapRow } from '../../store/store'
 import { ifAllowed } from '../allClusters/selectClusters'
 import { contentsOf } from '../applications/contents'
 import { changeCoverage, rangeItem } from '../common/coverage'
+import { freshnessOf } from '../common/freshness'
 import { type RecordedSnapshot, snapshotOf, stalenessMessage } from '../common/recordedSnapshot'
 import { clusterOf, type Scope } from '../common/scope'
 import { backupOf } from '../members/backup'
 import { membersOf } from '../members/members'
 import { liveBytesOf, quotaForecast } from '../members/quota'
-import { freshnessOf } from './freshness'
 
 export async function listClusters(scope: Scope): Promise<ResponseOf<'clusters'>> {
   const rows = (await scope.reader.clusters()).filter(({ demo }) => !(demo && scope.demoStep))
@@ -54,6 +56,7 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
   const forecast = isReadable ? await ifAllowed(quotaForecast(scope.reader, row, sizes.quotaBytes, scope.nowMs)) : null
   const isFull = isReadable && lastSnapshot?.alarms.some(({ type }) => type === 'NOSPACE')
   const liveBytes = isFull ? await ifAllowed(liveBytesOf(scope.reader, row, scope.nowMs)) : null
+  const logSources = isReadable && lastSnapshot?.readsLog ? await ifAllowed(scope.reader.logSources(row)) : null
   const collector = collectorState(snapshot, staleness, epoch)
   return {
     name: row.name,
@@ -66,7 +69,7 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
     ...(lastSnapshot?.readsLog && { readsLog: true }),
     ...(lastSnapshot?.lastObserved && { lastObserved: lastSnapshot.lastObserved }),
     ...collector,
-    ...freshnessOf(row, snapshot, collector.state),
+    ...freshnessFields(freshnessOf(row, scope.nowMs, logSources ?? [])),
     leader: staleness === null ? (lastSnapshot?.leader ?? null) : null,
     raftTerm: lastSnapshot?.raftTerm ?? null,
     quorum: quorumOf(members, lastSnapshot?.healthy ?? null, isPartial),
@@ -105,6 +108,16 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
     ...(degraded.length > 0 && { degraded }),
     diverged: members.flatMap(({ id, name, agrees }) => (agrees === false ? [{ memberId: id, name }] : [])),
     ...(disputed.length > 0 && { disputed }),
+  }
+}
+
+/** `asOf` and `writesStopped` summarize `freshness` for the clients of earlier releases. */
+function freshnessFields(freshness: Freshness): Pick<Cluster, 'freshness' | 'asOf' | 'writesStopped'> {
+  const oldest = outdatedParts(freshness, 'objects').find(({ reason }) => reason !== 'unreadable')
+  return {
+    ...(Object.keys(freshness).length > 0 && { freshness }),
+    ...(oldest && { asOf: oldest.asOf }),
+    ...(freshness.kubernetes && !freshness.keys && { writesStopped: true }),
   }
 }
 

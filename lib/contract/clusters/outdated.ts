@@ -1,0 +1,70 @@
+import type { Freshness, Outdated, OutdatedResource } from './freshness'
+
+/** Looks up a part of the server's answer to "until when is this known?" (ADR 0074). */
+
+export const outdatedReasons = [
+  'not-recording',
+  'behind',
+  'writes-stopped',
+  'unreadable',
+  'not-observed',
+  'archived',
+] as const
+
+/**
+ * What a reader depends on:
+ * - `keys`: the recording as a whole. Stopped Kubernetes writes and single resources do not affect it.
+ * - `objects`: Kubernetes objects of any resource.
+ * - `workloads`: the resources from which the state of workloads is derived.
+ * - `resources`: these resources. The group of a built-in resource is optional, as in `deployments`.
+ */
+export type FreshnessInput =
+  | 'keys'
+  | 'objects'
+  | 'workloads'
+  | 'members'
+  | 'metrics'
+  | 'logs'
+  | { readonly resources: readonly string[]; readonly namespace?: string | null | undefined }
+
+export const workloadResources: readonly string[] = [
+  'deployments.apps',
+  'statefulsets.apps',
+  'daemonsets.apps',
+  'replicasets.apps',
+  'jobs.batch',
+  'cronjobs.batch',
+  'pods',
+  'nodes',
+]
+
+/** Returns the outdated parts that the inputs depend on, oldest first. */
+export function outdatedParts(
+  freshness: Freshness | undefined,
+  ...inputs: readonly FreshnessInput[]
+): (Outdated | OutdatedResource)[] {
+  const parts = new Set(inputs.flatMap((input) => partsOf(freshness ?? {}, input)))
+  return [...parts].filter((part) => part !== undefined).sort((a, b) => Date.parse(a.asOf) - Date.parse(b.asOf))
+}
+
+/** Returns the time until which all of the inputs are known, or null if none is outdated. */
+export function knownUntilMs(freshness: Freshness | undefined, ...inputs: readonly FreshnessInput[]): number | null {
+  const [oldest] = outdatedParts(freshness, ...inputs)
+  return oldest === undefined ? null : Date.parse(oldest.asOf)
+}
+
+function partsOf(freshness: Freshness, input: FreshnessInput): (Outdated | undefined)[] {
+  const { keys, kubernetes, resources = [] } = freshness
+  if (input === 'objects') return [keys, kubernetes, ...resources]
+  if (input === 'workloads') return partsOf(freshness, { resources: workloadResources })
+  if (typeof input === 'string') return [freshness[input]]
+  const isRead = ({ resource }: OutdatedResource) => {
+    const [name = '', namespace] = resource.split('/').reverse()
+    if (namespace !== undefined && input.namespace && namespace !== input.namespace) return false
+    return input.resources.some((wanted) => wanted === name || wanted === withoutBuiltInGroup(name))
+  }
+  return [keys, kubernetes, ...resources.filter(isRead)]
+}
+
+/** The etcd key of a built-in resource has no group. `nodes.longhorn.io` must not be taken for `nodes`. */
+const withoutBuiltInGroup = (name: string) => name.replace(/\.(\w+|(?!metrics\.)[\w.]+\.k8s\.io)$/, '')
