@@ -1,18 +1,19 @@
 import { once } from 'node:events'
-import type { Duplex } from 'node:stream'
+import type { Duplex, Readable } from 'node:stream'
 import { promisify } from 'node:util'
 import { gunzip } from 'node:zlib'
-import { type KubeContext, readKubeContext } from '../config/clusters/mergedKubeconfig'
+import type { KubeContext } from '../config/clusters/mergedKubeconfig'
 import type { KubernetesSettings } from '../config/settings'
 import { AppError, errorMessage } from '../core/errors'
 import type { JsonObject } from '../core/json/jsonObject'
 import { proxyFor } from '../core/outbound/proxyFor'
 import { sendRequest, viaProxy } from '../core/outbound/sendRequest'
 import { StatusError, transportFailure, withEntry } from './callFailure'
+import { ContextReader } from './contextReader'
 import type { PluginContext, PluginCredential } from './execPlugin'
 import { accountLogin, contextLogin, type Login, pluginOf } from './kubeconfig'
 import { parseJson } from './parseObject'
-import { credentialOf, dropCredential } from './pluginCredentials'
+import { credentialOf, dropCredential, noteOutcome } from './pluginCredentials'
 import { openPortForward, type PodPort } from './portForward'
 import { type ApiResponse, SharedConnections } from './sharedConnections'
 
@@ -21,7 +22,7 @@ export interface ApiClient {
   /** Resolves when the headers arrive. The caller must read or destroy the body. Rejects unless the status is 200. */
   open(path: string, query: SearchParams, signal: AbortSignal, accept?: string): Promise<ApiResponse>
   /** Returns the body as text. Rejects if it stalls or exceeds the size limit. */
-  text(path: string, query: SearchParams, signal: AbortSignal, accept?: string, onHeaders?: () => void): Promise<string>
+  text(path: string, query: SearchParams, signal: AbortSignal, accept?: string, onHeaders?: OnHeaders): Promise<string>
   json(path: string, query: SearchParams, signal: AbortSignal, accept?: string): Promise<JsonObject>
   /** Returns the text of `/metrics`. It is requested with compression, which makes it about twenty times smaller. */
   metrics(signal: AbortSignal): Promise<string>
@@ -31,13 +32,18 @@ export interface ApiClient {
   signIn(): Promise<void>
   /** The server URL. Null until the credentials have been read. */
   server(): string | null
+  /** Changes when the context gets another server or CA. Null until the credentials have been read. */
+  destination(): string | null
 }
+
+type OnHeaders = (response: ApiResponse) => void
 
 export type SearchParams = Readonly<Record<string, string>>
 
 interface Credentials extends Login {
   /** Null for the service account of a Pod. */
   readonly context: KubeContext | null
+  readonly kubeconfigVersion: string | undefined
   readonly fromPlugin: PluginCredential | null
   /** Null if each request needs its own connection. Newer credentials have their own connections. */
   readonly connections: SharedConnections | null
@@ -51,14 +57,17 @@ export interface ApiClientOptions extends PluginContext {
 
 export function createApiClient({ settings, ...pluginContext }: ApiClientOptions): ApiClient {
   const { clock, limits } = pluginContext
-  /** It is kept until it fails, so that a change of the current context does not redirect a working client. */
-  let context: KubeContext | null = null
+  const contexts = settings.kubeconfig ? new ContextReader(settings.kubeconfig, settings.context) : null
+  /** The open responses and port forwards. */
+  const streams = new Set<Readable>()
   let cached: Credentials | null = null
   let reading: Promise<Credentials> | null = null
   let server: string | null = null
+  let destination: string | null = null
 
   async function credentials(signal: AbortSignal): Promise<Credentials> {
-    if (cached !== null && clock.nowMs() < cached.validUntilMs) return cached
+    if (cached !== null && clock.nowMs() < cached.validUntilMs && cached.kubeconfigVersion === contexts?.version())
+      return cached
     reading ??= readCredentials().finally(() => {
       reading = null
     })
@@ -70,23 +79,32 @@ export function createApiClient({ settings, ...pluginContext }: ApiClientOptions
   }
 
   async function readCredentials(): Promise<Credentials> {
-    const list = settings.kubeconfig && { subject: 'The kubeconfig setting', path: settings.kubeconfig }
+    const kubeconfigVersion = contexts?.version()
     let fromPlugin: PluginCredential | null = null
     try {
-      context ??= list ? readKubeContext(list, '.', settings.context, 'The context setting') : null
-      const used = context
+      const used = contexts?.read() ?? null
       const plugin = used && pluginOf(used)
-      fromPlugin = plugin && (await credentialOf(plugin, pluginContext))
+      if (contexts && used && plugin) {
+        const signs = {
+          server: used.server.href,
+          kubeconfigVersion: contexts.version,
+          isReachable: () => isReachable(used),
+        }
+        fromPlugin = await credentialOf(plugin, pluginContext, signs)
+      }
       const login = await (used ? contextLogin(used, fromPlugin) : accountLogin(settings.accountRoot))
       const rereadMs = clock.nowMs() + limits.credentialKeepMs
+      // The old address may still respond, but what it sends no longer belongs to this context.
+      if (server !== login.server) for (const stream of streams) stream.destroy()
       server = login.server
+      destination = `${server} ${used ? (login.options.ca ?? '') : ''}`
       const validUntilMs = Math.min(rereadMs, fromPlugin?.renewAtMs ?? rereadMs)
       const isDirect = login.server.startsWith('https:') && !used?.cluster.fields['proxy-url'] && !proxyOf(used)
       const connections = isDirect ? new SharedConnections(login.options, cached?.connections) : null
-      cached = { ...login, context: used, fromPlugin, connections, validUntilMs }
+      cached = { ...login, context: used, kubeconfigVersion, fromPlugin, connections, validUntilMs }
       return cached
     } catch (error) {
-      context = null
+      contexts?.forget()
       dropCredential(fromPlugin)
       // Callers would take any other error for a failure of the one resource that they requested.
       throw new AppError('UNAUTHENTICATED', errorMessage(error), { cause: error })
@@ -98,22 +116,33 @@ export function createApiClient({ settings, ...pluginContext }: ApiClientOptions
     for (let attempt = 1; ; attempt++) {
       const used = await credentials(signal)
       try {
-        return await request(used)
+        const result = await request(used)
+        noteOutcome(used.fromPlugin, 'accepted')
+        return result
       } catch (error) {
         const code = error instanceof AppError ? error.code : null
         // The kubeconfig is also read again after a TLS error, because the user may be correcting its CA.
-        if (cached === used && (code === 'UNAUTHENTICATED' || code === 'TLS')) [cached, context] = [null, null]
+        if (cached === used && (code === 'UNAUTHENTICATED' || code === 'TLS')) {
+          cached = null
+          contexts?.forget()
+        }
+        if (code === 'UNAUTHENTICATED' && attempt > 1) noteOutcome(used.fromPlugin, 'rejected')
         if (code === 'UNAUTHENTICATED' && attempt === 1) dropCredential(used.fromPlugin)
-        else throw withEntry(error, used.context)
+        else throw withEntry(error, used.context, contexts?.problem)
       }
     }
+  }
+
+  function tracked<T extends Readable>(stream: T): T {
+    if (!stream.destroyed) streams.add(stream)
+    return stream.once('close', () => streams.delete(stream))
   }
 
   const open = (path: string, query: SearchParams, signal: AbortSignal, accept = 'application/json') =>
     authenticated(signal, async (used) => {
       const response = await send(used, path, query, signal, accept)
       const { statusCode: status = 0 } = response
-      if (status === 200) return response
+      if (status === 200) return tracked(response)
       throw new StatusError(path, status, await errorBodyOf(response), status === 429 ? retryAfterMs(response) : null)
     })
 
@@ -142,9 +171,9 @@ export function createApiClient({ settings, ...pluginContext }: ApiClientOptions
     }
   }
 
-  async function textOf(opening: Promise<ApiResponse>, onHeaders?: () => void): Promise<string> {
+  async function textOf(opening: Promise<ApiResponse>, onHeaders?: OnHeaders): Promise<string> {
     const response = await opening
-    onHeaders?.()
+    onHeaders?.(response)
     response.setTimeout(limits.responseTimeoutMs, () => response.destroy(new Error('the response stalled')))
     try {
       return await readBody(response, limits.responseBytes)
@@ -158,10 +187,11 @@ export function createApiClient({ settings, ...pluginContext }: ApiClientOptions
       const proxy = proxyOf(used.context)
       const options = { ...used.options, signal, headers: { ...used.options.headers, 'user-agent': 'etcdscope' } }
       const proxied = proxy && viaProxy(new URL(used.server), proxy, options)
-      return openPortForward(used.server, { ...options, ...proxied }, target)
+      return openPortForward(used.server, { ...options, ...proxied }, target).then(tracked)
     })
 
   return {
+    destination: () => destination,
     portForward,
     signIn: async () => void (await credentials(new AbortController().signal)),
     server: () => server,
@@ -178,6 +208,25 @@ export function createApiClient({ settings, ...pluginContext }: ApiClientOptions
       ),
     json: async (path, query, signal, accept) =>
       parseJson(await textOf(open(path, query, signal, accept)), `the response from ${path}`),
+  }
+}
+
+const reachableWithinMs = 5_000
+
+/** Sends a request without credentials. A rejection also shows that the server is reachable, but a gateway's error does not. */
+async function isReachable(context: KubeContext): Promise<boolean> {
+  try {
+    const { server, options } = await contextLogin({ ...context, user: null }, null)
+    const response = await sendRequest(new URL(`${server}/version`), {
+      ...options,
+      headers: { 'user-agent': 'etcdscope' },
+      signal: AbortSignal.timeout(reachableWithinMs),
+      proxy: proxyOf(context),
+    })
+    response.destroy()
+    return (response.statusCode ?? 0) < 500
+  } catch (error) {
+    return transportFailure(context.server.origin, error).code !== 'UNREACHABLE'
   }
 }
 

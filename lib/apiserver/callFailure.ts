@@ -1,4 +1,4 @@
-import type { KubeContext } from '../config/clusters/mergedKubeconfig'
+import { type KubeContext, usesSystemCa } from '../config/clusters/mergedKubeconfig'
 import { AppError, type ErrorCode, errorMessage, systemErrorCode } from '../core/errors'
 
 /** Converts request failures to errors with a short, actionable message. */
@@ -6,12 +6,16 @@ import { AppError, type ErrorCode, errorMessage, systemErrorCode } from '../core
 const tlsCodes =
   /^(ERR_TLS|ERR_SSL|CERT_|DEPTH_ZERO_SELF_SIGNED_CERT|SELF_SIGNED_CERT_IN_CHAIN|UNABLE_TO_|EPROTO|HOSTNAME_MISMATCH)/
 
+const unknownCaReasons: Readonly<Record<string, string>> = {
+  DEPTH_ZERO_SELF_SIGNED_CERT: 'its certificate is self-signed, and is not a trusted CA',
+  SELF_SIGNED_CERT_IN_CHAIN: 'its certificate is not signed by a trusted CA',
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: 'its certificate is not signed by a trusted CA',
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: 'its certificate is not signed by a trusted CA',
+}
+
 const tlsReasons: Readonly<Record<string, string>> = {
+  ...unknownCaReasons,
   CERT_HAS_EXPIRED: 'its certificate has expired',
-  DEPTH_ZERO_SELF_SIGNED_CERT: 'its certificate is self-signed and no CA is configured',
-  SELF_SIGNED_CERT_IN_CHAIN: 'its CA does not match the CA in the kubeconfig',
-  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: 'its certificate is not signed by the CA in the kubeconfig',
-  UNABLE_TO_VERIFY_LEAF_SIGNATURE: 'its certificate is not signed by the CA in the kubeconfig',
   ERR_TLS_CERT_ALTNAME_INVALID: 'its certificate does not match the host name',
 }
 
@@ -64,11 +68,18 @@ function statusText(path: string, status: number): [ErrorCode, string] {
 export const isDeniedOrMissing = (error: unknown) =>
   error instanceof AppError && (error.code === 'PERMISSION_DENIED' || error.code === 'NOT_FOUND')
 
+const missingCaAdvice =
+  "It names no CA. Set its certificate-authority, or start etcdscope with NODE_EXTRA_CA_CERTS set to the CA's file."
+
 /** Adds the entry of the kubeconfig that can correct a failure. `context` is null for a Pod's service account. */
-export function withEntry(error: unknown, context: KubeContext | null): unknown {
+export function withEntry(error: unknown, context: KubeContext | null, fileProblem?: string | null): unknown {
   if (!(error instanceof AppError)) return error
   const advised = (advice: string) => new AppError(error.code, `${error.message} ${advice}`, { cause: error.cause })
-  if (error.code === 'TLS' && context) return advised(`Check ${context.cluster.label}.`)
+  if (error.code === 'TLS' && context) {
+    const lacksCa = usesSystemCa(context.cluster) && systemErrorCode(error.cause) in unknownCaReasons
+    return advised(`Check ${context.cluster.label}.${lacksCa ? ` ${missingCaAdvice}` : ''}`)
+  }
+  if (error.code === 'UNREACHABLE' && error.cause && fileProblem) return advised(fileProblem)
   if (error.code === 'UNREACHABLE' && error.cause && context?.cluster.fields['proxy-url'])
     return advised(`It is reached through the proxy-url of ${context.cluster.label}.`)
   if (context?.user === null && ['UNAUTHENTICATED', 'PERMISSION_DENIED'].includes(error.code))

@@ -11,6 +11,7 @@ import { isJsonObject, type JsonObject } from '../core/json/jsonObject'
 import { logLine } from '../core/log'
 import { shortenError } from '../core/text/shortenError'
 import type { ApiLimits } from './limits'
+import { type Invocation, windowsCommand } from './windowsCommand'
 
 /** A credential plugin of a kubeconfig, as used by cloud providers and single sign-on. */
 export interface Plugin {
@@ -62,7 +63,8 @@ export const pluginError = ({ command, owner }: Plugin, detail: string): AppErro
 export async function runPlugin(plugin: Plugin, context: PluginContext): Promise<PluginCredential> {
   const { code, stdout, stderr } = await runProcess(plugin, context).catch((error: unknown) => {
     if (systemErrorCode(error) !== 'ENOENT') throw pluginError(plugin, `failed (${systemErrorCode(error)}).`)
-    const hint = plugin.installHint ?? hints[basename(plugin.command)] ?? 'Install it, or add its directory to PATH.'
+    const hint =
+      plugin.installHint ?? hints[basename(plugin.command, '.exe')] ?? 'Install it, or add its directory to PATH.'
     throw pluginError(plugin, `was not found (ENOENT). ${hint}`)
   })
   if (code !== 0) {
@@ -74,7 +76,9 @@ export async function runPlugin(plugin: Plugin, context: PluginContext): Promise
     )
     const outcome =
       code === null ? 'was stopped' : `failed: exit code ${code}${lastLine && `, "${shortenError(lastLine)}"`}`
-    const uncached = context.terminal ? '' : ' If it asks every time, stop etcdscope and run etcdscope connect again.'
+    const uncached = context.terminal
+      ? ''
+      : ' Then reload the dashboard. If it asks every time, stop etcdscope and run etcdscope connect again.'
     throw pluginError(plugin, `${outcome}. If it needs a sign-in, run kubectl with the same context.${uncached}`)
   }
   const status = statusOf(stdout)
@@ -105,7 +109,9 @@ async function runProcess(plugin: Plugin, { clock, limits, terminal }: PluginCon
   const interactive = terminal !== undefined && plugin.mayUseInput && isatty(0)
   const info = JSON.stringify({ kind: 'ExecCredential', apiVersion, spec: { cluster, interactive } })
   terminal?.progress(null)
-  const child = spawn(command, plugin.args, {
+  const invocation: Invocation = process.platform === 'win32' ? windowsCommand(plugin, process.env) : plugin
+  const child = spawn(invocation.command, invocation.args, {
+    windowsVerbatimArguments: invocation.isVerbatim,
     env: { ...process.env, ...plugin.env, KUBERNETES_EXEC_INFO: info },
     stdio: interactive ? ['inherit', 'pipe', 'inherit'] : ['ignore', 'pipe', 'pipe'],
   })

@@ -1,21 +1,32 @@
 import type { OutgoingHttpHeaders } from 'node:http'
 import type { RequestOptions } from 'node:https'
 import { isIP } from 'node:net'
-import { dirname, resolve } from 'node:path'
+import { dirname, resolve, sep } from 'node:path'
 import { unescape as percentDecoded } from 'node:querystring'
-import { createSecureContext } from 'node:tls'
-import { isEnabled, type KubeContext, type KubeEntry, skipsVerification } from '../config/clusters/mergedKubeconfig'
+import { createSecureContext, type SecureContext } from 'node:tls'
+import {
+  isEnabled,
+  type KubeContext,
+  type KubeEntry,
+  skipsVerification,
+  usesSystemCa,
+} from '../config/clusters/mergedKubeconfig'
 import { namedFileExists, readNamedFile, readTextFile } from '../config/file/namedFile'
 import { AppError, systemErrorCode } from '../core/errors'
 import { isJsonObject, type JsonObject } from '../core/json/jsonObject'
 import { bareHost } from '../core/outbound/proxyFor'
 import { tlsIdentity } from '../core/outbound/tlsIdentity'
+import { oidcTokenOf } from './authProvider'
 import type { Plugin, PluginCredential } from './execPlugin'
+import { systemCertificates } from './systemCertificates'
 
 /** The address of an API server, and the request options that reach it and authenticate to it. */
 export interface Login {
   readonly server: string
-  readonly options: Omit<RequestOptions, 'headers'> & { readonly headers?: OutgoingHttpHeaders }
+  readonly options: Omit<RequestOptions, 'headers'> & {
+    readonly headers?: OutgoingHttpHeaders
+    secureContext?: SecureContext
+  }
 }
 
 /** The library uses 70 MB, so it is loaded only if a cluster needs it. */
@@ -28,12 +39,13 @@ export async function accountLogin(root: string | undefined): Promise<Login> {
   return { server: config.getCurrentCluster()?.server ?? '', options }
 }
 
-/** Reads the files of a context, which rotate. The client library adds the proxy and an `auth-provider`. */
+/** Reads the files of a context, which rotate. The client library adds the proxy and a cloud's `auth-provider`. */
 export async function contextLogin(context: KubeContext, credential: PluginCredential | null): Promise<Login> {
   const { cluster, user, server: url } = context
   const server = url.origin + url.pathname.replace(/\/+$/, '')
   const serverName = textOf(cluster, 'tls-server-name') ?? bareHost(url.hostname)
   const base64 = (pem?: string | null) => (pem ? Buffer.from(pem).toString('base64') : undefined)
+  const token = credential?.token ?? tokenOf(user) ?? oidcTokenOf(context)
   const config = await newConfig()
   config.loadFromClusterAndUser(
     {
@@ -53,11 +65,10 @@ export async function contextLogin(context: KubeContext, credential: PluginCrede
       ...defined({
         certData: base64(credential?.cert) ?? dataOf(user, 'client-certificate'),
         keyData: base64(credential?.key) ?? dataOf(user, 'client-key'),
-        token: credential?.token ?? tokenOf(user),
+        token,
         username: textOf(user, 'username') ?? (percentDecoded(url.username) || undefined),
         password: textOf(user, 'password') ?? percentDecoded(url.password),
-        // The library keeps a refreshed OIDC token in this object.
-        authProvider: user?.fields['auth-provider'],
+        authProvider: token === undefined ? user?.fields['auth-provider'] : undefined,
       }),
     },
   )
@@ -68,8 +79,16 @@ export async function contextLogin(context: KubeContext, credential: PluginCrede
     headers: impersonationOf(user?.fields ?? {}),
   }
   await config.applyToHTTPSOptions(options).catch(unusable(`${cluster.label} with ${user?.label ?? 'no user'}`))
+  const ca = url.protocol === 'https:' && usesSystemCa(cluster) ? systemCertificates() : undefined
   try {
-    createSecureContext({ cert: options.cert, key: options.key })
+    const secureContext = createSecureContext({
+      cert: options.cert,
+      key: options.key,
+      ca,
+      allowPartialTrustChain: true,
+    })
+    // With the `ca` option, each connection would parse hundreds of certificates.
+    if (ca !== undefined) options.secureContext = secureContext
   } catch (error) {
     unusable(`the client certificate and key of ${user?.label}`)(error)
   }
@@ -130,7 +149,7 @@ export function pluginOf({ cluster, user }: KubeContext): Plugin | null {
     config: listOf(cluster.fields.extensions).find(({ name }) => name === execExtension)?.extension ?? null,
   })
   return {
-    command: command.includes('/') ? resolve(dirname(user.file), command) : command,
+    command: command.includes('/') || command.includes(sep) ? resolve(dirname(user.file), command) : command,
     args: [exec.args ?? []].flat().map(String),
     env: Object.fromEntries(listOf(exec.env).map(({ name, value }) => [String(name), String(value ?? '')])),
     apiVersion: exec.apiVersion,

@@ -12,7 +12,7 @@ export interface ApiLimits {
   readonly credentialMs: number
   /** A plugin is restarted after this long, because it does not notice a sign-in that happened elsewhere. */
   readonly pluginRunMs: number
-  /** The pause before a plugin is run again, if it failed or its credential was rejected. */
+  /** The first pause before a plugin is run again, if it failed or its credential was rejected. It then doubles. */
   readonly pluginRetryMs: number
   /** How long credentials are cached, as client-go does for token files. */
   readonly credentialKeepMs: number

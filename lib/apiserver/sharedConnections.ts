@@ -18,6 +18,8 @@ export interface ApiResponse extends Readable {
   readonly statusCode?: number | undefined
   readonly headers: IncomingHttpHeaders
   readonly complete: boolean
+  /** Identifies the connection. */
+  readonly socket: object
   /** Calls `onSilence` if nothing arrives for this long. */
   setTimeout(ms: number, onSilence: () => void): unknown
 }
@@ -219,7 +221,7 @@ class Connection {
         this.#isRetired = true
         onSilence()
       })
-    return Object.assign(body, { statusCode, headers: received, setTimeout })
+    return Object.assign(body, { statusCode, headers: received, setTimeout, socket: this.#socket })
   }
 
   /** An unused connection does not keep the process alive. */

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { join } from 'node:path'
+import { retryPlugins } from '../apiserver/pluginCredentials'
 import { followPrometheus } from '../archive/prometheus/followPrometheus'
 import { startCollector } from '../collector'
 import { ingestMethods } from '../collector/ingest/ingestMethods'
@@ -12,6 +13,7 @@ import { onCommit, openCollectorStores, type StoreWriter } from '../store'
 import { withAddressMasking } from './addressMasking'
 import { runChild } from './childEntry'
 import { receiveSettings } from './childSettings'
+import { onSignInRequest } from './connect/signInRequests'
 import { loadFingerprintKey } from './dataFolder'
 import { startTracing } from './startTracing'
 import { tuneV8 } from './tuneV8'
@@ -39,6 +41,7 @@ runChild(async (child) => {
   const clusters =
     demoEndpoints === null ? settings.clusters : [demoCluster(demoEndpoints, join(settings.dataDir, 'demo'))]
   if (child.signal.aborted) return stores.close().then(endTracing)
+  onSignInRequest(settings.dataDir, retryPlugins)
   const collector = startCollector({
     audit: (watched) => ({ store: withAddressMasking(watched, stores.audit), reader }),
     startPrometheus: (context) => followPrometheus(reader, context),

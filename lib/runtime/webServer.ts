@@ -12,6 +12,7 @@ import { createGuardedServer, type RequestHandler } from '../http/guardedServer'
 import type { HostPolicy } from '../http/hostPolicy'
 import type { RejectedBatches } from '../http/rejectedBatches'
 import { removePrefix, restorePrefix } from '../http/requestPrefix'
+import { requestSignIn } from './connect/signInRequests'
 import { listen } from './listen'
 import { untrustedProxyWarning } from './startupLines'
 import { createStaticFiles } from './staticFiles'
@@ -25,6 +26,7 @@ export interface WebServer {
 
 export interface WebServerOptions {
   readonly projectDir: string
+  readonly dataDir: string
   readonly host: string
   readonly port: number
   readonly portGiven: boolean
@@ -75,6 +77,7 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
       if (state !== undefined && !isEncodedJsonArray(String(state))) delete request.headers['next-router-state-tree']
       delete request.headers[streamPositionHeader]
       if (request.headers.accept?.includes('text/html')) {
+        void requestSignIn(options.dataDir)
         request.headers[streamPositionHeader] = await options.streamPosition().catch(() => '')
         // The browser now loads its scripts, before it sends any query. A handler that fails to load reports that itself.
         response.once('finish', () =>

@@ -38,7 +38,9 @@ export interface ApiInventory extends Served {
 /** Derives a cluster ID from the UID of the kube-system namespace. Returns null if that cannot be read. */
 export async function clusterIdOf(context: ReadContext): Promise<string | null> {
   try {
-    const { metadata } = parseJson(await readPage('/api/v1/namespaces/kube-system', {}, context), 'a Namespace')
+    // The UID never changes, so the cache can supply it. That also works while etcd is down.
+    const query = { resourceVersion: '0' }
+    const { metadata } = parseJson(await readPage('/api/v1/namespaces/kube-system', query, context), 'a Namespace')
     const uid = typeof metadata === 'object' && metadata !== null && 'uid' in metadata ? String(metadata.uid) : ''
     const digits = uid.toLowerCase().replaceAll('-', '').slice(0, 16)
     return /^[0-9a-f]{16}$/.test(digits) ? digits : null

@@ -1,10 +1,12 @@
-import { apiLimits, createApiClient, ResourceFailures, RestoredError } from '../../apiserver'
+import { apiLimits, createApiClient, HeadReader, ResourceFailures, RestoredError } from '../../apiserver'
 import { isClusterProblem } from '../../contract'
 import { earlierScope } from '../../core/cluster/recordingScope'
 import { unreadableSentences } from '../../format/unreadable'
 import type { RecordSource } from '../recording/recordSource'
 import { clusterIdOf, takeInventory, versionOf } from './apiInventory'
+import { ClusterGuard } from './clusterGuard'
 import { initialSnapshot } from './initialSnapshot'
+import { lacksRecordedObjects } from './lacksRecordedObjects'
 import type { ApiSourceOptions, SourceContext } from './sourceContext'
 import { watchSession } from './watchSession'
 
@@ -17,19 +19,29 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
     if (changed === undefined) return
     log(`${cluster.name}: ${unreadableSentences([changed]).join(' ')}`, isClusterProblem(changed) ? 'warn' : 'info')
   })
-  const source: SourceContext = { ...options, client, limits, failures }
   /**
    * After a scope change, the first list uses the last revision that the old scope recorded. That revision may have
    * expired, so it is tried only once. Later attempts list at the head.
    */
   let hasResumed = false
+  /** A user who is limited to namespaces cannot read the ID. Repeating that request would fill the audit log. */
+  let hasReadId = false
+  /** Where the last watch session found the recorded cluster. */
+  let watched: { readonly destination: string | null; readonly clusterId: string | null } | undefined
   return {
     async contact(signal) {
-      const context = { client, limits, clock, signal }
-      const inventory = await takeInventory(settings, context)
-      options.onHeadRead?.(inventory.head.candidates)
-      const head = inventory.head.latest
-      const clusterId = await clusterIdOf({ ...context, compareWith: inventory.head.read })
+      const unguarded = { client, limits, clock, signal }
+      const found = await takeInventory(settings, unguarded)
+      options.onHeadRead?.(found.head.candidates)
+      const head = found.head.latest
+      const destination = client.destination()
+      const readId = () => clusterIdOf({ ...unguarded, compareWith: found.head.read })
+      const guard = new ClusterGuard(client, async () => !hasReadId || (await readId()) === clusterId)
+      const clusterId = await readId()
+      hasReadId ||= clusterId !== null
+      const context = { ...unguarded, client: guard.client() }
+      const source: SourceContext = { ...options, client: context.client, limits, failures }
+      const inventory = { ...found, head: new HeadReader(found.head.candidates, context, head) }
       view.identified({ clusterId, version: await versionOf(client, signal), revision: head })
       return {
         clusterId,
@@ -44,13 +56,24 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
           return resumes ? { ...snapshot, gapReason: earlierScope } : snapshot
         },
         async *watch(cursor, until) {
+          const etcdClusterId = clusterId ?? cursor.etcdClusterId ?? 'unknown'
           try {
+            const before = watched ?? { destination, clusterId: cursor.etcdClusterId }
+            const isInDoubt = clusterId === null && (before.clusterId !== null || before.destination !== destination)
+            const isReplaced = isInDoubt && (await lacksRecordedObjects(source, inventory, cursor.epoch, context))
+            watched = { destination, clusterId }
+            if (isReplaced) {
+              const reason = 'the context leads to another cluster, which has none of the recorded objects'
+              yield { kind: 'restored', etcdClusterId, headRevision: head, reason }
+              return
+            }
             if (head < cursor.revision)
               throw new RestoredError(`the newest revision fell from ${cursor.revision} to ${head}`)
-            yield* watchSession(source, inventory, cursor, until)
+            yield* watchSession(source, inventory, cursor, AbortSignal.any([until, guard.signal]))
           } catch (error) {
+            // The next contact identifies the cluster.
+            if (guard.signal.aborted) return
             if (!(error instanceof RestoredError)) throw error
-            const etcdClusterId = clusterId ?? cursor.etcdClusterId ?? 'unknown'
             yield { kind: 'restored', etcdClusterId, headRevision: head, reason: error.reason }
           }
         },

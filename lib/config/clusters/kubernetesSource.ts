@@ -6,6 +6,7 @@ import type { Environment } from '../environment'
 import { localPath } from '../file/namedFile'
 import type { KubernetesSettings } from '../settings'
 import { kubeconfigPaths, readKubeContext } from './mergedKubeconfig'
+import { pinContext } from './pinnedContexts'
 
 /** The unvalidated API server settings of a cluster. `subject` returns a setting's name or location for errors. */
 export interface KubernetesInput {
@@ -42,9 +43,17 @@ export function kubernetesSource(
   if (kubeconfig !== null) {
     const { folder, isSaved } = configContext
     // Other tools remove contexts. That must stop only the recording of a saved cluster, not the startup.
-    if (!isSaved)
-      readKubeContext({ subject: subject('kubeconfig'), path: kubeconfig }, folder, written.context, subject('context'))
+    const context = isSaved
+      ? null
+      : readKubeContext(
+          { subject: subject('kubeconfig'), path: kubeconfig },
+          folder,
+          written.context,
+          subject('context'),
+        )
     const paths = kubeconfigPaths(kubeconfig, folder).map((path) => localPath(path, folder))
+    // A restarted collector gets the files as they were at startup, and so it pins the same context.
+    if (context !== null && written.context === null) pinContext(paths.join(delimiter), context.name)
     return { kubeconfig: paths.join(delimiter), context: written.context, ...quota }
   }
   if (written.context !== null) {

@@ -17,6 +17,7 @@ export interface KubeEntry {
 }
 
 export interface KubeContext {
+  readonly name: string
   readonly context: KubeEntry
   readonly cluster: KubeEntry
   /** Null means anonymous access. */
@@ -75,6 +76,8 @@ export function readKubeContext(list: NamedFile, folder: string, name: string | 
   const { subject, path } = list
   const merged = readKubeconfig(list, folder)
   const wanted = name ?? merged.current
+  if (merged.context.size === 0 && wanted === '')
+    throw badSetting(subject, `${subject} points to ${path}, which defines no context.`)
   if (wanted === '')
     throw badSetting(
       subject,
@@ -103,9 +106,14 @@ export function readKubeContext(list: NamedFile, folder: string, name: string | 
   const server = new URL(address)
   // kubectl sends no credentials without TLS. Here, insecure-skip-tls-verify permits that.
   const hasUser = context.fields.user && (server.protocol === 'https:' || skipsVerification(cluster))
-  return { context, cluster, server, user: hasUser ? referenced('user') : null }
+  return { name: wanted, context, cluster, server, user: hasUser ? referenced('user') : null }
 }
 
 /** kubectl reads YAML 1.1, in which `yes` and `on` are also true. */
 export const isEnabled = (value: unknown): boolean => /^(true|yes|y|on)$/i.test(String(value))
+/** As in kubectl, a CA in the kubeconfig replaces those of the system. */
+export const usesSystemCa = (cluster: KubeEntry): boolean =>
+  !cluster.fields['certificate-authority'] &&
+  !cluster.fields['certificate-authority-data'] &&
+  !skipsVerification(cluster)
 export const skipsVerification = ({ fields }: KubeEntry): boolean => isEnabled(fields['insecure-skip-tls-verify'])

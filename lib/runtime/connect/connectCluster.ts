@@ -10,6 +10,7 @@ import type { ConnectResponse } from '../../contract'
 import { badRequest } from '../../core/errors'
 import { findEtcdSources } from './findEtcdSources'
 import { readSaved, writeSaved } from './savedFile'
+import { requestSignIn } from './signInRequests'
 import { clusterOfEntry, type EntryOptions, testConnection } from './testConnection'
 
 export interface ConnectOptions extends EntryOptions {
@@ -35,6 +36,7 @@ export async function connectCluster(
   const name = chooseName(wanted, saved, options)
   const cluster = clusterOfEntry({ name, ...wanted }, options)
   const { failures, context } = await testConnection(cluster, options.terminal)
+  await requestSignIn(dataDir)
   const { kubernetes, endpoints, metricsUrls } = cluster
   const isDirect = endpoints.length > 0
   const sources = kubernetes && !isDirect && !options.apiOnly ? await findEtcdSources(kubernetes, metricsUrls) : null

@@ -16,18 +16,18 @@ const instance = z.object({
 })
 type Instance = z.infer<typeof instance>
 
-const pathIn = (dataDir: string) => join(dataDir, 'instance.json')
+export const instancePath = (dataDir: string) => join(dataDir, 'instance.json')
 
 /** Returns a function that withdraws the announcement. */
 export function announceInstance(dataDir: string, own: Instance): () => Promise<void> {
-  writeFileSync(pathIn(dataDir), JSON.stringify({ ...own, pid: process.pid }), { mode: 0o600 })
-  return async () => rmSync(pathIn(dataDir), { force: true })
+  writeFileSync(instancePath(dataDir), JSON.stringify({ ...own, pid: process.pid }), { mode: 0o600 })
+  return async () => rmSync(instancePath(dataDir), { force: true })
 }
 
 /** Returns null unless the process and its port still exist, because a crash leaves the file behind. */
 export async function runningInstance(dataDir: string): Promise<Instance | null> {
   try {
-    const found = instance.extend({ pid: z.number() }).parse(JSON.parse(readFileSync(pathIn(dataDir), 'utf8')))
+    const found = instance.extend({ pid: z.number() }).parse(JSON.parse(readFileSync(instancePath(dataDir), 'utf8')))
     process.kill(found.pid, 0)
     const socket = connect(Number(found.url.split(':').at(-1)), bareHost(new URL(found.url).hostname))
     await once(socket, 'connect', { signal: AbortSignal.timeout(2_000) }).finally(() => socket.destroy())

@@ -4,7 +4,7 @@ import path from 'node:path'
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { Plugin } from '@/lib/apiserver/execPlugin'
 import { apiLimits as limits } from '@/lib/apiserver/limits'
-import { credentialOf, dropCredential } from '@/lib/apiserver/pluginCredentials'
+import { credentialOf, dropCredential, noteOutcome, retryPlugins } from '@/lib/apiserver/pluginCredentials'
 import { FakeClock } from '../../support/fakes/fakeClock'
 import { until } from '../../support/until'
 
@@ -130,6 +130,25 @@ describe('a plugin that fails', () => {
     await expect(get(wanted)).rejects.toThrow('run kubectl')
     await clock.advance(limits.pluginRetryMs)
     expect(await get(wanted)).toMatchObject({ token: 'a-token' })
+  })
+
+  it.each([
+    ['fails', 'exit 1'],
+    ['returns a rejected token', print()],
+  ])('doubles its pause if it %s, and runs early on request', async (_, script) => {
+    const wanted = plugin(script)
+    const useAfter = async (ms: number) => {
+      await clock.advance(ms)
+      const credential = await get(wanted).catch(() => null)
+      dropCredential(credential)
+      noteOutcome(credential, 'rejected')
+      return runs()
+    }
+    const counts = []
+    for (const ms of [0, 4_999, 1, 9_999, 1, 19_999, 1, 5_000]) counts.push(await useAfter(ms))
+    expect(counts).toEqual([1, 1, 2, 2, 3, 3, 4, 4])
+    retryPlugins()
+    expect([await useAfter(0), await useAfter(60_000)]).toEqual([5, 5])
   })
 
   it('suggests what to install if it is missing', async () => {

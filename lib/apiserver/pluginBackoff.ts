@@ -1,0 +1,81 @@
+/** Decides when a failing credential plugin runs again. Each run can open a browser tab (ADR 0083). */
+
+/** What a client can tell about its connection while it has no credential. */
+export interface RetrySigns {
+  readonly server: string
+  readonly kubeconfigVersion: () => string
+  /** Never rejects. */
+  readonly isReachable: () => Promise<boolean>
+}
+
+const longestDesktopPauseMs = 3 * 3_600_000
+const longestServerPauseMs = 4 * 60_000
+const wakeCheckMs = 2_000
+/** A timer that is this late shows that the machine has slept. */
+const sleptAfterMs = 60_000
+
+const isDesktop = () =>
+  ['darwin', 'win32'].includes(process.platform) ||
+  ['DISPLAY', 'WAYLAND_DISPLAY', 'WSL_DISTRO_NAME', 'BROWSER'].some((name) => process.env[name])
+
+export class PluginBackoff {
+  #failures = 0
+  #isRequested = false
+  #hasKubeconfigChanged = () => false
+  readonly #servers = new Map<string, { isReachable: boolean; probeAtMs: number }>()
+  #wakeTimer: NodeJS.Timeout | undefined
+
+  /** The time from the end of the last run to the next one. Nothing makes it shorter than `firstMs`. */
+  pauseMs(firstMs: number): number {
+    if (this.#failures === 0 || firstMs === 0 || this.#isRequested || this.#hasKubeconfigChanged()) return firstMs
+    return Math.min(firstMs * 2 ** (this.#failures - 1), isDesktop() ? longestDesktopPauseMs : longestServerPauseMs)
+  }
+
+  /** Allows one early run. If that fails too, the pauses continue to grow. */
+  request(): void {
+    this.#isRequested = true
+  }
+
+  started(): void {
+    this.#isRequested = false
+  }
+
+  failed(signs: RetrySigns | undefined): void {
+    this.#failures++
+    // The version is read after the run, because some plugins write to the kubeconfig themselves.
+    const version = signs?.kubeconfigVersion()
+    this.#hasKubeconfigChanged = () => signs?.kubeconfigVersion() !== version
+    this.#wakeTimer ??= this.#watchForWaking()
+  }
+
+  reset(): void {
+    this.#failures = 0
+    this.#servers.clear()
+    clearInterval(this.#wakeTimer)
+    this.#wakeTimer = undefined
+  }
+
+  /** Requests a run if the API server has become reachable, because the identity provider often needs the same VPN. */
+  async probe(signs: RetrySigns, nowMs: number, intervalMs: number): Promise<void> {
+    const server = this.#servers.get(signs.server) ?? { isReachable: true, probeAtMs: nowMs }
+    if (nowMs < server.probeAtMs) return
+    this.#servers.set(signs.server, server)
+    server.probeAtMs = Number.POSITIVE_INFINITY
+    const isReachable = await signs.isReachable()
+    if (isReachable && !server.isReachable) this.request()
+    Object.assign(server, { isReachable, probeAtMs: nowMs + intervalMs })
+  }
+
+  /** It uses the system's time and timer, which show every kind of sleep at once and keep no command from exiting. */
+  #watchForWaking(): NodeJS.Timeout {
+    let lastMs = Date.now()
+    return setInterval(() => {
+      const hasSlept = Date.now() - lastMs > sleptAfterMs
+      lastMs = Date.now()
+      if (!hasSlept) return
+      this.request()
+      // That run can come before the network is back, and no probe may have seen the network down.
+      for (const server of this.#servers.values()) server.isReachable = false
+    }, wakeCheckMs).unref()
+  }
+}
