@@ -66,7 +66,8 @@ it('labels the data as generated, and summarizes the most severe problem', async
 it('leads a root cause with its change, and links only the object', async () => {
   const { page } = await showPage('/c/demo/overview')
   const cause = page.locator('.problems-cause').filter({ hasText: 'checkout-config' })
-  expect(await cause.innerText()).toMatch(/^Root cause: key PAYMENTS_URL removed.*by ben@shop\.example$/s)
+  // The first search for problems can end before the collector has matched the audit log. A later one finds the author.
+  await expect.poll(() => cause.innerText()).toMatch(/^Root cause: key PAYMENTS_URL removed.*by ben@shop\.example$/s)
   expect(await cause.getByRole('link').allInnerTexts()).toEqual(['ConfigMap shop/checkout-config'])
 })
 
