@@ -43,6 +43,14 @@ async function runQuickTier() {
   return [await runFiles('quick', files.filter(isQuick))]
 }
 
+/** Runs every file. The replays use the CPU time that the other tests leave while they wait (ADR 0067). */
+function runAll() {
+  const replays = listTestFiles().filter(({ tags }) => tags.includes('replay'))
+  const env = { ETCDSCOPE_TEST_BACKGROUND: '1', VITEST_MAX_WORKERS: '1' }
+  const others = listTestFiles().filter(({ tags }) => !tags.includes('replay'))
+  return Promise.all([runFiles('all', others), runFiles('replays', replays, { env })])
+}
+
 /** Runs the suites with real programs on a machine that is overloaded on purpose. It does not gate a release. */
 async function runUnderLoad() {
   await prepare({ webUi: true })
@@ -82,8 +90,7 @@ const scripts = {
   systems: async () => [await runSuites(['systems'], { args })],
   acceptance: async () => [await runSuites(allSuites, { args, isLong: true })],
   async test() {
-    if (args.join() === '--all')
-      return afterChecks(checkAndBuild, async () => [await runSuites(allSuites, { name: 'all' })])
+    if (args.join() === '--all') return afterChecks(checkAndBuild, runAll)
     if (args.length > 0) return [await runSuites(allSuites, { args })]
     return afterChecks(checkAndBuild, runQuickTier)
   },

@@ -14,6 +14,8 @@ export async function serveSamples(series: readonly PrometheusSeries[]) {
       JSON.stringify(result === null ? { error: `Unsupported: ${form.get('query')}` } : { data: { result } }),
     )
   })
+  // On a busy machine, the server could otherwise close an idle connection just as the client reuses it.
+  server.keepAliveTimeout = 0
   await once(server.listen(0, '127.0.0.1'), 'listening')
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, close: () => void server.close() }
 }

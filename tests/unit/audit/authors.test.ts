@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { openClusterView } from '@/lib/alerts/evaluation/clusterView'
 import { ruleDependencies } from '@/lib/alerts/evaluation/dependencies'

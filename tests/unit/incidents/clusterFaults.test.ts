@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag replay
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag replay
 
 import path from 'node:path'
 import { expect, it } from 'vitest'

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag replay
 
 import { afterAll, expect, it } from 'vitest'
 import { createLogParser } from '@/lib/logs/parse/logParser'

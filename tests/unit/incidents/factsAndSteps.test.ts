@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag replay
 
 import { afterAll, describe, expect, it } from 'vitest'
 import { factsOf } from '@/lib/incidents/facts/factsOf'

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag replay
 
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

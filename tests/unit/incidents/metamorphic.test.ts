@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag replay
 
 import { readFileSync } from 'node:fs'
 import { afterAll, describe, expect, it } from 'vitest'

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag replay
 
 import { afterAll, describe, expect, it } from 'vitest'
 import { builtInRules } from '@/lib/alerts/builtin'

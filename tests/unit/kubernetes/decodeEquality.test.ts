@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag replay
 
 import { describe, expect, it } from 'vitest'
 import { presentValue } from '@/lib/kubernetes'

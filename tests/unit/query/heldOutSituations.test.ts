@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag replay
 
 import { expect, it } from 'vitest'
 import { openSituations } from '../../support/history/recordedSituations'

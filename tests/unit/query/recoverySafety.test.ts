@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { execFileSync } from 'node:child_process'
 import { expect, it } from 'vitest'
 import { distributionIds } from '@/lib/contract'

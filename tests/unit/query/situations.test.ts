@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag replay
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { limitedReader } from '@/lib/access/limitedReader'
