@@ -37,10 +37,13 @@ export function identityOfHeaders(headers: Headers, { groupsHeader, emailHeader 
   return { groups, hasGroupOverage: false, email, domain: domainOf(email) }
 }
 
-/** Entra ID sends `xms_edov` instead of `email_verified`. Some providers send the value as a string. */
+/** Some providers send a Boolean claim as a string, and Entra ID can send "1". */
+const trueValues: ReadonlySet<unknown> = new Set([true, 'true', '1'])
+
+/** Entra ID sends `xms_edov` instead of `email_verified`. */
 function hasVerifiedEmail({ email, email_verified, xms_edov }: Claims): boolean {
   const verified = email_verified ?? xms_edov
-  return typeof email === 'string' && (verified === true || verified === 'true')
+  return typeof email === 'string' && trueValues.has(verified)
 }
 
 /** Entra ID replaces more than 200 groups with a reference to Microsoft Graph. */

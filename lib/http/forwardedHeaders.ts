@@ -5,14 +5,17 @@ import proxyaddr from 'proxy-addr'
 /**
  * Normalizes a request's headers so that later code can trust them. `Host` becomes the name that the user entered,
  * `X-Forwarded-For` the client's address and `X-Forwarded-Proto` its scheme. Forwarded headers and `identityHeaders`
- * are only accepted from trusted proxies, because any client can send them.
+ * are only accepted from trusted proxies, because any client can send them. A request for the host of an HTTPS external
+ * URL counts as HTTPS from any peer, because that scheme comes from the configuration.
  */
 export function createForwardedHeaders({
   trustedProxies,
+  externalUrls = [],
   identityHeaders = [],
   onUntrustedProxy = () => {},
 }: {
   trustedProxies: readonly string[]
+  externalUrls?: readonly string[]
   identityHeaders?: readonly string[]
   /** Called once, for the first forwarded request from an untrusted address. */
   onUntrustedProxy?: (address: string) => void
@@ -20,6 +23,7 @@ export function createForwardedHeaders({
   let hasWarned = false
   const isTrusted = proxyaddr.compile([...trustedProxies])
   const identityHeaderNames = new Set(identityHeaders.map((name) => name.toLowerCase()))
+  const httpsHosts = httpsHostsOf(externalUrls)
   return (request) => {
     const { headers } = request
     // A socket that listens on `::` reports an IPv4 client as an IPv4-mapped IPv6 address.
@@ -40,8 +44,28 @@ export function createForwardedHeaders({
     headers['x-forwarded-proto'] =
       (scheme ?? ('encrypted' in request.socket ? 'https' : 'http')) === 'https' ? 'https' : 'http'
     if (host !== undefined) headers.host = host
+    const httpsHost = httpsHosts.get(headers.host?.toLowerCase() ?? '')
+    if (httpsHost !== undefined) {
+      headers.host = httpsHost
+      headers['x-forwarded-proto'] = 'https'
+    }
     if (headers.host !== undefined) headers['x-forwarded-host'] = headers.host
   }
+}
+
+/**
+ * Maps each Host header that implies HTTPS to the host as its URL has it, because a redirect URI must match exactly.
+ * A host that is also configured with HTTP implies nothing.
+ */
+function httpsHostsOf(externalUrls: readonly string[]): ReadonlyMap<string, string> {
+  const urls = externalUrls.map((url) => new URL(url))
+  const hosts = new Map<string, string>()
+  for (const { host, port } of urls.filter(({ protocol }) => protocol === 'https:')) {
+    hosts.set(host, host)
+    if (port === '') hosts.set(`${host}:443`, host)
+  }
+  for (const { host } of urls.filter(({ protocol }) => protocol === 'http:')) hosts.delete(host)
+  return hosts
 }
 
 /** Returns the first value of a forwarded header. It describes the client, because each proxy appends its value. */
