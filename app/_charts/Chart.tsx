@@ -88,6 +88,7 @@ function Plot(props: ChartProps & { readonly onEnlarge?: () => void }) {
   )
   const description = useMemo(() => describeSeries(series, unit), [series, unit])
   const box = kind === 'stacked' || kind === 'bars'
+  const bars = kind === 'bars' ? prepared.lines.flatMap(({ points }) => points.filter(({ y }) => (y ?? 0) > 0)) : []
   const hasHead = kind === 'step' && heightPx >= 100 && (props.bands !== undefined || props.markTags === true)
   return (
     <div className="plot" data-track={track !== undefined}>
@@ -112,7 +113,7 @@ function Plot(props: ChartProps & { readonly onEnlarge?: () => void }) {
       >
         <div className="plot-measure" ref={ref} />
         {props.bands !== undefined && <BandLayer bands={joinBands(props.bands, scale, widthPx)} widthPx={widthPx} />}
-        <GapLayer widthPx={widthPx} />
+        <GapLayer widthPx={widthPx} bars={bars.map(({ x }) => x)} />
         <MarkLayer
           widthPx={widthPx}
           isStorage={props.isStorage}

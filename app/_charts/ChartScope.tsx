@@ -4,6 +4,7 @@ import { createContext, type ReactNode, useCallback, useContext, useMemo, useSta
 import type { TimeSpan } from '@/lib/core/time/timeSpan'
 import { useCluster } from '../_client/queries'
 import { useRange } from '../_client/range'
+import { toServerMs } from '../_client/serverClock'
 import { doubled, MIN_SPAN_MS } from '../_client/urlState'
 import { useRevisionsAt } from '../_client/useRevisions'
 import { historyGaps } from './prepareGaps'
@@ -85,7 +86,8 @@ export function ChartScope({ cluster, span: given, marks = noMarks, gaps, childr
 export function MovesWithData({ updatedAtMs, children }: { updatedAtMs: number; children: ReactNode }) {
   const scope = useChartScope()
   const { state, nowMs, following, axis } = useRange()
-  const trigger = following && axis === 'time' ? Math.floor(Math.max(0, nowMs - updatedAtMs) / 60_000) : scope
+  const trigger =
+    following && axis === 'time' ? Math.floor(Math.max(0, nowMs - toServerMs(updatedAtMs)) / 60_000) : scope
   const held = useMemo(() => scope, [updatedAtMs, state, trigger, scope.marks, scope.gaps.length])
   return <ScopeContext value={held}>{children}</ScopeContext>
 }

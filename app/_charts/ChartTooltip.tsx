@@ -2,6 +2,7 @@
 
 import type { ReactNode } from 'react'
 import { formatTimestamp } from '../_client/format'
+import { serverNowMs } from '../_client/serverClock'
 import { useDebouncedRevision } from '../_client/useRevisions'
 import { Revision } from '../_ui/Figures'
 import { useChartScope } from './ChartScope'
@@ -22,7 +23,7 @@ export function ChartTooltip({ rows }: { rows: (ms: number) => ReactNode }) {
   return (
     <div role="tooltip" className="plot-tooltip" style={{ left: `${position * 100}%` }} data-flipped={position > 0.5}>
       <p>
-        <b>{formatTimestamp(ms, Date.now())}</b>
+        <b>{formatTimestamp(ms, serverNowMs())}</b>
         {revision !== null && (
           <small>
             revision <Revision value={revision} />

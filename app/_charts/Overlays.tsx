@@ -16,12 +16,18 @@ const percent = (position: number) => `${position * 100}%`
 const LABEL_MIN_PX = 150
 
 export function gapLabel(gap: ChartGap, nowMs: number): string {
-  if (gap.kind === 'before') return `${gap.reason}, ${formatTimestamp(gap.toMs, nowMs)}`
+  if (gap.kind === 'before') return `${gap.reason}, ${formatTimestamp(gap.boundaryMs ?? gap.toMs, nowMs)}`
   const length = formatDuration(gap.toMs - gap.fromMs)
   return `Not recorded ${formatTimestamp(gap.fromMs, nowMs)} to ${formatTimestamp(gap.toMs, nowMs)}, ${length}: ${gap.reason}`
 }
 
-export function GapLayer({ widthPx = 0 }: { widthPx?: number }) {
+interface GapLayerProps {
+  readonly widthPx?: number
+  /** The positions at which bars begin. A bar can begin inside a gap, and the gap's label must not cover it. */
+  readonly bars?: readonly number[]
+}
+
+export function GapLayer({ widthPx = 0, bars = [] }: GapLayerProps) {
   const { gaps, scale } = useChartScope()
   return (
     <>
@@ -29,6 +35,7 @@ export function GapLayer({ widthPx = 0 }: { widthPx?: number }) {
         const from = Math.max(0, scale.positionOf(gap.fromMs))
         const to = Math.min(1, scale.positionOf(gap.toMs))
         if (to <= 0 || from >= 1 || to < from) return null
+        const freePx = (Math.min(to, ...bars.filter((start) => start >= from)) - from) * widthPx
         const label = gapLabel(gap, scale.span.toMs)
         return (
           <div
@@ -40,7 +47,11 @@ export function GapLayer({ widthPx = 0 }: { widthPx?: number }) {
             title={label}
             style={{ left: percent(from), width: `max(3px, ${percent(to - from)})` }}
           >
-            {(to - from) * widthPx > LABEL_MIN_PX && <span className="plot-gap-label">{gap.reason}</span>}
+            {freePx > LABEL_MIN_PX && (
+              <div className="plot-gap-free" style={{ width: freePx }}>
+                <span className="plot-gap-label">{gap.reason}</span>
+              </div>
+            )}
           </div>
         )
       })}

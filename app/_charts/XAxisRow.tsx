@@ -19,8 +19,8 @@ export function XAxisRow() {
   return (
     <div className="plot-x" ref={ref}>
       {width > 0 &&
-        scale.ticks(count).map(({ position, label, revision }) => (
-          <span key={label} data-edge={edge(position)} style={{ left: `${position * 100}%` }}>
+        scale.ticks(count).map(({ ms, position, label, revision }) => (
+          <span key={revision ?? ms} data-edge={edge(position)} style={{ left: `${position * 100}%` }}>
             {revision === null ? label : <span className="rev">{revision}</span>}
           </span>
         ))}

@@ -1,5 +1,6 @@
 'use client'
 
+import { serverNowMs } from '../_client/serverClock'
 import { Button, IconButton } from '../_ui/Button'
 import { useChartScope } from './ChartScope'
 
@@ -17,7 +18,7 @@ export function ZoomButtons() {
           <IconButton
             icon="right"
             label="Move the range forward"
-            onClick={() => shift(Math.max(0, Math.min(halfMs, Date.now() - toMs)))}
+            onClick={() => shift(Math.max(0, Math.min(halfMs, serverNowMs() - toMs)))}
           />
           <Button onClick={() => zoomTo(null)}>Reset zoom</Button>
         </>

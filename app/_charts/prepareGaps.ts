@@ -3,6 +3,7 @@ import { gapsWithin } from '@/lib/contract/plain'
 import type { TimeSpan } from '@/lib/core/time/timeSpan'
 import { noDataSince } from '@/lib/format/clusterHealth'
 import { recordedSince } from '@/lib/format/clusterStatus'
+import { serverNowMs } from '../_client/serverClock'
 import type { ChartGap } from './prepareSeries'
 
 const isOfWorkloads = (keyPrefix: string) =>
@@ -37,10 +38,13 @@ export function historyGaps(
 function openGap(cluster: Cluster, span: TimeSpan): readonly ChartGap[] {
   const fromMs = Math.max(span.fromMs, Date.parse(cluster.since))
   if (fromMs >= span.toMs) return []
-  if (cluster.state === 'archived')
-    return [{ fromMs, toMs: span.toMs, reason: 'The archive ends here', kind: 'before' }]
+  if (cluster.state === 'archived') {
+    const boundaryMs = Date.parse(cluster.since)
+    const reason = `The archive ends ${boundaryMs < span.fromMs ? 'before this range' : 'here'}`
+    return [{ fromMs, toMs: span.toMs, reason, kind: 'before', boundaryMs }]
+  }
   if (cluster.state !== 'reconnecting' && cluster.state !== 'stopped') return []
-  const reason = noDataSince(cluster, Date.now()) ?? `Not recorded yet: ${cluster.error ?? cluster.state}`
+  const reason = noDataSince(cluster, serverNowMs()) ?? `Not recorded yet: ${cluster.error ?? cluster.state}`
   return [{ fromMs, toMs: span.toMs, reason }]
 }
 
@@ -49,6 +53,11 @@ function gapBeforeHistory(cluster: Cluster, span: TimeSpan): readonly ChartGap[]
   if (since === null) return []
   const firstMs = Date.parse(since)
   if (firstMs <= span.fromMs) return []
-  const reason = cluster.epoch > 1 ? `Epoch ${cluster.epoch} begins here` : 'Recording starts here'
-  return [{ fromMs: span.fromMs, toMs: Math.min(firstMs, span.toMs), reason, kind: 'before' }]
+  return [gapBeforeStart(span, firstMs, cluster.epoch > 1 ? `Epoch ${cluster.epoch} begins` : undefined)]
+}
+
+/** Returns the part of a span that precedes the start of the recording. */
+export function gapBeforeStart({ fromMs, toMs }: TimeSpan, startMs: number, event = 'Recording starts'): ChartGap {
+  if (startMs <= toMs) return { fromMs, toMs: startMs, reason: `${event} here`, kind: 'before' }
+  return { fromMs, toMs, reason: `${event} after this range`, kind: 'before', boundaryMs: startMs }
 }

@@ -32,6 +32,8 @@ export interface ChartGap {
   readonly reason: string
   /** `before` marks time outside the recording. No data is missing there, so it is not hatched. */
   readonly kind?: 'before' | undefined
+  /** The time at which the recording starts or ends, if that is not `toMs`. */
+  readonly boundaryMs?: number
 }
 
 export interface ChartRow {

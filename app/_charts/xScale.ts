@@ -1,5 +1,5 @@
 import type { TimeSpan } from '@/lib/core/time/timeSpan'
-import { formatClock, formatClockShort, formatDay, zoneOffsetMs } from '../_client/format'
+import { formatClock, formatClockShort, formatDay, isRepeatedTime, zoneOffsetMs } from '../_client/format'
 import type { Axis } from '../_client/urlState'
 
 /**
@@ -27,7 +27,7 @@ export interface XScale {
   /** The result is outside 0 to 1 for times outside the span. */
   readonly positionOf: (ms: number) => number
   readonly msAt: (position: number) => number
-  /** Returns ticks at round values, left to right. The step between them is at least 1/`count` of the axis. */
+  /** Returns ticks at round values, left to right. They divide the axis into about `count` parts at most. */
   readonly ticks: (count: number) => readonly XTick[]
 }
 
@@ -50,12 +50,36 @@ export function roundTimes(
   count: number,
 ): { readonly stepMs: number; readonly times: readonly number[] } {
   const stepMs = stepFor(span.toMs - span.fromMs, count)
-  // Steps of hours and days are aligned to the chosen time zone.
-  const zoneMs = stepMs >= HOUR ? zoneOffsetMs(span.fromMs) : 0
+  return { stepMs, times: timesAtStep(span, stepMs) }
+}
+
+/** Steps of hours and days are aligned to the chosen time zone, whose offset can change within the span. */
+function timesAtStep({ fromMs, toMs }: TimeSpan, stepMs: number): readonly number[] {
+  const zoneMs = stepMs >= HOUR ? zoneOffsetMs(fromMs) : 0
   const times: number[] = []
-  for (let ms = Math.ceil((span.fromMs + zoneMs) / stepMs) * stepMs - zoneMs; ms <= span.toMs; ms += stepMs)
-    times.push(ms)
-  return { stepMs, times }
+  for (
+    let wallMs = Math.ceil((fromMs + zoneMs) / stepMs) * stepMs;
+    wallMs - zoneMs <= toMs + stepMs;
+    wallMs += stepMs
+  ) {
+    const ms = wallMs - zoneMs
+    const alignedMs = stepMs > HOUR ? wallMs - zoneOffsetMs(ms) : ms
+    // The two offsets differ if the clocks change at this very time.
+    times.push(zoneOffsetMs(alignedMs) < zoneOffsetMs(ms) ? ms : alignedMs)
+  }
+  return times.filter((ms) => ms >= fromMs && ms <= toMs)
+}
+
+/** Like `roundTimes`, but returns at least two times where it can, because a single label gives no scale. */
+function labelledTimes(span: TimeSpan, count: number): ReturnType<typeof roundTimes> {
+  const usual = roundTimes(span, count)
+  // A label with an offset is about twice as wide.
+  const round = usual.times.some(isRepeatedTime) ? roundTimes(span, count / 2) : usual
+  if (round.times.length >= 2) return round
+  const stepMs = steps.findLast((step) => step < round.stepMs && timesAtStep(span, step).length >= 2)
+  if (stepMs === undefined) return round
+  const times = timesAtStep(span, stepMs)
+  return { stepMs, times: times.toSpliced(1, times.length - 2) }
 }
 
 export function tickLabel(ms: number, stepMs: number): string {
@@ -74,7 +98,7 @@ export function timeScale(span: TimeSpan): XScale {
     positionOf: position,
     msAt: (at) => span.fromMs + at * length,
     ticks: (count) => {
-      const { stepMs, times } = roundTimes(span, count)
+      const { stepMs, times } = labelledTimes(span, count)
       return times.map((ms): XTick => ({ ms, position: position(ms), label: tickLabel(ms, stepMs), revision: null }))
     },
   }

@@ -1,9 +1,19 @@
 import type { z } from 'zod'
-import { type EndpointName, type endpoints, type ResponseOf, type Route, routes } from '@/lib/contract/plain'
+import {
+  buildHeader,
+  type EndpointName,
+  type endpoints,
+  type ResponseOf,
+  type Route,
+  routes,
+  serverTimeHeader,
+} from '@/lib/contract/plain'
 import { withBasePath } from '@/lib/core/basePath'
 import { parseExactJson } from '@/lib/core/json/exactJson'
-import { NO_RESPONSE, problemOf, unreachable } from './apiProblem'
+import { NO_RESPONSE, problemOf, signInNeeded, unreachable } from './apiProblem'
 import { connectivity } from './live/connectivity'
+import { observeBuild } from './live/upgrade'
+import { observeServerTime } from './serverClock'
 
 /**
  * The UI's API client. Endpoints are called by name, with parameter and response types from the contract. Every failure
@@ -63,19 +73,36 @@ export function endpointHref<N extends EndpointName>(name: N, input: Omit<Input<
 
 const HANG_MS = 15_000
 
+/** The page preloads the clusters, so their first response can be as old as the page. */
+let isPreloadUnused = true
+
 /** Calls an endpoint. If the body is rejected, `ApiProblem.parameter` names the invalid field. */
 export async function request<N extends EndpointName>(
   name: N,
   input: Input<N>,
   signal?: AbortSignal,
 ): Promise<ResponseOf<N>> {
+  // The response is not validated, as that would add every schema to the bundle. Server tests check the contract.
+  return parseExactJson(await requestText(name, input, signal)) as ResponseOf<N>
+}
+
+/** Like `request`, for an endpoint that returns a file. */
+export async function requestText<N extends EndpointName>(
+  name: N,
+  input: Input<N>,
+  signal?: AbortSignal,
+): Promise<string> {
   const { body, ...params } = input as Input<N> & { readonly body?: unknown }
   const route: Route = routes[name]
   // A server that hangs fails no request. The clusters are polled and cheap, so their request stands for all.
   const overdue = name === 'clusters' ? setTimeout(() => connectivity.markLostIfSilent(HANG_MS), HANG_MS) : undefined
+  const sentMs = name === 'clusters' && isPreloadUnused ? 0 : performance.now()
+  if (name === 'clusters') isPreloadUnused = false
   const response = await fetch(endpointHref(name, params as Omit<Input<N>, 'body'>), {
     method: route.method ?? 'GET',
     signal: signal ?? null,
+    // If a redirect to a sign-in page on another origin were followed, it would fail like a lost connection.
+    redirect: 'manual',
     headers: { accept: 'application/json', ...(body === undefined ? {} : { 'content-type': 'application/json' }) },
     ...(body === undefined ? {} : { body: JSON.stringify(body) }),
   })
@@ -86,15 +113,49 @@ export async function request<N extends EndpointName>(
       throw unreachable()
     })
     .finally(() => clearTimeout(overdue))
+  observeServer(response.headers, performance.now() - sentMs)
+  if (asksForSignIn(name, response)) {
+    connectivity.markSignInNeeded()
+    throw signInNeeded()
+  }
   if (!response.ok) {
     const problem = await problemOf(response)
     // UNREACHABLE can concern a single cluster, so it counts as a lost connection only for the `clusters` endpoint.
     if (problem.status === NO_RESPONSE || (problem.code === 'UNREACHABLE' && name === 'clusters'))
       connectivity.markLost()
-    else if (problem.code !== 'UNREACHABLE') connectivity.markConnected()
+    else if (problem.code !== 'UNREACHABLE' && !isDeniedByProxy(response)) connectivity.markConnected()
     throw problem
   }
   connectivity.markConnected()
-  // The response is not validated, as that would add every schema to the bundle. Server tests check the contract.
-  return parseExactJson(await response.text()) as ResponseOf<N>
+  return response.text()
+}
+
+function observeServer(headers: Headers, elapsedMs: number): void {
+  const serverMs = Number(headers.get(serverTimeHeader))
+  if (serverMs > 0) observeServerTime(serverMs, elapsedMs)
+  const build = headers.get(buildHeader)
+  if (build !== null) observeBuild(build)
+}
+
+const isDeniedByProxy = ({ status, headers }: Response) =>
+  status === 403 && !headers.get('content-type')?.startsWith('application/problem+json')
+
+/** Recognizes the response of a proxy whose session has expired. A 401 leads to the sign-in page instead. */
+function asksForSignIn(name: EndpointName, response: Response): boolean {
+  if (response.type === 'opaqueredirect') return true
+  // A firewall can deny a single request for its parameters, but the request for the clusters has none.
+  if (!response.ok) return name === 'clusters' && isDeniedByProxy(response)
+  return !response.headers.has(buildHeader) && response.headers.get('content-type')?.startsWith('text/html') === true
+}
+
+let probe: Promise<boolean> | null = null
+
+/** Updates `connectivity` with one request, and returns whether the server can be reached. */
+export function probeServer(): Promise<boolean> {
+  const finish = () => {
+    probe = null
+    return connectivity.current().asOfMs === null
+  }
+  probe ??= requestText('clusters', {}, AbortSignal.timeout(2 * HANG_MS)).then(finish, finish)
+  return probe
 }

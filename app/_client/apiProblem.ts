@@ -50,6 +50,14 @@ export function unreachable(): ApiProblem {
   return new ApiProblem({ status: NO_RESPONSE, code: 'UNREACHABLE', detail: 'etcdscope is not responding' })
 }
 
+export function signInNeeded(): ApiProblem {
+  return new ApiProblem({
+    status: 403,
+    code: 'SIGN_IN_NEEDED',
+    detail: 'The proxy in front of etcdscope requires a new sign-in.',
+  })
+}
+
 export function problemMessage(error: unknown): string {
   if (error instanceof ApiProblem) return error.detail
   return error instanceof Error ? error.message : String(error)

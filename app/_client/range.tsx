@@ -5,6 +5,7 @@ import type { TimeSpan } from '@/lib/core/time/timeSpan'
 import type { RangeParams } from './api'
 import { useConnectivity } from './live/connectivity'
 import { useClusters } from './queries'
+import { onClockCorrected, serverNowMs } from './serverClock'
 import {
   type Axis,
   defaultRange,
@@ -69,12 +70,13 @@ export function useScreenDefaultRange(range: Range | null): void {
   }, [key, setScreenDefault])
 }
 
-/** Returns the current time, updated every `everyMs`. */
+/** Returns the server's time, updated every `everyMs`. */
 export function useClock(everyMs: number, running = true): number {
-  const [nowMs, setNowMs] = useState(() => Date.now())
+  const [nowMs, setNowMs] = useState(serverNowMs)
+  useEffect(() => onClockCorrected(() => setNowMs(serverNowMs())), [])
   useEffect(() => {
     if (!running) return
-    const tick = () => setNowMs(Date.now())
+    const tick = () => setNowMs(serverNowMs())
     tick()
     const timer = setInterval(tick, everyMs)
     return () => clearInterval(timer)
@@ -96,7 +98,7 @@ function useDefaultRange(cluster: string | null, fits: Fits): { readonly usual: 
   const [oldest] = known.toSorted(
     (a, b) => Date.parse(a.firstTime ?? '9999-12-31') - Date.parse(b.firstTime ?? '9999-12-31'),
   )
-  const key = JSON.stringify(defaultRange(oldest, Date.now(), fits))
+  const key = JSON.stringify(defaultRange(oldest, serverNowMs(), fits))
   const usual = useMemo(() => JSON.parse(key) as Range, [key])
   return { usual, isKnown: !isPending }
 }
@@ -132,7 +134,7 @@ export function RangeProvider({ cluster, fits, minTickMs, children }: RangeProvi
     },
     [update],
   )
-  const zoomOut = useCallback(() => update(zoomedOut(state, Date.now())), [state, update])
+  const zoomOut = useCallback(() => update(zoomedOut(state, serverNowMs())), [state, update])
   const range = useMemo((): RangeContextValue => {
     const { outer, page } = resolveSpans(state, nowMs)
     const moving = state.range.kind === 'relative' && state.pausedAtMs === null

@@ -3,13 +3,14 @@
 import { useQueries, useQuery } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
 import { request } from './api'
+import { serverNowMs } from './serverClock'
 
 /** The revision at a time counts as final once that time is this far in the past, as recording lags behind etcd. */
 const SETTLED_MS = 5000
 
 /** Queries the latest recorded revision at or before a time. The result is null if history begins later. */
 function revisionQuery(cluster: string, ms: number) {
-  const settled = Date.now() - ms > SETTLED_MS
+  const settled = serverNowMs() - ms > SETTLED_MS
   return {
     // 'moment' is not a live update topic, so live updates never refetch this query.
     queryKey: ['moment', cluster, 'revision', ms] as const,

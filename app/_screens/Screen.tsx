@@ -1,10 +1,9 @@
 'use client'
 
 import { Component, type ComponentType, type ReactNode, useEffect, useState, useSyncExternalStore } from 'react'
-import { problemMessage } from '@/app/_client/apiProblem'
 import { RecordedState } from '@/app/_client/freshness'
-import { useConnectivity } from '@/app/_client/live/connectivity'
 import { useClustersSelector } from '@/app/_client/queries'
+import { usePageFailure } from '@/app/_client/usePageFailure'
 import { Button } from '@/app/_ui/Button'
 import { LoadingState } from '@/app/_ui/States'
 import { type FallbackScreen, replacementOf } from './replacementOf'
@@ -118,15 +117,15 @@ class ErrorBoundary extends Component<{ readonly children: ReactNode }, { readon
 
 /** Shown when a screen throws while rendering or fails to load, for example while the server is unreachable. */
 function ScreenError({ error }: { error: unknown }) {
-  const isServerUnreachable = useConnectivity().asOfMs !== null
+  const { title, detail, action } = usePageFailure(error)
   const reload = () => window.location.reload()
   return (
     <section className="panel state" role="alert">
       <p>
-        <b>{isServerUnreachable ? 'This page will open when etcdscope responds again' : 'This page failed'}</b>
+        <b>{title}</b>
       </p>
-      {!isServerUnreachable && <p className="mid">{problemMessage(error)}</p>}
-      <Button onClick={reload}>Try again</Button>
+      {detail !== undefined && <p className="mid">{detail}</p>}
+      <Button onClick={reload}>{action}</Button>
     </section>
   )
 }

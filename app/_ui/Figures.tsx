@@ -10,7 +10,9 @@ import {
   formatDuration,
   formatSpan,
   formatTimestamp,
+  isRepeatedTime,
 } from '../_client/format'
+import { serverNowMs } from '../_client/serverClock'
 import { useTimeZone } from '../_client/useTimeZone'
 
 /** Components for sizes, durations and times. They use readable units, and show the exact value on hover. */
@@ -52,11 +54,15 @@ export function Time({ value, as = 'moment', nowMs }: TimeProps) {
   const inBrowser = useTimeZone() !== null
   if (value === null) return <Unknown />
   const ms = Date.parse(value)
-  const now = nowMs ?? (inBrowser ? Date.now() : ms)
+  const now = nowMs ?? (inBrowser ? serverNowMs() : ms)
   const text =
     as === 'clock' ? formatClock(ms) : as === 'ago' ? formatSpan(Math.max(0, now - ms)) : formatTimestamp(ms, now)
   return (
-    <time dateTime={value} title={inBrowser ? exactTimestamp(ms) : undefined}>
+    <time
+      dateTime={value}
+      className={inBrowser && as !== 'ago' && isRepeatedTime(ms) ? 'with-offset' : undefined}
+      title={inBrowser ? exactTimestamp(ms) : undefined}
+    >
       {inBrowser ? text : ''}
     </time>
   )

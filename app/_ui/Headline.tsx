@@ -4,6 +4,7 @@ import type { ReactNode } from 'react'
 import { formatTimestamp } from '@/app/_client/format'
 import { useShownAsOf } from '@/app/_client/freshness'
 import { useConnectivity } from '@/app/_client/live/connectivity'
+import { serverNowMs } from '../_client/serverClock'
 import { StatusMark, type StatusTone } from './StatusMark'
 
 export interface HeadlineProps {
@@ -24,7 +25,7 @@ export function Headline({ tone, sentence, reasons, actions, reservesLine = fals
   return (
     <div className="verdict" data-wide={reservesLine || actions !== undefined}>
       {tone !== undefined && <StatusMark tone={asOfMs === null ? tone : 'unknown'} size={12} />}
-      {asOfMs !== null && asOfMs > 0 && <span className="mid">As of {formatTimestamp(asOfMs, Date.now())}:</span>}
+      {asOfMs !== null && asOfMs > 0 && <span className="mid">As of {formatTimestamp(asOfMs, serverNowMs())}:</span>}
       <h2>{sentence}</h2>
       {reasons !== undefined && <p>{reasons}</p>}
       {actions !== undefined && <div className="verdict-actions">{actions}</div>}

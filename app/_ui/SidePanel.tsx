@@ -3,6 +3,7 @@
 import { type ReactNode, useEffect, useRef } from 'react'
 import { copyText } from '@/app/_client/copyText'
 import { useRange } from '../_client/range'
+import { serverNowMs } from '../_client/serverClock'
 import { urlStateParams } from '../_client/urlState'
 import { IconButton } from './Button'
 
@@ -59,7 +60,7 @@ function CopyLink() {
     const fixed = {
       kind: 'absolute',
       fromMs: Math.floor(outer.fromMs / 1000) * 1000,
-      toMs: Math.ceil(Date.now() / 1000) * 1000,
+      toMs: Math.ceil(serverNowMs() / 1000) * 1000,
     } as const
     const { range } = urlStateParams({ ...state, range: fixed })
     if (range !== null && state.range.kind === 'relative' && state.pausedAtMs === null)

@@ -1,4 +1,5 @@
 import { dayMs, hourMs, minuteMs } from '../core/time/lengths'
+import { localOccurrences, localOffsetMs } from '../core/time/localOccurrences'
 
 /**
  * Formats numbers, sizes, durations and times for display. Numbers, sizes and times have an `exact…` formatter for
@@ -135,21 +136,36 @@ export function setTimeZone(chosen: typeof zone): void {
 }
 export const timeZone = () => zone
 
-export const zoneOffsetMs = (ms: number): number => (zone === 'utc' ? 0 : -new Date(ms).getTimezoneOffset() * minuteMs)
+export const zoneOffsetMs = (ms: number): number => (zone === 'utc' ? 0 : localOffsetMs(ms))
 
 /** A date whose UTC fields are the time in the chosen zone. */
 const wallClock = (ms: number) => new Date(ms + zoneOffsetMs(ms))
 
-/** 14:02:11 */
-export function formatClock(ms: number): string {
-  return `${formatClockShort(ms)}:${padTwoDigits(wallClock(ms).getUTCSeconds())}`
+/** Returns the one or two instants at which a clock in the chosen zone reads as it does at `ms`. */
+export const occurrencesOf = (ms: number): readonly number[] => (zone === 'utc' ? [ms] : localOccurrences(ms))
+
+export const isRepeatedTime = (ms: number): boolean => occurrencesOf(ms).length > 1
+
+/** GMT+2, GMT-3:30 */
+export function formatOffset(ms: number): string {
+  const offsetMs = zoneOffsetMs(ms)
+  const minutes = Math.round(Math.abs(offsetMs) / minuteMs)
+  const rest = minutes % 60 === 0 ? '' : `:${padTwoDigits(minutes % 60)}`
+  return `GMT${offsetMs < 0 ? '-' : '+'}${Math.floor(minutes / 60)}${rest}`
 }
 
-/** 14:02 */
-export function formatClockShort(ms: number): string {
+/** A time that occurs twice gets its offset. */
+function clockText(ms: number, fields: 2 | 3): string {
   const d = wallClock(ms)
-  return `${padTwoDigits(d.getUTCHours())}:${padTwoDigits(d.getUTCMinutes())}`
+  const text = [d.getUTCHours(), d.getUTCMinutes(), d.getUTCSeconds()].slice(0, fields).map(padTwoDigits).join(':')
+  return isRepeatedTime(ms) ? `${text} ${formatOffset(ms)}` : text
 }
+
+/** 14:02:11, or 02:30:06 GMT+2 */
+export const formatClock = (ms: number): string => clockText(ms, 3)
+
+/** 14:02, or 02:30 GMT+2 */
+export const formatClockShort = (ms: number): string => clockText(ms, 2)
 
 const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'] as const
 
@@ -164,7 +180,16 @@ export const dayOf = (ms: number) => Math.floor(wallClock(ms).getTime() / dayMs)
 
 /** 14:02:11 for today, and 21 Nov 14:02:11 for another day. */
 export function formatTimestamp(ms: number, nowMs: number): string {
-  return dayOf(ms) === dayOf(nowMs) ? formatClock(ms) : `${formatDay(ms)} ${formatClock(ms)}`
+  return withDay(formatClock(ms), ms, nowMs)
+}
+
+/** Like `formatTimestamp`, but omits the seconds if they are zero. */
+export function formatTimestampShort(ms: number, nowMs: number): string {
+  return withDay(ms % minuteMs < SECOND_MS ? formatClockShort(ms) : formatClock(ms), ms, nowMs)
+}
+
+function withDay(clock: string, ms: number, nowMs: number): string {
+  return dayOf(ms) === dayOf(nowMs) ? clock : `${formatDay(ms)} ${clock}`
 }
 
 /** Formats a time with milliseconds for a tooltip. Local time comes before UTC, unless the chosen zone is UTC. */

@@ -327,6 +327,8 @@ async function startWeb(
       names,
       rejected,
       log,
+      clock,
+      version: options.version,
       projectDir: options.projectDir,
       dev: options.dev,
       onListening(port) {

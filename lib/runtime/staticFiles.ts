@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto'
 import { readdirSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import type { IncomingMessage, ServerResponse } from 'node:http'
@@ -54,6 +55,18 @@ export function createStaticFiles(projectDir: string): (request: IncomingMessage
     )
     return true
   }
+}
+
+/**
+ * Identifies a build by its version and the names of its scripts, which contain content hashes. Next.js's own ID is
+ * random, so it would differ between replicas that were built from the same source.
+ */
+export function buildIdOf(projectDir: string, version: string): string {
+  const names = readdirSync(join(projectDir, '.next/static/chunks'), { recursive: true, encoding: 'utf8' }).sort()
+  return createHash('sha256')
+    .update([version, ...names].join('\n'))
+    .digest('hex')
+    .slice(0, 16)
 }
 
 /** Returns the best encoding that the client accepts, or null. */

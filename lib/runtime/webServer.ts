@@ -3,8 +3,9 @@ import type { Server } from 'node:http'
 import { join } from 'node:path'
 import { builtBasePath, checkBasePath, requestedBasePath } from '../config/basePathSetting'
 import type { AccessSettings, TlsSettings } from '../config/settings'
-import { streamPositionHeader } from '../contract/api/constants'
+import { buildHeader, serverTimeHeader, streamPositionHeader } from '../contract/api/constants'
 import { setBasePath } from '../core/basePath'
+import type { Clock } from '../core/clock'
 import type { Log } from '../core/log'
 import { provideRouter } from '../core/sharedRouter'
 import { createForwardedHeaders } from '../http/forwardedHeaders'
@@ -15,7 +16,7 @@ import { removePrefix, restorePrefix } from '../http/requestPrefix'
 import { requestSignIn } from './connect/signInRequests'
 import { listen } from './listen'
 import { untrustedProxyWarning } from './startupLines'
-import { createStaticFiles } from './staticFiles'
+import { buildIdOf, createStaticFiles } from './staticFiles'
 import { tracedRequest } from './tracedRequest'
 
 export interface WebServer {
@@ -38,6 +39,8 @@ export interface WebServerOptions {
   readonly trustedProxies: readonly string[]
   readonly access: Pick<AccessSettings, 'proxyIdentity' | 'signIn'>
   readonly log: Log
+  readonly clock: Clock
+  readonly version: string
   readonly dev: boolean
   /** Called with the opened port, before any request is handled. */
   readonly onListening: (port: number) => void
@@ -63,14 +66,19 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
   provideRouter(async (...args) => (await import('../api/http/router')).router(...args))
   const readForwarded = createForwardedHeaders({
     trustedProxies: options.trustedProxies,
+    externalUrls: options.externalUrls,
     identityHeaders: Object.values(options.access.proxyIdentity ?? {}).filter((name) => typeof name === 'string'),
     onUntrustedProxy: (address) => options.log(untrustedProxyWarning(address, options.access.signIn), 'warn'),
   })
   const serveStatic = options.dev ? () => false : createStaticFiles(options.projectDir)
+  const build = options.dev ? 'development' : buildIdOf(options.projectDir, options.version)
   let handle: Promise<RequestHandler>
   const tls = options.tls && { certificate: options.tls, warn: (message: string) => options.log(message, 'warn') }
   const server = createGuardedServer({ ...options, tls, readForwarded }, async (request, response) => {
     if (serveStatic(request, response)) return
+    response.setHeader(serverTimeHeader, Math.floor(options.clock.nowMs()))
+    response.setHeader(buildHeader, build)
+    request.headers[buildHeader] = build
     await tracedRequest(request, response, async () => {
       const nextHandler = await handle
       const state = request.headers['next-router-state-tree']

@@ -5,6 +5,7 @@ import { usePathname } from 'next/navigation'
 import { createContext, type ReactNode, useContext, useEffect, useState } from 'react'
 import type { ChangedFrame } from '@/lib/contract'
 import { basePath } from '@/lib/core/basePath'
+import { probeServer } from '../api'
 import { useUrlState } from '../useUrlState'
 import { connectivity, useConnectivity } from './connectivity'
 import { mergeFrames, planRefresh, type ReceivedFrame, type WatchedQuery } from './refresh'
@@ -70,11 +71,11 @@ function createRefetchScheduler(client: QueryClient) {
   let frames: readonly ReceivedFrame[] = []
   let timer: ReturnType<typeof setTimeout> | undefined
   let dueMs = Number.POSITIVE_INFINITY
-  let lastRefetchMs = 0
+  let lastRefetchMs = Number.NEGATIVE_INFINITY
   const refetchDue = () => {
     dueMs = Number.POSITIVE_INFINITY
-    lastRefetchMs = Date.now()
-    const plan = planRefresh(frames, activeQueries(client), lastRefetchMs)
+    lastRefetchMs = performance.now()
+    const plan = planRefresh(frames, activeQueries(client), Date.now())
     frames = plan.waiting
     for (const { query } of plan.now)
       void client.invalidateQueries({ queryKey: query.queryKey, exact: true }, { cancelRefetch: false })
@@ -85,12 +86,12 @@ function createRefetchScheduler(client: QueryClient) {
     if (atMs >= dueMs) return
     dueMs = atMs
     clearTimeout(timer)
-    timer = setTimeout(refetchDue, Math.max(0, dueMs - Date.now()))
+    timer = setTimeout(refetchDue, Math.max(0, dueMs - performance.now()))
   }
   return {
     take(frame: ChangedFrame) {
       frames = mergeFrames([...frames, { ...frame, order: ++order }])
-      const nowMs = Date.now()
+      const nowMs = performance.now()
       if (lastRefetchMs + COALESCE_MS > nowMs) return runBy(lastRefetchMs + COALESCE_MS)
       clearTimeout(timer)
       refetchDue()
@@ -109,14 +110,29 @@ function follow(client: QueryClient, onState: (state: 'open' | 'polling') => voi
   // Instances under different paths of one origin must not share a stream.
   const channel = typeof BroadcastChannel === 'undefined' ? null : new BroadcastChannel(`etcdscope-stream${basePath}`)
   const refetch = () => void client.invalidateQueries()
-  const statePoll = setInterval(() => scheduler.take({ topic: 'state', cluster: '', cursor: '' }), STATE_POLL_MS)
+  const needsSignIn = () => connectivity.current().needsSignIn
+  let hasSkippedFrames = false
+  // One request shows whether the server is down, the session has expired or only the stream is broken.
+  const refetchIfReachable = async () => {
+    if (!(await probeServer())) return
+    hasSkippedFrames = false
+    refetch()
+  }
+  const statePoll = setInterval(() => {
+    if (needsSignIn() || hasSkippedFrames) void refetchIfReachable()
+    else scheduler.take({ topic: 'state', cluster: '', cursor: '' })
+  }, STATE_POLL_MS)
   let broken = false
   const stream = shareStream(
     {
-      onFrame: scheduler.take,
+      onFrame: (frame) => {
+        // An open stream outlives a proxy's session, and each of its frames would cause requests that fail.
+        if (needsSignIn()) hasSkippedFrames = true
+        else scheduler.take(frame)
+      },
       onResync: refetch,
       onOpen: () => {
-        connectivity.markConnected()
+        if (!needsSignIn()) connectivity.markConnected()
         onState('open')
         // Retry the requests that failed during the interruption, because no frame may arrive to trigger them.
         if (broken) refetch()
@@ -125,9 +141,8 @@ function follow(client: QueryClient, onState: (state: 'open' | 'polling') => voi
       onFailed: (nextTryAtMs) => {
         broken = true
         onState('polling')
-        // Refetch to learn whether the server is down, the session has expired or only the stream is broken.
         connectivity.setNextAttempt(nextTryAtMs)
-        refetch()
+        void refetchIfReachable()
       },
     },
     { position, channel: channel as TabChannel | null },

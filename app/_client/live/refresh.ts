@@ -70,7 +70,9 @@ export function planRefresh<Q extends WatchedQuery>(
     const causes = frames.filter((frame) => frame.order > query.lastFetchOrder && affectsQuery(frame, query))
     if (causes.length === 0) continue
     const everyMs = Math.min(...causes.map(({ topic }) => query.everyMsByTopic?.[topic] ?? query.everyMs))
-    const waitMs = query.fetching ? RECHECK_MS : query.updatedAtMs + everyMs - nowMs
+    // An update lies in the future if the browser's clock has been set back since.
+    const dueMs = query.updatedAtMs > nowMs ? nowMs : query.updatedAtMs + everyMs
+    const waitMs = query.fetching ? RECHECK_MS : dueMs - nowMs
     if (waitMs <= 0) {
       now.push(query)
       continue

@@ -1,12 +1,13 @@
 'use client'
 
 import { useCluster } from '@/app/_client/queries'
+import { serverNowMs } from '@/app/_client/serverClock'
 import { useHasKubernetes } from '@/app/_client/useContents'
 import { useUrlParam, writeParams } from '@/app/_client/useUrlState'
 import { UnknownCluster } from '@/app/_screens/UnknownCluster'
 import { LoadingState } from '@/app/_ui/States'
 import { isKubernetesObject } from '@/lib/core/cluster/resourceLabel'
-import { pointInTimeLabel, pointInTimeParam } from '../keys/pointInTime'
+import { pointInTimeParam, pointInTimePhrase } from '../keys/pointInTime'
 import { useSelectedPoint } from '../keys/useSelectedPoint'
 import { RecordingNotes } from '../RecordingNotes'
 import { CompareControls } from './CompareControls'
@@ -90,7 +91,7 @@ export function CompareScreen({ cluster }: { cluster: string }) {
                 isPlain={
                   namespace === null && !comparison.items.some(isKubernetesObject) && !prefix?.startsWith('/registry')
                 }
-                when={pointInTimeLabel(from.point, Date.now()).toLowerCase()}
+                when={pointInTimePhrase(from.point, serverNowMs())}
               />
             )}
           </CompareControls>

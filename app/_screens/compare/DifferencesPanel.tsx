@@ -4,6 +4,7 @@ import { isNotCovered } from '@/app/_client/apiProblem'
 import { formatCount, plural } from '@/app/_client/format'
 import { goTo } from '@/app/_client/navigation'
 import { useCluster } from '@/app/_client/queries'
+import { serverNowMs } from '@/app/_client/serverClock'
 import { useHasNoKeys } from '@/app/_client/useContents'
 import { useSharedSearch, useUrlParam } from '@/app/_client/useUrlState'
 import { Button } from '@/app/_ui/Button'
@@ -11,7 +12,7 @@ import { DataTable } from '@/app/_ui/DataTable'
 import { Panel } from '@/app/_ui/Panel'
 import { WithSide } from '@/app/_ui/SidePanel'
 import { EmptyState, FailedState, LoadingState, StaleNote } from '@/app/_ui/States'
-import { nearestRecordedPoint, pointInTimeLabel } from '../keys/pointInTime'
+import { nearestRecordedPoint, pointInTimePhrase } from '../keys/pointInTime'
 import type { SelectedPoint } from '../keys/useSelectedPoint'
 import { PrunedNote } from '../PrunedNote'
 import { ClusterDiffPanel } from './ClusterDiffPanel'
@@ -125,7 +126,7 @@ function CompareError({ cluster, comparison: { query }, from, to }: DifferencesP
         ? {}
         : {
             action: {
-              label: `Use the nearest recorded time: ${pointInTimeLabel(nearest, Date.now()).toLowerCase()}`,
+              label: `Use the nearest recorded time: ${pointInTimePhrase(nearest, serverNowMs())}`,
               onAct: () => end.set(nearest),
             },
           })}

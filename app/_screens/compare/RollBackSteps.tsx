@@ -2,7 +2,7 @@
 
 import { useQuery } from '@tanstack/react-query'
 import { type ReactNode, useMemo } from 'react'
-import { endpointHref } from '@/app/_client/api'
+import { requestText } from '@/app/_client/api'
 import { ApiProblem } from '@/app/_client/apiProblem'
 import { useCluster, useDiff } from '@/app/_client/queries'
 import { saveFile } from '@/app/_ui/SaveButton'
@@ -86,11 +86,13 @@ function TransactionSteps({ cluster, what, at, epoch, file, children }: Transact
     gcTime: 0,
     queryFn: async ({ signal }) => {
       const load = (format: 'txn' | 'txn-script') =>
-        fetch(endpointHref('export', { cluster, ...what, at, epoch, format }), { signal })
-      const single = await load('txn')
-      const response = single.status === 400 ? await load('txn-script') : single
-      if (!response.ok) throw new ApiProblem(await response.json())
-      return { isScript: response !== single, text: await response.text() }
+        requestText('export', { cluster, ...what, at, epoch, format }, signal)
+      try {
+        return { isScript: false, text: await load('txn') }
+      } catch (error) {
+        if (!(error instanceof ApiProblem) || error.status !== 400) throw error
+        return { isScript: true, text: await load('txn-script') }
+      }
     },
   })
   if (query.data === undefined) return queryState(query, { failed: 'The rollback could not be prepared' })

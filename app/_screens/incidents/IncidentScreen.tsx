@@ -5,6 +5,7 @@ import { leaderChangeLabels, termText } from '@/app/_charts/leaderChangeLabels'
 import { formatClock, formatTimestamp } from '@/app/_client/format'
 import { useHasIncidents, useIncident } from '@/app/_client/incidentQueries'
 import { useRange, useScreenDefaultRange } from '@/app/_client/range'
+import { serverNowMs } from '@/app/_client/serverClock'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { LinkButton } from '@/app/_ui/Button'
 import { Headline } from '@/app/_ui/Headline'
@@ -113,7 +114,7 @@ const isLoggedRequests = ({ kind, evidence }: IncidentCause) =>
 
 /** Sets the default range to the period around the incident. For an open incident, the range follows the clock. */
 function useRangeAround(incident: IncidentDetail) {
-  const [openedMs] = useState(Date.now)
+  const [openedMs] = useState(serverNowMs)
   const span = incidentChartSpan(incident, Math.max(openedMs, incident.to === null ? 0 : Date.parse(incident.to)))
   const minutes = Math.ceil((openedMs - span.fromMs) / 60_000) + 2
   useScreenDefaultRange(

@@ -3,6 +3,7 @@
 import { useState } from 'react'
 import { isNotCovered } from '@/app/_client/apiProblem'
 import { useCluster } from '@/app/_client/queries'
+import { serverNowMs } from '@/app/_client/serverClock'
 import { Panel } from '@/app/_ui/Panel'
 import { EmptyState, queryState } from '@/app/_ui/States'
 import type { Sort } from '@/app/_ui/table'
@@ -10,7 +11,7 @@ import type { KeyName } from '@/lib/contract'
 import { BranchActions } from './BranchActions'
 import { KeyTree } from './KeyTree'
 import { PrefixField } from './PrefixField'
-import { nearestRecordedPoint, pointInTimeLabel } from './pointInTime'
+import { nearestRecordedPoint, pointInTimePhrase } from './pointInTime'
 import type { TreeRow } from './prepareTree'
 import type { SelectedPoint } from './useSelectedPoint'
 import type { useTree } from './useTree'
@@ -84,7 +85,7 @@ function useNotRecordedState(cluster: string, shown: SelectedPoint, error: unkno
         ? {}
         : {
             action: {
-              label: `Show the nearest recorded time: ${pointInTimeLabel(nearest, Date.now()).toLowerCase()}`,
+              label: `Show the nearest recorded time: ${pointInTimePhrase(nearest, serverNowMs())}`,
               onAct: () => shown.set(nearest),
             },
           })}

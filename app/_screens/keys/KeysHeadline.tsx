@@ -5,6 +5,7 @@ import { isNotCovered } from '@/app/_client/apiProblem'
 import { formatTimestamp } from '@/app/_client/format'
 import { useAsOf } from '@/app/_client/freshness'
 import { useCluster } from '@/app/_client/queries'
+import { serverNowMs } from '@/app/_client/serverClock'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { LinkButton } from '@/app/_ui/Button'
 import { Revision, Time } from '@/app/_ui/Figures'
@@ -73,7 +74,7 @@ function AsOf({ cluster, shown }: { cluster: string; shown: SelectedPoint }) {
     return (
       <>
         at revision <Revision value={revision} />,{' '}
-        {asOfMs === null ? 'now' : `as of ${formatTimestamp(asOfMs, Date.now())}`}.
+        {asOfMs === null ? 'now' : `as of ${formatTimestamp(asOfMs, serverNowMs())}`}.
       </>
     )
   }

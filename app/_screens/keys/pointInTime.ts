@@ -31,6 +31,12 @@ export function pointInTimeLabel(point: PointInTime, nowMs: number): string {
   return point.kind === 'revision' ? `Revision ${point.revision}` : formatTimestamp(point.ms, nowMs)
 }
 
+/** The label as part of a sentence. The month and offset of a time keep their capitals. */
+export function pointInTimePhrase(point: PointInTime, nowMs: number): string {
+  const label = pointInTimeLabel(point, nowMs)
+  return point.kind === 'time' ? label : label.toLowerCase()
+}
+
 /**
  * Parses user input: `now`, a revision (optionally with spaces or commas), or any time that lib/core/typedTime accepts,
  * in the user's time zone. Returns null for anything else.

@@ -1,3 +1,4 @@
+import { gapBeforeStart } from '@/app/_charts/prepareGaps'
 import type { LaneState } from '@/app/_charts/prepareLanes'
 import type { ChartGap } from '@/app/_charts/prepareSeries'
 import type { LeaderChange, MemberState, SeriesResponse } from '@/lib/contract'
@@ -58,9 +59,15 @@ export function unobservedGaps(
 }
 
 /** Relabels the gaps from before etcdscope first connected, so that charts do not hatch them as missing data. */
-export function markRecordingStart(gaps: readonly ChartGap[], connected: string | undefined): readonly ChartGap[] {
-  const startMs = Date.parse(connected ?? '') + MIN_GAP_MS
-  return gaps.map((gap) => (gap.toMs <= startMs ? { ...gap, kind: 'before', reason: 'Recording starts here' } : gap))
+export function markRecordingStart(
+  gaps: readonly ChartGap[],
+  connected: string | undefined,
+  rangeEndMs: number,
+): readonly ChartGap[] {
+  const connectedMs = Date.parse(connected ?? '')
+  return gaps.map((gap) =>
+    gap.toMs <= connectedMs + MIN_GAP_MS ? gapBeforeStart(gap, gap.toMs < rangeEndMs ? gap.toMs : connectedMs) : gap,
+  )
 }
 
 export function stallsOf(response: SeriesResponse | undefined): readonly Stall[] {

@@ -11,6 +11,7 @@ import { Tracks } from '@/app/_charts/Tracks'
 import { goTo } from '@/app/_client/navigation'
 import { useActivity, useLeaderChanges, useMemberStates, useMembers, useSeries } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
+import { toServerMs } from '@/app/_client/serverClock'
 import { useDenialReason } from '@/app/_client/session'
 import { urlStateParams } from '@/app/_client/urlState'
 import { useHasKubernetes, useIsManaged } from '@/app/_client/useContents'
@@ -105,7 +106,7 @@ function Revisions({ cluster }: ClusterProps) {
   const series = useMemo((): ChartSeries[] => {
     // Use the median, because a member that catches up after a restart has a higher rate than the cluster.
     const points = isCounted
-      ? ratePerSecond(counted.data, counted.dataUpdatedAt)
+      ? ratePerSecond(counted.data, toServerMs(counted.dataUpdatedAt))
       : bridgeShortGaps(medianPoints(measured.data?.series.map((one) => one.points) ?? []), 3 * stepMs)
     return [{ id: 'rate', name: 'rate', color: 'var(--chart-1)', points }]
   }, [isCounted, counted.data, counted.dataUpdatedAt, measured.data, stepMs])

@@ -1,8 +1,8 @@
 'use client'
 
 import { useState } from 'react'
-import { readDateTimeField } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
+import { emptyTimeField } from '@/app/_client/timeField'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Button } from '@/app/_ui/Button'
 import { CopyButton } from '@/app/_ui/CopyButton'
@@ -12,6 +12,7 @@ import { SaveButton } from '@/app/_ui/SaveButton'
 import { Select } from '@/app/_ui/Select'
 import { FailedState } from '@/app/_ui/States'
 import { StatusMark } from '@/app/_ui/StatusMark'
+import { TimeInput } from '@/app/_ui/TimeInput'
 import type { VerifyResponse } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 import { isHeadHash, verifyOutcome } from './prepareRecord'
@@ -30,8 +31,8 @@ export function VerifyPanel({ cluster }: { cluster: string }) {
   const check = useVerification(cluster)
   const { nowMs } = useRange()
   const [span, setSpan] = useState<VerifySpan>('all')
-  const [typed, setTyped] = useState('')
-  const start = span === 'from' ? new Date(readDateTimeField(typed)) : startOfSpan(span, nowMs)
+  const [typed, setTyped] = useState(emptyTimeField)
+  const start = span === 'from' ? new Date(typed.ms) : startOfSpan(span, nowMs)
   const from = start === null ? 'start' : Number.isNaN(start.getTime()) ? '' : start.toISOString()
   const [head, setHead] = useState('')
   const expectedHead = head.trim()
@@ -48,14 +49,7 @@ export function VerifyPanel({ cluster }: { cluster: string }) {
         <div className="proof-since">
           <span>Check for gaps</span>
           <Select label="Start of the check" value={span} options={verifySpans} onChange={setSpan} />
-          {span === 'from' && (
-            <input
-              type="datetime-local"
-              aria-label="Start time"
-              value={typed}
-              onChange={(event) => setTyped(event.target.value)}
-            />
-          )}
+          {span === 'from' && <TimeInput label="Start time" hasSeconds={false} value={typed} onChange={setTyped} />}
         </div>
         <label className="proof-head">
           <span>Previous head hash (optional)</span>

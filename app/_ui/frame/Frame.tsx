@@ -31,6 +31,7 @@ import { ProgressNote } from './ProgressNote'
 import { SectionTabs } from './SectionTabs'
 import { Sidebar } from './Sidebar'
 import { Tour } from './Tour'
+import { UpgradeNote } from './UpgradeNote'
 
 const ShortcutsDialog = dynamic(async () => (await import('./ShortcutsDialog')).ShortcutsDialog, { ssr: false })
 
@@ -119,6 +120,7 @@ export function Frame() {
               />
               <Title cluster={cluster} section={section} />
               <OfflineBanner />
+              <UpgradeNote />
               <ConfigurationNote />
               {cluster !== null && asOfMs === null && <FreshnessNote cluster={cluster} />}
               {cluster !== null && <ProgressNote cluster={cluster} />}

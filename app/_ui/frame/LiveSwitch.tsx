@@ -4,6 +4,7 @@ import { formatClock } from '@/app/_client/format'
 import { useConnectivity } from '@/app/_client/live/connectivity'
 import { useStreamState } from '@/app/_client/live/LiveProvider'
 import { useRange } from '@/app/_client/range'
+import { serverNowMs } from '@/app/_client/serverClock'
 import { useUrlState } from '@/app/_client/useUrlState'
 import { Icon } from '../Icon'
 
@@ -18,7 +19,7 @@ export function LiveSwitch({ hasRange }: { hasRange: boolean }) {
   const { asOfMs } = useConnectivity()
   const isStopped = pausedAtMs !== null || (hasRange && !following)
   const toggle = () => {
-    if (!isStopped) return update({ pausedAtMs: Math.floor(Date.now() / 1000) * 1000 })
+    if (!isStopped) return update({ pausedAtMs: Math.floor(serverNowMs() / 1000) * 1000 })
     update({ pausedAtMs: null, zoom: null, ...(state.range.kind === 'absolute' && { range: lastHour }) })
   }
   const label = () => {

@@ -8,15 +8,28 @@ import { StatusMark } from '../StatusMark'
 
 /** A banner for when the server does not respond. It shows the age of the data and the time until the next retry. */
 export function OfflineBanner() {
-  const { asOfMs, nextTryAtMs } = useConnectivity()
+  const { asOfMs, nextTryAtMs, needsSignIn } = useConnectivity()
   const leftS = useSecondsTo(asOfMs === null ? null : nextTryAtMs)
   if (asOfMs === null) return null
+  const shown = asOfMs === 0 ? 'No data was loaded yet' : `Showing data as of ${formatClock(asOfMs)}`
+  if (needsSignIn) {
+    return (
+      <div className="contact-note" role="status">
+        <StatusMark tone="warn" />
+        <b>Sign in again.</b>
+        <span>The proxy in front of etcdscope no longer accepts this session. {shown}.</span>
+        <button type="button" className="link" onClick={() => window.location.reload()}>
+          Reload and sign in
+        </button>
+      </div>
+    )
+  }
   return (
     <div className="contact-note" role="status">
       <StatusMark tone="warn" />
       <b>etcdscope is not responding.</b>
       <span>
-        {asOfMs === 0 ? 'No data was loaded yet' : `Showing data as of ${formatClock(asOfMs)}`}
+        {shown}
         {leftS === null ? ', retrying' : `, retrying in ${leftS} s`}
       </span>
       <button type="button" className="link" onClick={retryNow}>

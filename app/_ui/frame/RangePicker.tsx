@@ -2,8 +2,9 @@
 
 import { Popover } from 'radix-ui'
 import { type FormEvent, useMemo, useState } from 'react'
-import { dateTimeField, formatTimestamp, readDateTimeField } from '@/app/_client/format'
+import { formatTimestampShort, isRepeatedTime, zoneOffsetMs } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
+import { timeFieldOf } from '@/app/_client/timeField'
 import {
   dayLabel,
   dayRanges,
@@ -19,13 +20,14 @@ import type { TimeSpan } from '@/lib/core/time/timeSpan'
 import { Button } from '../Button'
 import { Icon } from '../Icon'
 import { Segmented } from '../Segmented'
+import { TimeInput } from '../TimeInput'
 
 export function rangeLabel(state: RangeState, nowMs: number): string {
   const day = dayLabel(state.range, nowMs)
   if (day !== undefined && state.zoom === null) return day
   const span = state.zoom ?? (state.range.kind === 'absolute' ? state.range : null)
   if (span === null) return state.range.kind === 'relative' ? durationLabel(state.range.duration) : ''
-  const short = (ms: number) => formatTimestamp(ms, nowMs).replace(/:00$/, '')
+  const short = (ms: number) => formatTimestampShort(ms, nowMs)
   return `${short(span.fromMs)} to ${short(span.toMs)}`
 }
 
@@ -33,6 +35,10 @@ const recentRanges = offeredDurations.map(
   (duration) => [durationLabel(duration), { kind: 'relative', duration }] as const,
 )
 const HOUR_MS = 3_600_000
+
+/** One name for the zone would mislabel an end of a range in which the clocks change. */
+const hasOneOffset = ({ fromMs, toMs }: TimeSpan) =>
+  zoneOffsetMs(fromMs) === zoneOffsetMs(toMs) && !isRepeatedTime(toMs)
 
 export function RangePicker({ zone }: { zone: TimeZone }) {
   const [, update] = useUrlState()
@@ -61,7 +67,7 @@ export function RangePicker({ zone }: { zone: TimeZone }) {
               ? state.range.duration
               : rangeLabel(state, range.nowMs)}
           </span>
-          <span className="dim">{zone === 'utc' ? 'UTC' : localName}</span>
+          <span className="dim">{zone === 'utc' ? 'UTC' : hasOneOffset(range.span) ? localName : 'Local'}</span>
           <Icon name="down" size={14} />
         </button>
       </Popover.Trigger>
@@ -106,29 +112,32 @@ interface AbsoluteProps {
 }
 
 function AbsoluteRange({ span, onChoose }: AbsoluteProps) {
-  const [from, setFrom] = useState(() => dateTimeField(span.fromMs))
-  const [to, setTo] = useState(() => dateTimeField(span.toMs))
-  const fromMs = readDateTimeField(from)
-  const toMs = readDateTimeField(to)
-  const valid = toMs - fromMs >= MIN_SPAN_MS
+  const [from, setFrom] = useState(() => timeFieldOf(span.fromMs))
+  const [to, setTo] = useState(() => timeFieldOf(span.toMs))
+  const lengthMs = to.ms - from.ms
+  const valid = lengthMs >= MIN_SPAN_MS
   const submit = (event: FormEvent) => {
     event.preventDefault()
-    if (valid) onChoose(fromMs, toMs)
+    if (valid) onChoose(from.ms, to.ms)
   }
   return (
     <form className="range-form" onSubmit={submit}>
-      <label>
+      <div className="range-end">
         From
-        <input type="datetime-local" step="1" value={from} onChange={(event) => setFrom(event.target.value)} />
-      </label>
-      <label>
+        <TimeInput label="From" value={from} onChange={setFrom} />
+      </div>
+      <div className="range-end">
         To
-        <input type="datetime-local" step="1" value={to} onChange={(event) => setTo(event.target.value)} />
-      </label>
+        <TimeInput label="To" value={to} onChange={setTo} />
+      </div>
       <Button type="submit" tone="ink" disabled={!valid}>
         Apply
       </Button>
-      {!valid && <p className="dim">The end must be after the start.</p>}
+      {!valid && (
+        <p className="dim">
+          {Number.isNaN(lengthMs) ? 'Enter both dates and times.' : 'The end must be after the start.'}
+        </p>
+      )}
     </form>
   )
 }

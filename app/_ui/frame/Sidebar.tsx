@@ -14,7 +14,7 @@ import { ClusterSwitcher } from './ClusterSwitcher'
 import { type NavSection, sectionPath, visibleSections } from './navSections'
 import { recordingStatus } from './recordingStatus'
 import { SessionMenu } from './SessionMenu'
-import { AlertCount, AllWorkloadsCount, WorkloadCount } from './SidebarCounts'
+import { AlertCount, AllWorkloadsCount, IncidentCount, MemberCount, WorkloadCount } from './SidebarCounts'
 import { ThemeToggle } from './ThemeToggle'
 
 /** The contents of the sidebar. Below 640 px, they are shown in a drawer. */
@@ -45,6 +45,8 @@ export function Sidebar({
               <span>{one.title}</span>
               {one.id === 'workloads' &&
                 (cluster === null ? <AllWorkloadsCount /> : <WorkloadCount cluster={cluster} />)}
+              {one.id === 'members' && <MemberCount cluster={target} />}
+              {one.id === 'incidents' && target !== null && <IncidentCount cluster={target} />}
               {one.id === 'alerts' && <AlertCount cluster={target} />}
             </>
           )
@@ -110,12 +112,14 @@ export function Sidebar({
 const namesOf = (clusters: readonly Cluster[]) => clusters.map(({ name }) => name)
 
 const offlineStatus = { tone: 'critical', title: 'Not connected', detail: 'etcdscope is not responding' } as const
+const signedOutStatus = { tone: 'warn', title: 'Not connected', detail: 'a sign-in is needed' } as const
 const loadingStatus = { tone: 'unknown', title: 'Collector', detail: 'loading' } as const
 
 function Recorder({ cluster }: { readonly cluster: string | null }) {
-  const { asOfMs } = useConnectivity()
+  const { asOfMs, needsSignIn } = useConnectivity()
   const found = useClustersSelector((clusters) => recordingStatus(clusters, cluster))
-  const status = asOfMs !== null ? offlineStatus : (found ?? loadingStatus)
+  const lostStatus = needsSignIn ? signedOutStatus : offlineStatus
+  const status = asOfMs !== null ? lostStatus : (found ?? loadingStatus)
   return (
     <div className="recorder" title={`${status.title}: ${status.detail}`}>
       <StatusMark tone={status.tone} />

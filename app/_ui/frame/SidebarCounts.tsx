@@ -1,12 +1,15 @@
 'use client'
 
 import { formatCount, plural } from '@/app/_client/format'
-import { useClusters, useFiringAlerts } from '@/app/_client/queries'
+import { useHasIncidents, useIncidents } from '@/app/_client/incidentQueries'
+import { useClusters, useClustersSelector, useFiringAlerts } from '@/app/_client/queries'
 import { useWorkloadCounts } from '@/app/_client/workloadQueries'
 import { useOverview } from '@/app/_screens/overview/useOverview'
 import type { HealthCounts } from '@/lib/contract'
 import { countedAlerts, highestSeverity, severityTone } from '@/lib/format/severity'
+import type { StatusTone } from '@/lib/format/statusTone'
 import { StatusMark } from '../StatusMark'
+import { unhealthyMembers } from './unhealthyMembers'
 
 /** The props of a sidebar badge that counts items needing attention. A null cluster means all clusters. */
 interface CountProps {
@@ -17,12 +20,33 @@ export function AlertCount({ cluster }: CountProps) {
   const alerts = countedAlerts(useFiringAlerts(cluster).data?.items ?? [])
   const worst = highestSeverity(alerts)
   if (worst === null) return null
+  const title = `${plural(alerts.length, 'alert')} firing, highest severity ${worst}`
+  return <Badge tone={severityTone[worst]} count={alerts.length} state="firing" title={title} />
+}
+
+export function MemberCount({ cluster }: CountProps) {
+  const found = useClustersSelector((clusters) =>
+    unhealthyMembers(clusters.filter(({ name }) => cluster === null || name === cluster)),
+  )
+  if (found === undefined || found.count === 0) return null
+  return <Badge {...found} state="unhealthy" title={plural(found.count, 'unhealthy member')} />
+}
+
+/** A range includes the incidents that are open at its start. */
+const present = { from: '-1m', to: 'now' }
+
+export function IncidentCount({ cluster }: { readonly cluster: string }) {
+  const { data } = useIncidents(cluster, present, useHasIncidents(cluster))
+  const open = data?.items.filter(({ to }) => to === null) ?? []
+  const worst = highestSeverity(open)
+  if (worst === null) return null
   return (
-    <span className="rail-count" title={`${plural(alerts.length, 'alert')} firing, highest severity ${worst}`}>
-      <StatusMark tone={severityTone[worst]} />
-      {formatCount(alerts.length)}
-      <span className="visually-hidden"> firing</span>
-    </span>
+    <Badge
+      tone={severityTone[worst]}
+      count={open.length}
+      state="ongoing"
+      title={plural(open.length, 'open incident')}
+    />
   )
 }
 
@@ -44,14 +68,24 @@ function NotCurrent({ counts }: { readonly counts: readonly HealthCounts[] }) {
   const sum = (health: keyof HealthCounts) => counts.reduce((all, one) => all + one[health], 0)
   const bad = sum('Degraded') + sum('Progressing')
   if (bad === 0) return null
+  const title = `${formatCount(bad)} of ${formatCount(sum('total'))} workloads have not converged`
+  return <Badge tone={sum('Degraded') > 0 ? 'critical' : 'progress'} count={bad} state="not converged" title={title} />
+}
+
+interface BadgeProps {
+  readonly tone: StatusTone
+  readonly count: number
+  /** What screen readers say after the count. */
+  readonly state: string
+  readonly title: string
+}
+
+function Badge({ tone, count, state, title }: BadgeProps) {
   return (
-    <span
-      className="rail-count"
-      title={`${formatCount(bad)} of ${formatCount(sum('total'))} workloads have not converged`}
-    >
-      <StatusMark tone={sum('Degraded') > 0 ? 'critical' : 'progress'} />
-      {formatCount(bad)}
-      <span className="visually-hidden"> not converged</span>
+    <span className="rail-count" title={title}>
+      <StatusMark tone={tone} />
+      {formatCount(count)}
+      <span className="visually-hidden"> {state}</span>
     </span>
   )
 }

@@ -1,4 +1,5 @@
 import { formatLag, plural } from '@/app/_client/format'
+import { serverNowMs } from '@/app/_client/serverClock'
 import type { Cluster } from '@/lib/contract'
 import { noDataSince } from '@/lib/format/clusterHealth'
 import { backfillProgress, formatBacklog } from '@/lib/format/clusterStatus'
@@ -38,7 +39,7 @@ function statusOfCluster(cluster: Cluster): RecordingStatus {
   return {
     tone: formatBacklog(cluster) === null ? toneOf[state] : 'progress',
     title: backfill?.heldBack ? 'Throttled' : titleOf[state],
-    detail: state === 'live' || state === 'backfilling' ? behind : (noDataSince(cluster, Date.now()) ?? error ?? ''),
+    detail: state === 'live' || state === 'backfilling' ? behind : (noDataSince(cluster, serverNowMs()) ?? error ?? ''),
   }
 }
 

@@ -1,6 +1,7 @@
 'use client'
 
 import { useClusters } from '@/app/_client/queries'
+import { serverNowMs } from '@/app/_client/serverClock'
 import { useSession } from '@/app/_client/session'
 import { useApi, useApiItems } from '@/app/_client/useApi'
 import { useHasKubernetes, useIsManaged } from '@/app/_client/useContents'
@@ -52,7 +53,7 @@ export function usePaletteResults(
 
   const several = cluster === null && clusters.length > 1
   const inClusters = (found.data?.items ?? []).map((item) => ({ ...item, search: item }))
-  const { live, gone } = groupResults(inClusters, debouncedText, Date.now(), several)
+  const { live, gone } = groupResults(inClusters, debouncedText, serverNowMs(), several)
   const inHistory: PaletteItem = {
     id: 'everywhere',
     icon: 'search',

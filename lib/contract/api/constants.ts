@@ -4,6 +4,10 @@ import { dayMs } from '../../core/time/lengths'
 
 /** The web server adds this header to page requests. It holds the newest event ID of the live update stream. */
 export const streamPositionHeader = 'etcdscope-stream-position'
+/** A response header with the time at which the server received the request, in epoch milliseconds. */
+export const serverTimeHeader = 'etcdscope-time'
+/** A header that identifies the build of the web UI. The web server adds it to responses and to page requests. */
+export const buildHeader = 'etcdscope-build'
 
 /** The steps of a connection check. Each step depends on the previous one. */
 export const connectionSteps = ['name', 'tcp', 'tls', 'sign-in', 'permission', 'cluster', 'version'] as const

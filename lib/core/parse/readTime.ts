@@ -1,4 +1,5 @@
 import { maxInt64 } from '../int64'
+import { localOccurrences } from '../time/localOccurrences'
 import { normalizeSpaces, type ParseResult, readDuration } from './quantity'
 
 /** Parses user-entered times and revisions. */
@@ -18,6 +19,7 @@ const example = 'such as 2026-01-31T12:00:00Z, 2026-01-31, "now" or "1h"'
  * - `now`, `-1h`, `now-1h`, `1h`, `10 min ago` and `yesterday`
  * - `14:02`, which means its most recent occurrence
  * - a date with an optional time and zone
+ * - either of these with an offset as it is printed, such as `02:30 GMT+2`
  * - a Unix timestamp in s, ms, µs or ns, depending on its length
  */
 export function readTime(input: string, context: TimeContext): ParseResult<number> {
@@ -25,6 +27,7 @@ export function readTime(input: string, context: TimeContext): ParseResult<numbe
   if (text.length > 60) return { fault: `must be a time ${example}` }
   const read =
     readRelative(text, context) ??
+    readWithOffset(text, context) ??
     readClock(text, context) ??
     readEpoch(text) ??
     readDate(text, context) ??
@@ -46,6 +49,16 @@ function readRelative(text: string, { nowMs, ...context }: TimeContext): ParseRe
   return 'fault' in read ? read : { value: nowMs + (sign === '-' ? -read.value : read.value) }
 }
 
+function readWithOffset(text: string, { nowMs }: TimeContext): ParseResult<number> | null {
+  const [, time, sign, hours, minutes = 0] =
+    /^([^+]+:[\d.]+) ?(?:GMT|UTC)([+-])([01]?\d)(?::?([0-5]\d))?$/i.exec(text) ?? []
+  if (time === undefined) return null
+  const offsetMs = (sign === '-' ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * 60_000
+  const shifted = { nowMs: nowMs + offsetMs, zone: 'utc' } as const
+  const read = readClock(time, shifted) ?? readDate(time, shifted)
+  return read !== null && 'value' in read ? { value: read.value - offsetMs } : read
+}
+
 function readClock(text: string, { nowMs, zone }: TimeContext): ParseResult<number> | null {
   const [clock, hour, minute, second = 0, fraction] =
     /^([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d)(?:\.(\d{1,3}))?)?$/.exec(text) ?? []
@@ -53,9 +66,9 @@ function readClock(text: string, { nowMs, zone }: TimeContext): ParseResult<numb
   const at = [Number(hour), Number(minute), Number(second), millisecondsOf(fraction)] as const
   const on = (dayOffset: number) => {
     const day = new Date(startOfDay(nowMs, zone, dayOffset))
-    return zone === 'utc' ? day.setUTCHours(...at) : day.setHours(...at)
+    return zone === 'utc' ? [day.setUTCHours(...at)] : localOccurrences(day.setHours(...at))
   }
-  return { value: on(0) <= nowMs ? on(0) : on(-1) }
+  return { value: Math.max(...on(-1), ...on(0).filter((ms) => ms <= nowMs)) }
 }
 
 /** Parses a duration such as `1h` as that long before now. A unit is required, because `0` could also mean 1970. */

@@ -4,12 +4,14 @@ import { useMutation, useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
 import { request } from '@/app/_client/api'
 import { ApiProblem, problemMessage } from '@/app/_client/apiProblem'
+import { serverNowMs } from '@/app/_client/serverClock'
 import { useDenialReason, useSession } from '@/app/_client/session'
 import { Button } from '@/app/_ui/Button'
-import { errorForField, FieldError, FormField, FormGroup } from '@/app/_ui/FormParts'
+import { errorForField, FieldError, FormGroup } from '@/app/_ui/FormParts'
 import { Segmented } from '@/app/_ui/Segmented'
 import { SidePanel } from '@/app/_ui/SidePanel'
 import { TextField } from '@/app/_ui/TextField'
+import { TimeInput } from '@/app/_ui/TimeInput'
 import type { Silence } from '@/lib/contract'
 import { MatcherFields } from '../MatcherFields'
 import { WeeklyPeriodFields } from '../WeeklyPeriodFields'
@@ -67,7 +69,7 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
   )
   const isExpired = silence?.state === 'expired'
   const isRunning =
-    silence !== null && !isExpired && (silence.state === 'active' || Date.parse(silence.startsAt) <= Date.now())
+    silence !== null && !isExpired && (silence.state === 'active' || Date.parse(silence.startsAt) <= serverNowMs())
   const { schedule = [] } = draft
   const submit = (event: FormEvent) => {
     event.preventDefault()
@@ -160,20 +162,19 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
                   />
                 </div>
               ))}
-              <Button icon="plus" onClick={() => setDraft(withPeriod(draft, Date.now()))}>
+              <Button icon="plus" onClick={() => setDraft(withPeriod(draft, serverNowMs()))}>
                 Add weekly hours
               </Button>
             </div>
           </FormGroup>
-          <FormField label="From" hint="Leave empty to start now." error={errorOf('startsAt')}>
-            <input
-              type="datetime-local"
-              step={1}
-              aria-invalid={errorOf('startsAt') !== null}
+          <FormGroup label="From" hint="Leave empty to start now." error={errorOf('startsAt')}>
+            <TimeInput
+              label="From"
+              isInvalid={errorOf('startsAt') !== null}
               value={draft.starts}
-              onChange={(event) => change({ starts: event.target.value })}
+              onChange={(starts) => change({ starts })}
             />
-          </FormField>
+          </FormGroup>
           <FormGroup label="For" error={errorOf('endsAt')} hint="Alerts that are still firing afterwards are sent.">
             <Segmented
               label="Duration"
@@ -185,13 +186,11 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
               onChange={(lasts) => change({ lasts })}
             />
             {draft.lasts === 'until' && (
-              <input
-                type="datetime-local"
-                step={1}
-                aria-label="Until"
-                aria-invalid={errorOf('endsAt') !== null}
+              <TimeInput
+                label="Until"
+                isInvalid={errorOf('endsAt') !== null}
                 value={draft.until}
-                onChange={(event) => change({ until: event.target.value })}
+                onChange={(until) => change({ until })}
               />
             )}
           </FormGroup>

@@ -1,5 +1,5 @@
 import type { Input } from '@/app/_client/api'
-import { dateTimeField, readDateTimeField } from '@/app/_client/format'
+import { emptyTimeField, type TimeField, timeFieldOf } from '@/app/_client/timeField'
 import type { LabelMatcher, Silence, WeeklyPeriod } from '@/lib/contract'
 import { dayMs } from '@/lib/core/time/lengths'
 
@@ -10,10 +10,10 @@ export interface SilenceDraft {
   readonly matchers: readonly LabelMatcher[]
   readonly author: string
   readonly reason: string
-  /** The value of a `datetime-local` input. Empty means now. */
-  readonly starts: string
+  /** Empty means now. */
+  readonly starts: TimeField
   readonly lasts: SilenceDuration | 'until'
-  readonly until: string
+  readonly until: TimeField
   readonly schedule?: readonly WeeklyPeriod[] | undefined
 }
 
@@ -25,9 +25,9 @@ export function newSilence(labels: Readonly<Record<string, string>>): SilenceDra
     matchers: matchers.length === 0 ? [{ name: 'alertname', op: '=', value: '' }] : matchers,
     author: '',
     reason: '',
-    starts: '',
+    starts: emptyTimeField,
     lasts: '1h',
-    until: '',
+    until: emptyTimeField,
   }
 }
 
@@ -68,9 +68,9 @@ export function draftOf(silence: Silence): SilenceDraft {
     matchers,
     author,
     reason,
-    starts: dateTimeField(Date.parse(silence.startsAt)),
+    starts: timeFieldOf(Date.parse(silence.startsAt)),
     lasts: 'until',
-    until: dateTimeField(Date.parse(silence.endsAt)),
+    until: timeFieldOf(Date.parse(silence.endsAt)),
   }
 }
 
@@ -81,8 +81,7 @@ export function withPeriod(draft: SilenceDraft, nowMs: number): SilenceDraft {
   return {
     ...draft,
     schedule: [...schedule, { days: [new Date(nowMs).getDay()], from: '22:00', to: '02:00', timeZone }],
-    ...(schedule.length === 0 &&
-      draft.lasts !== 'until' && { lasts: 'until', until: dateTimeField(nowMs + 90 * dayMs) }),
+    ...(schedule.length === 0 && draft.lasts !== 'until' && { lasts: 'until', until: timeFieldOf(nowMs + 90 * dayMs) }),
   }
 }
 
@@ -99,7 +98,7 @@ export function bodyOf(draft: SilenceDraft): Input<'createSilence'>['body'] {
     matchers: matchers.filter(({ name, value }) => name !== '' || value !== ''),
     author,
     reason,
-    ...(starts === '' ? {} : { startsAt: instantOf(starts) }),
+    ...(starts.text === '' ? {} : { startsAt: instantOf(starts) }),
     endsAt: lasts === 'until' ? instantOf(until) : `+${lasts}`,
     ...(schedule && { schedule: [...schedule] }),
   }
@@ -110,7 +109,6 @@ export function matchersText(matchers: readonly LabelMatcher[]): string {
   return matchers.map(({ name, op, value }) => `${name}${op}${JSON.stringify(value)}`).join(' ')
 }
 
-function instantOf(local: string): string {
-  const ms = readDateTimeField(local)
-  return Number.isNaN(ms) ? local : new Date(ms).toISOString()
+function instantOf({ text, ms }: TimeField): string {
+  return Number.isNaN(ms) ? text : new Date(ms).toISOString()
 }

@@ -1,5 +1,6 @@
 import { leaderChangeLabels, leaderlessText, termText } from '@/app/_charts/leaderChangeLabels'
 import { gapLabel } from '@/app/_charts/Overlays'
+import { serverNowMs } from '@/app/_client/serverClock'
 import { Time } from '@/app/_ui/Figures'
 import { MarkTag } from '@/app/_ui/MarkTag'
 import { leaderChangeId } from '@/lib/contract/plain'
@@ -29,7 +30,7 @@ export function SpanningRow({ row, membersHref }: { row: LogRow; membersHref: (t
   if (row.kind === 'gap') {
     return (
       <span className="log-gap" data-kind={row.gap.kind ?? 'missing'}>
-        <span>{gapLabel(row.gap, Date.now())}</span>
+        <span>{gapLabel(row.gap, serverNowMs())}</span>
       </span>
     )
   }

@@ -5,6 +5,7 @@ import { formatKeyVersion, formatTimestamp } from '@/app/_client/format'
 import { keyText } from '@/app/_client/keyName'
 import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
+import { serverNowMs } from '@/app/_client/serverClock'
 import { useSharedSearch, useUrlParam } from '@/app/_client/useUrlState'
 import { ExportLinks } from '@/app/_screens/compare/ExportLinks'
 import { RollBack } from '@/app/_screens/compare/RollBack'
@@ -133,7 +134,7 @@ function Breadcrumb({ cluster, named, children }: { cluster: string; named: Titl
 /** Export links for the version selected as To. A deletion has no value to export. */
 function ExportVersion({ cluster, named, version }: { cluster: string; named: KeyName; version: Change | null }) {
   if (version === null || version.op === 'delete') return null
-  const when = `at ${formatTimestamp(Date.parse(version.at), Date.now())}`
+  const when = `at ${formatTimestamp(Date.parse(version.at), serverNowMs())}`
   return <ExportLinks cluster={cluster} what={named} at={version.revision} epoch={version.epoch} when={when} />
 }
 
@@ -149,7 +150,7 @@ function RollBackVersion({ cluster, named, versions, compared: { from: version, 
   const only = version && onlyChangeBetween(versions, version, to)
   if (only?.key !== undefined) return <RollBackChange cluster={cluster} change={{ ...only, key: only.key }} isProven />
   if (version === null || version.op === 'delete' || version.redacted) return null
-  const when = formatTimestamp(Date.parse(version.at), Date.now())
+  const when = formatTimestamp(Date.parse(version.at), serverNowMs())
   const fileName = `${(version.name ?? 'key').replace(/[^\w.-]+/g, '-')}-r${version.revision}`
   return (
     <RollBack

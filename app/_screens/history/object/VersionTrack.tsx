@@ -6,6 +6,7 @@ import { GapLayer, MarkLayer } from '@/app/_charts/Overlays'
 import { useWidth } from '@/app/_charts/useWidth'
 import { XAxisRow } from '@/app/_charts/XAxisRow'
 import { formatTimestamp } from '@/app/_client/format'
+import { serverNowMs } from '@/app/_client/serverClock'
 import { Revision, Time } from '@/app/_ui/Figures'
 import type { Change } from '@/lib/contract'
 import { significanceLabel } from '../objectNames'
@@ -173,7 +174,7 @@ function Handle({ end, version, position, label, versions, selection }: HandlePr
       aria-valuemin={0}
       aria-valuemax={versions.length - 1}
       aria-valuenow={versions.length - 1 - at}
-      aria-valuetext={`revision ${version.revision}, ${formatTimestamp(Date.parse(version.at), Date.now())}, ${significanceLabel(version)}`}
+      aria-valuetext={`revision ${version.revision}, ${formatTimestamp(Date.parse(version.at), serverNowMs())}, ${significanceLabel(version)}`}
       style={{ left: percent(clamp(position)) }}
       onKeyDown={key}
     >

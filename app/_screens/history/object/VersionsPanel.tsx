@@ -6,6 +6,7 @@ import { gapLabel } from '@/app/_charts/Overlays'
 import { historyGaps } from '@/app/_charts/prepareGaps'
 import { formatBytes, formatCount, formatDuration } from '@/app/_client/format'
 import { useCluster } from '@/app/_client/queries'
+import { serverNowMs } from '@/app/_client/serverClock'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { Revision } from '@/app/_ui/Figures'
 import type { Change, RemovedChanges } from '@/lib/contract'
@@ -109,7 +110,7 @@ function Row({ row, selection }: { row: VersionRow; selection: VersionSelection 
   if (row.kind === 'gap') {
     return (
       <div className="version-gap">
-        <small>{gapLabel(row.gap, Date.now())}</small>
+        <small>{gapLabel(row.gap, serverNowMs())}</small>
       </div>
     )
   }

@@ -143,7 +143,7 @@ describe('time ranges and zones', () => {
       { fromMs: 0, toMs: 101_000 },
       { fromMs: 200_000, toMs: 300_000 },
     ]
-    expect(markRecordingStart(gaps, iso(100_000)).map(({ kind }) => kind)).toEqual(['before', undefined])
+    expect(markRecordingStart(gaps, iso(100_000), 900_000).map(({ kind }) => kind)).toEqual(['before', undefined])
   })
 
   it('zooms out by widening the zoom, then clearing it, then widening the range', () => {
