@@ -10,7 +10,7 @@ import { MarkLegend } from './MarkLegend'
 import { type Band, BandLayer, GapLayer, MarkLayer, type Threshold } from './Overlays'
 import { PlotArea } from './PlotArea'
 import { joinBands } from './prepareBands'
-import { prepareLines } from './prepareLines'
+import { barStarts, prepareLines } from './prepareLines'
 import type { ChartMark } from './prepareMarks'
 import { type ChartKind, type ChartSeries, MAX_SERIES } from './prepareSeries'
 import { useWidth } from './useWidth'
@@ -88,7 +88,6 @@ function Plot(props: ChartProps & { readonly onEnlarge?: () => void }) {
   )
   const description = useMemo(() => describeSeries(series, unit), [series, unit])
   const box = kind === 'stacked' || kind === 'bars'
-  const bars = kind === 'bars' ? prepared.lines.flatMap(({ points }) => points.filter(({ y }) => (y ?? 0) > 0)) : []
   const hasHead = kind === 'step' && heightPx >= 100 && (props.bands !== undefined || props.markTags === true)
   return (
     <div className="plot" data-track={track !== undefined}>
@@ -113,7 +112,7 @@ function Plot(props: ChartProps & { readonly onEnlarge?: () => void }) {
       >
         <div className="plot-measure" ref={ref} />
         {props.bands !== undefined && <BandLayer bands={joinBands(props.bands, scale, widthPx)} widthPx={widthPx} />}
-        <GapLayer widthPx={widthPx} bars={bars.map(({ x }) => x)} />
+        <GapLayer widthPx={widthPx} bars={kind === 'bars' ? barStarts(prepared) : []} />
         <MarkLayer
           widthPx={widthPx}
           isStorage={props.isStorage}

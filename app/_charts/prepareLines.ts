@@ -111,3 +111,9 @@ function stepPoints({ points }: ChartSeries, { scale, widthPx, gaps, endMs = sca
 function visible(points: readonly LinePoint[]): readonly LinePoint[] {
   return points.filter(({ x, endX }, at) => (endX ?? points[at + 1]?.x ?? x) >= 0 && (points[at - 1]?.x ?? x) <= 1)
 }
+
+/** Returns the positions at which the visible bars of a bar chart begin. */
+export function barStarts({ lines }: PreparedLines): readonly number[] {
+  const isVisible = ({ y }: LinePoint) => [y ?? 0].flat().some((value) => value > 0)
+  return lines.flatMap(({ points }) => points.filter(isVisible).map(({ x }) => x))
+}
