@@ -131,6 +131,7 @@ serviceMonitor:
 networkPolicy:
   enabled: true
   # Clients besides Pods in this namespace and in namespaces with the label etcdscope/client=true.
+  # A cloud's load balancer is not a Pod, so it needs an ipBlock. See docs/operations/kubernetes.md.
   extraClients: []
   # TCP ports that etcdscope may connect to, besides DNS. A policy applies to the port of a Pod, not of its Service.
   egressPorts:
@@ -164,6 +165,9 @@ networkPolicy:
 
 # Lets OpenShift assign the user and group IDs, and allows its DNS port.
 openshift: false
+
+# How long a start may take. A migration that the kubelet interrupts is rolled back, and begins again at the next start.
+startupTimeoutSeconds: 21600
 
 resources:
   requests:

@@ -33,7 +33,7 @@ spec:
               port: http
             # The first start after an upgrade can take a while to migrate a large database.
             periodSeconds: 5
-            failureThreshold: 120
+            failureThreshold: 4320
           livenessProbe:
             httpGet:
               path: /livez

@@ -207,3 +207,21 @@ it.each([
 ])('rejects %j', async (values, message) => {
   await expect(renderChart(values)).rejects.toThrow(message)
 })
+
+it.each([
+  [{}, 6 * 3600],
+  [{ startupTimeoutSeconds: 86_400 }, 86_400],
+])('allows a long migration with %j', async (values, seconds) => {
+  const { periodSeconds, failureThreshold } = templateOf(await renderChart(values)).spec.containers[0].startupProbe
+  expect(periodSeconds * failureThreshold).toBe(seconds)
+})
+
+it('admits a load balancer only with the values from the manual', async () => {
+  const [, example] = /```yaml\s+(networkPolicy:.*?)```/s.exec(readFileSync('docs/operations/kubernetes.md', 'utf8'))
+  const networksOf = async (values: object) => {
+    const manifests = await renderChart({ ingress: { enabled: true, host: 'etcdscope.example' }, ...values })
+    return find(manifests, 'NetworkPolicy').spec.ingress[0].from.flatMap(({ ipBlock }) => ipBlock?.cidr ?? [])
+  }
+  expect(await networksOf({})).toEqual([])
+  expect(await networksOf(parse(example))).toEqual(['35.191.0.0/16', '130.211.0.0/22'])
+})

@@ -68,7 +68,7 @@ spec:
               scheme: {{ $scheme }}
             # The first start after an upgrade can take a while to migrate a large database.
             periodSeconds: 5
-            failureThreshold: 120
+            failureThreshold: {{ div (add (.Values.startupTimeoutSeconds | default 21600) 4) 5 }}
           livenessProbe:
             httpGet:
               path: /livez

@@ -42,15 +42,21 @@ export async function findMetricsTargets(
   }))
 }
 
-const nodeStatus = z.object({
-  status: z.object({ conditions: z.array(z.object({ type: z.string(), status: z.string() })) }),
+const nodeList = z.object({
+  items: z.array(
+    z.object({
+      status: z.object({ conditions: z.array(z.object({ type: z.string(), status: z.string() })) }),
+    }),
+  ),
 })
 
 /** Returns the names of the targets whose Node is known not to be ready. */
 export async function onSilentNodes(targets: readonly MetricsTarget[], client: ApiClient, signal: AbortSignal) {
   const names = targets.map(async ({ name, node }) => {
-    const found = node && (await client.json(`/api/v1/nodes/${node}`, {}, signal).catch(() => null))
-    const ready = nodeStatus.safeParse(found).data?.status.conditions.find(({ type }) => type === 'Ready')
+    // The documented role may list Nodes, but not get one.
+    const query = { fieldSelector: `metadata.name=${node}` }
+    const found = node && (await client.json('/api/v1/nodes', query, signal).catch(() => null))
+    const ready = nodeList.safeParse(found).data?.items[0]?.status.conditions.find(({ type }) => type === 'Ready')
     return ready === undefined || ready.status === 'True' ? [] : [name]
   })
   return new Set((await Promise.all(names)).flat())
