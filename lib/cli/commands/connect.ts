@@ -1,5 +1,7 @@
+import { accessSync, constants, statSync } from 'node:fs'
+import { localPath } from '../../config/file/namedFile'
 import { projectDir } from '../../config/installation'
-import { AppError, badRequest } from '../../core/errors'
+import { AppError, badRequest, systemErrorCode } from '../../core/errors'
 import { command } from '../command'
 import { connectionOptions, flagOfSetting, installationOf, wantedCluster } from '../connectionFlags'
 import { visibleText } from '../terminal/visibleText'
@@ -16,6 +18,11 @@ export const connect = command(
     options: {
       ...connectionOptions,
       name: { value: 'NAME', help: 'name in the dashboard (default: from the context)' },
+      'audit-log': {
+        value: 'FILE',
+        completes: 'file',
+        help: "API server's audit log to follow, for the authors of changes",
+      },
       'no-serve': { help: 'do not start the dashboard' },
     },
     examples: [
@@ -33,6 +40,7 @@ export const connect = command(
     if (given.endpoints !== undefined && !given.name && !given.context)
       throw badRequest('name', '--endpoints needs --name.')
     const wanted = await wantedCluster(given, env)
+    if (given['audit-log'] !== undefined) wanted.audit = { logFile: auditLogPath(given['audit-log']) }
     const running = await runningInstance(dataDir)
     const configFile = running?.configFile ?? (env.ETCDSCOPE_CONFIG || null)
     terminal.progress('Testing the connection')
@@ -56,6 +64,18 @@ export const connect = command(
     await runService({ role: null, dev: false, projectDir, version: version() })
   },
 )
+
+function auditLogPath(input: string): string {
+  const path = localPath(input, process.cwd())
+  const unusable = (why: string) => badRequest('audit-log', `--audit-log points to ${path}, which ${why}.`)
+  try {
+    accessSync(path, constants.R_OK)
+  } catch (error) {
+    throw unusable(`cannot be read (${systemErrorCode(error)}). It must be on this machine, and readable by this user`)
+  }
+  if (!statSync(path).isFile()) throw unusable('is not a file')
+  return path
+}
 
 export const disconnect = command(
   {

@@ -44,11 +44,13 @@ export async function connectCluster(
   const { tls: _tls, auth: _auth, endpoints: _endpoints, ...kept } = saved.find((one) => one.name === name) ?? { name }
   const entry: ConfigCluster = { ...{ name }, ...sources?.settings, ...kept, ...wanted }
   if (kubernetes) entry.kubernetes = { ...kept.kubernetes, ...wanted.kubernetes }
+  if (wanted.audit) entry.audit = { ...kept.audit, ...wanted.audit }
   if (isDirect || metricsUrls.length > 0) delete entry.metricsPods
   if (options.apiOnly) for (const key of ['metricsPods', 'logs', 'prometheus'] as const) delete entry[key]
   if (!isManaged) writeSaved(dataDir, name, entry)
 
   const data = ['history', isDirect ? 'members' : 'workloads', ...(sources?.found ?? [])]
+  if (entry.audit?.logFile) data.push('audit log')
   const auth = entry.auth?.password === undefined ? entry.auth : { user: entry.auth.user, passwordEnv: 'ETCD_PASSWORD' }
   return {
     name,

@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { beforeEach, expect, it } from 'vitest'
+import { beforeEach, expect, it, onTestFinished } from 'vitest'
 import { loadSettings } from '@/lib/config/loadSettings'
 import { connectInput } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
@@ -9,6 +9,10 @@ import { openConfiguration } from '@/lib/runtime/configuration'
 import { distributionOf } from '@/lib/runtime/connect/distributions'
 import { writeSaved } from '@/lib/runtime/connect/savedFile'
 import { webConnector } from '@/lib/runtime/connect/webConnector'
+import { kubeconfigFor } from '../../support/apiserver/apiRecording'
+import { startApiserver } from '../../support/apiserver/fakeApiserver'
+import { smallCluster } from '../../support/apiserver/smallCluster'
+import { isPosix } from '../../support/isPosix'
 import { runCli } from '../../support/product/runCli'
 
 let cwd: string
@@ -55,7 +59,7 @@ it.each(['kubeconfig', 'caFile', 'exec'])('does not accept %s from a browser', (
 
 it('loads a saved cluster whose kubeconfig is gone, and keeps the demo out of its database', () => {
   writeSaved(at('data'), 'prod', { name: 'prod', kubernetes: { kubeconfig: at('missing'), context: 'one' } })
-  expect(statSync(at('data/clusters.yaml')).mode & 0o777).toBe(0o600)
+  if (isPosix) expect(statSync(at('data/clusters.yaml')).mode & 0o777).toBe(0o600)
   expect(loadSettings({}, { cwd })).toMatchObject({ demo: false, clusters: [{ name: 'prod' }] })
   expect(loadSettings({ ETCDSCOPE_DEMO: '1' }, { cwd }).databaseUrl).toBe(`file:${at('data/demo.db')}`)
 })
@@ -84,4 +88,21 @@ it.each([
   [{ 'kubeadm.alpha.kubernetes.io/cri-socket': 'cri.sock' }, 'etcd_metrics_port'],
 ])('says how to expose the metrics of a cluster whose Node has %j', (metadata, setting) => {
   expect(distributionOf(JSON.stringify(metadata)).advice).toContain(setting)
+})
+
+it("saves the audit log's path, keeps the other audit settings, and rejects what it cannot read", async () => {
+  const server = await startApiserver(smallCluster())
+  onTestFinished(() => server.stop())
+  const { kubeconfig } = await kubeconfigFor(cwd, server.url)
+  const connect = (...args: string[]) =>
+    runCli(['connect', `--kubeconfig=${kubeconfig}`, '--name=prod', '--api-only', '--no-serve', ...args], { env })
+  writeSaved(at('data'), 'prod', { name: 'prod', kubernetes: { kubeconfig }, audit: { keep: '7d' } })
+  const logFile = at('audit 1.log')
+  expect((await connect('--audit-log', logFile)).err).toMatch(/--audit-log .*ENOENT/)
+  expect((await connect('--audit-log', cwd)).err).toContain('is not a file')
+  writeFileSync(logFile, '')
+  for (const args of [['--audit-log', logFile], []]) {
+    expect((await connect(...args)).out).toContain('history, workloads, audit log.')
+    expect(loadSettings({}, { cwd }).clusters[0].audit).toMatchObject({ logFile, keepMs: 7 * 86_400_000 })
+  }
 })
