@@ -1,13 +1,27 @@
+import { readFileSync } from 'node:fs'
 import { recordFailure } from './failures.mjs'
 import { bin, projectDir } from './project.mjs'
 import { printLine, runStep, seconds } from './runStep.mjs'
+
+/** A copy that bypassed .gitattributes can have CRLF in every file, which is no formatting error. */
+const lineEnding = readFileSync(new URL(import.meta.url), 'utf8').includes('\r\n') ? 'crlf' : 'lf'
 
 /** The static checks, by the npm script that runs them. */
 export const checks = {
   // TypeScript 7 needs an eighth of the CPU time of TypeScript 5, which Next.js and the lint tools still require.
   typecheck: [{ name: 'TypeScript', args: [bin('typescript-native/bin/tsc'), '-p', 'tsconfig.source.json'] }],
   lint: [
-    { name: 'Biome', args: [bin('@biomejs/biome/bin/biome'), 'ci', '--colors=off', '--no-errors-on-unmatched', '.'] },
+    {
+      name: 'Biome',
+      args: [
+        bin('@biomejs/biome/bin/biome'),
+        'ci',
+        '--colors=off',
+        `--line-ending=${lineEnding}`,
+        '--no-errors-on-unmatched',
+        '.',
+      ],
+    },
     {
       name: 'import rules',
       args: [bin('dependency-cruiser/bin/dependency-cruise.mjs'), 'lib', 'app', '--config', '.dependency-cruiser.cjs'],

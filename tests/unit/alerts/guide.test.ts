@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
@@ -6,9 +6,10 @@ import { loadSettings } from '@/lib/config/loadSettings'
 import { alertMeasure } from '@/lib/contract'
 import { channelKindNames } from '@/lib/contract/alerts/channelKinds'
 import { checkSettingsRules } from '@/lib/runtime/checkSettingsRules'
+import { readText } from '../../support/readText'
 
 test('the examples in the alerting guide load, and cover every rule type and channel', () => {
-  const guide = readFileSync('docs/guides/alerting.md', 'utf8')
+  const guide = readText('docs/guides/alerting.md')
   const cwd = mkdtempSync(join(tmpdir(), 'etcdscope-guide-'))
   onTestFinished(() => rmSync(cwd, { recursive: true }))
   const env = Object.fromEntries([...guide.matchAll(/Env: (\w+)/g)].map(([, name]) => [name, 'https://secret.test/']))

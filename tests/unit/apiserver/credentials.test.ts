@@ -6,6 +6,7 @@ import type { Plugin } from '@/lib/apiserver/execPlugin'
 import { apiLimits as limits } from '@/lib/apiserver/limits'
 import { credentialOf, dropCredential, noteOutcome, retryPlugins } from '@/lib/apiserver/pluginCredentials'
 import { FakeClock } from '../../support/fakes/fakeClock'
+import { isPosix } from '../../support/isPosix'
 import { until } from '../../support/until'
 
 let folder: string
@@ -37,7 +38,7 @@ function plugin(script: string, more: Partial<Plugin> = {}): Plugin {
   }
 }
 
-describe('the credential of a plugin', () => {
+describe.runIf(isPosix)('the credential of a plugin', () => {
   it.each([
     [3_600_000, 3_590_000],
     [8_000, 4_000],
@@ -68,7 +69,7 @@ describe('the credential of a plugin', () => {
   })
 })
 
-describe('a plugin that waits for a sign-in', () => {
+describe.runIf(isPosix)('a plugin that waits for a sign-in', () => {
   it('shows its prompt in a terminal, and has no time limit there', async () => {
     const terminal = { note: vi.fn(), progress: vi.fn() }
     const wanted = plugin(`printf 'Enter the code ABCD: ' >&2; ${untilSignedIn}; ${print()}`)
@@ -109,7 +110,7 @@ describe('a plugin that waits for a sign-in', () => {
   })
 })
 
-describe('a plugin that fails', () => {
+describe.runIf(isPosix)('a plugin that fails', () => {
   it.each([
     [
       'has the exit code and last error line',

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs'
 import { expect, it, onTestFinished } from 'vitest'
 import { replayChanges } from '@/lib/alerts/evaluation/replayChanges'
 import { readConfig } from '@/lib/config/file/configFile'
@@ -6,6 +5,7 @@ import { applications } from '@/lib/query/applications/applications'
 import { compare } from '@/lib/query/changes/compare'
 import { diff } from '@/lib/query/values/diff'
 import { eventsOf, recordPlain } from '../../support/history/plainHistory'
+import { readText } from '../../support/readText'
 
 async function record(writes, options?) {
   const recorded = await recordPlain(eventsOf(writes), options)
@@ -213,7 +213,7 @@ it('keeps Kubernetes tenants apart', async () => {
   ])
 })
 
-const manual = readFileSync(new URL('../../../docs/guides/applications.md', import.meta.url), 'utf8')
+const manual = readText(new URL('../../../docs/guides/applications.md', import.meta.url))
 const example = /```yaml\n(profiles:.*?)```/s.exec(manual)?.[1] ?? ''
 const profilesIn = (yaml: string) =>
   readConfig('etcdscope.yaml', `clusters: [{ name: a, endpoints: "a:1" }]\n${yaml}`).content.profiles

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { deflateSync, gunzipSync, gzipSync } from 'node:zlib'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { openSnapshot } from '@/lib/archive/openSnapshot'
+import { isPosix } from '../../support/isPosix'
 
 /** A minimal bbolt database. `snapshot` adds the checksum that `etcdctl snapshot save` appends. */
 const database = Buffer.alloc(8192)
@@ -77,17 +78,20 @@ it.each<[string, Buffer, Buffer]>([
   expect((await readdir(temporary)).length).toBeLessThanOrEqual(1)
 })
 
-it.each(['zstd', 'xz'] as const)('decompresses %s with its program, or reports that it is missing', async (name) => {
-  const path = await writeInput(bytesOf(name))
-  await expect(opened(path, { env: { PATH: folder } })).rejects.toThrow(
-    `${path} is compressed with ${name}, which is not installed. Install it, or unpack the file first.`,
-  )
-  // A stub replaces the real program, which not every machine has.
-  const program = `#!/bin/sh\n[ "$1" = -dc ] && cat > /dev/null && cat "${await writeInput(snapshot, 'unpacked')}"\n`
-  await writeFile(join(folder, name), program, { mode: 0o755 })
-  const { file } = await opened(path, { env: { PATH: folder } })
-  expect((await readFile(file)).equals(snapshot)).toBe(true)
-})
+it.runIf(isPosix).each(['zstd', 'xz'] as const)(
+  'decompresses %s with its program, or reports that it is missing',
+  async (name) => {
+    const path = await writeInput(bytesOf(name))
+    await expect(opened(path, { env: { PATH: folder } })).rejects.toThrow(
+      `${path} is compressed with ${name}, which is not installed. Install it, or unpack the file first.`,
+    )
+    // A stub replaces the real program, which not every machine has.
+    const program = `#!/bin/sh\n[ "$1" = -dc ] && cat > /dev/null && cat "${await writeInput(snapshot, 'unpacked')}"\n`
+    await writeFile(join(folder, name), program, { mode: 0o755 })
+    const { file } = await opened(path, { env: { PATH: folder } })
+    expect((await readFile(file)).equals(snapshot)).toBe(true)
+  },
+)
 
 it.each(['', 'member', 'member/snap'])(
   'finds the database from the subdirectory %j of a data directory',
@@ -155,7 +159,7 @@ it.each<[string, Buffer, string | RegExp]>([
 })
 
 it('rejects a missing file, a device and an unrelated directory', async () => {
-  await expect(opened('/dev/null')).rejects.toThrow('Save it to a file first')
+  if (isPosix) await expect(opened('/dev/null')).rejects.toThrow('Save it to a file first')
   await expect(opened(join(folder, 'none.db'))).rejects.toThrow('does not exist')
   await expect(opened(folder)).rejects.toThrow('Specify a snapshot file')
   expect(existsSync(join(temporary, 'copied'))).toBe(false)

@@ -1,9 +1,10 @@
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
+import { readText } from '../../support/readText'
 
 const root = path.resolve(import.meta.dirname, '../../..')
-const read = (page: string) => readFileSync(path.join(root, page), 'utf8')
+const read = (page: string) => readText(path.join(root, page))
 const sum = (numbers: number[]) => numbers.reduce((total, one) => total + one, 0)
 const scale = ['Right', 'Partly right', 'Missed', 'Wrong']
 

@@ -1,11 +1,12 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
 import { limits } from '@/lib/http/limits'
+import { readText } from '../../support/readText'
 
 const page = resolve(import.meta.dirname, '../../../docs/reference/security.md')
-const text = readFileSync(page, 'utf8')
+const text = readText(page)
 const section = (title: string) => text.split(/^## /m).find((part) => part.startsWith(title)) ?? ''
 const rowsOf = (title: string) =>
   section(title)
@@ -21,9 +22,7 @@ describe('docs/reference/security.md', () => {
   })
 
   it('shows the Kubernetes permissions that the manifests grant', () => {
-    const granted = parseAllDocuments(
-      readFileSync(resolve(page, '../../../deploy/kubernetes/base/access.yaml'), 'utf8'),
-    )
+    const granted = parseAllDocuments(readText(resolve(page, '../../../deploy/kubernetes/base/access.yaml')))
     const role = granted.map((document) => document.toJS()).find(({ kind }) => kind === 'ClusterRole')
     const shown = parse(/kind: ClusterRole\n(?: {4}.*\n)+/.exec(text)?.[0].replace(/^ {4}/gm, '') ?? '')
     expect(shown.rules).toEqual(role.rules)

@@ -1,11 +1,11 @@
-import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import { runChecks } from '@/lib/doctor/runChecks'
 import { checksOf } from '../../support/product/runDoctor'
+import { readText } from '../../support/readText'
 
 const flagsOf = (version: string) =>
-  readFileSync(path.resolve(import.meta.dirname, `../../fixtures/flags/${version}.txt`), 'utf8')
+  readText(path.resolve(import.meta.dirname, `../../fixtures/flags/${version}.txt`))
     .trim()
     .split('\n')
 

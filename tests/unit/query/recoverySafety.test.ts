@@ -16,6 +16,7 @@ import {
 } from '@/lib/query/recovery/optionSteps'
 import { canRebuild, newMembersOf, survivorsOf } from '@/lib/query/recovery/roles'
 import type { Situation } from '@/lib/query/recovery/situation'
+import { isPosix } from '../../support/isPosix'
 import { clusterOf, member, unreachableMember } from '../ui/membersFixtures'
 
 /** Walks the effects of every plan, and follows each copy of the data. */
@@ -156,7 +157,7 @@ it.each(distributionIds)('checks first, and destroys nothing without a checked c
     if (hasBump !== bumps(situation) || hasBump === hasWarning) problems.add(`${option} is wrong about the bump.`)
   }
   expect([...problems]).toEqual([])
-  execFileSync('sh', ['-n'], { input: [...commands].join('\n') })
+  if (isPosix) execFileSync('sh', ['-n'], { input: [...commands].join('\n') })
   expect([...commands].filter((command) => /\$\(y\)|\n/.test(command.replace(/'[^']*'|\\'/g, '')))).toEqual([])
 })
 
@@ -178,6 +179,6 @@ it.each(distributionIds)('erases a member that %s replaces only after a backup w
   const kinds = described.flatMap(({ effects }) => effects.map(({ kind }) => kind))
   expect(kinds.find((kind) => kind === 'verify' || kind === 'erase')).not.toBe('erase')
   const commands = steps.flatMap(({ command }) => command ?? []).join('\n')
-  execFileSync('sh', ['-n', '-c', commands])
+  if (isPosix) execFileSync('sh', ['-n', '-c', commands])
   expect(commands.replace(/'[^']*'|\\'/g, '')).not.toContain('$(y)')
 })

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '@/lib/core/errors'
 import { loadFingerprintKey, prepareDataFolder } from '@/lib/runtime/dataFolder'
+import { isPosix } from '../../support/isPosix'
 
 let folder = ''
 beforeEach(() => {
@@ -25,11 +26,11 @@ describe('the data directory', () => {
   it('is created with its parents, and is accessible only to the owner', () => {
     const deep = join(folder, 'a/b')
     prepareDataFolder(deep)
-    expect(statSync(deep).mode & 0o777).toBe(0o700)
+    if (isPosix) expect(statSync(deep).mode & 0o777).toBe(0o700)
     prepareDataFolder(deep)
   })
 
-  it('is named in the error if it cannot be created', () => {
+  it.runIf(isPosix)('is named in the error if it cannot be created', () => {
     writeFileSync(join(folder, 'file'), '')
     const path = join(folder, 'file/data')
     expect(captureMessage(() => prepareDataFolder(path))).toBe(
@@ -42,7 +43,7 @@ describe('the fingerprint key', () => {
   it('generates 32 bytes once, readable only by the owner', () => {
     const first = loadFingerprintKey({ dataDir: folder, fingerprintKey: null })
     expect(first).toHaveLength(32)
-    expect(statSync(join(folder, 'fingerprint.key')).mode & 0o777).toBe(0o600)
+    if (isPosix) expect(statSync(join(folder, 'fingerprint.key')).mode & 0o777).toBe(0o600)
     expect(loadFingerprintKey({ dataDir: folder, fingerprintKey: null }).equals(first)).toBe(true)
     expect(readFileSync(join(folder, 'fingerprint.key')).equals(first)).toBe(true)
     expect(existsSync(join(folder, `fingerprint.key.${process.pid}`))).toBe(false)

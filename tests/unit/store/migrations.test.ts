@@ -6,6 +6,7 @@ import { systemClock } from '@/lib/core/clock'
 import { openReader, openWriter } from '@/lib/store'
 import { findMigrations, readMigrations } from '@/lib/store/sql/engine/migrations'
 import { openTables } from '../../support/history/databaseTables'
+import { isPosix } from '../../support/isPosix'
 import { temporaryFolder } from './testDatabase'
 
 const clock = systemClock
@@ -98,7 +99,7 @@ describe('errors for an unusable database', () => {
     })
   })
 
-  it('reports a read-only folder', async () => {
+  it.runIf(isPosix)('reports a read-only folder', async () => {
     const folder = temporaryFolder()
     chmodSync(folder, 0o500)
     onTestFinished(() => chmodSync(folder, 0o700))

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { builtInRules, builtInTopics } from '@/lib/alerts/builtin'
 import { runbookUrlOf } from '@/lib/alerts/notify/channels/decryptedChannel'
@@ -15,6 +14,7 @@ import { FailureLog } from '@/lib/core/failureLog'
 import type { ChangeFilter } from '@/lib/store'
 import { startHttpReceiver } from '@/tests/support/alerts/httpReceiver'
 import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '@/tests/support/fakes/fakeReader'
+import { readText } from '../../../support/readText'
 import { fakeChannel, minuteMs } from './notifyFixture'
 
 const now = '2026-03-01T03:00:00.000Z'
@@ -209,7 +209,7 @@ describe('a notification', () => {
       },
     })
     const payload = JSON.parse(receiver.requests[0]?.body ?? '')
-    const documented = JSON.parse(/```json\n(.*?)```/s.exec(readFileSync('docs/guides/alerting.md', 'utf8'))?.[1] ?? '')
+    const documented = JSON.parse(/```json\n(.*?)```/s.exec(readText('docs/guides/alerting.md'))?.[1] ?? '')
     expect(payload).toMatchObject(documented)
     const [{ annotations, generatorURL }] = documented.alerts
     expect(payload.text.split('\n').slice(0, 6)).toEqual([

@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
@@ -6,10 +6,11 @@ import { keepSecrets, splitTarget } from '@/lib/alerts/notify/channels/channelSe
 import { signatureOf } from '@/lib/alerts/notify/senders/webhook'
 import { loadSettings } from '@/lib/config/loadSettings'
 import { startHttpReceiver } from '@/tests/support/alerts/httpReceiver'
+import { readText } from '../../../support/readText'
 import { alertOf, deliver, deliveryOf, firedMs } from './messageFixture'
 import { fakeChannel } from './notifyFixture'
 
-const example = /```yaml\n(.*?)```/s.exec(readFileSync('docs/guides/messages.md', 'utf8'))[1]
+const example = /```yaml\n(.*?)```/s.exec(readText('docs/guides/messages.md'))[1]
 const token = '0123-4567-89ab-cdef'
 
 function load(yaml: string, url = 'http://receiver.test/') {

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { rejectNetworkFileSystem } from '@/lib/store/sql/engine/networkFileSystem'
 import { openForWriting } from '@/lib/store/sql/engine/openDatabase'
+import { isPosix } from '../../../support/isPosix'
 import { temporaryFolder } from '../testDatabase'
 
 const cifs = 0xff534d42n
@@ -44,7 +45,7 @@ describe('the network file system check', () => {
     else expect(open).toThrow(message)
   })
 
-  it('checks the folder or the existing file before anything is written', () => {
+  it.runIf(isPosix)('checks the folder or the existing file before anything is written', () => {
     const folder = temporaryFolder()
     const [target, link] = [join(folder, 'on-the-share.db'), join(folder, 'record.db')]
     const checked: string[] = []

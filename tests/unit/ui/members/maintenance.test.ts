@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
 import type { Cluster, Member } from '@/lib/contract'
 import { maintenanceProcedures } from '@/lib/format/maintenance'
+import { isPosix } from '../../../support/isPosix'
 import { clusterOf, member, threeMembers, unreachableMember } from '../membersFixtures'
 
 function proceduresOf(baseMembers: readonly Member[], cluster: Partial<Cluster> = {}) {
@@ -86,12 +87,15 @@ describe('maintenance procedures', () => {
     expect(split.map(({ title }) => title)).toEqual(['Compare the members'])
   })
 
-  it.each(["it's", 'a b; echo c', '$(echo x)', '--help', '~*'])('passes the name %s as one shell argument', (name) => {
-    const [first] = proceduresOf([member('a'), member('b'), { ...unreachableMember('c'), name }])
-    const add = first?.commands.find((command) => command.includes('member add'))
-    const args = execFileSync('sh', ['-c', `printf '%s\\n' ${add}`], { encoding: 'utf8' })
-      .trim()
-      .split('\n')
-    expect(args.slice(-3)).toEqual(['--peer-urls=http://[fd00::1]:2380', '--', name])
-  })
+  it.runIf(isPosix).each(["it's", 'a b; echo c', '$(echo x)', '--help', '~*'])(
+    'passes the name %s as one shell argument',
+    (name) => {
+      const [first] = proceduresOf([member('a'), member('b'), { ...unreachableMember('c'), name }])
+      const add = first?.commands.find((command) => command.includes('member add'))
+      const args = execFileSync('sh', ['-c', `printf '%s\\n' ${add}`], { encoding: 'utf8' })
+        .trim()
+        .split('\n')
+      expect(args.slice(-3)).toEqual(['--peer-urls=http://[fd00::1]:2380', '--', name])
+    },
+  )
 })
