@@ -333,3 +333,27 @@ describe('a kubeconfig that kubectl rejects', () => {
     await expect(saveAndRequest(env)).rejects.toThrow(message)
   })
 })
+
+it('leaves an expired auth-provider token to kubectl, and uses the one that the advised command gets', async () => {
+  let renewals = 0
+  const provider = http.createServer(({ method, headers }, response) => {
+    if (method === 'POST') renewals++
+    const body = { token_endpoint: `http://${headers.host}/token`, access_token: 'a', id_token: oidc['id-token'] }
+    response.setHeader('content-type', 'application/json').end(JSON.stringify(body))
+  })
+  const expired = idToken.with(1, Buffer.from('{"exp":1}').toString('base64url')).join('.')
+  const config = {
+    ...oidc,
+    'idp-issuer-url': `http://${await listen(provider)}`,
+    'id-token': expired,
+    'refresh-token': 'r',
+  }
+  const env = write([whole({ 'auth-provider': { name: 'oidc', config } })])
+  const settings = { kubeconfig: env.KUBECONFIG, context: null }
+  const client = createApiClient({ settings, clock: systemClock, limits: apiLimits })
+  const read = () => client.json('/version', {}, AbortSignal.timeout(60_000))
+  await expect(read()).rejects.toThrow(/has expired.* run "kubectl version"/)
+  await kubectl(env)
+  expect(await observed(read)).toMatchObject({ authorization: [`Bearer ${oidc['id-token']}`] })
+  expect(renewals).toBe(1)
+})
