@@ -2,10 +2,19 @@
 export interface Clock {
   /** Epoch milliseconds. */
   nowMs(): number
-  /** True while this clock is ignoring a jump of the system clock (see time/steadyClock.ts). Other clocks omit it. */
-  hasPendingJump?(): boolean
+  /** Only a clock that ignores temporary jumps of the system clock has this (see time/steadyClock.ts). */
+  readonly jumps?: ClockJumps
   /** Resolves after `ms`, or as soon as the signal aborts. It never rejects, so the caller must check the signal. */
   sleep(this: void, ms: number, signal?: AbortSignal): Promise<void>
+}
+
+export interface ClockJumps {
+  /** The size of the jump that is being ignored, or 0. A jump forward is positive. */
+  pendingMs(): number
+  /** Accepts the pending jump if this reading of another clock agrees with it. */
+  confirm(otherMs: number): void
+  /** Converts a time that was read while a jump forward was pending, once that jump is accepted. */
+  corrected(ms: number): number
 }
 
 export const systemClock: Clock = {

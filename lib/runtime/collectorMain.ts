@@ -8,7 +8,7 @@ import { demoCluster } from '../config/clusters/demoCluster'
 import { logFormat } from '../config/server/logFormat'
 import { AppError } from '../core/errors'
 import { logLine as log, openLog } from '../core/log'
-import { createSteadyClock } from '../core/time/steadyClock'
+import { createSteadyClock, shareAcceptedTime } from '../core/time/steadyClock'
 import { onCommit, openCollectorStores, type StoreWriter } from '../store'
 import { withAddressMasking } from './addressMasking'
 import { runChild } from './childEntry'
@@ -28,9 +28,15 @@ runChild(async (child) => {
   onCommit((topics) => child.report({ type: 'commit', topics }))
   const endTracing = await startTracing('collector', process.env)
 
-  const clock = createSteadyClock(undefined, (byMs) => {
+  const logJump = (byMs: number) => {
     const seconds = Math.round(byMs / 1000)
-    log(`The system clock jumped by ${seconds} s. The new time is accepted after it has persisted for two minutes.`)
+    log(
+      `The system clock jumped by ${seconds} s. The new time is accepted after two minutes, or when an API server confirms it.`,
+    )
+  }
+  const clock = createSteadyClock(undefined, logJump, (nowMs) => {
+    shareAcceptedTime(nowMs)
+    child.report({ type: 'clock', nowMs })
   })
   const { writer, reader, ...stores } = await openCollectorStores(settings.databaseUrl)
   const fingerprintKey = loadFingerprintKey(settings)

@@ -39,6 +39,7 @@ export const childReport = z.discriminatedUnion('type', [
   z.object({ type: z.literal('ready'), endpoints: z.array(z.string()).optional() }),
   z.object({ type: z.literal('progress'), step: z.enum(demoSteps) }),
   z.object({ type: z.literal('failed'), message: z.string(), permanent: z.boolean() }),
+  z.object({ type: z.literal('clock'), nowMs: z.number() }),
   z.object({ type: z.literal('commit'), topics: z.array(z.custom<StreamTopic>()).readonly() }),
 ])
 export type ChildReport = z.infer<typeof childReport>

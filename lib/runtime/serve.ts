@@ -14,6 +14,7 @@ import { AppError } from '../core/errors'
 import type { Log } from '../core/log'
 import { isLoopback } from '../core/system/loopback'
 import { ownerName } from '../core/system/ownerName'
+import { shareAcceptedTime } from '../core/time/steadyClock'
 import { createHostPolicy } from '../http/hostPolicy'
 import { RejectedBatches } from '../http/rejectedBatches'
 import { newestSeq } from '../live'
@@ -119,6 +120,7 @@ const newClusters = (next: Settings, before: Settings) => next.clusters.filter((
 
 function handleReport(name: string, report: ChildReport, { log, onFatal }: ServeOptions): void {
   if (report.type === 'commit') announceCommit(report.topics)
+  if (report.type === 'clock') shareAcceptedTime(report.nowMs)
   if (report.type !== 'failed') return
   if (report.permanent) onFatal(new AppError('INTERNAL', report.message))
   else log(`${name}: ${report.message}`, 'error')

@@ -4,6 +4,7 @@ import { earlierScope } from '../../core/cluster/recordingScope'
 import { unreadableSentences } from '../../format/unreadable'
 import type { RecordSource } from '../recording/recordSource'
 import { clusterIdOf, takeInventory, versionOf } from './apiInventory'
+import { withClockWitness } from './clockWitness'
 import { ClusterGuard } from './clusterGuard'
 import { initialSnapshot } from './initialSnapshot'
 import { lacksRecordedObjects } from './lacksRecordedObjects'
@@ -13,7 +14,7 @@ import { watchSession } from './watchSession'
 /** Records a cluster through its API server, in revision order, for users who have no access to etcd. */
 export function createApiSource(options: ApiSourceOptions): RecordSource {
   const { limits = apiLimits, clock, kubernetes, view, settings, cluster, log } = options
-  const client = options.client ?? createApiClient({ settings: kubernetes, clock, limits })
+  const client = withClockWitness(options.client ?? createApiClient({ settings: kubernetes, clock, limits }), clock)
   const failures = new ResourceFailures((all, changed) => {
     view.setUnreadable(all)
     if (changed === undefined) return

@@ -1,5 +1,6 @@
 import type { Clock } from '../../core/clock'
 import { nextTick } from '../../core/time/scheduler'
+import { isUnsettled, untilSettled } from '../../core/time/settledClock'
 import { traced } from '../../core/tracing'
 import type { KeyEvent, WatchHold, WatchItem } from '../../etcd'
 import { decodedEventBytes } from '../../etcd/limits'
@@ -42,7 +43,8 @@ export interface RecorderContext {
   readonly hold?: WatchHold | undefined
   /** If set, `tracker` sees every item. With `canWait`, renewals wait for a tick of the clock. */
   readonly renewals?: { readonly tracker: RenewalTracker; readonly clock: Clock; readonly canWait: boolean } | undefined
-  readonly isTimeUncertain?: () => boolean
+  /** If set, its jumps delay a transaction and correct its times. */
+  readonly clock?: Clock
   /** For an archive, the latest time at which its contents can have been written. */
   readonly notAfterMs?: number | undefined
   /** The head revision and time before the last full keyspace read. Later revisions are dated at or after that time. */
@@ -123,6 +125,11 @@ export async function recordSession(
     for (;;) {
       const items = await inbox.take()
       if (items === null) break
+      // Stored times never change, so nothing is stored while the present time is in doubt.
+      if (context.clock && isUnsettled(context.clock)) {
+        await untilSettled(context.clock, signal)
+        if (signal.aborted) break
+      }
       const startedMs = performance.now()
       let [written, catchingUp] = [0, false]
       const firstWait = items[0] && waits.get(items[0])
@@ -130,7 +137,7 @@ export async function recordSession(
         untilMs: firstWait.endedMs ?? context.nowMs(),
         renewals: items.every((item) => waits.has(item)) ? ('only' as const) : ('first' as const),
       }
-      for (const item of deliveriesOf(items)) {
+      for (const item of deliveriesOf(items.map((one) => withCorrectedTime(one, context)))) {
         if ('kind' in item) {
           if (item.kind === 'connection') context.onConnection(item)
           else if (item.kind === 'missing' || item.kind === 'compacted' || item.kind === 'restored') end = item
@@ -166,6 +173,12 @@ export async function recordSession(
     await Promise.all([pump, tick])
   }
   return end
+}
+
+function withCorrectedTime(item: LookaheadItem | OutOfBandItem, { clock }: RecorderContext): typeof item {
+  if (clock?.jumps === undefined || (item.kind !== 'events' && item.kind !== 'late')) return item
+  const receivedAtMs = clock.jumps.corrected(item.receivedAtMs)
+  return receivedAtMs === item.receivedAtMs ? item : { ...item, receivedAtMs }
 }
 
 type ControlItem = Exclude<SessionItem, { kind: 'events' | 'progress' }>
@@ -222,7 +235,7 @@ function write(
 ): Promise<TimestampState> {
   const attributes = { 'etcdscope.cluster': target.cluster.name, 'etcdscope.events': events.length }
   return traced('record batch', { attributes }, async () => {
-    const hasPendingJump = context.isTimeUncertain?.() ?? false
+    const hasPendingJump = (context.clock?.jumps?.pendingMs() ?? 0) !== 0
     const { notAfterMs, earlierHead } = context
     const timing = { ...delivery, ...timestamps, notAfterMs, earlierHead, hasPendingJump }
     const { changes, ...next } = await context.changeWriter.append(target, {

@@ -4,6 +4,7 @@ import { AppError, isTransient } from '../../core/errors'
 import type { FailureLog } from '../../core/failureLog'
 import type { Log } from '../../core/log'
 import { createBackoff } from '../../core/time/backoff'
+import { isUnsettled, untilSettled } from '../../core/time/settledClock'
 import type { ClusterRef, Cursor, Ownership, StoreWriter } from '../../store'
 import type { CollectorStatus } from '../collectorStatus'
 import type { ChangeWriter } from '../ingest/changeWriter'
@@ -105,6 +106,10 @@ async function recordOnce(
   status.reached(cursor.revision, contact.headRevision, cursor.epoch)
   if (lastRevision !== undefined && cursor.revision >= lastRevision) return cursor
   const missed = await contact.missed(cursor)
+  if (missed !== null && isUnsettled(clock)) {
+    await untilSettled(clock, context.signal)
+    context.signal.throwIfAborted()
+  }
   if (missed !== null) {
     headsBeforeRead.set(cursor.epoch, { revision: contact.headRevision, atMs })
     const divergence = await storeSnapshot(missed, cursor, context)
@@ -151,7 +156,6 @@ async function session(
   return recordSession((signal) => contact.watch(cursor, signal), context.signal, cursor, {
     ...context,
     nowMs: () => clock.nowMs(),
-    isTimeUncertain: () => clock.hasPendingJump?.() ?? false,
     async pace({ through, catchingUp }) {
       throttle = catchingUp ? (throttle ?? throttleOf(context)) : null
       await throttle?.wait((context.members?.headRevision() ?? contact.headRevision) - through)

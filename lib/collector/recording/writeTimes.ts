@@ -1,3 +1,4 @@
+import { skewMs } from '../../core/time/steadyClock'
 import { timesInOrder } from '../../core/time/timesInOrder'
 import type { Described } from '../../kubernetes'
 
@@ -31,8 +32,6 @@ export interface Bounds {
   readonly fallbackMs?: number | undefined
 }
 
-/** The clock skew that is tolerated between machines. */
-const skewMs = 60_000
 /** A timestamp that the API server set for this write outweighs timestamps from nodes and earlier writes. */
 const weights = { stamped: 4, other: 1 } as const
 /** A change still counts as observed if the clock went back by no more than this. */

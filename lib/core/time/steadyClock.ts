@@ -1,4 +1,5 @@
 import { uptime } from 'node:os'
+import { BroadcastChannel } from 'node:worker_threads'
 import { type Clock, systemClock } from '../clock'
 
 /**
@@ -6,13 +7,17 @@ import { type Clock, systemClock } from '../clock'
  * times never decrease, so one timestamp that is two days ahead would be given to every change in the next two days.
  *
  * Small drift and the time that the machine spends suspended are applied immediately. A jump is accepted only after it
- * has persisted for `acceptJumpAfterMs`. Until then, the clock keeps counting from the time before the jump.
+ * has persisted for `acceptJumpAfterMs`, or when another clock confirms it. Until then, the clock keeps counting from
+ * the time before the jump. The pause of a virtual machine looks like a jump, because its uptime stops too (ADR 0082).
  */
 
 /** Differences up to this size are harmless to history and count as drift. NTP corrects larger ones with a jump. */
 const maxDriftMs = 1_000
 /** This spans two NTP polls at the minimum interval of 64 s, which gives NTP time to correct a wrong clock. */
-const acceptJumpAfterMs = 128_000
+export const acceptJumpAfterMs = 128_000
+/** The clock skew that is tolerated between machines. */
+export const skewMs = 60_000
+const uptimeGrainMs = 20
 
 export interface TimeSources {
   /** The system clock in epoch milliseconds. */
@@ -29,16 +34,19 @@ const machine: TimeSources = {
   uptimeMs: () => uptime() * 1000,
 }
 
-/** `onJump` is called once for each detected jump, with its size. */
+/** `onJump` is called once for each detected jump, with its size. `onAccept` is called with the new time. */
 export function createSteadyClock(
   { wallMs, awakeMs, uptimeMs }: TimeSources = machine,
   onJump: (byMs: number) => void = () => undefined,
+  onAccept: (nowMs: number) => void = () => undefined,
 ): Clock {
   const sleptMs = () => uptimeMs() - awakeMs()
   let slept = sleptMs()
   /** Adding this offset to `awakeMs` gives the time in epoch milliseconds. */
   let offsetMs = wallMs() - awakeMs()
-  let pendingJump: { offsetMs: number; readonly sinceMs: number } | null = null
+  let pendingJump: { offsetMs: number; readonly sinceMs: number; readonly fromMs: number } | null = null
+  /** The last accepted jump, and the times that this clock returned while it was pending. */
+  let accepted = { fromMs: 0, toMs: 0, byMs: 0 }
 
   function nowMs(): number {
     const awake = awakeMs()
@@ -48,17 +56,30 @@ export function createSteadyClock(
       const now = sleptMs()
       offsetMs += now - slept
       slept = now
-      if (!isNear(wall - awake, offsetMs) && !hasPersisted(wall - awake, awake + slept))
-        return Math.round(awake + offsetMs)
+      if (!isNear(wall - awake, offsetMs)) {
+        const steadyMs = Math.round(awake + offsetMs)
+        if (!hasPersisted(wall - awake, awake + slept, steadyMs)) return steadyMs
+        accept(steadyMs)
+      }
     }
     offsetMs = wall - awake
     pendingJump = null
     return wall
   }
 
-  function hasPersisted(setMs: number, atMs: number): boolean {
+  const pendingMs = () => (pendingJump === null ? 0 : Math.round(pendingJump.offsetMs - offsetMs))
+
+  function accept(steadyMs: number): void {
+    if (pendingJump === null) return
+    accepted = { fromMs: pendingJump.fromMs, toMs: steadyMs, byMs: pendingMs() }
+    offsetMs = pendingJump.offsetMs
+    pendingJump = null
+    onAccept(steadyMs + accepted.byMs)
+  }
+
+  function hasPersisted(setMs: number, atMs: number, steadyMs: number): boolean {
     if (pendingJump === null || !isNear(setMs, pendingJump.offsetMs)) {
-      pendingJump = { offsetMs: setMs, sinceMs: atMs }
+      pendingJump = { offsetMs: setMs, sinceMs: atMs, fromMs: steadyMs }
       onJump(Math.round(setMs - offsetMs))
     }
     pendingJump.offsetMs = setMs
@@ -67,9 +88,21 @@ export function createSteadyClock(
 
   return {
     nowMs,
-    hasPendingJump() {
-      nowMs()
-      return pendingJump !== null
+    jumps: {
+      pendingMs() {
+        nowMs()
+        return pendingMs()
+      },
+      confirm(otherMs) {
+        const steadyMs = nowMs()
+        const byMs = pendingMs()
+        if (Math.abs(steadyMs + byMs - otherMs) < Math.min(skewMs, Math.abs(byMs) / 2)) accept(steadyMs)
+      },
+      corrected(ms) {
+        const { fromMs, toMs, byMs } = accepted
+        // The uptime is coarse, so the readings during a pending jump are not strictly in order.
+        return byMs > skewMs && ms >= fromMs - uptimeGrainMs && ms <= toMs + uptimeGrainMs ? ms + byMs : ms
+      },
     },
     sleep: systemClock.sleep,
   }
@@ -81,3 +114,13 @@ function isNear(a: number, b: number): boolean {
 
 /** The clock for times that are compared with history. The collector has its own instance, which reports jumps. */
 export const steadyClock: Clock = createSteadyClock()
+
+/** Each thread has its own `steadyClock`, and leases work only while all of them agree. */
+const threads = new BroadcastChannel('etcdscope-clock').unref()
+threads.onmessage = ({ data }) => steadyClock.jumps?.confirm(Number(data))
+
+/** Makes every thread of this process accept the jump that the collector has accepted. */
+export function shareAcceptedTime(nowMs: number): void {
+  steadyClock.jumps?.confirm(nowMs)
+  threads.postMessage(nowMs)
+}

@@ -11,7 +11,9 @@ function fakeMachine(startMs = Date.parse('2026-12-17T12:00:00Z')) {
     startMs,
     jumps,
     now: () => clock.nowMs() - startMs,
-    hasPendingJump: () => clock.hasPendingJump?.(),
+    hasPendingJump: () => clock.jumps.pendingMs() !== 0,
+    confirm: (ms: number) => clock.jumps.confirm(startMs + ms),
+    corrected: (ms: number) => clock.jumps.corrected(startMs + ms) - startMs,
     pass(ms: number) {
       time.wallMs += ms
       time.awakeMs += ms
@@ -88,4 +90,16 @@ it('restarts the waiting period if the clock jumps again', () => {
   expect(machine.now()).toBe(2 * minute)
   machine.pass(2 * minute)
   expect(machine.now()).toBe(4 * minute)
+})
+
+it('accepts a jump at once only if another clock agrees, and corrects the times since the jump', () => {
+  const machine = fakeMachine()
+  machine.pass(minute)
+  machine.set(day)
+  for (const otherMs of [minute, 2 * day, Number.NaN]) machine.confirm(otherMs)
+  expect(machine.now()).toBe(minute)
+  machine.pass(second)
+  machine.confirm(day + minute)
+  expect(machine.now()).toBe(day + minute + second)
+  expect([0, minute, machine.now()].map(machine.corrected)).toEqual([0, day + minute, machine.now()])
 })
