@@ -12,6 +12,7 @@ import { queryState } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
 import type { Alert } from '@/lib/contract'
 import { clusterHealth, formatHealth } from '@/lib/format/clusterHealth'
+import { withAsOf } from '@/lib/format/heldAlert'
 import { severityTone } from '@/lib/format/severity'
 import { formatRoundedDuration } from '@/lib/format/units'
 import { AlertActions, AlertLinks } from './AlertActions'
@@ -57,7 +58,7 @@ function AlertDetails({ alert }: { alert: Alert }) {
     <div className="stack">
       <Headline
         tone={isResolved ? 'ok' : severityTone[alert.severity]}
-        sentence={alertSummaryText(alert)}
+        sentence={withAsOf(alertSummaryText(alert), alert, nowMs)}
         reasons={`${alert.rule}: ${alert.state} ${isResolved ? 'after' : 'for'} ${duration}`}
       />
       <div className="panel alert-status">

@@ -9,6 +9,7 @@ import { queryState } from '@/app/_ui/States'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Alert } from '@/lib/contract'
 import { alertHref, isChangeEvent } from '@/lib/contract/plain'
+import { withAsOf } from '@/lib/format/heldAlert'
 import { severityTone, unsuppressed } from '@/lib/format/severity'
 import { formatCount, plural } from '@/lib/format/units'
 import { AlertActions } from './AlertActions'
@@ -77,7 +78,11 @@ function FiringGroup({ group }: { group: AlertGroup }) {
           <span className="visually-hidden">{group.severity}</span>
           <time dateTime={group.since}>{alertDurationText({ startsAt: group.since, endsAt: null }, nowMs)}</time>
         </div>
-        {only === undefined ? <GroupRows alerts={alerts} /> : <p className="alert-summary">{findingOf(only)}</p>}
+        {only === undefined ? (
+          <GroupRows alerts={alerts} />
+        ) : (
+          <p className="alert-summary">{withAsOf(findingOf(only), only, nowMs)}</p>
+        )}
         <AlertActions alerts={alerts} />
       </div>
     </li>
@@ -104,7 +109,7 @@ function GroupRows({ alerts }: { alerts: readonly Alert[] }) {
     <ul className="alert-places">
       {shown.map((alert) => (
         <li key={alert.id}>
-          <AlertLink alert={alert}>{findingOf(alert)}</AlertLink>
+          <AlertLink alert={alert}>{withAsOf(findingOf(alert), alert, nowMs)}</AlertLink>
           {statusesDiffer && <span className="alert-delivery">{deliveryText(alert, nowMs)}</span>}
           <time dateTime={alert.startsAt}>{alertDurationText(alert, nowMs)}</time>
         </li>

@@ -6,6 +6,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Alert } from '@/lib/contract'
 import { alertHref } from '@/lib/contract/plain'
+import { withAsOf } from '@/lib/format/heldAlert'
 import { alertDurationText, alertSummaryText } from './prepareAlerts'
 
 /** Lists the alerts whose pending period has not ended yet. Renders nothing if there are none. */
@@ -27,7 +28,7 @@ export function PendingPanel({ alerts }: { alerts: readonly Alert[] }) {
             <div>
               <a href={alertHref(alert)}>{alert.rule}</a>
               <small>
-                {alert.severity}: {alertSummaryText(alert)}
+                {alert.severity}: {withAsOf(alertSummaryText(alert), alert, nowMs)}
               </small>
             </div>
             <time dateTime={alert.activeAt}>{alertDurationText(alert, nowMs)}</time>

@@ -9,6 +9,7 @@ import { EmptyState, queryState } from '@/app/_ui/States'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Cluster } from '@/lib/contract'
 import { alertHref, alertsHref } from '@/lib/contract/plain'
+import { withAsOf } from '@/lib/format/heldAlert'
 import { countedAlerts, severityTone, unsuppressed } from '@/lib/format/severity'
 import { formatSpan, plural } from '@/lib/format/units'
 
@@ -53,7 +54,9 @@ export function FiringNow({ clusters }: { clusters: readonly Cluster[] }) {
                 >
                   <b>{group.rule}</b>
                   <small>
-                    {[several ? group.cluster : null, group.description].filter((part) => part !== null).join(', ')}
+                    {[several ? group.cluster : null, withAsOf(group.description, group.newest, nowMs)]
+                      .filter((part) => part !== null)
+                      .join(', ')}
                   </small>
                 </a>
                 <time dateTime={group.since}>{formatSpan(Math.max(0, nowMs - Date.parse(group.since)))}</time>

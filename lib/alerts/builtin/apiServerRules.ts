@@ -59,9 +59,10 @@ export const apiServerRules: readonly BuiltInRule[] = [
   }),
   rule('ResourceUnreadable', stateMeasure('resource-unreadable'), '>', [['warning', 0, 2 * minute]], {
     summary: '{{ cluster }}: cannot read {{ labels.resource }}: {{ labels.cause }}',
-    description: 'Changes of this resource are not recorded. Other clients probably cannot list it either.',
+    description:
+      'Changes of this resource are not recorded. Unless etcdscope has lost a permission, other clients probably cannot list it either.',
     meaning:
-      'The API server serves other resources, but fails to list or watch this one. A resource that etcdscope may not read does not count.',
+      'The API server serves other resources, but fails to list or watch this one. A resource that etcdscope may not read counts only if it was recorded before.',
     impact:
       "Controllers, backups and garbage collection can stall. The history has a gap for this resource's keys only.",
     diagnosis: [
@@ -70,6 +71,7 @@ export const apiServerRules: readonly BuiltInRule[] = [
     ],
     mitigation: [
       'Repair the conversion webhook, restore the encryption key, or remove the damaged object from etcd. Recording resumes automatically.',
+      'If the resource is forbidden, restore the permission. If it was removed on purpose, exclude the resource from the scope.',
     ],
   }),
   rule(

@@ -4,7 +4,7 @@ import { errorMessage } from '../../core/errors'
 import { groupBy } from '../../core/groupBy'
 import type { AlertInput, AlertTransitionInput, ClusterRef, RuleError, RuleFeed } from '../../store'
 import { eventSeries, withChangeTimes } from '../evaluation/eventSeries'
-import { evaluateRule, lacksSamples, type PreparedRule, prepareRule } from '../evaluation/preparedRule'
+import { evaluateWithHolds, lacksSamples, type PreparedRule, prepareRule } from '../evaluation/preparedRule'
 import type { AlertTransition, RuleState } from '../evaluation/ruleState'
 import { advanceRuleState, nextFiringMs } from '../evaluation/stateMachine'
 import type { ChangeCounters, ClusterView } from '../evaluation/view'
@@ -117,7 +117,7 @@ export class ClusterRules {
         const series = measure && eventSeries(measure, current.state, events?.changes.get(effective.id) ?? [], nowMs)
         const result = series
           ? advanceRuleState(effective.rule, series, current.state, nowMs, { maxStepMs })
-          : evaluateRule(prepared, view, current.state, { maxStepMs })
+          : await evaluateWithHolds(prepared, view, current.state, { maxStepMs })
         states[index] = result.state
         firingMs = Math.min(firingMs, nextFiringMs(effective.rule, result.state))
         const found = this.#rowsOf(current, result.state, result.steps, nowMs)

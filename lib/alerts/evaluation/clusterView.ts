@@ -2,14 +2,18 @@ import type { AlertStateName, ChangeSelector } from '../../contract'
 import { AppError } from '../../core/errors'
 import { contentsOf } from '../../query/applications/contents'
 import type { ClusterRef, StoreReader } from '../../store'
+import { Bookmarks } from './bookmarks'
 import { groupingBy } from './changeLabels'
 import { mayMatch, selectionOf } from './changeSelection'
 import { ChangeTally, type TallyOptions } from './changeTally'
 import { membershipMetrics } from './currentMembers'
 import { type Dependencies, lookbackMs } from './dependencies'
 import type { Measured } from './measured'
+import { pauseMetrics, RecordingPauses } from './recordingPauses'
+import { RuleFreshness } from './ruleFreshness'
 import { SampleStore } from './sampleStore'
-import type { StateEvaluator } from './states/state'
+import type { StateEvaluator, StateView } from './states/state'
+import { stateInputs } from './states/stateInputs'
 import { stateTable } from './states/stateTable'
 import { type CountedChanges, type FedTally, TallyFeeds } from './tallyFeeds'
 import { TargetReader } from './targetReader'
@@ -70,6 +74,24 @@ export function openClusterView(
     (rebuilding[epoch] ??= reader.isRebuilding(cluster, epoch))
   const stateSource: StoreReader =
     aheadMs > 0 ? reader : Object.assign(Object.create(reader), { cluster: readRow, isRebuilding })
+  const bookmarks = new Bookmarks()
+  const pauses = new RecordingPauses(stateSource, cluster)
+  const freshness = new RuleFreshness()
+
+  /** When the oldest problem began whose age a rule measures. Infinite if there is none. */
+  function oldestProblemMs(view: StateView): number {
+    let seconds = 0
+    for (const { state, windowMs } of needs.states.values()) {
+      if (!stateInputs[state]?.isAge) continue
+      try {
+        for (const { value } of stateReaders.get(stateId(state, windowMs))?.read(view) ?? [])
+          seconds = Math.max(seconds, value)
+      } catch {
+        // The rules that read this state get the same error, and report it.
+      }
+    }
+    return seconds === 0 ? Number.POSITIVE_INFINITY : view.nowMs - seconds * 1000
+  }
 
   function isQuiet(nowMs: number, { metrics, alerts, ...others }: ChangeCounters): boolean {
     const counters = JSON.stringify(others)
@@ -102,10 +124,13 @@ export function openClusterView(
   }
 
   return {
+    bookmarks,
+
     setDependencies(dependencies) {
       needs = collect(dependencies)
       readsTarget = dependencies.some((one) => one.readsTarget)
       samples.setRequiredMetrics(needs.metrics)
+      bookmarks.keepOnly([...needs.tallies.keys()])
       // Rules rarely change, so all tallies are rebuilt if the set of required tallies has changed.
       if (sameKeys(tallies, needs.tallies)) return
       const fed: FedTally[] = []
@@ -114,9 +139,9 @@ export function openClusterView(
         const options = create(reader, cluster)
         const tally = new ChangeTally(options)
         tallies.set(id, tally)
-        fed.push({ tally, counted: options })
+        fed.push({ tally, counted: options, bookmarkId: id.endsWith(lateSuffix) ? id : undefined })
       }
-      feeds = new TallyFeeds(reader, cluster, fed)
+      feeds = new TallyFeeds(reader, cluster, fed, bookmarks)
     },
 
     async at(nowMs, signal, counters) {
@@ -129,18 +154,21 @@ export function openClusterView(
         target: targets.current,
         memo: new Map<string, readonly Measured[]>(),
         series: (metric) => samples.of(metric),
-        changes: (where, by, windowMs) => tallyOf(changesId(where, by, windowMs)).at(nowMs),
-        state(state, windowMs) {
+        changes: (where, by, windowMs, countsLate) => tallyOf(changesId(where, by, windowMs, countsLate)).at(nowMs),
+        freshness: async () => (aheadMs > 0 ? null : freshness.at(await readRow(cluster.name), nowMs)),
+        state(state, windowMs, countsLate) {
           const source = stateTable[state]
           if (source.kind === 'samples') return source.at(view, windowMs)
-          if (source.kind === 'changes') return tallyOf(stateId(state, windowMs)).at(nowMs)
+          if (source.kind === 'changes') return tallyOf(stateId(state, windowMs, countsLate)).at(nowMs)
           const known = stateReaders.get(stateId(state, windowMs))
           if (known === undefined) throw notCovered(state)
           const measured = known.read(view)
           known.isAllZero = measured.every(({ value }) => value === 0)
-          return measured
+          const input = stateInputs[state]
+          return input?.isAge ? measured.map((one) => pauses.recordedAge(one, input, nowMs)) : measured
         },
       }
+      await pauses.readThrough(view, oldestProblemMs(view))
       return view
     },
   }
@@ -156,9 +184,11 @@ function notCovered(what: string): AppError {
   return new AppError('INTERNAL', `A rule reads ${what}, which was not loaded for this evaluation.`)
 }
 
-const changesId = (where: ChangeSelector, by: readonly string[], windowMs: number) =>
-  JSON.stringify([where, by, windowMs])
-const stateId = (state: AlertStateName, windowMs: number) => `${state} ${windowMs}`
+const lateSuffix = ' late'
+const changesId = (where: ChangeSelector, by: readonly string[], windowMs: number, countsLate = false) =>
+  JSON.stringify([where, by, windowMs]) + (countsLate ? lateSuffix : '')
+const stateId = (state: AlertStateName, windowMs: number, countsLate = false) =>
+  `${state} ${windowMs}${countsLate ? lateSuffix : ''}`
 
 type TallyFactory = (reader: StoreReader, cluster: ClusterRef) => TallyOptions & CountedChanges
 
@@ -175,8 +205,8 @@ function collect(dependencies: readonly Dependencies[]): Collected {
   const metric = (name: string, windowMs: number) => metrics.set(name, Math.max(windowMs, metrics.get(name) ?? 0))
   for (const needs of dependencies) {
     for (const [name, windowMs] of needs.metrics) metric(name, windowMs)
-    for (const { where, by, windowMs } of needs.changes) {
-      tallies.set(changesId(where, by, windowMs), (reader, cluster) => ({
+    for (const { where, by, windowMs, countsLate } of needs.changes) {
+      tallies.set(changesId(where, by, windowMs, countsLate), (reader, cluster) => ({
         ...selectionOf(reader, cluster, where),
         mayMatch: (change) => mayMatch(where, change),
         waitsFrom: 'change',
@@ -188,8 +218,9 @@ function collect(dependencies: readonly Dependencies[]): Collected {
     for (const state of needs.states) {
       const source = stateTable[state.state]
       states.set(stateId(state.state, state.windowMs), state)
+      if (stateInputs[state.state]?.isAge) for (const name of pauseMetrics) metric(name, lookbackMs)
       if (source.kind === 'changes') {
-        tallies.set(stateId(state.state, state.windowMs), (reader, cluster) =>
+        tallies.set(stateId(state.state, state.windowMs, state.countsLate), (reader, cluster) =>
           source.tally(reader, cluster, state.windowMs),
         )
       } else {

@@ -2,12 +2,17 @@ import type { AlertStateName, ChangeSelector } from '../../contract'
 import type { Expression } from '../../promql/expression'
 import { metricEquivalents } from '../rules/metricEquivalents'
 
+interface Window {
+  readonly windowMs: number
+  readonly countsLate?: boolean | undefined
+}
+
 /** The data that an expression reads. It is loaded in bulk before evaluation. */
 export interface Dependencies {
   /** Maps a metric name to how far back its samples are needed. */
   readonly metrics: Map<string, number>
-  readonly changes: { readonly where: ChangeSelector; readonly by: readonly string[]; readonly windowMs: number }[]
-  readonly states: { readonly state: AlertStateName; readonly windowMs: number }[]
+  readonly changes: (Window & { readonly where: ChangeSelector; readonly by: readonly string[] })[]
+  readonly states: (Window & { readonly state: AlertStateName })[]
   /** True if the expression is PromQL, which needs the labels and member addresses of the cluster. */
   readsTarget?: true
 }
@@ -37,10 +42,19 @@ function add(dependencies: Dependencies, node: Expression, earlierMs = 0): void 
       metric(node.metric, node.windowMs)
       return
     case 'changes':
-      dependencies.changes.push({ where: node.where, by: node.by, windowMs: node.windowMs })
+      dependencies.changes.push({
+        where: node.where,
+        by: node.by,
+        windowMs: node.windowMs,
+        countsLate: node.countsLate,
+      })
       return
     case 'state': {
-      dependencies.states.push({ state: node.state, windowMs: node.windowMs ?? defaultStateWindowMs })
+      dependencies.states.push({
+        state: node.state,
+        windowMs: node.windowMs ?? defaultStateWindowMs,
+        countsLate: node.countsLate,
+      })
       const equivalent = metricEquivalents[node.state]
       if (equivalent !== undefined) add(dependencies, equivalent)
       return

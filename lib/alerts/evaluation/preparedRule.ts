@@ -1,4 +1,4 @@
-import { type AlertRuleInput, quotaGuessedMetric } from '../../contract'
+import { type AlertRuleInput, firesAtFirstChange, quotaGuessedMetric } from '../../contract'
 import { median } from '../../core/median'
 import type { Expression } from '../../promql/expression'
 import { expressionOf } from '../rules/expressionOf'
@@ -6,9 +6,13 @@ import { unitOf } from '../rules/unitOf'
 import { type Dependencies, lookbackMs, ruleDependencies } from './dependencies'
 import { evaluate } from './evaluate'
 import { isQuotaGuessed, readsQuota, withoutCritical } from './guessedQuota'
-import type { Measured } from './measured'
+import { holdsOf } from './holds'
+import { labelsKey, type Measured } from './measured'
+import { type RuleInputs, ruleInputsOf } from './ruleInputs'
 import type { RuleState, RuleUpdate } from './ruleState'
 import { advanceRuleState, type TransitionOptions } from './stateMachine'
+import { stateInputs } from './states/stateInputs'
+import { stateTable } from './states/stateTable'
 import type { MetricView, SampleSeries } from './view'
 
 /** A rule that is compiled once and evaluated many times. */
@@ -16,15 +20,26 @@ export interface PreparedRule {
   readonly rule: AlertRuleInput
   readonly expression: Expression
   readonly dependencies: Dependencies
+  /** What can hold its alerts. Null for a rule that reports missing data. */
+  readonly inputs: RuleInputs | null
   /** The unit of the value and the thresholds. */
   readonly unit: string
 }
 
 export function prepareRule(rule: AlertRuleInput): PreparedRule {
-  const expression = expressionOf(rule.measure)
+  const expression = withLateChanges(rule, expressionOf(rule.measure))
   const dependencies = ruleDependencies([expression])
   if (readsQuota(dependencies)) dependencies.metrics.set(quotaGuessedMetric, lookbackMs)
-  return { rule, expression, dependencies, unit: unitOf(expression) }
+  const reportsMissing =
+    rule.missingData === 'fire' || (rule.measure.kind === 'promql' && /\babsent/i.test(rule.measure.expr))
+  const inputs = reportsMissing ? null : ruleInputsOf(rule, dependencies)
+  return { rule, expression, dependencies, inputs, unit: unitOf(expression) }
+}
+
+/** A rule with a higher threshold measures a rate, and would take the changes of a whole night for a burst. */
+function withLateChanges(rule: AlertRuleInput, node: Expression): Expression {
+  if (node.op !== 'changes' && !(node.op === 'state' && stateTable[node.state].kind === 'changes')) return node
+  return firesAtFirstChange(rule) ? { ...node, countsLate: true } : node
 }
 
 /** Returns the rule with the thresholds that apply to the cluster at the time of the view. */
@@ -97,8 +112,8 @@ export function evaluateRule(
   previous: RuleState | null,
   options: TransitionOptions,
 ): Evaluated {
-  const measured = evaluate(prepared.expression, view)
-  const stepOptions = stepOptionsAt(prepared, view, options)
+  const measured = withContinuedAges(prepared, evaluate(prepared.expression, view), previous, view, options)
+  const stepOptions = { ...options, ...stepOptionsAt(prepared, view, options) }
   return {
     measured,
     ...advanceRuleState(
@@ -109,4 +124,39 @@ export function evaluateRule(
       stepOptions,
     ),
   }
+}
+
+/** Like `evaluateRule`, but holds the alerts whose inputs are outdated. Without alerts, it reads nothing more. */
+export async function evaluateWithHolds(
+  prepared: PreparedRule,
+  view: MetricView,
+  previous: RuleState | null,
+  { maxStepMs }: TransitionOptions,
+): Promise<RuleUpdate> {
+  const unheld = previous?.alerts.length ? null : evaluateRule(prepared, view, previous, { maxStepMs })
+  if (unheld?.state.alerts.length === 0) return unheld
+  const { inputs } = prepared
+  const freshness = inputs?.inputs.length ? await view.freshness?.() : null
+  const pausedMs = previous !== null && view.nowMs - previous.evaluatedMs > maxStepMs ? previous.evaluatedMs : null
+  const holdOf = inputs && freshness ? holdsOf(inputs, { view, freshness, pausedMs }) : undefined
+  return evaluateRule(prepared, view, previous, { maxStepMs, holdOf })
+}
+
+/** A gap in the history restarts the age of a problem. Its alert must not resolve while the problem is still there. */
+function withContinuedAges(
+  { expression }: PreparedRule,
+  measured: readonly Measured[],
+  previous: RuleState | null,
+  { nowMs }: MetricView,
+  { maxStepMs }: TransitionOptions,
+): readonly Measured[] {
+  if (!previous?.alerts.length || expression.op !== 'state' || !stateInputs[expression.state]?.isAge) return measured
+  const stepMs = nowMs - previous.evaluatedMs
+  const ages = new Map(previous.alerts.map(({ labels, value }) => [labelsKey(labels), value]))
+  return measured.map((one) => {
+    const before = ages.get(labelsKey(one.labels)) ?? 0
+    // A state without labels has the value 0 when there is no problem.
+    const hasEnded = one.value === 0 && Object.keys(one.labels).length === 0
+    return hasEnded || one.value >= before ? one : { ...one, value: before + (stepMs <= maxStepMs ? stepMs / 1000 : 0) }
+  })
 }

@@ -21,8 +21,17 @@ export interface AlertState {
   readonly firedMs: number | null
   /** When the condition became false. It is only set while `keepFiringForMs` keeps the alert firing. */
   readonly clearedMs?: number
+  /** Set while the alert stays as it is, because its input is outdated. */
+  readonly hold?: Hold
   /** The higher severity of the same series that is firing. It inhibits notifications for this alert. */
   readonly supersededBy: Severity | null
+}
+
+export interface Hold {
+  /** The alert describes the cluster at this time. */
+  readonly asOfMs: number
+  /** The last evaluation that found its input outdated. */
+  readonly outdatedMs: number
 }
 
 /** What the state machine remembers about one rule on one cluster between two evaluations. */

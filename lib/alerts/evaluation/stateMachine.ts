@@ -3,7 +3,7 @@ import { dayMs } from '../../core/time/lengths'
 import { severityRank } from '../../format/severity'
 import { comparisonOperators } from '../../promql/operators'
 import { type Labels, labelsKey, type Measured } from './measured'
-import type { AlertState, AlertTransition, RuleState, RuleUpdate } from './ruleState'
+import type { AlertState, AlertTransition, Hold, RuleState, RuleUpdate } from './ruleState'
 
 /**
  * The alert state machine (inactive → pending → firing → resolved) is a pure function for live rules and backtests.
@@ -18,7 +18,11 @@ export type RuleCondition = Pick<AlertRuleInput, 'comparison' | 'thresholds' | '
 export interface TransitionOptions {
   /** The longest interval between two evaluations that still counts as observed time. */
   readonly maxStepMs: number
+  readonly holdOf?: HoldOf | undefined
 }
+
+/** Returns a hold if the alert of a series must stay as it is, instead of becoming `next`. */
+export type HoldOf = (labels: Labels, alert: AlertState | undefined, next: AlertState | null) => Hold | null
 
 /** A pending alert starts over after an outage of this length. It matches Prometheus' default outage tolerance. */
 export const outageToleranceMs = 3_600_000
@@ -46,7 +50,7 @@ export function advanceRuleState(
   measured: readonly Measured[],
   previous: RuleState | null,
   nowMs: number,
-  { maxStepMs }: TransitionOptions,
+  { maxStepMs, holdOf }: TransitionOptions,
 ): RuleUpdate {
   const sinceMs = previous === null ? 0 : nowMs - previous.evaluatedMs
   if (previous !== null && sinceMs <= 0) return { state: { ...previous, evaluatedMs: nowMs }, steps: [] }
@@ -61,10 +65,12 @@ export function advanceRuleState(
     for (const threshold of thresholds) {
       const key = alertKey({ severity: threshold.severity, labels: series.labels })
       const previousAlert = unlessExpired(before.get(key), sinceMs)
-      const next =
+      const evaluated =
         nextAlertState(rule, threshold, series, previousAlert, { nowMs, observedMs }) ??
         keptFiring(threshold, previousAlert, nowMs)
-      if (next === null) continue
+      const hold = (previousAlert ?? evaluated) && holdOf?.(series.labels, previousAlert, evaluated)
+      const next = hold ? previousAlert && { ...previousAlert, hold } : evaluated && released(evaluated)
+      if (!next) continue
       if (previousAlert !== undefined) before.delete(key)
       if (previousAlert?.phase !== next.phase)
         transitions.push({ kind: next.phase, atMs: nowMs, alert: { ...next, supersededBy } })
@@ -79,10 +85,13 @@ export function advanceRuleState(
   return { state: { evaluatedMs: nowMs, alerts, known }, steps: [...ended, ...transitions] }
 }
 
+const released = ({ hold: _, ...alert }: AlertState): AlertState => alert
+
 /** When the first pending alert fires if its condition stays true. Alerts without data are left out, as they may be frozen. */
 export function nextFiringMs({ thresholds }: RuleCondition, { alerts, evaluatedMs }: RuleState): number {
-  return alerts.reduce((firstMs, { phase, value, severity, heldMs }) => {
-    const threshold = phase === 'pending' && value !== null && thresholds.find((one) => one.severity === severity)
+  return alerts.reduce((firstMs, { phase, value, severity, heldMs, hold }) => {
+    const threshold =
+      phase === 'pending' && value !== null && !hold && thresholds.find((one) => one.severity === severity)
     return threshold ? Math.min(firstMs, evaluatedMs + threshold.forMs - heldMs) : firstMs
   }, Number.POSITIVE_INFINITY)
 }
@@ -130,7 +139,7 @@ function nextAlertState(
     return previousAlert === undefined ? null : { ...previousAlert, value: null }
   if (measured !== null && !comparisonHolds(comparison, measured.value, threshold.value)) return null
   // If the previous evaluation had no data, the time since then does not count as observed.
-  const countedMs = previousAlert?.value === null && missingData === 'keep' ? 0 : observedMs
+  const countedMs = previousAlert?.hold || (previousAlert?.value === null && missingData === 'keep') ? 0 : observedMs
   const heldMs = previousAlert === undefined ? 0 : previousAlert.heldMs + countedMs
   const firing = previousAlert?.phase === 'firing' || heldMs >= threshold.forMs
   const value = measured === null || Number.isNaN(measured.value) ? null : measured.value

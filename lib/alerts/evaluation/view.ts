@@ -1,6 +1,7 @@
-import type { AlertStateName, ChangeSelector, StreamTopic } from '../../contract'
+import type { AlertStateName, ChangeSelector, Freshness, StreamTopic } from '../../contract'
 import { firstIndex } from '../../core/firstIndex'
 import type { StoredSample } from '../../store'
+import type { Bookmarks } from './bookmarks'
 import type { Dependencies } from './dependencies'
 import type { Labels, Measured } from './measured'
 import type { TargetLabels } from './scrapeTarget'
@@ -14,8 +15,10 @@ export interface MetricView {
   /** All series of the metric. They can contain samples from before the window and, in a backtest, after `nowMs`. */
   series(metric: string): readonly SampleSeries[]
   /** Counts the changes in (nowMs - windowMs, nowMs] per `by` group. If `by` is empty, an empty window gives 0. */
-  changes(where: ChangeSelector, by: readonly string[], windowMs: number): readonly Measured[]
-  state(state: AlertStateName, windowMs: number): readonly Measured[]
+  changes(where: ChangeSelector, by: readonly string[], windowMs: number, countsLate?: boolean): readonly Measured[]
+  state(state: AlertStateName, windowMs: number, countsLate?: boolean): readonly Measured[]
+  /** Until when the cluster is known. Only a live view has it, and it can cost a read. */
+  freshness?(): Promise<Freshness | null>
   /** The cluster as PromQL sees it. */
   readonly target: TargetLabels
   /** Caches the results of expressions without operands (leaves), so that all rules of this evaluation share them. */
@@ -79,4 +82,6 @@ export interface ClusterView {
    * data that has not changed is not queried.
    */
   at(nowMs: number, signal?: AbortSignal, counters?: ChangeCounters): Promise<MetricView>
+  /** Where the counts of changes continue after a restart. */
+  readonly bookmarks?: Bookmarks
 }

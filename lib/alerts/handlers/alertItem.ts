@@ -23,6 +23,7 @@ export function alertItem(row: AcknowledgeableAlert, context: AlertContext): Ale
     startsAt: timeOf(row.startsMs ?? row.activeMs),
     endsAt: timeOrNull(row.endsMs),
     evaluatedAt: timeOf(row.evaluatedMs),
+    ...(row.asOfMs !== undefined && row.endsMs === null && { asOf: timeOf(row.asOfMs) }),
     summary: row.summary,
     annotations: row.annotations,
     runbookUrl: row.runbookUrl,

@@ -23,6 +23,8 @@ export const notifiedAlert = z.object({
   value: z.number().nullable(),
   /** When `value` was measured. */
   evaluatedMs: z.number().optional(),
+  /** Set while the alert is held open, to the time until which its data is known. */
+  asOfMs: z.number().optional(),
   threshold: z.number(),
   comparison: z.string(),
   unit: z.string(),
@@ -97,6 +99,7 @@ export function notifiedAlertOf(alert: AcknowledgeableAlert): NotifiedAlert {
     summary: alert.summary,
     value: alert.value,
     evaluatedMs: alert.evaluatedMs,
+    ...(alert.asOfMs !== undefined && alert.endsMs === null && { asOfMs: alert.asOfMs }),
     threshold: alert.threshold,
     comparison: alert.comparison,
     unit: alert.unit,
@@ -123,20 +126,24 @@ export function detailLines(alert: NotifiedAlert): string[] {
   return [correction, ...context, description].flatMap((line) => (line ? [line] : []))
 }
 
+export const heldLine = (time: string) => `This is the state as of ${time}. Newer data is not available.`
+
 /**
  * Most receivers display only `summary` and `description`, so the description includes the context. The annotations of
  * a custom rule are passed on unchanged.
  */
 export function annotationsOf(alert: NotifiedAlert): Record<string, string> {
-  const { summary, health, surroundings, event, annotations } = alert
+  const { summary, health, surroundings, event, annotations, asOfMs } = alert
   const isCustom = annotations.description !== undefined && runbookOf(alert.rule) === null
-  const description = isCustom ? '' : detailLines(alert).join('\n')
+  const held = asOfMs === undefined ? [] : [heldLine(isoOf(asOfMs))]
+  const description = isCustom ? '' : [...held, ...detailLines(alert)].join('\n')
   return {
     summary,
     ...(health && { health }),
     ...(surroundings && { surroundings }),
     ...(event && { began_at: isoOf(event.fromMs) }),
     ...(event?.toMs != null && { ended_at: isoOf(event.toMs) }),
+    ...(asOfMs !== undefined && { as_of: isoOf(asOfMs) }),
     ...annotations,
     ...(description && { description }),
   }

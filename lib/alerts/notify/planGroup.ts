@@ -40,6 +40,8 @@ export interface GroupContext {
   readonly waiting: boolean
   /** True if the channel's outbox is full. Nothing is queued, and the changes are sent together later. */
   readonly full: boolean
+  /** When the notifier started, or continued after a pause. */
+  readonly wokeMs?: number | undefined
 }
 
 export interface GroupPlan {
@@ -53,6 +55,8 @@ export interface GroupPlan {
 const resendResolvedForMs = 15 * 60_000
 /** How soon to plan again when the outbox prevents a message. */
 const outboxRetryMs = 5_000
+/** How often an overdue repeat checks its held alerts. No transition marks the end of a hold. */
+const heldCheckMs = 30_000
 /** The alert of an incident resolves well within this time after the trouble has ended. */
 const maxFadeMs = 90_000
 
@@ -81,7 +85,9 @@ export function planGroup(stored: GroupDocument, rules: GroupRules, context: Gro
     return planMessage(next, reasonOf(unsent, members), muted, rules, context)
   const acknowledged = rules.sendAcknowledged && unsent.length === 0 && isNewlyAcknowledged(unmuted)
   if (acknowledged && !context.full) return planMessage(next, 'acknowledged', muted, rules, context)
-  const repeatMs = repeatTime(next, unmuted, rules)
+  const intervalEndMs = repeatTime(next, unmuted, rules)
+  const isHeld = !rules.keepAlive && !unmuted.some((one) => needsReminder(one) && isCurrent(one, context))
+  const repeatMs = isHeld && intervalEndMs !== null && intervalEndMs <= nowMs ? nowMs + heldCheckMs : intervalEndMs
   if (repeatMs !== null && repeatMs <= nowMs && !context.waiting && !context.full && unsent.length === 0) {
     return planMessage(next, 'repeat', muted, rules, context)
   }
@@ -233,11 +239,17 @@ function isFading(group: GroupDocument, causes: Causes): boolean {
   )
 }
 
+const needsReminder = ({ told, alert }: GroupMember) => told && alert.firing && alert.acknowledged === null
+
+/** After a pause, the notifier can run before the rules have found out that their alerts must be held. */
+function isCurrent({ alert: { asOfMs, evaluatedMs } }: GroupMember, { nowMs, wokeMs }: GroupContext): boolean {
+  const awaitsEvaluation = wokeMs !== undefined && nowMs - wokeMs < heldCheckMs && (evaluatedMs ?? wokeMs) < wokeMs
+  return asOfMs === undefined && !awaitsEvaluation
+}
+
 function repeatTime(group: GroupDocument, unmuted: readonly GroupMember[], rules: GroupRules): number | null {
   const fires = (one: GroupMember) => one.told && one.alert.firing
-  const due = rules.keepAlive
-    ? group.members.some((one) => fires(one) || one.endTold)
-    : unmuted.some((one) => fires(one) && one.alert.acknowledged === null)
+  const due = rules.keepAlive ? group.members.some((one) => fires(one) || one.endTold) : unmuted.some(needsReminder)
   return due && group.lastMs !== null ? group.lastMs + rules.repeatIntervalMs : null
 }
 

@@ -49,6 +49,8 @@ export const outboxLimit = 500
 /** How often an alert that a more severe one inhibits is checked again. No transition marks the end of inhibition. */
 const inhibitionCheckMs = 15_000
 const incidentCheckMs = 1_000
+/** Even an idle notifier plans several times within this time. */
+const pausedAfterMs = 60_000
 
 interface TouchedGroup {
   readonly route: ChannelRoute
@@ -62,6 +64,8 @@ interface TouchedGroup {
 
 export class Planner {
   readonly #options: PlannerOptions
+  #plannedMs = Number.NEGATIVE_INFINITY
+  #wokeMs = 0
   #revision: number | null = null
   #routes: readonly ChannelRoute[] = []
   #silencing: Silencing = compileSilences([])
@@ -80,6 +84,8 @@ export class Planner {
   /** Rejects with NOT_OWNER if another process has taken over sending notifications. */
   async plan(nowMs: number, ownership: Ownership): Promise<PlanResult> {
     const { reader, writer } = this.#options
+    if (Math.abs(nowMs - this.#plannedMs) > pausedAfterMs) this.#wokeMs = nowMs
+    this.#plannedMs = nowMs
     const { cursor, revision: before } = await reader.notifyState()
     const transitions = await reader.alertTransitionsAfter(cursor, transitionsPerCycle)
     if (transitions.length === 0 && before === this.#revision && this.#routes.length === 0) {
@@ -269,6 +275,7 @@ export class Planner {
         muteOf: (member: GroupMember) =>
           one.incidentMutes?.get(member.alert.id) ?? this.#muteOf(member, channel, nowMs),
         causes: one.causes,
+        wokeMs: this.#wokeMs,
         waiting: outbox.groups.has(groupKey),
         full: outbox.notifications >= outboxLimit,
       }

@@ -1,4 +1,5 @@
 import type { Alert } from '../../contract'
+import { withAsOf } from '../../format/heldAlert'
 import { formatTimestamp } from '../../format/units'
 import { timeHead } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
@@ -59,7 +60,7 @@ const columns: readonly TerminalColumn<Alert>[] = [
   { head: timeHead('SINCE'), text: ({ startsAt }) => formatTimestamp(Date.parse(startsAt), Date.now()) },
   { head: 'CLUSTER', text: ({ cluster }) => cluster, wideOnly: true },
   { head: 'RULE', text: ({ rule }) => rule, wideOnly: true, minWidth: 12 },
-  { head: 'SUMMARY', text: ({ summary }) => summary, minWidth: 20 },
+  { head: 'SUMMARY', text: (alert) => withAsOf(alert.summary, alert, Date.now()), minWidth: 20 },
 ]
 
 function formatState({ state, silencedBy, supersededBy, acknowledged }: Alert): string {

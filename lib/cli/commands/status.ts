@@ -16,6 +16,7 @@ import { AppError } from '../../core/errors'
 import { clusterHealth, clusterProblems, formatHealth } from '../../format/clusterHealth'
 import { formatBackupStatus, formatRecordingStatus, quotaStatus, recordedSince } from '../../format/clusterStatus'
 import { etcdctlSetup } from '../../format/etcdctl'
+import { withAsOf } from '../../format/heldAlert'
 import { maintenanceProcedures } from '../../format/maintenance'
 import { attentionReasons, incidentProblems } from '../../format/overviewSummary'
 import type { Procedure } from '../../format/procedures'
@@ -228,7 +229,7 @@ function formatHistory(cluster: Cluster): string {
 const alertColumns: readonly TerminalColumn<Alert>[] = [
   { head: 'SEVERITY', text: ({ severity }) => severity, tone: ({ severity }) => severityTones[severity] },
   { head: timeHead('SINCE'), text: ({ startsAt }) => formatTimestamp(Date.parse(startsAt), Date.now()) },
-  { head: 'ALERT', text: ({ summary }) => summary, minWidth: 20 },
+  { head: 'ALERT', text: (alert) => withAsOf(alert.summary, alert, Date.now()), minWidth: 20 },
 ]
 
 /** Prefers the read latency, because that is what the member's clients experience. */

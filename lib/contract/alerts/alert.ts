@@ -32,6 +32,7 @@ export const alert = z.object({
   startsAt: time.describe('When the alert started firing. Equal to activeAt while the alert is pending.'),
   endsAt: time.nullable(),
   evaluatedAt: time,
+  asOf: time.optional().describe('Set while the alert is held open, because its data is known only until this time.'),
   summary: z.string(),
   annotations: z.record(z.string(), z.string()),
   runbookUrl: z.string().nullable(),

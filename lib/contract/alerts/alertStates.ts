@@ -123,7 +123,7 @@ export const alertStateCatalogue = {
   'gap-revisions': count('Revisions lost in gaps', 'revisions lost in gaps', { windowMs: 15 * MINUTE_MS }),
   'resource-unreadable': count(
     'Unreadable Kubernetes resource',
-    '1 for a resource that the API server fails to serve',
+    '1 for a resource that the API server fails to serve, or that has become forbidden',
     {
       forMs: 2 * MINUTE_MS,
     },

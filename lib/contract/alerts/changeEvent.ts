@@ -11,11 +11,16 @@ export function isChangeEvent({ annotations }: { readonly annotations: Readonly<
 export type ChangeMeasure = Extract<AlertRuleInput['measure'], { kind: 'changes' }>
 
 /** Returns the measure of a rule that reports each change. Returns null for any other rule, such as one that counts. */
-export function eventMeasureOf({ measure, comparison, thresholds, missingData }: AlertRuleInput): ChangeMeasure | null {
+export function eventMeasureOf(rule: AlertRuleInput): ChangeMeasure | null {
+  const { measure, missingData } = rule
   if (measure.kind !== 'changes' || !measure.by.includes('revision') || missingData !== 'resolve') return null
-  const firesAtOnce = thresholds.every(
+  return firesAtFirstChange(rule) ? measure : null
+}
+
+/** Whether a single change is enough for a rule that counts changes. */
+export function firesAtFirstChange({ comparison, thresholds }: AlertRuleInput): boolean {
+  return thresholds.every(
     ({ value, forMs }) =>
       forMs === 0 && (comparison === 'any' || (comparison === '>' && value < 1) || (comparison === '>=' && value <= 1)),
   )
-  return firesAtOnce ? measure : null
 }

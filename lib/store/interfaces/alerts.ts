@@ -55,6 +55,8 @@ export interface Acknowledged {
 
 export interface AcknowledgeableAlert extends AlertRow {
   readonly acknowledged: Acknowledged | null
+  /** Set while the alert is held, to the time until which its input is known. */
+  readonly asOfMs?: number | undefined
   /** The newest change that counted towards the alert. The alert's texts can quote that change's summary. */
   readonly newestChange: { readonly key: string; readonly revision: bigint; readonly summary: string } | null
 }
@@ -186,6 +188,8 @@ export interface AlertWriter {
       faults: readonly RuleError[] | null
       /** Replaces the feeds of the lease's cluster. They commit with the alerts, so each change is reported once. */
       feeds?: readonly RuleFeed[] | undefined
+      /** Replaces one feed whose ID starts with `bookmarksPrefix`. `feeds` leaves those alone. */
+      bookmarks?: RuleFeed | undefined
     },
   ): Promise<void>
   /** Stores the engine status that the UI shows. Also renews the lease if `ttlMs` is given. */
@@ -217,3 +221,6 @@ export interface RuleFeed {
   readonly ruleId: string
   readonly document: unknown
 }
+
+/** The rules that count changes share one feed for each group of rules. Its ID starts with this. */
+export const bookmarksPrefix = 'bookmarks:'

@@ -7,7 +7,8 @@ const os = require('node:os')
 
 const file = openSync(process.env.SOAK_CLOCK_FILE, 'r')
 const real = { now: Date.now, uptime: os.uptime, setTimeout, clearTimeout }
-const offset = new Float64Array(1)
+/** The skipped time, and the part of it during which the uptime stood still. */
+const offset = new Float64Array(2)
 let readMs = 0
 
 function now() {
@@ -22,7 +23,7 @@ globalThis.Date = new Proxy(Date, {
   construct: (target, args, newTarget) => Reflect.construct(target, args.length > 0 ? args : [now()], newTarget),
 })
 now()
-os.uptime = () => real.uptime() + offset[0] / 1000
+os.uptime = () => real.uptime() + (offset[0] - offset[1]) / 1000
 syncBuiltinESMExports()
 
 /** Shorter timers are left alone, because they fire soon anyway. */

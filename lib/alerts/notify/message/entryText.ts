@@ -10,7 +10,7 @@ import {
   recoveryUrlOf,
   runbookUrlOf,
 } from '../channels/decryptedChannel'
-import { detailLines, isoOf, type NotifiedAlert } from '../notification'
+import { detailLines, heldLine, isoOf, type NotifiedAlert } from '../notification'
 import { authorOf, changeMsOf, type Entry, objectOf } from './entries'
 import { isLink, type Line, type Link } from './lines'
 import { shorten } from './shorten'
@@ -48,7 +48,8 @@ export function entryLines(entry: Entry, context: TextContext, stated: readonly 
   const heading = stated.includes(summary) ? [] : [cut(statusLine(alert, summary))]
   if (channel.template.body !== undefined) {
     const filled = cut(fillTemplate(channel.template.body, templateValues(entry, context)))
-    if (alerts.length === 1) return [filled]
+    if (alerts.length === 1)
+      return [filled, ...heldLines(alert, channel.timeZone).filter((line) => !filled.includes(line))]
     // The labels of a template describe one change, so further lines have to account for the others.
     const times = timeLines(entry, channel).filter((line) => !filled.includes(line))
     return [...(filled.includes(summary) ? [] : heading), filled, ...changeLines(entry).map(cut), ...times]
@@ -119,10 +120,14 @@ function timeLines({ alert, alerts }: Entry, { timeZone }: DecryptedChannel): st
   const { event, firing, startsMs, activeMs = startsMs, endsMs } = alert
   const fired =
     firing || endsMs === null ? `Firing since ${time(startsMs)}` : `Fired from ${time(startsMs)} to ${time(endsMs)}`
+  const state = [fired, ...heldLines(alert, timeZone)]
   if (event !== undefined)
-    return [`Began at ${time(event.fromMs)}${event.toMs === null ? '' : `, ended at ${time(event.toMs)}`}`, fired]
-  return activeMs < startsMs ? [`Began at or before ${time(activeMs)}`, fired] : [fired]
+    return [`Began at ${time(event.fromMs)}${event.toMs === null ? '' : `, ended at ${time(event.toMs)}`}`, ...state]
+  return activeMs < startsMs ? [`Began at or before ${time(activeMs)}`, ...state] : state
 }
+
+const heldLines = ({ asOfMs }: NotifiedAlert, timeZone: DecryptedChannel['timeZone']) =>
+  asOfMs === undefined ? [] : [heldLine(dateTimeIn(timeZone)(asOfMs))]
 
 const acknowledgementLines = ({ acknowledged }: NotifiedAlert) =>
   acknowledged === null ? [] : [`Acknowledged by ${acknowledged.by}${acknowledged.note && `: ${acknowledged.note}`}`]

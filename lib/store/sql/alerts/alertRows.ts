@@ -46,6 +46,7 @@ export const openAlertColumns = { ...common, state: json('alert.state') }
 export const alertColumns = {
   ...common,
   newestChange: mapped(json('alert.state'), newestChangeOf),
+  asOfMs: mapped(json('alert.state'), asOfMsOf),
   acknowledged: optional(ofTable('acked', { atMs: int, by: text, note: text })),
 }
 export const alertTables = `alert JOIN cluster ON cluster.id = alert.cluster_id AND NOT cluster.deleted
@@ -89,3 +90,8 @@ function newestChangeOf(state: unknown): AcknowledgeableAlert['newestChange'] {
 
 /** JSON cannot represent NaN or infinity. */
 const finiteOrNull = (value: number | null) => (value !== null && Number.isFinite(value) ? value : null)
+
+function asOfMsOf(state: unknown): number | undefined {
+  const asOfMs = (state as { hold?: { asOfMs?: unknown } } | null)?.hold?.asOfMs
+  return typeof asOfMs === 'number' ? asOfMs : undefined
+}

@@ -1,0 +1,61 @@
+import type { Freshness } from '../../contract'
+import { minuteMs } from '../../core/time/lengths'
+import { lookbackMs } from './dependencies'
+import type { Labels } from './measured'
+import { inputKnownUntilMs, type RuleInputs } from './ruleInputs'
+import type { AlertState, Hold } from './ruleState'
+import type { HoldOf } from './stateMachine'
+import { metricsInput, type RuleInput } from './states/stateInputs'
+import type { MetricView } from './view'
+
+/** Decides which alerts stay as they are, because what their rule reads is not known up to now (ADR 0082). */
+
+/** After a pause, workloads and problems must be derived, and a rate needs two scrapes. */
+const settleMs = 20_000
+/** A shorter interruption leaves no backlog, and the samples from before it are still valid. */
+const shortPauseMs = 30_000
+/** An alert that began this long after the last poll or scrape has its data from another source. */
+const otherSourceAfterMs = 2 * minuteMs
+
+export interface HoldContext {
+  readonly view: MetricView
+  readonly freshness: Freshness
+  /** The time of the last evaluation, if the engine has not run since then. */
+  readonly pausedMs: number | null
+}
+
+export function holdsOf({ inputs, metrics }: RuleInputs, { view, freshness, pausedMs }: HoldContext): HoldOf {
+  const { nowMs } = view
+  const hasSampleAfter = (ms: number) =>
+    metrics.some((metric) => view.series(metric).some(({ rows }) => (rows.at(-1)?.atMs ?? 0) > ms))
+
+  function outdatedSince(input: RuleInput, labels: Labels, alert: AlertState | undefined): number | null {
+    const asOfMs = inputKnownUntilMs(freshness, input, labels)
+    if (asOfMs === null || input.kind === 'objects' || input.kind === 'findings') return asOfMs
+    const laterMs = asOfMs + otherSourceAfterMs
+    const hasOtherSource = (alert?.activeMs ?? 0) > laterMs || hasSampleAfter(Math.max(laterMs, nowMs - minuteMs))
+    return hasOtherSource ? null : asOfMs
+  }
+
+  function isSettling({ asOfMs, outdatedMs }: Hold, isTrue: boolean): boolean {
+    if (outdatedMs - asOfMs <= shortPauseMs) return false
+    const awaitsSample = !isTrue && inputs.some(({ kind }) => kind === 'samples') && !hasSampleAfter(outdatedMs)
+    return nowMs - outdatedMs < (awaitsSample ? lookbackMs : settleMs)
+  }
+
+  return (labels, alert, next) => {
+    const holding = inputs.filter((input) => canHold(input, alert, next))
+    if (holding.length === 0) return null
+    const times = holding.flatMap((input) => outdatedSince(input, labels, alert) ?? [])
+    if (alert !== undefined && pausedMs !== null) times.push(pausedMs)
+    if (times.length > 0) return { asOfMs: alert?.hold?.asOfMs ?? Math.min(...times), outdatedMs: nowMs }
+    return alert?.hold !== undefined && isSettling(alert.hold, next !== null) ? alert.hold : null
+  }
+}
+
+function canHold(input: RuleInput, alert: AlertState | undefined, next: AlertState | null): boolean {
+  if (input.kind === 'objects') return true
+  if (input.kind === 'incident') return alert?.phase === 'firing' && next === null
+  // The last scrape stays valid for minutes, which must not complete a pending period.
+  return alert?.phase === 'firing' || (input === metricsInput && alert !== undefined)
+}
