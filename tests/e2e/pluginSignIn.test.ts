@@ -10,7 +10,11 @@ import path from 'node:path'
 import { type Duplex, pipeline } from 'node:stream'
 import tls from 'node:tls'
 import { afterAll, beforeAll, expect, it } from 'vitest'
+import { apiLimits, createApiClient } from '@/lib/apiserver'
+import { onSilentNodes } from '@/lib/collector/members/scraped/metricsTargets'
 import { recommendedRetention } from '@/lib/contract'
+import { systemClock } from '@/lib/core/clock'
+import { documentedAccount } from '../support/kubernetes/documentedAccount'
 import { startKubeadmCluster } from '../support/kubernetes/kubeadmCluster'
 import { isLongRun } from '../support/longRun'
 import { runCli } from '../support/product/runCli'
@@ -24,6 +28,10 @@ import { until } from '../support/until'
 let plane: Awaited<ReturnType<typeof startKubeadmCluster>>
 let output = ''
 let address = ''
+/** The proxy refuses every other port. */
+let servedPort = 6443
+/** The paths that the gateway has been asked for. */
+let requested: string[] = []
 let cutConnections = () => {}
 const cleanups: (() => unknown)[] = []
 const file = (name: string) => path.join(plane.etcd.folder, name)
@@ -55,16 +63,18 @@ beforeAll(async () => {
   const [ca, cert, key] = [read('ca.crt'), read('server.crt'), read('server.key')]
   const upstream = { ca, host: '127.0.0.1', port: Number(new URL(plane.address).port) }
   const gatewayPort = await listen(
-    tls.createServer({ ca, cert, key, requestCert: true }, (socket) =>
-      pipeline(socket, tls.connect(upstream), socket, () => undefined),
-    ),
+    tls.createServer({ ca, cert, key, requestCert: true }, (socket) => {
+      pipeline(socket, tls.connect(upstream), socket, () => undefined)
+      socket.once('data', (head) => requested.push(String(head).split(/[ ?]/)[1]))
+    }),
   )
   const tunnels = new Set<Duplex>()
   cutConnections = () => {
     for (const socket of tunnels) socket.destroy()
   }
   const proxyPort = await listen(
-    http.createServer().on('connect', (_, socket: Duplex) => {
+    http.createServer().on('connect', ({ url }, socket: Duplex) => {
+      if (url !== `etcd.test:${servedPort}`) return socket.destroy()
       tunnels.add(socket)
       socket.write('HTTP/1.1 200 OK\r\n\r\n')
       pipeline(socket, net.connect(gatewayPort, '127.0.0.1'), socket, () => tunnels.delete(socket))
@@ -73,7 +83,7 @@ beforeAll(async () => {
   const script = 'echo Enter the code ABCD >&2; until rm signed-in 2>/dev/null; do sleep 0.05; done; cat credential'
   const exec = { apiVersion, command: 'sh', args: ['-c', script] }
   const cluster = {
-    server: `https://etcd.test:${gatewayPort}`,
+    server: `https://etcd.test:${servedPort}`,
     'certificate-authority': 'ca.crt',
     'proxy-url': `http://127.0.0.1:${proxyPort}`,
   }
@@ -118,6 +128,36 @@ it('shows the prompt once, and uses the credential for history, port forwards an
   expect(output).toContain('The credential plugin may depend on AWS_PROFILE.')
 })
 
+it('moves watches, port forwards and logs to a new port, without another sign-in or epoch', async () => {
+  servedPort = 7443
+  cutConnections()
+  requested = []
+  writeFileSync(file('entries'), read('entries').replace('etcd.test:6443', 'etcd.test:7443'))
+  await plane.kubectl(['create', 'configmap', 'moved'])
+  await until('the change', async () => JSON.stringify(await get('sso/changes')).includes('configmaps/default/moved'))
+  for (const end of ['/portforward', '/log'])
+    await until(`${end} of each member`, () => new Set(requested.filter((one) => one.endsWith(end))).size === 3)
+  await expect.poll(() => get('sso')).toMatchObject({ state: 'live', quorum: { healthy: 3 } })
+  expect(output).not.toContain('starting a new epoch')
+  expect(prompts()).toBe(1)
+})
+
+it('finds a Node that is not ready with the documented permissions', async () => {
+  for (const [name, status] of Object.entries({ ready: 'True', silent: 'Unknown' })) {
+    const node = {
+      apiVersion: 'v1',
+      kind: 'Node',
+      metadata: { name },
+      status: { conditions: [{ type: 'Ready', status }] },
+    }
+    await plane.kubectl(['create', '-f', '-'], JSON.stringify(node))
+  }
+  const settings = { kubeconfig: await documentedAccount(plane), context: null }
+  const client = createApiClient({ settings, clock: systemClock, limits: apiLimits })
+  const targets = ['ready', 'silent', 'missing'].map((name) => ({ name, node: name }))
+  await expect.poll(() => onSilentNodes(targets, client, AbortSignal.timeout(60_000))).toEqual(new Set(['silent']))
+})
+
 it('gives a later cluster the default retention, and leaves the policy of the first', async () => {
   expect((await get('sso/retention')).policy).toEqual(recommendedRetention)
   const policy = { ...recommendedRetention, heartbeatsMs: null }
@@ -146,5 +186,26 @@ if (isLongRun) {
     await until('the error to end', async () => (await get('sso')).error === null)
     await until('the members', async () => (await get('sso')).quorum?.healthy === 3)
     expect(prompts()).toBe(2)
+  })
+
+  it('runs a failing plugin for each opened page, and after connect', async () => {
+    const entries = JSON.parse(read('entries'))
+    entries.users[0].user.exec.args[1] = `cd ${plane.etcd.folder}; cat renewed || { printf . >> runs; exit 1; }`
+    writeFileSync(file('runs'), '')
+    writeFileSync(file('entries'), JSON.stringify(entries))
+    cutConnections()
+    // The pauses alone would allow only five runs within the limit of this wait, and none within that of the next.
+    await until('six runs', async () => {
+      if (read('runs').length >= 6) return true
+      const runs = read('runs')
+      await (await fetch(address, { headers: { accept: 'text/html' } })).text()
+      await until('the next run', () => read('runs') !== runs)
+      return false
+    })
+    writeFileSync(file('renewed'), read('credential'))
+    const KUBECONFIG = ['contexts', 'entries'].map(file).join(path.delimiter)
+    const env = { KUBECONFIG, DATABASE_URL: `file:${file('data/scope.db')}` }
+    expect(await runCli(['connect', '--context=sso'], { env })).toMatchObject({ code: 0 })
+    await expect.poll(() => get('sso')).toMatchObject({ state: 'live', error: null })
   })
 }
