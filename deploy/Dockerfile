@@ -20,5 +20,6 @@ ENV XDG_DATA_HOME=/data
 USER 65532:65532
 VOLUME /data
 EXPOSE 4380
-HEALTHCHECK --start-period=60s CMD ["/nodejs/bin/node", "--eval", "process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0'; const url = `://127.0.0.1:${process.env.PORT}/readyz`; fetch(`http${url}`).catch(() => fetch(`https${url}`)).then(({ ok }) => process.exit(ok ? 0 : 1), () => process.exit(1))"]
+# The start period allows for a long migration. It ends with the first success.
+HEALTHCHECK --start-period=6h CMD ["/nodejs/bin/node", "--eval", "process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0'; const url = `://127.0.0.1:${process.env.PORT}/readyz`; fetch(`http${url}`).catch(() => fetch(`https${url}`)).then(({ ok }) => process.exit(ok ? 0 : 1), () => process.exit(1))"]
 CMD ["node_modules/etcdscope/dist/etcdscope.js", "serve"]
