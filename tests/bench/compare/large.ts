@@ -1,5 +1,10 @@
+import { cp, mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { timeFirstVisits } from '../firstVisits'
+import type { Etcd3 } from 'etcd3'
+import type { Product } from '../../support/product/product'
+import { mainDataSeconds, timeFirstVisits } from '../firstVisits'
 import { loadLargeCluster } from '../largeCluster'
 import { changeLargeCluster } from '../largePages'
 import {
@@ -16,8 +21,11 @@ import { type Figure, pick, together, type Version, withCleanup } from './versio
 
 const rounds = Number(process.env.BENCH_ROUNDS ?? 3)
 
-/** Each version reads one large cluster once, and is then restarted and visited in each round. */
 export const large = (versions: readonly Version[]): Promise<Figure[]> =>
+  process.env.LARGE_DIR === undefined ? readAndVisit(versions) : visitCopies(versions, process.env.LARGE_DIR)
+
+/** Each version reads one large cluster once, and is then restarted and visited in each round. */
+const readAndVisit = (versions: readonly Version[]): Promise<Figure[]> =>
   withCleanup(async (defer) => {
     const { endpoint, client } = await startLargeEtcd(defer)
     await loadLargeCluster(client, largePods)
@@ -35,20 +43,7 @@ export const large = (versions: readonly Version[]): Promise<Figure[]> =>
       // This gives the deriver the time to write its checkpoint.
       await sleep(settleMs)
       await product.stop()
-      return { version, product, memory, first, all, cpu, peak }
-    })
-    await changeLargeCluster(client, largePods)
-    const visits = await together(reads.flat(), rounds, async ({ version, product, memory }) => {
-      memory.takePeak()
-      await product.start()
-      await changeWorkload(client, product)
-      await sleep(settleMs)
-      const slowest = await timeFirstVisits(product.address)
-      const peak = memory.takePeak().total
-      await product.stop()
-      const named = slowest.slice(0, 3).map(({ name, seconds }) => `${name} ${seconds.toFixed(2)} s`)
-      console.log(`  ${version.name}: ${named.join(', ')}`)
-      return { seconds: slowest[0].seconds, peak }
+      return { product, memory, first, all, cpu, peak }
     })
     return [
       {
@@ -58,12 +53,63 @@ export const large = (versions: readonly Version[]): Promise<Figure[]> =>
       },
       { name: '  All workloads derived, s', rounds: pick(reads, (r) => r.all) },
       { name: '  CPU time until then, s', rounds: pick(reads, (r) => r.cpu) },
-      { name: 'Slowest request of a first visit, s', rounds: pick(visits, (r) => r.seconds), ratioAtMost: 0.33 },
       { name: 'Peak memory (PSS) during the first read, MiB', rounds: pick(reads, (r) => r.peak), ratioAtMost: 1 },
-      {
-        name: 'Peak memory (PSS) of a restart and the visits, MiB',
-        rounds: pick(visits, (r) => r.peak),
-        ratioAtMost: 1,
-      },
+      ...(await visit(reads.flat(), client)),
     ]
   })
+
+/** Skips the first read. Each version gets a copy of the recording that `npm run bench large` has kept in a folder. */
+const visitCopies = (versions: readonly Version[], kept: string): Promise<Figure[]> =>
+  withCleanup(async (defer) => {
+    async function copyOf(name: string): Promise<string> {
+      const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-large-'))
+      defer(() => rm(folder, { recursive: true, force: true }))
+      await cp(path.join(kept, name), folder, { recursive: true })
+      return folder
+    }
+    const { endpoint, client } = await startLargeEtcd(defer, `--data-dir=${await copyOf('etcd')}`)
+    const subjects = await together(versions, 1, async (version) => {
+      const databaseUrl = `file:${path.join(await copyOf('etcdscope'), 'etcdscope.db')}`
+      // This start applies the version's migrations.
+      const product = await version.start({ ETCDCTL_ENDPOINTS: endpoint, DATABASE_URL: databaseUrl })
+      defer(product.dispose)
+      await product.stop()
+      const memory = samplePss(product)
+      defer(memory.stop)
+      return { product, memory }
+    })
+    return visit(subjects.flat(), client)
+  })
+
+async function visit(
+  subjects: { product: Product; memory: ReturnType<typeof samplePss> }[],
+  client: Etcd3,
+): Promise<Figure[]> {
+  await changeLargeCluster(client, largePods)
+  const results = await together(subjects, rounds, async ({ product, memory }) => {
+    memory.takePeak()
+    await product.start()
+    await changeWorkload(client, product)
+    await sleep(settleMs)
+    const visits = await timeFirstVisits(product.address)
+    const peak = memory.takePeak().total
+    await product.stop()
+    return { visits, peak }
+  })
+  const longest = (kind: 'main' | 'slowest') =>
+    pick(results, (r) => Math.max(...r.visits.map((one) => one[kind].seconds)))
+  return [
+    { name: 'Slowest request of a first visit, s', rounds: longest('slowest'), ratioAtMost: 0.33 },
+    { name: 'Slowest request for a main list or chart, s', rounds: longest('main') },
+    ...results[0][0].visits.map(({ screen }, at) => ({
+      name: `Main data of ${screen}, s`,
+      rounds: pick(results, (r) => r.visits[at].mainData),
+      atMost: mainDataSeconds,
+    })),
+    {
+      name: 'Peak memory (PSS) of a restart and the visits, MiB',
+      rounds: pick(results, (r) => r.peak),
+      ratioAtMost: 1,
+    },
+  ]
+}
