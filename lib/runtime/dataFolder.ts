@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { linkSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, linkSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { SecretKeys } from '../alerts/notify/channels/sealedSecrets'
 import type { Settings } from '../config/settings'
@@ -16,6 +16,8 @@ export function prepareDataFolder(dataDir: string): void {
     writeFileSync(probe, '')
     rmSync(probe)
   } catch (error) {
+    // The history on a full disk can still be read.
+    if (isFull(error) && existsSync(dataDir)) return
     throw unwritable(dataDir, error)
   }
 }
@@ -98,7 +100,13 @@ function checkKeyLength(key: Buffer, path: string): Buffer {
   )
 }
 
+const isFull = (error: unknown) => ['ENOSPC', 'EDQUOT'].includes(systemErrorCode(error))
+
 function unwritable(dataDir: string, error: unknown): AppError {
+  if (isFull(error)) {
+    const message = `The disk that contains ${dataDir} is full. Free up space or enlarge the volume.`
+    return new AppError('STORE_UNWRITABLE', message, { cause: error })
+  }
   return new AppError(
     'STORE_UNWRITABLE',
     `The data directory ${dataDir} is not writable (${systemErrorCode(error)}). Make it writable or set DATABASE_URL to another location.`,

@@ -7,13 +7,13 @@ import { importSnapshot } from '../archive/importSnapshot'
 import { type MetricReadOptions, parseMatch } from '../archive/metrics/importedSeries'
 import { clusterDefaults, clusterNamePattern, clusterNameRule } from '../config/clusters/clusterDefaults'
 import { combinedRedaction } from '../config/clusters/redactSettings'
-import { logMemberName, logTimeZone } from '../contract'
+import { logMemberName, logTimeZone, retentionClass, retentionPolicy } from '../contract'
 import { type Clock, systemClock } from '../core/clock'
 import { AppError } from '../core/errors'
 import { logLine as log } from '../core/log'
 import { reduceV8BackgroundWork } from '../core/system/v8Flags'
 import { parseInstant } from '../core/time/instant'
-import { formatSpan, plural } from '../format/units'
+import { formatBytes, formatSpan, plural } from '../format/units'
 import { analyzeStored } from '../incidents/record/analyzeStored'
 import { clusterOf } from '../query/common/scope'
 import { logTargetOf } from '../query/logs/logTarget'
@@ -50,7 +50,26 @@ export async function importSnapshotFile(request: ImportRequest): Promise<void> 
     const isUpToDate = result.fromRevision > result.throughRevision
     const outcome = isUpToDate ? `already contains everything in ${request.file},` : 'is recorded'
     log(`${request.cluster} ${outcome} up to revision ${result.throughRevision}.`)
+    await warnOfPolicy(context.reader, request.cluster)
   })
+}
+
+/** An archive keeps everything, unless a policy was set for it in Settings. */
+async function warnOfPolicy(reader: StoreReader, name: string): Promise<void> {
+  const cluster = await reader.cluster(name)
+  const policy = retentionPolicy.safeParse(cluster && (await reader.uiPolicy(cluster))?.policy).data
+  if (policy === undefined) return
+  const limits = retentionClass.options.flatMap((kind) => {
+    const keptMs = policy[`${kind}Ms`]
+    return keptMs === null ? [] : `${kind} older than ${formatSpan(keptMs)}`
+  })
+  if (policy.maxDatabaseBytes !== null) limits.push(`the oldest changes above ${formatBytes(policy.maxDatabaseBytes)}`)
+  if (limits.length === 0) return
+  log(
+    `The retention policy of ${name} also applies to imported changes. Every hour, and at the collector's start, it ` +
+      `removes ${limits.join(', ')}. Change it in Settings to keep them.`,
+    'warn',
+  )
 }
 
 /** Implements `etcdscope import-metrics`, which imports Prometheus samples. */
@@ -146,6 +165,12 @@ export async function importLogFile(
     if (unrecognized > 0) log(`Skipped ${linesThatAre(unrecognized)} in no known format.`)
     if (result.advice !== null) log(result.advice)
     if (trimmed > 0) log(`Deleted the oldest ${plural(trimmed, 'line')}, because the cluster exceeded its limit.`)
+    // Lines expire only in a configured cluster, and their age counts from the import.
+    const configured = settings.clusters.find(({ name }) => name === cluster.name)
+    if (configured === undefined || stored === 0) return
+    const keepMs = configured.keepLogsMs ?? clusterDefaults.keepLogsMs
+    const until = new Date(scope.nowMs + keepMs).toISOString()
+    log(`Under the cluster's keepLogs setting (${formatSpan(keepMs)}), the imported lines are kept until ${until}.`)
   })
 }
 

@@ -30,6 +30,7 @@ import { loadFingerprintKey, loadSecretKeys, prepareDataFolder } from './dataFol
 import { setDefaultRetention } from './defaultRetention'
 import { type DemoProcess, startDemoProcess } from './demoProcess'
 import { deleteDemoHistory, demoMessageFor, untilDemoIsRecorded } from './demoStart'
+import { keepDiskReserve, unlessUnwritable } from './fullDisk'
 import { logRedactionWarnings } from './logRedactionWarnings'
 import type { AlertThreadData, ChildReport, ConfigureMessage } from './messages'
 import { askForProblems } from './problemsChannel'
@@ -74,7 +75,8 @@ export async function serve(options: ServeOptions): Promise<RunningServer> {
     prepareDataFolder(settings.dataDir)
     loadFingerprintKey(settings)
     // Opening a writer creates and migrates the database.
-    await (await openWriter({ databaseUrl: settings.databaseUrl, clock })).close()
+    await (await openWriter({ databaseUrl: settings.databaseUrl, clock, log })).close()
+    closers.push(keepDiskReserve(settings.databaseUrl, clock, log))
     // The demo starts first, because generating its history takes longer than everything else.
     const demo = settings.demo && settings.role !== 'web' ? await startDemo(options) : null
     if (demo !== null) closers.push(demo.stop)
@@ -86,8 +88,16 @@ export async function serve(options: ServeOptions): Promise<RunningServer> {
     if (settings.role !== 'collector') import('next').catch(() => {})
     const stores = await opening
     closers.push(stores.close)
-    await setDefaultRetention(settings, stores, clock, log)
-    await reencryptSecrets(stores, loadSecretKeys(settings), log)
+    await unlessUnwritable(
+      setDefaultRetention(settings, stores, clock, log),
+      'New clusters have no retention policy.',
+      log,
+    )
+    await unlessUnwritable(
+      reencryptSecrets(stores, loadSecretKeys(settings), log),
+      'Channel secrets still need the old key.',
+      log,
+    )
     // This listener comes before the collector's, which would create the new clusters without a policy.
     configuration.onReload(async (next, before) => {
       const clusters = newClusters(next, before)
@@ -345,18 +355,23 @@ async function startWeb(
     }
     log(addressLine({ ...settings, port: web.port }))
     if (settings.access.signIn && !(await hasAdmin(accessStore))) {
-      const { path } = await createSignInLink(operator, null, clock.nowMs())
-      log(firstAdminLine(settings.externalUrls[0] ?? listenerUrl({ ...settings, port: web.port }), path))
+      const url = settings.externalUrls[0] ?? listenerUrl({ ...settings, port: web.port })
+      const logged = createSignInLink(operator, null, clock.nowMs()).then(({ path }) => log(firstAdminLine(url, path)))
+      await unlessUnwritable(logged, 'The link for the first admin was not created.', log)
     }
     if (!settings.access.signIn && !isLoopback(settings.host)) log(openWarning(), 'warn')
     log(dataLine(settings))
     // With ETCDSCOPE_DEMO, this instance would ignore a cluster that `etcdscope connect` saves.
     if (readFlag(options.env, 'ETCDSCOPE_DEMO')) return [stopServing, web.stop]
-    const withdrawInstance = announceInstance(settings.dataDir, {
-      url: listenerUrl({ ...settings, port: web.port }),
-      configFile: configuration.status.file,
-      fixedClusters: settings.clusters.flatMap(({ name, isSaved }) => (isSaved ? [] : name)),
-    })
+    const withdrawInstance = announceInstance(
+      settings.dataDir,
+      {
+        url: listenerUrl({ ...settings, port: web.port }),
+        configFile: configuration.status.file,
+        fixedClusters: settings.clusters.flatMap(({ name, isSaved }) => (isSaved ? [] : name)),
+      },
+      log,
+    )
     return [stopServing, web.stop, withdrawInstance]
   } catch (error) {
     await stopServing()

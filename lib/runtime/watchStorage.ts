@@ -53,7 +53,7 @@ export function watchStorage({ configuration, reader, clock, log }: Options): ()
         rule: 'etcdscopeStorageFailing',
         severity: 'critical',
         summary: 'etcdscope cannot write to its database',
-        description: `Nothing is recorded and no other alert is sent until this is fixed. Cause: ${cause}`,
+        description: `Changes are not recorded, and other alerts may not be sent, until this is fixed. Cause: ${cause}`,
       })
     }
     const clusters = cause === null && reader.engine === 'postgresql' ? await reader.clusters().catch(() => []) : []
@@ -92,7 +92,7 @@ export function lowSpace(
       rule: 'etcdscopeDiskSpaceLow',
       severity: 'warning',
       summary: `The disk of etcdscope's database has ${formatBytes(disk.bavail * disk.bsize)} free`,
-      description: `Recording stops when ${folder} is full. Enlarge the volume, or set a retention policy in Settings.`,
+      description: `Recording stops when ${folder} is full. Enlarge the volume, or shorten the retention in Settings, which always keeps the last hour.`,
     },
   ]
 }

@@ -4,6 +4,7 @@ import { useAlerts, useFiringAlerts } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useApiItems } from '@/app/_client/useApi'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
+import { useStorageError } from '@/app/_screens/useStorageError'
 import { Headline } from '@/app/_ui/Headline'
 import { unsuppressed } from '@/lib/format/severity'
 import { FiringPanel } from './FiringPanel'
@@ -19,6 +20,7 @@ export function AlertsScreen({ cluster }: Pick<ScreenProps, 'cluster'>) {
   const pending = useAlerts({ state: 'pending', cluster })
   const silences = useApiItems('silences', {})
   const channels = useApiItems('channels', {})
+  const storageError = useStorageError()
   const alerts = sortAlerts(firing.data?.items ?? [])
   const pendingAlerts = unsuppressed(pending.data?.items ?? [])
   const summary = alertsSummary({
@@ -31,7 +33,15 @@ export function AlertsScreen({ cluster }: Pick<ScreenProps, 'cluster'>) {
   })
   return (
     <div className="stack">
-      <Headline {...(firing.data === undefined ? { sentence: 'Alerts' } : summary)} />
+      {storageError === null ? (
+        <Headline {...(firing.data === undefined ? { sentence: 'Alerts' } : summary)} />
+      ) : (
+        <Headline
+          tone="critical"
+          sentence="etcdscope cannot write to its database, so these alerts may be out of date"
+          reasons={storageError}
+        />
+      )}
       <div className="alerts-grid">
         <FiringPanel query={firing} alerts={alerts} />
         {/* Render both panels after the pending alerts have loaded, so that the lower one does not jump. */}

@@ -6,6 +6,7 @@ import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
 import { useIsManaged } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
+import { useStorageError } from '@/app/_screens/useStorageError'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Cluster } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
@@ -26,10 +27,19 @@ export function KeyFigures({ cluster, facts }: { cluster: Cluster; facts: Cluste
   // Fetch the leader changes in the page's range, because those in `facts` always cover the last day.
   const enabled = useDenialReason('leaderChanges') === null && isSettled && !isManaged
   const leaderChanges = useLeaderChanges(cluster.name, params, { enabled }).data
+  const isStorageFailing = useStorageError() !== null
   const nodes = useNodes(cluster.name, 1, isManaged).data
   return (
     <section className="key-figures" aria-label="Key figures">
-      {prepareKeyFigures(cluster, { ...facts, leaderChanges }, nowMs, applications, pending, nodes, asOfMs)
+      {prepareKeyFigures(
+        cluster,
+        { ...facts, leaderChanges, isStorageFailing },
+        nowMs,
+        applications,
+        pending,
+        nodes,
+        asOfMs,
+      )
         .filter(({ screen }) => mayReadMembers || (screen !== 'members' && screen !== 'metrics'))
         .map(({ title, screen, tone, value, detail }) => (
           <a key={title} className="panel key-figure" href={screenHref(cluster.name, screen, {}, search)}>

@@ -15,13 +15,15 @@ interface Figure {
   readonly detail: string
 }
 
+type Facts = ClusterFacts & { readonly isStorageFailing?: boolean }
+
 const loading: Figure = { tone: 'unknown', value: '…', detail: '' }
 const unknown = (detail: string): Figure => ({ tone: 'unknown', value: 'Unknown', detail })
 
 /** Builds the figures at the top of a cluster's overview. Each links to the screen that has its details. */
 export function prepareKeyFigures(
   cluster: Cluster,
-  facts: ClusterFacts,
+  facts: Facts,
   nowMs: number,
   applications?: readonly Application[],
   pending: readonly Pick<Alert, 'severity'>[] = [],
@@ -104,10 +106,13 @@ function database(cluster: Cluster, nowMs: number): Figure {
 }
 
 function alerts(
-  { alerts: firing }: ClusterFacts,
+  { alerts: firing, isStorageFailing }: Facts,
   pending: readonly Pick<Alert, 'severity'>[],
   isCurrent: boolean,
 ): Figure {
+  // The alert about the database is sent without being stored, and the stored alerts may be out of date.
+  if (isStorageFailing)
+    return { tone: 'critical', value: 'Storage failing', detail: 'etcdscope cannot write to its database' }
   if (firing == null) return loading
   const worst = highestSeverity(firing)
   const worstPending = highestSeverity(pending)

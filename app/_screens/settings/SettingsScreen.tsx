@@ -3,6 +3,7 @@
 import { useCluster } from '@/app/_client/queries'
 import { useApi } from '@/app/_client/useApi'
 import { UnknownCluster } from '@/app/_screens/UnknownCluster'
+import { useStorageError } from '@/app/_screens/useStorageError'
 import { Headline } from '@/app/_ui/Headline'
 import { FailedState, LoadingState } from '@/app/_ui/States'
 import { CostPanel } from './CostPanel'
@@ -16,19 +17,22 @@ import './settings.css'
 export function SettingsScreen({ cluster: name }: { cluster: string }) {
   const { unknown } = useCluster(name)
   const retention = useApi('retention', { cluster: name })
+  const storageError = useStorageError()
   if (unknown) return <UnknownCluster name={name} />
   if (retention.data === undefined) {
     if (!retention.isError) return <LoadingState />
     return <FailedState title="The settings could not be loaded" error={retention.error} onRetry={retention.refetch} />
   }
   const status = retention.data
-  const { tone, sentence } = retentionHeadline(status)
+  const { tone, sentence } = retentionHeadline(status, storageError)
   return (
     <div className="stack">
       <Headline
         tone={tone}
         sentence={sentence}
-        reasons="The current version of a key is never removed. Every removal is logged in the hash chain."
+        reasons={
+          storageError ?? 'The current version of a key is never removed. Every removal is logged in the hash chain.'
+        }
       />
       {/* The key resets the draft when the saved policy is changed elsewhere. */}
       <RetentionPanel key={JSON.stringify(status.policy)} cluster={name} retention={status} />

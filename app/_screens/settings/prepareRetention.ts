@@ -111,9 +111,13 @@ export function samePolicy(a: RetentionPolicy, b: RetentionPolicy): boolean {
 
 export const keepsAll = (policy: RetentionPolicy): boolean => Object.values(policy).every((limit) => limit === null)
 
-export function retentionHeadline(retention: RetentionResponse): { tone: StatusTone; sentence: string } {
+export function retentionHeadline(
+  retention: RetentionResponse,
+  storageError: string | null = null,
+): { tone: StatusTone; sentence: string } {
   const { policy, lastRun, usedBytes } = retention
   const size = `the database uses ${formatBytes(usedBytes)}`
+  if (storageError !== null) return { tone: 'critical', sentence: `New changes cannot be stored; ${size}` }
   if (lastRun?.problem != null) return { tone: 'warn', sentence: `Retention is incomplete; ${size}` }
   if (keepsAll(policy)) return { tone: 'ok', sentence: `Everything is kept; ${size}` }
   const limited = retentionClassInfos.filter(({ field }) => policy[field] !== null)

@@ -5,6 +5,8 @@ import { join } from 'node:path'
 import { z } from 'zod'
 import { listenerUrl } from '../../config/server/listenAddress'
 import type { Settings } from '../../config/settings'
+import { systemErrorCode } from '../../core/errors'
+import type { Log } from '../../core/log'
 import { bareHost } from '../../core/outbound/proxyFor'
 
 /** What `etcdscope connect` needs to know about the dashboard that uses a data directory. */
@@ -19,8 +21,15 @@ type Instance = z.infer<typeof instance>
 export const instancePath = (dataDir: string) => join(dataDir, 'instance.json')
 
 /** Returns a function that withdraws the announcement. */
-export function announceInstance(dataDir: string, own: Instance): () => Promise<void> {
-  writeFileSync(instancePath(dataDir), JSON.stringify({ ...own, pid: process.pid }), { mode: 0o600 })
+export function announceInstance(dataDir: string, own: Instance, log: Log): () => Promise<void> {
+  try {
+    writeFileSync(instancePath(dataDir), JSON.stringify({ ...own, pid: process.pid }), { mode: 0o600 })
+  } catch (error) {
+    log(
+      `${instancePath(dataDir)} cannot be written (${systemErrorCode(error)}), so etcdscope connect will not find this dashboard.`,
+      'warn',
+    )
+  }
   return async () => rmSync(instancePath(dataDir), { force: true })
 }
 

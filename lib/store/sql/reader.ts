@@ -102,7 +102,7 @@ export async function openReader(options: ReaderOptions): Promise<StoreReader> {
 function createReader(db: Database, path: string): StoreReader {
   const metadata = createMetadataClient(path)
   return Object.assign(perCluster<Queries>(db, createQueries, readAcrossClusters), {
-    writeError: async (check?: 'locks') => (await probeWrite(path)) ?? (check === 'locks' ? probeLock(path) : null),
+    writeError: async (check?: 'locks') => (await probeWrite(path, db)) ?? (check === 'locks' ? probeLock(path) : null),
     ...createMetadataReader(metadata),
     // The import is lazy, because verification needs zod, which doubles the time that a thread takes to start.
     verify: async (...args: Parameters<StoreReader['verify']>) =>

@@ -1,7 +1,9 @@
 import type { Clock } from '../../core/clock'
 import { AppError } from '../../core/errors'
+import type { Log } from '../../core/log'
 import { isOwnerGone } from '../../core/system/ownerName'
 import type { ClusterRef, StatusDocumentInput, StoreWriter } from '../store'
+import { applyMigrations, needsMigration } from './applyMigrations'
 import { adoptHistory, epochEntry, namedBody } from './chain/chainActions'
 import { createChainWriter } from './chain/chainWriter'
 import { createKeyWriter } from './changes/keys'
@@ -13,8 +15,6 @@ import { lastChanged, liveKeys, newestVersions } from './changes/write/liveKeys'
 import { appendResyncInTransaction } from './changes/write/resync'
 import { writeAcrossClusters } from './citus/acrossClusters'
 import { perCluster } from './citus/perCluster'
-import { chooseLayout, migrateSchema, outdatedSchemas } from './citus/schemas'
-import { statementsFor } from './citus/tables'
 import { putApiResources } from './clusters/apiResources'
 import { createChangeCounterWriter } from './clusters/changeCounters'
 import { applyClusterList } from './clusters/clusterList'
@@ -27,15 +27,9 @@ import { batchCalls } from './engine/batchCalls'
 import { int, json, text } from './engine/columns'
 import { type Database, HEARTBEAT_SCOPE, statusScope } from './engine/database'
 import { databaseErrorKindOf } from './engine/databaseError'
-import {
-  appliedMigrations,
-  findMigrations,
-  type Migration,
-  migrate,
-  pendingMigrations,
-  readMigrations,
-} from './engine/migrations'
-import { databasePath, engineOf, openForReading, openForWriting, storeError } from './engine/openDatabase'
+import { usingReserve } from './engine/diskReserve'
+import { findMigrations, readMigrations } from './engine/migrations'
+import { databasePath, engineOf, openForWriting, storeError, withStoreErrors } from './engine/openDatabase'
 import { checkAdvisoryLocks } from './engine/postgresql/checkAdvisoryLocks'
 import { createStatements } from './engine/statements'
 import { createRetentionWriter } from './retention/retentionWriter'
@@ -58,20 +52,18 @@ export interface WriterOptions {
   readonly clock: Clock
   /** The migrations folder. By default, it is searched for upwards from this file. */
   readonly migrationsDir?: string
+  /** Receives the progress of an upgrade. */
+  readonly log?: Log
 }
 
 /** Opens the database for writing. Creates it if necessary, and applies pending migrations. */
 export async function openWriter(options: WriterOptions): Promise<StoreWriter> {
   const path = databasePath(options.databaseUrl)
   const migrations = readMigrations(options.migrationsDir ?? findMigrations(engineOf(path)))
+  if (engineOf(path) === 'postgresql') withStoreErrors(path, () => checkAdvisoryLocks(path, () => openForWriting(path)))
+  await applyMigrations(path, migrations, options)
   const db = openForWriting(path)
   try {
-    if (db.engine === 'postgresql') checkAdvisoryLocks(path, () => openForWriting(path))
-    const sqlOf = chooseLayout(db)
-      ? (one: Migration) => `${statementsFor('coordinator', one, migrations).join(';\n')};`
-      : undefined
-    migrate(db, path, migrations, options.clock.nowMs, sqlOf)
-    for (const clusterId of outdatedSchemas(db, migrations)) migrateSchema(db, clusterId, migrations)
     syncSequences(db)
     return perCluster(
       db,
@@ -87,17 +79,8 @@ export async function openWriter(options: WriterOptions): Promise<StoreWriter> {
 /** Applies pending migrations, so that any command can be the first to run after an upgrade. */
 export async function upgradeDatabase(options: WriterOptions): Promise<void> {
   const path = databasePath(options.databaseUrl)
-  const db = openForReading(path)
-  let isOld: boolean
-  try {
-    const migrations = readMigrations(options.migrationsDir ?? findMigrations(engineOf(path)))
-    isOld = pendingMigrations(appliedMigrations(db), migrations).length + outdatedSchemas(db, migrations).length > 0
-  } catch (error) {
-    throw storeError(path, error)
-  } finally {
-    db.close()
-  }
-  if (isOld) await (await openWriter(options)).close()
+  const migrations = readMigrations(options.migrationsDir ?? findMigrations(engineOf(path)))
+  if (needsMigration(path, migrations)) await (await openWriter(options)).close()
 }
 
 /** The name prefix of the `upkeep` rows that contain collector heartbeats. */
@@ -157,6 +140,9 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
     }
   }
 
+  /** Starting and deleting history must work on a full disk. */
+  const writeEssential: typeof write = (work, scope) => usingReserve(() => write(work, scope))
+
   const writeStatus = createSharedCommits(db.engine, (work, cluster) =>
     write(work, cluster && { id: statusScope(cluster.id) }),
   )
@@ -183,7 +169,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
     owners,
     counters,
     values,
-    write,
+    write: writeEssential,
     nowMs: () => toServerTime(clock.nowMs()),
   })
 
@@ -196,13 +182,14 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
   return {
     ...retention,
     applyClusterList: async (list, previousId) =>
-      write(() => applyClusterList({ statements, counters }, list, previousId, clock.nowMs())),
+      writeEssential(() => applyClusterList({ statements, counters }, list, previousId, clock.nowMs())),
     eraseDeletedClusters: (pause, signal) =>
       eraseDeletedClusters(
-        { statements, write, tables: () => db.tables(), sweepValues: retention.sweepValues },
+        { statements, write: writeEssential, tables: () => db.tables(), sweepValues: retention.sweepValues },
         { pause, signal },
       ),
-    ensureCluster: async (name, source, demo) => write(() => ({ id: ensureCluster(name, source, demo), name })),
+    ensureCluster: async (name, source, demo) =>
+      writeEssential(() => ({ id: ensureCluster(name, source, demo), name })),
     renew: sharingStatements(writeStatus, (calls) =>
       owners.renew(
         calls.map(([{ id }, held]) => [id, held]),
@@ -212,7 +199,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
     async acquire(cluster, owner, ttlMs, nowMs, isGone = isOwnerGone) {
       // Check before starting a transaction, so that a standby collector does not wait for the active one's writes.
       if (!owners.isAvailable(cluster.id, owner, toServerTime(nowMs), isGone)) return null
-      const taken = write(() => {
+      const taken = writeEssential(() => {
         checkName(cluster)
         return owners.acquire(cluster.id, owner, ttlMs, toServerTime(nowMs), isGone)
       }, cluster)

@@ -8,7 +8,7 @@ export type StoreName = 'reader' | 'writer' | 'ingest' | 'operator' | 'audit' | 
 
 export interface ThreadData {
   readonly databaseUrl: string
-  /** Contains 1 if the running read should stop. It is shared memory, because a blocked thread receives no messages. */
+  /** Contains 1 for each seat whose read should stop. It is shared, because a blocked thread receives no messages. */
   readonly cancelled: Int32Array
   readonly postgresDriver: MessagePort | undefined
 }
@@ -17,6 +17,8 @@ export interface CallTarget {
   readonly store: StoreName
   /** The method to call. If null, the store is only opened. */
   readonly method: string | null
+  /** If it is above 0, the call takes turns with other reads (see readTurns.ts). */
+  readonly seat?: number
   /** The user name for the operator log. */
   readonly actor?: string | null | undefined
 }

@@ -2,7 +2,7 @@ import { deserialize, serialize } from 'node:v8'
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads'
 import { steadyClock } from '../../core/time/steadyClock'
 import type { OperatorWriter } from '../interfaces/operator'
-import { cancelReadsThrough } from '../sql/engine/cancellation'
+import { cancelReadsThrough, firstTurn } from '../sql/engine/readTurns'
 import type { WriterOptions } from '../sql/writer'
 import {
   batched,
@@ -56,7 +56,10 @@ function servePort(port: MessagePort, open: Open, closeAll: () => Promise<void>)
   const callbacks = new Map<number, () => void>()
   const send = batched<Reply>((replies, transferred) => port.postMessage(replies, transferred))
 
-  async function run({ id, method, signalIndex, callbackIndex, actor, ...call }: StoreCall): Promise<unknown> {
+  async function run(
+    { id, method, signalIndex, callbackIndex, actor, ...call }: StoreCall,
+    turns: Map<number, Promise<void>>,
+  ): Promise<unknown> {
     const args: unknown[] = deserialize(call.args)
     if (signalIndex >= 0) {
       const abort = new AbortController()
@@ -71,6 +74,11 @@ function servePort(port: MessagePort, open: Open, closeAll: () => Promise<void>)
         })
     }
     const opened = await open(call.store)
+    if (call.seat) {
+      // The calls of one job start in the same turn, so that their queries can be combined.
+      if (!turns.has(call.seat)) turns.set(call.seat, firstTurn(call.seat))
+      await turns.get(call.seat)
+    }
     const store = actor === undefined ? opened : (opened as OperatorWriter).as(actor)
     return method === null ? null : Reflect.get(store, method)(...args)
   }
@@ -86,12 +94,13 @@ function servePort(port: MessagePort, open: Open, closeAll: () => Promise<void>)
   }
 
   port.on('message', (requests: Request[]) => {
+    const turns = new Map<number, Promise<void>>()
     for (const request of requests) {
       if ('abort' in request) aborts.get(request.abort)?.abort()
       else if ('resume' in request) callbacks.get(request.resume)?.()
       else if ('close' in request) void reply(request.close, closeAll())
       else if ('connect' in request) servePort(request.connect, open, closeAll)
-      else void reply(request.id, run(request))
+      else void reply(request.id, run(request, turns))
     }
   })
 }

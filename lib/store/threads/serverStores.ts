@@ -10,6 +10,7 @@ import { type DatabaseErrorKind, databaseErrorKindOf } from '../sql/engine/datab
 import { isPostgres } from '../sql/engine/postgresql/openPostgres'
 import type { StoreReader } from '../store'
 import { monitorDatabase } from './databaseMonitor'
+import type { CallTarget } from './messages'
 import { accessMethods, auditMethods, operatorMethods, readerMethods } from './methods'
 import { type Dispatch, remoteStore, withThreads } from './remoteStore'
 import { StoreThread } from './storeThread'
@@ -39,6 +40,10 @@ const outages: Partial<Record<DatabaseErrorKind, string>> = {
   unavailable: 'The database cannot be reached.',
 }
 
+/** Writes and the check for locks can wait for a lock, and a verification has long steps. */
+const takesTurns = ({ store, method }: CallTarget, [check]: readonly unknown[]) =>
+  store === 'reader' && method !== 'verify' && !(method === 'writeError' && check === 'locks')
+
 interface ServerStoreOptions {
   readonly databaseUrl: string
   /** How often to check for commits of other instances and of the CLI. */
@@ -55,6 +60,7 @@ export function openServerStores(options: ServerStoreOptions): Promise<ServerSto
     maxThreads[engine],
     growAfterMs[engine],
     parallelThreads[engine],
+    (target, args) => engine === 'sqlite' && takesTurns(target, args),
   )
   /** Runs Prisma and the monitor's poll. */
   const shared = new StoreThread(databaseUrl)

@@ -4,6 +4,7 @@ import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
 import { terminateBetweenCalls } from '../../core/system/nativeCalls'
 import { bundleFile } from '../sql/engine/bundleFile'
 import { type DriverName, isPostgres, sharePostgresDriver } from '../sql/engine/postgresql/openPostgres'
+import { sharedSeats } from '../sql/engine/readTurns'
 import { batched, type CallTarget, errorOf, type Reply, type Request, type ThreadData } from './messages'
 
 const closeWithinMs = 1_000
@@ -21,7 +22,7 @@ export class StoreThread {
   #isClosed = false
   #isConnected = false
   readonly #waiting = new Map<number, Waiting>()
-  readonly #cancelled = new Int32Array(new SharedArrayBuffer(4))
+  readonly #cancelled = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT * (1 + sharedSeats)))
   readonly #send = batched<Request>((requests, transferred) => {
     if (!this.#isClosed) this.#worker ??= this.#start()
     this.#worker?.postMessage(requests, transferred)
@@ -62,9 +63,9 @@ export class StoreThread {
     return port2
   }
 
-  /** While this is set, every read in the thread fails at its next statement. */
-  setCancelled(isCancelled: boolean): void {
-    Atomics.store(this.#cancelled, 0, Number(isCancelled))
+  /** While this is set, the read in this seat fails at its next statement. */
+  setCancelled(seat: number, isCancelled: boolean): void {
+    Atomics.store(this.#cancelled, seat, Number(isCancelled))
   }
 
   /** Stops the thread after a second at the latest, even if the database hangs. */

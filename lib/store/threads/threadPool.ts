@@ -1,4 +1,5 @@
 import { AppError } from '../../core/errors'
+import { sharedSeats } from '../sql/engine/readTurns'
 import type { CallTarget } from './messages'
 import type { StoreThread } from './storeThread'
 
@@ -9,6 +10,8 @@ interface Job {
   readonly signal: AbortSignal | undefined
   readonly calls: { args: readonly unknown[]; resolve(value: unknown): void; reject(error: unknown): void }[]
   thread?: Thread
+  /** It is 0 unless the job shares its thread. */
+  seat: number
   end(): void
 }
 
@@ -19,7 +22,10 @@ const idleMs = 120_000
 
 export const unavailable = (message: string) => new AppError('UNREACHABLE', message, { detail: { retryAfterS: 5 } })
 
-/** Runs one job at a time in each thread, so that a job that waits for the database delays no other. */
+/**
+ * A job that can wait for the database has a thread to itself, so that it delays no other. Jobs that only compute take
+ * turns in a busy thread if none is idle (ADR 0087).
+ */
 export class ThreadPool {
   readonly #all = new Set<Thread>()
   /** The most recently used thread is last. It has the warmest caches. */
@@ -41,6 +47,7 @@ export class ThreadPool {
     private readonly maxThreads: number,
     private readonly growAfterMs = 50,
     private readonly parallelThreads = maxThreads,
+    private readonly canShare: (target: CallTarget, args: readonly unknown[]) => boolean = () => false,
   ) {
     const first = create()
     this.#all.add(first)
@@ -74,10 +81,10 @@ export class ThreadPool {
 
   #enqueue(target: CallTarget, signal: AbortSignal | undefined): Job {
     const cancel = () => {
-      job.thread?.setCancelled(true)
+      job.thread?.setCancelled(job.seat, true)
       this.#reject(job, signal?.reason)
     }
-    const job: Job = { target, signal, calls: [], end: () => signal?.removeEventListener('abort', cancel) }
+    const job: Job = { target, signal, seat: 0, calls: [], end: () => signal?.removeEventListener('abort', cancel) }
     signal?.addEventListener('abort', cancel)
     this.#queue.push(job)
     this.#gathering = job
@@ -97,6 +104,7 @@ export class ThreadPool {
     while (this.#queue.length > 0 && this.#idle.length > 0) {
       void this.#run(this.#queue.shift() as Job, (this.#idle.pop() as { thread: Thread }).thread)
     }
+    this.#shareThreads()
     if (!this.#needsThread()) {
       clearTimeout(this.#growing)
       this.#growing = undefined
@@ -108,21 +116,58 @@ export class ThreadPool {
     }, this.growAfterMs).unref()
   }
 
+  #isShareable({ target, calls }: Job): boolean {
+    return calls.every(({ args }) => this.canShare(target, args))
+  }
+
+  #jobsOf(thread: Thread): Job[] {
+    return [...this.#running].filter((job) => job.thread === thread)
+  }
+
+  /** Adds queued jobs to the shared threads that have the fewest jobs. */
+  #shareThreads(): void {
+    for (const job of [...this.#queue]) {
+      if (!this.#isShareable(job)) {
+        // If the pool cannot grow, later jobs wait too. Otherwise, no thread might ever become idle for this one.
+        if (this.#all.size >= this.maxThreads) return
+        continue
+      }
+      const [fewest] = [...this.#all]
+        .map((thread) => ({ thread, jobs: this.#jobsOf(thread) }))
+        .filter(({ jobs }) => jobs.some(({ seat }) => seat > 0) && jobs.length < sharedSeats)
+        .sort((a, b) => a.jobs.length - b.jobs.length)
+      if (fewest === undefined) return
+      this.#queue.splice(this.#queue.indexOf(job), 1)
+      void this.#run(job, fewest.thread)
+    }
+  }
+
+  #freeSeat(thread: Thread): number {
+    const taken = new Set(this.#jobsOf(thread).map(({ seat }) => seat))
+    let seat = 1
+    while (taken.has(seat)) seat++
+    return seat
+  }
+
   #needsThread(): boolean {
     if (this.#isClosed || this.#all.size >= this.maxThreads) return false
     if (this.#all.size >= this.parallelThreads) return this.#starting === 0 && this.#queue.length > 0
-    // Start one thread for every four queued jobs.
-    return this.#starting < Math.min(maxStarting, this.#queue.length / 4)
+    // Start one thread for every four jobs that have none to themselves.
+    const sharing = Math.max(0, this.#running.size - (this.#all.size - this.#starting))
+    return this.#starting < Math.min(maxStarting, (this.#queue.length + sharing) / 4)
   }
 
   async #run(job: Job, thread: Thread): Promise<void> {
+    if (this.#isShareable(job)) job.seat = this.#freeSeat(thread)
+    const target = { ...job.target, seat: job.seat }
     job.thread = thread
     this.#running.add(job)
-    await Promise.all(job.calls.map(({ args, resolve, reject }) => thread.call(job.target, args).then(resolve, reject)))
+    await Promise.all(job.calls.map(({ args, resolve, reject }) => thread.call(target, args).then(resolve, reject)))
     job.end()
-    thread.setCancelled(false)
+    thread.setCancelled(job.seat, false)
     this.#running.delete(job)
-    this.#release(thread)
+    if (this.#jobsOf(thread).length === 0) this.#release(thread)
+    else this.#dispatch()
   }
 
   async #grow(): Promise<void> {

@@ -4,6 +4,7 @@ import { certaintyCodes, fromCode } from '../../codes'
 import { type AuditReader, type AuthorName, maxClientLoads, notableKinds } from '../../interfaces/audit'
 import type { ClusterRef } from '../../interfaces/identity'
 import { blob, int, int64, mapped, optional, text } from '../engine/columns'
+import { nextTurn } from '../engine/readTurns'
 import type { Statements } from '../engine/statements'
 import { namesInWord } from './authorWords'
 import { coverageOf } from './coverage'
@@ -135,7 +136,7 @@ export function createAuditReader(statements: Statements): AuditReader {
           seq++
         }
         if (rows.length < pagesPerBatch) return result(null)
-        await new Promise(setImmediate)
+        await nextTurn()
       }
     },
   }

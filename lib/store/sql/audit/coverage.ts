@@ -2,6 +2,7 @@ import type { TimeSpan } from '@/lib/core/time/timeSpan'
 import { maxAuditSilenceMs } from '../../interfaces/audit'
 import type { ClusterRef } from '../../interfaces/identity'
 import { int } from '../engine/columns'
+import { nextTurn } from '../engine/readTurns'
 import type { Statements } from '../engine/statements'
 
 /** A year can have millions of pages, so they are read in batches. */
@@ -23,7 +24,7 @@ export async function coverageOf(statements: Statements, cluster: ClusterRef, ra
     const endMs = atMs + bucketsPerBatch * maxAuditSilenceMs
     found.push(...buckets.all(cluster.id, atMs, endMs))
     atMs = atMs > range.toMs ? undefined : next.get(cluster.id, endMs)
-    await new Promise(setImmediate)
+    await nextTurn()
   }
   const spans: TimeSpan[] = []
   for (const span of found.sort((a, b) => a.fromMs - b.fromMs)) {

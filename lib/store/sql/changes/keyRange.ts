@@ -1,4 +1,5 @@
 import { blob, int } from '../engine/columns'
+import { nextTurn } from '../engine/readTurns'
 import type { Statements } from '../engine/statements'
 
 /** The end of an unbounded key range. Throughout the store, an empty end means "to the last key". */
@@ -40,7 +41,7 @@ export const keysPerPage = 2_000
 
 /** Splits a range into batches of a few thousand keys, and yields to the event loop between them. */
 export async function* keyBatches(statements: Statements, clusterId: number, from: Uint8Array, to: Uint8Array) {
-  for (let start = from; ; await new Promise(setImmediate)) {
+  for (let start = from; ; await nextTurn()) {
     // The search for `end` must exclude `start`, or it could return `start` and the loop would never advance.
     // That can happen because PostgreSQL's index does not order long keys that have the same beginning.
     const { sql, values } = keysWithin(statements, clusterId, justAfter(start), to)

@@ -98,4 +98,6 @@ export interface OpenOptions {
   readonly readOnly?: boolean
   /** How long to wait for another process's transaction. */
   readonly busyTimeoutMs: number
+  /** If false, PostgreSQL's statements may take any time. SQLite's always may. */
+  readonly hasTimeLimit?: boolean
 }

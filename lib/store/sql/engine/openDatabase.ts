@@ -5,6 +5,16 @@ import { displayDatabaseUrl } from '@/lib/config/server/databaseUrl'
 import { AppError } from '@/lib/core/errors'
 import type { Database } from './database'
 import { type DatabaseErrorKind, databaseErrorKindOf } from './databaseError'
+import {
+  guardReserve,
+  hasReserve,
+  holdReserve,
+  isDiskFull,
+  isOutOfPages,
+  makeRoomToOpen,
+  maxCheckpointPages,
+  neededFreeMib,
+} from './diskReserve'
 import { type FileSystemType, rejectNetworkFileSystem } from './networkFileSystem'
 import { isPostgres, openPostgres } from './postgresql/openPostgres'
 import { openSqlite } from './sqlite'
@@ -49,11 +59,12 @@ export function openForWriting(path: string, fileSystemType?: FileSystemType): D
     if (isPostgres(path)) return openPostgres(path, { busyTimeoutMs })
     mkdirSync(dirname(path), { recursive: true })
     rejectNetworkFileSystem(path, fileSystemType)
-    const db = openSqlite(path, { busyTimeoutMs })
+    makeRoomToOpen(path)
+    const db = guardReserve(openSqlite(path, { busyTimeoutMs }), path)
     try {
       db.exec('PRAGMA journal_mode = WAL')
       db.exec('PRAGMA synchronous = FULL')
-      db.exec(`PRAGMA wal_autocheckpoint = ${checkpointPages}`)
+      db.exec(`PRAGMA wal_autocheckpoint = ${Math.min(checkpointPages, maxCheckpointPages(path))}`)
       db.exec(`PRAGMA journal_size_limit = ${walLimitBytes}`)
       db.exec(`PRAGMA cache_size = -${writerCacheKib}`)
       db.exec('PRAGMA temp_store = MEMORY')
@@ -66,9 +77,19 @@ export function openForWriting(path: string, fileSystemType?: FileSystemType): D
   })
 }
 
+/** Like `openForWriting`, but a statement may take any time. */
+export const openForMigrating = (path: string): Database =>
+  isPostgres(path) ? openPostgres(path, { busyTimeoutMs, hasTimeLimit: false }) : openForWriting(path)
+
+/** Reserves the space that an SQLite database needs to get out of a full disk. Call it periodically. */
+export async function reserveDiskSpace(databaseUrl: string): Promise<void> {
+  if (!isPostgres(databaseUrl)) await holdReserve(databasePath(databaseUrl))
+}
+
 export function openForReading(path: string): Database {
   return withStoreErrors(path, () => {
     if (isPostgres(path)) return openPostgres(path, { readOnly: true, busyTimeoutMs })
+    makeRoomToOpen(path)
     const db = openSqlite(path, { readOnly: true, busyTimeoutMs })
     db.exec(`PRAGMA cache_size = -${readerCacheKib}`)
     db.exec('PRAGMA temp_store = MEMORY')
@@ -80,10 +101,10 @@ export function openForReading(path: string): Database {
 const probeBytes = 64 * 1024
 
 /** Returns why the database cannot be written, or null. It writes a probe file, because free space ignores quotas. */
-export async function probeWrite(path: string): Promise<string | null> {
+export async function probeWrite(path: string, db?: Database): Promise<string | null> {
   try {
     await (isPostgres(path) ? probeServer(path) : probeDisk(path))
-    return null
+    return db !== undefined && isOutOfPages(path, db) ? fullDiskMessage(path) : null
   } catch (error) {
     const cause = storeError(path, error)
     return cause instanceof Error ? cause.message : String(cause)
@@ -147,11 +168,20 @@ export function storeError(location: string, error: unknown): unknown {
     const advice = 'Restore a backup, or move the file aside to start with an empty database.'
     return unwritable(`The database ${path} is corrupt or is not a SQLite file. ${advice}`)
   }
-  if (code === 'full' || code === 'ENOSPC' || code === 'EDQUOT')
-    return unwritable(`The disk that contains ${path} is full. Free up space or enlarge the volume.`)
+  if (code === 'full' || code === 'ENOSPC' || code === 'EDQUOT' || isDiskFull(location, error))
+    return unwritable(fullDiskMessage(location))
   if (unwritableCodes.includes(code))
     return unwritable(`The database ${path} cannot be opened for writing: ${error.message}.`)
   return error
+}
+
+function fullDiskMessage(path: string): string {
+  const cause = `The disk that contains ${displayLocation(path)} is full. Free up space or enlarge the volume`
+  if (isPostgres(path)) return `${cause}.`
+  const retention = hasReserve(path)
+    ? ' If the history is older than an hour, you can shorten its retention in Settings instead.'
+    : ''
+  return `${cause} until ${neededFreeMib(path)} MiB are free.${retention}`
 }
 
 const unwritableCodes = [

@@ -1,15 +1,70 @@
 import { AppError } from '@/lib/core/errors'
 
-/** Lets another thread stop the read that this thread is running. */
+/**
+ * Shares a thread between reads, and lets another thread cancel each of them (ADR 0087). A read runs in turns, which
+ * end when it calls `nextTurn`. The read that has used the least time goes next, so a scan cannot hold up a quick read.
+ */
 
-let flag: Int32Array | null = null
-
-export function cancelReadsThrough(shared: Int32Array): void {
-  flag = shared
+interface Read {
+  /** The index of the read's cancellation flag. */
+  readonly seat: number
+  usedMs: number
 }
 
-export const isCancelled = (): boolean => flag !== null && Atomics.load(flag, 0) === 1
+/** The number of reads that can share a thread. They have the seats from 1. Seat 0 is for a call that runs alone. */
+export const sharedSeats = 32
+/** A turn that has waited this long goes first, so that a stream of quick reads cannot starve a scan. */
+const maxWaitMs = 1_000
+
+let flags: Int32Array | null = null
+let current: Read | null = null
+let isScheduled = false
+const waiting: { readonly read: Read; readonly sinceMs: number; resume(): void }[] = []
+
+export function cancelReadsThrough(shared: Int32Array): void {
+  flags = shared
+}
+
+export const isCancelled = (): boolean => flags !== null && Atomics.load(flags, current?.seat ?? 0) === 1
 
 export function throwIfCancelled(): void {
   if (isCancelled()) throw new AppError('UNREACHABLE', 'The query was cancelled.')
+}
+
+/** Resolves when a new read may start. */
+export const firstTurn = (seat: number): Promise<void> => turnOf({ seat, usedMs: 0 })
+
+/** A long read awaits this between its batches. Outside a shared thread, it only yields to the event loop. */
+export const nextTurn = (): Promise<unknown> => (current === null ? new Promise(setImmediate) : turnOf(current))
+
+function turnOf(read: Read): Promise<void> {
+  return new Promise((resume) => {
+    waiting.push({ read, sinceMs: performance.now(), resume })
+    schedule()
+  })
+}
+
+/**
+ * Node.js runs all microtasks between two immediates, so exactly one read's code runs between these two.
+ * AsyncLocalStorage could track the read too, but it would slow down every promise of a scan.
+ */
+function schedule(): void {
+  if (isScheduled || waiting.length === 0) return
+  isScheduled = true
+  let startedMs = 0
+  setImmediate(() => {
+    startedMs = performance.now()
+    const turn =
+      waiting.find(({ sinceMs }) => startedMs - sinceMs > maxWaitMs) ??
+      waiting.reduce((least, one) => (one.read.usedMs < least.read.usedMs ? one : least))
+    waiting.splice(waiting.indexOf(turn), 1)
+    current = turn.read
+    turn.resume()
+  })
+  setImmediate(() => {
+    if (current !== null) current.usedMs += performance.now() - startedMs
+    current = null
+    isScheduled = false
+    schedule()
+  })
 }

@@ -1,8 +1,8 @@
 import { DatabaseSync, type DatabaseSyncInstance, type StatementSyncInstance } from '@photostructure/sqlite'
 import { nativeCall } from '@/lib/core/system/nativeCalls'
 import { traced } from '@/lib/core/tracing'
-import { throwIfCancelled } from './cancellation'
 import type { Cell, Database, Insert, OpenOptions, Row, Statement } from './database'
+import { throwIfCancelled } from './readTurns'
 import { createRowBuffer } from './rowBuffer'
 
 /** Implements `Database` on SQLite. No other file imports the driver (see docs/adr/0015-postgresql.md). */

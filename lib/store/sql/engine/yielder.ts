@@ -1,3 +1,5 @@
+import { nextTurn } from './readTurns'
+
 /** Long reads yield to the event loop after blocking it for this long. */
 const maxBlockMs = 8
 
@@ -8,7 +10,7 @@ export function createYielder() {
   return {
     async next(): Promise<void> {
       if (performance.now() - sinceMs < maxBlockMs) return
-      await new Promise(setImmediate)
+      await nextTurn()
       sinceMs = performance.now()
     },
   }

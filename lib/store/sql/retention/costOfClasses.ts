@@ -13,6 +13,7 @@ import type { ClusterRef } from '../../store'
 import { changeOfKeyAt } from '../changes/changeColumns'
 import { createEpochReader, type EpochBounds } from '../clusters/epochReader'
 import { flag, int, int64 } from '../engine/columns'
+import { nextTurn } from '../engine/readTurns'
 import type { Statements } from '../engine/statements'
 import { classCodeOf, eventsLabel } from './horizons'
 import { rowBytes, sampledSizes } from './storedSizes'
@@ -114,7 +115,7 @@ async function countChanges({ statements, epoch, limits, tallies, signal }: Scan
       found.add(code)
       tally.freed += freed
     }
-    await new Promise(setImmediate)
+    await nextTurn()
   }
 }
 
@@ -144,7 +145,7 @@ async function countEvents({ statements, cluster, epoch, events, limits, tallies
     own.freed += row.freedAsEvents
     if (row.first !== null) oldest = Math.min(oldest ?? row.first, row.first)
     lastKey = row.lastKey
-    await new Promise(setImmediate)
+    await nextTurn()
   }
   const timeOf = statements.select(int('at_ms')).from('change WHERE epoch_id = ? AND revision = ? LIMIT 1')
   const at = timeOf.get(epoch.id, oldest)
@@ -179,7 +180,7 @@ async function subtractCurrent({ statements, cluster, epoch, events, limits, tal
       const last = rows.at(-1)
       if (last === undefined || rows.length < keysPerBatch) break
       lastKey = last.id
-      await new Promise(setImmediate)
+      await nextTurn()
     }
   }
 }

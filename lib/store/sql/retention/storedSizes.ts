@@ -3,6 +3,7 @@ import type { ResourceSize } from '../../interfaces/retention'
 import type { ClusterRef } from '../../store'
 import { createEpochReader } from '../clusters/epochReader'
 import { int, int64, text } from '../engine/columns'
+import { nextTurn } from '../engine/readTurns'
 import type { Statements } from '../engine/statements'
 
 /** Estimates the stored size of changes from a sample. */
@@ -43,7 +44,7 @@ export async function* sampledSizes(
     const some = Array.from({ length: samplesPerBatch }, (_, at) => from + step * BigInt(at))
     const found = following.all(epochId, `[${some.filter((revision) => revision <= within.to).join()}]`)
     yield* select.all(epochId, `[${found.map(String).join()}]`)
-    await new Promise(setImmediate)
+    await nextTurn()
   }
 }
 

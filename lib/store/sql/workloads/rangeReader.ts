@@ -10,6 +10,7 @@ import type {
 import type { ClusterRef } from '../../store'
 import type { ReadParts } from '../changes/changeColumns'
 import { code, int, mapped, ofTable, type RowOf, type RowShape } from '../engine/columns'
+import { nextTurn } from '../engine/readTurns'
 import { healthColumns, isRolloutSql, nameColumns, needsAttentionSql, rolloutColumns } from './workloadColumns'
 
 /** Reads what happened to all tracked objects during a range of revisions (ADR 0044). */
@@ -50,7 +51,7 @@ export function createRangeReader(
       .select(columns)
       .from(`(SELECT CAST(? AS BIGINT) AS first, CAST(? AS BIGINT) AS last) AS span CROSS JOIN workload AS w ${joins}
          WHERE ${objects} AND w.key_id <= ? AND (w.ended_revision IS NULL OR w.ended_revision >= span.first) ${rest}`)
-    for (let after = 0; ; await new Promise(setImmediate)) {
+    for (let after = 0; ; await nextTurn()) {
       const batch = [epochId, codeOf(roleCodes, role), after]
       const end = endOfBatch.get(...batch)
       yield* select.all(from, to, ...batch, end ?? Number.MAX_SAFE_INTEGER)

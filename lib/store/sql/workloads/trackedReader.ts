@@ -6,6 +6,7 @@ import type { TrackedFilter, TrackedRole, TrackedRow, WorkloadReader } from '../
 import type { ClusterRef } from '../../store'
 import type { ReadParts } from '../changes/changeColumns'
 import { code, columnOf, int, mapped, type RowOf, type RowShape, type SqlColumn, text } from '../engine/columns'
+import { nextTurn } from '../engine/readTurns'
 import { createKeptRows } from './keptRows'
 import { PageCollector } from './pageCollector'
 import {
@@ -101,7 +102,7 @@ export function createTrackedReader(
            ${that === undefined ? '' : `AND ${conditions[that]}`}
          ORDER BY w.key_id LIMIT ${batchSize}`)
     const lists = where.map(([, ids]) => JSON.stringify(ids))
-    for (let after = 0; ; await new Promise(setImmediate)) {
+    for (let after = 0; ; await nextTurn()) {
       const rows = select.all(revision, epochIdOf(cluster, epoch), codeOf(roleCodes, role), after, ...lists)
       yield rows.map(({ row }) => row)
       const last = rows[batchSize - 1]
@@ -131,7 +132,7 @@ export function createTrackedReader(
       (keyIds) => scan(at, { ...filter, keyIds }, columns) as AsyncIterable<(RowOf<S> & { keyId: number })[]>,
     )
     for (let from = 0; from < rows.length; from += batchSize) {
-      if (from > 0) await new Promise(setImmediate)
+      if (from > 0) await nextTurn()
       yield rows.slice(from, from + batchSize)
     }
   }

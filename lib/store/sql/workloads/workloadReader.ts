@@ -7,6 +7,7 @@ import { keyPages, keysPerPage } from '../changes/keyRange'
 import { findEpochId } from '../clusters/epochReader'
 import { batchCalls } from '../engine/batchCalls'
 import { blob, code, int, int64, type RowOf } from '../engine/columns'
+import { nextTurn } from '../engine/readTurns'
 import type { BoundSelect } from '../engine/statements'
 import { createProvisionalReader } from './provisionalWorkloads'
 import { createRangeReader } from './rangeReader'
@@ -61,7 +62,7 @@ export function createWorkloadReader(parts: ReadParts): WorkloadReader {
   async function forEachKey<T>(keyIds: readonly number[], queryOf: (keyId: number) => BoundSelect<T>): Promise<T[]> {
     const found: T[] = []
     for (let from = 0; from < keyIds.length; from += batchSize) {
-      if (from > 0) await new Promise(setImmediate)
+      if (from > 0) await nextTurn()
       for (const row of statements.each(keyIds.slice(from, from + batchSize), queryOf).flat()) found.push(row)
     }
     return found
@@ -147,7 +148,7 @@ export function createWorkloadReader(parts: ReadParts): WorkloadReader {
       const found: RowOf<typeof versionColumns>[] = []
       for (const rows of keyPages(statements, cluster.id, keys.from, keys.to)) {
         found.push(...statements.each(rows, ({ id: keyId }) => [newest, keyId, epochId, from, to]).flat())
-        if (rows.length >= keysPerPage) await new Promise(setImmediate)
+        if (rows.length >= keysPerPage) await nextTurn()
       }
       const shown = found.sort((a, b) => (a.revision < b.revision ? 1 : -1)).slice(0, limit)
       const names = statements.each(shown, ({ keyId }) => [keyById, keyId])

@@ -11,6 +11,7 @@ import {
 } from '../../../codes'
 import type { ActivityBy, ClusterRef, StoreReader } from '../../../store'
 import { blob, int, optional } from '../../engine/columns'
+import { nextTurn } from '../../engine/readTurns'
 import type { ReadParts } from '../changeColumns'
 import { activityWidths, NO_LABEL } from '../write/activityWriter'
 
@@ -61,7 +62,7 @@ export function createActivityReader({ statements, epochs, labels }: ReadParts):
       const next = Math.min(end, at + bucketsPerBatch)
       yield* select.all(cluster.id, width, dimension, at, next)
       at = next
-      await new Promise(setImmediate)
+      await nextTurn()
     }
   }
 
@@ -95,7 +96,7 @@ export function createActivityReader({ statements, epochs, labels }: ReadParts):
       for (let from = within?.from ?? 0n; within !== null && from <= within.to; from += revisionsPerBatch) {
         const last = from + revisionsPerBatch - 1n
         yield* select.all(epoch.id, from, last < within.to ? last : within.to)
-        await new Promise(setImmediate)
+        await nextTurn()
       }
     }
   }

@@ -2,6 +2,7 @@ import { maxBigInt, minBigInt } from '@/lib/core/int64'
 import type { ChangeFilter, ChangePosition, ChangeRow, ClusterRef, StoreReader } from '../../../store'
 import type { EpochBounds } from '../../clusters/epochReader'
 import { int } from '../../engine/columns'
+import { nextTurn } from '../../engine/readTurns'
 import type { Statements } from '../../engine/statements'
 import { createYielder } from '../../engine/yielder'
 import type { ReadParts } from '../changeColumns'
@@ -181,7 +182,7 @@ async function* scanChanges(statements: Statements, span: Span, sql: FilterSql, 
     else from = high + 1n
     if (tookMs < batchBudgetMs / 2) window *= 2n
     else if (tookMs > batchBudgetMs && window > 64n) window /= 2n
-    if (left > 0 && from <= to) await new Promise(setImmediate)
+    if (left > 0 && from <= to) await nextTurn()
   }
 }
 

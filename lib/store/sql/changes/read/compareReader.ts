@@ -1,6 +1,7 @@
 import { maxBigInt, minBigInt } from '@/lib/core/int64'
 import type { ChangeRow, ClusterRef, DifferenceRow, RevisionAt, StoreReader } from '../../../store'
 import { blob, int, int64, type RowOf } from '../../engine/columns'
+import { nextTurn } from '../../engine/readTurns'
 import { unknownSql } from '../../retention/prunedState'
 import type { ReadParts } from '../changeColumns'
 import { changeColumns, changeOfKeyAt, changeOfRow, revisionOfKeyAt, withSummaries } from '../changeColumns'
@@ -168,7 +169,7 @@ export function createCompareReader(
           if (found !== null) rows.push(found)
         }
         at += some.length
-        await yieldToEventLoop()
+        await nextTurn()
       }
       return null
     }
@@ -185,8 +186,6 @@ export function createCompareReader(
   }
   return { differences, valueIdOf: (change) => valueIds.get(change) }
 }
-
-const yieldToEventLoop = () => new Promise(setImmediate)
 
 /** Only a fingerprint's first bytes are compared. They are the value's HMAC, which is all that older rows store. */
 const wholeFingerprintBytes = 16

@@ -74,6 +74,7 @@ function cellsOf(rows: Iterable<readonly unknown[]>, bigIntegers: boolean): Cell
  */
 export function serveConnection(options: DriverSettings): void {
   const { url, schema, readOnly, lockTimeoutMs, completed, responses } = options
+  const limitSeconds = options.hasTimeLimit ? statementSeconds : 0
   // Replaces `target_session_attrs=read-write` with `primary`.
   // With `read-write`, the driver would accept a standby and reject read-only sessions.
   const wantsPrimary = `${url} ${process.env.PGTARGETSESSIONATTRS}`.includes('read-write')
@@ -81,7 +82,7 @@ export function serveConnection(options: DriverSettings): void {
   const quotedSchema = schema === null ? null : `"${schema.replaceAll('"', '""')}"`
   // These are set by a statement, because PgBouncer rejects them in the startup packet. A value in the URL wins.
   const settings = Object.entries({
-    statement_timeout: statementSeconds * 1_000,
+    statement_timeout: limitSeconds * 1_000,
     lock_timeout: lockTimeoutMs,
     ...plannerSettings,
     ...(quotedSchema !== null && { search_path: quotedSchema }),
@@ -98,7 +99,7 @@ export function serveConnection(options: DriverSettings): void {
     max: 2,
     fetch_types: false,
     max_lifetime: null,
-    query_timeout: statementSeconds,
+    query_timeout: limitSeconds,
     onnotice({ message = '' }) {
       // If a worker fails during COMMIT, Citus only warns and reports success.
       if (message.startsWith('failed to commit transaction on')) failure ??= { message, code: workerUnavailable }

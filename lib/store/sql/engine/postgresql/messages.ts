@@ -29,6 +29,7 @@ export interface DriverSettings {
   /** Whether a pooler can change the session between transactions. If null, this is detected on connecting. */
   readonly isPooled: boolean | null
   readonly readOnly: boolean
+  readonly hasTimeLimit: boolean
   /** How long to wait for a lock that another transaction holds. */
   readonly lockTimeoutMs: number
   /** Holds the number of the last completed request. */

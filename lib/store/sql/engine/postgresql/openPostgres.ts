@@ -1,8 +1,8 @@
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker, workerData } from 'node:worker_threads'
 import { traced } from '@/lib/core/tracing'
 import { bundleFile } from '../bundleFile'
-import { isCancelled, throwIfCancelled } from '../cancellation'
 import type { BoundStatement, Database, OpenOptions, Row, Statement } from '../database'
+import { isCancelled, throwIfCancelled } from '../readTurns'
 import { createRowBuffer } from '../rowBuffer'
 import { insertOfArrays, type TableShape } from './columnArrays'
 import { connectionOf } from './connectionUrl'
@@ -60,11 +60,21 @@ export function sharePostgresDriver(name: DriverName): MessagePort {
 
 export const isPostgres = (location: string): boolean => /^postgres(ql)?:\/\//i.test(location)
 
-export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: OpenOptions): Database {
+export function openPostgres(
+  url: string,
+  { readOnly = false, busyTimeoutMs, hasTimeLimit = true }: OpenOptions,
+): Database {
   const connection = connectionOf(url, process.env)
   const completed = new Int32Array(new SharedArrayBuffer(4))
   const { port1: port, port2: responses } = new MessageChannel()
-  const settings: DriverSettings = { ...connection, readOnly, lockTimeoutMs: busyTimeoutMs, completed, responses }
+  const settings: DriverSettings = {
+    ...connection,
+    readOnly,
+    hasTimeLimit,
+    lockTimeoutMs: busyTimeoutMs,
+    completed,
+    responses,
+  }
   sendToDriver(settings, responses)
   const failoverListeners: (() => void)[] = []
   let server = 0
@@ -94,7 +104,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
     if (!isOpen) throw new TypeError('The connection is closed.')
     const isRead = readOnly && request.kind === 'rows'
     if (isRead) throwIfCancelled()
-    const untilMs = performance.now() + responseTimeoutMs
+    const untilMs = hasTimeLimit ? performance.now() + responseTimeoutMs : Number.POSITIVE_INFINITY
     buffer.flush()
     requestNumber++
     send(request)

@@ -1,0 +1,51 @@
+// @module-tag slow
+
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { openServerStores } from '@/lib/store'
+import { cancelReadsThrough, firstTurn, nextTurn, throwIfCancelled } from '@/lib/store/sql/engine/readTurns'
+import { change, testDatabase } from '../testDatabase'
+
+it('responds to a quick read before a scan that started earlier', async () => {
+  const { databaseUrl, append, cluster } = await testDatabase()
+  await append(Array.from({ length: 4_100 }, (_, at) => change({ revision: BigInt(at + 1) })))
+  const { reader, close } = await openServerStores({ databaseUrl })
+  onTestFinished(close)
+  const order: string[] = []
+  await Promise.all([
+    reader.growth(cluster, { by: 'resource', epoch: 1, from: 0n, to: 4_100n }).then(() => order.push('scan')),
+    reader.cluster('prod').then(() => order.push('quick')),
+  ])
+  expect(order).toEqual(['quick', 'scan'])
+})
+
+/** Returns a function that runs a read whose batches each take 100 ms of virtual time. */
+function readsInTurns() {
+  let nowMs = 0
+  const now = vi.spyOn(performance, 'now').mockImplementation(() => nowMs)
+  onTestFinished(() => now.mockRestore())
+  return async (seat: number, batches: number, onBatch = () => {}) => {
+    for (let batch = 0; batch < batches; batch++) {
+      await (batch === 0 ? firstTurn(seat) : nextTurn())
+      throwIfCancelled()
+      nowMs += 100
+      onBatch()
+    }
+  }
+}
+
+it('prefers quick reads, but does not let them starve a scan', async () => {
+  const read = readsInTurns()
+  let order = ''
+  const scan = read(1, 2, () => (order += 'S'))
+  for (let count = 0; count < 13; count++) await read(2, 1, () => (order += 'q'))
+  await scan
+  expect(order).toBe('SqqqqqqqqqqqSqq')
+})
+
+it('cancels one scan without the other one in its thread', async () => {
+  const read = readsInTurns()
+  const flags = new Int32Array(3)
+  cancelReadsThrough(flags)
+  const results = await Promise.allSettled([read(1, 4, () => flags.set([1], 1)), read(2, 4)])
+  expect(results.map(({ status }) => status)).toEqual(['rejected', 'fulfilled'])
+})
