@@ -8,7 +8,7 @@ import { report } from './measure'
 const [[deploymentKey], , [podKey]] = applicationOf(0)
 /** Each screen with the request that its main list or chart waits for. */
 const screens: Record<string, RegExp> = {
-  overview: /\/problems\b/,
+  overview: /\/triage\?.*kubernetes=true/,
   workloads: /\/workloads\?.*limit=\d\d/,
   [`workloads/Deployment/${deploymentKey.split('/').slice(-2).join('/')}`]: /\/workloads\/Deployment\//,
   'workloads/releases': /\/releases\b/,
@@ -20,13 +20,13 @@ const screens: Record<string, RegExp> = {
   keys: /\/keys\?/,
   revisions: /\/activity\?/,
   members: /\/members\b/,
-  'members/leases': /\/lease-holders\b/,
+  'members/leases': /\/leases\b/,
   metrics: /\/series\?/,
   incidents: /\/incidents\b/,
   alerts: /\/alerts\?/,
   'alerts/rules': /\/alert-rules\b/,
   settings: /\/retention\b/,
-  record: /\/clusters(\?|$)/,
+  record: /\/changes\?/,
 }
 export const mainDataSeconds = 0.5
 /** A screen has loaded when it has had no request for this long. */

@@ -93,8 +93,7 @@ it('starts on a full disk after a crash, names the cause, and records everything
   expect(await countOf('old')).toBe(1)
   expect((await get('clusters/default')).gaps).toEqual([])
   await product.stop()
-  for (const cluster of ['old', 'default']) {
-    const command = [path.resolve('dist/etcdscope.js'), 'verify', cluster]
-    await promisify(execFile)(process.execPath, command, { env, cwd: disk.folder })
-  }
+  const command = [path.resolve('dist/etcdscope.js'), 'verify']
+  const { stdout } = await promisify(execFile)(process.execPath, command, { env, cwd: disk.folder })
+  expect(stdout).toMatch(/\bdefault\b.*\bold\b/s)
 })

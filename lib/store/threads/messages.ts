@@ -19,6 +19,8 @@ export interface CallTarget {
   readonly method: string | null
   /** If it is above 0, the call takes turns with other reads (see readTurns.ts). */
   readonly seat?: number
+  /** If set, each argument is the argument list of one call, and the result has an `Outcome` for each. */
+  readonly isBatch?: boolean
   /** The user name for the operator log. */
   readonly actor?: string | null | undefined
 }
@@ -67,6 +69,8 @@ export function batched<Message extends Request | Reply>(
 }
 
 type Failure = Pick<Error, 'name' | 'message'> & Readonly<Record<string, unknown>>
+
+export type Outcome = { readonly value: unknown } | { readonly failure: Failure }
 
 export function failureOf(error: unknown): Failure {
   if (!(error instanceof Error)) return { name: 'Error', message: String(error) }

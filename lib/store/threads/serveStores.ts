@@ -7,6 +7,7 @@ import type { WriterOptions } from '../sql/writer'
 import {
   batched,
   failureOf,
+  type Outcome,
   type Reply,
   type Request,
   type StoreCall,
@@ -56,10 +57,7 @@ function servePort(port: MessagePort, open: Open, closeAll: () => Promise<void>)
   const callbacks = new Map<number, () => void>()
   const send = batched<Reply>((replies, transferred) => port.postMessage(replies, transferred))
 
-  async function run(
-    { id, method, signalIndex, callbackIndex, actor, ...call }: StoreCall,
-    turns: Map<number, Promise<void>>,
-  ): Promise<unknown> {
+  async function run({ id, method, signalIndex, callbackIndex, actor, ...call }: StoreCall): Promise<unknown> {
     const args: unknown[] = deserialize(call.args)
     if (signalIndex >= 0) {
       const abort = new AbortController()
@@ -74,13 +72,18 @@ function servePort(port: MessagePort, open: Open, closeAll: () => Promise<void>)
         })
     }
     const opened = await open(call.store)
-    if (call.seat) {
-      // The calls of one job start in the same turn, so that their queries can be combined.
-      if (!turns.has(call.seat)) turns.set(call.seat, firstTurn(call.seat))
-      await turns.get(call.seat)
-    }
+    if (call.seat) await firstTurn(call.seat)
     const store = actor === undefined ? opened : (opened as OperatorWriter).as(actor)
-    return method === null ? null : Reflect.get(store, method)(...args)
+    const invoke = (list: unknown[]) => (method === null ? null : Reflect.get(store, method)(...list))
+    if (!call.isBatch) return invoke(args)
+    const outcomeOf = async (list: unknown[]): Promise<Outcome> => {
+      try {
+        return { value: await invoke(list) }
+      } catch (error) {
+        return { failure: failureOf(error) }
+      }
+    }
+    return Promise.all((args as unknown[][]).map(outcomeOf))
   }
 
   async function reply(id: number, result: Promise<unknown>): Promise<void> {
@@ -94,13 +97,12 @@ function servePort(port: MessagePort, open: Open, closeAll: () => Promise<void>)
   }
 
   port.on('message', (requests: Request[]) => {
-    const turns = new Map<number, Promise<void>>()
     for (const request of requests) {
       if ('abort' in request) aborts.get(request.abort)?.abort()
       else if ('resume' in request) callbacks.get(request.resume)?.()
       else if ('close' in request) void reply(request.close, closeAll())
       else if ('connect' in request) servePort(request.connect, open, closeAll)
-      else void reply(request.id, run(request, turns))
+      else void reply(request.id, run(request))
     }
   })
 }

@@ -1,6 +1,6 @@
 import { AppError } from '../../core/errors'
 import { sharedSeats } from '../sql/engine/readTurns'
-import type { CallTarget } from './messages'
+import { type CallTarget, errorOf, type Outcome } from './messages'
 import type { StoreThread } from './storeThread'
 
 type Thread = Pick<StoreThread, 'call' | 'setCancelled' | 'close'>
@@ -159,10 +159,9 @@ export class ThreadPool {
 
   async #run(job: Job, thread: Thread): Promise<void> {
     if (this.#isShareable(job)) job.seat = this.#freeSeat(thread)
-    const target = { ...job.target, seat: job.seat }
     job.thread = thread
     this.#running.add(job)
-    await Promise.all(job.calls.map(({ args, resolve, reject }) => thread.call(target, args).then(resolve, reject)))
+    await send(thread, { ...job.target, seat: job.seat }, job.calls)
     job.end()
     thread.setCancelled(job.seat, false)
     this.#running.delete(job)
@@ -192,5 +191,25 @@ export class ThreadPool {
     // The queue is moving, so it is not blocked.
     if (this.#all.size >= this.parallelThreads) this.#growing?.refresh()
     this.#dispatch()
+  }
+}
+
+const isData = (arg: unknown) => typeof arg !== 'function' && !(arg instanceof AbortSignal)
+
+/** Settles the calls of a job. They travel as one message, because a message costs more than a small read. */
+async function send(thread: Thread, target: CallTarget, calls: Job['calls']): Promise<void> {
+  const lists = calls.map(({ args }) => args)
+  if (calls.length === 1 || !lists.flat().every(isData)) {
+    await Promise.all(calls.map(({ args, resolve, reject }) => thread.call(target, args).then(resolve, reject)))
+    return
+  }
+  try {
+    const outcomes = (await thread.call({ ...target, isBatch: true }, lists)) as Outcome[]
+    for (const [at, outcome] of outcomes.entries()) {
+      if ('value' in outcome) calls[at]?.resolve(outcome.value)
+      else calls[at]?.reject(errorOf(outcome.failure))
+    }
+  } catch (error) {
+    for (const { reject } of calls) reject(error)
   }
 }

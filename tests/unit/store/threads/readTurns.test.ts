@@ -18,6 +18,15 @@ it('responds to a quick read before a scan that started earlier', async () => {
   expect(order).toEqual(['quick', 'scan'])
 })
 
+it('gives each call of a batch its own result or error', async () => {
+  const { databaseUrl, append, cluster } = await testDatabase()
+  await append([change({ revision: 1n })])
+  const { reader, close } = await openServerStores({ databaseUrl })
+  onTestFinished(close)
+  const results = await Promise.allSettled([cluster, null, { id: 99 }].map((one) => reader.revisionAt(one, 1, Date.now())))
+  expect(results).toMatchObject([{ value: 1n }, { reason: { name: 'TypeError' } }, { value: null }])
+})
+
 /** Returns a function that runs a read whose batches each take 100 ms of virtual time. */
 function readsInTurns() {
   let nowMs = 0
