@@ -4,7 +4,7 @@
 
 import { execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { existsSync } from 'node:fs'
+import { existsSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import { Etcd3 } from 'etcd3'
@@ -21,7 +21,7 @@ import { until } from '../support/until'
 import { change } from '../unit/store/testDatabase'
 
 const valueBytes = 200_000
-const [oldVersions, newVersions] = [120, 110]
+const [oldVersions, newVersions] = [120, 90]
 
 /** Retention always keeps the last hour, so the history that it can remove is written with earlier times. */
 async function recordLastWeek(databaseUrl: string): Promise<void> {
@@ -58,6 +58,8 @@ it('starts on a full disk after a crash, names the cause, and records everything
   const storageError = async () => (await get('health')).store.error
   const countOf = async (cluster: string) => (await get(`clusters/${cluster}/changes?limit=500`)).items.length
   await until('the reserve', () => existsSync(path.join(disk.folder, 'etcdscope.db-reserve')))
+  // With this file, the disk has no room to take the reserve back, however early a large batch fails.
+  writeFileSync(path.join(disk.folder, 'other'), Buffer.alloc(8 * 2 ** 20))
   await expect.poll(async () => (await get('clusters/default')).state).toBe('live')
 
   for (let version = 0; version < newVersions; version++) await client.put('/large').value(randomBytes(valueBytes))

@@ -8,7 +8,7 @@ import { temporaryFolder } from '../store/testDatabase'
 
 const full = storeError('/data/etcdscope.db', Object.assign(new Error('no space left'), { code: 'ENOSPC' }))
 const message =
-  'The disk that contains /data/etcdscope.db is full. Free up space or enlarge the volume until 64 MiB are free.'
+  'The disk that contains /data/etcdscope.db is full. Free up space or enlarge the volume until at least 64 MiB are free.'
 
 describe('an unwritable database', () => {
   it('appears as the error in health and in a cluster without a snapshot', async () => {

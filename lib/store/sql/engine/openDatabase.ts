@@ -181,7 +181,7 @@ function fullDiskMessage(path: string): string {
   const retention = hasReserve(path)
     ? ' If the history is older than an hour, you can shorten its retention in Settings instead.'
     : ''
-  return `${cause} until ${neededFreeMib(path)} MiB are free.${retention}`
+  return `${cause} until at least ${neededFreeMib(path)} MiB are free.${retention}`
 }
 
 const unwritableCodes = [

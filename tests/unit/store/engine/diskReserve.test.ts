@@ -30,7 +30,9 @@ it('opens twice on a disk that another program keeps full, and records again whe
   const changes = [change({ revision: 1n, value: randomBytes(200_000) })]
   const append = () => writer.append({ cluster, epoch: 1, ownership, changes, through: 1n })
   await expect(append()).rejects.toThrow(/is full/)
-  expect(await reader.writeError()).toMatch(/is full. Free up space or enlarge the volume until 8 MiB are free.$/)
+  expect(await reader.writeError()).toMatch(
+    /is full. Free up space or enlarge the volume until at least 8 MiB are free.$/,
+  )
   free()
   await reserveDiskSpace(databaseUrl)
   await append()

@@ -23,7 +23,9 @@ it('gives each call of a batch its own result or error', async () => {
   await append([change({ revision: 1n })])
   const { reader, close } = await openServerStores({ databaseUrl })
   onTestFinished(close)
-  const results = await Promise.allSettled([cluster, null, { id: 99 }].map((one) => reader.revisionAt(one, 1, Date.now())))
+  const results = await Promise.allSettled(
+    [cluster, null, { id: 99 }].map((one) => reader.revisionAt(one, 1, Date.now())),
+  )
   expect(results).toMatchObject([{ value: 1n }, { reason: { name: 'TypeError' } }, { value: null }])
 })
 
