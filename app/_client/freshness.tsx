@@ -1,30 +1,27 @@
 'use client'
 
 import { createContext, type ReactNode, useContext } from 'react'
-import { isClusterProblem } from '@/lib/contract/plain'
+import { type FreshnessInput, knownUntilMs } from '@/lib/contract/plain'
 import { useClustersSelector } from './queries'
 import { useRange } from './range'
 
-/** The one rule for freshness: recorded state that is no longer confirmed says "as of", and is not green (ADR 0074). */
+/** State that the server reports as outdated says "as of", and is not green (ADR 0074). */
 
 /** A watch that moves to another member is back within this time. */
 const GRACE_MS = 10_000
-const workloadResource = /(^|\/)(pods|nodes|\w+\.apps|\w+\.batch)$/
 
-/**
- * Returns the time that the recorded state describes, or null while it is current. For workloads, an unreadable
- * resource counts too.
- */
-export function useAsOf(name: string | null, of: 'keys' | 'workloads' = 'keys'): number | null {
+export const isNoticeable = (asOfMs: number, nowMs: number) => nowMs - asOfMs >= GRACE_MS
+
+/** What affects keys whatever their resource is: the recording, and stopped Kubernetes writes. */
+export const anyKey: FreshnessInput = { resources: [] }
+
+/** Returns the time that the recorded state describes, or null while it is current. */
+export function useAsOf(name: string | null, input: FreshnessInput = anyKey): number | null {
   const { nowMs } = useRange()
-  const asOf = useClustersSelector((clusters) => {
-    const { asOf, unreadable = [] } = clusters.find((one) => one.name === name) ?? {}
-    const unread = unreadable.filter(
-      (one) => of === 'workloads' && isClusterProblem(one) && workloadResource.test(one.resource),
-    )
-    return [asOf, ...unread.map(({ since }) => since)].sort()[0]
-  })
-  return asOf !== undefined && nowMs - Date.parse(asOf) >= GRACE_MS ? Date.parse(asOf) : null
+  const asOfMs = useClustersSelector((clusters) =>
+    knownUntilMs(clusters.find((one) => one.name === name)?.freshness, input),
+  )
+  return asOfMs != null && isNoticeable(asOfMs, nowMs) ? asOfMs : null
 }
 
 const ShownAsOf = createContext<number | null>(null)

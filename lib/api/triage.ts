@@ -19,6 +19,7 @@ import { mainFacts } from '../format/incidentFacts'
 import { countedAlerts, severityRank, unsuppressed } from '../format/severity'
 import { plural } from '../format/units'
 import { findIncidents, openIncidents } from '../incidents/findIncidents'
+import { isFullyRecorded } from '../query/common/freshness'
 import { snapshotOf, stalenessMessage } from '../query/common/recordedSnapshot'
 import { clusterOf, type WriteScope } from '../query/common/scope'
 import { membersOf } from '../query/members/members'
@@ -37,7 +38,7 @@ export async function triage(scope: WriteScope, input: InputOf<'triage'>): Promi
   const seesIncidents = endpointDenialReason(routes.incidents, scope.caller) === null
   const snapshot = snapshotOf(row, scope.nowMs)
   // While the keyspace is read again, one Lease can be much older than the others.
-  const isLive = snapshot?.fresh && snapshot.document.state === 'live'
+  const isLive = snapshot?.document.state === 'live' && isFullyRecorded(row, scope.nowMs)
   const [open, recent, found, stopped, firing] = await Promise.all([
     seesIncidents ? openIncidents(scope, row) : [],
     seesIncidents ? findIncidents(scope, row, range, 50) : [],

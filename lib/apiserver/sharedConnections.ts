@@ -22,6 +22,14 @@ export interface ApiResponse extends Readable {
   readonly socket: object
   /** Calls `onSilence` if nothing arrives for this long. */
   setTimeout(ms: number, onSilence: () => void): unknown
+  /** Absent with HTTP/1.1. The responses of one connection share this object. */
+  readonly sameConnection?: SameConnection
+}
+
+/** Reaches the server of an earlier response, even behind a TCP load balancer. */
+export interface SameConnection {
+  /** `target` is the path and query of the URL. Resolves to null if the connection cannot take another request. */
+  repeat(target: string, accept: string, signal: AbortSignal): Promise<ApiResponse | null>
 }
 
 /** An unused connection is closed after this time. It is long enough for a series of requests. */
@@ -109,7 +117,7 @@ class Refused extends Error {
   readonly code = 'ERR_HTTP2_REFUSED_STREAM'
 }
 
-class Connection {
+class Connection implements SameConnection {
   hasResponded = false
   readonly origin: string
   readonly #clock: Clock
@@ -122,6 +130,8 @@ class Connection {
   /** The requests that wait for the connection or use it. */
   #users = 0
   #streams = 0
+  /** The headers of the latest request, which have its credentials. */
+  #headers: OutgoingHttpHeaders = {}
   #isRetired = false
   #idleTimer: NodeJS.Timeout | undefined
 
@@ -157,7 +167,14 @@ class Connection {
     return this.#streams < Math.max(1, this.#session?.remoteSettings.maxConcurrentStreams ?? 1)
   }
 
+  async repeat(target: string, accept: string, signal: AbortSignal): Promise<ApiResponse | null> {
+    if (this.#isClosing || !this.#hasRoom) return null
+    const response = await this.get({ ...this.#headers, accept, ':path': target }, signal)
+    return typeof response === 'string' ? null : response
+  }
+
   async get(headers: OutgoingHttpHeaders, signal: AbortSignal): Promise<ApiResponse | 'full' | 'unsupported'> {
+    this.#headers = headers
     this.#use(1)
     let stream: ClientHttp2Stream | undefined
     let streamId = Number.POSITIVE_INFINITY
@@ -221,7 +238,13 @@ class Connection {
         this.#isRetired = true
         onSilence()
       })
-    return Object.assign(body, { statusCode, headers: received, setTimeout, socket: this.#socket })
+    return Object.assign(body, {
+      statusCode,
+      headers: received,
+      setTimeout,
+      socket: this.#socket,
+      sameConnection: this,
+    })
   }
 
   /** An unused connection does not keep the process alive. */

@@ -1,5 +1,6 @@
 import type { AppError } from '../core/errors'
 import type { ObjectEvent } from './apiEvent'
+import type { WatchReport } from './watchProgress'
 
 /** The items of a cluster's merged streams, in order. */
 export type SourceItem =
@@ -29,6 +30,7 @@ export type SourceItem =
   | {
       readonly kind: 'frontiers'
       readonly frontiers: ReadonlyMap<string, bigint>
+      readonly report: WatchReport
       /** The resources that are no longer served, and whose changes have all been delivered. */
       readonly removed: readonly string[]
     }

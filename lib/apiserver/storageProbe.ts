@@ -4,6 +4,7 @@ import { withDeadline } from '../core/time/withDeadline'
 import type { ApiClient } from './apiClient'
 import { type ApiResource, pathOf } from './apiEvent'
 import { StatusError } from './callFailure'
+import type { SameConnection } from './sharedConnections'
 
 /** Two requests that show whether an API server can use etcd. A watch cannot, because the cache serves it (ADR 0070). */
 
@@ -17,6 +18,8 @@ const serverTimeoutS = 5
 const readDeadlineMs = 6_000
 /** `/readyz` has two checks of etcd, and each waits for two seconds. */
 const checkDeadlineMs = 8_000
+const failedCheck = /^\[-\]etcd(-readiness)? failed/m
+const maxCheckBytes = 64 * 1024
 const metadataOnly = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json'
 
 /** A list without a resourceVersion needs etcd's current revision, even if the cache supplies the objects. */
@@ -42,7 +45,32 @@ export async function storageCheck(client: ApiClient, context: ProbeContext): Pr
     return 'passes'
   } catch (error) {
     const checks = error instanceof StatusError ? error.body() : ''
-    if (/^\[-\]etcd(-readiness)? failed/m.test(checks)) return 'fails'
+    if (failedCheck.test(checks)) return 'fails'
     return /^\[\+\]etcd ok/m.test(checks) ? 'passes' : 'unknown'
   }
+}
+
+/**
+ * Whether the API server behind one connection has lost etcd. Its own check and a list of `path` must both fail,
+ * because the check alone also fails if etcd is only slow.
+ */
+export async function hasLostStorage(
+  connection: SameConnection,
+  path: string,
+  context: ProbeContext,
+): Promise<boolean> {
+  const checks = await withDeadline(context, checkDeadlineMs, async (signal) => {
+    let body = ''
+    for await (const chunk of (await connection.repeat('/readyz', '*/*', signal)) ?? []) {
+      body += chunk
+      if (body.length > maxCheckBytes) break
+    }
+    return body
+  }).catch(() => '')
+  if (!failedCheck.test(checks)) return false
+  return withDeadline(context, readDeadlineMs, async (signal) => {
+    const response = await connection.repeat(`${path}?limit=1&timeout=${serverTimeoutS}s`, metadataOnly, signal)
+    response?.destroy()
+    return response?.statusCode !== 200
+  }).catch(() => true)
 }

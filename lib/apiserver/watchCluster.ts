@@ -1,6 +1,6 @@
 import { AppError, errorMessage } from '../core/errors'
 import { minBigInt } from '../core/int64'
-import { type ObjectEvent, resourceName } from './apiEvent'
+import { type ObjectEvent, pathOf, resourceName } from './apiEvent'
 import { rolledBackError, StatusError } from './callFailure'
 import { createLimiter } from './concurrency'
 import { isAboutResource } from './failureCause'
@@ -11,6 +11,7 @@ import { RelistQueue } from './relistQueue'
 import { type FollowContext, ResourceFollower } from './resourceFollower'
 import { RevisionMerger } from './revisionMerger'
 import type { SourceItem } from './sourceItem'
+import { WatchProgress } from './watchProgress'
 
 interface Streams {
   /** Each stream resumes at its frontier, the revision up to which it is complete. A frontier of 0 starts a list. */
@@ -46,6 +47,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
   const sessionAbort = new AbortController()
   const signal = AbortSignal.any([options.signal, sessionAbort.signal])
   const merger = new RevisionMerger<Received>(options.through.revision, limits)
+  const progress = new WatchProgress(limits.holdMs)
   const followers = new Map<string, ResourceFollower>()
   const openWatches = new Set<ResourceFollower>()
   /** Removed resources whose last changes may still wait in the merger. */
@@ -147,6 +149,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
     const receivedAtMs = clock.nowMs()
     const bytes = event.key.byteLength + event.value.byteLength
     merger.push(name, { ...event, receivedAtMs, catchingUp }, bytes, receivedAtMs)
+    progress.noteEvent(name, event.modRevision, catchingUp, receivedAtMs)
     if (stream.frontier > 0n) stream.knownAtMs = receivedAtMs
     if (event.modRevision > newest) newest = event.modRevision
     if (definitions.has(stream.resource.plural)) discoverIn(limits.discoverSoonMs)
@@ -160,6 +163,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
     if (isAwaited) merger.addStream(name, stream.frontier, now)
     else merger.removeStream(name)
     merger.setOpen(name, isOpen, now)
+    progress.setOpen(name, isOpen, now)
     if (isOpen && openWatches.size === 0) anyOpenSinceMs = now
     if (isOpen) closedSinceMs.delete(follower)
     else if (!closedSinceMs.has(follower)) closedSinceMs.set(follower, now)
@@ -223,7 +227,15 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
       discoverIn(limits.holdMs)
     }
     const frontiers = new Map([...followers].map(([name, { stream }]) => [name, minBigInt(stream.frontier, through)]))
-    return { kind: 'frontiers', frontiers, removed: removed.map(({ name }) => name) }
+    const atMs = clock.nowMs()
+    const watches = [...followers.values()]
+      .filter(({ stream }) => stream.frontier > 0n)
+      .map(({ name, stream }) => ({
+        name,
+        path: pathOf(stream.resource),
+        hasCaughtUp: progress.hasCaughtUp(name, through, atMs),
+      }))
+    return { kind: 'frontiers', frontiers, report: { atMs, watches }, removed: removed.map(({ name }) => name) }
   }
 
   /**

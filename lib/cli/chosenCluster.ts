@@ -1,10 +1,8 @@
 import { nearestName } from '../config/file/nearestName'
 import type { Cluster } from '../contract'
 import { AppError, badRequest } from '../core/errors'
-import { outdatedObjectsWarning } from '../format/unreadable'
 import type { CommandSpec } from './command'
 import type { Source } from './source/source'
-import { visibleText } from './terminal/visibleText'
 
 export const clusterOption = {
   cluster: { short: 'c', value: 'NAME', help: 'cluster name (optional if there is only one)', completes: 'cluster' },
@@ -27,16 +25,4 @@ export async function chosenCluster(source: Source, named: string | undefined): 
   throw new AppError('NOT_FOUND', `Cluster ${JSON.stringify(named.slice(0, 80))} was not found. ${hint}`, {
     subject: '--cluster',
   })
-}
-
-/** Like {@link chosenCluster}, for a command that prints objects. It warns if some of them can be outdated. */
-export async function clusterWithWarning(
-  source: Source,
-  named: string | undefined,
-  terminal: { note(line: string): void },
-): Promise<Cluster> {
-  const cluster = await chosenCluster(source, named)
-  const warning = outdatedObjectsWarning(cluster.unreadable)
-  if (warning !== null) terminal.note(visibleText(`Warning: ${warning}`))
-  return cluster
 }

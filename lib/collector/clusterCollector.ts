@@ -6,19 +6,22 @@ import type { Clock } from '../core/clock'
 import { AppError, errorMessage } from '../core/errors'
 import type { FailureLog } from '../core/failureLog'
 import type { Log } from '../core/log'
-import { timeOrNull } from '../core/time/instant'
 import { WatchHold } from '../etcd'
 import { scopeFilter } from '../kubernetes'
 import type { AsyncReader, ClusterRef, Ownership, StoreWriter } from '../store'
 import { createApiSource } from './apiserver/apiSource'
 import { createApiView } from './apiserver/apiView'
 import { ReadEvidence } from './apiserver/readEvidence'
+import { WatchGuard } from './apiserver/watchGuard'
 import { watchKinds } from './apiserver/watchKinds'
 import { pollStorageMetrics } from './apiserver/watchStorage'
 import { type CollectorStatus, createCollectorStatus } from './collectorStatus'
+import { Confirmations } from './confirmations'
 import { createCertificateSampler } from './etcd/certificateExpiry'
 import { createEtcdSource } from './etcd/etcdSource'
 import { Membership } from './etcd/membership'
+import { maxEvidenceAgeMs } from './evidenceAge'
+import { createFreshnessEvidence } from './freshnessEvidence'
 import type { Ingest } from './ingest/ingest'
 import { type MembersView, startMembers } from './members'
 import { withLastKnown } from './members/lastKnown'
@@ -31,7 +34,6 @@ import { RenewalTracker } from './recording/renewalTracker'
 import { scopedSource } from './recording/scopedSource'
 import { superviseRecording } from './recording/superviseRecording'
 import { WriteSilence } from './recording/writeSilence'
-import { recordingSamples, seesRenewals, silenceSamples } from './recordingSamples'
 import type { Shares } from './shares'
 
 /**
@@ -99,18 +101,40 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
   // An endpoint that delivers events is alive, even if it does not respond to polls.
   const noteActivity = (atMs: number) => endpoint !== null && members.noteActivity(endpoint, atMs)
   const stored = clusterSnapshot
-    .pick({ members: true, formerMembers: true, lastSeen: true, writesStoppedAt: true })
+    .pick({
+      members: true,
+      formerMembers: true,
+      lastSeen: true,
+      writesStoppedAt: true,
+      kubernetesWrites: true,
+      confirmed: true,
+      outdatedResources: true,
+      unreadable: true,
+    })
     .safeParse(lastSnapshot).data
-  const silence = new WriteSilence(settings.kubernetesPrefixes, stored?.writesStoppedAt)
+  const isDirect = sourceOf(settings) === 'etcd'
+  const confirmations = new Confirmations(
+    () => clock.nowMs(),
+    (part) => maxEvidenceAgeMs(part, settings, overload),
+    // Only an API server reads each resource by itself.
+    isDirect ? { ...stored, outdatedResources: [] } : stored,
+  )
+  const silence = new WriteSilence(settings.kubernetesPrefixes, stored, settings.scope)
   const renewals = new RenewalTracker(settings.kubernetesPrefixes, () => void noteActivity(clock.nowMs()), silence)
-  const writesStoppedMs = () =>
-    silence.check(clock.nowMs(), seesRenewals(status.view(members.headRevision()), members.view()))
 
   const newClient = () => createApiClient({ settings: kubernetesOf(settings), clock, limits: apiLimits })
   const evidence =
     sourceOf(settings) === 'apiserver'
       ? new ReadEvidence({ newClient, clock, log: (message, level) => log(`${settings.name}: ${message}`, level) })
       : undefined
+  const guard =
+    evidence &&
+    new WatchGuard({
+      client: evidence.client,
+      clock,
+      log: (message, level) => log(`${settings.name}: ${message}`, level),
+      onReport: (report, stalledSinceMs) => confirmations.noteWatches(report, stalledSinceMs, evidence.readMs),
+    })
   const status = createCollectorStatus(
     () => clock.nowMs(),
     () => {
@@ -120,10 +144,11 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     renewals,
     stored?.lastSeen?.map(({ epoch, at, revision }) => [epoch, { atMs: Date.parse(at), revision: BigInt(revision) }]),
     evidence,
+    () => confirmations.isOverdue('keys'),
   )
   const ownSnapshot = (): ClusterSnapshot => ({
+    ...freshness.toStored(),
     ...snapshotOf(members.view(), status, members.headRevision()),
-    writesStoppedAt: timeOrNull(writesStoppedMs()) ?? undefined,
     membership: membership.toStored(),
     labels: settings.labels ?? {},
     ...(overload.slowdown() > 1 && { overloaded: true }),
@@ -141,6 +166,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
   let knownMembers = stored?.formerMembers ?? stored?.members ?? []
   const snapshot = createSnapshotWriter(context, cluster, () => {
     const document = prometheus?.complete(ownSnapshot()) ?? ownSnapshot()
+    if (document.prometheus?.error === null) confirmations.confirm('metrics', document.prometheusCursor?.toMs)
     if (document.members.length === 0) return { ...document, formerMembers: knownMembers }
     knownMembers = withLastKnown(document.members, knownMembers)
     return { ...document, members: knownMembers }
@@ -171,6 +197,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
       slot: cluster.id,
       overload,
     })
+  const freshness = createFreshnessEvidence({ confirmations, silence, status, members, guard, clock })
 
   if (settings.prometheus !== undefined) {
     prometheus = context.startPrometheus?.({
@@ -196,8 +223,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     failureLog.run('failed to store the recording lag', async () => {
       const atMs = clock.nowMs()
       if (Math.abs(atMs - sampledMs) < settings.metricsIntervalMs - writeIntervalMs / 2) return
-      const recording = recordingSamples(status.view(members.headRevision()), overload.slowdown() > 1, members.view())
-      const found = [...recording, ...silenceSamples(writesStoppedMs(), atMs, members.view()), ...certificateSamples()]
+      const found = [...freshness.samples(overload.slowdown() > 1), ...certificateSamples()]
       // A notification starts an evaluation of the rules, so the milliseconds of the lag must not cause one.
       const values = found.map(({ value }) => Math.floor(value)).join()
       await writer.writeSamples(cluster, atMs, found, values !== sampled)
@@ -248,8 +274,11 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     )
     .finally(() => ownedAbort.abort())
   const kinds = kubernetes && watchKinds({ ...owned, kubernetes })
-  const storage = kubernetes && api && pollStorageMetrics({ ...owned, kubernetes, settings, view: api })
-  const probing = evidence?.run(signal)
+  const storage =
+    kubernetes &&
+    api &&
+    pollStorageMetrics({ ...owned, kubernetes, settings, view: api, onStored: freshness.noteApiScrape })
+  const probing = Promise.all([evidence?.run(signal), guard?.run(signal)])
 
   try {
     const forwardingStatus: CollectorStatus = {
@@ -260,6 +289,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
       },
       durable(progress) {
         status.durable(progress)
+        if (progress.changes > 0 && !progress.catchingUp) confirmations.noteChange(clock.nowMs() - progress.lagMs)
         if (progress.renewals === 'only') return
         periodicWrites.soon()
         // The evidence dates from the arrival of the events, because the member may have died before the commit.
@@ -276,16 +306,18 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     }
     const { headRevision, newestRevision, hasDiverged } = members
     const source =
-      api === null || evidence === undefined
+      api === null || evidence === undefined || guard === undefined
         ? createEtcdSource({ ...recording, membership, headRevision, newestRevision, hasDiverged })
         : evidence.observe(
-            createApiSource({
-              ...recording,
-              view: api,
-              kubernetes: kubernetesOf(settings),
-              client: evidence.client,
-              onHeadRead: evidence.headWasRead,
-            }),
+            guard.observe(
+              createApiSource({
+                ...recording,
+                view: api,
+                kubernetes: kubernetesOf(settings),
+                client: guard.client,
+                onHeadRead: evidence.headWasRead,
+              }),
+            ),
           )
     const { scope = null } = settings
     await superviseRecording(

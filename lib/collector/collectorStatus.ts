@@ -63,6 +63,7 @@ export function createCollectorStatus(
   renewals?: Pick<RenewalTracker, 'dueRevision'>,
   seenBefore: Iterable<readonly [number, LastSeen]> = [],
   evidence?: SourceEvidence,
+  isUnconfirmed = () => false,
 ): CollectorStatus {
   const lastSeen = new Map(seenBefore)
   let epoch = 1
@@ -158,7 +159,7 @@ export function createCollectorStatus(
       else if (connected && state === 'reconnecting') enter('backfilling')
       const isReading = connected && doubt === null
       if (state === 'backfilling' && connected && isNear(head ?? headAtContact)) enter('live')
-      if (state === 'live' && connected && stored !== null && readMs !== null)
+      if (state === 'live' && connected && stored !== null && readMs !== null && !isUnconfirmed())
         lastSeen.set(epoch, { atMs: Math.min(readMs, behindSinceMs ?? now), revision: stored })
       const windowed = recent.filter((r) => r.atMs >= now - rateWindowMs)
       // When every revision is stored, the lag is 0 if nothing was written recently, or if the last write ended a

@@ -1,4 +1,10 @@
-import { isClusterProblem, storageFailureMetric, unreadableResourceMetric, writeSilenceMetric } from '../contract'
+import {
+  isClusterProblem,
+  storageFailureMetric,
+  type UnreadableResource,
+  unreadableResourceMetric,
+  writeSilenceMetric,
+} from '../contract'
 import { unreadableCause } from '../format/unreadable'
 import type { SampleInput } from '../store'
 import type { CollectorView } from './collectorStatus'
@@ -13,7 +19,11 @@ export function recordingSamples(
   { state, lagMs, storageFailureMs }: CollectorView,
   isOverloaded = false,
   members: Pick<MembersView, 'healthy' | 'unreadable'> | null = null,
+  outdated: readonly { readonly resource: string }[] = [],
 ): SampleInput[] {
+  // A permission that was never granted is a choice, but one that was lost has ended a recording.
+  const isLost = (one: UnreadableResource) =>
+    one.reason === 'forbidden' && outdated.some(({ resource }) => resource === one.resource)
   // An overloaded collector can miss its own watch deadlines. A successful read then shows that etcd is reachable.
   const isReachable = state === 'live' || state === 'backfilling' || (isOverloaded && members?.healthy === true)
   return [
@@ -22,7 +32,7 @@ export function recordingSamples(
     ...(storageFailureMs === undefined ? [] : [gauge(storageFailureMetric, storageFailureMs / 1000)]),
     ...(isOverloaded ? [gauge('etcdscope_collector_overloaded', true)] : []),
     ...(members?.unreadable ?? [])
-      .filter(isClusterProblem)
+      .filter((one) => isClusterProblem(one) || isLost(one))
       .slice(0, maxUnreadableSeries)
       .map((one) =>
         gauge(unreadableResourceMetric, true, {
@@ -40,12 +50,13 @@ const maxLagMs = 10_000
 export const seesRenewals = (
   { state, lagMs }: Pick<CollectorView, 'state' | 'lagMs'>,
   members: Pick<MembersView, 'healthy' | 'unreadable'> | null,
+  outdated: readonly { readonly resource: string }[] = [],
 ): boolean =>
   state === 'live' &&
   lagMs !== null &&
   lagMs < maxLagMs &&
   members?.healthy !== false &&
-  !members?.unreadable?.some(({ resource }) => /(^|\/)leases\./.test(resource))
+  ![...(members?.unreadable ?? []), ...outdated].some(({ resource }) => /(^|\/)leases\./.test(resource))
 
 /** An alarm explains why the writes have stopped, and has its own alert. */
 export const silenceSamples = (

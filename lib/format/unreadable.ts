@@ -46,6 +46,10 @@ const texts: Readonly<Record<UnreadableReason, ReasonText>> = {
   forbidden: { label: 'not permitted', clause: () => 'the list or watch permission is missing' },
   'other-etcd': { label: 'stored in a different etcd', clause: () => 'the revisions belong to a different etcd' },
   unsupported: { label: 'not supported', clause: () => 'the API offers no watch by revision' },
+  removed: {
+    label: 'no longer served',
+    clause: () => 'the API was removed, so the state of its recorded objects is unknown',
+  },
 }
 
 const maxNames = 4
@@ -78,11 +82,3 @@ export function unreadableSentences(all: readonly Unreadable[]): string[] {
 export const unreadableRemedies = (all: readonly Unreadable[]): string[] => [
   ...new Set(all.flatMap(({ reason }) => texts[reason].remedy ?? [])),
 ]
-
-/** Warns that the recorded objects of unreadable resources can be outdated. Returns null if there are none. */
-export function outdatedObjectsWarning(unreadable: readonly UnreadableResource[] = []): string | null {
-  const names = unreadable.filter(isClusterProblem).map(({ resource }) => resource)
-  if (names.length === 0) return null
-  const listed = names.length > 5 ? `${names.slice(0, 5).join(', ')} and ${names.length - 5} more` : names.join(', ')
-  return `The API server cannot read ${listed}. Their recorded objects can be outdated, and new ones are missing.`
-}

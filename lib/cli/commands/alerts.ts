@@ -1,8 +1,10 @@
 import type { Alert } from '../../contract'
+import { allInputs } from '../../contract/clusters/outdated'
 import { withAsOf } from '../../format/heldAlert'
 import { formatTimestamp } from '../../format/units'
 import { timeHead } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
+import { warn, warningsOfClusters } from '../outdated'
 import { firstItems, limitOption } from '../pages'
 import { queryCommand } from '../queryCommand'
 import { severityTones } from '../severityTones'
@@ -47,6 +49,7 @@ export const alerts = queryCommand(
         }),
       Number(limit ?? 50),
     )
+    warn(terminal, await warningsOfClusters(source, cluster === undefined ? undefined : [cluster], allInputs))
     if (asJson) return printJson({ ...first, items, nextCursor })
     await terminal.write(new Table(columns, terminal).lines(items))
     if (items.length === 0) terminal.note(state === 'all' ? 'No alert has fired yet.' : `No alert is ${state}.`)

@@ -1,9 +1,10 @@
 import type { ResponseOf } from '../../contract'
 import { formatUser } from '../../format/author'
 import { timeColumn } from '../changeColumns'
-import { chosenCluster, clusterOption } from '../chosenCluster'
+import { clusterOption } from '../chosenCluster'
 import { isManagedField, managedFieldsOption } from '../managedFields'
-import { keyArgument, namespaceOption, resolveKey } from '../objectKey'
+import { keyArgument, namespaceOption } from '../objectKey'
+import { keyWithWarning } from '../outdated'
 import { queryCommand } from '../queryCommand'
 import { Table, type TerminalColumn } from '../terminal/table'
 import { epochOption, parseRevisionOrTime } from '../timeOptions'
@@ -24,9 +25,9 @@ export const blame = queryCommand(
     examples: [{ line: 'etcdscope blame deploy/web -n shop', description: 'show who wrote each line of a Deployment' }],
   },
   async ({ key, at, epoch, namespace, cluster, ...more }, { source, terminal, asJson, printJson }) => {
-    const { name } = await chosenCluster(source, cluster)
+    const { name, keyName } = await keyWithWarning(source, { cluster, key, namespace, at }, terminal)
     const response = await source.request('blame', {
-      ...(await resolveKey(source, name, key, namespace)),
+      ...keyName,
       cluster: name,
       at: parseRevisionOrTime(at, 'at'),
       epoch,

@@ -3,9 +3,10 @@ import { badRequest } from '../../core/errors'
 import { parseInstant, timeOf } from '../../core/time/instant'
 import { authorOrManager } from '../../format/author'
 import { changeTone, timeColumn } from '../changeColumns'
-import { chosenCluster, clusterOption } from '../chosenCluster'
+import { clusterOption } from '../chosenCluster'
 import { followChanges, requestFeed } from '../followChanges'
 import { formatObject } from '../objectKey'
+import { clusterWithWarning } from '../outdated'
 import { allPages, firstItems, limitOption } from '../pages'
 import { queryCommand } from '../queryCommand'
 import type { Parameters, Source } from '../source/source'
@@ -111,7 +112,7 @@ export const changes = queryCommand(
       if (nextCursor !== null) terminal.note(olderChangesNote)
       return
     }
-    const cluster = await chosenCluster(source, values.cluster)
+    const cluster = await clusterWithWarning(source, values.cluster, terminal, ['objects'])
     const requestPage = (page: Partial<Parameters<'changes'>>) =>
       source.request('changes', { ...filter, ...range, ...page, cluster: cluster.name }).then(noteLimit)
     const selectsAuthors = values.people || (user ?? values.author) !== undefined

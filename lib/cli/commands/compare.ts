@@ -1,7 +1,8 @@
 import type { CompareItem } from '../../contract'
 import { badRequest } from '../../core/errors'
-import { clusterOption, clusterWithWarning } from '../chosenCluster'
+import { clusterOption } from '../chosenCluster'
 import { formatObject } from '../objectKey'
+import { clusterWithWarning, warn, warningsOfClusters } from '../outdated'
 import { allPages } from '../pages'
 import { queryCommand } from '../queryCommand'
 import { Table, type TerminalColumn } from '../terminal/table'
@@ -43,7 +44,14 @@ export const compare = queryCommand(
     if (from === undefined && other === undefined) {
       throw badRequest('--from', 'compare requires --from or --with.')
     }
-    const { name } = await clusterWithWarning(source, cluster, terminal)
+    const { name } = await clusterWithWarning(
+      source,
+      cluster,
+      terminal,
+      ['objects'],
+      from === undefined || other !== undefined ? from : to,
+    )
+    if (other !== undefined) warn(terminal, await warningsOfClusters(source, [other], ['objects'], to))
     const parameters = {
       cluster: name,
       with: other,

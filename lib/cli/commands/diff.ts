@@ -1,8 +1,9 @@
 import type { ResponseOf } from '../../contract'
 import { AppError } from '../../core/errors'
-import { chosenCluster, clusterOption } from '../chosenCluster'
+import { clusterOption } from '../chosenCluster'
 import { managedFieldsOption, printedWithoutManagedFields } from '../managedFields'
-import { type KeyArgument, keyArgument, namespaceOption, resolveKey } from '../objectKey'
+import { type KeyArgument, keyArgument, namespaceOption } from '../objectKey'
+import { keyWithWarning } from '../outdated'
 import { queryCommand } from '../queryCommand'
 import type { Source } from '../source/source'
 import type { Paint, Tone } from '../terminal/terminal'
@@ -34,8 +35,7 @@ export const diff = queryCommand(
     failureCode: 4,
   },
   async ({ key, from, to, epoch, namespace, cluster, ...more }, { source, terminal, asJson, printJson }) => {
-    const { name } = await chosenCluster(source, cluster)
-    const keyName = await resolveKey(source, name, key, namespace)
+    const { name, keyName } = await keyWithWarning(source, { cluster, key, namespace, at: to }, terminal)
     const until = parseRevisionOrTime(to, 'to')
     const range =
       from === undefined

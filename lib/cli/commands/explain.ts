@@ -2,8 +2,9 @@ import type { Explanation, ExplanationStep } from '../../contract'
 import { authorOrManager } from '../../format/author'
 import { objectName, otherChanges, revertedText, shownSteps, stepAuthor, stepText } from '../../format/explanation'
 import { timeColumn } from '../changeColumns'
-import { chosenCluster, clusterOption } from '../chosenCluster'
+import { clusterOption } from '../chosenCluster'
 import { keyArgument, namespaceOption, resolveKey } from '../objectKey'
+import { clusterWithWarning } from '../outdated'
 import { queryCommand } from '../queryCommand'
 import { Table, type TerminalColumn } from '../terminal/table'
 import { visibleLines } from '../terminal/visibleText'
@@ -31,7 +32,7 @@ export const explain = queryCommand(
     ],
   },
   async ({ key, cluster, namespace, at, since }, { source, terminal, asJson, printJson }) => {
-    const { name } = await chosenCluster(source, cluster)
+    const { name } = await clusterWithWarning(source, cluster, terminal, ['objects'], at)
     const resolved = await resolveKey(source, name, key, namespace)
     const result = await source.request('explain', {
       cluster: name,

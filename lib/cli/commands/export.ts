@@ -1,6 +1,7 @@
 import { AppError, badRequest } from '../../core/errors'
-import { clusterOption, clusterWithWarning } from '../chosenCluster'
+import { clusterOption } from '../chosenCluster'
 import { lostWritesLines } from '../lostWritesText'
+import { clusterWithWarning } from '../outdated'
 import { sourceCommand } from '../queryCommand'
 import { writeDownload } from '../terminal/writeDownload'
 import { epochOption, parseRevisionOrTime } from '../timeOptions'
@@ -63,7 +64,7 @@ export const exportKeys = sourceCommand(
   },
   async ({ prefix, key, at, epoch, format, namespace, app, owned, lost, cluster }, context) => {
     const { source, terminal, abort } = context
-    const { name, contents } = await clusterWithWarning(source, cluster, context.terminal)
+    const { name, contents } = await clusterWithWarning(source, cluster, terminal, ['objects'])
     const selection = { cluster: name, prefix, epoch }
     if (lost && [key, at, namespace, app].some((one) => one !== undefined))
       throw badRequest('--lost', '--lost cannot be combined with --at, --key, --namespace or --app.')

@@ -1,8 +1,9 @@
 import type { ResponseOf } from '../../contract'
 import { AppError, badRequest } from '../../core/errors'
-import { clusterOption, clusterWithWarning } from '../chosenCluster'
+import { clusterOption } from '../chosenCluster'
 import { managedFieldsOption, withoutManagedFields } from '../managedFields'
-import { keyArgument, namespaceOption, resolveKey } from '../objectKey'
+import { keyArgument, namespaceOption } from '../objectKey'
+import { keyWithWarning } from '../outdated'
 import { queryCommand } from '../queryCommand'
 import { visibleLines } from '../terminal/visibleText'
 import { epochOption, parseRevisionOrTime } from '../timeOptions'
@@ -35,9 +36,9 @@ export const get = queryCommand(
       const message = '--raw output can contain terminal control characters. Redirect it to a file or a pipe.'
       throw badRequest('--raw', message)
     }
-    const { name } = await clusterWithWarning(source, cluster, terminal)
+    const { name, keyName } = await keyWithWarning(source, { cluster, key, namespace, at }, terminal)
     const response = await source.request('value', {
-      ...(await resolveKey(source, name, key, namespace)),
+      ...keyName,
       cluster: name,
       at: parseRevisionOrTime(at, 'at'),
       epoch,

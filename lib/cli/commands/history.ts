@@ -1,8 +1,9 @@
 import type { Change } from '../../contract'
 import { authorOrManager } from '../../format/author'
 import { changeTone, timeColumn } from '../changeColumns'
-import { chosenCluster, clusterOption } from '../chosenCluster'
-import { type KeyArgument, keyArgument, namespaceOption, resolveKey } from '../objectKey'
+import { clusterOption } from '../chosenCluster'
+import { type KeyArgument, keyArgument, namespaceOption } from '../objectKey'
+import { keyWithWarning } from '../outdated'
 import { firstItems, limitOption } from '../pages'
 import { queryCommand } from '../queryCommand'
 import type { Source } from '../source/source'
@@ -29,8 +30,8 @@ export const history = queryCommand(
     ],
   },
   async ({ key, cluster, namespace, all, limit }, { source, terminal, asJson, printJson }) => {
-    const { name } = await chosenCluster(source, cluster)
-    const parameters = { ...(await resolveKey(source, name, key, namespace)), cluster: name }
+    const { name, keyName } = await keyWithWarning(source, { cluster, key, namespace }, terminal)
+    const parameters = { ...keyName, cluster: name }
     const { first, items, nextCursor } = await versionsOf(source, parameters, Number(limit ?? 50), all || asJson)
     if (asJson) return printJson({ ...first, items, nextCursor })
     await terminal.write(new Table(columns, terminal).lines(items))

@@ -1,4 +1,5 @@
 import type { Incident, IncidentDetail } from '../../contract'
+import { etcdInputs } from '../../contract/clusters/outdated'
 import { changeText } from '../../format/changedSeries'
 import {
   analyzingText,
@@ -14,7 +15,8 @@ import { factLines, factsHeading } from '../../format/incidentFacts'
 import { logGroupsHeading, logGroupText, unquotedLogGroups } from '../../format/logGroup'
 import { formatTimestamp } from '../../format/units'
 import { timeHead } from '../changeColumns'
-import { chosenCluster, clusterOption } from '../chosenCluster'
+import { clusterOption } from '../chosenCluster'
+import { clusterWithWarning } from '../outdated'
 import { queryCommand } from '../queryCommand'
 import { severityTones } from '../severityTones'
 import { Table, type TerminalColumn } from '../terminal/table'
@@ -37,7 +39,7 @@ export const incidents = queryCommand(
     ],
   },
   async (values, { source, terminal, asJson, printJson }) => {
-    const cluster = (await chosenCluster(source, values.cluster)).name
+    const cluster = (await clusterWithWarning(source, values.cluster, terminal, etcdInputs)).name
     if (values.id !== undefined) {
       const incident = await source.request('incident', { cluster, id: values.id })
       return asJson ? printJson(incident) : terminal.write(visibleLines(describe(incident)))

@@ -1,6 +1,7 @@
 import type { KeyItem } from '../../contract'
 import { exactNumber, formatBytes } from '../../format/units'
-import { chosenCluster, clusterOption } from '../chosenCluster'
+import { clusterOption } from '../chosenCluster'
+import { clusterWithWarning } from '../outdated'
 import { firstItems, limitOption } from '../pages'
 import { queryCommand } from '../queryCommand'
 import { Table, type TerminalColumn } from '../terminal/table'
@@ -27,7 +28,7 @@ export const keys = queryCommand(
     ],
   },
   async ({ prefix, at, epoch, recursive, limit, cluster }, { source, terminal, asJson, printJson }) => {
-    const { name } = await chosenCluster(source, cluster)
+    const { name } = await clusterWithWarning(source, cluster, terminal, ['objects'], at)
     const delimiter = recursive ? undefined : '/'
     const parameters = { cluster: name, prefix, at: parseRevisionOrTime(at, 'at'), epoch, delimiter }
     const { items, nextCursor, first } = await firstItems(

@@ -2,7 +2,8 @@ import type { LogLine } from '../../contract/clusters/etcdLog'
 import { logText } from '../../format/logLine'
 import { formatTimestamp } from '../../format/units'
 import { timeHead } from '../changeColumns'
-import { chosenCluster, clusterOption } from '../chosenCluster'
+import { clusterOption } from '../chosenCluster'
+import { clusterWithWarning } from '../outdated'
 import { firstItems, limitOption } from '../pages'
 import { queryCommand } from '../queryCommand'
 import { Table, type TerminalColumn } from '../terminal/table'
@@ -26,7 +27,7 @@ export const logs = queryCommand(
     examples: [{ line: 'etcdscope logs --level warn --since 15m', description: 'show recent warnings and errors' }],
   },
   async ({ since, until, member, level, limit, cluster }, { source, terminal, asJson, printJson }) => {
-    const { name } = await chosenCluster(source, cluster)
+    const { name } = await clusterWithWarning(source, cluster, terminal, ['logs'])
     const { items, nextCursor, first } = await firstItems(
       (page) => source.request('logLines', { ...page, cluster: name, from: since, to: until, member, level }),
       Number(limit ?? 50),

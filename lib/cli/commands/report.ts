@@ -1,4 +1,6 @@
-import { chosenCluster, clusterOption } from '../chosenCluster'
+import { allInputs } from '../../contract/clusters/outdated'
+import { clusterOption } from '../chosenCluster'
+import { clusterWithWarning } from '../outdated'
 import { sourceCommand } from '../queryCommand'
 import { writeDownload } from '../terminal/writeDownload'
 import { parseTimeOption } from '../timeOptions'
@@ -21,7 +23,7 @@ export const report = sourceCommand(
   },
   async (values, { source, terminal, abort }) => {
     const chunks = source.download('report', {
-      cluster: (await chosenCluster(source, values.cluster)).name,
+      cluster: (await clusterWithWarning(source, values.cluster, terminal, allInputs)).name,
       incident: values.incident,
       from: parseTimeOption(values.from, 'from'),
       to: parseTimeOption(values.to, 'to'),

@@ -9,6 +9,7 @@ import {
   type RecoveryPlan,
   roleOf,
 } from '../../contract'
+import { allInputs } from '../../contract/clusters/outdated'
 import { isMissing } from '../../contract/history/gaps'
 import { isRestoreReason } from '../../core/cluster/epochReason'
 import { scopeText } from '../../core/cluster/recordingScope'
@@ -18,6 +19,7 @@ import { formatBackupStatus, formatRecordingStatus, quotaStatus, recordedSince }
 import { etcdctlSetup } from '../../format/etcdctl'
 import { withAsOf } from '../../format/heldAlert'
 import { maintenanceProcedures } from '../../format/maintenance'
+import { outdatedWarnings } from '../../format/outdated'
 import { attentionReasons, incidentProblems } from '../../format/overviewSummary'
 import type { Procedure } from '../../format/procedures'
 import { prometheusNote } from '../../format/prometheusStatus'
@@ -150,6 +152,7 @@ function formatClusterStatus(
     ['database', formatDatabase(cluster, nowMs)],
     ...(members.length === 0 ? [] : [['backup', formatBackupStatus(cluster, nowMs)] as const]),
     ['history', formatHistory(cluster)],
+    ...outdatedWarnings(cluster, ...allInputs).map((text) => ['outdated', text] as const),
     ...(cluster.scope ? [['scope', scopeText(cluster.scope)] as const] : []),
     ...(cluster.prometheus ? [['note', prometheusNote(cluster.prometheus, nowMs).text] as const] : []),
     ...unreadableSentences((cluster.unreadable ?? []).filter(isClusterProblem)).map((text) => ['note', text] as const),

@@ -1,8 +1,9 @@
 import type { WorkloadHealth, WorkloadItem } from '../../contract'
 import { derivationNote, workloadsStatus } from '../../format/clusterStatus'
 import { formatSpan } from '../../format/units'
-import { clusterOption, clusterWithWarning } from '../chosenCluster'
+import { clusterOption } from '../chosenCluster'
 import { formatObject } from '../objectKey'
+import { clusterWithWarning } from '../outdated'
 import { firstItems, limitOption } from '../pages'
 import { queryCommand } from '../queryCommand'
 import { Table, type TerminalColumn } from '../terminal/table'
@@ -38,7 +39,7 @@ export const workloads = queryCommand(
     ],
   },
   async ({ at, namespace, kind, health, status, search, limit, cluster }, { source, terminal, asJson, printJson }) => {
-    const { name } = await clusterWithWarning(source, cluster, terminal)
+    const { name } = await clusterWithWarning(source, cluster, terminal, ['health'], at)
     const filter = { cluster: name, at: parseRevisionOrTime(at, 'at'), namespace, kind, health, status, q: search }
     const { items, nextCursor, first } = await firstItems(
       (page) => source.request('workloads', { ...filter, ...page }),

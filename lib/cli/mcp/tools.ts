@@ -1,29 +1,37 @@
 import { z } from 'zod'
-import type { Cluster } from '../../contract'
+import { allInputs, type Cluster, etcdInputs, type FreshnessInput } from '../../contract'
 import { clusterHealth, clusterProblems, formatHealth } from '../../format/clusterHealth'
 import { chosenCluster } from '../chosenCluster'
 import { diffWithoutManagedFields, latestChangeRange } from '../commands/diff'
 import { readClusterStatus } from '../commands/status'
 import { withoutManagedFields } from '../managedFields'
 import { resolveKey } from '../objectKey'
+import { inputOfKey, warningsAt, warningsOfClusters } from '../outdated'
 import type { Source } from '../source/source'
 import { fits } from './boundedJson'
+
+/** One call of a tool. */
+export interface Call {
+  readonly source: Source
+  /** Collects the warnings that go with the result, or with the error. */
+  readonly outdated: string[]
+}
 
 /** A tool of `etcdscope mcp`. It gets its result from API endpoints, which also validate the argument values. */
 interface Tool {
   readonly description: string
   readonly inputSchema: z.ZodObject
-  readonly run: (input: unknown, source: Source) => Promise<object>
+  readonly run: (input: unknown, call: Call) => Promise<object>
 }
 
 /** Unknown arguments are rejected, because an ignored filter would give a wrong answer. */
 function tool<Shape extends z.ZodRawShape>(
   description: string,
   shape: Shape,
-  run: (input: z.infer<z.ZodObject<Shape, z.core.$strict>>, source: Source) => Promise<object>,
+  run: (input: z.infer<z.ZodObject<Shape, z.core.$strict>>, call: Call) => Promise<object>,
 ): Tool {
   const inputSchema = z.strictObject(shape)
-  return { description, inputSchema, run: (input, source) => run(inputSchema.parse(input), source) }
+  return { description, inputSchema, run: (input, call) => run(inputSchema.parse(input), call) }
 }
 
 const text = (description: string) => z.string().optional().describe(description)
@@ -44,48 +52,68 @@ const paging = {
   cursor: text('The nextCursor of the previous result.'),
 }
 
-const nameOf = async (source: Source, named: string | undefined) => (await chosenCluster(source, named)).name
+type Point = Parameters<typeof warningsAt>[2]
 
-async function locate(source: Source, input: z.infer<z.ZodObject<typeof object>>) {
-  const name = await nameOf(source, input.cluster)
-  return { cluster: name, ...(await resolveKey(source, name, input.key, input.namespace)) }
+/** Returns the name of the cluster, and notes what is outdated among the inputs. */
+async function nameOf(call: Call, named: string | undefined, inputs: readonly FreshnessInput[], at?: Point) {
+  const chosen = await chosenCluster(call.source, named)
+  call.outdated.push(...warningsAt(chosen, inputs, at))
+  return chosen.name
+}
+
+/** By default, only the key's own resource counts as an input. */
+async function locate(call: Call, input: z.infer<z.ZodObject<typeof object>>, at: Point, reads?: FreshnessInput) {
+  const chosen = await chosenCluster(call.source, input.cluster)
+  const keyName = await resolveKey(call.source, chosen.name, input.key, input.namespace)
+  call.outdated.push(...warningsAt(chosen, [reads ?? inputOfKey(keyName)], at))
+  return { cluster: chosen.name, ...keyName }
 }
 
 /** Requests a page again with a lower limit if it is too large. A truncated page's cursor would skip items. */
 async function page(
+  call: Call,
   limit: number,
   request: (limit: number) => Promise<{ nextCursor: string | null }>,
 ): Promise<object> {
   const response = await request(limit)
   const truncated = 'There are more items. Repeat the call with nextCursor as cursor.'
   const result = response.nextCursor === null ? response : { ...response, truncated }
-  return fits(result) || limit === 1 ? result : page(Math.ceil(limit / 2), request)
+  return fits({ ...result, outdated: call.outdated }) || limit === 1
+    ? result
+    : page(call, Math.ceil(limit / 2), request)
 }
 
 function summaryOf(one: Cluster) {
   const nowMs = Date.now()
   const problems = clusterProblems(one, nowMs).map(formatHealth)
-  return { name: one.name, health: formatHealth(clusterHealth(one, nowMs)), problems }
+  const outdated = warningsAt(one, allInputs)
+  return {
+    name: one.name,
+    health: formatHealth(clusterHealth(one, nowMs)),
+    problems,
+    ...(outdated.length > 0 && { outdated }),
+  }
 }
 
 export const tools: Readonly<Record<string, Tool>> = {
   status: tool(
     'Get the health, leader, members, recording gaps, alerts and open incidents of a cluster. The fields health and problems do not cover workloads, so use the workloads tool for those. Members and incidents are empty if the token may not see them. If there are several clusters and none is named, list only their names and the health of etcd.',
     { cluster },
-    async (input, source) => {
-      const { items } = await source.request('clusters', {})
+    async (input, call) => {
+      const { items } = await call.source.request('clusters', {})
       if (input.cluster === undefined && items.length !== 1) return { clusters: items.map(summaryOf) }
-      const chosen = await chosenCluster(source, input.cluster)
-      return { ...summaryOf(chosen), ...(await readClusterStatus(source, chosen)) }
+      const chosen = await chosenCluster(call.source, input.cluster)
+      return { ...summaryOf(chosen), ...(await readClusterStatus(call.source, chosen)) }
     },
   ),
   incidents: tool(
     'List the incidents of etcd, such as slow disks, elections and lost quorum, newest first. With id, get the facts, ranked causes and next steps of one incident. Only facts were observed. Report every cause as likely, whatever its confidence, together with what it leaves unexplained.',
     { cluster, id: text('The ID of an incident.'), from: time('Start (default -24h)'), to: time('End') },
-    async ({ id, from, to, ...input }, source) => {
-      const name = await nameOf(source, input.cluster)
-      if (id !== undefined) return { ...(await source.request('incident', { cluster: name, id })), charts: undefined }
-      const response = await source.request('incidents', { cluster: name, from, to })
+    async ({ id, from, to, ...input }, call) => {
+      const name = await nameOf(call, input.cluster, etcdInputs)
+      if (id !== undefined)
+        return { ...(await call.source.request('incident', { cluster: name, id })), charts: undefined }
+      const response = await call.source.request('incidents', { cluster: name, from, to })
       const items = response.items.map(({ id, title, severity, from, to, impact }) => ({
         id,
         title,
@@ -105,10 +133,11 @@ export const tools: Readonly<Record<string, Tool>> = {
       rule: text('The name of a rule.'),
       ...paging,
     },
-    async (input, source) => {
+    async (input, call) => {
       // The API returns an empty list for an unknown cluster, which would read as "no alerts".
-      if (input.cluster !== undefined) await chosenCluster(source, input.cluster)
-      return page(input.limit, (limit) => source.request('alerts', { ...input, limit }))
+      if (input.cluster !== undefined) await nameOf(call, input.cluster, allInputs)
+      else call.outdated.push(...(await warningsOfClusters(call.source, undefined, allInputs)))
+      return page(call, input.limit, (limit) => call.source.request('alerts', { ...input, limit }))
     },
   ),
   workloads: tool(
@@ -122,16 +151,20 @@ export const tools: Readonly<Record<string, Tool>> = {
       at: point('The point in time (default now)'),
       ...paging,
     },
-    async (input, source) => {
-      const name = await nameOf(source, input.cluster)
-      return page(input.limit, (limit) => source.request('workloads', { ...input, cluster: name, limit }))
+    async (input, call) => {
+      const name = await nameOf(call, input.cluster, ['health'], input.at)
+      return page(call, input.limit, (limit) => call.source.request('workloads', { ...input, cluster: name, limit }))
     },
   ),
   explain: tool(
     'Find the change that broke or deleted a Kubernetes object, and who made it. The causes are proven, and start with the root cause. The suspects are ranked, and only possibly related. To ask what changed for a workload, Service, Ingress or namespace that looks healthy, set since.',
     { ...object, at: point('When the problem existed (default now)'), since: point('When the failure began') },
-    async (input, source) =>
-      source.request('explain', { ...(await locate(source, input)), at: input.at, since: input.since }),
+    async (input, call) =>
+      call.source.request('explain', {
+        ...(await locate(call, input, input.at, 'objects')),
+        at: input.at,
+        since: input.since,
+      }),
   ),
   changes: tool(
     'List recorded changes with their summary and author, newest first.',
@@ -153,18 +186,18 @@ export const tools: Readonly<Record<string, Tool>> = {
       to: time('End'),
       ...paging,
     },
-    async (input, source) => {
-      const name = await nameOf(source, input.cluster)
-      return page(input.limit, (limit) => source.request('changes', { ...input, cluster: name, limit }))
+    async (input, call) => {
+      const name = await nameOf(call, input.cluster, ['objects'])
+      return page(call, input.limit, (limit) => call.source.request('changes', { ...input, cluster: name, limit }))
     },
   ),
   diff: tool(
     'Compare a key or object at two points in time, as a unified diff. Without from, show the latest change at or before to.',
     { ...object, from: point('The older version'), to: point('The newer version (default now)') },
-    async ({ from, to, ...input }, source) => {
-      const located = await locate(source, input)
-      const range = from === undefined ? await latestChangeRange(source, located, to?.toString()) : { from, to }
-      const response = await source.request('diff', { ...located, ...range })
+    async ({ from, to, ...input }, call) => {
+      const located = await locate(call, input, to)
+      const range = from === undefined ? await latestChangeRange(call.source, located, to?.toString()) : { from, to }
+      const response = await call.source.request('diff', { ...located, ...range })
       // These fields are dropped, because the unified diff has the same information.
       const repeated = { before: undefined, after: undefined, changes: undefined }
       return { ...response, ...repeated, unified: await diffWithoutManagedFields(response) }
@@ -173,8 +206,8 @@ export const tools: Readonly<Record<string, Tool>> = {
   value: tool(
     'Get a key or object as it is now or was in the past. Secret values are redacted, and managedFields is omitted.',
     { ...object, at: point('The point in time (default now)') },
-    async (input, source) => {
-      const response = await source.request('value', { ...(await locate(source, input)), at: input.at })
+    async (input, call) => {
+      const response = await call.source.request('value', { ...(await locate(call, input, input.at)), at: input.at })
       return { ...response, object: withoutManagedFields(response.object) }
     },
   ),

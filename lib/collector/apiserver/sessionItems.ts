@@ -27,7 +27,7 @@ export async function* sessionItems(
         for (const name of removed) on.onRemoved(name)
         return on.saveFrontiers(frontiers)
       }
-      yield { kind: 'after', run }
+      yield { kind: 'after', run, report: item.report }
     } else {
       if (item.kind === 'events' || item.kind === 'progress') on.view.reached(item.through)
       yield item

@@ -20,6 +20,7 @@ interface StorageContext {
   readonly clock: Clock
   readonly signal: AbortSignal
   readonly log: Log
+  readonly onStored?: (atMs: number) => void
 }
 
 /** The delay between scrapes starts this low, because latencies and rates need two scrapes of the same process. */
@@ -55,6 +56,7 @@ export async function pollStorageMetrics(context: StorageContext): Promise<void>
     view.setStorage(storage, storage === null && isOnlySource ? [noSize] : [])
     const stored = isOnlySource ? samples : samples.filter(({ labels }) => !('member' in labels))
     await writer.writeSamples(cluster, atMs, stored)
+    context.onStored?.(atMs)
   }
 
   // The assumed quota depends on the version, which is known after the first contact.

@@ -92,6 +92,8 @@ export interface MemberWatch {
   hasDiverged(endpoint: string): boolean
   /** When the member's metrics were last scraped. Null if they have not been. */
   scrapedMs(memberId: string): number | null
+  /** When the poll began that `view` shows. Null before the first one. Absent if the source has no members. */
+  polledMs?(): number | null
   /** Measures a linearizable read now. Returns null until a read has succeeded. */
   readLatency(): Promise<ReadLatency | null>
   /** Notes that watch events arrived from the endpoint, so its member is not down. */
@@ -142,6 +144,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
   const storing = new Set<Promise<unknown>>()
   let poller: StatusPoller | null = null
   let latest: PollResult | null = null
+  let polledMs: number | null = null
   let lastClusterId: string | null = null
   let view: MembersView | null = null
   let quickestReadMs = Number.POSITIVE_INFINITY
@@ -165,6 +168,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     const atMs = clock.nowMs()
     poller?.confirmLeader(memberId, startedMs, atMs)
     latest = { ...latest, atMs }
+    polledMs = startedMs
     recorder.enqueue([{ states: latest.stateUpdates.at(-1)?.states ?? [], atMs }], [])
     return true
   }
@@ -194,7 +198,9 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
         const isLeaving =
           leaderConnection.disconnect !== null && latest?.leader?.isLeading && latest.leader.successor === null
         const withRead = isLeaving ? fastPolls >= fastPollsPerRead : fastPolls % fastPollsPerRead === 0
+        const startedMs = clock.nowMs()
         const result = expired(await poller.poll(withRead))
+        polledMs = startedMs
         quietCheck.notePoll(result)
         // A quiet cluster needs no separate probes, because the reads of `confirmQuiet` serve as probes.
         const isProbed = quietCheck.isQuiet && !settings.fixedIntervals?.includes('status')
@@ -423,6 +429,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
       return view?.members.some(({ id, agrees }) => id === memberId && agrees === false) ?? false
     },
     scrapedMs: (memberId) => scraper.scrapedMs(memberId),
+    polledMs: () => polledMs,
     readLatency,
     noteActivity: (endpoint, atMs) => poller?.noteActivity(endpoint, atMs),
     extendStates: () => recorder.extendStates(),

@@ -1,3 +1,4 @@
+import type { WatchReport } from '../../apiserver/watchProgress'
 import type { Clock } from '../../core/clock'
 import { nextTick } from '../../core/time/scheduler'
 import { isUnsettled, untilSettled } from '../../core/time/settledClock'
@@ -56,7 +57,7 @@ export type OutOfBandItem =
   | Extract<WatchItem, { kind: 'late' }>
   | ({ readonly kind: 'gap' } & Omit<GapInput, 'atMs'>)
   /** `run` is called once all earlier items are stored. */
-  | { readonly kind: 'after'; readonly run: () => Promise<void> }
+  | { readonly kind: 'after'; readonly run: () => Promise<void>; readonly report?: WatchReport }
 
 export type SessionItem = WatchItem | OutOfBandItem
 

@@ -33,7 +33,7 @@ export class RenewalTracker {
 
   /** Notes the next item of the watch. Returns true if its commit can wait. */
   note(item: WatchItem | { readonly kind: 'gap' | 'after' }): boolean {
-    if (item.kind === 'events') this.#silence?.note(item.events, item.receivedAtMs)
+    if (item.kind === 'events' || item.kind === 'late') this.#silence?.note(item.events, item.receivedAtMs)
     const run = this.#run
     const isEmpty = item.kind === 'after' || (item.kind === 'progress' && item.through === run?.through)
     if (isEmpty) return this.#waitingAfter !== null

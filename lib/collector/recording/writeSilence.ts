@@ -1,4 +1,7 @@
+import type { ClusterSnapshot } from '../../contract'
 import { limits } from '../../core/cluster/limits'
+import type { RecordingScope } from '../../core/cluster/recordingScope'
+import { timeOf } from '../../core/time/instant'
 import type { KeyEvent } from '../../etcd'
 import { keyPrefixes, textOfKey } from '../../kubernetes/decode/parseKey'
 
@@ -18,20 +21,42 @@ const minRenewals = 3
 /** The Lease of an operator does not count, because the operator can stop while Kubernetes runs. */
 const controlPlaneLease = /^(leases\/kube-(system|node-lease)|masterleases)\//
 
+type Stored = Pick<ClusterSnapshot, 'writesStoppedAt' | 'kubernetesWrites'>
+
 export class WriteSilence {
   readonly #prefixes: readonly string[]
+  readonly #scope: string
   #writtenMs: number
   #renewedMs: number
   /** The number of renewals since the last silence. */
   #renewals: number
   #checkedMs = Number.NEGATIVE_INFINITY
   #currentSinceMs: number | null = null
+  #hasStopped: boolean
 
-  /** `stoppedAt` continues the silence that an earlier collector had noticed. */
-  constructor(prefixes: readonly string[], stoppedAt?: string) {
+  /** `stored` is from the previous collector. It is ignored for another scope, which may not have the Leases. */
+  constructor(prefixes: readonly string[], stored: Stored = {}, scope: RecordingScope | null = null) {
     this.#prefixes = keyPrefixes(prefixes)
-    this.#writtenMs = this.#renewedMs = stoppedAt === undefined ? 0 : Date.parse(stoppedAt)
-    this.#renewals = stoppedAt === undefined ? 0 : minRenewals
+    this.#scope = JSON.stringify([prefixes, scope])
+    const isSameScope = (stored.kubernetesWrites?.scope ?? this.#scope) === this.#scope
+    const { writesStoppedAt, kubernetesWrites }: Stored = isSameScope ? stored : {}
+    this.#hasStopped = writesStoppedAt !== undefined
+    this.#writtenMs = kubernetesWrites?.writtenMs ?? (writesStoppedAt === undefined ? 0 : Date.parse(writesStoppedAt))
+    this.#renewedMs = kubernetesWrites?.renewedMs ?? 0
+    this.#renewals = kubernetesWrites?.renewals ?? 0
+  }
+
+  toStored(): Stored {
+    if (this.#renewals === 0 && !this.#hasStopped) return {}
+    return {
+      ...(this.#hasStopped && { writesStoppedAt: timeOf(this.#writtenMs) }),
+      kubernetesWrites: {
+        writtenMs: this.#writtenMs,
+        renewedMs: this.#renewedMs,
+        renewals: this.#renewals,
+        scope: this.#scope,
+      },
+    }
   }
 
   note(events: readonly KeyEvent[], atMs: number): void {
@@ -43,22 +68,28 @@ export class WriteSilence {
       const prefix = this.#prefixes.find((one) => key.startsWith(one))
       if (prefix === undefined) continue
       this.#writtenMs = atMs
+      if (this.#hasStopped) this.#renewals = 0
+      this.#hasStopped = false
       if (!controlPlaneLease.test(key.slice(prefix.length))) continue
-      this.#renewals = atMs - this.#renewedMs < silenceMs ? this.#renewals + 1 : 1
+      // A pause that was not reported as a silence is time in which the collector saw nothing.
+      const continues = atMs - this.#renewedMs < silenceMs || this.#renewals >= minRenewals
+      this.#renewals = continues ? this.#renewals + 1 : 1
       this.#renewedMs = atMs
     }
   }
 
   /**
    * Returns the time of the last write if the writes have stopped, and otherwise null. `isCurrent` says whether a
-   * renewal would have been seen.
+   * renewal would have been seen. Only a write ends a silence.
    */
   check(nowMs: number, isCurrent: boolean): number | null {
     const hasStalled = nowMs - this.#checkedMs > stallMs
     this.#checkedMs = nowMs
     this.#currentSinceMs = !isCurrent ? null : hasStalled ? nowMs : (this.#currentSinceMs ?? nowMs)
+    if (this.#hasStopped) return this.#writtenMs
     if (this.#currentSinceMs === null || nowMs - this.#currentSinceMs < graceMs) return null
     const usedToRenew = this.#renewals >= minRenewals && this.#writtenMs - this.#renewedMs < silenceMs
-    return usedToRenew && nowMs - this.#writtenMs >= silenceMs ? this.#writtenMs : null
+    this.#hasStopped = usedToRenew && nowMs - this.#writtenMs >= silenceMs
+    return this.#hasStopped ? this.#writtenMs : null
   }
 }

@@ -16,12 +16,14 @@ export const outdatedReasons = [
  * - `keys`: the recording as a whole. Stopped Kubernetes writes and single resources do not affect it.
  * - `objects`: Kubernetes objects of any resource.
  * - `workloads`: the resources from which the state of workloads is derived.
+ * - `health`: those, and every other resource whose health can be listed with the workloads.
  * - `resources`: these resources. The group of a built-in resource is optional, as in `deployments`.
  */
 export type FreshnessInput =
   | 'keys'
   | 'objects'
   | 'workloads'
+  | 'health'
   | 'members'
   | 'metrics'
   | 'logs'
@@ -37,6 +39,19 @@ export const workloadResources: readonly string[] = [
   'pods',
   'nodes',
 ]
+
+const assessedResources = [
+  'services',
+  'endpoints',
+  'endpointslices',
+  'ingresses',
+  'persistentvolumeclaims',
+  'horizontalpodautoscalers',
+]
+
+/** What etcd's incidents are found in. */
+export const etcdInputs: readonly FreshnessInput[] = ['members', 'metrics', 'logs']
+export const allInputs: readonly FreshnessInput[] = ['objects', ...etcdInputs]
 
 /** Returns the outdated parts that the inputs depend on, oldest first. */
 export function outdatedParts(
@@ -57,6 +72,10 @@ function partsOf(freshness: Freshness, input: FreshnessInput): (Outdated | undef
   const { keys, kubernetes, resources = [] } = freshness
   if (input === 'objects') return [keys, kubernetes, ...resources]
   if (input === 'workloads') return partsOf(freshness, { resources: workloadResources })
+  if (input === 'health') {
+    const custom = resources.filter(({ resource }) => withoutBuiltInGroup(resource).includes('.'))
+    return [...partsOf(freshness, { resources: [...workloadResources, ...assessedResources] }), ...custom]
+  }
   if (typeof input === 'string') return [freshness[input]]
   const isRead = ({ resource }: OutdatedResource) => {
     const [name = '', namespace] = resource.split('/').reverse()
@@ -67,4 +86,4 @@ function partsOf(freshness: Freshness, input: FreshnessInput): (Outdated | undef
 }
 
 /** The etcd key of a built-in resource has no group. `nodes.longhorn.io` must not be taken for `nodes`. */
-const withoutBuiltInGroup = (name: string) => name.replace(/\.(\w+|(?!metrics\.)[\w.]+\.k8s\.io)$/, '')
+const withoutBuiltInGroup = (name: string) => name.replace(/^([^.]+)\.(\w+|(?!metrics\.)[\w.]+\.k8s\.io)$/, '$1')

@@ -39,6 +39,10 @@ export const clusterSnapshot = z.object({
   lastSeen: z.array(z.object({ epoch: z.number().int(), at: time, revision: int64 })).optional(),
   /** The time of the last write of Kubernetes. Set only while it has stopped renewing its Leases. */
   writesStoppedAt: time.optional(),
+  /** What the next collector needs to notice that the writes have stopped. It holds only for the same scope. */
+  kubernetesWrites: z
+    .object({ writtenMs: z.number(), renewedMs: z.number(), renewals: z.number(), scope: z.string() })
+    .optional(),
   /** The evidence from which `freshnessOf` answers. Each collector continues that of its predecessor. */
   confirmed: confirmations.optional(),
   /** The recorded resources that are known for less long than the other keys. */

@@ -9,7 +9,9 @@ export const unreadableResource = z.object({
   resource: z.string().describe('For example `deployments.apps`, or `shop/pods` if the scope lists namespaces.'),
   reason: z
     .enum(unreadableReasonIds)
-    .describe('`forbidden`, `other-etcd` and `unsupported` are limits of etcdscope. The others are cluster problems.'),
+    .describe(
+      '`forbidden`, `other-etcd`, `unsupported` and `removed` are limits of etcdscope. The others are cluster problems.',
+    ),
   key: z.string().optional().describe('The etcd key that the API server cannot read, if it names one.'),
   webhook: z.string().optional().describe('The host of the failing webhook, if the API server names it.'),
   status: z.number().int().optional().describe('The HTTP status, if the reason is `server-error`.'),

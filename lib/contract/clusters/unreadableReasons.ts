@@ -9,10 +9,11 @@ export const unreadableReasonIds = [
   'forbidden',
   'other-etcd',
   'unsupported',
+  'removed',
 ] as const
 export type UnreadableReason = (typeof unreadableReasonIds)[number]
 
-const ownLimits: readonly UnreadableReason[] = ['forbidden', 'other-etcd', 'unsupported']
+const ownLimits: readonly UnreadableReason[] = ['forbidden', 'other-etcd', 'unsupported', 'removed']
 
 /** False for a limit of etcdscope or of its permissions, which is listed but never causes a warning. */
 export const isClusterProblem = ({ reason }: { readonly reason: UnreadableReason }) => !ownLimits.includes(reason)

@@ -69,7 +69,8 @@ function recordedIntervals(cluster: ClusterRow, nowMs: number): TimeSpan[] {
   return cluster.epochs.flatMap((epoch, index) => {
     if (epoch.firstMs === null) return []
     const newest = index === cluster.epochs.length - 1
-    const seenMs = newest && snapshot?.document.state === 'live' ? snapshot.atMs : 0
+    const isLive = snapshot?.document.state === 'live' && !snapshot.document.confirmed?.keys?.isOverdue
+    const seenMs = newest && isLive ? snapshot.atMs : 0
     const spans: TimeSpan[] = []
     let fromMs = epoch.firstMs
     const gaps = cluster.gaps.filter((gap) => gap.epoch === epoch.epoch).sort((a, b) => a.atMs - b.atMs)

@@ -115,7 +115,7 @@ export function lastSeenMs(epoch: EpochRow, snapshot: RecordedSnapshot | null): 
 
 /** Returns the time up to which a running collector has recorded all changes: its last report time minus its lag. */
 function seenUntilMs(epoch: EpochRow, snapshot: RecordedSnapshot | null): number | null {
-  if (snapshot?.document.state !== 'live') return null
+  if (snapshot?.document.state !== 'live' || snapshot.document.confirmed?.keys?.isOverdue) return null
   const { revision: head, lagMs } = snapshot.document
   if (head === null || BigInt(head) <= epoch.storedRevision) return snapshot.atMs
   return lagMs === null || lagMs === 0 ? null : snapshot.atMs - lagMs

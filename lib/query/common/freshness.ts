@@ -43,6 +43,15 @@ export function freshnessOf(row: ClusterRow, nowMs: number, logSources: readonly
   }
 }
 
+/** Whether the history has every key that there is to record: the recording has caught up, or it is an archive. */
+export function isFullyRecorded(row: ClusterRow, nowMs: number): boolean {
+  const { keys, resources = [] } = freshnessOf(row, nowMs)
+  if (keys !== undefined) return keys.reason === 'archived'
+  const snapshot = snapshotOf(row, nowMs)
+  const hasCaughtUp = snapshot?.fresh === true && ['live', 'archived'].includes(snapshot.document.state)
+  return hasCaughtUp && resources.every(({ reason }) => reason !== 'behind')
+}
+
 const reasons = {
   live: 'behind',
   backfilling: 'behind',

@@ -9,11 +9,12 @@ export async function members(scope: Scope, input: InputOf<'members'>): Promise<
   return { items: membersOf(snapshot, stalenessMessage(row, snapshot, scope.nowMs)), nextCursor: null }
 }
 
-/** Without a running collector, the health and role of every member are unknown. */
+/** Without a running collector or a recent poll, the health and role of every member are unknown. */
 export function membersOf(snapshot: RecordedSnapshot | null, staleness: string | null): Member[] {
   if (!snapshot) return []
   const members = withoutBlameInTie(snapshot.document.members).map(withoutNegativeQuota)
-  if (staleness === null && snapshot.document.state !== 'stopped') return members
+  const isRunning = staleness === null && snapshot.document.state !== 'stopped'
+  if (isRunning && !snapshot.document.confirmed?.members?.isOverdue) return members
   return members.map((member) => ({
     ...member,
     healthy: false,
@@ -22,7 +23,7 @@ export function membersOf(snapshot: RecordedSnapshot | null, staleness: string |
     degraded: null,
     latencyMs: null,
     readLatencyMs: null,
-    error: staleness,
+    error: isRunning ? member.error : staleness,
   }))
 }
 

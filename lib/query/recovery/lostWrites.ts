@@ -7,6 +7,7 @@ import { timeOf } from '../../core/time/instant'
 import { dayMs } from '../../core/time/lengths'
 import type { ChangeRow } from '../../store/store'
 import { lastSeenMs, withGapsOf } from '../common/coverage'
+import { isFullyRecorded } from '../common/freshness'
 import { scopeNotice } from '../common/recordedScope'
 import { snapshotOf } from '../common/recordedSnapshot'
 import { clusterOf, type Scope } from '../common/scope'
@@ -24,8 +25,7 @@ export const isExported = (outcome: LostOutcome) => outcome === 'create' || outc
 export async function lostWrites(scope: Scope, input: InputOf<'lostWrites'>): Promise<LostWrites> {
   const cluster = await clusterOf(scope, input.cluster)
   const point = await restorePointOf(scope, cluster, input.epoch)
-  const status = snapshotOf(cluster, scope.nowMs)
-  if (point === null && !(status?.fresh && ['live', 'archived'].includes(status.document.state))) {
+  if (point === null && !isFullyRecorded(cluster, scope.nowMs)) {
     const message =
       'No restore or reset is recorded yet, but the cluster is not being recorded now. Try again when it is.'
     throw new AppError('NOT_FOUND', message)
@@ -104,7 +104,7 @@ export function remarksOf(scope: Scope, { cluster, before, started, now }: Resto
     return epoch !== before.epoch && next !== undefined && started.startedMs - next.startedMs < sameRecoveryMs
   })
   const firstRead = firstReadOf(cluster, now.epoch)
-  const isLive = snapshot?.fresh === true && snapshot.document.state === 'live'
+  const isLive = snapshot?.document.state === 'live' && isFullyRecorded(cluster, scope.nowMs)
   return [
     `Epoch ${before.epoch} was last seen at revision ${before.revision}${seenMs ? `, at ${timeOf(seenMs)}` : ''}. Any later write is not recorded.`,
     ...(firstRead === 0n

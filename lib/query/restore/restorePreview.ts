@@ -8,10 +8,10 @@ import { isShortLivedResource } from '../../kubernetes/restore/restoreOrder'
 import type { ChangeRow, DifferenceRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
 import { stateCoverage } from '../common/coverage'
+import { isFullyRecorded } from '../common/freshness'
 import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import { prunedAt } from '../common/pruned'
 import { recordedIn } from '../common/recordedScope'
-import { snapshotOf } from '../common/recordedSnapshot'
 import { resolveCoveredPoint } from '../common/resolvePoint'
 import { clusterOf, type Scope } from '../common/scope'
 import { outdatedSinceMs } from '../members/backupAge'
@@ -103,8 +103,7 @@ export async function restorePreview(
     [from, to].map((at) => reader.timeOf(cluster, at.epoch, at.revision)),
   )
   const hasGap = cluster.gaps.some((gap) => gap.epoch > epoch || (gap.epoch === epoch && gap.toRevision > wanted))
-  const status = snapshotOf(cluster, scope.nowMs)
-  const isCurrent = isCaughtUp || (status?.fresh === true && ['live', 'archived'].includes(status.document.state))
+  const isCurrent = isCaughtUp || isFullyRecorded(cluster, scope.nowMs)
   const isPruned = (await prunedAt(scope, cluster, [from])).some((one) => one.class === 'configuration')
   return {
     epoch,

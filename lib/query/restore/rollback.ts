@@ -8,17 +8,19 @@ import { operationOf } from '../../explain/operation'
 import { lastDeployed, releaseIn } from '../../explain/rules/release'
 import { isReverted } from '../../explain/suspects'
 import type { ObjectChange } from '../../explain/version'
+import { latestLabel, outdatedWarnings } from '../../format/outdated'
 import { sh } from '../../format/shellQuote'
-import { outdatedObjectsWarning } from '../../format/unreadable'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { textAt } from '../../kubernetes/decode/fields'
 import { metadataOf } from '../../kubernetes/decode/identity'
+import { parseKey } from '../../kubernetes/decode/parseKey'
 import { objectIn } from '../../kubernetes/dependencies/paths'
 import { restorableObject } from '../../kubernetes/restore/restorableObject'
 import { restoreRank } from '../../kubernetes/restore/restoreOrder'
 import type { ChangeRow, ClusterRow, ValueRow } from '../../store/store'
 import { deletionRequestOf } from '../audit/deletionRequestOf'
 import { exportSourceOf, fileStem } from '../changes/export'
+import { freshnessOf } from '../common/freshness'
 import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import { snapshotOf } from '../common/recordedSnapshot'
 import { clusterOf, type Scope } from '../common/scope'
@@ -48,20 +50,33 @@ const maxObjects = 50
 const maxNotes = 20
 
 type Input = InputOf<'rollback'>
-type Preview = RollbackResponse['objects'][number]
-type Plan = Omit<RollbackResponse, 'warnings'> & { readonly rewrites?: readonly Rewrite[] }
+type Preview = Omit<RollbackResponse['objects'][number], 'unified'>
+type Plan = Omit<RollbackResponse, 'warnings' | 'objects'> & {
+  readonly objects: Preview[]
+  readonly rewrites?: readonly Rewrite[]
+}
 
 const nothingToApply = { file: null, commands: [], objects: [], unchanged: 0, truncated: false }
 
 export async function rollback(scope: Scope, input: Input): Promise<RollbackResponse> {
   const cluster = await clusterOf(scope, input.cluster)
   const { rewrites = [], patch, ...found } = await prepare(scope, cluster, input)
-  const unreadable = outdatedObjectsWarning(snapshotOf(cluster, scope.nowMs)?.document.unreadable)
-  const outdated = unreadable === null ? [] : adviceOf('outdated', unreadable)
+  const status = {
+    freshness: freshnessOf(cluster, scope.nowMs),
+    unreadable: snapshotOf(cluster, scope.nowMs)?.document.unreadable,
+  }
+  const key = keyIfGiven(input)
+  const parsed =
+    key && found.objects.length + found.unchanged <= 1 && rewrites.length <= 1
+      ? parseKey(key, kubernetesPrefixesOf(scope, cluster))
+      : null
+  const read = parsed ? { resources: [parsed.resource], namespace: parsed.namespace } : 'objects'
+  const outdated = adviceOf('outdated', ...outdatedWarnings(status, read))
   const restarts = rewrites[0] ? await restartWarnings(epochHistory(scope, cluster, rewrites[0].row.key), rewrites) : []
   const advice = [...outdated, ...found.advice, ...restarts]
   return {
     ...found,
+    objects: found.objects.map((one) => withDiff(one, latestLabel(status, read))),
     advice,
     warnings: advice.map(({ text }) => text),
     ...(patch && { patch: { ...patch, advice: [...outdated, ...patch.advice] } }),
@@ -398,9 +413,14 @@ function previewOf(live: JsonObject | null, document: JsonObject | null): Previe
   const name = ['namespace', 'name'].flatMap((field) => textAt(metadataOf(object), field) ?? []).join('/')
   const title = `${textAt(object, 'kind')} ${name}`
   const [before, after] = [live === null ? '' : manifestOf(live), document === null ? '' : printYaml(document)]
-  const sides = { before: { name: title, version: 'now' }, after: { name: title, version: 'after the rollback' } }
   const action = document === null ? 'delete' : live === null ? 'create' : 'replace'
-  return { title, action, before, after, unified: unifiedDiff(before, after, sides) }
+  return { title, action, before, after }
+}
+
+function withDiff(preview: Preview, latest: string): RollbackResponse['objects'][number] {
+  const { title: name, before, after } = preview
+  const sides = { before: { name, version: latest }, after: { name, version: 'after the rollback' } }
+  return { ...preview, unified: unifiedDiff(before, after, sides) }
 }
 
 /** Builds a name such as `checkout-r5901`. */

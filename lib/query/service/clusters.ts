@@ -57,6 +57,10 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
   const isFull = isReadable && lastSnapshot?.alarms.some(({ type }) => type === 'NOSPACE')
   const liveBytes = isFull ? await ifAllowed(liveBytesOf(scope.reader, row, scope.nowMs)) : null
   const logSources = isReadable && lastSnapshot?.readsLog ? await ifAllowed(scope.reader.logSources(row)) : null
+  const freshness = freshnessOf(row, scope.nowMs, logSources ?? [])
+  // Until a watch is confirmed after sleep, the absence of a backlog does not mean that there is no lag.
+  const isUnconfirmed = lastSnapshot?.state === 'live' && lastSnapshot.confirmed?.keys?.isOverdue
+  const lagMs = isUnconfirmed && freshness.keys ? scope.nowMs - Date.parse(freshness.keys.asOf) : lastSnapshot?.lagMs
   const collector = collectorState(snapshot, staleness, epoch)
   return {
     name: row.name,
@@ -69,14 +73,14 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
     ...(lastSnapshot?.readsLog && { readsLog: true }),
     ...(lastSnapshot?.lastObserved && { lastObserved: lastSnapshot.lastObserved }),
     ...collector,
-    ...freshnessFields(freshnessOf(row, scope.nowMs, logSources ?? [])),
-    leader: staleness === null ? (lastSnapshot?.leader ?? null) : null,
+    ...freshnessFields(freshness),
+    leader: staleness === null && !lastSnapshot?.confirmed?.members?.isOverdue ? (lastSnapshot?.leader ?? null) : null,
     raftTerm: lastSnapshot?.raftTerm ?? null,
     quorum: quorumOf(members, lastSnapshot?.healthy ?? null, isPartial),
     revision: lastSnapshot?.revision ?? null,
     compactRevision: lastSnapshot?.compactRevision ?? null,
     storedRevision: epoch && epoch.storedRevision > 0n ? String(epoch.storedRevision) : null,
-    lagMs: staleness === null ? (lastSnapshot?.lagMs ?? null) : null,
+    lagMs: staleness === null ? (lagMs ?? null) : null,
     firstTime: timeOrNull(epoch?.firstMs ?? null),
     epochs: row.epochs.map(({ epoch, startedMs, reason, scope }) => ({
       epoch,

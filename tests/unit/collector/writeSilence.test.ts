@@ -64,7 +64,27 @@ it('notices a silence that outlasts its own blindness or restart, and ends with 
     isBlind: during(second, 61, 141),
   }))
   expect([found[0], found.at(-1)]).toEqual([156, 179])
-  expect(stoppedAt(() => ({}), new WriteSilence([], '2026-03-01T11:00:00Z'))[0]).toBe(15)
+  expect(stoppedAt(() => ({}), new WriteSilence([], { writesStoppedAt: '2026-03-01T11:00:00Z' }))[0]).toBe(0)
+})
+
+it('keeps a silence while it is blind', () => {
+  expect(stoppedAt((second) => ({ put: renewing(second), isBlind: second > 120 }))).toHaveLength(100)
+})
+
+it('hands its evidence to the next collector of the same scope, before any verdict', () => {
+  const first = new WriteSilence([])
+  expect(stoppedAt((second) => ({ put: renewing(second), isBlind: second > 70 }), first)).toEqual([])
+  expect(stoppedAt(() => ({}), new WriteSilence([], first.toStored()))[0]).toBe(100)
+  const scope = { include: [], exclude: [], namespaces: ['shop'], excludeNamespaces: [] }
+  expect(stoppedAt(() => ({}), new WriteSilence([], first.toStored(), scope))).toEqual([])
+})
+
+it('notices writes that stopped during a night whose renewals arrive at once', () => {
+  const play = (second: number) => ({
+    put: renewing(second) || (second === 141 && nodeLease),
+    isStalled: during(second, 61, 141),
+  })
+  expect(stoppedAt(play)[0]).toBe(181)
 })
 
 it('sees renewals only while the recording is current and has the Leases', () => {

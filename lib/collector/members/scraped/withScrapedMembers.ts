@@ -62,6 +62,7 @@ export function withScrapedMembers(api: MemberWatch, context: Context): MemberWa
     ...scrapedView(members, () => null, null, silentNodes).view,
     restrictions: [] as MembersView['restrictions'],
   }
+  let polledMs: number | null = null
   let lastObserved = stored?.lastObserved
   let [revision, commitsMs] = [api.headRevision(), [] as number[]]
   let scraped = { atMs: 0, results: [] as readonly ScrapeResult[] }
@@ -107,6 +108,7 @@ export function withScrapedMembers(api: MemberWatch, context: Context): MemberWa
 
   async function round(): Promise<void> {
     const named = context.namedMetrics()
+    const startedMs = clock.nowMs()
     const results = await rounds.next(targets, new Set([...scrapedFamilies, ...named.families.keys()]), signal)
     if (signal.aborted) return
     const nowMs = Math.round(clock.nowMs())
@@ -128,6 +130,7 @@ export function withScrapedMembers(api: MemberWatch, context: Context): MemberWa
     elected = leader ? { memberId: leader.member.id, sinceMs } : null
     const { view, isPartial } = scrapedView(members, verdictOf, elected, silentNodes)
     own = view
+    polledMs = startedMs
     const isObserved = view.members.some(({ observed }) => observed)
     if (isObserved) lastObserved = { at: timeOf(atMs), summary: summaryOf(view.members) }
 
@@ -216,6 +219,7 @@ export function withScrapedMembers(api: MemberWatch, context: Context): MemberWa
       return { ...base, ...own, restrictions, storage, alarms: scraper.alarms, ...(isBlind && { lastObserved }) }
     },
     scrapedMs: (memberId) => scraper.scrapedMs(memberId),
+    polledMs: () => polledMs,
     async stop() {
       await loops
       for (const target of targets) target.close()

@@ -1,0 +1,96 @@
+import type { Cluster, Outdated, OutdatedResource } from '../contract'
+import { type FreshnessInput, isClusterProblem, outdatedParts } from '../contract/plain'
+
+/** Describes outdated data in the same words for screens, the CLI, MCP and rollbacks. */
+
+type Status = Pick<Cluster, 'freshness' | 'unreadable'>
+
+interface OutdatedNote {
+  readonly asOf: string
+  readonly title: string
+  readonly detail: string
+}
+
+const maxNames = 8
+const recordingTitles: Partial<Record<Outdated['reason'], string>> = {
+  behind: 'Recording is behind.',
+  archived: 'The cluster is archived.',
+}
+const observedTitles = {
+  members: 'The members are not being observed.',
+  metrics: 'No metrics are being received.',
+  logs: "etcd's log is not being read completely.",
+} as const
+
+/** Returns one note for each cause that affects the inputs. The widest cause comes first. */
+export function outdatedNotes(
+  { freshness = {}, unreadable = [] }: Status,
+  inputs: readonly FreshnessInput[],
+  formatTime: (time: string) => string,
+): OutdatedNote[] {
+  const parts = outdatedParts(freshness, ...inputs)
+  const note = (part: Outdated | undefined, texts: (time: string) => [title: string, detail: string]) => {
+    if (part === undefined || !parts.includes(part)) return []
+    const [title, detail] = texts(formatTime(part.asOf))
+    return [{ asOf: part.asOf, title, detail }]
+  }
+  const causeOf = ({ resource, reason }: OutdatedResource) => {
+    if (reason !== 'unreadable') return 'Recording is behind for'
+    const failure = unreadable.find((one) => one.resource === resource)
+    if (failure?.reason === 'forbidden') return 'etcdscope is no longer permitted to read'
+    return failure && isClusterProblem(failure) ? 'The API server cannot read' : 'etcdscope no longer records'
+  }
+  const resources = parts.filter((part): part is OutdatedResource => 'resource' in part)
+  const { keys, kubernetes } = freshness
+  return [
+    ...note(keys, (time) => [
+      (keys && recordingTitles[keys.reason]) ?? 'The cluster is not being recorded.',
+      `Recorded state is shown as of ${time}.`,
+    ]),
+    ...note(kubernetes, (time) => [
+      `No Kubernetes writes since ${time}${keys ? ' are recorded' : ''}.`,
+      `Not even a Lease is renewed, so the API servers may be down or unable to write. Objects are shown as of ${time}.`,
+    ]),
+    ...[...new Set(resources.map(causeOf))].flatMap((cause) => {
+      const affected = resources.filter((one) => causeOf(one) === cause)
+      return note(affected[0], (time) => [
+        `${cause} ${namesOf(affected)}.`,
+        `Their recorded objects are shown as of ${time} and can be outdated, and new ones are missing.`,
+      ])
+    }),
+    ...(['members', 'metrics', 'logs'] as const).flatMap((name) => {
+      // The first note already says that no collector runs.
+      const isRepeated = keys !== undefined && parts.includes(keys) && freshness[name]?.reason === keys.reason
+      return isRepeated
+        ? []
+        : note(freshness[name], (time) => [observedTitles[name], `The data is shown as of ${time}.`])
+    }),
+  ]
+}
+
+/**
+ * The notes as plain text. A reader of objects also learns of every resource that the cluster fails to serve, because
+ * that can stop the controllers of other objects.
+ */
+export function outdatedWarnings(status: Status, ...inputs: readonly FreshnessInput[]): string[] {
+  const readsObjects = inputs.some((input) => input === 'health' || typeof input === 'object')
+  const resources = (status.unreadable ?? [])
+    .filter(isClusterProblem)
+    .map(({ resource }) => resource.replace(/.*\//, ''))
+  const notes = outdatedNotes(status, readsObjects ? [...inputs, { resources }] : inputs, toSeconds)
+  return notes.map(({ title, detail }) => `${title} ${detail}`)
+}
+
+/** Labels the latest recorded version in a diff. */
+export function latestLabel({ freshness }: Status, input: FreshnessInput): string {
+  const [oldest] = outdatedParts(freshness, input)
+  return oldest === undefined ? 'now' : `as of ${toSeconds(oldest.asOf)}`
+}
+
+const toSeconds = (time: string) => time.replace(/\.\d+Z$/, 'Z')
+
+function namesOf(resources: readonly OutdatedResource[]): string {
+  const names = resources.map(({ resource }) => resource).sort()
+  const more = names.length > maxNames ? ` and ${names.length - maxNames} more` : ''
+  return `${names.slice(0, maxNames).join(', ')}${more}`
+}
