@@ -49,7 +49,8 @@ export const alerts = queryCommand(
         }),
       Number(limit ?? 50),
     )
-    warn(terminal, await warningsOfClusters(source, cluster === undefined ? undefined : [cluster], allInputs))
+    if (state !== 'resolved')
+      warn(terminal, await warningsOfClusters(source, cluster === undefined ? undefined : [cluster], allInputs))
     if (asJson) return printJson({ ...first, items, nextCursor })
     await terminal.write(new Table(columns, terminal).lines(items))
     if (items.length === 0) terminal.note(state === 'all' ? 'No alert has fired yet.' : `No alert is ${state}.`)

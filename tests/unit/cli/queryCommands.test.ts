@@ -22,6 +22,9 @@ beforeAll(() => {
 })
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
+/** No collector runs for this database. */
+const outdated = 'Warning: The cluster is not being recorded. Recorded state is shown as of 2026-12-17T19:17:48Z.\n'
+
 const run = (line: string, columns?: number) =>
   runCli(line.split(' '), { env, ...(columns === undefined ? {} : { columns }) })
 
@@ -46,7 +49,7 @@ describe('history', () => {
     expect(await run('history no/such')).toEqual({
       code: 3,
       out: '',
-      err: 'etcdscope: No version of this key is recorded.\n',
+      err: `${outdated}etcdscope: No version of this key is recorded.\n`,
     })
   })
 })
@@ -166,10 +169,11 @@ describe('get, diff and blame', () => {
 it('keys lists one level or all keys at any revision', async () => {
   const top = await run('keys /registry/ --at 800')
   expect(top.out).toMatch(/^ +\d+ +[\d.]+ [KM]iB +\/registry\/configmaps\/$/m)
+  expect(top.err).toBe('')
   const all = await run('keys registry/configmaps/iot-edge/ -R')
   expect(all.out).toMatch(/^ +1 .* 10717 +\/registry\/configmaps\/iot-edge\/looks-like$/m)
   expect(all.err).toBe(
-    'Showing /registry/configmaps/iot-edge/ because there are no keys under registry/configmaps/iot-edge/.\n',
+    `${outdated}Showing /registry/configmaps/iot-edge/ because there are no keys under registry/configmaps/iot-edge/.\n`,
   )
 })
 
@@ -177,7 +181,7 @@ it('compare shows the differences under a prefix with the exit codes of diff', a
   const { code, out } = await run('compare /registry/configmaps/iot-edge/ --from 10700')
   expect(code).toBe(1)
   expect(out).toMatch(/^changed +cm\/iot-edge\/looks-like /m)
-  expect(await run('compare /registry/configmaps/iot-edge/ --from 10800')).toEqual({ code: 0, out: '', err: '' })
+  expect(await run('compare /registry/configmaps/iot-edge/ --from 10800')).toEqual({ code: 0, out: '', err: outdated })
 })
 
 it('gives the creation of a workload that never became ready as its suspected cause', async () => {

@@ -8,6 +8,7 @@ import { endpoints } from '@/lib/contract'
 import { exportKeys } from '@/lib/query/changes/export'
 import { rollback } from '@/lib/query/restore/rollback'
 import type { ChangeInput } from '@/lib/store'
+import { liveStatus } from '../../support/history/liveStatus'
 import { runCli } from '../../support/product/runCli'
 import { temporaryFolder, testDatabase } from '../store/testDatabase'
 import { change, timeOf } from '../workloads/testObjects'
@@ -50,8 +51,9 @@ const crdDeleted = [
 ]
 
 async function recorded(changes: readonly ChangeInput[], namespaces: string[] | null = null) {
-  const { reader, append } = await testDatabase()
+  const { reader, append, writer, cluster } = await testDatabase()
   await append(changes)
+  await writer.writeStatusDocument(cluster, liveStatus(timeOf(100)))
   const grant = { role: 'viewer', clusters: null, namespaces } as const
   const scope = { reader: limitedReader(reader, grant), nowMs: timeOf(100), version: 'test' }
   return {

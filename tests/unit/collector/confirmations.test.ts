@@ -1,0 +1,156 @@
+import { expect, it } from 'vitest'
+import { withinNamespaces } from '@/lib/access/limitedStatus'
+import { WatchProgress } from '@/lib/apiserver/watchProgress'
+import { Confirmations } from '@/lib/collector/confirmations'
+import { knownUntilMs } from '@/lib/contract'
+import { timeOf } from '@/lib/core/time/instant'
+import { freshnessOf } from '@/lib/query/common/freshness'
+import { FakeClock } from '../../support/fakes/fakeClock'
+import { liveStatus } from '../../support/history/liveStatus'
+
+/** From the collector's evidence, through the status document, to the server's answer. */
+
+const nightMs = 8 * 3_600_000
+
+function collector() {
+  const clock = new FakeClock()
+  const create = (stored = {}) => new Confirmations(clock.nowMs, () => 30_000, stored)
+  const self = {
+    clock,
+    startMs: clock.nowMs(),
+    confirmations: create(),
+    restart(stored = self.confirmations.toStored()) {
+      self.confirmations = create(stored)
+    },
+    row: (fields = {}) => ({
+      epochs: [],
+      gaps: [],
+      snapshot: liveStatus(clock.nowMs(), { ...self.confirmations.toStored(fields.unreadable), ...fields }),
+    }),
+    answer: (fields = {}, logs = []) => freshnessOf(self.row(fields), clock.nowMs(), logs),
+    poll: (headRevision: bigint | null, storedRevision: bigint, atMs = clock.nowMs()) =>
+      self.confirmations.notePoll({ state: 'live', headRevision, storedRevision }, atMs),
+    report(caughtUp: Record<string, boolean>, stalled = new Map(), readMs = clock.nowMs()) {
+      const watches = Object.entries(caughtUp).map(([name, hasCaughtUp]) => ({ name, path: name, hasCaughtUp }))
+      self.confirmations.noteWatches({ atMs: clock.nowMs(), watches }, stalled, readMs)
+    },
+    forbidden: (...names: string[]) => ({
+      unreadable: names.map((resource) => ({ resource, reason: 'forbidden', since: timeOf(clock.nowMs()) })),
+    }),
+  }
+  return self
+}
+
+it('keeps the time of the evening until a head revision of the morning is stored', () => {
+  const { clock, startMs, confirmations, row, answer, poll } = collector()
+  poll(10n, 10n)
+  expect(answer()).toEqual({})
+  const evening = row()
+  clock.skipTime(nightMs)
+  expect(freshnessOf(evening, clock.nowMs()).keys).toEqual({ asOf: timeOf(startMs), reason: 'not-recording' })
+  for (const step of [
+    () => poll(10n, 10n, startMs),
+    () => confirmations.noteChange(clock.nowMs()),
+    () => poll(null, 11n),
+    () => poll(500n, 499n),
+  ]) {
+    step()
+    expect(answer().keys).toEqual({ asOf: timeOf(startMs), reason: 'behind' })
+  }
+  poll(510n, 505n)
+  expect(answer()).toEqual({})
+})
+
+it('confirms each resource by itself after sleep, and none without a read of etcd', () => {
+  const { clock, startMs, answer, report } = collector()
+  report({ leases: true, pods: true })
+  clock.skipTime(nightMs)
+  report({ leases: true, pods: true }, new Map(), startMs)
+  expect(knownUntilMs(answer(), 'keys')).toBe(startMs)
+  report({ leases: true, pods: false })
+  expect(answer()).toEqual({ resources: [{ resource: 'pods', asOf: timeOf(startMs), reason: 'behind' }] })
+  report({ leases: true, pods: true })
+  report({ leases: true, pods: false })
+  expect(answer()).toEqual({})
+})
+
+it('dates a watch on an API server without etcd to the last check that passed', () => {
+  const { clock, startMs, answer, report } = collector()
+  clock.skipTime(40_000)
+  report({ leases: true, pods: true })
+  report({ leases: true, pods: true }, new Map([['pods', startMs]]))
+  expect([knownUntilMs(answer(), 'workloads'), knownUntilMs(answer(), 'keys')]).toEqual([startMs, null])
+})
+
+it('marks a resource that became forbidden until it is read again, but not one that always was', () => {
+  const { clock, startMs, answer, report, forbidden, restart } = collector()
+  report({ leases: true, pods: true })
+  const expected = [{ resource: 'pods', asOf: timeOf(startMs), reason: 'unreadable' }]
+  expect(answer(forbidden('pods', 'secrets')).resources).toEqual(expected)
+  clock.skipTime(nightMs)
+  restart()
+  expect(answer().resources).toEqual(expected)
+  report({ leases: true, pods: false })
+  expect(answer(forbidden('pods', 'secrets'))).toEqual({ resources: expected })
+  report({ leases: true, pods: true })
+  expect(answer(forbidden('secrets'))).toEqual({})
+})
+
+it('continues the status document of release 1.3', () => {
+  const { clock, startMs, answer, report, forbidden, restart } = collector()
+  const stored = forbidden('pods')
+  clock.skipTime(nightMs)
+  restart({ ...stored, lastSeen: [{ epoch: 1, at: timeOf(clock.nowMs()), revision: '9' }] })
+  report({ leases: true, pods: false })
+  expect(knownUntilMs(answer(forbidden('pods')), 'workloads')).toBe(startMs)
+})
+
+it('names no other namespace to a limited viewer', () => {
+  const { clock, report, row } = collector()
+  report({ leases: true, 'shop/pods': false, 'bank/pods': false })
+  clock.skipTime(nightMs)
+  expect(freshnessOf(withinNamespaces(row(), ['shop']), clock.nowMs()).resources).toMatchObject([
+    { resource: 'shop/pods' },
+  ])
+})
+
+it('answers separately for members, metrics and logs', () => {
+  const { clock, startMs, confirmations, answer, poll } = collector()
+  for (const part of ['keys', 'members', 'metrics']) confirmations.confirm(part, startMs)
+  clock.skipTime(nightMs)
+  const unobserved = { asOf: timeOf(startMs), reason: 'not-observed' }
+  const silent = { type: 'pod', error: null, lastLineMs: startMs, updatedMs: clock.nowMs() }
+  const withLogs = (...sources: object[]) => answer({ readsLog: true }, sources)
+  expect(withLogs(silent)).toMatchObject({ members: unobserved, metrics: unobserved, logs: unobserved })
+  poll(1n, 1n)
+  confirmations.confirm('members', clock.nowMs())
+  const replaced = { ...silent, updatedMs: startMs }
+  expect(withLogs(silent, replaced)).toEqual({ metrics: unobserved })
+  expect(withLogs(replaced).logs).toEqual(unobserved)
+  expect(withLogs(silent, { ...silent, error: 'Permission denied' }).logs).toEqual(unobserved)
+})
+
+it.each([
+  ['deployments.apps', { resources: ['deployments'] }, true],
+  ['shop/pods', { resources: ['pods'], namespace: 'shop' }, true],
+  ['shop/pods', { resources: ['pods'], namespace: 'bank' }, false],
+  ['nodes.longhorn.io', 'workloads', false],
+  ['pods.metrics.k8s.io', 'workloads', false],
+  ['rollouts.argoproj.io', 'health', true],
+  ['roles.rbac.authorization.k8s.io', 'health', false],
+])('matches %s with %j: %s', (resource, input, matches) => {
+  const freshness = { resources: [{ resource, asOf: timeOf(5), reason: 'unreadable' }] }
+  expect(knownUntilMs(freshness, input)).toBe(matches ? 5 : null)
+})
+
+it('counts a watch as caught up once its backlog has ended and is delivered', () => {
+  const progress = new WatchProgress(1_000)
+  progress.setOpen('pods', true, 0)
+  expect(progress.hasCaughtUp('pods', 9n, 500)).toBe(false)
+  progress.noteEvent('pods', 9n, true, 900)
+  expect([progress.hasCaughtUp('pods', 9n, 1_500), progress.hasCaughtUp('pods', 8n, 2_000)]).toEqual([false, false])
+  progress.noteEvent('pods', 10n, false, 2_000)
+  expect(progress.hasCaughtUp('pods', 9n, 2_000)).toBe(true)
+  progress.setOpen('pods', false, 2_000)
+  expect(progress.hasCaughtUp('pods', 10n, 9_000)).toBe(false)
+})
