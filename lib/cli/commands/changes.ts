@@ -3,10 +3,10 @@ import { badRequest } from '../../core/errors'
 import { parseInstant, timeOf } from '../../core/time/instant'
 import { authorOrManager } from '../../format/author'
 import { changeTone, timeColumn } from '../changeColumns'
-import { clusterOption } from '../chosenCluster'
+import { chosenCluster, clusterOption } from '../chosenCluster'
 import { followChanges, requestFeed } from '../followChanges'
 import { formatObject } from '../objectKey'
-import { clusterWithWarning } from '../outdated'
+import { warn, warningsAt, warningsOfClusters } from '../outdated'
 import { allPages, firstItems, limitOption } from '../pages'
 import { queryCommand } from '../queryCommand'
 import type { Parameters, Source } from '../source/source'
@@ -110,9 +110,10 @@ export const changes = queryCommand(
       await print(items.reverse())
       if (items.length === 0) terminal.note(noChangesNote)
       if (nextCursor !== null) terminal.note(olderChangesNote)
+      warn(terminal, await warningsOfClusters(source, undefined, ['objects']))
       return
     }
-    const cluster = await clusterWithWarning(source, values.cluster, terminal, ['objects'])
+    const cluster = await chosenCluster(source, values.cluster)
     const requestPage = (page: Partial<Parameters<'changes'>>) =>
       source.request('changes', { ...filter, ...range, ...page, cluster: cluster.name }).then(noteLimit)
     const selectsAuthors = values.people || (user ?? values.author) !== undefined
@@ -143,6 +144,7 @@ export const changes = queryCommand(
       if (nextCursor !== null && !follow) terminal.note(olderChangesNote)
     }
     if (isEmpty && !follow) terminal.note(noChangesNote)
+    warn(terminal, warningsAt(cluster, ['objects']))
     if (first === null) return
     for await (const items of followChanges(source, followed, first, abort.signal))
       await print(items.filter((item) => !listed.has(idOf(item))))

@@ -29,7 +29,7 @@ export type FreshnessInput =
   | 'logs'
   | { readonly resources: readonly string[]; readonly namespace?: string | null | undefined }
 
-export const workloadResources: readonly string[] = [
+const workloadResources: readonly string[] = [
   'deployments.apps',
   'statefulsets.apps',
   'daemonsets.apps',
