@@ -1,5 +1,5 @@
 import type { Backfill, CollectorState } from '../contract'
-import { errorMessage } from '../core/errors'
+import { AppError, errorMessage } from '../core/errors'
 import type { WatchItem } from '../etcd'
 import type { DurableProgress } from './recording/recorder'
 import type { RenewalTracker } from './recording/renewalTracker'
@@ -78,11 +78,13 @@ export function createCollectorStatus(
   /** The head revisions that are not yet stored, oldest first, and when each was first seen. */
   let unstored: { readonly head: bigint; readonly seenMs: number }[] = []
   let connected = false
+  /** The database rejected a write. An open watch does not show that it accepts them again. */
+  let isUnwritable = false
   let backfill = initialBackfill
   let recent: { atMs: number; changes: number }[] = []
 
   const enter = (next: CollectorState) => {
-    if (next === state || (evidence?.doubt && (next === 'live' || next === 'backfilling'))) return
+    if (next === state || ((isUnwritable || evidence?.doubt) && (next === 'live' || next === 'backfilling'))) return
     state = next
     backfill = initialBackfill
     sinceMs = nowMs()
@@ -105,6 +107,7 @@ export function createCollectorStatus(
   return {
     failed(cause) {
       error = errorMessage(cause)
+      isUnwritable = cause instanceof AppError && cause.code === 'STORE_UNWRITABLE'
       connected = false
       enter('reconnecting')
     },
@@ -114,9 +117,11 @@ export function createCollectorStatus(
       epoch = reachedEpoch
       stored = storedRevision
       headAtContact = headRevision
+      if (storedRevision >= headRevision) isUnwritable = false
       backfill = initialBackfill
     },
     resyncing(keys) {
+      isUnwritable = false
       error = null
       enter('backfilling')
       backfill = { ...backfill, keys }
@@ -128,7 +133,7 @@ export function createCollectorStatus(
       endpoint = item.endpoint
       connected = item.state === 'open'
       if (item.state === 'open') {
-        error = null
+        if (!isUnwritable) error = null
         if (state === 'reconnecting') enter(isNear(headAtContact) ? 'live' : 'backfilling')
       } else if (item.state === 'lost') {
         error = item.error === null ? 'The watch was closed' : errorMessage(item.error)
@@ -136,6 +141,8 @@ export function createCollectorStatus(
       }
     },
     durable(progress) {
+      if (isUnwritable) error = null
+      isUnwritable = false
       stored = progress.through
       lastLagMs = Math.max(0, progress.lagMs)
       const now = nowMs()

@@ -108,15 +108,6 @@ async function expectOutdated(cluster: string, cause: RegExp, hasServer = true):
     .getByRole('main')
     .getByText(/^As of /)
     .waitFor()
-  if (/permitted/.test(cause.source))
-    for (const [width, colorScheme] of [
-      [1300, 'light'],
-      [420, 'dark'],
-    ]) {
-      await page.setViewportSize({ width, height: 600 })
-      await page.emulateMedia({ colorScheme })
-      await page.screenshot({ path: `/tmp/fresh-${width}.png` })
-    } // SHOT
   await page.close()
 }
 
@@ -142,7 +133,7 @@ beforeAll(async () => {
   await copy()
   await setImage('web:2')
   await copy()
-  for (const { name } of clusters) await expect.poll(() => recorded(name)).toContain('web:2')
+  for (const { name } of clusters) await until('the edit', async () => (await recorded(name)).includes('web:2'))
 
   const [near, far] = InMemoryTransport.createLinkedPair()
   const { signal } = new AbortController()

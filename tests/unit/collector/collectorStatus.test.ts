@@ -95,3 +95,16 @@ describe('collector status', () => {
     ])
   })
 })
+
+it('keeps the error of a full database until a write succeeds', () => {
+  const status = createCollectorStatus(
+    () => 0,
+    () => undefined,
+  )
+  status.failed(new AppError('STORE_UNWRITABLE', 'The disk is full.'))
+  status.reached(10n, 90n)
+  status.connection({ kind: 'connection', state: 'open', endpoint: 'etcd', error: null, etcdClusterId: null })
+  expect(status.view(90n)).toMatchObject({ state: 'reconnecting', error: 'The disk is full.' })
+  status.durable({ through: 90n, changes: 80, lagMs: 0, catchingUp: false })
+  expect(status.view(90n)).toMatchObject({ state: 'live', error: null })
+})
