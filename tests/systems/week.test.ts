@@ -151,7 +151,8 @@ it('lives through a week on a laptop', { timeout: 1_200_000 }, async () => {
     await skipUntil(() => rulesSent('firing', audited), changeRules)
     await skipUntil(() => rulesSent('firing', lasting), faultRules)
     if (day > 1) await skipUntil(() => rulesSent('resolved', repaired), faultRules)
-    await skipUntil(() => rulesSent('firing', stillFiring, from), faultRules)
+    const isRepeated = () => sent(from).some((one) => one.labels.name === stillFiring && !one.annotations.as_of)
+    await skipUntil(isRepeated, true)
 
     const { gaps } = await cluster()
     const isTrue = ({ status, labels: { alertname, name }, annotations, startsAt }) => {

@@ -155,6 +155,7 @@ export function openClusterView(
         memo: new Map<string, readonly Measured[]>(),
         series: (metric) => samples.of(metric),
         changes: (where, by, windowMs, countsLate) => tallyOf(changesId(where, by, windowMs, countsLate)).at(nowMs),
+        lastPause: () => pauses.latest,
         freshness: async () => (aheadMs > 0 ? null : freshness.at(await readRow(cluster.name), nowMs)),
         state(state, windowMs, countsLate) {
           const source = stateTable[state]

@@ -26,6 +26,8 @@ export interface HoldContext {
 
 export function holdsOf({ inputs, metrics }: RuleInputs, { view, freshness, pausedMs }: HoldContext): HoldOf {
   const { nowMs } = view
+  const waitMs = settleMs + (inputs.some(({ isCached }) => isCached) ? minuteMs : 0)
+  const pause = inputs.some(({ isAge }) => isAge) ? view.lastPause?.() : undefined
   const hasSampleAfter = (ms: number) =>
     metrics.some((metric) => view.series(metric).some(({ rows }) => (rows.at(-1)?.atMs ?? 0) > ms))
 
@@ -40,7 +42,7 @@ export function holdsOf({ inputs, metrics }: RuleInputs, { view, freshness, paus
   function isSettling({ asOfMs, outdatedMs }: Hold, isTrue: boolean): boolean {
     if (outdatedMs - asOfMs <= shortPauseMs) return false
     const awaitsSample = !isTrue && inputs.some(({ kind }) => kind === 'samples') && !hasSampleAfter(outdatedMs)
-    return nowMs - outdatedMs < (awaitsSample ? lookbackMs : settleMs)
+    return nowMs - outdatedMs < (awaitsSample ? lookbackMs : waitMs)
   }
 
   return (labels, alert, next) => {
@@ -49,7 +51,9 @@ export function holdsOf({ inputs, metrics }: RuleInputs, { view, freshness, paus
     const times = holding.flatMap((input) => outdatedSince(input, labels, alert) ?? [])
     if (alert !== undefined && pausedMs !== null) times.push(pausedMs)
     if (times.length > 0) return { asOfMs: alert?.hold?.asOfMs ?? Math.min(...times), outdatedMs: nowMs }
-    return alert?.hold !== undefined && isSettling(alert.hold, next !== null) ? alert.hold : null
+    // A problem that was about to alert before a pause has no alert yet, but must settle too.
+    const hold = alert === undefined ? pause && { asOfMs: pause.fromMs, outdatedMs: pause.toMs } : alert.hold
+    return hold !== undefined && isSettling(hold, next !== null) ? hold : null
   }
 }
 

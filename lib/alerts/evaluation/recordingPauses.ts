@@ -62,6 +62,11 @@ export class RecordingPauses {
     return pausedMs === 0 ? measured : { ...measured, value: (lengthOf(age) - pausedMs) / 1000 }
   }
 
+  /** The last known pause of the whole recording. */
+  get latest(): TimeSpan | undefined {
+    return this.#pauses.findLast(({ parts }) => parts === everything)
+  }
+
   async #load(afterMs: number, toMs: number): Promise<void> {
     const found = await this.reader.samples(this.cluster, { metrics: pauseMetrics, afterMs, toMs })
     // A problem from before the recording began keeps the age that its object states.

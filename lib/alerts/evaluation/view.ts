@@ -1,5 +1,6 @@
 import type { AlertStateName, ChangeSelector, Freshness, StreamTopic } from '../../contract'
 import { firstIndex } from '../../core/firstIndex'
+import type { TimeSpan } from '../../core/time/timeSpan'
 import type { StoredSample } from '../../store'
 import type { Bookmarks } from './bookmarks'
 import type { Dependencies } from './dependencies'
@@ -19,6 +20,8 @@ export interface MetricView {
   state(state: AlertStateName, windowMs: number, countsLate?: boolean): readonly Measured[]
   /** Until when the cluster is known. Only a live view has it, and it can cost a read. */
   freshness?(): Promise<Freshness | null>
+  /** The last pause of the recording, if a problem is older than that. */
+  lastPause?(): TimeSpan | undefined
   /** The cluster as PromQL sees it. */
   readonly target: TargetLabels
   /** Caches the results of expressions without operands (leaves), so that all rules of this evaluation share them. */

@@ -105,6 +105,7 @@ export class Planner {
     // When an incident starts, the alerts that wait for it go into its first message.
     const hasIncident = transitions.some(({ kind, alert }) => kind === 'firing' && alert.rule === incidentRule)
     await this.#addDue(touched, hasIncident ? nowMs + incidentCheckMs : nowMs)
+    for (const group of touched.values()) await this.#refresh(group, (alert) => isOutdatedCopy(alert, nowMs))
     const incidents = incidentAlertsAt(reader, this.#silencing, nowMs, this.#options.readIncidents)
     for (const group of touched.values()) await this.#applyIncidents(touched, group, incidents, nowMs)
     for (const group of touched.values())
@@ -198,11 +199,14 @@ export class Planner {
     for (const row of await this.#options.writer.dueGroups(this.#channelIds(), nowMs)) {
       const route = this.#routes.find(({ channel }) => channel.id === row.channelId)
       if (route === undefined) continue
-      const group = this.#touch(touched, route, row)
-      for (const { alert } of group.document.members) {
-        const now = await this.#options.reader.alert(alert.id)
-        if (now !== null) merge(group, notifiedAlertOf(now), now.supersededBy)
-      }
+      await this.#refresh(this.#touch(touched, route, row), () => true)
+    }
+  }
+
+  async #refresh(group: TouchedGroup, isWanted: (alert: GroupMember['alert']) => boolean): Promise<void> {
+    for (const { alert } of group.document.members) {
+      const now = isWanted(alert) ? await this.#options.reader.alert(alert.id) : null
+      if (now !== null) merge(group, notifiedAlertOf(now), now.supersededBy)
     }
   }
 
@@ -329,6 +333,12 @@ export class Planner {
     if (!isQuiet(channel.quietHours, alert.severity, nowMs)) return null
     return { by: 'quiet hours', untilMs: (Math.floor(nowMs / quietStepMs) + 1) * quietStepMs }
   }
+}
+
+/** A message also lists the other alerts of its group, whose holds begin and end without a transition. */
+function isOutdatedCopy(alert: GroupMember['alert'], nowMs: number): boolean {
+  const isOld = nowMs - (alert.evaluatedMs ?? nowMs) > pausedAfterMs
+  return alert.firing && !isChangeEvent(alert) && (isOld || alert.asOfMs !== undefined)
 }
 
 /** Adds or updates a group member. An ended alert stays ended, so that a late transition cannot revive it. */

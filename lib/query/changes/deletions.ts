@@ -25,6 +25,8 @@ type Reader = Pick<StoreReader, 'changes' | 'cluster' | 'revisionAt' | 'terminat
 
 interface CacheEntry {
   readonly atMs: number
+  /** The time of the newest stored change at each of the last refreshes. A catch-up can span several of them. */
+  readonly storedMs: readonly number[]
   readonly found: ReadonlyMap<string, DeletionRequest>
   readonly pods: readonly DeletionRequest[]
 }
@@ -33,6 +35,7 @@ interface CacheEntry {
 const cacheTtlMs = 60_000
 /** Each refresh rereads this period, because backfilled changes arrive late with their original times. */
 const overlapMs = 3_600_000
+const catchUpRefreshes = 5
 const cache = perReader(() => new Map<number, CacheEntry>())
 
 /**
@@ -49,7 +52,9 @@ export async function deletionRequests(
   const cached = last !== undefined && toMs >= last.atMs ? last : null
   if (cached !== null && toMs - cached.atMs < cacheTtlMs) return [...cached.found.values(), ...cached.pods]
   const found = new Map(cached?.found)
-  const since = cached === null ? {} : { fromMs: cached.atMs - overlapMs }
+  const newest = (await reader.cluster(cluster.name))?.epochs.at(-1)
+  const storedMs = [Math.min(toMs, newest?.lastMs ?? toMs), ...(cached?.storedMs ?? [])].slice(0, catchUpRefreshes)
+  const since = cached === null ? {} : { fromMs: Math.min(...cached.storedMs) - overlapMs }
   for (let after: { epoch: number; revision: bigint; ordinal: number } | null = null; ; ) {
     const filter = { text: deletionRequested, significances, notResources: ['pods'], toMs, ...since }
     const rows: ChangeRow[] = await reader.changes(cluster, filter, { order: 'asc', limit: batchSize, after })
@@ -70,8 +75,8 @@ export async function deletionRequests(
     const [gone] = await reader.changes(cluster, filter, { order: 'asc', limit: 1, after: null })
     found.set(id, { row, goneMs: gone?.atMs ?? null })
   }
-  const pods = await stuckPods(reader, cluster, toMs)
-  if (last === undefined || cached !== null) readerCache.set(cluster.id, { atMs: toMs, found, pods })
+  const pods = await stuckPods(reader, cluster, newest?.epoch, toMs)
+  if (last === undefined || cached !== null) readerCache.set(cluster.id, { atMs: toMs, storedMs, found, pods })
   return [...found.values(), ...pods]
 }
 
@@ -80,9 +85,12 @@ const significances = ['spec', 'metadata', 'status'] as const
 const overdueMs = 60_000
 
 /** Returns the terminating Pods that still exist after their grace period. */
-async function stuckPods(reader: Reader, cluster: ClusterRef, toMs: number): Promise<DeletionRequest[]> {
-  const row = await reader.cluster(cluster.name)
-  const epoch = row?.epochs.at(-1)?.epoch
+async function stuckPods(
+  reader: Reader,
+  cluster: ClusterRef,
+  epoch: number | undefined,
+  toMs: number,
+): Promise<DeletionRequest[]> {
   const revision = epoch === undefined ? null : await reader.revisionAt(cluster, epoch, toMs)
   if (epoch === undefined || revision === null) return []
   const found: DeletionRequest[] = []

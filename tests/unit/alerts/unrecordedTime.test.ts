@@ -42,6 +42,7 @@ async function live(name: string, history: FakeHistory, statusAt = overnight, { 
     if (status === null) continue
     history.record.clusters[0] = { ...row, snapshot: { atMs: nowMs, document: { ...liveStatus, ...status } } }
     while (status !== cutOff && changes[0]?.atMs <= nowMs) history.record.rows.push(changes.shift())
+    row.epochs[0].lastMs = history.record.rows.at(-1)?.atMs ?? start
     if (engine === null) {
       view = openClusterView({ ...reader, troubledLanes }, cluster)
       view.bookmarks.restore(bookmarks)
@@ -99,6 +100,19 @@ describe.each([false, true])('after a night, with restarts: %s', (restarts) => {
     for (const at of [40, 60, 80]) history.record.rows.push(changeRow('dns', at, { ...object, atMs: atMinute(at) }))
     const thresholds = [{ severity: 'info', value, forMs: 0 }]
     expect(await night('ConfigurationChanged', history, { thresholds })).toEqual(expected)
+  })
+
+  it.each([
+    ['reports a deletion that began to hang in the night', 40, null, ['firing 145']],
+    ['does not report a deletion that was about to alert, and ended in the night', 15.25, 40, []],
+  ])('%s', async (_, requestedAt, goneAt, expected) => {
+    const history = empty()
+    const object = { resource: 'configmaps', namespace: 'shop', name: 'crate', significance: 'metadata' }
+    const { rows } = history.record
+    rows.push(changeRow('crate', 10, { ...object, summary: 'deletion requested', atMs: atMinute(requestedAt) }))
+    if (goneAt !== null) rows.push(changeRow('crate', 11, { ...object, op: 'delete', atMs: atMinute(goneAt) }))
+    const thresholds = [{ severity: 'warning', value: 900, forMs: 0 }]
+    expect(await night('DeletionHangs', history, { thresholds })).toEqual(expected)
   })
 
   it('reports its own blindness', async () => {

@@ -14,6 +14,8 @@ export interface RuleInput {
   readonly of: (labels: Labels) => FreshnessInput
   /** Set if the value is the seconds for which a problem has lasted. Only recorded time counts. */
   readonly isAge?: true
+  /** Set if the state comes from a search whose result is reused for up to a minute. */
+  readonly isCached?: true
 }
 
 export const keysInput: RuleInput = { kind: 'objects', of: () => 'keys' }
@@ -27,6 +29,7 @@ const objects = (...resources: string[]): RuleInput => ({
   of: ({ resource, namespace }) => ({ resources: resource ? [resource, ...resources] : resources, namespace }),
 })
 const age = (input: RuleInput): RuleInput => ({ ...input, isAge: true })
+const cachedAge = (input: RuleInput): RuleInput => ({ ...age(input), isCached: true })
 
 /** Null for a state that is known without the cluster, or that describes the recording itself. */
 export const stateInputs: Readonly<Record<AlertStateName, RuleInput | null>> = {
@@ -62,18 +65,18 @@ export const stateInputs: Readonly<Record<AlertStateName, RuleInput | null>> = {
   'source-reachable': null,
   'workload-unconverged-seconds': age(objects()),
   'rollout-failed': objects(),
-  'deletion-hangs-seconds': age(objects()),
+  'deletion-hangs-seconds': cachedAge(objects()),
   'writers-fight': findingsInput,
   'node-not-ready': objects('nodes'),
-  'problem-service-seconds': age(objects('services', 'endpointslices')),
-  'problem-webhook-seconds': age(objects('services', 'endpointslices')),
-  'problem-drain-seconds': age(objects('nodes', 'pods', 'poddisruptionbudgets')),
-  'problem-release-seconds': age(objects('secrets')),
-  'problem-runaway-seconds': age(objects()),
-  'problem-route-seconds': age(objects('services')),
-  'problem-autoscaler-seconds': age(objects('horizontalpodautoscalers')),
-  'problem-volume-seconds': age(objects('persistentvolumeclaims')),
-  'problem-client-seconds': age(objects('roles', 'rolebindings', 'clusterroles', 'clusterrolebindings')),
+  'problem-service-seconds': cachedAge(objects('services', 'endpointslices')),
+  'problem-webhook-seconds': cachedAge(objects('services', 'endpointslices')),
+  'problem-drain-seconds': cachedAge(objects('nodes', 'pods', 'poddisruptionbudgets')),
+  'problem-release-seconds': cachedAge(objects('secrets')),
+  'problem-runaway-seconds': cachedAge(objects()),
+  'problem-route-seconds': cachedAge(objects('services')),
+  'problem-autoscaler-seconds': cachedAge(objects('horizontalpodautoscalers')),
+  'problem-volume-seconds': cachedAge(objects('persistentvolumeclaims')),
+  'problem-client-seconds': cachedAge(objects('roles', 'rolebindings', 'clusterroles', 'clusterrolebindings')),
   'secret-age-days': objects('secrets'),
   'outside-writes': findingsInput,
   'rbac-widened': findingsInput,
