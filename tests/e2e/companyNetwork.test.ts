@@ -59,8 +59,9 @@ beforeAll(async () => {
     // grpc-js reads only the lower-case names, so these also test that etcd connections bypass the proxy.
     https_proxy: proxy.url,
     http_proxy: proxy.url,
+    // The manual's example of single sign-on trusts no proxy, so the scheme must come from this URL.
     ETCDSCOPE_EXTERNAL_URL: base,
-    ETCDSCOPE_TRUSTED_PROXIES: '127.0.0.1',
+    ...(isLongRun && { ETCDSCOPE_TRUSTED_PROXIES: '127.0.0.1' }),
     ETCDSCOPE_ALLOW_PRIVATE_TARGETS: '1',
     ETCDSCOPE_OIDC_ISSUER: provider.issuer,
     ETCDSCOPE_OIDC_CLIENT_ID: provider.clientId,

@@ -10,12 +10,14 @@ interface NginxOptions {
   readonly upstreamPort: number
   readonly basePath: string
   readonly certificates: Certificates
+  /** Further directives for the `location` block. */
+  readonly directives?: string
 }
 
 /** Starts nginx with TLS and the `location` block from docs/operations/network.md. Only its path and port differ. */
-export function startNginx({ folder, port, upstreamPort, basePath, certificates }: NginxOptions) {
+export function startNginx({ folder, port, upstreamPort, basePath, certificates, directives = '' }: NginxOptions) {
   const manual = readFileSync(path.resolve(import.meta.dirname, '../../../docs/operations/network.md'), 'utf8')
-  const block = /^location \/ (\{[^}]+\})/m.exec(manual)?.[1]
+  const block = /^location \/ \{([^}]+)\}/m.exec(manual)?.[1]
   if (block === undefined) throw new Error('The manual has no nginx configuration.')
   const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) => `${name}_temp_path ${name};`)
   const config = path.join(folder, 'nginx.conf')
@@ -32,7 +34,10 @@ export function startNginx({ folder, port, upstreamPort, basePath, certificates 
         listen 127.0.0.1:${port} ssl;
         ssl_certificate ${certificates.serverCertFile};
         ssl_certificate_key ${certificates.serverKeyFile};
-        location ${basePath}/ ${block.replace(':4380', `:${upstreamPort}`)}
+        location ${basePath}/ {
+          ${block.replace(':4380', `:${upstreamPort}`)}
+          ${directives}
+        }
       }
     }`,
   )

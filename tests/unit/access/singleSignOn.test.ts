@@ -178,6 +178,8 @@ describe('Entra ID', () => {
     const { signIn } = await setUp(shape, {}, '[{ domain: example.com, role: editor }]')
     expect(await signIn({ email: 'ada@example.com', preferred_username: 'ada@example.com' })).toBe(denied)
     expect(await signIn({ email: 'ada@example.com', xms_edov: true })).toBe('editor')
+    expect(await signIn({ email: 'ada@example.com', xms_edov: '1' })).toBe('editor')
+    expect(await signIn({ email: 'ada@example.com', xms_edov: '0' })).toBe(denied)
   })
 })
 

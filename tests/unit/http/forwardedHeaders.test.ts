@@ -2,10 +2,12 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { describe, expect, it } from 'vitest'
 import { createForwardedHeaders } from '@/lib/http/forwardedHeaders'
 
+const externalUrls = ['https://tls.example', 'https://localhost:8443/a', 'http://both.example', 'https://both.example']
+
 /** Returns the normalized headers of a request from `peer`. */
 function normalized(peer: string, sent: IncomingHttpHeaders, trusted = ['10.0.0.0/8', '::1']): IncomingHttpHeaders {
   const headers = { host: 'etcdscope:4380', ...sent }
-  createForwardedHeaders({ trustedProxies: trusted, identityHeaders: ['Remote-User'] })({
+  createForwardedHeaders({ trustedProxies: trusted, externalUrls, identityHeaders: ['Remote-User'] })({
     headers,
     socket: { remoteAddress: peer },
   } as unknown as IncomingMessage)
@@ -39,6 +41,28 @@ describe('createForwardedHeaders', () => {
     const plain = { host: 'etcdscope:4380', 'x-forwarded-host': 'etcdscope:4380', 'x-forwarded-proto': 'http' }
     expect(normalized('192.0.2.1', forwardedHeaders)).toEqual({ ...plain, 'x-forwarded-for': '192.0.2.1' })
     expect(normalized('127.0.0.1', forwardedHeaders, [])).toEqual({ ...plain, 'x-forwarded-for': '127.0.0.1' })
+  })
+
+  it.each([
+    ['tls.example', 'https', 'tls.example'],
+    ['TLS.example:443', 'https', 'tls.example'],
+    ['localhost:8443', 'https', 'localhost:8443'],
+    ['localhost:4380', 'http', 'localhost:4380'],
+    ['tls.example:4380', 'http', 'tls.example:4380'],
+    ['both.example', 'http', 'both.example'],
+  ])('gives Host %s the scheme %s, and trusts nothing else', (sent, scheme, host) => {
+    expect(normalized('192.0.2.1', { ...forwardedHeaders, host: sent })).toEqual({
+      host,
+      'x-forwarded-host': host,
+      'x-forwarded-proto': scheme,
+      'x-forwarded-for': '192.0.2.1',
+    })
+  })
+
+  it('takes the scheme from the external URL if TLS ends before the trusted proxy', () => {
+    const sent = { 'x-forwarded-host': 'tls.example', 'x-forwarded-proto': 'http' }
+    expect(normalized('10.2.3.4', sent)['x-forwarded-proto']).toBe('https')
+    expect(normalized('192.0.2.1', sent)['x-forwarded-proto']).toBe('http')
   })
 
   it('reports only the first untrusted proxy', () => {

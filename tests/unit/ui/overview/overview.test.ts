@@ -6,6 +6,7 @@ import { findScreen } from '@/app/_screens/screenPaths'
 import { keyspaceProgress } from '@/app/_ui/frame/keyspaceProgress'
 import { navSections, sectionOfScreen, sectionPath } from '@/app/_ui/frame/navSections'
 import { recordingStatus } from '@/app/_ui/frame/recordingStatus'
+import { unhealthyMembers } from '@/app/_ui/frame/unhealthyMembers'
 import type { Change, Cluster, LeaderChange, Severity } from '@/lib/contract'
 import { quorumOf } from '@/lib/contract/clusters/quorum'
 import { clusterHealth } from '@/lib/format/clusterHealth'
@@ -480,4 +481,13 @@ describe('application layout', () => {
   ])('shows the recording status for %s', (_, clusters, chosen, title, detail) => {
     expect(recordingStatus(clusters, chosen)).toMatchObject({ title, detail })
   })
+})
+
+it('counts a member as unhealthy in the sidebar only if that was observed', () => {
+  const oneDown = { ...cluster().quorum, voters: 3, healthy: 2, responding: 2, unknown: 0 }
+  const countOf = (more: Partial<Cluster>) => unhealthyMembers([cluster(more)]).count
+  expect(countOf({ quorum: oneDown })).toBe(1)
+  expect(countOf({ quorum: { ...oneDown, unknown: 1 } })).toBe(0)
+  expect(countOf({ quorum: { ...oneDown, healthy: 0, responding: 0 } })).toBe(0)
+  expect(countOf({ quorum: oneDown, state: 'stopped' })).toBe(0)
 })
