@@ -16,6 +16,7 @@ import { recordingStatus } from './recordingStatus'
 import { SessionMenu } from './SessionMenu'
 import { AlertCount, AllWorkloadsCount, IncidentCount, MemberCount, WorkloadCount } from './SidebarCounts'
 import { ThemeToggle } from './ThemeToggle'
+import { useScreenHasLoaded } from './useScreenHasLoaded'
 
 /** The contents of the sidebar. Below 640 px, they are shown in a drawer. */
 export function Sidebar({
@@ -33,6 +34,7 @@ export function Sidebar({
   // If no cluster is selected and only one exists, links go to that one. If several exist, a menu offers them.
   const target = cluster ?? (clusters?.length === 1 ? (clusters[0] ?? null) : null)
   const hasKubernetes = useHasKubernetes(target)
+  const showsCounts = useScreenHasLoaded()
   const isManaged = useIsManaged(target)
   return (
     <>
@@ -43,11 +45,12 @@ export function Sidebar({
             <>
               <Icon name={one.icon} />
               <span>{one.title}</span>
-              {one.id === 'workloads' &&
+              {showsCounts &&
+                one.id === 'workloads' &&
                 (cluster === null ? <AllWorkloadsCount /> : <WorkloadCount cluster={cluster} />)}
               {one.id === 'members' && <MemberCount cluster={target} />}
-              {one.id === 'incidents' && target !== null && <IncidentCount cluster={target} />}
-              {one.id === 'alerts' && <AlertCount cluster={target} />}
+              {showsCounts && one.id === 'incidents' && target !== null && <IncidentCount cluster={target} />}
+              {showsCounts && one.id === 'alerts' && <AlertCount cluster={target} />}
             </>
           )
           if (target === null && one.id !== 'overview') {
