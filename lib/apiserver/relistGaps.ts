@@ -1,4 +1,5 @@
-import { firstListMarker, minorGapMarker } from '../contract/history/gaps'
+import type { GapKind } from '../contract/history/kindIds'
+import { groupBy } from '../core/groupBy'
 import { minBigInt } from '../core/int64'
 import { namespacedPrefix } from './apiEvent'
 import type { ObjectStream } from './objectStream'
@@ -27,19 +28,21 @@ export function gapsOf(losses: readonly Loss[], pinned: bigint): Gap[] {
   // A creation and a deletion need two revisions.
   const minor = losses.filter(({ isMinor, fromRevision }) => isMinor && fromRevision < pinned)
   const others = losses.filter(({ isMinor }) => !isMinor)
-  const gaps = [...new Set(others.map((loss) => reasonOf(loss, '')))].flatMap((reason) =>
-    sharingGaps(others.filter((loss) => reasonOf(loss, '') === reason)).map((group) =>
-      gapOf(group, pinned, reasonOf(group[0], namesOf(group))),
+  const byCause = groupBy(others, ({ isNew, isGone, unreadable }) => `${isNew} ${isGone} ${unreadable}`)
+  const gaps = [...byCause.values()].flatMap((alike) =>
+    sharingGaps(alike).map((group) =>
+      gapOf(group, pinned, group[0].isNew ? 'first-list' : 'lost', reasonOf(group[0], namesOf(group))),
     ),
   )
   if (minor.length === 0) return gaps
-  const { keyPrefixes, ...gap } = gapOf(minor, pinned, `${namesOf(minor)} had no watch; ${minorGapMarker}`)
+  const reason = `${namesOf(minor)} had no watch; only an object that was both created and deleted in this range can be missing`
+  const { keyPrefixes, ...gap } = gapOf(minor, pinned, 'minor', reason)
   return [...gaps, minor.length > maxMinorPrefixes ? gap : { ...gap, keyPrefixes }]
 }
 
 function reasonOf({ isNew, isGone, unreadable }: Loss, names: string): string {
   const cause = unreadable === null ? '' : ` (${unreadable})`
-  if (isNew) return `${names} ${isGone ? 'went away' : 'was not recorded'} before its ${firstListMarker}${cause}`
+  if (isNew) return `${names} ${isGone ? 'went away' : 'was not recorded'} before its first list${cause}`
   if (isGone) return `${names} went away unseen`
   return unreadable === null
     ? `the apiserver had dropped changes of ${names} before they were read`
@@ -64,9 +67,10 @@ function sharingGaps(losses: readonly Loss[]): [Loss, ...Loss[]][] {
   return groups
 }
 
-function gapOf(losses: readonly Loss[], pinned: bigint, reason: string): Gap {
+function gapOf(losses: readonly Loss[], pinned: bigint, gapKind: GapKind, reason: string): Gap {
   return {
     kind: 'gap',
+    gapKind,
     fromRevision: losses.map(({ fromRevision }) => fromRevision).reduce(minBigInt),
     toRevision: pinned,
     reason,

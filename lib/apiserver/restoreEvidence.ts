@@ -11,10 +11,13 @@ import type { ReadContext } from './readPage'
 export class RestoredError extends AppError {
   /** The reason of the new epoch. */
   readonly reason: string
+  /** The cluster's revision, if it is below the recorded one. */
+  readonly fellTo: bigint | undefined
 
-  constructor(proof: string) {
+  constructor(proof: string, fellTo?: bigint) {
     super('NOT_COVERED', `The cluster was restored: ${proof}.`)
     this.reason = `restored from a backup: ${proof}`
+    this.fellTo = fellTo
   }
 }
 

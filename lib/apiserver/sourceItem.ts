@@ -1,3 +1,4 @@
+import type { GapKind } from '../contract/history/kindIds'
 import type { AppError } from '../core/errors'
 import type { ObjectEvent } from './apiEvent'
 import type { WatchReport } from './watchProgress'
@@ -20,6 +21,7 @@ export type SourceItem =
   /** History is incomplete in this revision range. This item precedes the events of the re-list. */
   | {
       readonly kind: 'gap'
+      readonly gapKind: GapKind
       readonly fromRevision: bigint
       readonly toRevision: bigint
       readonly reason: string

@@ -14,7 +14,10 @@ export function describeDifference(
   return describeNet(subject, before, after, (old, now) => {
     const values = [now, old].filter((value) => value !== null)
     const found = recognize(profiles, { key: subject.key, leaseId: subject.leaseId, values })
-    if (old !== null && now !== null) return describeUpdate(subject.key, old, now, found, subject.leaseId)
+    if (old !== null && now !== null) {
+      const { significance, summary } = describeUpdate(subject.key, old, now, found, subject.leaseId)
+      return { significance, summary }
+    }
     const type = found?.rule.type
     const isEvent = type === 'event' || found?.rule.role !== undefined || (type === undefined && subject.leaseId !== 0n)
     const significance = isEvent ? 'metadata' : type === 'status' || type === 'heartbeat' ? type : 'spec'

@@ -10,7 +10,7 @@ import { type PlainUpdate, parseJson, plainCreateSummary, plainUpdate } from './
 import type { KeyRule, Profile } from './profile'
 import { claimantOf, objectName, type Recognized, recognize, resourceOf } from './recognize'
 
-type Classification = Pick<Described, 'significance' | 'summary'>
+type Classification = Pick<Described, 'significance' | 'summary' | 'marks'>
 
 const significances = { configuration: 'spec', event: 'metadata', status: 'status', heartbeat: 'heartbeat' } as const
 
@@ -46,7 +46,7 @@ export class PlainDescriber {
     const resource = found && resourceOf(found.profile, found.rule)
     const value = values[0] ?? null
     const holder = found?.rule.role === undefined ? null : claimantOf(found, value, leaseId)
-    const { significance, summary } =
+    const { significance, summary, marks } =
       op !== 'update'
         ? this.#createdOrDeleted({ change, op, key, found, holder, isLeased: leaseId !== 0n, redacted })
         : redacted
@@ -60,6 +60,7 @@ export class PlainDescriber {
       manager: null,
       significance,
       summary,
+      marks: marks ?? redacted?.marks,
       value: op === 'delete' || redacted ? null : change.value,
       fingerprint: redacted?.fingerprint ?? null,
       written: redacted?.written ?? null,
@@ -138,15 +139,16 @@ export function describeUpdate(
   after: Uint8Array,
   found: Recognized | null,
   leaseId: bigint,
-): { readonly significance: Significance; readonly summary: string } {
+): Classification & { readonly summary: string } {
   if (before !== null && bufferOf(before).equals(after)) return { significance: 'none', summary: rewrittenSummary }
   const update = plainUpdate(key, before, after, found?.rule.noise)
   const significance = significanceOf(update, found?.rule, leaseId !== 0n)
-  if (significance === 'none') return { significance, summary: `saved without a change: ${update.summary}` }
+  const { marks } = update
+  if (significance === 'none') return { significance, marks, summary: `saved without a change: ${update.summary}` }
   const isHandover = found?.rule.role === 'leader' && before !== null
   const [from, to] = isHandover ? [before, after].map((value) => claimantOf(found, value, leaseId)) : []
   if (from !== to) return { significance: 'metadata', summary: `leader ${from} → ${to}` }
-  return { significance, summary: ruleSummary(found, after) ?? update.summary }
+  return { significance, marks, summary: ruleSummary(found, after) ?? update.summary }
 }
 
 function significanceOf(

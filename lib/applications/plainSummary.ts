@@ -1,5 +1,6 @@
 /** Summarises a change of a non-Kubernetes value in one line, by its JSON paths, its changed lines or its size. */
 
+import type { ChangeMark } from '../contract/history/kindIds'
 import { groupBy } from '../core/groupBy'
 import { changedLines } from '../core/text/changedLines'
 import { bufferOf } from '../kubernetes/decode/decodeObject'
@@ -22,6 +23,7 @@ export interface PlainUpdate {
   /** The differences in fields that are not noise. Null unless both values are JSON or short texts. */
   readonly differences: readonly Difference[] | null
   readonly isNoise: boolean
+  readonly marks: readonly ChangeMark[]
 }
 
 export const isNoisePath = (path: string, noise: readonly string[]): boolean =>
@@ -34,7 +36,7 @@ export function plainUpdate(
   after: Uint8Array,
   noise: readonly string[] = [],
 ): PlainUpdate {
-  const opaque = (summary: string) => ({ summary, differences: null, isNoise: false })
+  const opaque = (summary: string) => ({ summary, differences: null, isNoise: false, marks: textMarks(before, after) })
   if (before === null) return opaque(`changed, ${sizeText(after.length)}; the value before is not known`)
   return (
     jsonUpdate(name, before, after, noise) ??
@@ -64,8 +66,9 @@ function jsonUpdate(name: string, before: Uint8Array, after: Uint8Array, noise: 
     const shown = arrowAt(`${name} ${path}`, { ...difference, before: difference.before ?? undefined })
     return shown === null ? `${path} changed` : `${path} ${shown}`
   })
-  const summary = joinPhrases(phrases) ?? 'laid out differently, same JSON'
-  return { summary, differences: all.length < maxDifferences ? significant : null, isNoise }
+  const summary = joinPhrases(phrases, all.length >= maxDifferences) ?? 'laid out differently, same JSON'
+  const marks: ChangeMark[] = all.some(({ after }) => (after ?? '') === '') ? ['value-removed'] : []
+  return { summary, marks, differences: all.length < maxDifferences ? significant : null, isNoise }
 }
 
 /** Undefined unless the value is a JSON object or array of a moderate size. */
@@ -78,13 +81,22 @@ export function parseJson(bytes: Uint8Array): unknown {
   return isEnclosed ? parseContainer(bufferOf(bytes).toString('utf8')) : undefined
 }
 
+const isInteger = (text: string) => /^\d+$/.test(text)
+
+/** The summary of a text quotes an old value without a new one only if the text or one of its settings is now empty. */
+function textMarks(before: Uint8Array | null, after: Uint8Array): ChangeMark[] {
+  if (before === null || after.length > maxLinesBytes) return []
+  return after.length === 0 || bufferOf(after).includes('""') ? ['value-removed'] : []
+}
+
 function textUpdate(name: string, before: Uint8Array, after: Uint8Array): PlainUpdate | null {
   if (before.length > maxShownBytes || after.length > maxShownBytes) return null
   const [old, fresh] = [plainText(before), plainText(after)]
   if (old === null || fresh === null) return null
   const shown = arrow(name, old, fresh)
   const summary = shown === null ? linesSummary(name, before, after) : truncateSummary(shown)
-  return { summary, differences: [{ path: [], before: old, after: fresh }], isNoise: false }
+  const marks: ChangeMark[] = isInteger(old) && isInteger(fresh) ? ['number-changed'] : textMarks(before, after)
+  return { summary, marks, differences: [{ path: [], before: old, after: fresh }], isNoise: false }
 }
 
 /** Names the changed settings of a text file. Other lines are only counted, because they could be credentials. */

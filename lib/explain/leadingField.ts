@@ -24,8 +24,9 @@ function partsOf(difference: Difference): Difference[] {
 /** Rewrites the summary of a blamed edit, so that it starts with the field that best fits the symptom. */
 export function leadingWithCause(summary: string, { before, after, row }: ObjectChange, symptom: string): string {
   if (before === null || after === null || /^(.*rbac.*|(cluster)?role.*)$/.test(row.resource ?? '')) return summary
-  const weighed = changeOfObject(before.object, after.object)
-    .desired.flatMap(partsOf)
+  const { desired, isPartial } = changeOfObject(before.object, after.object)
+  const weighed = desired
+    .flatMap(partsOf)
     .map((one) => {
       // The evidence is written for the paths within a Pod's spec, or within the data of a ConfigMap or Secret.
       const path = one.path.slice(Math.max(one.path.lastIndexOf('spec'), 0) + 1)
@@ -39,5 +40,5 @@ export function leadingWithCause(summary: string, { before, after, row }: Object
   if (isStored && weighed[0]?.weight === weighed.at(-1)?.weight) return summary
   if (summary.includes(`, ${lead}`)) return `${lead}, ${summary.replace(`, ${lead}`, '')}`
   // Only the stored summary knows how to describe a redacted value.
-  return row.fingerprint === null ? (joinPhrases(phrases) ?? summary) : summary
+  return row.fingerprint === null ? (joinPhrases(phrases, isPartial || phrases.length >= maxParts) ?? summary) : summary
 }

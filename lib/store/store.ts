@@ -5,7 +5,7 @@ import type { TimeSpan } from '../core/time/timeSpan'
 import type { AlertReader } from './interfaces/alerts'
 import type { ApiResourceReader, ApiResourceWriter } from './interfaces/apiResources'
 import type { AuditReader } from './interfaces/audit'
-import type { ChangeInput, GapInput } from './interfaces/change'
+import type { ChangeInput, EpochCause, GapInput } from './interfaces/change'
 import type { ClusterLifecycleWriter } from './interfaces/clusterLifecycle'
 import type { ClusterRef, Ownership } from './interfaces/identity'
 import type { IncidentReader } from './interfaces/incidents'
@@ -168,7 +168,7 @@ export interface StoreWriter
   openEpoch(
     cluster: ClusterRef,
     ownership: Ownership,
-    epoch: { etcdClusterId: string; reason: string; atMs: number },
+    epoch: EpochCause & { etcdClusterId: string; atMs: number },
   ): Promise<Cursor>
 
   /** Sets which keys are recorded. An epoch has one scope, so a new epoch starts unless the current one is empty. */

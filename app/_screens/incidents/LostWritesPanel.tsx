@@ -7,8 +7,7 @@ import { Button } from '@/app/_ui/Button'
 import { Panel } from '@/app/_ui/Panel'
 import { download } from '@/app/_ui/SaveButton'
 import { queryState } from '@/app/_ui/States'
-import { type Incident, type LostOutcome, type LostWrites, objectHref } from '@/lib/contract/plain'
-import { isRestoreReason } from '@/lib/core/cluster/epochReason'
+import { beganWithRestore, type Incident, type LostOutcome, type LostWrites, objectHref } from '@/lib/contract/plain'
 import { lostOutcomeLabels, lostWritesSummary } from '@/lib/format/recovery/lostWrites'
 import { formatCount } from '@/lib/format/units'
 import { Lines } from '../members/ProcedureList'
@@ -20,11 +19,10 @@ export function LostWritesPanel({ cluster, incident }: { cluster: string; incide
   const epochs = useCluster(cluster).data?.epochs ?? []
   const [fromMs, toMs] = [Date.parse(incident.from), incident.to === null ? Infinity : Date.parse(incident.to)]
   const started = epochs.findLastIndex(
-    ({ reason, startedAt }) =>
-      isRestoreReason(reason) && fromMs <= Date.parse(startedAt) && Date.parse(startedAt) <= toMs,
+    (epoch) => beganWithRestore(epoch) && fromMs <= Date.parse(epoch.startedAt) && Date.parse(epoch.startedAt) <= toMs,
   )
   // For the last restore, the server selects the epoch, because it can skip that of a wipe.
-  const isLast = started === epochs.findLastIndex(({ reason }) => isRestoreReason(reason))
+  const isLast = started === epochs.findLastIndex(beganWithRestore)
   const epoch = isLast ? undefined : epochs[started - 1]?.epoch
   const query = useApi('lostWrites', started < 1 ? null : { cluster, epoch })
   if (started < 1) return null

@@ -61,7 +61,7 @@ export function PointInTimeMenu({ cluster, shown, onChoose }: PointInTimeMenuPro
         <div className="moment-gaps">
           <h3>Not recorded</h3>
           {gaps.map((gap) => (
-            <p key={gap.fromRevision}>
+            <p key={`${gap.fromRevision} ${gap.toRevision} ${gap.reason}`}>
               <Revision value={gap.fromRevision} /> to <Revision value={gap.toRevision} />
               <small>{gap.reason}</small>
             </p>

@@ -84,7 +84,7 @@ export function separateConfiguration(changes: readonly Change[]): { configurati
     names.reduce((counts, name) => counts.set(name, (counts.get(name) ?? 0) + 1), new Map<string, number>())
   const plain = changes.filter(({ name }) => name === null)
   const created = tally(plain.filter(({ op }) => op === 'create').map(branchOf))
-  const counted = tally(plain.filter(({ summary }) => /^\d+ → \d+$/.test(summary)).map(keyOf))
+  const counted = tally(plain.filter(({ marks }) => marks?.includes('number-changed')).map(keyOf))
   const isData = (change: Change) =>
     change.name === null &&
     ((change.op !== 'update' && (created.get(branchOf(change)) ?? 0) >= MIN_DATA_KEYS) ||

@@ -95,7 +95,7 @@ function Gaps({ gaps }: { gaps: Cluster['gaps'] }) {
       </thead>
       <tbody>
         {[...gaps].reverse().map((gap) => (
-          <tr key={`${gap.epoch} ${gap.fromRevision}`}>
+          <tr key={`${gap.epoch} ${gap.fromRevision} ${gap.toRevision} ${gap.reason}`}>
             <td className="num">
               <Revision value={gap.fromRevision} />
             </td>

@@ -16,7 +16,7 @@ export function snapshotSource(snapshot: Snapshot, clock: Clock): RecordSource {
       async missed({ revision }) {
         if (compactRevision <= revision) return null
         const gapReason = `compacted before ${revision === 0n ? 'this record began' : 'the collector reconnected'}`
-        return { revision: compactRevision, gapReason, pages: pagesAt(snapshot, compactRevision) }
+        return { revision: compactRevision, gapKind: 'lost', gapReason, pages: pagesAt(snapshot, compactRevision) }
       },
       async *watch(cursor, signal) {
         const batch = newBatch()

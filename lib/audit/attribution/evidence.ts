@@ -1,8 +1,9 @@
+import { hasMark } from '../../contract/history/kinds'
 import { createBoundedCache } from '../../core/boundedCache'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import { decodeStored } from '../../kubernetes/decode/decodedObjectCache'
 import { managersOf } from '../../kubernetes/describe/managedFields'
-import { deletionRequested, hasDeletionTimestamp } from '../../kubernetes/describe/phrases'
+import { hasDeletionTimestamp } from '../../kubernetes/describe/phrases'
 import type { ChangeRow, ClusterRef, StoreReader } from '../../store'
 
 /** Evidence from a stored value about the write that produced it. */
@@ -24,7 +25,7 @@ export function createEvidenceReader(reader: Pick<StoreReader, 'valueAt'>, clust
     const row = await reader.valueAt(cluster, epoch, key, op === 'delete' ? revision - 1n : revision)
     const object = row?.value == null ? null : decodeStored(row.value).object
     if (op === 'delete')
-      return { wasTerminating: hasDeletionTimestamp(object) || row?.summary?.includes(deletionRequested) === true }
+      return { wasTerminating: hasDeletionTimestamp(object) || (row !== null && hasMark(row, 'deletion-requested')) }
     if (object === null) return {}
     // A write through the scale subresource records no time in managedFields. `fromMs` is then NaN.
     const fromMs = Math.max(

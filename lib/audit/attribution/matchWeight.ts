@@ -1,4 +1,4 @@
-import { gracePeriodShortened } from '../../kubernetes/describe/phrases'
+import { hasMark } from '../../contract/history/kinds'
 import type { AuditedVersion } from './versions'
 import type { Write } from './writes'
 
@@ -31,7 +31,7 @@ export function weightOf(step: VersionInContext, write: Write): number {
 }
 
 function matchesEffect({ version, next, wasTerminating }: VersionInContext, { effect, request }: Write): boolean {
-  const { op, resource, significance, manager, summary } = version.change
+  const { op, resource, significance, manager } = version.change
   const isPlainUpdate = op === 'update' && !version.startsDeletion
   switch (effect) {
     case 'create':
@@ -39,7 +39,7 @@ function matchesEffect({ version, next, wasTerminating }: VersionInContext, { ef
     case 'remove':
       return op === 'delete'
     case 'mark':
-      if (isPlainUpdate && summary?.startsWith(gracePeriodShortened)) return true
+      if (isPlainUpdate && hasMark(version.change, 'grace-period-shortened')) return true
       // A Pod's grace period is set to 0 just before it is removed.
       return version.startsDeletion || (isPlainUpdate && resource === 'pods' && next?.change.op === 'delete')
     case 'condition':

@@ -1,6 +1,6 @@
+import { hasMark } from '../../contract/history/kinds'
 import { isApplicationResource } from '../../core/cluster/resourceLabel'
 import type { TimeSpan } from '../../core/time/timeSpan'
-import { deletionRequested } from '../../kubernetes/describe/phrases'
 import type { ChangeRow } from '../../store'
 
 export type RecordedChange = Pick<
@@ -13,6 +13,7 @@ export type RecordedChange = Pick<
   | 'manager'
   | 'significance'
   | 'summary'
+  | 'marks'
   | 'fingerprint'
   | 'atMs'
   | 'atSource'
@@ -55,11 +56,11 @@ export function versionsOf<Change extends RecordedChange>(changes: readonly Chan
     const isShared = changes[index - 1]?.revision === revision || changes[index + 1]?.revision === revision
     if (change.name === null || isApplicationResource(change.resource) || isShared) continue
 
-    // Only the first summary with `deletionRequested` starts a deletion. A redacted object's later summaries repeat it.
+    // Only the first change with this mark starts a deletion. A redacted object's later changes repeat it.
     const object = objectOf(change)
-    const hasPhrase = change.summary?.includes(deletionRequested) === true
-    const startsDeletion = change.op === 'update' && hasPhrase && !terminating.has(object)
-    if (hasPhrase) terminating.add(object)
+    const isRequested = hasMark(change, 'deletion-requested')
+    const startsDeletion = change.op === 'update' && isRequested && !terminating.has(object)
+    if (isRequested) terminating.add(object)
     else if (change.op !== 'update') terminating.delete(object)
 
     const isObserved = change.atSource === 'observed'

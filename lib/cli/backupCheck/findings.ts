@@ -1,6 +1,6 @@
 import type { Snapshot } from '../../archive/snapshot/readSnapshot'
 import type { RestorePreview } from '../../contract'
-import { isRestoreReason } from '../../core/cluster/epochReason'
+import { beganWithRestore } from '../../contract/history/kinds'
 import { groupBy } from '../../core/groupBy'
 import { dayMs } from '../../core/time/lengths'
 import { formatCount, formatSpan, plural } from '../../format/units'
@@ -129,7 +129,7 @@ export async function collapseFindings({ source, cluster }: History, point: Rest
     )
   }
   const epoch = cluster.epochs.at(-1)
-  if (!point.isCurrentEpoch || !isRestoreReason(epoch?.reason ?? null)) return []
+  if (!point.isCurrentEpoch || !beganWithRestore(epoch)) return []
   if (Date.now() - Date.parse(epoch?.startedAt ?? '') > resetMs) return []
   const { counts } = await source.request('lostWrites', { cluster: cluster.name })
   const before = keys + counts.create

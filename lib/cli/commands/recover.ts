@@ -5,7 +5,7 @@ import {
   type RecoveryOption,
   type RecoveryPlan,
 } from '../../contract'
-import { isRestoreReason } from '../../core/cluster/epochReason'
+import { beganWithRestore } from '../../contract/history/kinds'
 import { AppError, badRequest } from '../../core/errors'
 import { etcdctlSetup } from '../../format/etcdctl'
 import { maintenanceProcedures } from '../../format/maintenance'
@@ -137,7 +137,7 @@ async function writeRepairs(cluster: Cluster, plan: RecoveryPlan, { source, term
   const heading = (text: string) => `\n${terminal.paint('strong', visibleText(text))}\n`
   for (const { title, steps, isRepair } of maintenanceProcedures(cluster, items, plan))
     if (isRepair) await terminal.write(`${heading(title)}${paragraph([etcdctlSetup])}${stepsText(steps)}`)
-  const restore = cluster.epochs.findLast(({ reason }) => isRestoreReason(reason))
+  const restore = cluster.epochs.findLast(beganWithRestore)
   if (restore === undefined) return
   const lost = await source.request('lostWrites', { cluster: cluster.name }).catch((error: unknown) => {
     if (error instanceof AppError && error.code === 'NOT_COVERED') return error.message

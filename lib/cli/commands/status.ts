@@ -11,7 +11,7 @@ import {
 } from '../../contract'
 import { allInputs } from '../../contract/clusters/outdated'
 import { isMissing } from '../../contract/history/gaps'
-import { isRestoreReason } from '../../core/cluster/epochReason'
+import { beganWithRestore } from '../../contract/history/kinds'
 import { scopeText } from '../../core/cluster/recordingScope'
 import { AppError } from '../../core/errors'
 import { clusterHealth, clusterProblems, formatHealth } from '../../format/clusterHealth'
@@ -223,7 +223,7 @@ function formatHistory(cluster: Cluster): string {
   if (storedRevision === null) return `empty, ${text}`
   const since = firstTime === null ? '' : ` since ${formatTimestamp(Date.parse(firstTime), Date.now())}`
   // A complete recording says nothing about the writes that etcd itself has lost.
-  const restore = cluster.epochs.findLast(({ reason }) => isRestoreReason(reason))
+  const restore = cluster.epochs.findLast(beganWithRestore)
   const note =
     restore && `; new epoch since ${formatTimestamp(Date.parse(restore.startedAt), Date.now())} (${restore.reason})`
   return `up to revision ${storedRevision}${since}, ${text}${note ?? ''}`

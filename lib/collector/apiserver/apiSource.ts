@@ -54,7 +54,7 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
           hasResumed = true
           const start = { epoch, revision: resumes ? resumesAfter : undefined }
           const snapshot = await initialSnapshot(source, inventory, start, context)
-          return resumes ? { ...snapshot, gapReason: earlierScope } : snapshot
+          return resumes ? { ...snapshot, gapKind: 'earlier-scope', gapReason: earlierScope } : snapshot
         },
         async *watch(cursor, until) {
           const etcdClusterId = clusterId ?? cursor.etcdClusterId ?? 'unknown'
@@ -69,13 +69,14 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
               return
             }
             if (head < cursor.revision)
-              throw new RestoredError(`the newest revision fell from ${cursor.revision} to ${head}`)
+              throw new RestoredError(`the newest revision fell from ${cursor.revision} to ${head}`, head)
             yield* watchSession(source, inventory, cursor, AbortSignal.any([until, guard.signal]))
           } catch (error) {
             // The next contact identifies the cluster.
             if (guard.signal.aborted) return
             if (!(error instanceof RestoredError)) throw error
-            yield { kind: 'restored', etcdClusterId, headRevision: head, reason: error.reason }
+            const { fellTo, reason } = error
+            yield { kind: 'restored', epochKind: 'restored', etcdClusterId, headRevision: head, fellTo, reason }
           }
         },
       }

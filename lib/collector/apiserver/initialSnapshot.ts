@@ -63,6 +63,7 @@ export async function initialSnapshot(
   return {
     revision: start.revision,
     pages: pages(),
+    gapKind: 'lost',
     gapReason: 'before this record began',
     onStored() {
       const positions = new ResourcePositions()

@@ -1,4 +1,5 @@
 import type { Position } from '../../apiserver'
+import type { ResourceCursor } from '../../store/interfaces/resourceCursors'
 import { groupOf } from './resourceScope'
 
 /** Stands for the resources of a group that cannot be discovered, and whose names are therefore unknown. */
@@ -6,18 +7,18 @@ const anyOf = (group: string) => `*.${group}`
 
 /**
  * How far each resource is recorded. A resource that has been listed has a frontier. Any other has the position since
- * which it is missing, so that its gap starts there even after a restart. Both are stored as resource cursors, the
- * second under the name `RESOURCE@MILLISECONDS`.
+ * which it is missing, so that its gap starts there even after a restart. Both are stored as resource cursors.
  */
 export class ResourcePositions {
   readonly #frontiers = new Map<string, bigint>()
   readonly #missing = new Map<string, Position>()
+  readonly #custom = new Set<string>()
 
-  constructor(saved: ReadonlyMap<string, bigint> = new Map()) {
-    for (const [key, revision] of saved) {
-      const [name = '', atMs] = key.split('@')
-      if (atMs === undefined) this.#frontiers.set(name, revision)
-      else this.#missing.set(name, { revision, atMs: Number(atMs) })
+  constructor(saved: ReadonlyMap<string, ResourceCursor> = new Map()) {
+    for (const [name, { revision, missingSinceMs, isCustom }] of saved) {
+      if (missingSinceMs === null) this.#frontiers.set(name, revision)
+      else this.#missing.set(name, { revision, atMs: missingSinceMs })
+      if (isCustom) this.#custom.add(name)
     }
   }
 
@@ -53,13 +54,27 @@ export class ResourcePositions {
     }
   }
 
+  /** Remembers that a CRD defines the resource, because the CRD is gone by the time that this matters. */
+  noteCustom(name: string): void {
+    this.#custom.add(name)
+  }
+
+  isCustom(name: string): boolean {
+    return this.#custom.has(name)
+  }
+
   forget(name: string): void {
+    this.#custom.delete(name)
     this.#frontiers.delete(name)
     this.#missing.delete(name)
   }
 
-  toSaved(): Map<string, bigint> {
-    const missing = [...this.#missing].map(([name, { revision, atMs }]) => [`${name}@${atMs}`, revision] as const)
-    return new Map([...this.#frontiers, ...missing])
+  toSaved(): Map<string, ResourceCursor> {
+    const entry = (name: string, revision: bigint, missingSinceMs: number | null) =>
+      [name, { revision, missingSinceMs, isCustom: this.isCustom(name) }] as const
+    return new Map([
+      ...[...this.#missing].map(([name, { revision, atMs }]) => entry(name, revision, Math.floor(atMs))),
+      ...[...this.#frontiers].map(([name, revision]) => entry(name, revision, null)),
+    ])
   }
 }

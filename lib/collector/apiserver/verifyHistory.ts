@@ -36,7 +36,7 @@ export async function verifyHistory(
   for (let attempt = 1; ; attempt++) {
     try {
       const head = await readHead()
-      if (head < revision) throw new RestoredError(`the newest revision fell from ${revision} to ${head}`)
+      if (head < revision) throw new RestoredError(`the newest revision fell from ${revision} to ${head}`, head)
       const unlessUnreadable = (error: unknown) => {
         // An unreadable resource proves nothing, and must not stop the recording of the others.
         const isFinal = attempt === attempts || error instanceof ResourceError || isSpecific(causeOf(error))

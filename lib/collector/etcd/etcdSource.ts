@@ -1,4 +1,5 @@
 import type { ClusterSettings } from '../../config/settings'
+import type { GapKind } from '../../contract/history/kindIds'
 import type { Clock } from '../../core/clock'
 import { earlierScope } from '../../core/cluster/recordingScope'
 import { AppError } from '../../core/errors'
@@ -68,11 +69,15 @@ export function createEtcdSource(options: EtcdSourceOptions): RecordSource {
         headRevision: header.revision,
         missed({ epoch, revision, resumesAfter = 0n }) {
           if (revision === 0n && resumesAfter > 0n && resumesAfter <= header.revision) {
-            return missedAfter(0n, { through: resumesAfter, reason: earlierScope }, connectOptions)
+            return missedAfter(
+              0n,
+              { through: resumesAfter, kind: 'earlier-scope', reason: earlierScope },
+              connectOptions,
+            )
           }
           const through = omitted?.epoch === epoch ? omitted.through : 0n
           const reason = 'left out by every watch, though later ones came'
-          return missedAfter(revision, { through, reason }, connectOptions)
+          return missedAfter(revision, { through, kind: 'lost', reason }, connectOptions)
         },
         async *watch(cursor, signal) {
           for await (const item of watch(cursor, signal, connectOptions)) {
@@ -89,7 +94,7 @@ export function createEtcdSource(options: EtcdSourceOptions): RecordSource {
 /** Returns a keyspace snapshot if revisions were compacted, omitted by the watch, or too large to backfill. */
 async function missedAfter(
   recorded: bigint,
-  skipped: { readonly through: bigint; readonly reason: string },
+  skipped: { readonly through: bigint; readonly kind: GapKind; readonly reason: string },
   options: ConnectOptions,
 ): Promise<KeyspaceSnapshot | null> {
   const { connection } = await connectToHealthyMember(options)
@@ -100,7 +105,8 @@ async function missedAfter(
     const tooLarge = await historyTooLarge(connection, options.settings, { after, compacted })
     const revision = tooLarge?.through ?? lost
     if (revision <= recorded) return null
-    return { revision, gapReason: gapReason(), pages: pagesAt(revision, recorded === 0n, options) }
+    const gapKind = tooLarge === null && lost === skipped.through ? skipped.kind : 'lost'
+    return { revision, gapKind, gapReason: gapReason(), pages: pagesAt(revision, recorded === 0n, options) }
 
     function gapReason(): string {
       if (tooLarge !== null) {

@@ -119,6 +119,8 @@ export function changeOf(
     significance: described.significance,
     ...(described.isNamedHeartbeat && { isNamedHeartbeat: true }),
     summary: described.summary,
+    marks: described.marks ?? [],
+    holders: described.holders,
   }
 }
 

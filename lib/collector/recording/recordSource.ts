@@ -1,3 +1,4 @@
+import type { GapKind } from '../../contract/history/kindIds'
 import type { Cursor } from '../../store'
 import type { ResyncPage } from '../ingest/storePage'
 import type { SessionItem } from './recorder'
@@ -32,6 +33,7 @@ export interface SourceContact {
 export interface KeyspaceSnapshot {
   readonly revision: bigint
   readonly pages: AsyncIterable<ResyncPage>
+  readonly gapKind: GapKind
   /** Why the changes before `revision` are not recorded. */
   readonly gapReason: string
   /** Called after all pages are stored. */

@@ -55,7 +55,7 @@ export interface RecorderContext {
 /** Items that only the API server source produces: late changes, gaps and callbacks. */
 export type OutOfBandItem =
   | Extract<WatchItem, { kind: 'late' }>
-  | ({ readonly kind: 'gap' } & Omit<GapInput, 'atMs'>)
+  | ({ readonly kind: 'gap'; readonly gapKind: GapInput['kind'] } & Omit<GapInput, 'kind' | 'atMs'>)
   /** `run` is called once all earlier items are stored. */
   | { readonly kind: 'after'; readonly run: () => Promise<void>; readonly report?: WatchReport }
 
@@ -197,8 +197,8 @@ async function storeOutOfBand(
     const timing = { receivedAtMs, lastAtMs: null, fallbackMs: lastAtMs ?? undefined, catchingUp: true }
     return changeWriter.appendLate(target, { events, timing })
   }
-  const { kind: _, ...missing } = item
-  return changeWriter.finishResync(target, { through, gap: { ...missing, atMs: nowMs() } })
+  const { gapKind, ...missing } = item
+  return changeWriter.finishResync(target, { through, gap: { ...missing, kind: gapKind, atMs: nowMs() } })
 }
 
 /**

@@ -1,4 +1,4 @@
-import type { ClusterRef, Cursor, Ownership } from '../../store'
+import type { ClusterRef, Cursor, GapInput, Ownership } from '../../store'
 import type { ChangeWriter } from '../ingest/changeWriter'
 import type { ResyncPage } from '../ingest/storePage'
 
@@ -26,7 +26,7 @@ export async function resync(
   pages: AsyncIterable<ResyncPage>,
   pinned: bigint,
   cursor: Cursor,
-  reason: string,
+  cause: Pick<GapInput, 'kind' | 'reason'>,
   context: ResyncContext,
 ): Promise<string | null> {
   const { changeWriter, cluster, ownership } = context
@@ -44,7 +44,7 @@ export async function resync(
 
   // If only one revision was missed, the keyspace difference is exactly that revision's changes. There is no gap.
   const isComplete = pinned === cursor.revision + 1n
-  const gap = { fromRevision: cursor.revision + 1n, toRevision: pinned, reason, atMs: context.nowMs() }
+  const gap = { fromRevision: cursor.revision + 1n, toRevision: pinned, ...cause, atMs: context.nowMs() }
   await changeWriter.finishResync(target, { through: pinned, gap: isComplete ? null : gap })
   return null
 }

@@ -1,4 +1,4 @@
-import { minRevisionBump } from '../../core/cluster/epochReason'
+import { minRevisionBump } from '../../core/cluster/minRevisionBump'
 
 /** When the recording last had every write of an epoch, and the newest revision then. */
 export interface LastSeen {

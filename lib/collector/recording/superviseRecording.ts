@@ -6,6 +6,7 @@ import type { Log } from '../../core/log'
 import { createBackoff } from '../../core/time/backoff'
 import { isUnsettled, untilSettled } from '../../core/time/settledClock'
 import type { ClusterRef, Cursor, Ownership, StoreWriter } from '../../store'
+import type { EpochCause } from '../../store/interfaces/change'
 import type { CollectorStatus } from '../collectorStatus'
 import type { ChangeWriter } from '../ingest/changeWriter'
 import type { ResyncPage } from '../ingest/storePage'
@@ -114,10 +115,13 @@ async function recordOnce(
     headsBeforeRead.set(cursor.epoch, { revision: contact.headRevision, atMs })
     const divergence = await storeSnapshot(missed, cursor, context)
     const clusterId = contact.clusterId ?? cursor.etcdClusterId ?? 'unknown'
-    return divergence === null ? writer.cursor(cluster) : openEpoch(clusterId, divergence, context)
+    return divergence === null
+      ? writer.cursor(cluster)
+      : openEpoch(clusterId, { kind: 'restored', reason: divergence }, context)
   }
   const end = await session(contact, cursor, { ...context, earlierHead: headsBeforeRead.get(cursor.epoch) }, onProgress)
-  return end?.kind === 'restored' ? openEpoch(end.etcdClusterId, end.reason, context) : writer.cursor(cluster)
+  if (end?.kind !== 'restored') return writer.cursor(cluster)
+  return openEpoch(end.etcdClusterId, { kind: end.epochKind, fellTo: end.fellTo, reason: end.reason }, context)
 }
 
 async function applyScopeChange(cursor: Cursor, context: RecordingContext): Promise<Cursor> {
@@ -136,10 +140,12 @@ async function resolveEpoch(contact: SourceContact, cursor: Cursor, context: Rec
   if (clusterId === null || cursor.etcdClusterId === clusterId) {
     const bump = revisionBump(status.lastSeen().get(cursor.epoch), headRevision, clock.nowMs())
     if (bump === null) return cursor
-    return openEpoch(cursor.etcdClusterId ?? 'unknown', `restored from a backup: ${bump}`, context)
+    const reason = `restored from a backup: ${bump}`
+    return openEpoch(cursor.etcdClusterId ?? 'unknown', { kind: 'restored', reason }, context)
   }
   if (cursor.etcdClusterId !== null) {
-    return openEpoch(clusterId, `cluster id changed from ${cursor.etcdClusterId} to ${clusterId}`, context)
+    const reason = `cluster id changed from ${cursor.etcdClusterId} to ${clusterId}`
+    return openEpoch(clusterId, { kind: 'replaced', reason }, context)
   }
   await writer.setEpochClusterId(cluster, context.ownership(), clusterId)
   return writer.cursor(cluster)
@@ -173,10 +179,10 @@ async function session(
   })
 }
 
-async function openEpoch(etcdClusterId: string, reason: string, context: RecordingContext): Promise<Cursor> {
+async function openEpoch(etcdClusterId: string, cause: EpochCause, context: RecordingContext): Promise<Cursor> {
   const { writer, cluster, log, clock } = context
-  log(`${cluster.name}: ${reason}, starting a new epoch`, 'warn')
-  return writer.openEpoch(cluster, context.ownership(), { etcdClusterId, reason, atMs: clock.nowMs() })
+  log(`${cluster.name}: ${cause.reason}, starting a new epoch`, 'warn')
+  return writer.openEpoch(cluster, context.ownership(), { etcdClusterId, ...cause, atMs: clock.nowMs() })
 }
 
 /** Stores a keyspace snapshot. Stops and returns the reason if it contradicts the recorded history. */
@@ -187,7 +193,8 @@ async function storeSnapshot(state: KeyspaceSnapshot, cursor: Cursor, context: R
     log(`${cluster.name}: revisions ${cursor.revision + 1n} to ${revision} are not recorded: ${gapReason}`, 'warn')
   }
   const write = { ...context, ownership: context.ownership(), nowMs: () => clock.nowMs() }
-  const divergence = await resync(paced(state.pages, context), state.revision, cursor, state.gapReason, write)
+  const cause = { kind: state.gapKind, reason: state.gapReason }
+  const divergence = await resync(paced(state.pages, context), state.revision, cursor, cause, write)
   if (divergence === null) await state.onStored?.()
   return divergence
 }

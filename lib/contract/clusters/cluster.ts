@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { clusterName, hexId, int64, time } from '../api/common'
+import { epochKinds, gapKinds } from '../history/kindIds'
 import { freshness } from './freshness'
 import { prometheusStatus } from './prometheus'
 import { unreadableResource } from './unreadable'
@@ -36,6 +37,7 @@ export const gap = z.object({
   epoch: z.number().int(),
   fromRevision: int64,
   toRevision: int64,
+  kind: z.enum(gapKinds).optional().describe('Use this in scripts, because the wording of the reason can change.'),
   reason: z.string().describe('Why these revisions were not recorded.'),
   keyPrefixes: z
     .array(z.string())
@@ -54,6 +56,7 @@ export const recordingScope = z
 export const epoch = z.object({
   epoch: z.number().int(),
   startedAt: time,
+  kind: z.enum(epochKinds).optional().describe('Use this in scripts, because the wording of the reason can change.'),
   reason: z.string().nullable().describe('Why the previous epoch ended. Null for the first epoch.'),
   scope: recordingScope.optional(),
 })

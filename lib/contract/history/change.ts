@@ -15,6 +15,7 @@ import {
   time,
 } from '../api/common'
 import { changeGrouping } from './grouping'
+import { changeMarks } from './kindIds'
 import { presetNames } from './presets'
 import { removedChanges, thinned } from './retention'
 
@@ -54,6 +55,11 @@ export const change = z.object({
   valueBytes: z.number().int(),
   redacted: z.boolean(),
   summary: z.string(),
+  marks: z
+    .array(z.enum(changeMarks))
+    .readonly()
+    .optional()
+    .describe('What the change did. Use this in scripts, because the wording of the summary can change.'),
   by: z
     .object({
       user: z.string(),

@@ -1,5 +1,6 @@
 import { status } from '@grpc/grpc-js'
 import type { ClusterSettings } from '../../config/settings'
+import type { RestoreKind } from '../../contract/history/kindIds'
 import type { Clock } from '../../core/clock'
 import { AppError } from '../../core/errors'
 import { maxBigInt } from '../../core/int64'
@@ -53,7 +54,12 @@ export interface WatchAttempt extends Pick<RangeOutput, 'progress' | 'late'> {
 
 /** Why a member's history does not match. After `transient`, the watch tries another member or retries later. */
 export type Contradiction =
-  | { readonly kind: 'restored'; readonly header: ResponseHeader; readonly reason: string }
+  | {
+      readonly kind: 'restored'
+      readonly epochKind: RestoreKind
+      readonly header: ResponseHeader
+      readonly reason: string
+    }
   | { readonly kind: 'transient'; readonly error: AppError }
 
 export type AttemptEnd =

@@ -1,3 +1,4 @@
+import type { RestoreKind } from '../../contract/history/kindIds'
 import type { AppError } from '../../core/errors'
 import type { KeyEvent } from '../wire/keyValue'
 
@@ -26,6 +27,9 @@ export type WatchItem =
       readonly kind: 'restored'
       readonly etcdClusterId: string
       readonly headRevision: bigint
+      readonly epochKind: RestoreKind
+      /** The cluster's revision, if it is below the recorded one. */
+      readonly fellTo?: bigint | undefined
       readonly reason: string
     }
   | {

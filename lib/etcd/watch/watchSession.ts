@@ -211,7 +211,7 @@ class WatchSession {
     }
     const { isReplacedBy } = this.#options
     if (isReplacedBy && this.#clusterId !== null && header.clusterId !== this.#clusterId) {
-      if (await isReplacedBy(header.clusterId)) return { kind: 'restored', header, reason }
+      if (await isReplacedBy(header.clusterId)) return { kind: 'restored', epochKind: 'replaced', header, reason }
       return { kind: 'transient', error: foreignCluster(connection.endpoint, header.clusterId, this.#clusterId) }
     }
     let isHistoryContinuedElsewhere = false
@@ -228,7 +228,8 @@ class WatchSession {
       const message = `${authority} was skipped because its data conflicts with the recorded history and the other members: ${reason}.`
       return { kind: 'transient', error: new AppError('UNREACHABLE', message) }
     }
-    if (this.#clusterId !== null && header.clusterId !== this.#clusterId) return { kind: 'restored', header, reason }
+    if (this.#clusterId !== null && header.clusterId !== this.#clusterId)
+      return { kind: 'restored', epochKind: 'replaced', header, reason }
     // Silence confirms nothing. The member gets a last check with a longer deadline, which throws if it is down.
     if (
       !isConfirmed &&
@@ -237,7 +238,8 @@ class WatchSession {
       return { kind: 'transient', error: unconfirmedError(header, connection.endpoint) }
     }
     const cause = isHistoryContinuedElsewhere ? 'recorded from a member that has diverged' : 'restored from a backup'
-    return { kind: 'restored', header, reason: `${cause}: ${reason}` }
+    const epochKind = isHistoryContinuedElsewhere ? 'diverged' : 'restored'
+    return { kind: 'restored', epochKind, header, reason: `${cause}: ${reason}` }
   }
 
   /**
@@ -310,7 +312,9 @@ class WatchSession {
   #finish(end: Extract<AttemptEnd, { kind: 'missing' | 'compacted' | 'restored' }>): void {
     if (end.kind === 'restored') {
       const { clusterId: etcdClusterId, revision: headRevision } = end.header
-      this.queue.push({ kind: 'restored', etcdClusterId, headRevision, reason: end.reason }, 0, 1)
+      const { epochKind, reason } = end
+      const fellTo = headRevision < this.#cursor ? headRevision : undefined
+      this.queue.push({ kind: 'restored', epochKind, etcdClusterId, headRevision, fellTo, reason }, 0, 1)
     } else if (end.kind === 'missing') this.queue.push({ kind: 'missing', through: end.through }, 0, 1)
     else this.queue.push({ kind: 'compacted', compactRevision: end.compactRevision }, 0, 1)
   }

@@ -1,4 +1,4 @@
-import { deletionRequested } from '../../kubernetes/describe/phrases'
+import { hasMark } from '../../contract/history/kinds'
 import type { ChangeRow, ClusterRef, StoreReader } from '../../store/store'
 
 export interface Request {
@@ -29,7 +29,7 @@ export async function requestOf(
   const start = writes.findIndex(({ op }) => op === 'create')
   const request = writes
     .slice(0, start < 0 ? undefined : start)
-    .findLast(({ summary }) => summary?.includes(deletionRequested))
+    .findLast((change) => hasMark(change, 'deletion-requested'))
   const [found] = await reader.authorsOf(cluster, [request ?? first])
   return {
     epoch,

@@ -1,4 +1,4 @@
-import { isRestoreReason } from '../../core/cluster/epochReason'
+import { beganWithRestore, epochKindOf, fellToOf } from '../../contract/history/kinds'
 import { contains, type TimeSpan, widened } from '../../core/time/timeSpan'
 import type { ClusterRef, StoreReader } from '../../store/store'
 
@@ -22,16 +22,15 @@ const nearMs = 60_000
 export async function readRestores(reader: StoreReader, cluster: ClusterRef, span: TimeSpan): Promise<Restore[]> {
   const { epochs = [], gaps = [], source } = (await reader.cluster(cluster.name)) ?? {}
   const restores: Restore[] = []
-  for (const [index, { epoch, startedMs: atMs, reason, etcdClusterId }] of epochs.entries()) {
+  for (const [index, row] of epochs.entries()) {
+    const { epoch, startedMs: atMs, etcdClusterId } = row
     const before = epochs[index - 1]
-    if (before === undefined || !contains(span, atMs) || !isRestoreReason(reason)) continue
+    if (before === undefined || !contains(span, atMs) || !beganWithRestore(row)) continue
     const near = widened({ fromMs: atMs, toMs: atMs }, nearMs)
     const metrics = ['etcdscope_revision', 'etcd_debugging_mvcc_current_revision']
     const series = await reader.samples(cluster, { metrics, afterMs: near.fromMs, toMs: near.toMs })
-    // Only the number is taken from the reason, because the rest can name a key that a viewer may not see.
-    const [, stated] = /(?:etcd is at revision|revision fell from \d+ to) (\d+)/.exec(reason ?? '') ?? []
     const seen = [
-      stated,
+      fellToOf(row),
       gaps.find((gap) => gap.epoch === epoch && gap.fromRevision === 1n)?.toRevision,
       ...series.flatMap(({ samples }) =>
         samples
@@ -50,7 +49,7 @@ export async function readRestores(reader: StoreReader, cluster: ClusterRef, spa
     const keepsRevision = scraped.length > 0 && scraped.every(({ value }) => value >= fromRevision)
     restores.push({
       atMs,
-      how: reason?.startsWith('recorded from a member') ? 'diverged' : isSameCluster ? 'restored' : 'replaced',
+      how: epochKindOf(row) === 'diverged' ? 'diverged' : isSameCluster ? 'restored' : 'replaced',
       fromRevision,
       toRevision,
       hasOldMembers: source === 'apiserver' && toRevision < fromRevision && keepsRevision,

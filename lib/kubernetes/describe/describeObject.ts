@@ -15,6 +15,7 @@ import { evidenceOfOutsideWrite, minQuietPeriodMs, outsideWritePrefix, type Writ
 import { deletionRequested, hasDeletionTimestamp } from './phrases'
 import { routineSignificance, significanceOfCreateOrDelete, significanceOfUpdate } from './significance'
 import { sizeText } from './sizeText'
+import { updateMarks } from './updateMarks'
 import { writeTimeOf } from './writeTime'
 
 export function createObjectDescriber(
@@ -25,7 +26,7 @@ export function createObjectDescriber(
   return (change, key, parsed) => describeObject(change, key, parsed, caches, isNamed)
 }
 
-interface ChangeDetails {
+interface ChangeDetails extends Pick<Described, 'marks' | 'holders'> {
   readonly manager: string | null
   readonly significance: Significance
   readonly summary: string
@@ -86,9 +87,10 @@ function createOrDeleteDetails(
   const manager = object === null ? null : (writerOf(null, object, [])?.manager ?? null)
   const creationSummary =
     object === null ? opaqueSummary('created', change.value, now) : createSummary(kindOf(object), object)
+  const significance = significanceOfCreateOrDelete(resource, name, object, manager)
+  if (!hasDeletionTimestamp(object)) return { manager, significance, summary: creationSummary }
   // The object was already terminating when recording began, or was created with a deletion timestamp.
-  const summary = hasDeletionTimestamp(object) ? `${creationSummary}, ${deletionRequested}` : creationSummary
-  return { manager, significance: significanceOfCreateOrDelete(resource, name, object, manager), summary }
+  return { manager, significance, summary: `${creationSummary}, ${deletionRequested}`, marks: ['deletion-requested'] }
 }
 
 function updateDetails(
@@ -127,17 +129,24 @@ function updateDetails(
     writerOf(before, after, [...difference.desired, ...difference.metadata, ...difference.status])?.manager ?? null
   const significance = significanceOfUpdate(resource, name, difference, after, manager)
   const summary = updateSummary(kindOf(after), difference, after, before) ?? rewrittenSummary
+  const { marks, holders } = updateMarks(kindOf(after), difference)
   const evidence = evidenceOfOutsideWrite(before, after, difference, writeTiming)
   if (evidence === null) {
     // A backfilled write can be older than the setting, and bytes that were not decoded can hide another field.
     const mayBeNamed = change.observedMs != null && earlier?.undecoded === now?.undecoded
     const isConfiguration = significance === 'spec' || significance === 'metadata'
     return mayBeNamed && isConfiguration && isNamed(manager, difference)
-      ? { manager, significance, summary, isNamedHeartbeat: true }
-      : { manager, significance, summary }
+      ? { manager, significance, summary, marks, holders, isNamedHeartbeat: true }
+      : { manager, significance, summary, marks, holders }
   }
   // This write bypassed the API server, so managedFields still names the manager of an earlier write.
-  return { manager: null, significance, summary: `${outsideWritePrefix}: ${shortened(summary)} (${evidence})` }
+  return {
+    manager: null,
+    significance,
+    summary: `${outsideWritePrefix}: ${shortened(summary)} (${evidence})`,
+    marks: [...marks, 'outside-write'],
+    holders,
+  }
 }
 
 const maxSummaryLength = 200

@@ -6,11 +6,11 @@
 import type { ChangeOp, Significance } from '../../contract/history/change'
 import { decodeStored } from '../decode/decodedObjectCache'
 import { describeReencryption, type Reencryption, reencryption, storedFormOf } from '../decode/encryptionAtRest'
-import { compareFingerprints, fingerprintOf, readFingerprint } from '../redact/fingerprint'
+import { compareFingerprints, fingerprintOf, type ParsedFingerprint, readFingerprint } from '../redact/fingerprint'
 import { entriesSummary } from '../redact/secretEntries'
 import type { ChangeToDescribe, Described } from './described'
 import { latestManager } from './managedFields'
-import { deletionRequested, hasDeletionTimestamp } from './phrases'
+import { arrow, deletionRequested, hasDeletionTimestamp } from './phrases'
 import { sizeText } from './sizeText'
 import { writeTimeOf } from './writeTime'
 
@@ -55,6 +55,7 @@ export function describeRedacted(
         : latestManager(object, setPaths(change.previousFingerprint, fingerprint)),
     significance: compared === null ? 'spec' : significances[compared],
     summary: hasDeletionTimestamp(object) ? `${summary}, ${deletionRequested}` : summary,
+    marks: hasDeletionTimestamp(object) ? ['deletion-requested'] : undefined,
     fingerprint,
     written: object === null ? null : writeTimeOf(object, null, change.created),
   }
@@ -74,7 +75,16 @@ function detectReencryption({ previousFingerprint, value }: ChangeToDescribe): R
 
 function entriesChanged(before: Uint8Array | null, after: Uint8Array): string | null {
   if (before === null) return null
-  return entriesSummary(readFingerprint(before).entries, readFingerprint(after).entries)
+  const [old, now] = [readFingerprint(before), readFingerprint(after)]
+  return helmSummary(old, now) ?? entriesSummary(old.entries, now.entries)
+}
+
+/** Helm keeps a release in a single entry, whose name says nothing. It rewrites that entry with each new status. */
+function helmSummary(before: ParsedFingerprint, after: ParsedFingerprint): string | null {
+  if (after.secret?.type !== 'helm.sh/release.v1') return null
+  const [from, to] = [before, after].map(({ secret }) => secret?.metadata.labels?.status)
+  const shown = from !== undefined && to !== undefined && from !== to ? arrow('status', from, to) : null
+  return shown === null ? null : `Helm release status ${shown}`
 }
 
 /** The labels and entries of a Secret that this write added or replaced. */

@@ -1,4 +1,5 @@
 import type { ChangeOp, Significance } from '../../contract/history/change'
+import type { ChangeMark, Holders } from '../../contract/history/kindIds'
 import type { WriteTime } from './writeTime'
 
 export interface ChangeToDescribe {
@@ -34,6 +35,9 @@ export interface Described {
   /** Set if the write matches the cluster's `heartbeats` setting. */
   readonly isNamedHeartbeat?: true | undefined
   readonly summary: string | null
+  /** Absent or empty if the change has none. */
+  readonly marks?: readonly ChangeMark[] | undefined
+  readonly holders?: Holders | undefined
   /** The value to store, without any paths that a rule redacts. Null for deletes and fully redacted values. */
   readonly value: Uint8Array | null
   /** Present if the value is fully or partly redacted. See redact/fingerprint.ts. */

@@ -8,6 +8,8 @@ export interface ObjectDifferences {
   readonly desired: readonly Difference[]
   readonly metadata: readonly Difference[]
   readonly status: readonly Difference[]
+  /** True if the comparison stopped at its limit, so that there can be more differences. */
+  readonly isPartial: boolean
 }
 
 /** The most differences collected per group. A summary lists fewer, and classification needs only one. */
@@ -34,7 +36,8 @@ export function changeOfObject(before: JsonObject, after: JsonObject): ObjectDif
   if (before.apiVersion !== after.apiVersion) {
     metadata.push({ path: ['apiVersion'], before: before.apiVersion, after: after.apiVersion })
   }
-  return { desired, metadata, status: differences(statusOf(before), statusOf(after), ['status'], limit) }
+  const status = differences(statusOf(before), statusOf(after), ['status'], limit)
+  return { desired, metadata, status, isPartial: Math.max(desired.length, metadata.length, status.length) >= limit }
 }
 
 /** If the decoded objects are equal but their undecodable bytes differ, reports that as a difference at `#?`. */

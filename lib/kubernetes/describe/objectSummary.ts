@@ -11,19 +11,23 @@ import { isGrant, rbacPhrases } from './rbacSummary'
 const maxLength = 300
 const maxPhrases = 4
 
-/** Joins the phrases that fit the length limit, and appends the number of omitted ones. */
-export function joinPhrases(phrases: readonly string[]): string | null {
+/**
+ * Joins the phrases that fit the length limit, and appends the number of omitted ones. That number is a minimum if the
+ * phrases cover only a part of the differences.
+ */
+export function joinPhrases(phrases: readonly string[], isPartial = false): string | null {
   const distinct = [...new Set(phrases)]
   const shown = distinct.slice(0, maxPhrases)
   while (shown.length > 1 && shown.join(', ').length > maxLength - 15) shown.pop()
   if (shown.length === 0) return null
   const rest = distinct.length - shown.length
-  return truncateSummary(rest === 0 ? shown.join(', ') : `${shown.join(', ')} and ${rest} more`)
+  const more = rest === 0 ? '' : ` and ${isPartial ? 'at least ' : ''}${rest} more`
+  return truncateSummary(shown.join(', '), maxLength - more.length) + more
 }
 
-export function truncateSummary(text: string): string {
+export function truncateSummary(text: string, length = maxLength): string {
   const line = text.replace(/\s+/g, ' ')
-  return line.length <= maxLength ? line : `${line.slice(0, maxLength - 1)}…`
+  return line.length <= length ? line : `${line.slice(0, length - 1)}…`
 }
 
 /** Annotations that only mirror or count other changes. They are listed only if nothing else changed. */
@@ -47,10 +51,10 @@ export function updateSummary(
     ...change.metadata.filter((d) => !isDerived(d)).map(metadataPhrase),
     ...sortedByWeight(change.status).map(statusPhrase),
   ].filter((phrase) => phrase !== null)
-  if (phrases.length > 0) return joinPhrases(phrases)
+  if (phrases.length > 0) return joinPhrases(phrases, change.isPartial)
   const fallbackPhrases = change.metadata.map(metadataPhrase).filter((phrase) => phrase !== null)
-  if (fallbackPhrases.length > 0) return joinPhrases(fallbackPhrases)
-  return change.status.length > 0 ? statusFallback(change.status) : null
+  if (fallbackPhrases.length > 0) return joinPhrases(fallbackPhrases, change.isPartial)
+  return change.status.length > 0 ? statusFallback(change) : null
 }
 
 /** The fields to list first, in order of priority. */
@@ -76,9 +80,9 @@ function sortedByWeight(list: readonly Difference[]): readonly Difference[] {
     .map(({ difference }) => difference)
 }
 
-function statusFallback(status: readonly Difference[]): string {
-  const names = [...new Set(status.map((d) => d.path[1] ?? 'status'))]
-  return truncateSummary(names.slice(0, 4).join(', ').concat(' updated'))
+function statusFallback({ status, isPartial }: ObjectDifferences): string {
+  const names = status.map((d) => d.path[1] ?? 'status')
+  return truncateSummary(`${joinPhrases(names, isPartial)} updated`)
 }
 
 /** Example: `created, owner checkout-5d4, 3 replicas, image web: nginx:1.4`. */
@@ -114,7 +118,8 @@ function contentPhrases(kind: string, object: JsonObject): (string | null)[] {
 function entriesPhrase(object: JsonObject): string | null {
   const names = [object.data, object.binaryData].flatMap((part) => (isJsonObject(part) ? Object.keys(part) : []))
   if (names.length === 0) return null
-  return names.length > 3 ? `${names.length} keys` : `keys ${names.join(', ').slice(0, 100)}`
+  const count = `${names.length} ${names.length === 1 ? 'key' : 'keys'}`
+  return names.length > 3 ? count : `${count} (${truncateSummary(names.join(', '), 100)})`
 }
 
 function imagesPhrase(podSpec: JsonObject): string | null {
@@ -137,14 +142,6 @@ function eventText(event: JsonObject): string {
 }
 
 const holderName = (holder: unknown) => String(holder || 'nobody')
-
-/** Parses the holder change from a summary that {@link leaseText} produced. Returns null for any other summary. */
-export function holderChangeOf(summary: string): { readonly from: string | null; readonly to: string | null } | null {
-  const found = /^holder (.*) → (.*)$/s.exec(summary)
-  if (found === null) return null
-  const [from, to] = [found[1] ?? '', found[2] ?? ''].map((name) => (name === '' || name === 'nobody' ? null : name))
-  return { from: from ?? null, to: to ?? null }
-}
 
 function leaseText(change: ObjectDifferences, lease: JsonObject): string | null {
   const spec = isJsonObject(lease.spec) ? lease.spec : {}

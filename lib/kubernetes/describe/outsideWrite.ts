@@ -4,7 +4,7 @@ import { metadataOf } from '../decode/identity'
 import type { Difference } from './differences'
 import type { ObjectDifferences } from './objectChange'
 
-/** The summary prefix of a write that bypassed the API server. The change log and alert rules match this text. */
+/** The summary prefix of a write that bypassed the API server. */
 export const outsideWritePrefix = 'written outside the apiserver'
 
 /** When a write was observed live, in epoch milliseconds. `observedMs` is null for a backfilled write. */

@@ -69,6 +69,8 @@ function labelledPhrase(label: string, difference: Difference, separator = ' '):
 }
 
 const containerLists = new Set(['containers', 'initContainers', 'ephemeralContainers'])
+const restartAnnotation = 'kubectl.kubernetes.io/restartedAt'
+const restarted = 'rollout restarted'
 
 /** Formats a difference in desired state, which is everything except metadata and status. */
 export function desiredPhrase(difference: Difference): string {
@@ -80,8 +82,12 @@ export function desiredPhrase(difference: Difference): string {
   if (at >= 0 && path.length > at + 1) return containerPhrase(difference, bare(path[at + 1] ?? ''), path.slice(at + 2))
   const inner = path[0] === 'spec' && path.length > 1 ? path.slice(1) : path
   const fieldPath = inner[0] === 'template' && inner[1] === 'spec' ? inner.slice(2) : inner
-  if (fieldPath[fieldPath.length - 1] === 'kubectl.kubernetes.io/restartedAt') return 'rollout restarted'
-  return labelledPhrase(dotted(fieldPath), difference)
+  const { after } = difference
+  if (path.at(-1) === restartAnnotation && after !== undefined) return restarted
+  const phrase = labelledPhrase(dotted(fieldPath), difference)
+  // The first restart of a template without annotations adds the whole map.
+  if (path.at(-1) !== 'annotations' || !isJsonObject(after) || after[restartAnnotation] === undefined) return phrase
+  return Object.keys(after).length === 1 ? restarted : `${restarted}, ${phrase}`
 }
 
 function containerPhrase(difference: Difference, container: string, rest: readonly string[]): string {
@@ -138,10 +144,34 @@ function changedLine(before: string, after: string): { before: string; after: st
   return { before: (old[at] ?? '').trim(), after: (fresh[at] ?? '').trim() }
 }
 
-/** The summary phrase for a terminating object. Queries match this text. */
+/** The phrase for a removed entry of these maps and lists has only the entry's name. */
+const namedOnly = new Set([
+  ...containerLists,
+  'annotations',
+  'binaryData',
+  'conditions',
+  'data',
+  'env',
+  'finalizers',
+  'labels',
+  'ownerReferences',
+])
+
+/** Whether the phrase of a difference can quote a value that the new version does not replace with another. */
+export function mayQuoteRemoved({ path, before, after }: Difference): boolean {
+  if (before === undefined) return false
+  if (after === undefined || after === null || after === '') {
+    const isNested = path[0] !== 'metadata' && path.length > 2 && typeof before !== 'object'
+    if (after === undefined && !isNested && namedOnly.has(path.at(-2) ?? '')) return false
+    return path.at(-1)?.startsWith('[') === true || quote(before) !== null
+  }
+  const isShorterFile =
+    path[0] === 'data' && typeof before === 'string' && typeof after === 'string' && after.length < before.length
+  return isShorterFile && changedLine(before, after)?.after === ''
+}
+
+/** The summary phrase for a terminating object. */
 export const deletionRequested = 'deletion requested'
-/** The summary phrase for a later DELETE of a terminating object, such as the one with which a kubelet removes a Pod. */
-export const gracePeriodShortened = 'grace period shortened'
 
 export function hasDeletionTimestamp(object: JsonObject | null): boolean {
   return isJsonObject(object?.metadata) && object.metadata.deletionTimestamp !== undefined
@@ -154,7 +184,8 @@ export function metadataPhrase(difference: Difference): string | null {
   if (unquoted !== null) return unquoted
   if (difference.path[0] === 'apiVersion')
     return `stored as ${String(difference.after)}, was ${String(difference.before)}`
-  if (field === 'deletionTimestamp') return difference.before === undefined ? deletionRequested : gracePeriodShortened
+  if (field === 'deletionTimestamp')
+    return difference.before === undefined ? deletionRequested : 'grace period shortened'
   if (field === 'deletionGracePeriodSeconds') return null
   if (field === 'finalizers') return finalizerPhrase(difference)
   if (field === 'ownerReferences') return `owner ${verb(difference)}`

@@ -86,14 +86,14 @@ export function entriesSummary(
   const phrases = [
     ...after.flatMap(({ name, fingerprint }) => {
       const known = old.get(name)
-      if (known === undefined) return [`${name} added`]
-      return Buffer.compare(known.fingerprint, fingerprint) === 0 ? [] : [`${name} replaced`]
+      if (known === undefined) return [`"${name}" added`]
+      return Buffer.compare(known.fingerprint, fingerprint) === 0 ? [] : [`"${name}" changed`]
     }),
-    ...before.flatMap(({ name }) => (now.has(name) ? [] : [`${name} removed`])),
+    ...before.flatMap(({ name }) => (now.has(name) ? [] : [`"${name}" removed`])),
   ]
   if (phrases.length === 0) return null
-  const shown = phrases.slice(0, maxNamed).map((phrase, i) => `${i === 0 ? 'Secret entry' : 'entry'} ${phrase}`)
+  const shown = phrases.slice(0, maxNamed).map((phrase, i) => `${i === 0 ? 'Secret key' : 'key'} ${phrase}`)
   const more = phrases.length > maxNamed ? ` and ${phrases.length - maxNamed} more` : ''
-  const text = `${shown.join(', ')}${more}`
-  return text.length > 300 ? `${text.slice(0, 299)}…` : text
+  const [text, length] = [shown.join(', '), 300 - more.length]
+  return `${text.length > length ? `${text.slice(0, length - 1)}…` : text}${more}`
 }

@@ -1,8 +1,8 @@
 import type { Takeover } from '../../applications/profile'
 import type { HolderChange } from '../../contract'
+import { holdersOf } from '../../contract/history/kinds'
 import { textOfBytes } from '../../core/text/keyBytes'
 import type { TimeSpan } from '../../core/time/timeSpan'
-import { holderChangeOf } from '../../kubernetes/describe/objectSummary'
 import type { ChangeRow, ClusterRef, StoreReader } from '../../store/store'
 import { describeTakeover } from './leadership'
 
@@ -20,22 +20,23 @@ const rowsLimit = 2_000
 export const shortHolder = (holder: string | null): string | null =>
   holder?.replace(/_[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/, '') ?? null
 
-/** Reads the holder changes of Kubernetes Leases by key. It filters on summaries, so renewals are never loaded. */
+/** Reads the holder changes of Kubernetes Leases by key. It filters by mark, so renewals are never loaded. */
 export async function readLeaseChanges(
   reader: StoreReader,
   cluster: ClusterRef,
   { fromMs, toMs }: TimeSpan,
 ): Promise<{ readonly leases: ReadonlyMap<string, LeaseHistory>; readonly truncated: boolean }> {
-  const filter = { significances: ['metadata'], ops: ['update'], text: 'holder ', fromMs, toMs } as const
+  const filter = { significances: ['metadata'], ops: ['update'], mark: 'holder-changed', fromMs, toMs } as const
   const rows = await reader.changes(cluster, filter, { order: 'desc', limit: rowsLimit, after: null })
   const leases = new Map<string, LeaseHistory>()
   const releases = new Map<string, { readonly holder: string; readonly row: ChangeRow }>()
   // Only a change found by a resync has an estimated time. A backfilled change uses the Lease's own timestamp.
   const timingOf = ({ revision, atMs, origin }: ChangeRow) => ({ revision, atMs, isEstimated: origin === 'resync' })
   for (const row of rows.toReversed()) {
-    const change = row.resource === 'leases' ? holderChangeOf(row.summary ?? '') : null
+    const change = row.resource === 'leases' ? holdersOf(row) : undefined
     // Skip the Leases of kubelets and API servers. They are reacquired after a restart, but are not used for elections.
-    if (change === null || row.namespace === 'kube-node-lease' || /^(kube-)?apiserver-/.test(row.name ?? '')) continue
+    if (change === undefined || row.namespace === 'kube-node-lease' || /^(kube-)?apiserver-/.test(row.name ?? ''))
+      continue
     const key = textOfBytes(row.key) ?? ''
     const lease = leases.get(key) ?? {
       name: [row.namespace, row.name].filter(Boolean).join('/'),

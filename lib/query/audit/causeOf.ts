@@ -1,6 +1,6 @@
+import { hasMark } from '../../contract/history/kinds'
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
 import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
-import { deletionRequested, gracePeriodShortened } from '../../kubernetes/describe/phrases'
 import type { AuditRequest, ClusterRef } from '../../store'
 import type { ChangeFilter, ChangeRow } from '../../store/store'
 import type { Scope } from '../common/scope'
@@ -76,9 +76,9 @@ function controllerOf({ user, agent }: AuditRequest): string {
 const maxVersions = 50
 
 /** Whether the change requests, hastens or completes a deletion. */
-const isDeletion = ({ op, summary }: ChangeRow) =>
-  op === 'delete' ||
-  (op === 'update' && [deletionRequested, gracePeriodShortened].some((phrase) => summary?.includes(phrase)))
+const isDeletion = (row: ChangeRow) =>
+  row.op === 'delete' ||
+  (row.op === 'update' && (hasMark(row, 'deletion-requested') || hasMark(row, 'grace-period-shortened')))
 
 /** Returns the object before this change or, for a creation, the created object. */
 async function objectBefore(scope: Scope, cluster: ClusterRef, row: ChangeRow): Promise<JsonObject | null> {

@@ -1,4 +1,3 @@
-import { deletionRequested } from '../../kubernetes/describe/phrases'
 import type { ChangeRow, ClusterRef, StoreReader } from '../../store/store'
 
 /**
@@ -22,7 +21,7 @@ export async function deletionRequestOf(
   )
   const [first] = await reader.changes(
     cluster,
-    { ...earlier, fromRevision: start?.revision ?? 0n, text: deletionRequested },
+    { ...earlier, fromRevision: start?.revision ?? 0n, mark: 'deletion-requested' },
     { order: 'asc', limit: 1, after: null },
   )
   return first?.op === 'update' ? first : null

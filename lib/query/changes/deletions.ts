@@ -4,7 +4,6 @@ import { timeOf } from '../../core/time/instant'
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
 import { conditionsOf, integerAt, objectAt, textAt } from '../../kubernetes/decode/fields'
 import { timeAt } from '../../kubernetes/decode/identity'
-import { deletionRequested } from '../../kubernetes/describe/phrases'
 import { explainFinalizer } from '../../kubernetes/kinds/finalizers'
 import type { ChangeRow, ClusterRef, StoreReader } from '../../store/store'
 import { mapInBatches } from '../common/mapInBatches'
@@ -56,12 +55,12 @@ export async function deletionRequests(
   const storedMs = [Math.min(toMs, newest?.lastMs ?? toMs), ...(cached?.storedMs ?? [])].slice(0, catchUpRefreshes)
   const since = cached === null ? {} : { fromMs: Math.min(...cached.storedMs) - overlapMs }
   for (let after: { epoch: number; revision: bigint; ordinal: number } | null = null; ; ) {
-    const filter = { text: deletionRequested, significances, notResources: ['pods'], toMs, ...since }
+    const filter = { mark: 'deletion-requested' as const, significances, notResources: ['pods'], toMs, ...since }
     const rows: ChangeRow[] = await reader.changes(cluster, filter, { order: 'asc', limit: batchSize, after })
     for (const row of rows) {
       const id = `${row.epoch} ${Buffer.from(row.key).toString('latin1')}`
       const before = found.get(id)?.row
-      // Every later change to a redacted object repeats the deletion request in its summary. Keep the first change.
+      // Every later change to a redacted object repeats the mark. Keep the first change.
       const isSameObject = row.createRevision !== 0n && before?.createRevision === row.createRevision
       found.set(id, { row: isSameObject ? before : row, goneMs: null })
     }

@@ -1,9 +1,9 @@
 import type { InputOf, LeaseHolder, LeaseHoldersResponse, ResponseOf } from '../../contract'
+import { holdersOf } from '../../contract/history/kinds'
 import { keyFieldsOf, prefixRange } from '../../core/text/keyBytes'
 import { parseRange, timeOf } from '../../core/time/instant'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
-import { holderChangeOf } from '../../kubernetes/describe/objectSummary'
 import type { ClusterRow, RevisionAt, ValueRow } from '../../store/store'
 import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import { prunedSince } from '../common/pruned'
@@ -23,14 +23,14 @@ export async function leaseHolders(scope: Scope, input: InputOf<'leaseHolders'>)
   const { epoch = 1, storedRevision: revision = 0n } = cluster.epochs.at(-1) ?? {}
   const items = await electedLeases(scope, cluster, { epoch, revision })
   const namespaces = [...new Set(items.map(({ namespace }) => namespace))]
-  const filter = { resources: ['leases'], namespaces, text: 'holder ', ...range }
+  const filter = { resources: ['leases'], namespaces, mark: 'holder-changed' as const, ...range }
   const rows =
     items.length === 0
       ? []
       : await scope.reader.changes(cluster, filter, { order: 'desc', limit: changesLimit, after: null })
   const changes = rows.flatMap((row): LeaseHoldersResponse['changes'] => {
-    const change = holderChangeOf(row.summary ?? '')
-    if (change === null) return []
+    const change = holdersOf(row)
+    if (change === undefined) return []
     const { namespace, name, revision, epoch } = row
     return [
       {

@@ -1,10 +1,12 @@
 import type { Change } from '../../contract'
+import { marksOf } from '../../contract/history/kinds'
 import { keyFieldsOf } from '../../core/text/keyBytes'
 import { timeOf } from '../../core/time/instant'
 import type { ChangeRow } from '../../store/store'
 
 export function changeItem(row: ChangeRow, kinds?: ReadonlyMap<string, string>, by?: Change['by']): Change {
   const kind = kinds?.get(row.resource ?? '')
+  const marks = marksOf(row)
   return {
     revision: String(row.revision),
     ordinal: row.ordinal,
@@ -26,6 +28,7 @@ export function changeItem(row: ChangeRow, kinds?: ReadonlyMap<string, string>, 
     valueBytes: row.valueBytes,
     redacted: row.fingerprint !== null,
     summary: row.summary ?? plainSummary(row),
+    ...(marks.length > 0 && { marks }),
     ...(by === undefined ? {} : { by }),
   }
 }

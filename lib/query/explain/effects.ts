@@ -1,4 +1,5 @@
 import type { InputOf, ResponseOf } from '../../contract'
+import { hasMark } from '../../contract/history/kinds'
 import { needsAttention } from '../../core/cluster/healthRule'
 import { AppError } from '../../core/errors'
 import { maxBigInt } from '../../core/int64'
@@ -146,9 +147,7 @@ async function candidatesAfter(history: ObjectHistory, row: ChangeRow) {
         ? { namespaces: [row.name ?? ''] }
         : row.namespace !== null && { namespaces: [row.namespace] }),
     },
-    row.op === 'delete' || /deletion requested/.test(row.summary ?? '') || row.resource === 'nodes'
-      ? maxDeletions + 1
-      : 0,
+    row.op === 'delete' || hasMark(row, 'deletion-requested') || row.resource === 'nodes' ? maxDeletions + 1 : 0,
     'asc',
   )
   const distance = ({ namespace }: Candidate) => Number(row.namespace !== null && namespace !== row.namespace)

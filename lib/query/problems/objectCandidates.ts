@@ -1,3 +1,4 @@
+import { hasMark } from '../../contract/history/kinds'
 import { hasNoneAvailable } from '../../core/cluster/workloadOrder'
 import { dayMs } from '../../core/time/lengths'
 import { releasePrefix } from '../../explain/rules/release'
@@ -90,11 +91,11 @@ export const serviceCandidates: CandidateSource = async (search) => {
   ]
 }
 
-const cordons: Tail = { filter: { resources: ['nodes'], text: 'unschedulable' }, windowMs: 7 * dayMs }
+const cordons: Tail = { filter: { resources: ['nodes'], mark: 'cordon-changed' }, windowMs: 7 * dayMs }
 
 export const drainCandidates: CandidateSource = async (search) =>
   (await search.tails.at(cordons, search.point))
-    .filter(({ summary }) => !summary?.includes('unschedulable true →'))
+    .filter((change) => !hasMark(change, 'uncordoned'))
     .map(({ key, revision }) => objectCandidate(search, key, String(revision)))
 
 const releases: Tail = { filter: { resources: ['secrets'], text: releasePrefix }, windowMs: 90 * dayMs }

@@ -6,7 +6,6 @@ import { failureIn } from '../../explain/rules/autoscaler'
 import { dependenciesOf } from '../../explain/rules/dependencies'
 import type { ObjectVersion } from '../../explain/version'
 import { conditionIn, isGone, isTerminating, textIn } from '../../kubernetes/dependencies/paths'
-import { deletionRequested } from '../../kubernetes/describe/phrases'
 import type { ChangeFilter } from '../../store/store'
 import { historyFor } from '../explain/explain'
 import { type CandidateSource, objectCandidate, type ProblemCandidate, type SymptomFinding } from './candidate'
@@ -133,7 +132,10 @@ export const volumeCandidates = screening(
   ({ object, atMs }, { now }) => textIn(object, 'status.phase') !== 'Bound' && now.atMs - atMs >= patienceMs,
 )
 
-const portEdits: Tail = { filter: { resources: ['services'], ops: ['update'], text: 'targetPort' }, windowMs: weekMs }
+const portEdits: Tail = {
+  filter: { resources: ['services'], ops: ['update'], mark: 'target-port-changed' },
+  windowMs: weekMs,
+}
 
 export const portCandidates: CandidateSource = async (search) =>
   (await search.tails.at(portEdits, search.point)).map(({ key, revision }) =>
@@ -141,7 +143,7 @@ export const portCandidates: CandidateSource = async (search) =>
   )
 
 const deletions: Tail = {
-  filter: { text: deletionRequested, notResources: ['pods', 'jobs'], significances: ['spec', 'metadata'] },
+  filter: { mark: 'deletion-requested', notResources: ['pods', 'jobs'], significances: ['spec', 'metadata'] },
   windowMs: weekMs,
 }
 const finished = new WeakSet<object>()

@@ -1,4 +1,4 @@
-import { minRevisionBump } from '../../core/cluster/epochReason'
+import { minRevisionBump } from '../../core/cluster/minRevisionBump'
 import { isApplicationResource, isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { AppError } from '../../core/errors'
 import type { KeyBounds } from '../../core/text/keyBytes'

@@ -1,5 +1,5 @@
 import type { Member } from '../../contract'
-import { isDivergenceReason } from '../../core/cluster/epochReason'
+import { epochKindOf } from '../../contract/history/kinds'
 import { dayMs, hourMs } from '../../core/time/lengths'
 import type { ClusterRow } from '../../store/store'
 import type { Scope } from '../common/scope'
@@ -12,7 +12,7 @@ const maxSteps = 200
  */
 export async function hasOtherHistory({ reader, nowMs }: Scope, row: ClusterRow, members: readonly Member[]) {
   const epoch = row.epochs.at(-1)
-  if (epoch === undefined || !isDivergenceReason(epoch.reason)) return false
+  if (epoch === undefined || epochKindOf(epoch) !== 'diverged') return false
   const ageMs = nowMs - epoch.startedMs
   const outvoted = members.filter(({ agrees }) => agrees === false)
   if (outvoted.length === 0) return ageMs <= dayMs

@@ -1,4 +1,4 @@
-import { isRestoreReason } from '../../core/cluster/epochReason'
+import { beganWithRestore } from '../../contract/history/kinds'
 import { AppError, badRequest } from '../../core/errors'
 import { minBigInt } from '../../core/int64'
 import { keyRange } from '../../core/text/keyBytes'
@@ -24,7 +24,7 @@ export interface RestorePoint {
 
 /** Returns the epochs that a restore or reset ended, oldest first. */
 export const endedByRestore = ({ epochs }: ClusterRow): EpochRow[] =>
-  epochs.filter((one, index) => one.storedRevision > 0n && isRestoreReason(epochs[index + 1]?.reason ?? null))
+  epochs.filter((one, index) => one.storedRevision > 0n && beganWithRestore(epochs[index + 1]))
 
 const maxSearchedEpochs = 5
 
@@ -51,7 +51,7 @@ async function pointAtEndOf(scope: Scope, cluster: ClusterRow, epoch: number): P
     throw badRequest('epoch', `No restore or reset ended epoch ${epoch}. ${others}`)
   }
   const started = cluster.epochs[cluster.epochs.indexOf(old) + 1]
-  const [restored, newest] = [cluster.epochs.findLast(({ reason }) => isRestoreReason(reason)), cluster.epochs.at(-1)]
+  const [restored, newest] = [cluster.epochs.findLast(beganWithRestore), cluster.epochs.at(-1)]
   if (started === undefined || restored === undefined || newest === undefined) return null
   const before = { epoch: old.epoch, revision: old.storedRevision }
   const now = { epoch: newest.epoch, revision: newest.storedRevision }

@@ -1,5 +1,5 @@
 import type { Cluster, Member } from '../../contract'
-import { isRestoreReason } from '../../core/cluster/epochReason'
+import { beganWithRestore } from '../../contract/history/kinds'
 import { maxBigInt } from '../../core/int64'
 import { dayMs } from '../../core/time/lengths'
 import type { ClusterRow } from '../../store/store'
@@ -14,7 +14,7 @@ export interface Wipe {
   readonly holderIds: readonly string[]
 }
 
-export const lastResetOf = (row: ClusterRow) => row.epochs.findLast(({ reason }) => isRestoreReason(reason))
+export const lastResetOf = (row: ClusterRow) => row.epochs.findLast(beganWithRestore)
 
 /** Returns null without a wipe. After a day, a wipe counts only while one of `members` may have the old data. */
 export async function wipeOf(

@@ -59,7 +59,9 @@ export function maskedReader(
       keep.bytes -= value.length
       harmless.set(row, { masker, value })
     }
-    return replacement === null ? row : { ...row, fingerprint: replacement.fingerprint, summary: replacement.summary }
+    if (replacement === null) return row
+    const { value: _, ...fields } = replacement
+    return { ...row, ...fields }
   }
 
   const changes: StoreReader['changes'] = async (cluster, filter, page) => {

@@ -1,5 +1,6 @@
 import { createDescriber, createRedactor } from '../../applications'
 import type { ClusterRedaction } from '../../config/clusters/redactSettings'
+import { hasMark, holdersOf, marksOf } from '../../contract/history/kinds'
 import { createBoundedCache } from '../../core/boundedCache'
 import { AppError } from '../../core/errors'
 import { byteText } from '../../core/text/byteText'
@@ -61,8 +62,8 @@ export function createMasker(
 
   /** Whether the summary may quote a credential that this change removed, although the new value has none. */
   async function quotesRemoved(change: PurgeCandidate): Promise<boolean> {
-    const { key, value, summary, op } = change
-    if (op !== 'update' || !/→ (unset|"")|\] removed/.test(summary ?? '')) return false
+    const { key, value, op } = change
+    if (op !== 'update' || !hasMark(change, 'value-removed')) return false
     if (!redactor.covers(redactor.subjectOf(key, value))) return false
     const previous = await previousOf(change)
     return previous === null || previous.fingerprint !== null || redacted(key, previous.value) !== null
@@ -86,19 +87,40 @@ export function createMasker(
       const { key, value, fingerprint, leaseId } = change
       const isExposed = redacted(key, value) !== null
       if (value === null || !(isExposed || (await quotesRemoved(change)))) {
-        const summary = maskSummary(change.summary)
-        return summary === change.summary ? null : { value, fingerprint, summary }
+        const holders = holdersOf(change)
+        return withTexts(
+          change,
+          maskSummary(change.summary),
+          holders && { from: maskSummary(holders.from), to: maskSummary(holders.to) },
+        )
       }
       const stored = await previousOf(change)
       const previous =
         stored?.value && redacted(key, stored.value) ? describe(key, stored.value, leaseId, null, true) : stored
       const now = describe(key, value, leaseId, previous, change.op === 'create')
       // Keep the "written outside the apiserver" prefix. Such a write can be detected only while it is recorded.
-      const wasOutside = change.summary?.startsWith(outsideWritePrefix) && !now.summary?.startsWith(outsideWritePrefix)
+      const wasOutside = hasMark(change, 'outside-write') && !now.marks?.includes('outside-write')
       const summary = wasOutside ? `${outsideWritePrefix}: ${now.summary}` : now.summary
-      if (!isExposed) return summary === change.summary ? null : { value, fingerprint, summary }
+      if (!isExposed) return withTexts(change, summary, now.holders)
       // Prefer the stored fingerprint, because it was computed from the original value in etcd.
-      return { value: now.value, fingerprint: fingerprint ?? now.fingerprint, summary }
+      return {
+        value: now.value,
+        fingerprint: fingerprint ?? now.fingerprint,
+        summary,
+        marks: marksOf(change),
+        holders: now.holders,
+      }
     },
   }
+}
+
+/** Returns null if the texts are unchanged. An old row gets its marks, because its new summary no longer defines them. */
+function withTexts(
+  change: PurgeCandidate,
+  summary: string | null,
+  holders: PurgedFields['holders'],
+): PurgedFields | null {
+  const stored = holdersOf(change)
+  if (summary === change.summary && holders?.from === stored?.from && holders?.to === stored?.to) return null
+  return { value: change.value, fingerprint: change.fingerprint, summary, marks: marksOf(change), holders }
 }

@@ -1,4 +1,5 @@
 import type { ChangeOp, Significance } from '../../contract'
+import type { ChangeMark, EpochKind, GapKind, Holders } from '../../contract/history/kindIds'
 
 /** The input types for writing history. int64 values are bigint. */
 
@@ -30,9 +31,20 @@ export interface ChangeInput {
   readonly isNamedHeartbeat?: true | undefined
   /** A one-line description of at most 300 characters. Null if it would add nothing to `op`. */
   readonly summary: string | null
+  readonly marks: readonly ChangeMark[]
+  /** Set with the mark `holder-changed`, because retention prunes the renewal that names the previous holder. */
+  readonly holders?: Holders | undefined
+}
+
+export interface EpochCause {
+  readonly kind: EpochKind
+  /** The cluster's revision, if it is below the recorded one. */
+  readonly fellTo?: bigint | undefined
+  readonly reason: string
 }
 
 export interface GapInput {
+  readonly kind: GapKind
   readonly fromRevision: bigint
   readonly toRevision: bigint
   readonly reason: string

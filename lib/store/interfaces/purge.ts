@@ -4,7 +4,7 @@ import type { ValueRow } from './rows'
 /** Removing credentials from stored history. docs/adr/0003-hash-chain.md explains the method. */
 
 /** The fields of a stored change that a purge can replace. */
-export type PurgedFields = Pick<ValueRow, 'value' | 'fingerprint' | 'summary'>
+export type PurgedFields = Pick<ValueRow, 'value' | 'fingerprint' | 'summary' | 'marks' | 'holders'>
 
 export type PurgeCandidate = Pick<ValueRow, 'epoch' | 'revision' | 'key' | 'op' | 'resource' | 'leaseId'> & PurgedFields
 

@@ -1,5 +1,6 @@
 import type { ChangeOp, Significance } from '../../contract'
 import type { AuthorFilter } from '../../contract/history/authors'
+import type { ChangeMark, EpochKind, GapKind, IndexedMark } from '../../contract/history/kindIds'
 import type { RecordingScope } from '../../core/cluster/recordingScope'
 import type { ChangeInput, GapInput } from './change'
 import type { ClusterRef } from './identity'
@@ -44,6 +45,9 @@ export interface EpochRow {
   readonly etcdClusterId: string | null
   readonly startedMs: number
   readonly reason: string | null
+  /** Absent before storage format 12, so read these two with `epochKindOf` and `fellToOf`. */
+  readonly kind?: EpochKind
+  readonly fellTo?: bigint
   /** Absent if the epoch records the whole cluster. */
   readonly scope?: RecordingScope
   readonly storedRevision: bigint
@@ -55,7 +59,9 @@ export interface EpochRow {
   readonly lastMs: number | null
 }
 
-export interface GapRow extends GapInput {
+export interface GapRow extends Omit<GapInput, 'kind'> {
+  /** Absent before storage format 12, so read it with `gapKindOf`. */
+  readonly kind?: GapKind
   readonly epoch: number
   /** The times of the stored changes on either side of the gap. Null if there is no change on that side. */
   readonly beforeMs: number | null
@@ -81,7 +87,9 @@ export interface ClusterRow extends ClusterRef {
 }
 
 /** A change as stored: {@link ChangeInput} without the value bytes. */
-export interface ChangeRow extends Omit<ChangeInput, 'value'> {
+export interface ChangeRow extends Omit<ChangeInput, 'value' | 'marks'> {
+  /** Absent before storage format 12, so read it with `hasMark`. */
+  readonly marks?: readonly ChangeMark[] | undefined
   readonly epoch: number
 }
 
@@ -117,6 +125,8 @@ export interface ChangeFilter {
   readonly by?: AuthorFilter
   /** With `by`, leaves out the changes without a known user. The others are found through an index. */
   readonly hasUser?: boolean
+  /** It cannot be combined with `text`. */
+  readonly mark?: IndexedMark
   readonly ops?: readonly ChangeOp[]
   readonly significances?: readonly Significance[]
   /** Case-insensitive substring of key or summary. */

@@ -2,6 +2,7 @@ import type { Clock } from '../../core/clock'
 import { AppError } from '../../core/errors'
 import type { Log } from '../../core/log'
 import { isOwnerGone } from '../../core/system/ownerName'
+import type { EpochCause } from '../interfaces/change'
 import type { ClusterRef, StatusDocumentInput, StoreWriter } from '../store'
 import { applyMigrations, needsMigration } from './applyMigrations'
 import { adoptHistory, epochEntry, namedBody } from './chain/chainActions'
@@ -263,7 +264,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
         const ended = epochs.newest(cluster.id)
         if (ended.resyncOpen) dropStagedRows(writeParts(), ended)
         const next = ended.epoch + 1
-        insertEpoch(cluster, next, epoch.etcdClusterId, epoch.atMs, epoch.reason)
+        insertEpoch(cluster, next, epoch.etcdClusterId, epoch.atMs, epoch)
         if (ended.scope !== null) epochs.setScope(cluster.id, ended.scope, null)
         counters.bump(cluster.id, 'changes', `${next}:0`)
         return cursorOf(epochs.newest(cluster.id))
@@ -275,7 +276,8 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
         const ended = epochs.newest(cluster.id)
         if (ended.resyncOpen) dropStagedRows(writeParts(), ended)
         const isEmpty = ended.cursor === 0n
-        if (!isEmpty) insertEpoch(cluster, ended.epoch + 1, ended.etcdClusterId, atMs, reason)
+        if (!isEmpty)
+          insertEpoch(cluster, ended.epoch + 1, ended.etcdClusterId, atMs, { kind: 'scope-changed', reason })
         epochs.setScope(cluster.id, scope, isEmpty ? ended.resumesAfter : ended.cursor)
         const cursor = cursorOf(epochs.newest(cluster.id))
         counters.bump(cluster.id, 'changes', `${cursor.epoch}:0`)
@@ -363,11 +365,18 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
     counters.bump(cluster.id, 'state')
   }
 
-  function insertEpoch(cluster: ClusterRef, epoch: number, etcdId: string | null, atMs: number, reason: string | null) {
+  function insertEpoch(
+    cluster: ClusterRef,
+    epoch: number,
+    etcdId: string | null,
+    atMs: number,
+    cause: EpochCause | null,
+  ) {
+    const { reason = null, kind = null, fellTo = null } = cause ?? {}
     const { lastInsertRowid } = statements
-      .insert('epoch', 'cluster_id, epoch, etcd_cluster_id, started_ms, reason')
-      .run(cluster.id, epoch, etcdId, atMs, reason)
-    const entry = epochEntry(cluster, { epoch, etcdClusterId: etcdId, startedMs: atMs, reason })
+      .insert('epoch', 'cluster_id, epoch, etcd_cluster_id, started_ms, reason, kind, fell_to')
+      .run(cluster.id, epoch, etcdId, atMs, reason, kind, fellTo)
+    const entry = epochEntry(cluster, { epoch, etcdClusterId: etcdId, startedMs: atMs, reason, kind, fellTo })
     chain.recordAction(cluster.id, { id: Number(lastInsertRowid), epoch }, 'epoch', entry)
   }
 

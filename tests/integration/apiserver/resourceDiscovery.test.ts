@@ -55,7 +55,7 @@ async function waitForResourceCursor(recording: ApiRecording, resource: string, 
   const { writer, cluster } = recording
   await until(`${resource} to be recorded through ${revision}`, async () => {
     const { epoch } = await writer.cursor(cluster)
-    return ((await writer.resourceCursors(cluster, epoch)).get(resource) ?? -1n) >= revision
+    return ((await writer.resourceCursors(cluster, epoch)).get(resource)?.revision ?? -1n) >= revision
   })
 }
 
@@ -260,7 +260,7 @@ it('keeps Secret data out of the database and the log', async () => {
     ['update', true],
     ['delete', false],
   ])
-  expect(secrets[2]?.summary).toContain('Secret entry listed.release replaced')
+  expect(secrets[2]?.summary).toContain('Secret key "listed.release" changed')
   await recording.stop()
   const file = recording.databaseUrl.slice('file:'.length)
   const bytes = Buffer.concat(

@@ -246,7 +246,7 @@ describe('an unreliable API server connection', () => {
       server.bookmark()
       const cursors = async () => recording.writer.resourceCursors(recording.cluster, 1)
       await until('every resource to be recorded', async () =>
-        [...(await cursors()).values()].every((at) => at >= model.head),
+        [...(await cursors()).values()].every((at) => at.revision >= model.head),
       )
       await expectEqualsModel(recording, model)
     },
@@ -315,7 +315,7 @@ describe('an unreliable API server connection', () => {
     server.expireBelow(model.head, 'status')
     server.stall(paths.pods, false)
     server.cut()
-    await until('the pods to be listed', async () => (await cursors()).get('pods') === model.head)
+    await until('the pods to be listed', async () => (await cursors()).get('pods')?.revision === model.head)
     const [, gap, ...more] = (await recordedCluster(recording.reader, testClusterName)).gaps
     expect(gap?.keyPrefixes).toEqual([prefixOfPath(paths.pods)])
     expect(more).toEqual([])
@@ -330,7 +330,7 @@ describe('an unreliable API server connection', () => {
     const last = write('last').revision
     server.publishThrough(last)
     const cursors = async () => recording.writer.resourceCursors(recording.cluster, 1)
-    await until('the position of the Pods', async () => (await cursors()).get('pods') === last - 1n)
+    await until('the position of the Pods', async () => (await cursors()).get('pods')?.revision === last - 1n)
     await recording.stop()
     await until('the watches to be closed', () => server.openWatches.length === 0)
     write('unheard')

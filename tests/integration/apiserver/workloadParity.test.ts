@@ -95,7 +95,13 @@ async function recordThroughEtcd(readMs: number): Promise<void> {
     const live = [...liveKeysAt(history, firstRevision).values()].sort((a, b) => Buffer.compare(a.key, b.key))
     yield { kvs: live.map(eventOf), nextKey: null }
   }
-  await resync(pages(), firstRevision, await writer.cursor(etcd), 'before this record began', { ...context, ownership })
+  await resync(
+    pages(),
+    firstRevision,
+    await writer.cursor(etcd),
+    { kind: 'lost', reason: 'before this record began' },
+    { ...context, ownership },
+  )
   async function* items(): AsyncGenerator<WatchItem> {
     const events = history.filter(({ modRevision }) => modRevision > firstRevision).map(eventOf)
     yield { kind: 'events', events, through: model.head, receivedAtMs: Date.now(), catchingUp: true }

@@ -42,7 +42,7 @@ export async function waitForAllResources(server: FakeApiserver, { writer, clust
     'every resource to be recorded',
     async () => {
       const cursors = [...(await writer.resourceCursors(cluster, 1)).values()]
-      return cursors.length === server.model.kinds.size && cursors.every((at) => at >= revision)
+      return cursors.length === server.model.kinds.size && cursors.every((at) => at.revision >= revision)
     },
     240_000,
   )

@@ -1,3 +1,4 @@
+import { hasMark } from '@/lib/contract/history/kinds'
 import { PageCollector } from '@/lib/store/sql/workloads/pageCollector'
 import type {
   ChangeFilter,
@@ -280,6 +281,7 @@ function matches(row: ChangeRow, filter: ChangeFilter): boolean {
     (!filter.resources?.length || filter.orUnnamedWriter || filter.resources.includes(row.resource)) &&
     (!filter.namespaces?.length || filter.namespaces.includes(row.namespace)) &&
     (!filter.significances?.length || filter.significances.includes(row.significance)) &&
+    (!filter.mark || hasMark(row, filter.mark)) &&
     (!filter.ops || filter.ops.includes(row.op)) &&
     (filter.fromMs === undefined || row.atMs >= filter.fromMs) &&
     (filter.toMs === undefined || row.atMs <= filter.toMs) &&

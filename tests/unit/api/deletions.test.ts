@@ -15,7 +15,12 @@ afterAll(async () => {
 
 const stored = (kind: string, metadata: object, parts: object = {}) =>
   JSON.stringify({ apiVersion: 'v1', kind, metadata: { name: 'x', ...metadata }, ...parts })
-const deletionRequested = { op: 'update', summary: 'deletion requested', significance: 'spec' } as const
+const deletionRequested = {
+  op: 'update',
+  summary: 'deletion requested',
+  marks: ['deletion-requested'],
+  significance: 'spec',
+} as const
 const terminating = { deletionTimestamp: '2026-01-01T00:00:00Z' }
 
 beforeAll(async () => {

@@ -407,7 +407,7 @@ describe('creates and deletes', () => {
       'a ConfigMap',
       { key: configMap, after: object('ConfigMap', { data: { a: '1', b: '2' } }) },
       'spec',
-      'created, keys a, b',
+      'created, 2 keys (a, b)',
     ],
     ['a pod of a controller', { key: podKey, after: object('Pod', {}, owned) }, 'status', 'created, owner web-5d4'],
     ['a bare pod', { key: podKey, after: object('Pod') }, 'spec', 'created'],

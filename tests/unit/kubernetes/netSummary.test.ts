@@ -67,7 +67,7 @@ describe('describeDifference', () => {
       secret,
       redacted('a', '1', 'x'),
       redacted('b', '2', 'y'),
-      'Secret entry tls.crt replaced',
+      'Secret key "tls.crt" changed',
       'spec',
     ],
     ['a new Secret', secret, absent, redacted('a', '1'), 'Secret created', 'spec'],

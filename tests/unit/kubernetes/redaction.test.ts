@@ -118,8 +118,8 @@ describe('fingerprint comparison', () => {
   it.each<[string, string, string, string]>([
     ['the same value', secret({}, { password: base64 }), 'none', 'rewritten without a change'],
     ['another label', secret({ tier: 'a' }, { password: base64 }), 'metadata', 'same content, only labels'],
-    ['another entry', secret({}, { password: base64, more: 'eA==' }), 'spec', 'Secret entry more added'],
-    ['another value', secret({}, { password: 'eA==' }), 'spec', 'Secret entry password replaced'],
+    ['another entry', secret({}, { password: base64, more: 'eA==' }), 'spec', 'Secret key "more" added'],
+    ['another value', secret({}, { password: 'eA==' }), 'spec', 'Secret key "password" changed'],
   ])('classifies a write with %s', (_name, value, significance, phrase) => {
     expect(put(key, value, first)).toMatchObject({
       op: 'update',
@@ -165,11 +165,11 @@ describe('the fingerprint of Secret entries', () => {
     expect(hex(elsewhere, 'pass')).not.toBe(hex(first, 'password'))
   })
   it.each<[Record<string, string>, string]>([
-    [{ user: encoded('other'), password: base64, empty: '' }, 'Secret entry user replaced'],
-    [{ user: encoded('shop'), password: base64 }, 'Secret entry empty removed'],
+    [{ user: encoded('other'), password: base64, empty: '' }, 'Secret key "user" changed'],
+    [{ user: encoded('shop'), password: base64 }, 'Secret key "empty" removed'],
     [
       { 'tls.crt': 'eA==', user: encoded('x'), empty: '' },
-      'Secret entry tls.crt added, entry user replaced, entry password removed',
+      'Secret key "tls.crt" added, key "user" changed, key "password" removed',
     ],
   ])('names the entries that differ in %j', (data, summary) => {
     const described = put(key, secret({}, data), first)

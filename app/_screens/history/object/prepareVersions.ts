@@ -15,7 +15,7 @@ export function shapeOf({ op, significance }: Pick<Change, 'op' | 'significance'
  * requests are therefore always shown.
  */
 export const isSignificant = (version: Change): boolean =>
-  shapeOf(version) !== 'status' || version.summary?.startsWith('deletion requested') === true
+  shapeOf(version) !== 'status' || version.marks?.includes('deletion-requested') === true
 const isSpec = (version: Change): boolean => shapeOf(version) === 'spec' || shapeOf(version) === 'delete'
 
 export interface VersionPair {

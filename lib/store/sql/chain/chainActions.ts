@@ -10,7 +10,14 @@ import type { ChainWriter, LinkEpoch } from './chainWriter'
  */
 
 /** The field order is part of the hashed link body. */
-export const epochIdentity = { epoch: int, etcdClusterId: text.orNull, startedMs: int, reason: text.orNull }
+export const epochIdentity = {
+  epoch: int,
+  etcdClusterId: text.orNull,
+  startedMs: int,
+  reason: text.orNull,
+  kind: text.orNull,
+  fellTo: int64.orNull,
+}
 export type EpochIdentity = RowOf<typeof epochIdentity>
 export const gapColumns = {
   from: int64('from_revision'),
@@ -18,13 +25,24 @@ export const gapColumns = {
   reason: text,
   atMs: int,
   keyPrefixes: text.orNull,
+  kind: text.orNull,
+  ordinal: int,
 }
 
 type Body = Readonly<Record<string, unknown>>
 
+/** Omits the fields that are null, so that links written before those fields existed keep their hashes. */
+const laterFields = (fields: Body): Body =>
+  Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null))
+
 /** Includes the cluster name, so that one cluster's history cannot pass for another's. */
 export function epochEntry(cluster: Pick<ClusterRef, 'name'>, identity: EpochIdentity): Body {
-  return { cluster: cluster.name, ...identity }
+  const { kind, fellTo, ...original } = identity
+  return {
+    cluster: cluster.name,
+    ...original,
+    ...laterFields({ kind, fellTo: fellTo === null ? null : String(fellTo) }),
+  }
 }
 
 export function namedBody(etcdClusterId: string): Body {
@@ -32,11 +50,23 @@ export function namedBody(etcdClusterId: string): Body {
 }
 
 export const readGaps = (statements: Statements, epochId: number) =>
-  statements.select(gapColumns).from('gap WHERE epoch_id = ? ORDER BY from_revision').all(epochId)
+  statements.select(gapColumns).from('gap WHERE epoch_id = ? ORDER BY from_revision, ordinal').all(epochId)
 
-export function gapBody({ from, to, reason, atMs, keyPrefixes }: RowOf<typeof gapColumns>): Body {
-  // `keyPrefixes` is omitted if null, so that links written before the field existed keep their hashes.
-  return { from: String(from), to: String(to), reason, atMs, ...(keyPrefixes === null ? {} : { keyPrefixes }) }
+export function gapBody({ from, to, reason, atMs, keyPrefixes, kind, ordinal }: RowOf<typeof gapColumns>): Body {
+  return {
+    from: String(from),
+    ...(ordinal !== 0 && { ordinal }),
+    to: String(to),
+    reason,
+    atMs,
+    ...laterFields({ keyPrefixes, kind }),
+  }
+}
+
+/** Identifies the gap of a link's body within its epoch. A later link of the same gap replaces the earlier one. */
+export function gapIdentity(body: string): { readonly id: string; readonly from: bigint } {
+  const [id = body, from = '0'] = /^\{"from":"(\d+)"(?:,"ordinal":-?\d+)?/.exec(body) ?? []
+  return { id, from: BigInt(from) }
 }
 
 /** Builds the hash chain for history that predates the chain. Edits to that history are detectable from then on. */

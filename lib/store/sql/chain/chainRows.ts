@@ -57,6 +57,8 @@ const columns = {
   }),
   fields: lazy({
     ...ofTable('c', { op: int, significance: int, origin: int, atMs: int, valueBytes: int }),
+    markBits: int.orNull('c.marks'),
+    holdersJson: text.orNull('c.holders'),
     atSource: int('(c.kind >> 6)'),
     ...ofTable('c', { createRevision: int64, version: int64, leaseId: leaseColumn, fingerprint: blob.orNull }),
   }),

@@ -1,5 +1,5 @@
 import { checkPruning, initialPruningProgress, type PruningProgress } from '../retention/verifyPruning'
-import { epochEntry, namedBody } from './chainActions'
+import { epochEntry, gapIdentity, namedBody } from './chainActions'
 import type { EpochFacts } from './historyHead'
 
 /** A place where the stored history differs from what was written, and the reason. */
@@ -57,8 +57,7 @@ export function applyActionLink(
   clusterNames: readonly string[],
 ): string | null {
   if (kind === 'gap') {
-    const from = /^\{"from":"(\d+)"/.exec(body)?.[1]
-    if (from !== undefined) progress.gaps.set(from, body)
+    progress.gaps.set(gapIdentity(body).id, body)
     return null
   }
   if (kind === 'epoch') {
@@ -80,14 +79,15 @@ export function checkEpoch(progress: EpochProgress): ChainFinding | null {
   const { facts } = progress
   if (!progress.opened) return findingAt(progress, 0n, 'the hash chain has no link that starts this epoch')
   if (!progress.isNamed) return findingAt(progress, 0n, "the hash chain has no link with this epoch's etcd cluster ID")
-  for (const [from, body] of progress.gaps) {
-    const stored = facts.gaps.get(from)
+  for (const [id, body] of progress.gaps) {
+    const stored = facts.gaps.get(id)
     if (stored === body) continue
     const reason = stored === undefined ? 'a recorded gap is missing' : 'a recorded gap was altered'
-    return findingAt(progress, BigInt(from), reason)
+    return findingAt(progress, gapIdentity(body).from, reason)
   }
-  for (const from of facts.gaps.keys()) {
-    if (!progress.gaps.has(from)) return findingAt(progress, BigInt(from), 'this gap was not recorded by etcdscope')
+  for (const [id, body] of facts.gaps) {
+    if (!progress.gaps.has(id))
+      return findingAt(progress, gapIdentity(body).from, 'this gap was not recorded by etcdscope')
   }
   const pruningFinding = checkPruning(progress.pruning, facts)
   if (pruningFinding !== null)

@@ -2,13 +2,14 @@ import { atSourceCodes, NAMED_HEARTBEAT, opCodes, originCodes, significanceCodes
 import type { ChangeRow, ValueRow } from '../../store'
 import type { EpochReader } from '../clusters/epochReader'
 import type { LabelReader } from '../clusters/labels'
-import { blob, code, int, int64, lazy, mapped, ofTable, type RowOf } from '../engine/columns'
+import { blob, code, int, int64, lazy, mapped, ofTable, type RowOf, text } from '../engine/columns'
 import type { Dialect } from '../engine/dialect'
 import type { Statements } from '../engine/statements'
 import type { PrunedState } from '../retention/prunedState'
 import type { SummaryReader } from '../summaries/summaryReader'
 import type { ValueReader } from '../values/valueReader'
 import { describeKey, keyColumns } from './keys'
+import { decodeMarks } from './markColumns'
 
 /** NULL stands for no lease. */
 export const leaseColumn = mapped(int64.orNull('c.lease_id'), (id) => id ?? 0n)
@@ -17,6 +18,8 @@ export const leaseColumn = mapped(int64.orNull('c.lease_id'), (id) => id ?? 0n)
 export const changeColumns = {
   ...ofTable('c', { epochId: int, revision: int64, ordinal: int, kind: int }),
   ...ofTable('c', { summaryId: int.orNull, valueId: int.orNull, managerId: int.orNull }),
+  markBits: int.orNull('c.marks'),
+  holdersJson: text.orNull('c.holders'),
   key: lazy(keyColumns),
   fields: lazy(
     ofTable('c', {
@@ -73,7 +76,7 @@ export function changeOfRow(row: StoredChange, epoch: number, { labels, summarie
     row.fields(),
     { epoch, revision, ordinal, manager, summary },
     describeKey(row.key(), labels),
-    mark,
+    mark === undefined ? decodeMarks(row) : { ...decodeMarks(row), ...mark },
   )
 }
 

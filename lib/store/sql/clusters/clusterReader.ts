@@ -5,6 +5,7 @@ import type { ClusterRow, EpochRow, GapRow, LeaderChangeInput, StoreReader } fro
 import { flag, int, int64, json, mapped, ofTable, optional, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { scopeColumn } from './epochs'
+import { epochKindColumn, gapKindColumn } from './kindColumns'
 
 /** Reads clusters with their epochs, gaps and latest status document. Every API query starts with these. */
 export type ClusterReader = Pick<StoreReader, 'clusters' | 'cluster' | 'leaderChanges' | 'memberStates'>
@@ -14,12 +15,16 @@ const epochFields = {
   ...ofTable('e', { firstRevision: int64.orNull, firstMs: int.orNull, lastMs: int.orNull }),
   storedRevision: int64('e.cursor_revision'),
   firstReadThrough: int64.orNull('e.first_read_through'),
+  kind: epochKindColumn,
+  fellTo: int64.orNull('e.fell_to'),
   scope: scopeColumn('e.scope'),
 }
 const epochColumns = mapped(
   epochFields,
-  ({ scope, firstReadThrough, ...epoch }): EpochRow => ({
+  ({ scope, firstReadThrough, kind, fellTo, ...epoch }): EpochRow => ({
     ...epoch,
+    ...(kind !== undefined && { kind }),
+    ...(fellTo !== null && { fellTo }),
     ...(scope !== null && { scope }),
     ...(firstReadThrough !== null && { firstReadThrough }),
   }),
@@ -35,8 +40,8 @@ export const gapWithTimes = {
     ORDER BY revision LIMIT 1)`),
 }
 const gapColumns = mapped(
-  { epoch: int('e.epoch'), reason: text('g.reason'), ...gapWithTimes },
-  ({ keyPrefixes, ...gap }): GapRow => (keyPrefixes === null ? gap : { ...gap, keyPrefixes }),
+  { epoch: int('e.epoch'), kind: gapKindColumn, reason: text('g.reason'), ...gapWithTimes },
+  ({ keyPrefixes, kind, ...gap }): GapRow => ({ ...gap, ...(kind && { kind }), ...(keyPrefixes && { keyPrefixes }) }),
 )
 
 const clusterColumns = {
@@ -85,7 +90,7 @@ export function createClusterReader(statements: Statements, statementsOf?: (id: 
     const gapRows = statements
       .select({ clusterId: int('c.id'), row: gapColumns })
       .from(`cluster AS c JOIN epoch AS e ON e.cluster_id = c.id JOIN gap AS g ON g.epoch_id = e.id ${here}
-       ORDER BY e.epoch, g.from_revision`)
+       ORDER BY e.epoch, g.from_revision, g.ordinal`)
     const clusterRows = statements
       .select(clusterColumns)
       .from(`cluster AS c LEFT JOIN snapshot AS s ON s.cluster_id = c.id ${here} ORDER BY c.name`)
@@ -139,7 +144,7 @@ function historyInSchema(statements: Statements): History {
     [
       statements
         .select(gapColumns)
-        .from('epoch AS e JOIN gap AS g ON g.epoch_id = e.id ORDER BY e.epoch, g.from_revision'),
+        .from('epoch AS e JOIN gap AS g ON g.epoch_id = e.id ORDER BY e.epoch, g.from_revision, g.ordinal'),
     ],
   ])
   return historyOf(epochs, gaps)

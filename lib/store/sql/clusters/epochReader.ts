@@ -7,6 +7,8 @@ export interface EpochBounds {
   readonly epoch: number
   readonly cursor: bigint
   readonly lastMs: number | null
+  /** The newest revision that was stored before changes had marks, or null. */
+  readonly unmarkedThrough: bigint | null
 }
 
 export type EpochReader = ReturnType<typeof createEpochReader>
@@ -16,7 +18,13 @@ export const findEpochId = (statements: Statements, clusterId: number, epoch: nu
 
 export function createEpochReader(statements: Statements) {
   const select = statements
-    .select({ id: int, epoch: int, cursor: int64('cursor_revision'), lastMs: int.orNull })
+    .select({
+      id: int,
+      epoch: int,
+      cursor: int64('cursor_revision'),
+      lastMs: int.orNull,
+      unmarkedThrough: int64.orNull,
+    })
     .from('epoch WHERE cluster_id = ? ORDER BY epoch')
   const first = statements
     .select({ revision: int64, atMs: int })

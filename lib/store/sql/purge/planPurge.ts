@@ -6,6 +6,7 @@ import { hashOf } from '../../value/encoding'
 import { beforeAll, type ChainPosition, createChainRows, pagesAfter, withReadAhead } from '../chain/chainRows'
 import type { LinkEpoch } from '../chain/chainWriter'
 import { newestSeq } from '../chain/historyHead'
+import { decodeMarks, encodeMarks } from '../changes/markColumns'
 import { blob, code, int, int64, ofTable, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { positionAt } from '../retention/linkRuns'
@@ -81,11 +82,20 @@ export async function* planPurge(
         original.begin(previous)
         purged.begin(previous)
         for (const change of changesOf(epoch.id, through)) {
-          const next = await replace({ ...change, epoch: epoch.epoch, op: fromCode(opCodes, change.op) })
+          const next = await replace({
+            ...change,
+            ...decodeMarks(change),
+            epoch: epoch.epoch,
+            op: fromCode(opCodes, change.op),
+          })
           if (next !== null) replaced.push({ ...next, revision: change.revision, ordinal: change.ordinal })
           original.add(change)
           checksums.push(
-            purged.add(next === null ? change : { ...change, ...next, valueHash: next.value && hashOf(next.value) }),
+            purged.add(
+              next === null
+                ? change
+                : { ...change, ...next, ...encodeMarks(next), valueHash: next.value && hashOf(next.value) },
+            ),
           )
         }
         position = through ?? position

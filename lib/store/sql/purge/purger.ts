@@ -4,6 +4,7 @@ import type { ClusterRef } from '../../interfaces/identity'
 import type { PurgeOptions, Purger } from '../../interfaces/purge'
 import { appendToOperatorLog } from '../access/operatorLog'
 import { checksumBytes, createChainWriter } from '../chain/chainWriter'
+import { encodeMarks, isIndexed } from '../changes/markColumns'
 import { perCluster } from '../citus/perCluster'
 import { createChangeCounterWriter } from '../clusters/changeCounters'
 import { int } from '../engine/columns'
@@ -82,12 +83,16 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
     if (changes !== 1) throw new LinkMismatch(seq)
     const here = 'epoch_id = ? AND revision = ? AND ordinal = ?'
     const keyIds = new Set<number>()
-    for (const { revision, ordinal, value, fingerprint } of replaced) {
+    const index = statements.upsert('marked_change', 'epoch_id, revision, ordinal', 'marks')
+    for (const change of replaced) {
+      const { revision, ordinal, value, fingerprint } = change
+      const { markBits, holdersJson } = encodeMarks(change)
       const keyId = statements.select(int('key_id')).from(`change WHERE ${here}`).get(epoch.id, revision, ordinal)
       if (keyId === undefined) throw new LinkMismatch(seq)
       statements
-        .run(`UPDATE change SET value_id = ?, fingerprint = ? WHERE ${here}`)
-        .run(value && store(value, keyId), fingerprint, epoch.id, revision, ordinal)
+        .run(`UPDATE change SET value_id = ?, fingerprint = ?, marks = ?, holders = ? WHERE ${here}`)
+        .run(value && store(value, keyId), fingerprint, markBits, holdersJson, epoch.id, revision, ordinal)
+      if (isIndexed(markBits)) index.run(epoch.id, revision, ordinal, markBits)
       keyIds.add(keyId)
     }
     for (const keyId of keyIds) purgeScriptMessages(statements, epoch.id, keyId)

@@ -44,10 +44,14 @@ export function pruneRun(
     'DELETE FROM change WHERE epoch_id = ? AND revision = ? AND ordinal = ?',
   )
   const deleted = statements.each(removed, ({ revision, ordinal }) => [remove, run.epochId, revision, ordinal])
-  statements
-    .run(`DELETE FROM audit_match WHERE epoch_id = ? AND revision ${statements.dialect.inIntegers} AND NOT EXISTS
-       (SELECT 1 FROM change AS c WHERE c.epoch_id = audit_match.epoch_id AND c.revision = audit_match.revision)`)
-    .run(run.epochId, JSON.stringify(removed.map(({ revision }) => String(revision))))
+  const revisions = JSON.stringify(removed.map(({ revision }) => String(revision)))
+  const deleteOrphans = (table: string) =>
+    statements
+      .run(`DELETE FROM ${table} WHERE epoch_id = ? AND revision ${statements.dialect.inIntegers} AND NOT EXISTS
+       (SELECT 1 FROM change AS c WHERE c.epoch_id = ${table}.epoch_id AND c.revision = ${table}.revision)`)
+      .run(run.epochId, revisions)
+  deleteOrphans('audit_match')
+  deleteOrphans('marked_change')
   const summaryRefs = removed.map(({ revision }, at) => ({ revision, summaryId: deleted[at]?.[0] ?? null }))
   pruneSummaries(statements, run.epochId, summaryRefs)
   const pruned = prunedKeys(statements, run.epochId, removed)

@@ -17,6 +17,7 @@ import { newestSeq } from '../chain/historyHead'
 import { changeOfKeyAt } from '../changes/changeColumns'
 import { prefixEnd } from '../changes/keyRange'
 import { gapWithTimes } from '../clusters/clusterReader'
+import { gapKindColumn } from '../clusters/kindColumns'
 import type { LabelReader } from '../clusters/labels'
 import { blob, code, int, int64, lazy, ofTable, type RowOf, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
@@ -111,11 +112,11 @@ export function createDerivationReader(parts: {
   function declaredGaps(clusterId: number, epochId: number, filter: ObjectFilter): DerivationGap[] {
     const wanted = new Set(resources.of(filter).map(({ text }) => text))
     return statements
-      .select({ ...gapWithTimes, reason: text('g.reason') })
-      .from('gap AS g WHERE epoch_id = ? ORDER BY from_revision')
+      .select({ ...gapWithTimes, kind: gapKindColumn, reason: text('g.reason') })
+      .from('gap AS g WHERE epoch_id = ? ORDER BY from_revision, ordinal')
       .all(epochId)
-      .flatMap(({ keyPrefixes, afterMs, reason, ...gap }): DerivationGap[] => {
-        if (isMinorGap({ reason })) return []
+      .flatMap(({ keyPrefixes, afterMs, kind, reason, ...gap }): DerivationGap[] => {
+        if (isMinorGap({ kind, reason })) return []
         if (keyPrefixes === null) return [{ ...gap, resources: null }]
         const lost = keyPrefixes.flatMap((prefix) => resourceUnder(clusterId, prefix) ?? [])
         const own = lost.filter((resource) => wanted.has(resource))

@@ -200,7 +200,7 @@ const tamperings: [string, (at: Row) => string, RegExp][] = [
     'an inserted row',
     (
       at,
-    ) => `INSERT INTO change SELECT epoch_id, revision, ordinal + 50, key_id, kind, at_ms, age, version, value_bytes, value_id, manager_id, summary_id, lease_id, fingerprint
+    ) => `INSERT INTO change SELECT epoch_id, revision, ordinal + 50, key_id, kind, at_ms, age, version, value_bytes, value_id, manager_id, summary_id, lease_id, fingerprint, marks, holders
       FROM change WHERE epoch_id = 1 AND revision = ${at.revision} AND ordinal = 0`,
     /not written by etcdscope/,
   ],

@@ -1,12 +1,11 @@
 // @module-tag slow
 
 import { describe, expect, it } from 'vitest'
-import { minorGapMarker } from '@/lib/contract/history/gaps'
 import type { ChangeInput } from '@/lib/store'
 import { bytes, change, noEnd, type TestDatabase, testDatabase, text } from '../testDatabase'
 
 const everything = { order: 'asc', limit: 1000, after: null } as const
-const gap = { fromRevision: 11n, toRevision: 30n, reason: 'compacted', atMs: 9000 }
+const gap = { kind: 'lost', fromRevision: 11n, toRevision: 30n, reason: 'compacted', atMs: 9000 }
 
 /** Creates a history in which the keys `a` and `b` exist, `c` is deleted, and the cursor is at revision 10. */
 async function beforeTheGap(): Promise<TestDatabase> {
@@ -64,20 +63,20 @@ describe('resync', () => {
 
   it('does not extend the gap of other keys, or hide a loss in a minor gap', async () => {
     const record = await beforeTheGap()
-    const declare = (toRevision: bigint, prefix: string, reason = gap.reason) =>
+    const declare = (toRevision: bigint, prefix: string, kind = 'lost') =>
       record.writer.finishResync(record.cluster, 1, record.ownership, {
         through: 30n,
-        gap: { ...gap, toRevision, keyPrefixes: [prefix], reason },
+        gap: { ...gap, toRevision, keyPrefixes: [prefix], kind },
       })
-    await declare(15n, '/a/', minorGapMarker)
+    await declare(15n, '/a/', 'minor')
     await declare(15n, '/a/')
     await declare(30n, '/b/')
     const { gaps, minorGaps } = await record.reader.cluster('prod')
     const rangesOf = (all) => all.map((one) => [one.fromRevision, one.toRevision, ...one.keyPrefixes])
     expect(rangesOf(minorGaps)).toEqual([[11n, 15n, '/a/']])
     expect(rangesOf(gaps)).toEqual([
-      [9n, 30n, '/b/'],
-      [10n, 15n, '/a/'],
+      [11n, 15n, '/a/'],
+      [11n, 30n, '/b/'],
     ])
     expect((await record.reader.verify(record.cluster)).firstBad).toBeNull()
   })

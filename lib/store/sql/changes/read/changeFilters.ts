@@ -7,6 +7,7 @@ import { int } from '../../engine/columns'
 import type { Dialect } from '../../engine/dialect'
 import type { Statements } from '../../engine/statements'
 import { nameSql } from '../keys'
+import { bitsOf } from '../markColumns'
 import { authorFilterSql } from './authorFilterSql'
 
 /** A filter as SQL over `change c JOIN key k`. It is `impossible` if it requires a label that was never stored. */
@@ -116,6 +117,7 @@ export function filterSql(
     else if (managers.length > 0) change.in('c.manager_id', managers)
     else impossible = true
   }
+  if (filter.mark !== undefined) change.add(`(c.marks & ${bitsOf([filter.mark])}) <> 0`)
   if (filter.ops !== undefined && filter.ops.length > 0) {
     const codes = filter.ops.map((op) => codeOf(opCodes, op))
     change.in('c.op', codes)

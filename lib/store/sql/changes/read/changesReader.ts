@@ -1,3 +1,4 @@
+import type { IndexedMark } from '@/lib/contract/history/kindIds'
 import { maxBigInt, minBigInt } from '@/lib/core/int64'
 import type { ChangeFilter, ChangePosition, ChangeRow, ClusterRef, StoreReader } from '../../../store'
 import type { EpochBounds } from '../../clusters/epochReader'
@@ -9,9 +10,11 @@ import type { ReadParts } from '../changeColumns'
 import { changeColumns, changeOfRow, type StoredChange, withSummaries } from '../changeColumns'
 import { type KeyRangeSql, keyBatches, NO_END } from '../keyRange'
 import { selectWithResources } from '../keys'
+import { bitsOf } from '../markColumns'
 import { type FilterSql, filterSql, hasText } from './changeFilters'
 import { committedRanges, type RevisionRange } from './commitOrder'
 import { searchChanges } from './textSearch'
+import { withLegacyMarks } from './withLegacyMarks'
 
 type Order = 'asc' | 'desc'
 
@@ -118,25 +121,32 @@ export function createChangesReader(parts: ReadParts): ChangesReader {
     return searchChanges(statements, { epochId: epoch.id, from, to }, { ...sql, text }, conditions, order)
   }
 
-  return {
-    async changes(cluster, filter, { order, limit, after }) {
-      const sql = filterSql(statements, cluster.id, filter, parts.labels)
-      const found: ChangeRow[] = []
-      if (sql.impossible || limit <= 0) return found
-      const keyIds = await fewKeys(cluster, filter, sql)
-      const yielder = createYielder()
-      for (const span of spansOf(cluster, filter, order, after)) {
-        for await (const rows of rowsOf(span, sql, keyIds, order, limit - found.length)) {
-          for (const change of withSummaries(rows, parts).map((row) => changeOfRow(row, span.epoch.epoch, parts))) {
-            if (sql.text === null || hasText(change, sql.text)) found.push(change)
-            if (found.length >= limit) return found
-          }
-          await yielder.next()
+  const changes: StoreReader['changes'] = async (cluster, filter, { order, limit, after }) => {
+    const sql = filterSql(statements, cluster.id, filter, parts.labels)
+    const found: ChangeRow[] = []
+    if (sql.impossible || limit <= 0) return found
+    // The history of a single key is shorter than the list of all marked changes.
+    const mark = filter.key === undefined ? filter.mark : undefined
+    const keyIds = mark === undefined ? await fewKeys(cluster, filter, sql) : null
+    const yielder = createYielder()
+    for (const span of spansOf(cluster, filter, order, after)) {
+      const left = limit - found.length
+      const batches =
+        mark === undefined
+          ? rowsOf(span, sql, keyIds, order, left)
+          : [markedChanges(statements, span, sql, mark, order, left)]
+      for await (const rows of batches) {
+        for (const change of withSummaries(rows, parts).map((row) => changeOfRow(row, span.epoch.epoch, parts))) {
+          if (sql.text === null || hasText(change, sql.text)) found.push(change)
+          if (found.length >= limit) return found
         }
+        await yielder.next()
       }
-      return found
-    },
+    }
+    return found
   }
+
+  return { changes: withLegacyMarks(changes, epochs) }
 }
 
 /** The condition that skips the rows of earlier pages, which end at `span.after`, and those of other commits. */
@@ -184,6 +194,27 @@ async function* scanChanges(statements: Statements, span: Span, sql: FilterSql, 
     else if (tookMs > batchBudgetMs && window > 64n) window /= 2n
     if (left > 0 && from <= to) await nextTurn()
   }
+}
+
+function markedChanges(
+  statements: Statements,
+  span: Span,
+  sql: FilterSql,
+  mark: IndexedMark,
+  order: Order,
+  limit: number,
+): StoredChange[] {
+  const { dialect } = statements
+  const after = afterSql(span, order)
+  return statements
+    .select(changeColumns)
+    .from(`marked_change AS i
+     ${dialect.lookupJoin('change', 'c', 'c.epoch_id = i.epoch_id AND c.revision = i.revision AND c.ordinal = i.ordinal')}
+     ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
+     WHERE i.epoch_id = ? AND i.revision >= ? AND i.revision <= ? AND (i.marks & ${bitsOf([mark])}) <> 0
+       ${after.sql} ${sql.change.sql} ${sql.key.sql}
+     ORDER BY i.revision ${order}, i.ordinal ${order} LIMIT ?`)
+    .all(span.epoch.id, span.from, span.to, ...after.values, ...sql.change.values, ...sql.key.values, limit)
 }
 
 /** Merges the histories of a few keys by (revision, ordinal), reading each in small batches on demand. */

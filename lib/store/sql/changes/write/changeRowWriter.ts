@@ -15,6 +15,7 @@ import type { Insert, Statements } from '../../engine/statements'
 import type { SummaryWriter } from '../../summaries/summaryWriter'
 import type { ValueWriter } from '../../values/valueWriter'
 import type { Keyed, KeyWriter } from '../keys'
+import { encodeMarks, isIndexed } from '../markColumns'
 import type { ActivityTally } from './activityWriter'
 
 export type ChangeRowWriter = ReturnType<typeof createChangeRowWriter>
@@ -29,8 +30,14 @@ const changeRows: Insert = {
   table: 'change',
   columns: [
     ...['epoch_id', 'revision', 'ordinal', 'key_id', 'kind', 'at_ms', 'age', 'version', 'value_bytes', 'value_id'],
-    ...['manager_id', 'summary_id', 'lease_id', 'fingerprint'],
+    ...['manager_id', 'summary_id', 'lease_id', 'fingerprint', 'marks', 'holders'],
   ],
+}
+const markedRows: Insert = {
+  table: 'marked_change',
+  columns: ['epoch_id', 'revision', 'ordinal', 'marks'],
+  // Retention removes a row only with the last change of its revision, so a late change can meet one.
+  update: 'marks = excluded.marks',
 }
 
 /** Writes a change row with its key, labels, value and activity count, in the caller's transaction. */
@@ -41,6 +48,7 @@ export function createChangeRowWriter(
   const { dialect } = statements
   const { keys, labels, summaries, values, tally } = parts
   const insert = statements.inserter(changeRows)
+  const insertMarked = statements.inserter(markedRows)
   const newestValue = statements
     .select(int.orNull('value_id'))
     .from(`change ${dialect.indexedBy('change_key')} WHERE key_id = ? AND epoch_id = ? ORDER BY revision DESC LIMIT 1`)
@@ -118,6 +126,7 @@ export function createChangeRowWriter(
         values.forgetKey(keyId)
         previous.set(keyId, null)
       }
+      const { markBits, holdersJson } = encodeMarks(change)
       insert([
         epochId,
         change.revision,
@@ -133,7 +142,10 @@ export function createChangeRowWriter(
         summaries.add(epochId, change, keyId, key.text),
         change.leaseId === 0n ? null : change.leaseId,
         change.fingerprint,
+        markBits,
+        holdersJson,
       ])
+      if (isIndexed(markBits)) insertMarked([epochId, change.revision, ordinal, markBits])
       if (change.origin === 'watch') {
         const { resourceId, namespaceId } = key
         tally.count({ atMs, resourceId, namespaceId, managerId, op, significance, valueBytes: change.valueBytes })
@@ -146,6 +158,8 @@ export function createChangeRowWriter(
         atSource,
         atMs,
         valueHash,
+        markBits,
+        holdersJson,
         revision: change.revision,
         createRevision: change.createRevision,
         version: change.version,

@@ -1,14 +1,12 @@
-import { firstListMarker, isMinorGap } from '@/lib/contract/history/gaps'
 import { AppError } from '@/lib/core/errors'
 import type { ClusterRef, GapInput, Ownership } from '../../../store'
-import { gapBody, gapColumns } from '../../chain/chainActions'
 import { endOfRevision } from '../../chain/chainRows'
 import type { BuiltLinks, ChainWriter } from '../../chain/chainWriter'
 import type { EpochState } from '../../clusters/epochs'
-import type { RowOf } from '../../engine/columns'
 import { createYielder, type Yielder } from '../../engine/yielder'
 import { changesPerSummaryPage } from '../../summaries/summaryWriter'
 import type { WriteParts } from './append'
+import { recordGap } from './recordGap'
 import { readStagedRows } from './stagedRows'
 
 /**
@@ -82,42 +80,4 @@ async function buildLinks(
     if (step.done) return step.value
     await yielder.next()
   }
-}
-
-type StoredGap = RowOf<typeof gapColumns>
-
-/** Merging two gaps must neither extend the gap of other keys, nor hide a loss behind a reason that denies one. */
-function canMerge(stored: StoredGap, gap: GapInput): boolean {
-  const kindOf = (one: { readonly reason: string }) => `${isMinorGap(one)} ${one.reason.includes(firstListMarker)}`
-  if (kindOf(stored) !== kindOf(gap)) return false
-  if (stored.keyPrefixes === null || gap.keyPrefixes === undefined) return true
-  const isSameLoss = stored.to === gap.toRevision && stored.reason === gap.reason
-  return isSameLoss || stored.keyPrefixes === JSON.stringify(gap.keyPrefixes.toSorted())
-}
-
-/**
- * A gap that starts where an earlier one does extends it, and then covers the keys of both. If the two cannot be merged,
- * the new one starts earlier, because the first revision identifies a gap.
- */
-function recordGap({ statements, chain }: WriteParts, clusterId: number, state: EpochState, gap: GapInput): void {
-  let from = gap.fromRevision
-  const read = () =>
-    statements.select(gapColumns).from('gap WHERE epoch_id = ? AND from_revision = ?').get(state.id, from)
-  let stored = read()
-  for (; stored !== undefined && from > 1n && !canMerge(stored, gap); stored = read()) from--
-  const { keyPrefixes: earlier = '[]' } = stored ?? {}
-  const keyPrefixes =
-    gap.keyPrefixes === undefined || earlier === null
-      ? null
-      : JSON.stringify([...new Set([...(JSON.parse(earlier) as string[]), ...gap.keyPrefixes])].sort())
-  const { changes } = statements
-    .run(
-      `INSERT INTO gap (epoch_id, from_revision, to_revision, reason, at_ms, key_prefixes) VALUES (?, ?, ?, ?, ?, ?)
-       ON CONFLICT (epoch_id, from_revision) DO UPDATE SET to_revision = max(gap.to_revision, excluded.to_revision),
-         key_prefixes = excluded.key_prefixes
-       WHERE excluded.to_revision > gap.to_revision OR gap.key_prefixes IS DISTINCT FROM excluded.key_prefixes`,
-    )
-    .run(state.id, from, gap.toRevision, gap.reason, gap.atMs, keyPrefixes)
-  const row = changes === 0 ? undefined : read()
-  if (row !== undefined) chain.recordAction(clusterId, state, 'gap', gapBody(row))
 }

@@ -1,0 +1,51 @@
+/** What gaps, epochs and changes mean. Code decides by these, and never by a reason or a summary (ADR 0084). */
+
+/**
+ * - `lost`: any change of the gap's keys can be missing.
+ * - `minor`: all changes are recorded for every object that existed at the start or at the end of the gap.
+ * - `first-list`: the resources had never been listed, so no recording was interrupted.
+ * - `earlier-scope`: the previous epoch covers these revisions with another scope.
+ */
+export const gapKinds = ['lost', 'minor', 'first-list', 'earlier-scope'] as const
+export type GapKind = (typeof gapKinds)[number]
+
+/**
+ * - `restored`: the same cluster has another history.
+ * - `replaced`: another cluster responds.
+ * - `diverged`: the majority does not have the history that was recorded from one member.
+ */
+export const restoreKinds = ['restored', 'replaced', 'diverged'] as const
+export type RestoreKind = (typeof restoreKinds)[number]
+
+/** Why an epoch began. Only older releases wrote `demo-reset`. */
+export const epochKinds = ['first', ...restoreKinds, 'scope-changed', 'demo-reset'] as const
+export type EpochKind = (typeof epochKinds)[number]
+
+/** A change can have several marks. Their positions are part of the file format, so only append. */
+export const changeMarks = [
+  // The write set `deletionTimestamp`. Every write to a terminating object that is redacted has this mark too.
+  'deletion-requested',
+  // A later DELETE of a terminating object, such as the one with which a kubelet removes a Pod.
+  'grace-period-shortened',
+  // The summary can quote a value that only the previous version has.
+  'value-removed',
+  // The write bypassed the API server.
+  'outside-write',
+  'holder-changed',
+  // A plain value went from one integer to another.
+  'number-changed',
+  'cordon-changed',
+  'uncordoned',
+  'target-port-changed',
+] as const
+export type ChangeMark = (typeof changeMarks)[number]
+
+/** The store indexes the changes with these marks, so a filter can select them. */
+export const indexedMarks = ['deletion-requested', 'holder-changed', 'cordon-changed', 'target-port-changed'] as const
+export type IndexedMark = (typeof indexedMarks)[number]
+
+/** The holders of a Lease before and after a write. Null means that it had none. */
+export interface Holders {
+  readonly from: string | null
+  readonly to: string | null
+}

@@ -1,0 +1,31 @@
+import { type ChangeMark, changeMarks, type Holders, indexedMarks } from '../../../contract/history/kindIds'
+import type { ChainedChange } from '../../chain/linkHasher'
+import { codeOf } from '../../codes'
+import type { ChangeRow } from '../../store'
+
+/** A change's marks are stored as bits, and its holders as JSON. Both are NULL before storage format 12. */
+
+type Marks = Pick<ChangeRow, 'marks' | 'holders'>
+type StoredMarks = Pick<ChainedChange, 'markBits' | 'holdersJson'>
+
+export const bitsOf = (marks: readonly ChangeMark[]): number =>
+  marks.reduce((bits, mark) => bits | (1 << codeOf(changeMarks, mark)), 0)
+
+const indexedBits = bitsOf(indexedMarks)
+const unmarked: Marks = { marks: [] }
+
+/** Whether the change needs a row in `marked_change`. */
+export const isIndexed = (markBits: number | null): boolean => ((markBits ?? 0) & indexedBits) !== 0
+
+export const encodeMarks = ({ marks, holders }: Marks): StoredMarks => ({
+  markBits: marks === undefined ? null : bitsOf(marks),
+  holdersJson: holders === undefined ? null : JSON.stringify(holders),
+})
+
+export function decodeMarks({ markBits, holdersJson }: StoredMarks): Marks {
+  if (markBits === null) return {}
+  if (markBits === 0) return unmarked
+  const marks = changeMarks.filter((_, code) => (markBits >> code) & 1)
+  // The cast is safe, because only `encodeMarks` writes this JSON.
+  return holdersJson === null ? { marks } : { marks, holders: JSON.parse(holdersJson) as Holders }
+}
