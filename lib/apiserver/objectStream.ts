@@ -34,6 +34,8 @@ export class ObjectStream {
   missingAfter = 0n
   /** Every known object was created before this time. */
   knownAtMs = Number.POSITIVE_INFINITY
+  /** Set while the API of the resource is removed. That deletes no object, so their state is unknown. */
+  isApiRemoved = false
   #frontier: bigint
   /** The newest revision received. More events with that revision may follow. */
   #newest: bigint

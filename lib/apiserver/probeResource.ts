@@ -15,7 +15,31 @@ export async function probeResource(resource: ApiResource, head: Head, context: 
   const before = head.latest
   const revision = await readHeadRevision(resource, context)
   if (revision >= before && (revision <= head.latest || revision <= (await head.read()))) return
-  throw new ResourceError('other-etcd', `${pathOf(resource)} is stored in a different etcd.`)
+  throw otherEtcdError(resource)
+}
+
+const otherEtcdError = (resource: ApiResource) =>
+  new ResourceError('other-etcd', `${pathOf(resource)} is stored in a different etcd.`)
+
+/** Probes one resource again and again, without being misled when the revision of its etcd overtakes the head. */
+export class RepeatedProbe {
+  /** The head when the previous probe passed. Null if it failed. */
+  #passedAt: bigint | null = null
+
+  /** `known` is the reported failure of the resource. */
+  async run(resource: ApiResource, known: FailureCause | undefined, head: Head, context: ReadContext): Promise<void> {
+    const passedAt = this.#passedAt
+    this.#passedAt = null
+    // A failure that lasts then costs no extra read of the head.
+    if (known !== undefined) await probeResource(resource, head, context)
+    // The last reading can be a minute old, and any revision since then would pass.
+    await head.read()
+    await probeResource(resource, head, context)
+    this.#passedAt = head.latest
+    // Two counters can be equal by chance, but they do not advance together.
+    if (known?.reason === 'other-etcd' && (passedAt === null || passedAt === head.latest))
+      throw otherEtcdError(resource)
+  }
 }
 
 /**

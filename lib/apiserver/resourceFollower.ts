@@ -7,7 +7,7 @@ import type { Limiter } from './concurrency'
 import { causeOf, type FailureCause, isSpecific } from './failureCause'
 import type { HeadReader } from './headReader'
 import type { ObjectStream } from './objectStream'
-import { diagnose, probeResource } from './probeResource'
+import { diagnose, RepeatedProbe } from './probeResource'
 import type { ReadContext } from './readPage'
 import type { RelistQueue } from './relistQueue'
 import type { ResourceFailures } from './resourceFailures'
@@ -57,6 +57,11 @@ export class ResourceFollower {
   readonly #timeout: WatchTimeout
   readonly #backoff: Backoff
   readonly #ownBackoff: Backoff
+  readonly #repeatedProbe = new RepeatedProbe()
+  /** Set if the resource may have moved to another etcd since it was last read. Its next step then waits for a probe. */
+  #mayHaveMoved: boolean
+  /** The first and the latest 403 since the resource last worked. An outage before them does not count. */
+  #refused: { readonly firstMs: number; readonly lastMs: number } | null = null
   #isJustListed = false
   #diagnosedMs = Number.NEGATIVE_INFINITY
 
@@ -68,11 +73,17 @@ export class ResourceFollower {
     this.isAwaited = this.step === 'watch'
     this.#context = context
     this.#read = { client, limits, clock, signal: AbortSignal.any([context.signal, this.#removed.signal]) }
-    this.#timeout = new WatchTimeout(stream.resource.plural !== 'events', limits, random)
+    this.#timeout = new WatchTimeout(!this.#isEvents, limits, random)
     this.#backoff = createBackoff({ firstMs: 200, limitMs: 10_000, random })
     const known = context.failures.get(this.name)
+    this.#mayHaveMoved = this.#isEvents || known?.reason === 'removed' || known?.reason === 'other-etcd'
     const firstMs = known === undefined || isClusterProblem(known) ? limits.holdMs : limits.retryAloneMs
     this.#ownBackoff = createBackoff({ firstMs, limitMs: limits.retryAloneMs, random })
+  }
+
+  /** Large clusters give Events their own etcd, which takes only a restart of the API server. */
+  get #isEvents(): boolean {
+    return this.stream.resource.plural === 'events'
   }
 
   remove(): void {
@@ -84,7 +95,8 @@ export class ResourceFollower {
   async run(): Promise<void> {
     const { clock, signal } = this.#read
     while (!signal.aborted) {
-      const error = await (this.step === 'watch' ? this.#watch() : this.step === 'probe' ? this.#probe() : this.#list())
+      const step = this.#mayHaveMoved ? 'probe' : this.step
+      const error = await (step === 'watch' ? this.#watch() : step === 'probe' ? this.#probe() : this.#list())
       if (error !== null && !signal.aborted) await clock.sleep(await this.#failed(error), signal)
     }
     const session = this.#context.signal
@@ -92,13 +104,14 @@ export class ResourceFollower {
   }
 
   async #probe(): Promise<AppError | null> {
-    const { head, limit } = this.#context
+    const { head, limit, failures } = this.#context
     try {
-      await limit(() => probeResource(this.stream.resource, head, this.#read))
+      await limit(() => this.#repeatedProbe.run(this.stream.resource, failures.get(this.name), head, this.#read))
     } catch (error) {
       return this.#asAppError(error)
     }
-    this.step = 'list'
+    this.#mayHaveMoved = false
+    if (this.step === 'probe') this.step = 'list'
     return null
   }
 
@@ -108,8 +121,8 @@ export class ResourceFollower {
     const known = failures.get(this.name)
     if (known !== undefined) this.unreadable = known.reason
     // A starting API server refuses every resource until it has read its roles. Separate lists would overload it.
-    const isBriefRefusal =
-      !isNew && known?.reason === 'forbidden' && clock.nowMs() - Date.parse(known.since) < limits.reportFailureAfterMs
+    const refusedMs = this.#refused === null ? Number.POSITIVE_INFINITY : this.#refused.lastMs - this.#refused.firstMs
+    const isBriefRefusal = !isNew && known?.reason === 'forbidden' && refusedMs < limits.reportFailureAfterMs
     const isAlone = (this.failure?.isOwn === true || known !== undefined) && !this.isGone && !isBriefRefusal
     // Expired watches wait for each other, but a new or removed resource has no reason to.
     const queuedMs = clock.nowMs() - (this.isGone || isNew ? limits.holdMs : 0)
@@ -149,6 +162,7 @@ export class ResourceFollower {
         this.stream.bookmark(openedAt)
         context.advanced(this)
       }
+      this.#mayHaveMoved = this.#isEvents && end !== 'complete'
       this.#update({ isOpen: false }, end === 'cut' ? end : undefined)
       // After a lost connection, the pause lets every watch notice it. The next one to open then verifies the history.
       if (end === 'cut') await clock.sleep(this.#backoff.next(), signal)
@@ -164,6 +178,7 @@ export class ResourceFollower {
 
   #recovered(): void {
     this.failure = null
+    this.#refused = null
     this.unreadable = null
     this.#isJustListed = false
     this.#backoff.reset()
@@ -178,7 +193,10 @@ export class ResourceFollower {
     this.failure ??= { sinceMs: clock.nowMs(), count: 0, isOwn: false }
     const failure = this.failure
     failure.count++
-    const cause = causeOf(error)
+    const cause: FailureCause = this.stream.isApiRemoved ? { reason: 'removed' } : causeOf(error)
+    this.#mayHaveMoved ||= this.#isEvents || this.stream.isApiRemoved
+    if (cause.reason === 'forbidden')
+      this.#refused = { firstMs: this.#refused?.firstMs ?? clock.nowMs(), lastMs: clock.nowMs() }
     const isLasting = clock.nowMs() - failure.sinceMs >= limits.reportFailureAfterMs
     const wasOwn = failure.isOwn
     if (error.code === 'NOT_FOUND' && failure.count <= 2) context.discoverSoon()

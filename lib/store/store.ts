@@ -39,6 +39,7 @@ import type { WorkloadReader, WorkloadWriter } from './interfaces/workloads'
 export type * from './interfaces/change'
 export type { ClusterRef, Ownership } from './interfaces/identity'
 export type { MemberStateInput } from './interfaces/metricImport'
+export type { ResourceCursor } from './interfaces/resourceCursors'
 export type * from './interfaces/rows'
 export type { SampleInput } from './interfaces/samples'
 

@@ -65,7 +65,7 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
             watched = { destination, clusterId }
             if (isReplaced) {
               const reason = 'the context leads to another cluster, which has none of the recorded objects'
-              yield { kind: 'restored', etcdClusterId, headRevision: head, reason }
+              yield { kind: 'restored', epochKind: 'replaced', etcdClusterId, headRevision: head, reason }
               return
             }
             if (head < cursor.revision)

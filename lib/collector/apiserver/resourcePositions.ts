@@ -1,5 +1,5 @@
 import type { Position } from '../../apiserver'
-import type { ResourceCursor } from '../../store/interfaces/resourceCursors'
+import type { ResourceCursor } from '../../store'
 import { groupOf } from './resourceScope'
 
 /** Stands for the resources of a group that cannot be discovered, and whose names are therefore unknown. */

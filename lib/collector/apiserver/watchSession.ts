@@ -66,14 +66,23 @@ export async function* watchSession(
       if (!served.has(name) && !unknownGroups.has(groupOf(name)))
         unserved.set(name, await streamOf(resourceNamed(name), absent))
     }
+    for (const name of [...served.keys(), ...watched.keys(), ...parked]) {
+      if (definitions?.modRevisionOf(name) != null) positions.noteCustom(name)
+    }
     // The objects of a CRD that serves no version are still in etcd, so they must not be recorded as deleted.
     const isDefined = (name: string) =>
       definitions?.modRevisionOf(name) != null && (watched.get(name) ?? unserved.get(name))?.hasObjects !== false
-    const exists = (name: string) => served.has(name) || unknownGroups.has(groupOf(name)) || isDefined(name)
+    const mayBeServed = (name: string) => served.has(name) || unknownGroups.has(groupOf(name))
+    // Only the deletion of a CRD deletes objects. Those of an aggregated or built-in API stay in storage without it.
+    const isApiRemoved = (name: string) =>
+      !mayBeServed(name) && !positions.isCustom(name) && (watched.get(name) ?? unserved.get(name))?.hasObjects === true
+    for (const [name, stream] of watched) stream.isApiRemoved = isApiRemoved(name)
+    const exists = (name: string) => mayBeServed(name) || isDefined(name) || isApiRemoved(name)
     const streams = [...[...watched].flatMap(([name, stream]) => (exists(name) ? [stream] : [])), ...added]
     const gone = [...unserved].flatMap(([name, stream]) => (exists(name) ? [] : [stream]))
     parked = parked.filter((name) => exists(name) && !served.has(name))
-    for (const name of parked) failures.set(name, { reason: 'no-response' }, clock.nowMs())
+    for (const name of parked)
+      failures.set(name, { reason: isApiRemoved(name) ? 'removed' : 'no-response' }, clock.nowMs())
     failures.keepOnly(exists)
     positions.noteUnknownGroups(unknownGroups, absent)
     return { streams, gone }
@@ -110,7 +119,10 @@ export async function* watchSession(
     view,
     server: client.server,
     onOpen() {
-      const readable = streams.filter(({ resource }) => failures.get(resourceName(resource)) === undefined)
+      // A restarted API server can read Events from another etcd, which has none of the recorded ones.
+      const readable = streams.filter(
+        ({ resource }) => resource.plural !== 'events' && failures.get(resourceName(resource)) === undefined,
+      )
       return verifyHistory({ ...context, cluster, writer }, readable, head.read)
     },
     onLost: (error) => log(`${cluster.name}: ${error.message}`, 'warn'),

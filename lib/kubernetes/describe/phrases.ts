@@ -161,8 +161,8 @@ const namedOnly = new Set([
 export function mayQuoteRemoved({ path, before, after }: Difference): boolean {
   if (before === undefined) return false
   if (after === undefined || after === null || after === '') {
-    const isNested = path[0] !== 'metadata' && path.length > 2 && typeof before !== 'object'
-    if (after === undefined && !isNested && namedOnly.has(path.at(-2) ?? '')) return false
+    const isPlainField = typeof before !== 'object' && !['metadata', 'data', 'binaryData'].includes(path[0] ?? '')
+    if (after === undefined && !isPlainField && namedOnly.has(path.at(-2) ?? '')) return false
     return path.at(-1)?.startsWith('[') === true || quote(before) !== null
   }
   const isShorterFile =

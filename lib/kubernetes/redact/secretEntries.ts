@@ -75,7 +75,7 @@ export function readEntries(stored: Uint8Array): readonly SecretEntry[] | null {
 
 const maxNamed = 6
 
-/** Example: `Secret entry tls.crt replaced`. Returns null if no entry differs or either side is unknown. */
+/** Example: `Secret key "tls.crt" changed`. Returns null if no entry differs or either side is unknown. */
 export function entriesSummary(
   before: readonly SecretEntry[] | null,
   after: readonly SecretEntry[] | null,

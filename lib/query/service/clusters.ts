@@ -9,6 +9,7 @@ import {
   type ResponseOf,
   unscrapedMembersMessage,
 } from '../../contract'
+import { epochKindOf, gapKindOf } from '../../contract/history/kinds'
 import { compareVersions } from '../../core/cluster/serverVersion'
 import { timeOf, timeOrNull } from '../../core/time/instant'
 import type { ClusterRow, EpochRow, GapRow } from '../../store/store'
@@ -82,9 +83,10 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
     storedRevision: epoch && epoch.storedRevision > 0n ? String(epoch.storedRevision) : null,
     lagMs: staleness === null ? (lagMs ?? null) : null,
     firstTime: timeOrNull(epoch?.firstMs ?? null),
-    epochs: row.epochs.map(({ epoch, startedMs, reason, scope }) => ({
+    epochs: row.epochs.map(({ epoch, startedMs, kind, reason, scope }) => ({
       epoch,
       startedAt: timeOf(startedMs),
+      kind: epochKindOf({ kind, reason }),
       reason,
       ...(scope && { scope }),
     })),
@@ -130,6 +132,7 @@ const lastKnownVersion = (members: readonly Member[]) =>
 
 const gapItem = (gap: GapRow): Cluster['gaps'][number] => ({
   ...rangeItem(gap),
+  kind: gapKindOf(gap),
   reason: gap.reason,
   ...(gap.keyPrefixes === undefined ? {} : { keyPrefixes: [...gap.keyPrefixes] }),
   at: timeOf(gap.atMs),

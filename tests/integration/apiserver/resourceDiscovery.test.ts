@@ -110,8 +110,9 @@ it('leaves no gap for a new kind without objects, and records the creation of it
   expect(cluster.gaps).toHaveLength(1)
 })
 
-it('records a gap and deletions for a kind that was removed while the collector was stopped', async () => {
+it('records a gap and deletions for a CRD that was deleted while the collector was stopped', async () => {
   const model = smallCluster()
+  model.write(paths.definitions, 'ADDED', definition())
   model.serve(databases)
   model.write(paths.databases, 'ADDED', database('orders', 1))
   const [server, recording] = await startRecording(model)
@@ -120,6 +121,7 @@ it('records a gap and deletions for a kind that was removed while the collector 
   await recording.stop()
   const before = model.head
   model.write(paths.databases, 'DELETED', database('orders', 1))
+  model.write(paths.definitions, 'DELETED', definition())
   model.kinds.delete(paths.databases)
   model.write(paths.pods, 'ADDED', pod('new'))
   server.publishThrough(model.head)
@@ -127,6 +129,10 @@ it('records a gap and deletions for a kind that was removed while the collector 
   await until('the watches to be open', () => server.openWatches.length === model.kinds.size)
   server.bookmark()
   await waitForResourceCursor(recording, 'pods', model.head)
+  await until(
+    'the kind to be forgotten',
+    async () => !(await recording.writer.resourceCursors(recording.cluster, 1)).has('databases.db.acme.example'),
+  )
   const { cluster, rows } = await readVerifiedHistory(recording)
   expect(rows.map(formatRow)).toContain(`${model.head} delete /registry/db.acme.example/databases/shop/orders`)
   expect(rows.map(formatRow)).toContain(`${model.head} create /registry/pods/shop/new`)
@@ -200,6 +206,30 @@ it('reports resources that are forbidden or stored in another etcd, and records 
   )
 })
 
+it('does not record Events from another etcd whose revision overtakes the head, until they move back', async () => {
+  const model = smallCluster()
+  const events = { path: '/api/v1/events', kind: 'Event', namespaced: true }
+  model.serve({ ...events, ownRevision: 1n })
+  const [server, recording] = await startRecording(model)
+  const unreadable = () => recording.view.view().unreadable ?? []
+  const requests = () => server.requests.filter(({ path }) => path === events.path).length
+  for (const lead of [-3n, -1n, 0n, 2n]) {
+    for (let i = 0; i < 5; i++) model.write(paths.pods, 'ADDED', pod(`p${model.head}`))
+    model.serve({ ...events, ownRevision: model.head + lead })
+    server.publishThrough(model.head)
+    const before = requests()
+    await until('more probes', () => requests() > before + 4 || server.openWatches.includes(events.path))
+    expect(server.openWatches).not.toContain(events.path)
+    expect(unreadable()).toMatchObject([{ resource: 'events', reason: 'other-etcd' }])
+  }
+  model.serve(events)
+  await until('Events to be recorded', () => {
+    server.publishThrough(model.write(paths.pods, 'ADDED', pod(`p${model.head}`)).revision)
+    return unreadable().length === 0
+  })
+  expect((await readVerifiedHistory(recording)).cluster.epochs).toHaveLength(1)
+})
+
 describe('a cluster that does not continue the recorded history', () => {
   it.each([
     ['a different cluster responds', 'ffffffff-0000-4000-8000-000000000000', 9, 'cluster id changed'],
@@ -222,6 +252,9 @@ describe('a cluster that does not continue the recorded history', () => {
     })
     const { cluster } = await readVerifiedHistory(recording)
     expect(cluster.epochs.at(-1)?.reason).toContain(reason)
+    expect(cluster.epochs.at(-1)).toMatchObject(
+      uid === clusterUid ? { kind: 'restored', fellTo: other.head } : { kind: 'replaced' },
+    )
   })
 })
 

@@ -85,6 +85,8 @@ describe('a restored or replaced cluster', () => {
       expect(await watch.end()).toBeNull()
       expect(watch.items.at(-1)).toMatchObject({
         kind: 'restored',
+        epochKind: 'restored',
+        fellTo: head - 5n,
         headRevision: head - 5n,
         reason: expect.stringMatching(/etcd is at revision \d+, but \d+ was already recorded/),
       })

@@ -1,5 +1,6 @@
 import { readdirSync } from 'node:fs'
 import path from 'node:path'
+import { holdersOf, marksOf } from '@/lib/contract/history/kinds'
 import type { ChangeInput, ChangeRow, ClusterRef, SampleInput, StoreWriter } from '../../../lib/store'
 import { type FaultRecording, faultFixtures, loadRecording } from './faultRecording'
 
@@ -73,5 +74,11 @@ function added(a: SampleInput, b: SampleInput): SampleInput {
 
 /** Values are not recorded, so each put is stored as a redacted value of the original size. */
 function withoutValue(change: ChangeRow): ChangeInput {
-  return { ...change, value: null, fingerprint: change.op === 'delete' ? null : Buffer.alloc(8) }
+  return {
+    ...change,
+    marks: marksOf(change),
+    holders: holdersOf(change),
+    value: null,
+    fingerprint: change.op === 'delete' ? null : Buffer.alloc(8),
+  }
 }

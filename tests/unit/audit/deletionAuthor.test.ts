@@ -1,5 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { createAttributor } from '@/lib/audit/attribution/attributor'
+import { marksOf } from '@/lib/contract/history/kinds'
 import { systemClock } from '@/lib/core/clock'
 import { author } from '@/lib/query/audit/author'
 import { type ChangeInput, openAuditStore } from '@/lib/store'
@@ -27,7 +28,7 @@ async function usersBehindLastVersion(sent: readonly Request[]): Promise<(string
           revision: BigInt(changes.length + 1),
           op,
           atMs: atMs + 15,
-          summary,
+          marks: marksOf({ summary }),
           manager: null,
           key: Buffer.from('/registry/pods/shop/db-0'),
           resource: 'pods',

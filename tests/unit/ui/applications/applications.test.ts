@@ -57,7 +57,7 @@ it('lists frequently changed configuration, and only counts new data keys and co
   const changes = Array.from({ length: 60 }, (_, i) => [
     change('/service/pg/config', 'update', `ttl ${i} → ${i + 1}`),
     change(`/service/pg/${i}`, 'create', 'created, 1 B'),
-    change('/counter', 'update', `${i} → ${i + 1}`),
+    { ...change('/counter', 'update', `${i} → ${i + 1}`), marks: ['number-changed'] },
   ]).flat()
   expect(recentConfigChanges([{ cluster: 'a', changes }], 8).map(({ change, times }) => [change.key, times])).toEqual([
     ['/service/pg/config', 60],

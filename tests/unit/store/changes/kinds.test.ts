@@ -1,0 +1,191 @@
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { createDescriber } from '@/lib/applications'
+import { versionsOf } from '@/lib/audit/attribution/versions'
+import { changeOf } from '@/lib/collector/recording/describeEvents'
+import { redactOf } from '@/lib/config/clusters/redactSettings'
+import { gapsWithin } from '@/lib/contract/history/gaps'
+import { readRestores } from '@/lib/incidents/timeline/restores'
+import { readLeaseChanges } from '@/lib/query/applications/leaseLeaders'
+import { deletionRequestOf } from '@/lib/query/audit/deletionRequestOf'
+import { deletionRequests } from '@/lib/query/changes/deletions'
+import { changeItem } from '@/lib/query/common/changeItem'
+import { maskedReader } from '@/lib/query/redaction/maskedReader'
+import { clusterItem } from '@/lib/query/service/clusters'
+import { purgeHistory } from '@/lib/runtime/purgeHistory'
+import { openTables } from '../../../support/history/databaseTables'
+import { testDatabase } from '../testDatabase'
+
+const fingerprintKey = Buffer.alloc(32, 7)
+const all = { order: 'asc', limit: 100, after: null }
+const always = { fromMs: 0, toMs: 1e6 }
+const managed = { uid: 'u', generation: 1, managedFields: [{ manager: 'kubectl' }] }
+const terminating = (time: string) => ({ metadata: { deletionTimestamp: `2026-01-01T00:00:${time}Z` } })
+const withSpec = (...specs: object[]) => specs.map((spec) => ({ spec }))
+
+/** The versions of each object. Their revisions count from 1. */
+const objects = [
+  ['persistentvolumeclaims/shop/data', 'PersistentVolumeClaim', [{}, terminating('30'), terminating('00')]],
+  ['leases/shop/operator', 'Lease', withSpec({ holderIdentity: 'ada' }, { holderIdentity: 'ben' }, {})],
+  ['minions/node-1', 'Node', withSpec({}, { unschedulable: true }, {})],
+  ['services/specs/shop/web', 'Service', withSpec({ ports: [{ targetPort: 80 }] }, { ports: [{ targetPort: 81 }] })],
+  ['deployments/shop/web', 'Deployment', [1, 2].map((replicas) => ({ metadata: managed, spec: { replicas } }))],
+]
+
+function describedChanges() {
+  const describer = createDescriber({ prefixes: ['/registry'], fingerprintKey })
+  let modRevision = 0n
+  return objects.flatMap(([path, kind, versions]) => {
+    const values = versions.map((one) => Buffer.from(JSON.stringify({ apiVersion: 'v1', kind, metadata: {}, ...one })))
+    const common = { key: Buffer.from(`/registry/${path}`), createRevision: modRevision + 1n, leaseId: 0n }
+    return values.map((value, at) => {
+      const event = { ...common, type: 'put', value, modRevision: ++modRevision, version: BigInt(at + 1) }
+      const before = { created: at === 0, previous: values[at - 1] ?? null, previousFingerprint: null }
+      const position = { ordinal: 0, atMs: Number(modRevision) * 1000, atSource: 'observed', origin: 'watch' }
+      return changeOf(event, describer.describe({ ...event, ...before, op: 'put' }), position)
+    })
+  })
+}
+
+/** What version 1.3 wrote for these revisions. */
+const oldSummaries = {
+  2: 'deletion requested',
+  3: 'grace period shortened',
+  5: 'holder ada → ben',
+  6: 'holder ben → nobody',
+  8: 'unschedulable unset → true',
+  9: 'unschedulable true → unset',
+  11: 'ports[0].targetPort 80 → 81',
+  13: 'written outside the apiserver: replicas 1 → 2 (its generation stayed 1)',
+}
+
+async function record({ summary = undefined, oldThrough = 0 }) {
+  const db = await testDatabase()
+  const tables = openTables(db.databaseUrl)
+  onTestFinished(tables.close)
+  const asOld = (one) => ({ ...one, marks: undefined, holders: undefined, summary: oldSummaries[one.revision] ?? null })
+  await db.append(
+    describedChanges().map((one) =>
+      one.revision <= oldThrough ? asOld(one) : { ...one, summary: summary ?? one.summary },
+    ),
+  )
+  if (oldThrough > 0) tables.run(`UPDATE epoch SET unmarked_through = ${oldThrough}`)
+  return { ...db, tables }
+}
+
+const revisionsOf = (rows) => rows.map(({ revision }) => Number(revision))
+async function holdersIn(reader, cluster) {
+  const { leases } = await readLeaseChanges(reader, cluster, always)
+  return [...leases.values()].flatMap(({ steps }) => steps.map(({ from, to }) => `${from} ${to}`))
+}
+
+describe.each([
+  ['the present summaries', {}],
+  ['reworded summaries', { summary: 'geändert' }],
+  ['summaries that quote every old phrase', { summary: Object.values(oldSummaries).toReversed().join(', ') }],
+  ['the rows of version 1.3', { oldThrough: 13 }],
+  ['old rows before reworded ones', { oldThrough: 5, summary: 'geändert' }],
+])('changes with %s', (_name, options) => {
+  it('mean the same', async () => {
+    const { reader, cluster } = await record(options)
+    const rows = await reader.changes(cluster, {}, all)
+    const marked = async (mark, page = {}) => revisionsOf(await reader.changes(cluster, { mark }, { ...all, ...page }))
+    expect(Object.fromEntries(rows.map((row) => [row.revision, changeItem(row).marks]))).toEqual({
+      2: ['deletion-requested'],
+      3: ['grace-period-shortened'],
+      5: ['holder-changed'],
+      6: ['holder-changed'],
+      8: ['cordon-changed'],
+      9: ['value-removed', 'cordon-changed', 'uncordoned'],
+      11: ['target-port-changed'],
+      13: ['outside-write'],
+    })
+    expect(await holdersIn(reader, cluster)).toEqual(['ada ben', 'ben null'])
+    expect(await deletionRequests(reader, cluster, 1e6)).toMatchObject([{ row: { revision: 2n } }])
+    expect(await deletionRequestOf(reader, cluster, rows[2])).toMatchObject({ revision: 2n })
+    expect(versionsOf(rows).filter((one) => one.startsDeletion)).toMatchObject([{ change: { revision: 2n } }])
+    expect([await marked('cordon-changed'), await marked('target-port-changed')]).toEqual([[8, 9], [11]])
+    expect(await marked('holder-changed', { limit: 1, order: 'desc' })).toEqual([6])
+    expect(await marked('holder-changed', { limit: 1, order: 'desc', after: rows[5] })).toEqual([5])
+    expect((await reader.verify(cluster)).firstBad).toBeNull()
+  })
+})
+
+it.each([0, 13])(
+  'hides the holders of a Lease that is redacted later, with old rows through revision %i',
+  async (oldThrough) => {
+    const { reader, cluster, databaseUrl, tables } = await record({ oldThrough })
+    const redact = redactOf({ redact: { resources: ['leases', 'nodes'] } }, String)
+    const clusters = [{ name: cluster.name, kubernetesPrefixes: ['/registry'], redact }]
+    expect(await holdersIn(maskedReader(reader, clusters, fingerprintKey), cluster)).toEqual([])
+    await purgeHistory({
+      settings: { databaseUrl, clusters },
+      fingerprintKey,
+      apply: true,
+      signal: new AbortController().signal,
+    })
+    expect(Number(tables.cell('SELECT count(holders) FROM change'))).toBe(0)
+    expect(revisionsOf(await reader.changes(cluster, { mark: 'cordon-changed' }, all))).toEqual([8, 9])
+    expect((await reader.verify(cluster)).firstBad).toBeNull()
+  },
+)
+
+it.each(['marks = 0', 'marks = NULL', `holders = '{"from":"ada","to":"eve"}'`])(
+  'verification finds %s',
+  async (edit) => {
+    const { reader, cluster, tables } = await record({})
+    tables.run(`UPDATE change SET ${edit} WHERE revision = 5`)
+    expect((await reader.verify(cluster)).firstBad).toMatchObject({ revision: 5n })
+  },
+)
+
+const oldGapReasons = {
+  lost: 'compacted before the collector reconnected',
+  minor: 'pods had no watch; only an object that was both created and deleted in this range can be missing',
+  'first-list': 'pods was not recorded before its first list (forbidden)',
+  'earlier-scope': 'recorded in an earlier epoch with another scope',
+}
+const oldEpochReasons = {
+  restored: 'restored from a backup: etcd is at revision 7, but 30 was already recorded',
+  diverged: 'recorded from a member that has diverged: /a was recorded as deleted at revision 3, but etcd still has it',
+  'scope-changed': 'the scope changed from [everything] to [/a]',
+  replaced: 'cluster id changed from a to b',
+}
+
+it.each([
+  ['reworded reasons', 'anders'],
+  ['misleading reasons', `the scope changed, first list, etcd is at revision 1, ${oldGapReasons.minor}`],
+  ['the rows of version 1.3', null],
+])('gaps and epochs with %s mean the same', async (_name, wording) => {
+  const { reader, writer, cluster, ownership, tables } = await record({})
+  await writer.setEpochClusterId(cluster, ownership, 'a')
+  for (const [kind, old] of Object.entries(oldGapReasons)) {
+    const gap = { kind, reason: wording ?? old, fromRevision: 14n, toRevision: 30n, atMs: 30_000 }
+    await writer.finishResync(cluster, 1, ownership, { through: 30n, gap })
+  }
+  for (const [kind, old] of Object.entries(oldEpochReasons)) {
+    const cause = { kind, reason: wording ?? old, fellTo: kind === 'restored' ? 7n : undefined }
+    await writer.openEpoch(cluster, ownership, {
+      ...cause,
+      etcdClusterId: kind === 'replaced' ? 'b' : 'a',
+      atMs: 90_000,
+    })
+  }
+  expect((await reader.verify(cluster)).firstBad).toBeNull()
+  if (wording === null) {
+    tables.run('UPDATE gap SET kind = NULL')
+    tables.run('UPDATE epoch SET kind = NULL, fell_to = NULL')
+  }
+  const item = await clusterItem({ reader, nowMs: 1e6, version: 'test' }, await reader.cluster(cluster.name))
+  expect(gapsWithin(item).map(({ kind, fromRevision }) => `${kind} ${fromRevision}`)).toEqual([
+    'lost 14',
+    'first-list 14',
+  ])
+  expect(item.minorGaps).toMatchObject([{ kind: 'minor', fromRevision: '14' }])
+  expect(item.epochs.map(({ kind }) => kind)).toEqual(['first', ...Object.keys(oldEpochReasons)])
+  const restores = await readRestores(reader, cluster, always)
+  expect(restores.map(({ how, toRevision }) => `${how} ${toRevision}`)).toEqual([
+    'restored 7',
+    'diverged Infinity',
+    'replaced Infinity',
+  ])
+})
