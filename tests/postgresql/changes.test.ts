@@ -12,3 +12,4 @@ describe('rowBuffer', async () => void (await import('../unit/store/engine/rowBu
 describe('differences', async () => void (await import('../unit/store/changes/differences.test')))
 describe('resync', async () => void (await import('../unit/store/changes/resync.test')))
 describe('longKeys', async () => void (await import('../unit/store/changes/longKeys.test')))
+describe('kinds', async () => void (await import('../unit/store/changes/kinds.test')))

@@ -6,6 +6,7 @@ import { openReader, openWriter } from '@/lib/store'
 import { copyTables } from '@/lib/store/sql/copyTables'
 import { appliedMigrations, findMigrations, migrate, readMigrations } from '@/lib/store/sql/engine/migrations'
 import { databasePath, openForReading, openForWriting } from '@/lib/store/sql/engine/openDatabase'
+import { openTables } from '../support/history/databaseTables'
 import { unpackDatabase } from '../support/history/releasedDatabase'
 import { createDatabase, startPostgres } from '../support/postgresql/postgresServer'
 import { temporaryFolder } from '../unit/store/testDatabase'
@@ -40,6 +41,9 @@ async function contentOf(databaseUrl: string) {
     samples,
     rollups: await reader.samples(cluster, { metrics, afterMs: 0, toMs: 4e12, rollupMs: 60_000 }),
     audited: new Set(await reader.auditPeriods(cluster)),
+    deletions: await reader.changes(cluster, { mark: 'deletion-requested' }, { order: 'asc', limit: 50, after: null }),
+    heads: await Promise.all((await reader.clusters()).map((one) => reader.verify(one))),
+    cursors: await writer.resourceCursors(cluster, 1),
     verified: await reader.verify(cluster),
     workloads: await reader.trackedPage(cluster, 1, 2_777n, 'workload', { atMs: newestMs, offset: 0, limit: 50 }),
   }
@@ -51,8 +55,12 @@ it.each([
   ['9', 1_441],
   ['10', 1_541],
   ['11', 1_541],
+  ['12', 1_541],
 ])('upgrades format %s on PostgreSQL to the same content as on SQLite', async (version, sampleCount) => {
   const { databaseUrl } = unpackDatabase(version, temporaryFolder())
+  const tables = openTables(databaseUrl)
+  if (Number(version) < 12) tables.run(`INSERT INTO resource_cursor VALUES (1, 'pears.example@1700000000000', 7)`)
+  tables.close()
   const found = await contentOf(await inPostgresql(databaseUrl))
   expect(found.samples.flatMap(({ samples }) => samples)).toHaveLength(sampleCount)
   expect(found.verified).toMatchObject({ checkedChanges: 2_757, firstBad: null })

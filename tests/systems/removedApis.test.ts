@@ -116,7 +116,7 @@ it('keeps the objects of a removed aggregated API as unknown, and resumes when i
   recording.start()
   await expect.poll(() => reasonFor(name)).toBe('removed')
   const key = `/extension/${group}/pears/conference`
-  expect(await plane.etcd.etcdctl(['get', '--keys-only', key])).toContain(key)
+  expect(await plane.etcd.etcdctl('get', '--keys-only', key)).toContain(key)
 
   await extension.kubectl(['label', name, 'conference', 'ripe=yes'])
   await create(plane, apiService)

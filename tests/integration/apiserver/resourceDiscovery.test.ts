@@ -212,7 +212,7 @@ it('does not record Events from another etcd whose revision overtakes the head, 
   model.serve({ ...events, ownRevision: 1n })
   const [server, recording] = await startRecording(model)
   const unreadable = () => recording.view.view().unreadable ?? []
-  const requests = () => server.requests.filter(({ path }) => path === events.path).length
+  const requests = () => server.requests.filter((url) => url.startsWith(events.path)).length
   for (const lead of [-3n, -1n, 0n, 2n]) {
     for (let i = 0; i < 5; i++) model.write(paths.pods, 'ADDED', pod(`p${model.head}`))
     model.serve({ ...events, ownRevision: model.head + lead })

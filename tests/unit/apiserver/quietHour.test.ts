@@ -117,7 +117,10 @@ describe('a mostly idle hour', () => {
     const failures: unknown[] = []
     const plurals = ['configmaps', 'leases', 'events']
     const streams = plurals.map((plural) => new ObjectStream(resource(plural), `/registry/${plural}/`, 100n))
-    const client = { open: async (...request: Parameters<QuietServer['open']>) => server.open(...request) }
+    const client = {
+      open: async (...request: Parameters<QuietServer['open']>) => server.open(...request),
+      text: async () => JSON.stringify({ metadata: { resourceVersion: String(server.head) } }),
+    }
     const watched = (async () => {
       const options = {
         client: client as unknown as ApiClient,

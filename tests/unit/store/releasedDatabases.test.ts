@@ -81,6 +81,7 @@ const known = {
   9: sixth,
   10: { ...sixth, samples: 1_540 },
   11: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
+  12: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
 }
 
 /** A new installation enables only the first. An upgrade must not disable the others. */
@@ -256,6 +257,45 @@ describe('databases written by released versions', () => {
     expect((await alerts.ruleFeeds(cluster.id)).feeds).toMatchObject([
       { document: { cursor: { after: { revision: '2777' } } } },
     ])
+  })
+
+  it('keeps the kinds, the marks and the two gaps with one start of format 12', async () => {
+    const { databaseUrl } = unpackDatabase('12', temporaryFolder())
+    await upgradeDatabase({ databaseUrl, clock: systemClock })
+    const reader = await openReader({ databaseUrl, waitMs: 0 })
+    onTestFinished(() => reader.close())
+    const cluster = await reader.cluster('with-kinds')
+    expect(cluster).toMatchObject({
+      epochs: [{ epoch: 1 }, { kind: 'restored', fellTo: 2n }],
+      gaps: [{ kind: 'lost', fromRevision: 3n }],
+      minorGaps: [{ kind: 'minor', fromRevision: 3n }],
+    })
+    const marked = await reader.changes(cluster, { mark: 'holder-changed' }, { order: 'asc', limit: 9, after: null })
+    expect(marked).toMatchObject([{ marks: ['holder-changed'], holders: { from: 'ada', to: null } }])
+    const head = 'HEAD12'
+    expect(await reader.verify(cluster, undefined, head)).toMatchObject({
+      firstBad: null,
+      chain: { holdsKnownHead: true },
+    })
+  })
+
+  it('finds the deletion requests of format 10, and keeps the position of a resource that it had not listed', async () => {
+    const { databaseUrl } = unpackDatabase('10', temporaryFolder())
+    const tables = openTables(databaseUrl)
+    onTestFinished(tables.close)
+    tables.run(`INSERT INTO resource_cursor VALUES (1, 'shop/pears.example@1700000000000', 7), (1, 'pods', 9)`)
+    const writer = await openWriter({ databaseUrl, clock: systemClock })
+    const reader = await openReader({ databaseUrl, waitMs: 0 })
+    onTestFinished(() => Promise.all([writer.close(), reader.close()]))
+    const [cluster] = await reader.clusters()
+    expect(Object.fromEntries(await writer.resourceCursors(cluster, 1))).toEqual({
+      'shop/pears.example': { revision: 7n, missingSinceMs: 1_700_000_000_000, isCustom: false },
+      pods: { revision: 9n, missingSinceMs: null, isCustom: false },
+    })
+    const read = (filter) => reader.changes(cluster, filter, { order: 'desc', limit: 500, after: null })
+    const requests = await read({ text: 'deletion requested' })
+    expect(requests.length).toBeGreaterThan(0)
+    expect(await read({ mark: 'deletion-requested' })).toEqual(requests)
   })
 
   it('tells the connected audit log of format 10 from an import, and starts feeds at its last evaluation', async () => {
