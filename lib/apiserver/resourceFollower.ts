@@ -162,7 +162,7 @@ export class ResourceFollower {
         this.stream.bookmark(openedAt)
         context.advanced(this)
       }
-      this.#mayHaveMoved = this.#isEvents && end !== 'complete'
+      this.#mayHaveMoved = this.#isEvents && (end === 'cut' || end === 'ended')
       this.#update({ isOpen: false }, end === 'cut' ? end : undefined)
       // After a lost connection, the pause lets every watch notice it. The next one to open then verifies the history.
       if (end === 'cut') await clock.sleep(this.#backoff.next(), signal)

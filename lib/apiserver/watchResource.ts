@@ -21,10 +21,11 @@ export interface WatchSink {
 
 /**
  * - `complete`: the watch had nothing to deliver, and lasted until the server ended it at the requested timeout.
+ * - `timed-out`: the watch lasted as long, but had events, and more of them may be undelivered.
  * - `cut`: a working watch lost its stream or connection, as at the idle timeout of a proxy.
- * - `ended`: the server ended the watch, which proves nothing about undelivered events.
+ * - `ended`: the server ended the watch early, which proves nothing about undelivered events.
  */
-export type WatchEnd = 'complete' | 'cut' | 'ended'
+export type WatchEnd = 'complete' | 'timed-out' | 'cut' | 'ended'
 
 /** The server starts its timer before the response arrives. */
 const timeoutSlackMs = 2_000
@@ -70,7 +71,7 @@ export async function watchResource(
     response.destroy()
   }
   if (clock.nowMs() - openedMs >= seconds * 1000 - timeoutSlackMs)
-    return stream.frontier === from ? 'complete' : 'ended'
+    return stream.frontier === from ? 'complete' : 'timed-out'
   if (!isProven) throw new AppError('UNREACHABLE', `The watch of ${path} ended at once.`)
   // Some proxies end a quiet stream as if the server had done so.
   timeout.noteCut(clock.nowMs() - heardMs)
