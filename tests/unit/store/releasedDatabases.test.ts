@@ -272,7 +272,7 @@ describe('databases written by released versions', () => {
     })
     const marked = await reader.changes(cluster, { mark: 'holder-changed' }, { order: 'asc', limit: 9, after: null })
     expect(marked).toMatchObject([{ marks: ['holder-changed'], holders: { from: 'ada', to: null } }])
-    const head = 'HEAD12'
+    const head = '35acde3f968785502c252961822881e3296dd2f4060892f77d73cf24b95e9034'
     expect(await reader.verify(cluster, undefined, head)).toMatchObject({
       firstBad: null,
       chain: { holdsKnownHead: true },
