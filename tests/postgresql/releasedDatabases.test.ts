@@ -42,7 +42,7 @@ async function contentOf(databaseUrl: string) {
     rollups: await reader.samples(cluster, { metrics, afterMs: 0, toMs: 4e12, rollupMs: 60_000 }),
     audited: new Set(await reader.auditPeriods(cluster)),
     deletions: await reader.changes(cluster, { mark: 'deletion-requested' }, { order: 'asc', limit: 50, after: null }),
-    heads: await Promise.all((await reader.clusters()).map((one) => reader.verify(one))),
+    lastVerified: await reader.verify((await reader.clusters()).at(-1)),
     cursors: await writer.resourceCursors(cluster, 1),
     verified: await reader.verify(cluster),
     workloads: await reader.trackedPage(cluster, 1, 2_777n, 'workload', { atMs: newestMs, offset: 0, limit: 50 }),

@@ -10,9 +10,6 @@ interface Gap extends GapWithKind {
 /** Whether a gap means lost history. A gap from a scope change does not, because the previous epoch covers it. */
 export const isMissing = (gap: GapWithKind): boolean => gapKindOf(gap) !== 'earlier-scope'
 
-/** A gap's reason contains this if its resources had never been listed. No recording was interrupted then. */
-export const firstListMarker = 'first list'
-
 export const isMinorGap = (gap: GapWithKind): boolean => gapKindOf(gap) === 'minor'
 
 /**

@@ -1,9 +1,9 @@
-import { outsideWritePrefix } from '@/lib/kubernetes/describe/outsideWrite'
+import { hasMark } from '@/lib/contract/history/kinds'
 import type { ChangeRow } from '../../../store'
 import { widenedAccess } from '../changeInspection'
 import type { ChangeCountState } from './state'
 
-const isOutsideWrite = ({ summary }: ChangeRow) => summary?.startsWith(outsideWritePrefix) === true
+const isOutsideWrite = (change: ChangeRow) => hasMark(change, 'outside-write')
 
 export const outsideWrites: ChangeCountState = {
   kind: 'changes',

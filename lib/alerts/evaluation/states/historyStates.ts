@@ -1,4 +1,5 @@
-import { firstListMarker, gapsWithin } from '@/lib/contract/history/gaps'
+import { gapsWithin } from '@/lib/contract/history/gaps'
+import { gapKindOf } from '@/lib/contract/history/kinds'
 import { prefixRange } from '@/lib/core/text/keyBytes'
 import type { ClusterRef, GapRow, StoreReader } from '@/lib/store'
 import { firstIndex } from '../../../core/firstIndex'
@@ -75,7 +76,7 @@ export const gapRevisions: RecordedState = {
  */
 async function showsLoss(reader: StoreReader, cluster: ClusterRef, gap: GapRow): Promise<boolean> {
   const { epoch, fromRevision, toRevision, keyPrefixes } = gap
-  if (gap.reason.includes(firstListMarker)) return false
+  if (gapKindOf(gap) === 'first-list') return false
   if (keyPrefixes === undefined || keyPrefixes.length > maxCheckedPrefixes) return true
   const reads = keyPrefixes
     .filter((prefix) => !/\/(events|leases)\//.test(prefix))

@@ -1,4 +1,6 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { outsideWrites } from '@/lib/alerts/evaluation/states/changeStates'
+import { gapRevisions } from '@/lib/alerts/evaluation/states/historyStates'
 import { createDescriber } from '@/lib/applications'
 import { versionsOf } from '@/lib/audit/attribution/versions'
 import { changeOf } from '@/lib/collector/recording/describeEvents'
@@ -103,6 +105,7 @@ describe.each([
     expect(await deletionRequests(reader, cluster, 1e6)).toMatchObject([{ row: { revision: 2n } }])
     expect(await deletionRequestOf(reader, cluster, rows[2])).toMatchObject({ revision: 2n })
     expect(versionsOf(rows).filter((one) => one.startsDeletion)).toMatchObject([{ change: { revision: 2n } }])
+    expect(revisionsOf(rows.filter(outsideWrites.tally(reader, cluster, 1e6).accepts))).toEqual([13])
     expect([await marked('cordon-changed'), await marked('target-port-changed')]).toEqual([[8, 9], [11]])
     expect(await marked('holder-changed', { limit: 1, order: 'desc' })).toEqual([6])
     expect(await marked('holder-changed', { limit: 1, order: 'desc', after: rows[5] })).toEqual([5])
@@ -159,7 +162,13 @@ it.each([
   const { reader, writer, cluster, ownership, tables } = await record({})
   await writer.setEpochClusterId(cluster, ownership, 'a')
   for (const [kind, old] of Object.entries(oldGapReasons)) {
-    const gap = { kind, reason: wording ?? old, fromRevision: 14n, toRevision: 30n, atMs: 30_000 }
+    const gap = {
+      kind,
+      reason: wording ?? old,
+      fromRevision: 14n,
+      toRevision: kind === 'lost' ? 20n : 30n,
+      atMs: 30_000,
+    }
     await writer.finishResync(cluster, 1, ownership, { through: 30n, gap })
   }
   for (const [kind, old] of Object.entries(oldEpochReasons)) {
@@ -182,6 +191,8 @@ it.each([
   ])
   expect(item.minorGaps).toMatchObject([{ kind: 'minor', fromRevision: '14' }])
   expect(item.epochs.map(({ kind }) => kind)).toEqual(['first', ...Object.keys(oldEpochReasons)])
+  const lostAt = await gapRevisions.read(reader, cluster, { fromMs: 0, windowMs: 1e6 })
+  expect(lostAt({ nowMs: 1e6 })).toMatchObject([{ value: 7 }])
   const restores = await readRestores(reader, cluster, always)
   expect(restores.map(({ how, toRevision }) => `${how} ${toRevision}`)).toEqual([
     'restored 7',
