@@ -45,7 +45,7 @@ const withWidget = [
 ]
 const crdDeleted = [
   ...withWidget,
-  crd(3, crdObject, { summary: 'deletion requested' }),
+  crd(3, crdObject, { marks: ['deletion-requested'] }),
   change(4, 'widgets.example.com', null, 'blue'),
   crd(5, null),
 ]
@@ -167,7 +167,7 @@ it('restores the deleted Namespace of an object, and the objects of a deleted Na
       {
         key: Buffer.from('/registry/namespaces/shop'),
         namespace: null,
-        summary: revision === 3 ? 'deletion requested' : null,
+        marks: revision === 3 ? ['deletion-requested'] : [],
       },
     )
   const gone = change(4, 'deployments', null, 'web')

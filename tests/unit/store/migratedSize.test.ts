@@ -63,10 +63,13 @@ describe('a database from before spliced values and summary pages', () => {
       const read = (await reader.valueAt(cluster, 1, row.key, row.revision))?.value ?? null
       expect(read === null ? null : Buffer.compare(read, value ?? Buffer.of(0))).toBe(value === null ? null : 0)
     }
-    // The fixture's summaries name an added label without its value.
-    const described = (await expectedSummaries(events)).map((summary, at) =>
-      at < stored && summary !== null ? summary.replace(/(label [^\s=]+)=\S* added/g, '$1 added') : summary,
-    )
+    const described = (await expectedSummaries(events)).map((summary, at) => {
+      if (at < stored) return summary && inOldWording(summary)
+      // The fixture's fingerprints have no labels, so the previous status of a Helm release is unknown.
+      const followsOld = () =>
+        events.findLastIndex(({ key }, i) => i < at && Buffer.compare(key, events[at].key) === 0) < stored
+      return summary?.startsWith('Helm release') && followsOld() ? 'Secret key "release" changed' : summary
+    })
     // Old RBAC summaries are skipped. The fixture predates their current wording, and stored summaries never change.
     const isCurrent = (_: unknown, at: number) => at >= stored || !/role/.test(rows[at]?.resource ?? '')
     expect(rows.map((row) => row.summary).filter(isCurrent)).toEqual(described.filter(isCurrent))
@@ -88,4 +91,11 @@ async function expectedSummaries(events: ReturnType<typeof readRecordedHistory>)
     else previous.delete(id)
     return described.summary
   })
+}
+
+function inOldWording(summary: string): string {
+  return summary
+    .replace(/(label [^\s=]+)=\S* added/g, '$1 added')
+    .replace(/\d keys? \((.*)\)/, 'keys $1')
+    .replace(/^Helm release status .*/, 'Secret entry release replaced')
 }
