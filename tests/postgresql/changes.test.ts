@@ -13,3 +13,4 @@ describe('differences', async () => void (await import('../unit/store/changes/di
 describe('resync', async () => void (await import('../unit/store/changes/resync.test')))
 describe('longKeys', async () => void (await import('../unit/store/changes/longKeys.test')))
 describe('kinds', async () => void (await import('../unit/store/changes/kinds.test')))
+describe('searchCase', async () => void (await import('../unit/store/changes/searchCase.test')))

@@ -1,6 +1,7 @@
 import { escapeRegExp } from '../../applications/keyPattern'
 import { createBoundedCache } from '../../core/boundedCache'
 import { changedLines } from '../../core/text/changedLines'
+import { foldCase } from '../../core/text/foldCase'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import type { ChangeRow, ClusterRef, StoreReader } from '../../store/store'
 import { perReader } from '../common/readerCache'
@@ -35,13 +36,13 @@ export function patternOf(text: string): RegExp {
   const parts = text.match(/[^\s"':=,[\]{}\\]+/g) ?? [text]
   const asNumber = (part: string) =>
     /^-?\d+[.e][\de+-]+$/i.test(part) ? `|(?<= )${escapeRegExp(`${Number(part)}`)}${endOfNumber}` : ''
-  const patterns = parts.map((part) => `(?:${escapeRegExp(part.toLowerCase())}${asNumber(part)})`)
+  const patterns = parts.map((part) => `(?:${escapeRegExp(foldCase(part))}${asNumber(part)})`)
   return new RegExp(patterns.join(/[ \t"':=,[\]{}\\]+/.source))
 }
 
 /** Whether each pattern matches the key, the summary, or a field or line that the change added, changed or removed. */
 export async function changesText(reader: StoreReader, cluster: ClusterRef, row: ChangeRow, patterns: RegExp[]) {
-  const heading = `${Buffer.from(row.key)}\n${row.resource ?? ''}\n${row.summary ?? ''}`.toLowerCase()
+  const heading = foldCase(`${Buffer.from(row.key)}\n${row.resource ?? ''}\n${row.summary ?? ''}`)
   const matches = (text: string) => patterns.every((pattern) => pattern.test(heading) || pattern.test(text))
   const id = [cluster.id, row.epoch, row.revision, row.ordinal, row.atMs, row.fingerprint === null].join()
   // A cached match is checked again, because a new redaction rule or a purge may have hidden the text since.
@@ -49,7 +50,7 @@ export async function changesText(reader: StoreReader, cluster: ClusterRef, row:
   if (cached !== undefined && !matches(cached)) return false
   const { fields } = await changedFields(reader, cluster, row)
   const lines = new Set(fields.flatMap(({ path, before, after }) => listLines(path, before, after)))
-  const text = [...lines].join('\n').toLowerCase()
+  const text = foldCase([...lines].join('\n'))
   texts(reader).set(id, text, id.length + text.length)
   return matches(text)
 }

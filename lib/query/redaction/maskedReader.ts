@@ -1,4 +1,5 @@
 import type { ClusterSettings } from '../../config/settings'
+import { foldCase } from '../../core/text/foldCase'
 import { compareFingerprints } from '../../kubernetes/redact/fingerprint'
 import type {
   AcknowledgeableAlert,
@@ -67,14 +68,14 @@ export function maskedReader(
   const changes: StoreReader['changes'] = async (cluster, filter, page) => {
     const { covers } = await maskerOf(cluster)
     const found: ChangeRow[] = []
-    const needle = filter.text?.toLowerCase() ?? ''
+    const needle = foldCase(filter.text ?? '')
     for (let { after } = page; ; ) {
       const limit = page.limit - found.length
       const rows = await reader.changes(cluster, filter, { ...page, limit, after })
       for (const row of rows) {
         const masked = await maskChange(cluster, row, covers(row.key))
         // Search the masked summary again. Otherwise, a user could guess the hidden text and confirm it with a search.
-        const text = masked === row ? needle : `${Buffer.from(row.key)}\n${masked.summary}`.toLowerCase()
+        const text = masked === row ? needle : foldCase(`${Buffer.from(row.key)}\n${masked.summary}`)
         if (text.includes(needle)) found.push(masked)
       }
       if (rows.length < limit || found.length === page.limit) return found

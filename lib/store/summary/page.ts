@@ -1,5 +1,6 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { firstIndex } from '../../core/firstIndex'
+import { foldCase } from '../../core/text/foldCase'
 import { readVarint, varintsOf } from '../value/varint'
 
 /**
@@ -64,8 +65,10 @@ export function unpackSummaries(packed: Uint8Array) {
   return {
     textOf: (wanted: number): string | null => textAt(indexOf(ids, wanted)),
     texts: (): ReadonlyMap<number, string> => new Map(ids.map((id, index) => [id, textAt(index) ?? ''])),
-    /** The IDs of all texts that contain `needle`, a search text from {@link needleOf}. False positives are possible. */
-    find(needle: string): number[] {
+    /** The IDs of all texts that contain a text from `foldCase`. False positives are possible. */
+    find(searched: string): number[] {
+      if (/\P{ASCII}/u.test(searched)) return ids.filter((_, index) => foldCase(textAt(index) ?? '').includes(searched))
+      const needle = needleOf(searched)
       folded ??= foldedOf(bytes.subarray(body))
       const found: number[] = []
       for (let hit = folded.indexOf(needle); hit >= 0; ) {
@@ -80,7 +83,7 @@ export function unpackSummaries(packed: Uint8Array) {
   }
 }
 
-/** Converts a search text for {@link SummaryPage.find}: one character per UTF-8 byte, in lower case. */
+/** Converts a search text for a search in bytes: one character per UTF-8 byte, in lower case. */
 export function needleOf(text: string): string {
   return foldedOf(Buffer.from(text))
 }

@@ -1,3 +1,6 @@
+import { foldedParts } from '../../core/text/foldCase'
+import { needleOf } from './page'
+
 /**
  * A Bloom filter that rules out texts that appear in neither the summaries nor the keys of a page of changes.
  *
@@ -56,6 +59,17 @@ export function filterBits(needle: string): FilterBit[] {
   return [...entries]
     .reverse()
     .map((entry) => ({ byte: entry >> 3, among: everyByte.filter((byte) => (byte & (1 << (entry & 7))) !== 0) }))
+}
+
+/** The bits to test for a text from `foldCase`. A page that has the text in any case has one bit of each group. */
+export function searchBits(searched: string): FilterBit[][] {
+  return foldedParts(searched)
+    .reverse()
+    .flatMap(({ folded, otherCases }) =>
+      otherCases.length === 0
+        ? filterBits(needleOf(folded)).map((bit) => [bit])
+        : [[folded, ...otherCases].flatMap((letter) => filterBits(needleOf(letter)).slice(0, 1))],
+    )
 }
 
 /** These hash the last two or three bytes of a rolling four-byte window. */

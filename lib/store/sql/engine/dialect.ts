@@ -1,3 +1,5 @@
+import { foldedParts } from '../../../core/text/foldCase'
+
 /** The SQL fragments that differ between the engines. All other SQL of the store is accepted by both. */
 export interface Dialect {
   /** Follows a table name, and makes SQLite use that index. */
@@ -18,8 +20,10 @@ export interface Dialect {
   leftLookupJoin(table: string, alias: string, on: string, index?: string): string
   /** Converts bytes to text. They need not be valid UTF-8. */
   textOf(bytes: string): string
-  /** Searches bytes for a lowercase text, ignoring ASCII case. Binds the text. False positives are possible. */
-  mayContain(bytes: string): string
+  /** Like {@link foldedText}, from bytes to bytes. They need not be valid UTF-8. */
+  foldedBytes(bytes: string, searched: string): string
+  /** Searches bytes for a folded text, ignoring case. Binds that text. False positives are possible. */
+  mayContain(bytes: string, searched: string): string
   /** Conditions on the column `key`, which each bind one key. A plain comparison cannot use PostgreSQL's index. */
   readonly keyEquals: string
   readonly keyAtLeast: string
@@ -34,6 +38,21 @@ export interface Dialect {
   keyLookup(bytes: string): string
 }
 
+/** Replaces the other cases of the searched letters. They are inlined, which is safe because none of them is ASCII. */
+function replaceCases(sql: string, searched: string, literal: (letter: string) => string): string {
+  const pairs = foldedParts(searched).flatMap(({ folded, otherCases }) =>
+    otherCases.map((one) => [one, folded] as const),
+  )
+  return [...new Map(pairs)].reduce((inner, [from, to]) => `replace(${inner}, ${literal(from)}, ${literal(to)})`, sql)
+}
+
+/**
+ * Applies as much of `foldCase` to a column as a search for the folded text `searched` needs. `lower` converts only ASCII,
+ * both in SQLite and with the collation "C" of our PostgreSQL columns.
+ */
+export const foldedText = (text: string, searched: string): string =>
+  replaceCases(`lower(${text})`, searched, (letter) => `'${letter}'`)
+
 const indexedBy = (index?: string) => (index === undefined ? '' : `INDEXED BY ${index}`)
 
 export const sqliteDialect: Dialect = {
@@ -46,7 +65,8 @@ export const sqliteDialect: Dialect = {
   lookupJoin: (table, alias, on, index) => `CROSS JOIN ${table} AS ${alias} ${indexedBy(index)} ON ${on}`,
   leftLookupJoin: (table, alias, on, index) => `LEFT JOIN ${table} AS ${alias} ${indexedBy(index)} ON ${on}`,
   textOf: (bytes) => `CAST(${bytes} AS TEXT)`,
-  mayContain: (bytes) => `instr(lower(CAST(${bytes} AS TEXT)), ?) > 0`,
+  foldedBytes: (bytes, searched) => `CAST(${foldedText(`CAST(${bytes} AS TEXT)`, searched)} AS BLOB)`,
+  mayContain: (bytes, searched) => `instr(${foldedText(`CAST(${bytes} AS TEXT)`, searched)}, ?) > 0`,
   keyEquals: 'key = ?',
   keyAtLeast: 'key >= ?',
   keyBelow: 'key < ?',
@@ -60,6 +80,9 @@ export const sqliteDialect: Dialect = {
 const lateral = (table: string, alias: string, on: string) =>
   `JOIN LATERAL (SELECT * FROM ${table} AS ${alias} WHERE ${on} OFFSET 0) AS ${alias} ON true`
 const escaped = (bytes: string) => `encode(${bytes}, 'escape')`
+const escapedLetter = (letter: string) => escaped(`decode('${Buffer.from(letter).toString('hex')}', 'hex')`)
+const escapedForSearch = (bytes: string, searched: string) =>
+  `${replaceCases(escaped(bytes), searched, escapedLetter)} COLLATE "C"`
 const likeLiteral = ['\\', '%', '_'].reduce(
   (sql, special) => `replace(${sql}, '${special}', '\\${special}')`,
   escaped("convert_to(?, 'UTF8')"),
@@ -79,8 +102,9 @@ export const postgresDialect: Dialect = {
   // `text_of` is slow, and only needed for bytes that are escaped with a backslash.
   textOf: (bytes) =>
     `(CASE WHEN strpos(${escaped(bytes)}, '\\') = 0 THEN ${escaped(bytes)} ELSE text_of(${bytes}) END) COLLATE "C"`,
+  foldedBytes: (bytes, searched) => `decode(lower(${escapedForSearch(bytes, searched)}), 'escape')`,
   // Searching the escaped bytes is faster than converting each key to text. An escape such as `\303` can match "303".
-  mayContain: (bytes) => `${escaped(bytes)} COLLATE "C" ILIKE (SELECT '%' || ${likeLiteral} || '%')`,
+  mayContain: (bytes, searched) => `${escapedForSearch(bytes, searched)} ILIKE (SELECT '%' || ${likeLiteral} || '%')`,
   keyEquals: 'key_equals(key, ?)',
   keyAtLeast: 'key_at_least(key, ?)',
   keyBelow: 'key_below(key, ?)',

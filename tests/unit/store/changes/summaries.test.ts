@@ -32,7 +32,7 @@ describe('summary pages', () => {
     ['o', [7, 300]],
     ['absent', []],
   ])('finds each text that contains "%s" once', (text, ids) => {
-    expect(page.find(needleOf(text))).toEqual(ids)
+    expect(page.find(text.toLowerCase())).toEqual(ids)
   })
 
   it.each([
@@ -103,7 +103,7 @@ function randomChanges(random: () => number, count: number): ChangeInput[] {
   return changes
 }
 
-const lower = (text: string) => text.replace(/[A-Z]/g, (letter) => letter.toLowerCase())
+const lower = (text: string) => text.toLowerCase()
 const keyText = (one: { key: Uint8Array }) => Buffer.from(one.key).toString()
 const position = (one: Pick<ChangeInput, 'revision' | 'ordinal'>) => `${one.revision}.${one.ordinal}`
 
@@ -150,7 +150,7 @@ describe(`stored summaries (seed ${seed})`, () => {
     const all = await record.reader.changes(record.cluster, {}, { order: 'asc', limit: 10_000, after: null })
     expect(all.map((one) => [position(one), one.summary])).toEqual(changes.map((one) => [position(one), one.summary]))
 
-    const texts = ['web', 'shop', 'api', 'of 12', 'Ünder', '→', 'absent', '-41', 'quota ready', 'registry', 'éé']
+    const texts = ['web', 'shop', 'api', 'of 12', 'üNDER', '→', 'absent', '-41', 'quota ready', 'registry', 'éé']
     for (const text of texts) {
       const last = changes.at(-1)?.revision ?? 0n
       const some = BigInt(Math.floor(random() * Number(last)))

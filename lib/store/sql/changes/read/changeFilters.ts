@@ -1,10 +1,11 @@
 import { isApplicationResource } from '@/lib/core/cluster/resourceLabel'
+import { foldCase } from '../../../../core/text/foldCase'
 import { codeOf, opCodes, significanceCodes } from '../../../codes'
 import type { ChangeFilter, ChangeRow } from '../../../store'
 import { matchingAuthorIdsSql } from '../../audit/pages'
 import type { LabelReader } from '../../clusters/labels'
 import { int } from '../../engine/columns'
-import type { Dialect } from '../../engine/dialect'
+import { type Dialect, foldedText } from '../../engine/dialect'
 import type { Statements } from '../../engine/statements'
 import { nameSql } from '../keys'
 import { bitsOf } from '../markColumns'
@@ -33,8 +34,8 @@ export interface SqlCondition {
 
 const indexedSignificances: readonly string[] = ['spec', 'metadata']
 
-const isByUser = `EXISTS (SELECT 1 FROM audit_match AS m
-  WHERE m.epoch_id = c.epoch_id AND m.revision = c.revision AND m.who_id IN (${matchingAuthorIdsSql}))`
+const isByUser = (searched: string) => `EXISTS (SELECT 1 FROM audit_match AS m
+  WHERE m.epoch_id = c.epoch_id AND m.revision = c.revision AND m.who_id IN (${matchingAuthorIdsSql(searched)}))`
 
 const isOfApplication = `(SELECT text FROM label WHERE id = k.resource_id) LIKE '_%/%'`
 
@@ -106,14 +107,21 @@ export function filterSql(
   if (filter.revisions !== undefined)
     change.add(`c.revision ${dialect.inIntegers}`, JSON.stringify(filter.revisions.map(String)))
   labelled(change, 'c.manager_id', filter.managers)
-  if (filter.user !== undefined) change.add(isByUser, filter.user)
+  if (filter.user !== undefined) change.add(isByUser(foldCase(filter.user)), foldCase(filter.user))
   const by = filter.by && authorFilterSql(statements, filter.by, filter.hasUser)
   if (by !== undefined) change.add(by.sql)
   if (filter.author !== undefined) {
-    const { author } = filter
-    const managers = statements.select(int('id')).from('label WHERE instr(lower(text), lower(?)) > 0').all(author)
-    const anyUser = statements.select(int('id')).from(`(${matchingAuthorIdsSql}) AS found LIMIT 1`).get(author)
-    if (anyUser !== undefined) change.add(`(c.manager_id ${dialect.inLiterals(managers)} OR ${isByUser})`, author)
+    const author = foldCase(filter.author)
+    const managers = statements
+      .select(int('id'))
+      .from(`label WHERE instr(${foldedText('text', author)}, ?) > 0`)
+      .all(author)
+    const anyUser = statements
+      .select(int('id'))
+      .from(`(${matchingAuthorIdsSql(author)}) AS found LIMIT 1`)
+      .get(author)
+    if (anyUser !== undefined)
+      change.add(`(c.manager_id ${dialect.inLiterals(managers)} OR ${isByUser(author)})`, author)
     else if (managers.length > 0) change.in('c.manager_id', managers)
     else impossible = true
   }
@@ -128,7 +136,7 @@ export function filterSql(
   }
   const wanted = filter.significances ?? []
   const specOrMetadataOnly = wanted.length > 0 && wanted.every((value) => indexedSignificances.includes(value))
-  const text = filter.text === undefined || filter.text === '' ? null : asciiLower(filter.text)
+  const text = filter.text === undefined || filter.text === '' ? null : foldCase(filter.text)
   const requiredMatch = by && filter.hasUser ? by.user : null
   return { key: key.done(), change: change.done(), text, impossible, specOrMetadataOnly, requiredMatch }
 }
@@ -148,13 +156,8 @@ function conditions(dialect: Dialect) {
   }
 }
 
-/** Ignores case only for ASCII letters, as SQLite's own functions do. */
 export function hasText(change: ChangeRow, folded: string): boolean {
-  if (change.summary !== null && asciiLower(change.summary).includes(folded)) return true
+  if (change.summary !== null && foldCase(change.summary).includes(folded)) return true
   const { key } = change
-  return asciiLower(Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString('utf8')).includes(folded)
-}
-
-function asciiLower(text: string): string {
-  return text.replace(/[A-Z]/g, (letter) => letter.toLowerCase())
+  return foldCase(Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString('utf8')).includes(folded)
 }

@@ -113,6 +113,7 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
       const wanted = terms.map(
         ({ resources }) => `(instr(text, ?) > 0 OR resource_id ${dialect.inLiterals(labels.idsOf(resources))})`,
       )
+      const folded = dialect.foldedBytes('key', terms.map(({ text }) => text).join(' '))
       const found: FoundKey[] = []
       for await (const batch of keyBatches(statements, cluster.id, NO_END, NO_END)) {
         const rows = statements
@@ -121,10 +122,10 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
             isLive: flag(`coalesce((SELECT op <> ${OP_DELETE} FROM change ${dialect.indexedBy('change_key')}
                 WHERE key_id = id AND epoch_id = ? ORDER BY revision DESC LIMIT 1), false) AS lives`),
           })
-          .from(`(SELECT *, lower(${dialect.textOf('key')}) AS text FROM key
+          .from(`(SELECT *, ${folded} AS text FROM key
                    WHERE ${batch.sql} ${ofNamespaces(namespaces)}) AS k
              WHERE ${wanted.join(' AND ')} ORDER BY lives DESC, length(key) LIMIT ${maxMatchesPerBatch}`)
-          .all(epoch.id, ...batch.values, ...terms.map(({ text }) => text))
+          .all(epoch.id, ...batch.values, ...terms.map(({ text }) => Buffer.from(text)))
         for (const row of rows) found.push({ ...describeKey(row, labels), isLive: row.isLive })
       }
       return found

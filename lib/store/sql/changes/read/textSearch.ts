@@ -1,7 +1,7 @@
 import { minBigInt } from '@/lib/core/int64'
-import { needleOf } from '../../../summary/page'
-import { filterBits } from '../../../summary/textFilter'
+import { searchBits } from '../../../summary/textFilter'
 import { blob, flag, int64, type RowOf } from '../../engine/columns'
+import { foldedText } from '../../engine/dialect'
 import type { BoundSelect, Statements } from '../../engine/statements'
 import { createYielder, type Yielder } from '../../engine/yielder'
 import { pageStart, unpackSummaryPage } from '../../summaries/summaryReader'
@@ -50,7 +50,6 @@ export async function* searchChanges(
   const { dialect } = statements
   const isDescending = order === 'desc'
   const yielder = createYielder()
-  const needle = needleOf(filter.text)
   const endColumns = {
     newest: int64.orNull('(SELECT max(through_revision) FROM summary_page WHERE epoch_id = ?)'),
     covering: int64.orNull(
@@ -78,9 +77,8 @@ export async function* searchChanges(
 
   async function* withoutPages(): AsyncGenerator<StoredChange[]> {
     const low = span.from > sealed ? span.from : sealed + 1n
-    // Case is ignored only for ASCII, which covers keys and nearly all summaries.
-    const sql = `AND (${dialect.mayContain('k.key')} OR EXISTS (SELECT 1 FROM summary_fresh AS f
-      WHERE f.epoch_id = c.epoch_id AND f.id = c.summary_id AND instr(lower(f.text), ?) > 0))`
+    const sql = `AND (${dialect.mayContain('k.key', filter.text)} OR EXISTS (SELECT 1 FROM summary_fresh AS f
+      WHERE f.epoch_id = c.epoch_id AND f.id = c.summary_id AND instr(${foldedText('f.text', filter.text)}, ?) > 0))`
     const fresh = { sql, values: [filter.text, filter.text] }
     for (const [from, to] of batchesOf(low, span.to, isDescending)) {
       const [statement, ...values] = rowsOf(from, to, fresh)
@@ -89,7 +87,7 @@ export async function* searchChanges(
   }
 
   async function* throughPages(): AsyncGenerator<StoredChange[]> {
-    for await (const opened of candidatePages(statements, paged, { needle, ...filter }, isDescending, yielder)) {
+    for await (const opened of candidatePages(statements, paged, filter, isDescending, yielder)) {
       const queries = opened.map(({ after, through, hits }) =>
         rowsOf(after >= span.from ? after + 1n : span.from, minBigInt(through, span.to), hits),
       )
@@ -108,7 +106,6 @@ const pageColumns = { through: int64('p.through_revision'), hasLate: flag('p.lat
 
 interface Wanted {
   readonly text: string
-  readonly needle: string
   readonly specOrMetadataOnly: boolean
 }
 
@@ -121,8 +118,9 @@ async function* candidatePages(
   yielder: Yielder,
 ): AsyncGenerator<PageRow[]> {
   const filter = wanted.specOrMetadataOnly ? 'f.meant' : 'f.every'
-  const bits = filterBits(wanted.needle).slice(0, maxBits)
-  const hasBits = bits.map(() => `AND instr(?, substr(${filter}, ? % length(${filter}) + 1, 1)) > 0`).join(' ')
+  const bits = searchBits(wanted.text).slice(0, maxBits)
+  const hasBit = `instr(?, substr(${filter}, ? % length(${filter}) + 1, 1)) > 0`
+  const hasBits = bits.map((anyOf) => `AND (${anyOf.map(() => hasBit).join(' OR ')})`).join(' ')
   const inOrder = `ORDER BY p.through_revision ${isDescending ? 'DESC' : 'ASC'}`
   const within = 'p.epoch_id = ? AND p.through_revision >= ? AND p.through_revision <= ?'
   const stepEnd = statements
@@ -136,7 +134,7 @@ async function* candidatePages(
   while (low <= high) {
     const far = stepEnd.get(span.epochId, low, high) ?? (isDescending ? low : high)
     const step = isDescending ? [far, high] : [low, far]
-    const candidates = select.all(span.epochId, ...step, ...bits.flatMap(({ among, byte }) => [among, byte]))
+    const candidates = select.all(span.epochId, ...step, ...bits.flat().flatMap(({ among, byte }) => [among, byte]))
     for (let from = 0; from < candidates.length; batchSize = Math.min(2 * batchSize, maxUnpackedPages)) {
       const next = candidates.slice(from, from + batchSize)
       yield opened(statements, span.epochId, next, wanted)
@@ -153,7 +151,7 @@ function opened(
   statements: Statements,
   epochId: number,
   rows: readonly RowOf<typeof pageColumns>[],
-  { text, needle }: Wanted,
+  { text }: Wanted,
 ): PageRow[] {
   const { dialect } = statements
   const texts = statements
@@ -165,8 +163,8 @@ function opened(
     const packed = textsOf.get(through)
     // Scan all changes in the range if the page is incomplete (a resync added summaries) or was just deleted.
     if (hasLate || packed === undefined) return { after, through, hits: everything }
-    const summaryIds = unpackSummaryPage(packed, through).find(needle)
-    const sql = `AND (c.summary_id IN (SELECT CAST(value AS BIGINT) FROM ${dialect.jsonItems} AS found) OR ${dialect.mayContain('k.key')})`
+    const summaryIds = unpackSummaryPage(packed, through).find(text)
+    const sql = `AND (c.summary_id IN (SELECT CAST(value AS BIGINT) FROM ${dialect.jsonItems} AS found) OR ${dialect.mayContain('k.key', text)})`
     return { after, through, hits: { sql, values: [JSON.stringify(summaryIds), text] } }
   })
 }
