@@ -1,17 +1,21 @@
 import type { Explanation, ExplanationStep, KubernetesProblem } from '../contract'
+import { shortUser } from './author'
 
 /** Formats explanations, which trace a symptom to its root cause in steps, for the web UI, CLI and notifications. */
 
 /** Formats `Kind namespace/name`. A User's `namespace` is omitted: it only says where the requests were denied. */
 export const objectName = ({ kind, namespace, name }: Pick<ExplanationStep, 'kind' | 'namespace' | 'name'>): string =>
-  `${kind} ${namespace === null || kind === 'User' ? '' : `${namespace}/`}${name}`
+  kind === 'User' ? `${kind} ${shortUser(name)}` : `${kind} ${namespace === null ? '' : `${namespace}/`}${name}`
 
 /** Returns the user who made a change, or else its field manager, followed by any Helm release. Null if unknown. */
 export function stepAuthor({ user, change, release }: ExplanationStep): string | null {
-  const author = user ?? (change?.by === undefined ? (change?.manager ?? null) : 'one of several users')
+  const author =
+    (user && shortUser(user)) ?? (change?.by === undefined ? (change?.manager ?? null) : 'one of several users')
   const helm = release && `Helm release ${release.name} revision ${release.version}`
   return author !== null && helm !== null ? `${author} (${helm})` : (author ?? helm)
 }
+
+export const reasonLabels = { for: 'Why it may be the cause', against: 'Why it may not be' } as const
 
 export const revertedText = 'reverted, waiting for a retry'
 

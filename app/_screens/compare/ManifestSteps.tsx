@@ -62,7 +62,7 @@ function ObjectPreview({ object, isOpen }: { object: RollbackResponse['objects']
         {actions[object.action]} <b>{object.title}</b>
       </summary>
       <div className="diff-body">
-        <DiffTable rows={rows} language="yaml" split={false} foldUnimportant={false} />
+        <DiffTable diff={object} rows={rows} language="yaml" split={false} foldUnimportant={false} />
       </div>
     </details>
   )

@@ -57,7 +57,7 @@ function KeySteps({ cluster, named, fileName, time, at, epoch }: Extract<RollBac
       <FailedState title="The current value is unknown" error={query.error} onRetry={() => void query.refetch()} />
     ) : (
       <div className="diff-body">
-        <DiffTable rows={rows} language={data.language} split={false} foldUnimportant />
+        <DiffTable diff={data} rows={rows} language={data.language} split={false} foldUnimportant />
       </div>
     )
   return (

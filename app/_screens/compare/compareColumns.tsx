@@ -1,9 +1,10 @@
-import { keyText } from '@/app/_client/keyName'
 import type { Column } from '@/app/_ui/DataTable'
 import { Revision } from '@/app/_ui/Figures'
 import type { CompareItem } from '@/lib/contract'
+import { printKeyName } from '@/lib/core/text/printedKey'
+import { typeLabelOf } from '@/lib/format/changeLabels'
 import { ChangeSummary, ObjectName, OpMark } from '../history/change/ChangeParts'
-import { objectTitle, significanceLabel } from '../history/objectNames'
+import { objectTitle } from '../history/objectNames'
 
 export const compareColumns: readonly Column<CompareItem>[] = [
   {
@@ -38,7 +39,7 @@ export const compareColumns: readonly Column<CompareItem>[] = [
     width: '92px',
     cell: (item) => (
       <span className="significance" data-significance={item.significance}>
-        {significanceLabel(item)}
+        {typeLabelOf(item)}
       </span>
     ),
     sort: (item) => item.significance,
@@ -67,12 +68,12 @@ export const compareColumns: readonly Column<CompareItem>[] = [
     width: 'minmax(200px, 2fr)',
     optional: true,
     cell: (item) => (
-      <span className="mono" title={keyText(item)}>
-        {keyText(item)}
+      <span className="mono" title={printKeyName(item)}>
+        {printKeyName(item)}
       </span>
     ),
-    text: keyText,
-    sort: keyText,
+    text: printKeyName,
+    sort: printKeyName,
   },
 ]
 

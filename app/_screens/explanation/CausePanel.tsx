@@ -10,7 +10,7 @@ import { FailedState } from '@/app/_ui/States'
 import type { Change, Explanation, ExplanationStep, Suspect } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 import { authorOrManager } from '@/lib/format/author'
-import { objectName, otherChanges, revertedText, shownSteps, stepAuthor } from '@/lib/format/explanation'
+import { objectName, otherChanges, reasonLabels, revertedText, shownSteps, stepAuthor } from '@/lib/format/explanation'
 import { RollBackChange } from '../compare/RollBackChange'
 import { GitopsRows } from '../history/change/GitopsRows'
 import { objectTitle } from '../history/objectNames'
@@ -107,8 +107,16 @@ function StepRow({
       {step.canRollBack && change !== null && (
         <RollBackChange cluster={cluster} change={{ ...step, epoch: change.epoch }} isProven={isRoot} />
       )}
-      {reasonsFor.length > 0 && <p className="cause-detail mid">For: {reasonsFor.join(' ')}</p>}
-      {reasonsAgainst.length > 0 && <p className="cause-detail mid">Against: {reasonsAgainst.join(' ')}</p>}
+      {reasonsFor.length > 0 && (
+        <p className="cause-detail mid">
+          {reasonLabels.for}: {reasonsFor.join(' ')}
+        </p>
+      )}
+      {reasonsAgainst.length > 0 && (
+        <p className="cause-detail mid">
+          {reasonLabels.against}: {reasonsAgainst.join(' ')}
+        </p>
+      )}
       {operation.length > 0 && (
         <details className="cause-detail">
           <summary className="mid">{plural(operation.length, 'other change')} in the same operation</summary>

@@ -1,11 +1,11 @@
 'use client'
 
 import { exactBytes, plural } from '@/app/_client/format'
-import { branchOf, showKey, showText } from '@/app/_client/keyName'
+import { branchOf, showKey } from '@/app/_client/keyName'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { screenHref } from '@/lib/contract/plain'
 import { ExportLinks } from '../compare/ExportLinks'
-import type { TreeRow } from './prepareTree'
+import { keyOfBranch, type TreeRow } from './prepareTree'
 
 interface BranchActionsProps {
   readonly cluster: string
@@ -33,7 +33,7 @@ export function BranchActions({ cluster, row, prefix, at, onPrefix }: BranchActi
   const isText = node.kind === 'branch' ? node.name.prefixBase64 === undefined : node.name.key !== undefined
   return (
     <>
-      <code className="keys-path">{node.kind === 'branch' ? showText(branch).text : showKey(node.name).text}</code>
+      <code className="keys-path">{showKey(node.kind === 'branch' ? keyOfBranch(node.name) : node.name).text}</code>
       {node.kind === 'branch' && (
         <span>
           {plural(node.count, 'key')}, {exactBytes(node.valueBytes)}

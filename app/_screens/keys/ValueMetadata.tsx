@@ -5,6 +5,7 @@ import { formatKeyVersion } from '@/app/_client/format'
 import { leaseHex } from '@/app/_client/keyName'
 import { Bytes, Revision, Time } from '@/app/_ui/Figures'
 import type { KeyName, ResponseOf } from '@/lib/contract'
+import { hasVersion } from '@/lib/format/changeLabels'
 import { changeBefore } from './keysQueries'
 
 const opLabels = { create: 'created', update: 'updated', delete: 'deleted' } as const
@@ -30,7 +31,7 @@ export function ValueMetadata({
       <dt>Revision</dt>
       <dd>
         <Revision value={value.modRevision} />
-        {value.version === '1' ? ', first version' : `, ${formatKeyVersion(value.version)}`}
+        {value.version === '1' ? ', first version' : hasVersion(value) && `, ${formatKeyVersion(value.version)}`}
       </dd>
       <dt>Written</dt>
       <dd>

@@ -2,7 +2,7 @@
 
 import { useQuery } from '@tanstack/react-query'
 import { ApiProblem } from '@/app/_client/apiProblem'
-import { branchOf, showKey } from '@/app/_client/keyName'
+import { branchOf, keyText, showKey } from '@/app/_client/keyName'
 import { valueQuery } from '@/app/_client/queries'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { CopyButton } from '@/app/_ui/CopyButton'
@@ -40,7 +40,7 @@ export function ValuePanel({ cluster, name, shown, onClose }: ValuePanelProps) {
     >
       <div className="value-key">
         <code>{full.text}</code>
-        <CopyButton label="Copy key" text={() => name.key ?? name.keyBase64 ?? ''} />
+        <CopyButton label="Copy key" text={() => keyText(name)} />
       </div>
       {full.escaped && (
         <p className="dim value-note">

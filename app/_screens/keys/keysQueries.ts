@@ -3,6 +3,8 @@
 import type { QueryClient } from '@tanstack/react-query'
 import { request } from '@/app/_client/api'
 import type { Change, KeyItem, KeyName } from '@/lib/contract'
+import { textOfBytes } from '@/lib/core/text/keyBytes'
+import { parsePrintedKey } from '@/lib/core/text/printedKey'
 
 export const PAGE_KEYS = 1000
 const HISTORICAL_STALE_MS = 30_000
@@ -94,7 +96,15 @@ const paramsOf = (levelRequest: LevelRequest, base: BranchName) => ({
 
 async function firstPage(levelRequest: LevelRequest, base: BranchName, signal: AbortSignal): Promise<Level> {
   const { items, nextCursor, meant } = await request('keys', paramsOf(levelRequest, base), signal)
-  return { base: meant === undefined ? base : { prefix: meant }, items, nextCursor }
+  return { base: meant === undefined ? withoutEscapes(base, items) : { prefix: meant }, items, nextCursor }
+}
+
+/** The server accepts a prefix that was typed with escapes. The items show whether it did. */
+function withoutEscapes(base: BranchName, [first]: readonly KeyItem[]): BranchName {
+  const bytes = base.prefixBase64 === undefined ? parsePrintedKey(base.prefix) : null
+  const prefix = bytes && textOfBytes(bytes)
+  const name = first && ('prefix' in first ? first.prefix : first.key)
+  return prefix && name?.startsWith(prefix) && !name.startsWith(base.prefix) ? { prefix } : base
 }
 
 async function nextPage(levelRequest: LevelRequest, level: Level, signal: AbortSignal): Promise<Level> {

@@ -1,4 +1,4 @@
-import { bytesOfBase64, type EscapedText, showBytes, showName, showText } from '@/app/_client/keyName'
+import { type EscapedText, showKey } from '@/app/_client/keyName'
 import { compareValues, type Sort, type SortValue } from '@/app/_ui/table'
 import type { KeyItem, KeyName } from '@/lib/contract'
 import { type BranchName, branchId, type Level } from './keysQueries'
@@ -61,26 +61,18 @@ const sortValues: Readonly<Record<string, (node: TreeNode) => SortValue>> = {
 /** Labels and sorts the children of one branch. The API returns them in key order. */
 export function prepareLevel(level: Level, sort: Sort): readonly TreeNode[] {
   const total = level.items.reduce((sum, item) => sum + item.valueBytes, 0)
-  const base = {
-    text: level.base.prefix,
-    bytes: level.base.prefixBase64 === undefined ? null : bytesOfBase64(level.base.prefixBase64).length,
-  }
-  const textBytes = base.bytes ?? new TextEncoder().encode(base.text).length
-  const nodes = level.items.map((item) => nodeOf(item, base.text, textBytes, total))
+  const nodes = level.items.map((item) => nodeOf(item, total))
   const sortValueOf = sortValues[sort.column]
   if (sortValueOf !== undefined)
     return nodes.sort((a, b) => compareValues(sortValueOf(a), sortValueOf(b), sort.descending))
   return sort.descending ? nodes.reverse() : nodes
 }
 
-function nodeOf(item: KeyItem, baseText: string, baseBytes: number, total: number): TreeNode {
+function nodeOf(item: KeyItem, total: number): TreeNode {
   const share = total === 0 ? 0 : item.valueBytes / total
   if ('prefix' in item) {
     const name: BranchName = { prefix: item.prefix, prefixBase64: item.prefixBase64 }
-    const label =
-      item.prefixBase64 === undefined
-        ? showText(item.prefix.slice(labelStart(baseText)))
-        : showBytes(bytesOfBase64(item.prefixBase64).subarray(baseBytes))
+    const label = labelOf(keyOfBranch(name), 'branch')
     return {
       kind: 'branch',
       id: `b ${branchId(name)}`,
@@ -96,7 +88,7 @@ function nodeOf(item: KeyItem, baseText: string, baseBytes: number, total: numbe
     kind: 'key',
     id: keyNodeId(name),
     name,
-    label: showName(name, baseBytes, baseText.slice(0, labelStart(baseText))),
+    label: labelOf(name, 'key'),
     valueBytes: item.valueBytes,
     share,
     modRevision: item.modRevision,
@@ -104,8 +96,15 @@ function nodeOf(item: KeyItem, baseText: string, baseBytes: number, total: numbe
   }
 }
 
-/** Labels start after the prefix's last slash, so the prefix `/a/we` shows the key `/a/web` as "web", not "b". */
-const labelStart = (prefix: string): number => prefix.lastIndexOf('/') + 1
+export const keyOfBranch = ({ prefix, prefixBase64 }: BranchName): KeyName =>
+  prefixBase64 === undefined ? { key: prefix } : { keyBase64: prefixBase64 }
+
+/** A label is a complete segment, so the prefix `/a/we` shows the key `/a/web` as "web", not "b". */
+function labelOf(name: KeyName, kind: TreeNode['kind']): EscapedText {
+  const { text, escaped } = showKey(name)
+  const start = (kind === 'branch' ? text.slice(0, -1) : text).lastIndexOf('/') + 1
+  return { text: text.slice(start), escaped: escaped && text.includes('\\', start) }
+}
 
 export const keyNodeId = (name: KeyName): string =>
   name.keyBase64 === undefined ? `k ${name.key ?? ''}` : `x ${name.keyBase64}`

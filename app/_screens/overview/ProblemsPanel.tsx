@@ -30,7 +30,7 @@ export function ProblemsPanel({ cluster, hasKubernetes }: { cluster: string; has
   const { items = [], truncated = false, unfinished = false } = query.data ?? fallback.data ?? {}
   const open = items.filter(({ type, ended }) => type !== 'alerts' && ended === undefined)
   const isExamining = query.isPending || unfinished
-  const summary = open.length > 0 ? `${open.length} open` : query.isError || truncated ? '' : 'None was found.'
+  const summary = open.length > 0 ? `${open.length} open` : query.isError || truncated ? '' : 'No problems found'
   return (
     <Panel title="Problems" note={isExamining ? 'Examining the cluster…' : summary} className="problems-panel" flush>
       <ul className="problems">

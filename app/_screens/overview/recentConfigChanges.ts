@@ -1,6 +1,6 @@
 import type { Change } from '@/lib/contract'
 import { isApplicationResource } from '@/lib/core/cluster/resourceLabel'
-import { writerOf } from '@/lib/format/author'
+import { shortUser, writerOf } from '@/lib/format/author'
 import { type ChangeEntry, entriesOf } from '@/lib/format/changeEntries'
 
 /** A key whose configuration a user changed. Derived objects and application data do not count as configuration. */
@@ -149,7 +149,7 @@ export const configurationOf = (changes: readonly Change[], count = changes.leng
 export function busiestWriters(changes: readonly Change[]): string[] {
   const counts = new Map<string, number>()
   for (const { kind, change, changes: writes } of entriesOf(changes)) {
-    const name = change.by?.user ?? change.manager
+    const name = change.by === undefined ? change.manager : shortUser(change.by.user)
     if ((kind === 'rewrites' || kind === 'batch') && name !== null)
       counts.set(name, (counts.get(name) ?? 0) + writes.length)
   }

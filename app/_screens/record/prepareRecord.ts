@@ -3,6 +3,7 @@ import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { Cluster, VerifyResponse } from '@/lib/contract'
 import { gapsWithin } from '@/lib/contract/plain'
 import { scopeText } from '@/lib/core/cluster/recordingScope'
+import { printKeyName } from '@/lib/core/text/printedKey'
 
 export interface StatusMessage {
   readonly tone: StatusTone
@@ -38,10 +39,10 @@ export function verifyOutcome(result: VerifyResponse, hasExpectedHead: boolean):
       firstBad.toRevision === firstBad.revision
         ? `Revision ${firstBad.revision}`
         : `Between revisions ${firstBad.revision} and ${firstBad.toRevision}`
-    const key = firstBad.key ?? firstBad.keyBase64
+    const key = printKeyName(firstBad)
     return {
       tone: 'critical',
-      sentence: `${where} of epoch ${firstBad.epoch}${key === undefined ? '' : `, ${key}`}: ${firstBad.reason}`,
+      sentence: `${where} of epoch ${firstBad.epoch}${key === '' ? '' : `, ${key}`}: ${firstBad.reason}`,
     }
   }
   if (audit !== undefined && audit.firstBad !== null) {

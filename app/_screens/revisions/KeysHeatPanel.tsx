@@ -5,6 +5,7 @@ import { HeatMap, HeatScale } from '@/app/_charts/HeatMap'
 import type { HeatRow } from '@/app/_charts/prepareHeat'
 import { stepForSpan } from '@/app/_charts/prepareSeries'
 import { formatSpan } from '@/app/_client/format'
+import { showKeyLabel } from '@/app/_client/keyName'
 import { useActivity } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { Panel } from '@/app/_ui/Panel'
@@ -23,7 +24,7 @@ export function KeysHeatPanel({ cluster }: { cluster: string }) {
         .filter((one) => one.labels.other !== 'true')
         .map((one) => {
           const key = one.labels.key ?? ''
-          return { id: key, label: key.replace(/^\/registry\//, ''), points: one.points }
+          return { id: key, label: showKeyLabel(key).replace(/^\/registry\//, ''), points: one.points }
         }),
     [query.data],
   )

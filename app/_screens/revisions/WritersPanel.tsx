@@ -2,6 +2,7 @@
 
 import { useMemo } from 'react'
 import { exactBytes, formatShare } from '@/app/_client/format'
+import { showKeyLabel } from '@/app/_client/keyName'
 import { useRange } from '@/app/_client/range'
 import { useApiItems } from '@/app/_client/useApi'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
@@ -57,7 +58,7 @@ function columnsBy(by: keyof typeof columnTitles): readonly Column<LedgerRow>[] 
           <span className="dim">{by === 'manager' ? 'unknown' : `no ${by}`}</span>
         ) : (
           <span className={by === 'key' ? 'mono' : ''} title={row.label}>
-            {row.label}
+            {by === 'key' ? showKeyLabel(row.label) : row.label}
           </span>
         ),
       width: 'minmax(140px, 2fr)',

@@ -14,13 +14,13 @@ import { CodeView } from './CodeView'
 import { HexView } from './HexView'
 import {
   countManagers,
-  decodedLines,
   decodedText,
   needsRaw,
   rawBytes,
   rawCopy,
   rawLines,
   redactedNote,
+  shownLines,
   tabOf,
   tabsOf,
   truncatedNote,
@@ -133,7 +133,7 @@ function CopyValue({ value, tab, managers }: ShownProps) {
 
 function Code({ value, tab, managers }: ShownProps) {
   const lines = useMemo(
-    () => (isDecodedTab(tab) ? decodedLines(value, tab, managers) : rawLines(value)),
+    () => (isDecodedTab(tab) ? shownLines(value, tab, managers) : rawLines(value)),
     [value, tab, managers],
   )
   return <CodeView lines={lines} label={isDecodedTab(tab) ? 'Decoded value' : 'Raw value'} />

@@ -1,11 +1,13 @@
 import { exactBytes, formatBytes } from '@/app/_client/format'
-import { bytesOfBase64, showBytes } from '@/app/_client/keyName'
+import { showBytes } from '@/app/_client/keyName'
 import type { ResponseOf } from '@/lib/contract'
 import { stringifyExactJson } from '@/lib/core/json/exactJson'
 import { isJsonObject } from '@/lib/core/json/jsonObject'
 import { printJson } from '@/lib/core/json/printJson'
 import { type CodeLine, codeText } from '@/lib/core/text/codeLine'
+import { bytesOfBase64 } from '@/lib/core/text/keyBytes'
 import { yamlLines } from '@/lib/core/text/printYaml'
+import { withBinaryDescribed } from '@/lib/format/binaryData'
 import { splitLongLines, textLines } from './codeLines'
 
 export type ValueTab = 'decoded' | 'json' | 'raw' | 'hex'
@@ -44,11 +46,15 @@ function withoutManagers(object: unknown): unknown {
 }
 
 /** Prints a decoded value. Kubernetes objects are printed as YAML, or as JSON in the `json` tab. */
-export function decodedLines(value: ResponseOf<'value'>, tab: ValueTab, managers: boolean): readonly CodeLine[] {
+function decodedLines(value: ResponseOf<'value'>, tab: ValueTab, managers: boolean): readonly CodeLine[] {
   if (value.encoding !== 'kubernetes') return splitLongLines(printJson(value.text ?? ''))
   const object = managers ? value.object : withoutManagers(value.object)
   return splitLongLines(tab === 'json' ? printJson(stringifyExactJson(object)) : yamlLines(object))
 }
+
+/** The YAML shows binary entries by their size. The JSON and the copied text have their data. */
+export const shownLines = (value: ResponseOf<'value'>, tab: ValueTab, managers: boolean): readonly CodeLine[] =>
+  decodedLines(tab === 'json' ? value : { ...value, object: withBinaryDescribed(value.object) }, tab, managers)
 
 /**
  * Returns the decoded value as text. A line break is appended, because a YAML block scalar at the end of the text would

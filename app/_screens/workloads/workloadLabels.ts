@@ -3,6 +3,7 @@ import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { Change, InsightKind, RolloutOutcome, WorkloadItem } from '@/lib/contract'
 import { needsAttention } from '@/lib/core/cluster/healthRule'
 import { hasNoneAvailable } from '@/lib/core/cluster/workloadOrder'
+import { shortUser } from '@/lib/format/author'
 
 /** A rollout is overdue once it exceeds both this multiple of its usual duration and 10 seconds. */
 const OVERDUE_RATIO = 2
@@ -121,6 +122,6 @@ export const namespacedName = (item: Pick<WorkloadItem, 'namespace' | 'name'>): 
 export function authorOf({ by, manager }: Pick<Change, 'by' | 'manager'>): string {
   if (by === undefined) return manager ?? 'an unknown author'
   return by.certainty === 'oneOf'
-    ? `one of ${[by, ...(by.alternatives ?? [])].map(({ user }) => user).join(', ')}`
-    : by.user
+    ? `one of ${[by, ...(by.alternatives ?? [])].map(({ user }) => shortUser(user)).join(', ')}`
+    : shortUser(by.user)
 }

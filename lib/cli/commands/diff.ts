@@ -1,5 +1,7 @@
 import type { ResponseOf } from '../../contract'
 import { AppError } from '../../core/errors'
+import { simplifiedDiffNote } from '../../format/diffNotes'
+import type { UnifiedDiff } from '../../query/values/unifiedDiff'
 import { clusterOption } from '../chosenCluster'
 import { managedFieldsOption, printedWithoutManagedFields } from '../managedFields'
 import { type KeyArgument, keyArgument, namespaceOption } from '../objectKey'
@@ -47,8 +49,9 @@ export const diff = queryCommand(
       await printJson(response)
       return isSame ? 0 : 1
     }
-    const unified = more['show-managed-fields'] ? response.unified : await diffWithoutManagedFields(response)
+    const { unified, simplified } = more['show-managed-fields'] ? response : await diffWithoutManagedFields(response)
     await terminal.write(colorizeDiff(visibleLines(unified), terminal.paint))
+    if (simplified) terminal.note(simplifiedDiffNote)
     if (response.truncated) terminal.note('The values are too large to compare completely. Use get to read each one.')
     return isSame || unified === '' ? 0 : 1
   },
@@ -76,14 +79,15 @@ export async function diffWithoutManagedFields({
   before,
   after,
   unified,
-}: ResponseOf<'diff'>): Promise<string> {
-  if (language !== 'yaml') return unified
+  simplified,
+}: ResponseOf<'diff'>): Promise<UnifiedDiff> {
+  if (language !== 'yaml') return { unified, simplified }
   const { unifiedDiff } = await import('../../query/values/unifiedDiff')
   const [old, now] = unified.split('\n', 2).map((header) => {
     const [name = '', version] = header.slice('--- '.length).split('\t')
     return { name, ...(version !== undefined && { version }) }
   })
-  if (old === undefined || now === undefined) return ''
+  if (old === undefined || now === undefined) return { unified: '' }
   const sides = { before: old, after: now }
   return unifiedDiff(printedWithoutManagedFields(before), printedWithoutManagedFields(after), sides)
 }

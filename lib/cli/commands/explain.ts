@@ -1,6 +1,14 @@
 import type { Explanation, ExplanationStep } from '../../contract'
 import { authorOrManager } from '../../format/author'
-import { objectName, otherChanges, revertedText, shownSteps, stepAuthor, stepText } from '../../format/explanation'
+import {
+  objectName,
+  otherChanges,
+  reasonLabels,
+  revertedText,
+  shownSteps,
+  stepAuthor,
+  stepText,
+} from '../../format/explanation'
 import { timeColumn } from '../changeColumns'
 import { clusterOption } from '../chosenCluster'
 import { keyArgument, namespaceOption, resolveKey } from '../objectKey'
@@ -65,8 +73,8 @@ export const explain = queryCommand(
     const entries = suspects.map((one, index) =>
       [
         `${index + 1}. ${stepText(one)} (revision ${one.revision})`,
-        `For: ${one.reasonsFor.join(' ')}`,
-        ...(one.reasonsAgainst.length > 0 ? [`Against: ${one.reasonsAgainst.join(' ')}`] : []),
+        `${reasonLabels.for}: ${one.reasonsFor.join(' ')}`,
+        ...(one.reasonsAgainst.length > 0 ? [`${reasonLabels.against}: ${one.reasonsAgainst.join(' ')}`] : []),
         ...advice(one),
       ].join('\n   '),
     )

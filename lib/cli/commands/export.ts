@@ -1,6 +1,7 @@
 import { AppError, badRequest } from '../../core/errors'
 import { clusterOption } from '../chosenCluster'
 import { lostWritesLines } from '../lostWritesText'
+import { resolvePlainKey } from '../objectKey'
 import { clusterWithWarning } from '../outdated'
 import { sourceCommand } from '../queryCommand'
 import { writeDownload } from '../terminal/writeDownload'
@@ -69,11 +70,12 @@ export const exportKeys = sourceCommand(
     if (lost && [key, at, namespace, app].some((one) => one !== undefined))
       throw badRequest('--lost', '--lost cannot be combined with --at, --key, --namespace or --app.')
     const flags = { owned: owned ? 'true' : undefined, lost: lost ? 'true' : undefined }
+    const named = key === undefined ? {} : await resolvePlainKey(source, name, key)
     const download = (chosen: typeof format) =>
       source.download('export', {
         ...selection,
         ...flags,
-        key,
+        ...named,
         namespace,
         app,
         format: chosen,

@@ -1,6 +1,7 @@
 import type { KeyItem } from '../../contract'
 import { exactNumber, formatBytes } from '../../format/units'
 import { clusterOption } from '../chosenCluster'
+import { formatKeyItem } from '../objectKey'
 import { clusterWithWarning } from '../outdated'
 import { firstItems, limitOption } from '../pages'
 import { queryCommand } from '../queryCommand'
@@ -46,10 +47,5 @@ const columns: readonly TerminalColumn<KeyItem>[] = [
   { head: 'KEYS', text: (item) => exactNumber('count' in item ? item.count : 1), align: 'end' },
   { head: 'SIZE', text: ({ valueBytes }) => formatBytes(valueBytes), align: 'end' },
   { head: 'REVISION', text: (item) => ('modRevision' in item ? item.modRevision : ''), align: 'end' },
-  { head: 'KEY', text: nameOf, tone: (item) => ('prefix' in item ? 'name' : null), minWidth: 30, cut: 'start' },
+  { head: 'KEY', text: formatKeyItem, tone: (item) => ('prefix' in item ? 'name' : null), minWidth: 30, cut: 'start' },
 ]
-
-function nameOf(item: KeyItem): string {
-  if ('prefix' in item) return item.prefix
-  return item.key ?? `base64:${item.keyBase64}`
-}

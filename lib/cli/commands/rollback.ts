@@ -2,6 +2,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { AppError, badRequest } from '../../core/errors'
+import { simplifiedDiffNote } from '../../format/diffNotes'
 import { patchConflictText } from '../../format/patchConflict'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { type KeyArgument, keyArgument, resolveKey } from '../objectKey'
@@ -70,6 +71,7 @@ export const rollback = queryCommand(
       return terminal.write(visibleLines(`\n${patch.command}\n`))
     }
     await terminal.write(colorizeDiff(visibleLines(objects.map(({ unified }) => unified).join('')), terminal.paint))
+    if (objects.some(({ simplified }) => simplified)) terminal.note(simplifiedDiffNote)
     if (truncated) terminal.note('The diff is incomplete. Read the file for the other objects.')
     for (const warning of warnings) terminal.note(visibleLines(`Warning: ${warning}`))
     if (patch?.file && advice.some(({ kind }) => kind === 'later-changes'))

@@ -2,6 +2,7 @@ import type { Cluster, ResponseOf } from '../../contract'
 import { isMissing } from '../../contract/history/gaps'
 import { scopeText } from '../../core/cluster/recordingScope'
 import { AppError } from '../../core/errors'
+import { printKeyName } from '../../core/text/printedKey'
 import { chosenCluster } from '../chosenCluster'
 import { queryCommand } from '../queryCommand'
 import type { EtcdComparison, Source } from '../source/source'
@@ -93,16 +94,19 @@ function auditLine({ audit }: Verified['record']): string[] {
   return [firstBad === null ? `  audit log: ${pages} pages, intact` : `  audit log: BROKEN at page ${firstBad}`]
 }
 
+/** Unlike `plural`, this never rounds the number. */
+const counted = (count: number, noun: string) => `${count} ${noun}${count === 1 ? '' : 's'}`
+
 function linesOf({ cluster, record, etcd }: Verified, knownHead: string | undefined): string[] {
   const { checkedChanges, checkedValues, chain, firstBad, purged } = record
   const { name, epoch, storedRevision } = cluster
   const gaps = cluster.gaps.filter(isMissing)
   return [
-    `${name}: ${checkedChanges} changes and ${checkedValues} values checked, stored up to revision ` +
-      `${storedRevision ?? 0} of epoch ${epoch}, ${gaps.length} gaps`,
+    `${name}: ${counted(checkedChanges, 'change')} and ${counted(checkedValues, 'value')} checked, stored up to revision ` +
+      `${storedRevision ?? 0} of epoch ${epoch}, ${counted(gaps.length, 'gap')}`,
     ...(cluster.scope ? [`  scope: ${scopeText(cluster.scope)}`] : []),
     ...auditLine(record),
-    ...(purged ? [`  purged: ${purged.changes} changes, most recently at ${purged.lastAt}`] : []),
+    ...(purged ? [`  purged: ${counted(purged.changes, 'change')}, most recently at ${purged.lastAt}`] : []),
     ...gaps.map(
       (gap) => `  gap: epoch ${gap.epoch}, revisions ${gap.fromRevision} to ${gap.toRevision}: ${gap.reason}`,
     ),
@@ -111,7 +115,7 @@ function linesOf({ cluster, record, etcd }: Verified, knownHead: string | undefi
     ),
     ...(firstBad === null
       ? [
-          `  intact: ${chain.links} links, head ${chain.head}`,
+          `  intact: ${counted(chain.links, 'link')}, head ${chain.head}`,
           '  save the head hash to verify this history later (verify --head=...)',
         ]
       : [brokenLine(firstBad)]),
@@ -129,11 +133,11 @@ function brokenLine(bad: NonNullable<ResponseOf<'verify'>['firstBad']>): string 
 function etcdLine(etcd: EtcdComparison): string {
   if ('failure' in etcd) return `  not compared with etcd: ${etcd.failure}`
   const { revision, keys, difference } = etcd
-  if (difference === null) return `  matches etcd at revision ${revision}: ${keys} ${keys === 1 ? 'key' : 'keys'}`
+  if (difference === null) return `  matches etcd at revision ${revision}: ${counted(keys, 'key')}`
   return `  DIFFERS from etcd at revision ${revision}${namedKey(difference)}: ${difference.reason}`
 }
 
 function namedKey({ key, keyBase64 }: { readonly key?: string | undefined; readonly keyBase64?: string | undefined }) {
   if (key === undefined && keyBase64 === undefined) return ''
-  return `, key ${JSON.stringify(key ?? Buffer.from(keyBase64 ?? '', 'base64').toString('utf8'))}`
+  return `, key "${printKeyName({ key, keyBase64 })}"`
 }

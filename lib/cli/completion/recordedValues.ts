@@ -1,6 +1,6 @@
-import type { Change, ResponseOf } from '../../contract'
+import type { Change } from '../../contract'
 import { chosenCluster } from '../chosenCluster'
-import { keyNameOf } from '../objectKey'
+import { formatKeyItem } from '../objectKey'
 import type { Source } from '../source/source'
 
 /** A shell shows at most a screenful of candidates. */
@@ -19,7 +19,7 @@ export async function keysFrom(
   const cluster = (await chosenCluster(source, named)).name
   const listKeys = (prefix: string) =>
     source.request('keys', { cluster, prefix, delimiter: '/', limit: candidateLimit })
-  const found = (await listKeys(typed)).items.map(keyText)
+  const found = (await listKeys(typed)).items.map(formatKeyItem)
   const [resource = '', ...rest] = typed.split('/')
   if (found.length > 0 || resource === '' || rest.length === 0 || rest.length > 2) return found
 
@@ -28,7 +28,7 @@ export async function keysFrom(
   if (resourcePrefix === null) return []
   const within = namespace === undefined || rest.length === 2 ? '' : `${namespace}/`
   const prefix = `${resourcePrefix}${within}`
-  const objects = (await listKeys(`${prefix}${rest.join('/')}`)).items.map(keyText)
+  const objects = (await listKeys(`${prefix}${rest.join('/')}`)).items.map(formatKeyItem)
   return objects.map((key) => `${resource}/${key.slice(prefix.length)}`)
 }
 
@@ -36,10 +36,4 @@ export async function keysFrom(
 function resourcePrefixOf({ key, namespace, name }: Change): string | null {
   const tail = namespace === null ? `${name}` : `${namespace}/${name}`
   return key?.endsWith(`/${tail}`) ? key.slice(0, -tail.length) : null
-}
-
-function keyText(item: ResponseOf<'keys'>['items'][number]): string {
-  if ('prefix' in item) return item.prefix
-  const name = keyNameOf(item)
-  return 'key' in name ? name.key : ''
 }

@@ -200,7 +200,7 @@ export const tools: Readonly<Record<string, Tool>> = {
       const response = await call.source.request('diff', { ...located, ...range })
       // These fields are dropped, because the unified diff has the same information.
       const repeated = { before: undefined, after: undefined, changes: undefined }
-      return { ...response, ...repeated, unified: await diffWithoutManagedFields(response) }
+      return { ...response, ...repeated, ...(await diffWithoutManagedFields(response)) }
     },
   ),
   value: tool(

@@ -216,6 +216,7 @@ export const diffResponse = z.object({
   from: z.object({ revision: int64.nullable(), at: time.nullable(), exists: z.boolean() }),
   to: z.object({ revision: int64.nullable(), at: time.nullable(), exists: z.boolean() }),
   unified: z.string().describe('Unified diff of the formatted values, with three lines of context.'),
+  simplified: z.boolean().optional().describe('True if `unified` may mark equal lines, because too many differ.'),
   before: z.string().describe('The formatted value at `from`. Empty if the key did not exist.'),
   after: z.string(),
   language: z.enum(['yaml', 'json', 'text', 'hex', 'redacted']),

@@ -37,8 +37,9 @@ export const rollbackResponse = z.object({
         title: z.string().describe('The kind, namespace and name.'),
         action: z.enum(['replace', 'create', 'delete']),
         before: z.string().describe('The latest recorded object without server-managed fields. Empty if it is gone.'),
-        after: z.string().describe('The document in the file.'),
+        after: z.string().describe('The document in the file, with binary entries described by their size.'),
         unified: z.string(),
+        simplified: z.boolean().optional().describe('True if `unified` may mark equal lines, because too many differ.'),
       }),
     )
     .describe('The objects that the commands change.'),

@@ -9,6 +9,12 @@ export function bytesOfText(text: string): Uint8Array {
   return encoder.encode(text)
 }
 
+/** Accepts both alphabets. Unlike `Buffer`, it works in a browser and throws if the text is invalid. */
+export function bytesOfBase64(base64: string): Uint8Array {
+  const binary = atob(base64.replaceAll('-', '+').replaceAll('_', '/'))
+  return Uint8Array.from(binary, (char) => char.charCodeAt(0))
+}
+
 /** Null when the bytes are not valid UTF-8. */
 export function textOfBytes(bytes: Uint8Array): string | null {
   try {

@@ -1,4 +1,5 @@
 import { lengthOf } from '../../core/time/timeSpan'
+import { shortUser } from '../../format/author'
 import { operands, option, sh } from '../../format/shellQuote'
 import { exactNumber, formatDuration } from '../../format/units'
 import { type MassDeletion, manyKeys } from '../deletions/deletionTracker'
@@ -25,6 +26,7 @@ export const massDeletion: Detector = {
 
 function suspicionOf(deletion: MassDeletion): Suspicion {
   const { fromMs, toMs, count, totalBefore, lostShare, prefix, author, isKubernetes, intactRevision } = deletion
+  const who = author && shortUser(author)
   const opens = lostShare >= criticalShare ? 'critical' : lostShare >= warningShare ? 'warning' : 'info'
   const noun = isKubernetes ? 'objects' : 'keys'
   const what = `${deletion.isPartial ? 'at least ' : ''}${exactNumber(count)} ${subjectOf(deletion)}`
@@ -33,8 +35,8 @@ function suspicionOf(deletion: MassDeletion): Suspicion {
     ? `while etcdscope was not watching, at about ${time}`
     : `at ${time}${lengthOf(deletion) >= 1_000 ? `, within ${formatDuration(lengthOf(deletion))}` : ''}`
   const summary = deletion.isWholeNamespace
-    ? `${author ?? 'A client'} deleted the Namespace, which removed ${what} ${when}.`
-    : `${author ?? (deletion.isOneRequest ? 'One request' : 'One or more clients')} deleted ${what} ${when}.`
+    ? `${who ?? 'A client'} deleted the Namespace, which removed ${what} ${when}.`
+    : `${who ?? (deletion.isOneRequest ? 'One request' : 'One or more clients')} deleted ${what} ${when}.`
   const extent = `Before that, ${exactNumber(totalBefore)} ${noun} of configuration were recorded${count > totalBefore ? ', and more were created meanwhile' : ''}.`
   return {
     fromMs,

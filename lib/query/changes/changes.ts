@@ -1,6 +1,6 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import { badRequest } from '../../core/errors'
-import { keyIfGiven, prefixRange } from '../../core/text/keyBytes'
+import { keyIfGiven, prefixOf, prefixRange } from '../../core/text/keyBytes'
 import { parseInstant } from '../../core/time/instant'
 import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
 import type { ChangeFilter, ChangeRow, ClusterRow } from '../../store/store'
@@ -11,6 +11,7 @@ import { kindNames } from '../common/kinds'
 import { pageFrom, positionShape, readCursor, writeCursor } from '../common/pageCursor'
 import { prunedSince } from '../common/pruned'
 import { clusterOf, type Scope } from '../common/scope'
+import { withStoredKey } from '../common/storedKey'
 import { findChanges } from './findChanges'
 
 export async function changes(scope: Scope, input: InputOf<'changes'>): Promise<ResponseOf<'changes'>> {
@@ -41,7 +42,7 @@ export async function changeFilter(
   cluster: ClusterRow,
   input: FilterParams,
 ): Promise<ChangeFilter> {
-  const filter = filterOf(input, scope.nowMs)
+  const filter = filterOf(await withStoredKey(scope, cluster, input), scope.nowMs)
   const names = input.author?.map((name) => name.trim().replaceAll('%2C', ',')).filter((name) => name !== '')
   const by = await authorFilterOf(scope, cluster, { names, people: input.people === 'true' })
   if (by !== null) filter.by = by
@@ -65,7 +66,8 @@ function filterOf(input: FilterParams, nowMs: number): MutableFilter {
   }
   const filter: MutableFilter = {}
   if (key) filter.key = key
-  if (input.prefix) filter.keyRange = prefixRange(input.prefix)
+  const prefix = prefixOf(input)
+  if (prefix.length > 0) filter.keyRange = prefixRange(prefix)
   if (input.epoch !== undefined) filter.epoch = input.epoch
   if (input.namespace?.length) filter.namespaces = input.namespace
   if (input.name) filter.name = input.name

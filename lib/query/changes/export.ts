@@ -5,6 +5,7 @@ import type { ClusterRow } from '../../store/store'
 import { scopeNotice } from '../common/recordedScope'
 import { resolveCoveredPoint } from '../common/resolvePoint'
 import { clusterOf, type Scope } from '../common/scope'
+import { withStoredKey } from '../common/storedKey'
 import { exportLost } from '../recovery/exportLost'
 import { type AppMembers, appMembersOf, isSelected } from '../restore/appMembers'
 import {
@@ -38,8 +39,9 @@ interface Source extends ExportTarget {
  * Exports a key, prefix, namespace or application as it was at one point in history. An invalid request rejects before
  * the first chunk, with NOT_COVERED, NOT_FOUND or BAD_REQUEST. Later writes are not included.
  */
-export async function exportKeys(scope: Scope, input: InputOf<'export'>): Promise<Export> {
-  const cluster = await clusterOf(scope, input.cluster)
+export async function exportKeys(scope: Scope, typed: InputOf<'export'>): Promise<Export> {
+  const cluster = await clusterOf(scope, typed.cluster)
+  const input = await withStoredKey(scope, cluster, typed)
   if (input.lost === 'true') return exportLost(scope, cluster, input)
   if (input.format === 'txn' || input.format === 'txn-script') return exportTransaction(scope, cluster, input)
   const source = await exportSourceOf(scope, cluster, input)

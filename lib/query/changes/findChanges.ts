@@ -1,4 +1,6 @@
 import type { Significance } from '../../contract'
+import { prefixRange } from '../../core/text/keyBytes'
+import { parsePrintedKey } from '../../core/text/printedKey'
 import { timeOf } from '../../core/time/instant'
 import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
 import type { ChangeFilter, ChangePosition, ChangeRow, ClusterRow, StoreReader } from '../../store/store'
@@ -46,6 +48,10 @@ export async function findChanges(
     return isOneEpoch ? { ...others, [page.order === 'desc' ? 'fromRevision' : 'toRevision']: last.revision } : others
   }
   rows = merge([...rows, ...(await read({ ...withinPage(), author: text }))], page)
+  // A name with escapes is not a part of its key.
+  const printed = filter.keyRange === undefined ? parsePrintedKey(text) : null
+  if (printed !== null)
+    rows = merge([...rows, ...(await read({ ...withinPage(), keyRange: prefixRange(printed) }))], page)
   // kubectl names an object as KIND/NAME, which is not a part of its key. The CLI also accepts KIND/NAMESPACE/NAME.
   const [, kind, namespace, name] = /^([\w.-]+)\/(?:([\w-]+)\/)?([^\s/]+)$/.exec(text) ?? []
   if (

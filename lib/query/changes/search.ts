@@ -2,7 +2,9 @@ import type { InputOf, ResponseOf, SearchResponse } from '../../contract'
 import { classificationOf } from '../../contract/clusters/leaderTransition'
 import { AppError } from '../../core/errors'
 import { readRevision } from '../../core/parse/readTime'
+import { foldCase } from '../../core/text/foldCase'
 import { keyFieldsOf, textOfBytes } from '../../core/text/keyBytes'
+import { parsePrintedKey } from '../../core/text/printedKey'
 import { timeOf } from '../../core/time/instant'
 import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
 import type { ClusterRow, FoundKey } from '../../store/store'
@@ -29,15 +31,15 @@ async function objectsOf(
   { q, limit }: SearchParams,
 ): Promise<SearchResponse['objects']> {
   const known = await scope.reader.resourcesOf(cluster)
-  const words = q
-    .toLowerCase()
+  const words = foldCase(q)
     .split(/[\s,]+/)
     .filter((word) => word !== '')
   const terms = words.map((text) => ({
     text,
     resources: resolveTypedResource(text, known).filter((one) => known.includes(one)),
   }))
-  const found = await scope.reader.findKeys(cluster, terms, {})
+  const matches = await scope.reader.findKeys(cluster, terms, {})
+  const found = [...(await findPrintedKey(scope, cluster, q)), ...matches]
   const kinds = await kindNames(scope, cluster)
   const rankOf = rankBy(words)
   return found
@@ -50,6 +52,14 @@ async function objectsOf(
     })
 }
 
+/** Finds the key whose escaped name was pasted into the search. */
+async function findPrintedKey({ reader }: Scope, cluster: ClusterRow, text: string): Promise<FoundKey[]> {
+  const key = parsePrintedKey(text.trim())
+  if (key === null) return []
+  const rows = await reader.changes(cluster, { key }, { order: 'desc', limit: 1, after: null })
+  return rows.map((row) => ({ ...row, isLive: row.op !== 'delete' && row.epoch === cluster.epochs.at(-1)?.epoch }))
+}
+
 /** Controllers write these resources about other objects. Users rarely search for them by name. */
 const ephemeralResources = /^(events|leases|endpointslices|masterleases)\b/
 
@@ -57,7 +67,7 @@ const ephemeralResources = /^(events|leases|endpointslices|masterleases)\b/
 function rankBy(words: readonly string[]): (found: FoundKey) => number {
   const last = words.at(-1) ?? ''
   return ({ key, name, resource, isLive }) => {
-    const objectName = (name ?? textOfBytes(key)?.split('/').at(-1) ?? '').toLowerCase()
+    const objectName = foldCase(name ?? textOfBytes(key)?.split('/').at(-1) ?? '')
     const lastSegment = last.split('/').at(-1) ?? last
     const match =
       objectName === lastSegment ? 0 : objectName.startsWith(lastSegment) ? 1 : objectName.includes(lastSegment) ? 2 : 3

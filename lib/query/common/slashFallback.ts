@@ -1,7 +1,8 @@
 import { AppError } from '../../core/errors'
-import { bytesOfText, prefixRange } from '../../core/text/keyBytes'
+import { parsePrintedKey } from '../../core/text/printedKey'
 import type { ClusterRow } from '../../store/store'
 import { clusterOf, type Scope } from './scope'
+import { isRecorded, withStoredKey } from './storedKey'
 
 export interface KeyQuery {
   readonly cluster: string
@@ -17,13 +18,15 @@ function toggleLeadingSlash(text: string | undefined): string | null {
 
 /**
  * Runs a query for a key or prefix. If that key or prefix was never recorded, retries with the leading slash added or
- * removed. If the retry has a result, returns it with the corrected spelling in `meant`.
+ * removed. If the retry has a result, returns it with the corrected spelling in `meant`. The printed form is accepted too.
  */
 export async function withSlashFallback<I extends KeyQuery, A extends object>(
   scope: Scope,
-  input: I,
+  typed: I,
   query: (scope: Scope, input: I) => Promise<A>,
 ): Promise<A & { meant?: string }> {
+  const isPrinted = parsePrintedKey(typed.key ?? typed.prefix ?? '') !== null
+  const input = isPrinted ? await withStoredKey(scope, await clusterOf(scope, typed.cluster), typed) : typed
   const first = await catchKeyNotFound(() => query(scope, input))
   if (!(first instanceof AppError) && !isEmpty(first)) return first
   const field = input.key === undefined ? 'prefix' : 'key'
@@ -56,10 +59,4 @@ async function catchKeyNotFound<A>(query: () => Promise<A>): Promise<A | AppErro
 
 function isEmpty(response: object): boolean {
   return 'items' in response && Array.isArray(response.items) && response.items.length === 0
-}
-
-/** Whether the key or prefix was ever recorded. If it was, an empty result is correct and no fallback applies. */
-async function isRecorded(scope: Scope, cluster: ClusterRow, text: string, field: 'key' | 'prefix'): Promise<boolean> {
-  const filter = field === 'key' ? { key: bytesOfText(text) } : { keyRange: prefixRange(text) }
-  return (await scope.reader.changes(cluster, filter, { order: 'desc', limit: 1, after: null })).length > 0
 }

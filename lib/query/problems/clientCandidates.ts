@@ -1,4 +1,5 @@
 import { timeOf } from '../../core/time/instant'
+import { shortUser } from '../../format/author'
 import type { AuditRequest } from '../../store/interfaces/audit'
 import { explainDenial } from '../explain/explain'
 import type { CandidateSource, ProblemCandidate } from './candidate'
@@ -31,7 +32,7 @@ export const clientCandidates: CandidateSource = async ({ scope, cluster, point 
       if (root === undefined) return null
       const { verb, resource, namespace, detail } = newest
       const name = newest.actingAs || newest.user
-      const summary = `${name} can no longer ${verb} ${resource || detail}${namespace && ` in ${namespace}`}`
+      const summary = `${shortUser(name)} can no longer ${verb} ${resource || detail}${namespace && ` in ${namespace}`}`
       const subject = { key: null, kind: 'User', namespace: namespace || null, name }
       // The first denial may be older than `windowMs`, so the problem is dated from the last change that caused it.
       const since = causes.at(-1)?.at ?? timeOf(newest.atMs)

@@ -1,8 +1,9 @@
 import { type InputOf, isClusterProblem, type LostOutcome, type LostWrites, lostOutcomes } from '../../contract'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { AppError } from '../../core/errors'
-import { type KeyBounds, keyFieldsOf, prefixRange } from '../../core/text/keyBytes'
+import { type KeyBounds, keyFieldsOf, prefixOf, prefixRange } from '../../core/text/keyBytes'
 import { listText } from '../../core/text/listText'
+import { printKey } from '../../core/text/printedKey'
 import { timeOf } from '../../core/time/instant'
 import { dayMs } from '../../core/time/lengths'
 import type { ChangeRow } from '../../store/store'
@@ -11,6 +12,7 @@ import { isFullyRecorded } from '../common/freshness'
 import { scopeNotice } from '../common/recordedScope'
 import { snapshotOf } from '../common/recordedSnapshot'
 import { clusterOf, type Scope } from '../common/scope'
+import { withStoredKey } from '../common/storedKey'
 import { firstReadOf, lostChanges, requireCaughtUp, unrecordedResources } from './lostChanges'
 import { endedByRestore, type RestorePoint, restorePointOf } from './restorePoint'
 
@@ -33,7 +35,7 @@ export async function lostWrites(scope: Scope, input: InputOf<'lostWrites'>): Pr
   const counts = { create: 0, revert: 0, delete: 0, conflict: 0, unavailable: 0, automatic: 0 }
   if (point === null) return { restore: null, counts, items: [], formats: [], notes: [], isComplete: true }
   requireCaughtUp(point, scope.nowMs)
-  const range = prefixRange(input.prefix ?? '')
+  const range = prefixRange(prefixOf(await withStoredKey(scope, cluster, input)))
   const items: LostWrites['items'] = []
   const formats = new Set<LostWrites['formats'][number]>()
   let total = 0
@@ -64,9 +66,7 @@ export async function lostWrites(scope: Scope, input: InputOf<'lostWrites'>): Pr
 
 export function nameOf(change: ChangeRow): string {
   const { key, resource, namespace, name } = change
-  return isKubernetesObject(change)
-    ? `${resource} ${[namespace, name].filter(Boolean).join('/')}`
-    : Buffer.from(key).toString()
+  return isKubernetesObject(change) ? `${resource} ${[namespace, name].filter(Boolean).join('/')}` : printKey(key)
 }
 
 /** Says why more can be lost than is listed. A gap that was followed by a full read hides no key's last state. */

@@ -8,6 +8,7 @@ import { operationOf } from '../../explain/operation'
 import { lastDeployed, releaseIn } from '../../explain/rules/release'
 import { isReverted } from '../../explain/suspects'
 import type { ObjectChange } from '../../explain/version'
+import { withBinaryDescribed } from '../../format/binaryData'
 import { latestLabel, outdatedWarnings } from '../../format/outdated'
 import { sh } from '../../format/shellQuote'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
@@ -386,7 +387,7 @@ async function readFile(scope: Scope, target: ExportTarget) {
     const recorded = recordedObject(row)
     const title = [row.resource, [row.namespace, row.name].filter(Boolean).join('/')].join(' ')
     const isSameVersion = isCurrentEpoch && live.revision === row.revision
-    if (isSameVersion || (document && live.object && manifestOf(live.object) === printYaml(document))) {
+    if (isSameVersion || (document && live.object && printYaml(manifestOf(live.object)) === printYaml(document))) {
       if (document !== undefined || target.row !== null) found.unchanged += 1
       continue
     }
@@ -405,14 +406,15 @@ function withOwners(text: string, document: JsonObject | undefined, recorded: Js
   return text.replace(printYaml(document), () => printYaml({ ...document, metadata }))
 }
 
-/** Prints a live object in the format of a rollback manifest, so that a diff shows only what the rollback changes. */
-const manifestOf = (live: JsonObject) => printYaml(restorableObject(live, live)?.object ?? live)
+/** Converts a live object to the format of a rollback manifest, so that a diff shows only what the rollback changes. */
+const manifestOf = (live: JsonObject) => restorableObject(live, live)?.object ?? live
 
 function previewOf(live: JsonObject | null, document: JsonObject | null): Preview {
   const object = document ?? live ?? {}
   const name = ['namespace', 'name'].flatMap((field) => textAt(metadataOf(object), field) ?? []).join('/')
   const title = `${textAt(object, 'kind')} ${name}`
-  const [before, after] = [live === null ? '' : manifestOf(live), document === null ? '' : printYaml(document)]
+  const print = (one: unknown) => (one === null ? '' : printYaml(withBinaryDescribed(one)))
+  const [before, after] = [print(live && manifestOf(live)), print(document)]
   const action = document === null ? 'delete' : live === null ? 'create' : 'replace'
   return { title, action, before, after }
 }
@@ -420,7 +422,7 @@ function previewOf(live: JsonObject | null, document: JsonObject | null): Previe
 function withDiff(preview: Preview, latest: string): RollbackResponse['objects'][number] {
   const { title: name, before, after } = preview
   const sides = { before: { name, version: latest }, after: { name, version: 'after the rollback' } }
-  return { ...preview, unified: unifiedDiff(before, after, sides) }
+  return { ...preview, ...unifiedDiff(before, after, sides) }
 }
 
 /** Builds a name such as `checkout-r5901`. */

@@ -56,6 +56,8 @@ export async function blame(scope: Scope, input: InputOf<'blame'>): Promise<Blam
   if (more) notes.push(`Only the first ${itemLimit.toLocaleString('en-US')} fields are listed.`)
   if (printed.some((line) => line.node === null))
     notes.push('The value is too long to attribute each line to a change.')
+  if (printed.some(({ node }) => node?.simplified))
+    notes.push('Some versions differ too much to compare exactly, so a line can be older than shown.')
   const note = notes.filter((one) => one !== null).join(' ')
   return {
     ...keyFieldsOf(row.key),

@@ -1,6 +1,7 @@
 import { splitLines } from '../../core/text/splitLines'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
-import { lineLimit, matchLines } from './blameText'
+import { lineLimit } from './blameText'
+import { matchLines } from './matchLines'
 import { element, identityOf, join, ownField } from './structuralDiff'
 
 /**
@@ -20,6 +21,8 @@ export interface BlameNode<Origin> {
   origin: Origin | null
   /** True while some part of this subtree has no origin, so that older versions still have to be compared. */
   open: boolean
+  /** Set if unchanged lines of this text may be attributed to a change. */
+  simplified?: boolean
   /** For a list element, its index in the version that was compared last. */
   index: number
 }
@@ -118,6 +121,9 @@ function compareList<Origin>(
   }
 }
 
+/** Blame compares many versions, so each gets less time than a diff. */
+const matchTimeoutMs = 150
+
 function compareLeaf<Origin>(node: BlameNode<Origin>, newer: unknown, older: unknown, origin: Origin): void {
   if (sameLeaf(newer, older)) return
   node.origin ??= origin
@@ -125,7 +131,8 @@ function compareLeaf<Origin>(node: BlameNode<Origin>, newer: unknown, older: unk
     attributeRemaining(node, origin)
     return
   }
-  const olderIndexes = matchLines(splitLines(older), splitLines(newer))
+  const { olderIndexes, simplified } = matchLines(splitLines(older), splitLines(newer), matchTimeoutMs)
+  if (simplified) node.simplified = true
   let open = false
   for (const line of node.lines) {
     if (line.origin !== null) continue

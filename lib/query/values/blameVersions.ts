@@ -1,6 +1,7 @@
 import type { BlameResponse } from '../../contract'
-import { presentValue, printValue } from '../../kubernetes/decode/presentValue'
+import { presentValue } from '../../kubernetes/decode/presentValue'
 import type { ChangeRow, ValueRow } from '../../store/store'
+import { printForComparison } from './printForComparison'
 import { redactedEntries, redactedText } from './redactedText'
 
 /** One version of a key as blame compares it: the decoded object, or the printed text if it is unstructured. */
@@ -23,9 +24,15 @@ export function blamedVersion(row: ValueRow): BlamedVersion & { readonly text: (
   const presented = presentValue(row.key, row.value, row.revision)
   if (presented.encoding === 'kubernetes' || presented.encoding === 'json') {
     const language = presented.encoding === 'json' ? 'json' : 'yaml'
-    return { row, language, withEntries: false, value: presented.object, text: () => printValue(presented).text }
+    return {
+      row,
+      language,
+      withEntries: false,
+      value: presented.object,
+      text: () => printForComparison(presented).text,
+    }
   }
-  const { text, language } = printValue(presented)
+  const { text, language } = printForComparison(presented)
   const note = language === 'text' ? presented.note : null
   return { row, language, withEntries: false, value: text, text: () => text, note }
 }

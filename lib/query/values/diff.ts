@@ -1,12 +1,14 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import { AppError } from '../../core/errors'
-import { keyOf, textOfBytes } from '../../core/text/keyBytes'
+import { keyOf } from '../../core/text/keyBytes'
+import { printKey } from '../../core/text/printedKey'
 import { timeOf } from '../../core/time/instant'
-import { presentValue, printValue } from '../../kubernetes/decode/presentValue'
+import { presentValue } from '../../kubernetes/decode/presentValue'
 import type { ValueRow } from '../../store/store'
 import { noiseOf, withoutNoise, withoutNoiseText } from '../applications/withoutNoise'
 import { clusterOf, type Scope } from '../common/scope'
 import { withoutServerFields } from '../restore/withoutServerFields'
+import { printForComparison } from './printForComparison'
 import { redactedEntries, redactedText } from './redactedText'
 import { stepLimit, structuralDiff } from './structuralDiff'
 import { type DiffSide, unifiedDiff } from './unifiedDiff'
@@ -39,13 +41,13 @@ export async function diff(scope: Scope, input: InputOf<'diff'>): Promise<DiffRe
   const noise = noiseOf(cluster, [now.row, old.row])
   const before = sideOf(old.row, other !== null, noise)
   const after = sideOf(now.row, other !== null, noise)
-  const name = textOfBytes(key) ?? Buffer.from(key).toString('base64')
+  const name = printKey(key)
   const steps = stepsOf(before, after)
   const changes = withoutNoise(noise, steps)
   return {
     from: before.end,
     to: after.end,
-    unified: unifiedDiff(before.text, after.text, { before: labelOf(name, before), after: labelOf(name, after) }),
+    ...unifiedDiff(before.text, after.text, { before: labelOf(name, before), after: labelOf(name, after) }),
     before: before.text,
     after: after.text,
     language: languageOf(before, after),
@@ -68,7 +70,7 @@ function sideOf(row: ValueRow | null, isCrossCluster: boolean, noise: readonly s
   }
   const presented = presentValue(row.key, row.value, row.revision)
   const shown = isCrossCluster ? { ...presented, object: withoutServerFields(presented) } : presented
-  const printed = printValue(withoutNoiseText(noise, shown))
+  const printed = printForComparison(withoutNoiseText(noise, shown))
   const text = printed.text.length > maxDisplayBytes ? printed.text.slice(0, maxDisplayBytes) : printed.text
   return { end, text, language: printed.language, object: shown.object, redacted: false }
 }

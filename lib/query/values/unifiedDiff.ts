@@ -1,9 +1,7 @@
-import { createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff'
-import { splitLines } from '../../core/text/splitLines'
+import { formatPatch, OMIT_HEADERS, type StructuredPatchHunk } from 'diff'
+import { matchLines } from './matchLines'
 
-/** A line diff can take quadratic time and blocks the event loop. Beyond these limits, `plainDiff` is used. */
-const diffTimeoutMs = 150
-const diffInputLimit = 512 * 1024
+const timeoutMs = 500
 const contextLines = 3
 
 /** One of the two header lines. `version` follows a tab, where other tools write a timestamp. */
@@ -13,51 +11,72 @@ export interface DiffSide {
 }
 type Sides = { readonly before: DiffSide; readonly after: DiffSide }
 
-/** A unified diff with three lines of context; empty when the texts are equal. */
-export function unifiedDiff(before: string, after: string, sides: Sides): string {
-  if (before === after) return ''
-  if (before.length + after.length <= diffInputLimit) {
-    const options = { context: contextLines, timeout: diffTimeoutMs, headerOptions: FILE_HEADERS_ONLY }
-    const [old, now] = [sides.before, sides.after]
-    const patch = createTwoFilesPatch(old.name, now.name, before, after, old.version, now.version, options)
-    if (patch !== undefined) return patch
+export interface UnifiedDiff {
+  /** Has three lines of context. It is empty if the texts are equal. */
+  readonly unified: string
+  /** Set if equal lines may be marked as changed. The patch still applies. */
+  readonly simplified?: boolean | undefined
+}
+
+export function unifiedDiff(before: string, after: string, sides: Sides): UnifiedDiff {
+  if (before === after) return { unified: '' }
+  const [older, newer] = [linesOf(before), linesOf(after)]
+  const { olderIndexes, simplified } = matchLines(older, newer, timeoutMs)
+  const hunks = hunksOf(older, newer, olderIndexes)
+  // The library would write a name beyond ASCII in octal, which no command reads back.
+  const body = formatPatch({ oldFileName: '', newFileName: '', oldHeader: '', newHeader: '', hunks }, OMIT_HEADERS)
+  return {
+    unified: `--- ${headerOf(sides.before)}\n+++ ${headerOf(sides.after)}\n${body}`,
+    ...(simplified && { simplified }),
   }
-  return plainDiff(before, after, sides)
 }
 
-/** Produces one hunk between the common prefix and suffix, in linear time. It is correct but not minimal. */
-export function plainDiff(before: string, after: string, sides: Sides): string {
-  const old = splitLines(before)
-  const now = splitLines(after)
-  const shorter = Math.min(old.length, now.length)
-  let head = 0
-  while (head < shorter && old[head] === now[head]) head += 1
-  let tail = 0
-  while (tail < shorter - head && old[old.length - 1 - tail] === now[now.length - 1 - tail]) tail += 1
-  const start = Math.max(0, head - contextLines)
-  const keep = Math.min(tail, contextLines)
-  const oldCount = old.length - tail + keep - start
-  const newCount = now.length - tail + keep - start
-  return [
-    `--- ${headerOf(sides.before)}`,
-    `+++ ${headerOf(sides.after)}`,
-    `@@ -${hunkStart(start, oldCount)},${oldCount} +${hunkStart(start, newCount)},${newCount} @@`,
-    ...marked(' ', old.slice(start, head)),
-    ...marked('-', old.slice(head, old.length - tail)),
-    ...marked('+', now.slice(head, now.length - tail)),
-    ...marked(' ', old.slice(old.length - tail, old.length - tail + keep)),
-    '',
-  ].join('\n')
+/** A last line without a line break includes the format's remark, so it differs from the same line with one. */
+function linesOf(text: string): string[] {
+  const lines = text.split('\n')
+  const last = lines.pop()
+  if (last) lines.push(`${last}\n\\ No newline at end of file`)
+  return lines
 }
 
-/** Prefixes each line with `mark`. The result is one string, because a value can have a million lines. */
-const marked = (mark: string, lines: readonly string[]) => (lines.length === 0 ? [] : [mark + lines.join(`\n${mark}`)])
+function hunksOf(older: readonly string[], newer: readonly string[], olderIndexes: Int32Array): StructuredPatchHunk[] {
+  const hunks: StructuredPatchHunk[] = []
+  let open: StructuredPatchHunk | undefined
+  for (let [old, now] = [0, 0]; ; ) {
+    const equalFrom = old
+    for (; olderIndexes[now] === old; now++) old++
+    const equal = older.slice(equalFrom, old)
+    const isEnd = old === older.length && now === newer.length
+    if (open !== undefined && !isEnd && equal.length <= 2 * contextLines) append(open, ' ', equal)
+    else {
+      if (open !== undefined) append(open, ' ', equal.slice(0, contextLines))
+      if (isEnd) return hunks
+      const context = equal.slice(-contextLines)
+      open = {
+        oldStart: old - context.length + 1,
+        newStart: now - context.length + 1,
+        oldLines: 0,
+        newLines: 0,
+        lines: [],
+      }
+      hunks.push(open)
+      append(open, ' ', context)
+    }
+    const [removedFrom, addedFrom] = [old, now]
+    while (olderIndexes[now] === -1) now++
+    old = olderIndexes[now] ?? older.length
+    append(open, '-', older.slice(removedFrom, old))
+    append(open, '+', newer.slice(addedFrom, now))
+  }
+}
+
+/** Appends the lines as one string, because a value can have a million lines. */
+function append(hunk: StructuredPatchHunk, mark: ' ' | '-' | '+', lines: readonly string[]): void {
+  if (lines.length > 0) hunk.lines.push(mark + lines.join(`\n${mark}`))
+  if (mark !== '+') hunk.oldLines += lines.length
+  if (mark !== '-') hunk.newLines += lines.length
+}
 
 function headerOf({ name, version }: DiffSide): string {
   return version === undefined ? name : `${name}\t${version}`
-}
-
-/** The format requires an empty side to start at line 0. */
-function hunkStart(start: number, count: number): number {
-  return count === 0 ? start : start + 1
 }

@@ -3,9 +3,9 @@ import { printYaml } from '@/lib/core/text/printYaml'
 import { fingerprintOf } from '@/lib/kubernetes/redact/fingerprint'
 import { blame } from '@/lib/query/values/blame'
 import { plainLines, printedLines } from '@/lib/query/values/blamePrinted'
-import { matchLines } from '@/lib/query/values/blameText'
 import { attributeRemaining, type BlameNode, blameTree, compareWithOlder } from '@/lib/query/values/blameTree'
 import { diff } from '@/lib/query/values/diff'
+import { matchLines } from '@/lib/query/values/matchLines'
 import { value } from '@/lib/query/values/value'
 import type { ValueRow } from '@/lib/store/store'
 import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakes/fakeReader'
@@ -260,7 +260,7 @@ describe('matchLines', () => {
     for (let round = 0; round < 200; round++) {
       const text = () => Array.from({ length: Math.floor(random() * 12) }, () => String(Math.floor(random() * 5)))
       const [older, newer] = [text(), text()]
-      const indexes = [...matchLines(older, newer)]
+      const indexes = [...matchLines(older, newer, 150).olderIndexes]
       const matched = indexes.filter((index) => index !== -1)
       expect(matched).toEqual([...new Set(matched)].sort((a, b) => a - b))
       for (const [i, index] of indexes.entries()) if (index !== -1) expect(older[index]).toBe(newer[i])
@@ -268,7 +268,7 @@ describe('matchLines', () => {
   })
   it('finishes in bounded time for texts with no common line', () => {
     const many = (word: string) => Array.from({ length: 20_000 }, (_, i) => `${word} ${i}`)
-    expect([...matchLines(many('a'), many('b'))].every((index) => index === -1)).toBe(true)
+    expect([...matchLines(many('a'), many('b'), 150).olderIndexes].every((index) => index === -1)).toBe(true)
   })
 })
 

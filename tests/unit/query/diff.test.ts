@@ -1,7 +1,8 @@
-import { applyPatch } from 'diff'
+import { applyPatch, createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff'
 import { describe, expect, it } from 'vitest'
+import { printForComparison } from '@/lib/query/values/printForComparison'
 import { structuralDiff } from '@/lib/query/values/structuralDiff'
-import { plainDiff, unifiedDiff } from '@/lib/query/values/unifiedDiff'
+import { unifiedDiff } from '@/lib/query/values/unifiedDiff'
 
 const names = { before: { name: 'k', version: 'revision 1' }, after: { name: 'k' } }
 
@@ -76,25 +77,52 @@ describe('unifiedDiff', () => {
     Array.from({ length: Math.floor(random() * 12) }, () => `line ${Math.floor(random() * 5)}\n`).join('')
 
   it('is empty for equal texts', () => {
-    expect(unifiedDiff('a\n', 'a\n', names)).toBe('')
+    expect(unifiedDiff('a\n', 'a\n', names).unified).toBe('')
   })
-  it('produces a patch that applies, as does plainDiff (seed 7)', () => {
+  it("equals the library's patch for small texts, with or without a last line break (seed 7)", () => {
+    const options = { context: 3, headerOptions: FILE_HEADERS_ONLY }
     for (let i = 0; i < 300; i++) {
-      const before = text()
-      const after = text()
+      const shared = text()
+      const [before, after] = [3, 5].map((nth) => (text() + shared + text()).slice(0, i % nth === 0 ? -1 : undefined))
       if (before === after) continue
-      expect(applyPatch(before, unifiedDiff(before, after, names))).toBe(after)
-      expect(applyPatch(before, plainDiff(before, after, names))).toBe(after)
+      expect(unifiedDiff(before, after, names)).toEqual({
+        unified: createTwoFilesPatch('k', 'k', before, after, 'revision 1', undefined, options),
+      })
     }
   })
-  it('gives up on a minimal diff for large, very different texts', () => {
-    const big = (tag: string) => Array.from({ length: 12_000 }, (_, i) => `${tag} ${(i * 7919) % 997}\n`).join('')
-    const patch = unifiedDiff(`${big('a')}shared\na\n`, `${big('b')}shared\nb\n`, names)
-    // A minimal diff would keep this line as context.
-    expect(patch).toContain('\n-shared\n')
-    expect(patch).toMatch(/^--- k\trevision 1\n\+{3} k\n@@/)
-    expect(patch).toContain('-a 0')
-    expect(patch).toContain('+b 0')
+
+  const repeat = (length: number, line: (at: number) => string) =>
+    Array.from({ length }, (_, at) => `${line(at)}\n`).join('')
+  const schema = (body: (at: number) => string) => repeat(4_000, (at) => `field${at}:\n  nullable: true\n  ${body(at)}`)
+  it.each([
+    ['reworded descriptions', schema((at) => `old ${at}`), schema((at) => `${at % 3 ? 'old' : 'new'} ${at}`), 1_334],
+    [
+      'values that other lines have too',
+      schema((at) => `${at % 2}`),
+      schema((at) => `${(at % 3 ? at : at + 1) % 2}`),
+      1_334,
+    ],
+    ['a very long line', `1\ndata:\n${'x'.repeat(900_000)}1\n`, `2\ndata:\n${'x'.repeat(900_000)}2\n`, 2],
+  ])('marks only the changed lines with %s', (_, before, after, count) => {
+    const { unified, simplified } = unifiedDiff(before, after, names)
+    expect(simplified).toBeUndefined()
+    expect([/^-(?!--)/gm, /^\+(?!\+\+)/gm].map((mark) => unified.match(mark)?.length)).toEqual([count, count])
+    expect(applyPatch(before, unified)).toBe(after)
+  })
+
+  it('says when it gives up, and still produces a patch that applies', () => {
+    const [before, after] = [7, 11].map((step) => repeat(12_000, (at) => `${(at * step) % 997}`))
+    const { unified, simplified } = unifiedDiff(before, after, names)
+    expect(simplified).toBe(true)
+    expect(applyPatch(before, unified)).toBe(after)
+  })
+
+  it('shows a change beyond the end of a hex dump', () => {
+    const [before, after] = [1, 2].map(
+      (last) =>
+        printForComparison({ encoding: 'binary', bytes: Buffer.alloc(102_400).fill(last, 102_399), note: null }).text,
+    )
+    expect(unifiedDiff(before, after, names).unified).toMatch(/^-\(binary, 100 KiB.*\n\+\(binary, 100 KiB/m)
   })
 })
 

@@ -114,9 +114,7 @@ describe('problems', () => {
 
   it('names the denied request and the client in the notification about a lost permission', () => {
     const problem = atEnd.items.find(({ symptoms }) => symptoms[0].name.includes('binding-deleted'))
-    expect(problemText(problem)).toMatch(
-      /^Cause: system:serviceaccount:binding-deleted:sync can no longer .* → RoleBinding/,
-    )
+    expect(problemText(problem)).toMatch(/^Cause: binding-deleted\/sync can no longer .* → RoleBinding/)
     expect(objectName({ kind: 'User', namespace: 'shop', name: 'erin' })).toBe('User erin')
   })
 

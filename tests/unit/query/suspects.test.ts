@@ -67,7 +67,7 @@ it('prints the suspects with their reasons', async () => {
   const args = ['explain', key, '--since', iso(sinceMs), '--at', String(recording.lastRevision)]
   const { out, err } = await runCli(args, { env: { DATABASE_URL: history.databaseUrl } })
   expect(out, err).toMatch(
-    new RegExp(`Possibly related:\n1. ConfigMap infer-flag/flags: .*by ${cause.user}.*\n +For: `),
+    new RegExp(`Possibly related:\n1. ConfigMap infer-flag/flags: .*by ${cause.user}.*\n +Why it may be the cause: `),
   )
 })
 

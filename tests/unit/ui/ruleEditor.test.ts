@@ -83,6 +83,9 @@ describe('the rule editor', () => {
     expect(defaultName({ kind: 'changes', where, by: [], windowMs: 60_000 }, [])).toBe(
       'Changes of roles, secrets over 1 min',
     )
+    expect(defaultName({ kind: 'changes', where, by: ['revision'], windowMs: 60_000 }, [])).toBe(
+      'Changes of roles, secrets',
+    )
   })
 
   it('lists the channels that would be notified', () => {

@@ -304,8 +304,10 @@ function ChangeFields({ measure, set }: { measure: MeasureOf<'changes'>; set: Se
         </Fragment>
       ))}
       <OverWindow valueMs={measure.windowMs} onChange={(windowMs) => set({ ...measure, windowMs })} />
-      counted
-      <GroupSelect by={measure.by} onChange={(by) => set({ ...measure, by })} />
+      <span className="inline-flex items-center gap-2">
+        counted
+        <GroupSelect by={measure.by} onChange={(by) => set({ ...measure, by })} />
+      </span>
     </>
   )
 }

@@ -6,6 +6,7 @@ import { durationMs } from '@/app/_client/urlState'
 import type { AlertRuleInput, BacktestInput, BacktestResponse, LeaderChange } from '@/lib/contract'
 import { eventMeasureOf } from '@/lib/contract/plain'
 import type { TimeSpan } from '@/lib/core/time/timeSpan'
+import { kindLabelOfResource } from '@/lib/format/kindLabel'
 
 /** Converts a backtest response to text, chart bands, series and table rows. */
 
@@ -97,9 +98,10 @@ function missingDataNote(result: BacktestResponse): string {
 export function backtestSeries(result: BacktestResponse | undefined, below: boolean): readonly ChartSeries[] {
   const series = result?.series ?? []
   if (series.length <= MAX_LINES) {
+    const names = distinctNames(series.map(({ labels }) => labels))
     return series.map(({ labels, points }, index) => ({
       id: JSON.stringify(labels),
-      name: seriesName(labels),
+      name: names[index] ?? '',
       points,
       ...seriesAppearance(index),
     }))
@@ -115,8 +117,21 @@ export function backtestSeries(result: BacktestResponse | undefined, below: bool
   return [{ id: 'farthest', name: below ? 'lowest' : 'highest', points, ...seriesAppearance(0) }]
 }
 
+/** Series with the same name also get the labels in which they differ, such as "revision 12". */
+function distinctNames(all: readonly Readonly<Record<string, string>>[]): string[] {
+  return all.map((labels) => {
+    const name = seriesName(labels)
+    const namesakes = all.filter((other) => seriesName(other) === name)
+    const differing = Object.entries(labels).filter(([label, value]) =>
+      namesakes.some((other) => other[label] !== value),
+    )
+    return [name, ...differing.map(([label, value]) => `${label} ${value}`)].join(', ')
+  })
+}
+
 export function seriesName(labels: Readonly<Record<string, string>>): string {
-  const { member, name, namespace, kind, prefix } = labels
+  const { member, name, namespace, resource, prefix } = labels
+  const kind = labels.kind ?? (resource && kindLabelOfResource(resource))
   if (name !== undefined) return [kind, namespace, name].filter((part) => part !== undefined).join(' ')
   return member ?? prefix ?? (Object.values(labels).join(' ') || 'cluster')
 }

@@ -7,6 +7,8 @@ export function measureText(measure: AlertMeasure, expression: string): string {
     case 'state':
       return withWindow(alertStateCatalogue[measure.state].label, measure.windowMs)
     case 'changes':
+      // Every revision is a group of its own, so the window does not decide what is reported.
+      if (measure.by.includes('revision')) return `Changes${selectorText(measure.where)}`
       return withWindow(`Changes${selectorText(measure.where)}`, measure.windowMs)
     case 'metric': {
       const across =

@@ -2,7 +2,6 @@
 
 import { isNotCovered } from '@/app/_client/apiProblem'
 import { formatKeyVersion } from '@/app/_client/format'
-import { keyText } from '@/app/_client/keyName'
 import { useDiff } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useApi } from '@/app/_client/useApi'
@@ -15,9 +14,11 @@ import { WorkloadLink } from '@/app/_ui/WorkloadLink'
 import type { Change } from '@/lib/contract'
 import { keyParams, objectHref } from '@/lib/contract/plain'
 import { isKubernetesObject } from '@/lib/core/cluster/resourceLabel'
+import { printKeyName } from '@/lib/core/text/printedKey'
+import { foundLater, hasVersion, typeLabelOf } from '@/lib/format/changeLabels'
 import { EffectRows } from '../../explanation/EffectRows'
 import { type ChangeId, formatChangeId, matchesChangeId, parseChangeId } from '../changeId'
-import { objectNameParts, objectTitle, significanceLabel } from '../objectNames'
+import { objectNameParts, objectTitle } from '../objectNames'
 import { AuthorRows } from './AuthorRows'
 import { ChangeSummary, ChangeTime, Manager, OpMark, unknownManagerReason } from './ChangeParts'
 import { FieldList } from './FieldList'
@@ -101,7 +102,7 @@ function ChangeDetails({ cluster, change, newestEpoch, onClose }: ChangeDetailsP
     <SidePanel
       label={`Selected change: ${objectTitle(change)}`}
       title={
-        <span className="change-title" title={keyText(change)}>
+        <span className="change-title" title={printKeyName(change)}>
           {kind !== null && <span className="dim">{kind} </span>}
           <span className={kind === null ? 'mono' : undefined}>{where === null ? name : `${where}/${name}`}</span>
         </span>
@@ -130,16 +131,18 @@ function ChangeDetails({ cluster, change, newestEpoch, onClose }: ChangeDetailsP
         <dt>Revision</dt>
         <dd>
           <Revision value={change.revision} />
-          {change.op !== 'delete' && `, ${formatKeyVersion(change.version)}`}
+          {change.op !== 'delete' && hasVersion(change) && `, ${formatKeyVersion(change.version)}`}
         </dd>
         <dt>Time</dt>
         <dd>
           <ChangeTime change={change} />
-          {change.origin === 'resync'
-            ? ', reconstructed after a gap'
-            : change.atSource === 'bound'
-              ? ', not observed'
-              : ', observed'}
+          {change.origin === 'resync' ? (
+            <span title={foundLater.meaning}>, {foundLater.label}</span>
+          ) : change.atSource === 'bound' ? (
+            ', not observed'
+          ) : (
+            ', observed'
+          )}
         </dd>
         <dt>Manager</dt>
         <dd>
@@ -153,7 +156,7 @@ function ChangeDetails({ cluster, change, newestEpoch, onClose }: ChangeDetailsP
         {isKubernetesObject(change) && <GitopsRows cluster={cluster} change={change} />}
         {isKubernetesObject(change) && <EffectRows cluster={cluster} change={change} label="Affected" />}
         <dt>Type</dt>
-        <dd>{significanceLabel(change)}</dd>
+        <dd>{typeLabelOf(change)}</dd>
         {change.op !== 'delete' && (
           <>
             <dt>Size</dt>

@@ -3,6 +3,7 @@ import { Time } from '@/app/_ui/Figures'
 import { Summary } from '@/app/_ui/Summary'
 import type { Change } from '@/lib/contract'
 import { isKubernetesObject } from '@/lib/core/cluster/resourceLabel'
+import { printKeyName } from '@/lib/core/text/printedKey'
 import { authorOf, certaintyText, writerOf } from '@/lib/format/author'
 import { objectNameParts } from '../objectNames'
 
@@ -31,7 +32,7 @@ export function ObjectName({
 }) {
   const { kind, name, where } = objectNameParts(change)
   return (
-    <span className="object-name" title={change.key ?? name}>
+    <span className="object-name" title={printKeyName(change)}>
       {kind !== null && <span className="dim">{kind} </span>}
       <b className={kind === null ? 'mono' : undefined}>{name}</b>
       {where !== null && <span className="dim"> {where}</span>}

@@ -3,10 +3,11 @@
 import { useMemo } from 'react'
 import { plural } from '@/app/_client/format'
 import type { DiffResponse } from '@/lib/contract'
+import { DiffNotes } from '../object/DiffNotes'
 import { parseUnified } from '../object/prepareLines'
 import { HighlightedWords } from './HighlightedWords'
 import { prepareEntries } from './prepareEntries'
-import { prepareFields, redactedSizes } from './prepareFields'
+import { prepareFields, redactedSizes, withBinaryField } from './prepareFields'
 import { RedactedEntries } from './RedactedEntries'
 import { lineWordDiff, type WordPart } from './wordDiff'
 
@@ -17,15 +18,28 @@ const MAX_LINE_CHARS = 600
 export function FieldList({ diff, moreHref }: { diff: DiffResponse; moreHref: string }) {
   if (diff.language === 'redacted') return <Redacted diff={diff} />
   if (!diff.from.exists || !diff.to.exists) return <WholeValue diff={diff} />
-  if (diff.changes.length > 0) return <Fields changes={diff.changes} moreHref={moreHref} />
-  return <Lines diff={diff} moreHref={moreHref} />
+  if (diff.changes.length > 0) return <Fields diff={diff} moreHref={moreHref} />
+  return (
+    <>
+      <Lines diff={diff} moreHref={moreHref} />
+      <DiffNotes diff={diff} className="field-more dim" />
+    </>
+  )
 }
 
-function Fields({ changes, moreHref }: { changes: DiffResponse['changes']; moreHref: string }) {
-  const { fields, count, unimportant, more } = useMemo(() => prepareFields(changes), [changes])
+function Fields({ diff: { changes, language, truncated }, moreHref }: { diff: DiffResponse; moreHref: string }) {
+  const { fields, count, unimportant, more } = useMemo(
+    () => prepareFields(language === 'yaml' ? changes.map(withBinaryField) : changes),
+    [changes, language],
+  )
+  const atLeast = truncated ? 'At least ' : ''
   return (
     <section aria-label="Fields changed">
-      <h3>{fields.length === 0 ? 'Only server-managed fields changed' : `${plural(count, 'field')} changed`}</h3>
+      <h3>
+        {fields.length === 0 && !truncated
+          ? 'Only server-managed fields changed'
+          : `${atLeast}${plural(count, 'field')} changed`}
+      </h3>
       {fields.length > 0 && (
         <div className="field-diff">
           {fields.map(({ path, before, after }) => (
@@ -40,6 +54,7 @@ function Fields({ changes, moreHref }: { changes: DiffResponse['changes']; moreH
       {more > 0 && (
         <p className="field-more">
           <a className="link" href={moreHref}>
+            {atLeast}
             {plural(more, 'more field')} in the diff
           </a>
         </p>
@@ -65,7 +80,7 @@ const Added = ({ parts }: { parts: readonly WordPart[] }) => (
 /** Shows the changed lines when the diff has no changed fields, as with plain text. */
 function Lines({ diff, moreHref }: { diff: DiffResponse; moreHref: string }) {
   const pairs = useMemo(() => changedPairs(diff), [diff])
-  if (pairs.length === 0) return <h3>The value is the same as before</h3>
+  if (pairs.length === 0) return <h3>The {diff.truncated ? 'start of the value' : 'value'} is the same as before</h3>
   return (
     <section aria-label="Lines changed">
       <h3>{diff.language === 'hex' ? 'Bytes changed' : 'Lines changed'}</h3>

@@ -6,6 +6,7 @@ import { useRange } from '@/app/_client/range'
 import { useApiItems } from '@/app/_client/useApi'
 import { useHasKubernetes } from '@/app/_client/useContents'
 import { FilterMenu, FilterValues } from '@/app/_ui/FilterMenu'
+import { typeLabel } from '@/lib/format/changeLabels'
 import { AuthorValues } from './AuthorValues'
 import {
   enumFilterValues,
@@ -14,6 +15,7 @@ import {
   type ListFilter,
   listFilters,
   type TextFilter,
+  typeLabelsOf,
 } from './historyFilters'
 import type { FilterActions } from './useHistoryFilters'
 
@@ -58,6 +60,7 @@ export function AddFilter({ cluster, actions }: { cluster: string | null; action
         <CountedValues cluster={cluster} name={name} actions={actions} />
       )
     }
+    if (name === 'significance') return <TypeValues actions={actions} />
     return <Values name={name} actions={actions} values={enumFilterValues[name].map((value) => ({ value }))} />
   }
   return (
@@ -77,6 +80,23 @@ function CountedValues({ cluster, name, actions }: { cluster: string; name: Coun
     .sort((a, b) => b.changes - a.changes)
     .map((row) => ({ value: row.label, note: formatCount(row.changes) }))
   return <Values name={name} actions={actions} values={values} loading={counts.isPending} />
+}
+
+function TypeValues({ actions }: { actions: FilterActions }) {
+  const types = enumFilterValues.significance
+  return (
+    <FilterValues
+      label={filterLabels.significance}
+      chosen={typeLabelsOf(actions.filters.lists.significance)}
+      onChange={(labels) =>
+        actions.setList(
+          'significance',
+          types.filter((one) => labels.includes(typeLabel(one))),
+        )
+      }
+      values={typeLabelsOf(types).map((value) => ({ value }))}
+    />
+  )
 }
 
 interface ValuesProps {
@@ -130,7 +150,8 @@ function TextValue({
             name,
             text.split(/[,\s]+/).filter((part) => part !== ''),
           )
-        else actions.setText(name, text.trim())
+        // A key can begin or end with a space, and "Copy key" copies it.
+        else actions.setText(name, name === 'key' ? text : text.trim())
         onDone()
       }}
     >

@@ -1,6 +1,8 @@
 import type { QueryParams } from '@/app/_client/api'
 import type { ChangeSelector } from '@/lib/contract'
 import { type KeyName, presets, significancesOfPeople } from '@/lib/contract/plain'
+import { parsePrintedKey, printKey, printKeyName } from '@/lib/core/text/printedKey'
+import { typeLabel } from '@/lib/format/changeLabels'
 
 /** Converts change log filters to and from URL parameters. Invalid values are ignored, because users edit links. */
 
@@ -170,7 +172,7 @@ export const filterLabels: Readonly<Record<FilterName, string>> = {
   user: 'user, client or address',
   prefix: 'prefix',
   key: 'key',
-  keyBase64: 'key, base64',
+  keyBase64: 'key',
 }
 
 function withPresetLabels(chosen: readonly string[]): string[] {
@@ -197,17 +199,26 @@ export function describeSearch(filters: HistoryFilters): string {
     .join(' ')
 }
 
+export const typeLabelsOf = (chosen: readonly string[]): string[] =>
+  enumFilterValues.significance.filter((one) => chosen.includes(one)).map((one) => typeLabel(one))
+
+function listChipText(filter: ListFilter, items: readonly string[]): string {
+  if (filter === 'author') return items.map((name) => name.replace(/^-/, 'not ')).join(', ')
+  if (filter === 'significance') return typeLabelsOf(items).join(' or ')
+  return (filter === 'resource' ? withPresetLabels(items) : items).join(' or ')
+}
+
+function chipText(filter: TextFilter, text: string): string {
+  if (filter === 'keyBase64') return printKeyName({ keyBase64: text })
+  const isExactKey = (filter === 'key' || filter === 'prefix') && parsePrintedKey(text) === null
+  return isExactKey ? printKey(text) : text
+}
+
 /** Returns one chip per active filter, in a fixed order. */
 export function activeFilters({ lists, texts }: HistoryFilters): readonly ActiveHistoryFilter[] {
   const chips = [
-    ...listFilters.map((filter) => ({
-      filter,
-      value:
-        filter === 'author'
-          ? lists.author.map((name) => name.replace(/^-/, 'not ')).join(', ')
-          : (filter === 'resource' ? withPresetLabels(lists.resource) : lists[filter]).join(' or '),
-    })),
-    ...textFilters.map((filter) => ({ filter, value: texts[filter] })),
+    ...listFilters.map((filter) => ({ filter, value: listChipText(filter, lists[filter]) })),
+    ...textFilters.map((filter) => ({ filter, value: chipText(filter, texts[filter]) })),
   ]
   return chips.filter(({ value }) => value !== '').map((chip) => ({ ...chip, label: filterLabels[chip.filter] }))
 }

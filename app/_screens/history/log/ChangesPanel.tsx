@@ -164,7 +164,7 @@ function HistogramChart({ cluster, histogram, stepMs, membersHref }: HistogramCh
     return [uncounted, ...gaps.filter((gap) => gap.toMs > histogram.fromMs)]
   }, [histogram, gaps, span.fromMs])
   const hasKubernetes = useHasKubernetes(cluster)
-  const plainSeries = useMemo(() => withPlainKeyLabels(histogram.series), [histogram])
+  const plainSeries = useMemo(() => withPlainKeyLabels(histogram), [histogram])
   return (
     <ChartScope cluster={cluster} marks={marks} gaps={shown}>
       <Chart

@@ -1,11 +1,12 @@
-import { keyText } from '@/app/_client/keyName'
 import type { Column } from '@/app/_ui/DataTable'
 import { Bytes, Revision } from '@/app/_ui/Figures'
 import { Icon } from '@/app/_ui/Icon'
 import type { Change } from '@/lib/contract'
+import { printKeyName } from '@/lib/core/text/printedKey'
 import { authorOf } from '@/lib/format/author'
+import { foundLater, typeLabelOf } from '@/lib/format/changeLabels'
 import { ChangeSummary, ChangeTime, Manager, ObjectName, OpMark, Writer } from '../change/ChangeParts'
-import { objectTitle, significanceLabel } from '../objectNames'
+import { objectTitle } from '../objectNames'
 import { GroupSummary, groupNameParts } from './GroupParts'
 import type { GroupRow, LogRow } from './prepareRows'
 
@@ -86,8 +87,8 @@ export const changeColumns: readonly Column<LogRow>[] = [
       <>
         <ObjectName change={change} />
         {change.origin === 'resync' && (
-          <small className="resync-tag" title="Reconstructed from the keyspace after a gap">
-            resync
+          <small className="resync-tag" title={foundLater.meaning}>
+            {foundLater.label}
           </small>
         )}
       </>
@@ -102,7 +103,7 @@ export const changeColumns: readonly Column<LogRow>[] = [
     width: '84px',
     cell: (change) => (
       <span className="significance" data-significance={change.significance}>
-        {significanceLabel(change)}
+        {typeLabelOf(change)}
       </span>
     ),
     text: (change) => change.significance,
@@ -160,10 +161,10 @@ export const changeColumns: readonly Column<LogRow>[] = [
     width: 'minmax(200px, 2fr)',
     optional: true,
     cell: (change) => (
-      <span className="mono" title={keyText(change)}>
-        {keyText(change)}
+      <span className="mono" title={printKeyName(change)}>
+        {printKeyName(change)}
       </span>
     ),
-    text: keyText,
+    text: printKeyName,
   }),
 ]

@@ -1,6 +1,7 @@
 import type { ChartSeries } from '@/app/_charts/prepareSeries'
-import { formatCount } from '@/app/_client/format'
+import { formatCount, plural } from '@/app/_client/format'
 import type { Change, SeriesResponse } from '@/lib/contract'
+import { typeLabel } from '@/lib/format/changeLabels'
 
 /** Counts the changes in a time range by category, in total and per time bucket. */
 
@@ -123,19 +124,13 @@ export function formatTotal({ total, complete }: Pick<ChangeHistogram, 'total' |
   return `${formatCount(total)}${complete ? '' : '+'} ${total === 1 && complete ? 'change' : 'changes'}`
 }
 
-const categoryLabels: Readonly<Record<ChangeCategory, string>> = {
-  spec: 'spec',
-  metadata: 'metadata',
-  delete: 'deletes',
-  status: 'status',
-  heartbeat: 'heartbeat',
-  none: 'no change',
+function formatCategoryCount(category: ChangeCategory, count: number, isPlainKey = false): string {
+  const label = typeLabel(category, { isPlainKey })
+  return category === 'delete' ? plural(count, label) : `${formatCount(count)} ${label}`
 }
 
-export function formatCategoryCount(category: ChangeCategory, count: number): string {
-  return `${formatCount(count)} ${category === 'delete' && count === 1 ? 'delete' : categoryLabels[category]}`
-}
-
-/** Relabels the series for keys that are not Kubernetes objects: "spec" as "config" and "metadata" as "event". */
-export const withPlainKeyLabels = (series: readonly ChartSeries[]): ChartSeries[] =>
-  series.map((one) => ({ ...one, name: one.name.replace('spec', 'config').replace('metadata', 'event') }))
+/** Returns the series with the labels for keys that are not Kubernetes objects. */
+export const withPlainKeyLabels = ({ series, counts }: ChangeHistogram): ChartSeries[] =>
+  series.map((one) =>
+    one.id === 'metadata' ? { ...one, name: formatCategoryCount(one.id, counts.metadata, true) } : one,
+  )

@@ -13,14 +13,14 @@ import { FailedState, LoadingState, StaleNote, UnknownState } from '@/app/_ui/St
 import type { Change, DiffResponse } from '@/lib/contract'
 import type { KeyName } from '@/lib/contract/plain'
 import { writerOf } from '@/lib/format/author'
+import { hasVersion } from '@/lib/format/changeLabels'
 import { prepareEntries } from '../change/prepareEntries'
 import { redactedSizes } from '../change/prepareFields'
 import { RedactedEntries } from '../change/RedactedEntries'
 import { BlameView } from './BlameView'
 import { DiffTable } from './DiffTable'
-import { isTruncatedValue } from './longLines'
 import { serverManagedSections } from './prepareFolds'
-import { countLines, parseUnified } from './prepareLines'
+import { countLines, type DiffCounts, parseUnified } from './prepareLines'
 import { stepSpec } from './prepareVersions'
 import { useObjectDiff } from './useObjectDiff'
 import type { VersionSelection } from './useVersionSelection'
@@ -72,7 +72,9 @@ export function DiffPanel({ cluster, named, versions, selection, seeking }: Diff
         )}
         <div className="panel-actions">
           {query.isError && diff !== undefined && <StaleNote>Outdated: the refresh failed</StaleNote>}
-          {diff !== undefined && isDiffMode && diff.language !== 'redacted' && <Counts counts={counts} />}
+          {diff !== undefined && isDiffMode && diff.language !== 'redacted' && (
+            <Counts {...counts} isMaximum={diff.simplified === true} />
+          )}
           {diff !== undefined && <CopyMenu diff={diff} />}
           <span className="spec-steps">
             <IconButton
@@ -117,7 +119,7 @@ export function DiffPanel({ cluster, named, versions, selection, seeking }: Diff
             split={mode === 'split'}
             foldUnimportant={fold}
             isOnlyVersion={isOnlyVersion}
-            isTruncated={isTruncatedValue(diff.before) || isTruncatedValue(diff.after)}
+            diff={diff}
           />
         )}
       </div>
@@ -131,10 +133,11 @@ function renderDiffError(error: unknown, onRetry: () => void) {
   return <FailedState title="The two versions could not be compared" error={error} onRetry={onRetry} />
 }
 
-function Counts({ counts: { added, removed, places, unimportant } }: { counts: ReturnType<typeof countLines> }) {
+function Counts({ added, removed, places, unimportant, isMaximum }: DiffCounts & { isMaximum: boolean }) {
   if (places === 0) return <small>{unimportant === 0 ? 'equal' : 'only server-managed fields differ'}</small>
   return (
     <small className="diff-counts">
+      {isMaximum && 'at most '}
       <b data-side="added">+{added.toLocaleString('en-US')}</b>{' '}
       <b data-side="removed">−{removed.toLocaleString('en-US')}</b> in {plural(places, 'place')}
     </small>
@@ -167,7 +170,8 @@ function VersionLabel({ label, version }: { label: string; version: Change | nul
     <span>
       <b>{label}</b> <Revision value={version.revision} />{' '}
       <span className="dim">
-        {version.op === 'delete' ? 'deleted' : `version ${version.version}`}, <Time value={version.at} />
+        {version.op === 'delete' ? 'deleted, ' : hasVersion(version) && `version ${version.version}, `}
+        <Time value={version.at} />
         {writerOf(version) !== null && `, ${writerOf(version)}`}
       </span>
     </span>

@@ -7,6 +7,7 @@ import type { DiffResponse } from '@/lib/contract'
 import { HighlightedWords } from '../change/HighlightedWords'
 import { lineWordDiff, type WordPart } from '../change/wordDiff'
 import { CodeText } from './CodeText'
+import { type ComparedTexts, DiffNotes } from './DiffNotes'
 import { truncateLine } from './longLines'
 import { type Fold, foldLabel, inlineItems, prepareDiffItems } from './prepareFolds'
 import type { Line, LineRow } from './prepareLines'
@@ -19,14 +20,13 @@ interface DiffTableProps {
   readonly foldUnimportant: boolean
   /** True if there is no older version, so the table shows only the value. */
   readonly isOnlyVersion?: boolean
-  /** True if the values were truncated before they were compared. */
-  readonly isTruncated?: boolean
+  readonly diff: ComparedTexts
 }
 
 const LINE_PX = 20
 
 /** Renders a diff side by side or inline, with equal and server-managed lines folded. */
-export function DiffTable({ rows, language, split, foldUnimportant, isOnlyVersion, isTruncated }: DiffTableProps) {
+export function DiffTable({ rows, language, split, foldUnimportant, isOnlyVersion, diff }: DiffTableProps) {
   const [opened, setOpened] = useState<ReadonlySet<string>>(new Set())
   const items = useMemo(
     () => prepareDiffItems(rows, { language, foldUnimportant, opened }),
@@ -40,7 +40,7 @@ export function DiffTable({ rows, language, split, foldUnimportant, isOnlyVersio
   return (
     <div className="diff" data-split={split}>
       {isOnlyVersion && <p className="diff-note">No earlier version of this key is recorded.</p>}
-      {isTruncated && <p className="diff-note">Only the first 2 MiB of these values are compared.</p>}
+      <DiffNotes diff={diff} className="diff-note" />
       <VirtualLines count={split ? items.length : inline.length} linePx={LINE_PX} label="Compared lines">
         {(index) => {
           if (split) {

@@ -50,7 +50,12 @@ export function NearbyChangesPanel({ cluster, version }: { cluster: string; vers
   const nearby = useMemo(() => (version === null ? null : nearbyRows(items ?? [], version)), [items, version])
   if (version === null || nearby === null) return null
   return (
-    <Panel title="Within a minute" note={namespace === null ? parent : `namespace ${namespace}`} flush>
+    <Panel
+      title="Within a minute"
+      className="nearby-panel"
+      note={namespace === null ? parent : `namespace ${namespace}`}
+      flush
+    >
       {queryState(query, {
         failed: 'The changes around it could not be loaded',
         isEmpty: nearby.rows.length <= 1,

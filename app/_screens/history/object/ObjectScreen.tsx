@@ -2,7 +2,6 @@
 
 import { ApiProblem } from '@/app/_client/apiProblem'
 import { formatKeyVersion, formatTimestamp } from '@/app/_client/format'
-import { keyText } from '@/app/_client/keyName'
 import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { serverNowMs } from '@/app/_client/serverClock'
@@ -18,6 +17,8 @@ import { WorkloadLink } from '@/app/_ui/WorkloadLink'
 import type { Change } from '@/lib/contract'
 import { type KeyName, screenHref } from '@/lib/contract/plain'
 import { isKubernetesObject } from '@/lib/core/cluster/resourceLabel'
+import { printKeyName } from '@/lib/core/text/printedKey'
+import { hasVersion } from '@/lib/format/changeLabels'
 import { CausePanel } from '../../explanation/CausePanel'
 import { WhatChangedPanel } from '../../explanation/WhatChangedPanel'
 import { onlyChangeBetween } from '../change/undoable'
@@ -39,7 +40,7 @@ export function ObjectScreen({ cluster }: { cluster: string }) {
   const [key] = useUrlParam('key')
   const [keyBase64] = useUrlParam('keyBase64')
   const named = { key: key ?? undefined, keyBase64: keyBase64 ?? undefined }
-  const text = keyText(named)
+  const text = printKeyName(named)
   if (text === '') {
     return (
       <div className="panel">
@@ -122,7 +123,7 @@ function Breadcrumb({ cluster, named, children }: { cluster: string; named: Titl
         All changes
       </a>
       <Icon name="right" size={12} />
-      <h2 title={keyText(named)}>
+      <h2 title={printKeyName(named)}>
         {kind !== null && <span className="mid">{kind} </span>}
         <span className={kind === null ? 'mono' : undefined}>{where === null ? name : `${where}/${name}`}</span>
       </h2>
@@ -178,8 +179,8 @@ function CurrentState({ cluster, newest }: { cluster: string; newest: Change }) 
   }
   return (
     <p className="mid">
-      {formatKeyVersion(newest.version)}, <Bytes value={newest.valueBytes} />, last written{' '}
-      <Time value={newest.at} nowMs={nowMs} />
+      {hasVersion(newest) && `${formatKeyVersion(newest.version)}, `}
+      <Bytes value={newest.valueBytes} />, last written <Time value={newest.at} nowMs={nowMs} />
       <AuthorText cluster={cluster} change={newest} />
     </p>
   )

@@ -13,8 +13,10 @@ import { IconButton } from '@/app/_ui/Button'
 import { Segmented } from '@/app/_ui/Segmented'
 import type { Change } from '@/lib/contract'
 import type { KeyName } from '@/lib/contract/plain'
+import { isKubernetesObject } from '@/lib/core/cluster/resourceLabel'
+import { printKeyName } from '@/lib/core/text/printedKey'
 import type { TimeSpan } from '@/lib/core/time/timeSpan'
-import { significanceLabel } from '../objectNames'
+import { typeLabel } from '@/lib/format/changeLabels'
 import { trackSpan } from './prepareTrack'
 import { shapeOf } from './prepareVersions'
 import type { VersionSelection } from './useVersionSelection'
@@ -51,8 +53,8 @@ export function TrackPanel({ cluster, named, versions, more, selection }: TrackP
   return (
     <section className="panel" aria-label="Version timeline">
       <div className="panel-head track-head">
-        <code className="track-key" title={text}>
-          {text}
+        <code className="track-key" title={printKeyName(named)}>
+          {printKeyName(named)}
         </code>
         <IconButton icon="copy" label="Copy key" onClick={() => void copyText(text)} />
         <small>
@@ -64,9 +66,7 @@ export function TrackPanel({ cluster, named, versions, more, selection }: TrackP
             {counts.map(([shape, count]) => (
               <span key={shape}>
                 <ShapeGlyph shape={shape} />
-                {shape === 'delete' || newest === undefined
-                  ? shape
-                  : significanceLabel({ ...newest, significance: shape })}{' '}
+                {typeLabel(shape, { isPlainKey: newest !== undefined && !isKubernetesObject(newest) })}{' '}
                 <b>{formatCount(count)}</b>
               </span>
             ))}

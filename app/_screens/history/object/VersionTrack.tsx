@@ -9,7 +9,7 @@ import { formatTimestamp } from '@/app/_client/format'
 import { serverNowMs } from '@/app/_client/serverClock'
 import { Revision, Time } from '@/app/_ui/Figures'
 import type { Change } from '@/lib/contract'
-import { significanceLabel } from '../objectNames'
+import { typeLabelOf } from '@/lib/format/changeLabels'
 import { type LabelSide, labelSides, nearestVersion, prepareTrack } from './prepareTrack'
 import { type End, type HandleMove, type MarkerShape, stepVersion } from './prepareVersions'
 import type { VersionSelection } from './useVersionSelection'
@@ -174,7 +174,7 @@ function Handle({ end, version, position, label, versions, selection }: HandlePr
       aria-valuemin={0}
       aria-valuemax={versions.length - 1}
       aria-valuenow={versions.length - 1 - at}
-      aria-valuetext={`revision ${version.revision}, ${formatTimestamp(Date.parse(version.at), serverNowMs())}, ${significanceLabel(version)}`}
+      aria-valuetext={`revision ${version.revision}, ${formatTimestamp(Date.parse(version.at), serverNowMs())}, ${typeLabelOf(version)}`}
       style={{ left: percent(clamp(position)) }}
       onKeyDown={key}
     >

@@ -12,9 +12,9 @@ import { Revision } from '@/app/_ui/Figures'
 import type { Change, RemovedChanges } from '@/lib/contract'
 import { isKubernetesObject } from '@/lib/core/cluster/resourceLabel'
 import { writerOf } from '@/lib/format/author'
+import { typeLabelOf } from '@/lib/format/changeLabels'
 import { ChangeSummary, ChangeTime, OpMark, unknownManagerReason } from '../change/ChangeParts'
 import type { ChangeLogState } from '../log/useLog'
-import { significanceLabel } from '../objectNames'
 import { isSignificant, prepareVersionRows, shapeOf, type VersionRow } from './prepareVersions'
 import type { VersionSelection } from './useVersionSelection'
 import { ShapeGlyph } from './VersionTrack'
@@ -159,7 +159,7 @@ function Row({ row, selection }: { row: VersionRow; selection: VersionSelection 
             {isKubernetesObject(version) && (
               <>{writerOf(version) ?? <span title={unknownManagerReason(version)}>author unknown</span>}, </>
             )}
-            {significanceLabel(version)}
+            {typeLabelOf(version)}
             {version.op !== 'delete' && `, ${formatBytes(version.valueBytes)}`}
           </small>
         </span>

@@ -1,4 +1,3 @@
-import { diffArrays } from 'diff'
 import type { DiffResponse } from '@/lib/contract'
 import { splitLines } from '@/lib/core/text/splitLines'
 import { serverManagedLines } from './serverManagedLines'
@@ -25,10 +24,6 @@ type Texts = Pick<DiffResponse, 'before' | 'after' | 'unified'> & Partial<Pick<D
 
 /** Larger blocks are paired by position, because matching by field name is quadratic. */
 const MAX_MATCHED_LINES = 300
-/** Blocks of at least this many lines are diffed again, because the server sends a very large diff as one hunk. */
-const MIN_REFINED_LINES = 100
-const MAX_EDITS = 2000
-const REFINE_TIMEOUT_MS = 150
 
 export function parseUnified({ before, after, unified, language }: Texts): readonly LineRow[] {
   const old = splitLines(before)
@@ -49,7 +44,7 @@ export function parseUnified({ before, after, unified, language }: Texts): reado
   let removed: Line[] = []
   let added: Line[] = []
   const flush = () => {
-    for (const row of refineBlock(removed, added)) rows.push(row)
+    for (const row of pairLines(removed, added)) rows.push(row)
     removed = []
     added = []
   }
@@ -104,40 +99,6 @@ function hunkLines(unified: string): readonly string[] {
   const first = lines.findIndex((line) => line.startsWith('@@'))
   return first === -1 ? [] : lines.slice(first)
 }
-
-/** Finds equal lines inside a large block. Falls back to plain pairing if too many lines differ. */
-function refineBlock(removed: readonly Line[], added: readonly Line[]): readonly LineRow[] {
-  if (Math.min(removed.length, added.length) < MIN_REFINED_LINES) return pairLines(removed, added)
-  const steps = diffArrays(
-    removed.map(({ text }) => text),
-    added.map(({ text }) => text),
-    { maxEditLength: MAX_EDITS, timeout: REFINE_TIMEOUT_MS },
-  )
-  if (steps === undefined) return pairLines(removed, added)
-  const rows: LineRow[] = []
-  let [left, right] = [0, 0]
-  let [old, now]: [Line[], Line[]] = [[], []]
-  const flush = () => {
-    for (const row of pairLines(old, now)) rows.push(row)
-    old = []
-    now = []
-  }
-  for (const { value, added: isAdded, removed: isRemoved } of steps) {
-    const count = value.length
-    if (isRemoved) old = old.concat(removed.slice(left, left + count))
-    else if (isAdded) now = now.concat(added.slice(right, right + count))
-    else {
-      flush()
-      for (let i = 0; i < count; i++) rows.push({ left: equal(removed[left + i]), right: equal(added[right + i]) })
-    }
-    if (!isAdded) left += count
-    if (!isRemoved) right += count
-  }
-  flush()
-  return rows
-}
-
-const equal = (line: Line | undefined): Line | null => (line === undefined ? null : { ...line, changed: false })
 
 /** Pairs removed lines with their replacements, first by field name and then by position. */
 function pairLines(removed: readonly Line[], added: readonly Line[]): readonly LineRow[] {

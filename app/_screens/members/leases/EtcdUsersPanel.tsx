@@ -6,15 +6,16 @@ import { Button } from '@/app/_ui/Button'
 import { Panel } from '@/app/_ui/Panel'
 import { LoadingState, queryState, UnknownState } from '@/app/_ui/States'
 import type { EtcdPermission, EtcdUsersResponse } from '@/lib/contract'
+import { printKeyName } from '@/lib/core/text/printedKey'
 
 const verbs = { read: 'reads', write: 'writes', readwrite: 'reads and writes' } as const
 
 function describePermission({ type, from, to, prefix }: EtcdPermission): string {
-  const first = from.key ?? from.keyBase64 ?? ''
-  const isAll = prefix && (first === '' || first === '\0')
+  const first = printKeyName(from)
+  const isAll = prefix && (first === '' || from.key === '\0')
   if (isAll) return `${verbs[type]} every key`
   if (prefix) return `${verbs[type]} ${first}…`
-  return to === null ? `${verbs[type]} ${first}` : `${verbs[type]} from ${first} to ${to.key ?? to.keyBase64}`
+  return to === null ? `${verbs[type]} ${first}` : `${verbs[type]} from ${first} to ${printKeyName(to)}`
 }
 
 /** Shows etcd's users and roles. They load only on demand, because these requests go through the Raft log. */

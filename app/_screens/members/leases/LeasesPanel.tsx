@@ -9,6 +9,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { queryState, UnknownState } from '@/app/_ui/States'
 import type { Lease } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
+import { printKeyName } from '@/lib/core/text/printedKey'
 
 function columnsOf(cluster: string, shared: string): readonly Column<Lease>[] {
   return [
@@ -21,18 +22,18 @@ function columnsOf(cluster: string, shared: string): readonly Column<Lease>[] {
         <span className="lease-keys">
           {firstKeys.map((named) => (
             <a
-              key={named.key ?? named.keyBase64}
+              key={printKeyName(named)}
               className="link mono"
               href={objectHref(cluster, named, {}, shared)}
-              title={named.key ?? named.keyBase64}
+              title={printKeyName(named)}
             >
-              <bdi>{named.key ?? named.keyBase64}</bdi>
+              <bdi>{printKeyName(named)}</bdi>
             </a>
           ))}
           {keys === 0 && <span className="dim">no key</span>}
         </span>
       ),
-      text: ({ firstKeys }) => firstKeys.map(({ key, keyBase64 }) => key ?? keyBase64 ?? '').join(' '),
+      text: ({ firstKeys }) => firstKeys.map(printKeyName).join(' '),
     },
     {
       id: 'keys',

@@ -5,7 +5,7 @@ import { prepareFields, redactedSizes } from '@/app/_screens/history/change/prep
 import { lineWordDiff, wordDiff } from '@/app/_screens/history/change/wordDiff'
 import { foldLabel, inlineItems, prepareDiffItems } from '@/app/_screens/history/object/prepareFolds'
 import { countLines, type LineRow, parseUnified } from '@/app/_screens/history/object/prepareLines'
-import { plainDiff } from '@/lib/query/values/unifiedDiff'
+import { unifiedDiff } from '@/lib/query/values/unifiedDiff'
 import { seededRandom } from '../../../support/generators/seededRandom'
 
 const rowsOf = (before: string, after: string): readonly LineRow[] => {
@@ -34,7 +34,7 @@ describe('line diff', () => {
         parseUnified({
           before: old,
           after: now,
-          unified: old === now ? '' : plainDiff(old, now, { before: { name: 'a' }, after: { name: 'b' } }),
+          unified: unifiedDiff(old, now, { before: { name: 'a' }, after: { name: 'b' } }).unified,
         }),
       ]) {
         expect(sideOf(rows, 'left')).toEqual(before)
@@ -65,7 +65,7 @@ describe('line diff', () => {
   it('finds the few lines that differ inside one large block', () => {
     const before = Array.from({ length: 5000 }, (_, i) => `line ${i}`)
     const after = before.map((line, i) => (i === 1000 || i === 4000 ? `${line}!` : line))
-    const unified = plainDiff(lines(before), lines(after), { before: { name: 'a' }, after: { name: 'b' } })
+    const unified = unifiedDiff(lines(before), lines(after), { before: { name: 'a' }, after: { name: 'b' } }).unified
     const rows = parseUnified({ before: lines(before), after: lines(after), unified })
     expect(countLines(rows)).toEqual({ added: 2, removed: 2, places: 2, unimportant: 0 })
   })

@@ -3,6 +3,7 @@ import { prepareFields } from '@/app/_screens/history/change/prepareFields'
 import { prepareDiffItems } from '@/app/_screens/history/object/prepareFolds'
 import { parseUnified } from '@/app/_screens/history/object/prepareLines'
 import { printYaml } from '@/lib/core/text/printYaml'
+import { withBinaryDescribed } from '@/lib/format/binaryData'
 import { presentValue } from '@/lib/kubernetes/decode/presentValue'
 import { diff } from '@/lib/query/values/diff'
 import { seededRandom } from '../../../support/generators/seededRandom'
@@ -108,7 +109,9 @@ it('shows every differing field that the server does not manage', async () => {
   )
   let differing = 0
   for (const [index, pair] of pairs.entries()) {
-    const [old, now] = pair.map((value) => printYaml(userFieldsOf(presentValue(key, value, 1n).object as Json)))
+    const [old, now] = pair.map((value) =>
+      printYaml(userFieldsOf(withBinaryDescribed(presentValue(key, value, 1n).object) as Json)),
+    )
     const [from, to] = [String(2 * index + 1), String(2 * index + 2)]
     const found = await diff(
       { reader, nowMs: Date.now(), version: '1' },

@@ -1,0 +1,17 @@
+import type { DiffResponse } from '@/lib/contract'
+import { simplifiedDiffNote } from '@/lib/format/diffNotes'
+import { isTruncatedValue } from './longLines'
+
+export type ComparedTexts = Pick<DiffResponse, 'before' | 'after' | 'simplified'>
+
+/** Says in which ways a comparison of lines is incomplete. */
+export function DiffNotes({ diff, className }: { diff: ComparedTexts; className: string }) {
+  return (
+    <>
+      {[diff.before, diff.after].some(isTruncatedValue) && (
+        <p className={className}>Only the first 2 MiB of these values are compared.</p>
+      )}
+      {diff.simplified && <p className={className}>{simplifiedDiffNote}</p>}
+    </>
+  )
+}

@@ -1,0 +1,157 @@
+// @module-tag etcd
+// @module-tag kubernetes
+// @module-tag browser
+
+import { readFileSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { Etcd3 } from 'etcd3'
+import type { Browser } from 'playwright-core'
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
+import { launchBrowser } from '../support/browser/browser'
+import { openTab } from '../support/browser/openTab'
+import { type ControlPlane, startControlPlane } from '../support/kubernetes/controlPlane'
+import { type Product, startProduct } from '../support/product/product'
+import { runCli } from '../support/product/runCli'
+import { until } from '../support/until'
+
+let plane: ControlPlane
+let product: Product
+let browser: Browser
+const get = async (route: string) => (await fetch(`${product.address}/api/v1/clusters/${route}`)).json()
+
+beforeAll(async () => {
+  plane = await startControlPlane({ withControllers: false })
+  const clusters = [
+    { name: 'direct', endpoints: plane.etcd.endpoints, tls: { caFile: plane.etcd.certificates.caFile } },
+    { name: 'kube', kubernetes: { kubeconfig: plane.kubeconfig } },
+  ]
+  const config = path.join(plane.etcd.folder, 'etcdscope.yaml')
+  writeFileSync(config, JSON.stringify({ clusters }))
+  product = await startProduct({ ETCDSCOPE_CONFIG: config })
+  for (const { name } of clusters) await until('a live recording', async () => (await get(name)).state === 'live')
+  browser = await launchBrowser()
+})
+afterAll(async () => {
+  await browser?.close()
+  await product?.dispose()
+  await plane?.stop()
+})
+
+async function open(route: string) {
+  const context = await browser.newContext({ viewport: { width: 1440, height: 900 } })
+  return (await openTab(context, `${product.address}/c/${route}`)).page
+}
+
+const cli = (...args: string[]) => runCli([...args, '--cluster', 'direct'], { env: { ETCDSCOPE_URL: product.address } })
+
+/** A command line cannot pass every byte to etcdctl. */
+async function put(...entries: [key: string | Buffer, value: string][]) {
+  const credentials = { rootCertificate: readFileSync(plane.etcd.certificates.caFile) }
+  const client = new Etcd3({ hosts: [...plane.etcd.endpoints], credentials })
+  onTestFinished(() => client.close())
+  let revision = 0
+  for (const [key, value] of entries) revision = Number((await client.put(key).value(value)).header.revision)
+  await until('the writes', async () => (await get(`direct/changes?fromRevision=${revision}`)).items[0])
+}
+
+/** Writes the versions of a ConfigMap, and returns the change of the last one. */
+async function writeConfigMap(name: string, versions: object[]) {
+  const file = path.join(plane.etcd.folder, `${name}.json`)
+  for (const [at, fields] of versions.entries()) {
+    writeFileSync(file, JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, ...fields }))
+    await plane.kubectl([at === 0 ? 'create' : 'replace', '-f', file])
+  }
+  for (const cluster of ['direct', 'kube'])
+    await expect.poll(async () => (await get(`${cluster}/changes?name=${name}`)).items).toHaveLength(versions.length)
+  return (await get(`kube/changes?name=${name}`)).items[0]
+}
+
+it('finds names beyond ASCII in either case', async () => {
+  await put(['/shops/Москва/hours', '9'], ['/shops/Örebro/hours', '8'])
+  const page = await open(`direct/history?q=${encodeURIComponent('мОСКВА')}`)
+  await page.getByRole('gridcell', { name: '/shops/Москва/hours' }).waitFor()
+  await page.keyboard.press('Control+k')
+  for (const [typed, name] of [
+    ['Москва', 'Москва'],
+    ['örebro', 'Örebro'],
+  ]) {
+    await page.getByRole('dialog').getByRole('combobox').fill(typed)
+    await page.getByRole('option', { name: `/shops/${name}/hours` }).waitFor()
+  }
+})
+
+it('shows different keys differently, and accepts their printed names', async () => {
+  const keys = ['end', 'end ', 'end\\x20', '\xfd\0'].map((name) => Buffer.from(`/ledger/${name}`, 'latin1'))
+  await put(...keys.map((key, at): [Buffer, string] => [key, `value ${at}`]))
+  const printed = (await cli('keys', '/ledger/', '-R')).out.match(/\/ledger\/.*/g) ?? []
+  expect(printed).toEqual(['/ledger/end', '/ledger/end\\x20', '/ledger/end\\\\x20', '/ledger/\\xfd\\x00'])
+  for (const [at, name] of printed.entries()) {
+    expect((await cli('get', name)).out).toBe(`value ${at}\n`)
+    expect((await cli('export', '--key', name, '--format', 'ndjson')).out).toContain(`value ${at}`)
+  }
+  const binary = printed[3]
+  for (const name of [binary, `base64:${keys[3].toString('base64')}`]) {
+    for (const command of ['get', 'diff', 'blame']) expect((await cli(command, name)).out, command).toContain('value 3')
+    for (const command of ['keys', 'changes']) expect((await cli(command, name)).out, command).toContain(binary)
+    expect((await cli('changes', '--search', name)).out).toContain(binary)
+    expect((await cli('export', name, '--format', 'ndjson')).out).toContain('value 3')
+    expect((await get(`direct/search?q=${encodeURIComponent(name)}`)).objects).toMatchObject([
+      { keyBase64: keys[3].toString('base64'), isLive: true },
+    ])
+  }
+  expect((await get(`direct/value?key=${encodeURIComponent(keys[2].toString())}`)).text).toBe('value 2')
+
+  const page = await open('direct/history?prefix=/ledger/')
+  await expect.poll(() => page.locator('.object-name').allInnerTexts()).toEqual(printed.toReversed())
+  await page.goto(`${product.address}/c/direct/keys?prefix=/ledger/`)
+  await page.getByText('end\\x20', { exact: true }).waitFor()
+  await page.getByLabel('Only keys that begin with').fill('/ledger/\\xfd')
+  await page.getByText('end\\x20', { exact: true }).waitFor({ state: 'detached' })
+  await page.getByText('\\xfd\\x00', { exact: true }).waitFor()
+})
+
+it('marks only the changed lines of a large value, and shows binary data by its size', async () => {
+  const versions = ['old', 'new'].map((word) => ({
+    binaryData: { logo: Buffer.alloc(200 * 1024, word).toString('base64') },
+    data: {
+      schema: Array.from({ length: 4_000 }, (_, at) => `f${at}:\n  about: ${at % 3 ? 'old' : word} ${at}\n`).join(''),
+    },
+  }))
+  const { revision } = await writeConfigMap('large', versions)
+  const page = await open(`kube/history?at=${revision}`)
+  await page.locator('ins', { hasText: '(binary, 200 KiB' }).waitFor()
+  await page.getByRole('link', { name: 'Open diff' }).click()
+  await expect.poll(() => page.locator('.diff-counts').innerText()).toBe('+1,335 −1,335 in 1,335 places')
+  const { out } = await cli('diff', 'cm/large')
+  expect(out.match(/^\+ +(about|f\d+):/gm)).toHaveLength(1_334)
+  expect(out).toMatch(/^\+ +logo: .?\(binary, 200 KiB/m)
+  expect((await cli('get', 'cm/large')).out).toContain(versions[1].binaryData.logo)
+})
+
+it('says that a comparison is simplified, and keeps the headings beside a long key', async () => {
+  const key = `/${'long-'.repeat(20)}/table`
+  const table = (step: number) => Array.from({ length: 6_000 }, (_, at) => (at * step) % 997).join('\n')
+  await put([key, table(7)], [key, table(11)])
+  const page = await open(`direct/history/object?key=${key}`)
+  await page.getByText('The comparison is simplified').waitFor()
+  expect(await page.locator('.diff-counts').innerText()).toMatch(/^at most /)
+  const heading = page.getByRole('heading', { name: 'Within a minute' })
+  expect(await heading.evaluate((one) => one.scrollWidth - one.clientWidth)).toBe(0)
+  expect((await cli('diff', key)).err).toContain('The comparison is simplified')
+})
+
+it('labels changes without internal names', async () => {
+  const { revision } = await writeConfigMap('pool', [{ data: { n: '1' } }, { data: { n: '20000000000000' } }])
+  await plane.kubectl(['delete', 'cm/pool'])
+  const page = await open('kube/history?name=pool&significance=spec')
+  await expect.poll(() => page.locator('.significance').allInnerTexts()).toEqual(['deletion', 'config', 'config'])
+  expect(await page.locator('main').innerText()).not.toMatch(/\bspec\b/)
+
+  await page.goto(`${product.address}/c/kube/history?at=${revision}`)
+  const panel = page.getByRole('complementary', { name: /^Selected change/ })
+  await panel.getByText('1 field changed').waitFor()
+  await page.getByText('found later').first().waitFor()
+  expect(await page.locator('main').innerText()).not.toMatch(/resync|version unknown/)
+  const isCut = (parts: Element[]) => parts.some((one) => one.scrollWidth > one.clientWidth)
+  expect(await panel.locator('.summary, .summary > span').evaluateAll(isCut)).toBe(false)
+})
