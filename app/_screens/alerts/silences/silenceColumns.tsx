@@ -57,7 +57,7 @@ export function silenceColumns(nowMs: number): readonly Column<Silence>[] {
     {
       id: 'ends',
       head: 'Until',
-      width: '150px',
+      width: '204px',
       sort: ({ endsAt }) => Date.parse(endsAt),
       text: ({ endsAt }) => endsAt,
       cell: (silence) => (

@@ -121,7 +121,7 @@ export const changeColumns: readonly Column<LogRow>[] = [
     id: 'manager',
     group: 'newest',
     head: 'Manager',
-    width: 'minmax(80px, 1fr)',
+    width: 'minmax(var(--author-width, 80px), 1fr)',
     cell: (change) => (
       <span className="mid">
         <Manager change={change} />

@@ -59,7 +59,7 @@ export function VersionsPanel({ cluster, log, removed, selection }: VersionsPane
     <section className="panel" aria-label="Versions">
       <div className="panel-head">
         <h2>Versions</h2>
-        <small>{all ? 'all' : versions.some(isKubernetesObject) ? 'spec and metadata' : 'config and events'}</small>
+        <small>{all ? 'all' : versions.some(isKubernetesObject) ? 'config and metadata' : 'config and events'}</small>
         <div className="panel-actions">
           {unimportant > 0 && unimportant < versions.length && (
             <button type="button" className="link text-xs" onClick={() => setAll(all ? null : 'all', 'replace')}>

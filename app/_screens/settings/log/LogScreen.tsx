@@ -1,11 +1,12 @@
 'use client'
 
 import { useMemo } from 'react'
-import { exactTimestamp, formatTimestamp, plural } from '@/app/_client/format'
+import { exactTimestamp, plural } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { useApiPages } from '@/app/_client/useApi'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
+import { Time } from '@/app/_ui/Figures'
 import { Headline } from '@/app/_ui/Headline'
 import { Panel } from '@/app/_ui/Panel'
 import { SidePanel, WithSide } from '@/app/_ui/SidePanel'
@@ -82,7 +83,7 @@ function columnsOf(nowMs: number): readonly Column<OperatorLogEntry>[] {
       width: '130px',
       sort: ({ seq }) => seq,
       text: ({ at }) => at,
-      cell: ({ at }) => <time title={exactTimestamp(Date.parse(at))}>{formatTimestamp(Date.parse(at), nowMs)}</time>,
+      cell: ({ at }) => <Time value={at} nowMs={nowMs} />,
     },
     {
       id: 'by',
