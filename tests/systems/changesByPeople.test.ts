@@ -127,10 +127,10 @@ it('lists, follows, exports and sends four changes by people among 1,000 by auto
     await expect
       .poll(() => [...new Set(sent().map(({ annotations }) => annotations.summary))].sort(), slowly)
       .toEqual([
-        expect.stringMatching(`People: ${ada} changed deployments shop/checkout: .*broken`),
-        expect.stringContaining(`People: ${ada} created configmaps shop/notes`),
-        expect.stringContaining(`People: ${ada} deleted deployments shop/legacy`),
-        expect.stringMatching(`People: ${ben} changed deployments shop/checkout: .*1 → 3`),
+        expect.stringMatching(`People: ${ada} changed Deployment shop/checkout: .*broken`),
+        expect.stringContaining(`People: ${ada} created ConfigMap shop/notes`),
+        expect.stringContaining(`People: ${ada} deleted Deployment shop/legacy`),
+        expect.stringMatching(`People: ${ben} changed Deployment shop/checkout: .*1 → 3`),
       ])
     for (const { changeURL, labels } of sent())
       expect(changeURL).toContain(`/c/${cluster}/history?at=e1-${labels.revision}`)

@@ -1,3 +1,5 @@
+import { textOfBytes } from '../../core/text/keyBytes'
+import { printKey } from '../../core/text/printedKey'
 import { authorOf } from '../../format/author'
 import type { FedChange } from '../../query/changes/feed/readFeed'
 import type { ChangeRow } from '../../store'
@@ -17,12 +19,13 @@ export function detailsOf(change: FedChange): Labels {
     author: by === undefined ? ((isUncertain ? null : manager) ?? 'an unknown author') : authorOf(by),
     changeId: `e${change.epoch}-${change.revision}${change.ordinal === 0 ? '' : `.${change.ordinal}`}`,
   }
-  const details: Record<string, string> = { key: textDecoder.decode(change.key) }
+  const details: Record<string, string> = { key: keyLabel(change.key) }
   for (const [label, value] of Object.entries(known)) if (value !== null) details[label] = value
   return details
 }
 
-const textDecoder = new TextDecoder()
+/** Matchers compare the exact text. A binary key is escaped, so that it shares its label with no other. */
+const keyLabel = (key: Uint8Array) => textOfBytes(key) ?? printKey(key)
 
 /** Returns a function that extracts the `by` labels of a change. Missing and empty labels are omitted. */
 export function groupingBy(by: readonly string[]): (change: ChangeRow, author: string) => Labels {
@@ -38,7 +41,7 @@ export function groupingBy(by: readonly string[]): (change: ChangeRow, author: s
     }
     const labels: Record<string, string> = {}
     for (const label of by) {
-      const value = label === 'key' ? textDecoder.decode(change.key) : all[label]
+      const value = label === 'key' ? keyLabel(change.key) : all[label]
       if (value != null && value !== '') labels[label] = value
     }
     return labels

@@ -1,5 +1,6 @@
 import type { ChangeSelector } from '../../contract'
 import { isApplicationResource } from '../../core/cluster/resourceLabel'
+import { foldCase } from '../../core/text/foldCase'
 import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
 import type { Subscription } from '../../query/changes/feed/readFeed'
 import type { ChangeRow, ClusterRef, StoreReader } from '../../store'
@@ -11,7 +12,7 @@ export function selectionOf(
   cluster: ClusterRef,
   where: ChangeSelector,
 ): Pick<Subscription, 'params' | 'accepts'> {
-  const text = where.text?.toLowerCase()
+  const text = where.text && foldCase(where.text)
   const hasPath = where.path === undefined ? () => true : changedPath(reader, cluster, where.path)
   return {
     params: {
@@ -30,7 +31,7 @@ export function selectionOf(
     },
     accepts: (change) =>
       !(change.manager !== null && where.notManagers?.includes(change.manager)) &&
-      (text === undefined || `${Buffer.from(change.key)}\n${change.summary ?? ''}`.toLowerCase().includes(text)) &&
+      (text === undefined || foldCase(`${Buffer.from(change.key)}\n${change.summary ?? ''}`).includes(text)) &&
       hasPath(change),
   }
 }

@@ -1,4 +1,5 @@
 import type { AlertMeasure, AlertRuleInput } from '../../contract'
+import { kindLabelOfResource } from '../../format/kindLabel'
 import { plural } from '../../format/units'
 import { unknownAuthor } from '../evaluation/changeTally'
 import type { Labels } from '../evaluation/measured'
@@ -53,11 +54,14 @@ export function defaultSummary(
 
 const verbs: Labels = { create: 'created', update: 'changed', delete: 'deleted' }
 
-/** Returns a sentence such as "ada changed deployments shop/checkout: replicas 2 → 3". */
+/** Returns a sentence such as "ada changed Deployment shop/checkout: replicas 2 → 3". */
 export function changeSentence({ author, op = '', resource, namespace, name, key, summary }: Labels): string | null {
   const verb = verbs[op]
   if (author === undefined || verb === undefined) return null
-  const object = name === undefined ? key : `${resource} ${namespace === undefined ? '' : `${namespace}/`}${name}`
+  const object =
+    name === undefined
+      ? key
+      : `${kindLabelOfResource(resource ?? '')} ${namespace === undefined ? '' : `${namespace}/`}${name}`
   const rest = summary?.replace(/^(created|deleted)(, |$)/, '')
   return `${author} ${verb} ${object}${rest ? `: ${rest}` : ''}`
 }

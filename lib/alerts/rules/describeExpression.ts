@@ -1,5 +1,6 @@
 import type { AlertExpression, AlertStateName, ChangeSelector } from '../../contract'
 import { alertStateCatalogue, alertStates } from '../../contract/plain'
+import { typeLabel } from '../../format/changeLabels'
 import { defaultStateWindowMs } from '../evaluation/dependencies'
 import { durationText } from './durationText'
 
@@ -63,8 +64,8 @@ function describeSelector(where: ChangeSelector): string {
     where.key === undefined ? undefined : `with the key ${where.key}`,
     where.user === undefined ? undefined : `with ${JSON.stringify(where.user)} in user, client or address`,
     where.search === undefined ? undefined : `that match the search ${JSON.stringify(where.search)}`,
-    where.ops === undefined ? undefined : `that ${where.ops.map((op) => `${op}s`).join(' or ')}`,
-    where.significances === undefined ? undefined : `of the type ${where.significances.join(' or ')}`,
+    where.ops === undefined ? undefined : `that ${where.ops.join(' or ')} a key`,
+    where.significances === undefined ? undefined : `(${where.significances.map((one) => typeLabel(one)).join(', ')})`,
     where.path === undefined ? undefined : `at ${where.path}`,
     where.text === undefined ? undefined : `with ${JSON.stringify(where.text)} in key or summary`,
   ]

@@ -123,7 +123,7 @@ it("counts an author's changes beyond the limit, and still reports those of othe
   await history.evaluate()
   expect((await history.fired()).slice(maxOpenPerAuthor).map(({ summary }) => summary)).toEqual([
     'prod: Each: at least 7 more changes by operator, which only History lists',
-    'prod: Each: kubectl changed configmaps shop/prices: n 1 → 2',
+    'prod: Each: kubectl changed ConfigMap shop/prices: n 1 → 2',
   ])
 })
 

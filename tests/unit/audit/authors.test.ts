@@ -118,6 +118,15 @@ describe('the filter by author', () => {
     expect(end.excluded.reduce((sum, one) => sum + one.changes, rows.length)).toBe(mixed.length)
   })
 
+  it('ignores the case of a name beyond ASCII', async () => {
+    const { append, audit, listed } = await recording()
+    const writes = ['Örjan', 'Мария'].map((user, at) => ({ name: `n${at}`, users: [user], atMs: startMs + at * 2_000 }))
+    await append(writes)
+    await audit(writes)
+    expect(await listed({ user: 'öRJAN' })).toEqual(['n0'])
+    expect(await listed({ q: 'мАРИЯ' })).toEqual(['n1'])
+  })
+
   it('uses field managers without an audit log, and says so in an export', async () => {
     const { append, listed, exported } = await recording()
     await append(mixed.slice(-4))

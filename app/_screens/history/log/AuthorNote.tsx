@@ -20,7 +20,7 @@ export function AuthorNote({
   return (
     <p className="mid" role="status">
       {data.known
-        ? 'The audit log names no author for some of these changes. They are listed, because a person can have made them. Outside the time of the log, field managers decide.'
+        ? 'The audit log names no author for some of these changes. They are listed, because a person can have made them. The newest ones leave the list if their author arrives and does not match. Outside the time of the log, field managers decide.'
         : 'This cluster has no audit log, so field managers stand in for authors. A client chooses its own field manager, and a deletion has none.'}
     </p>
   )

@@ -1,5 +1,6 @@
 import { isChangeEvent } from '../../../contract'
 import { groupBy } from '../../../core/groupBy'
+import { kindLabelOfResource } from '../../../format/kindLabel'
 import { plural } from '../../../format/units'
 import type { NotifiedAlert } from '../notification'
 
@@ -29,7 +30,7 @@ function newestFirst(a: NotifiedAlert, b: NotifiedAlert): number {
 
 /** Names the changed object, if the rule's labels identify it. */
 export const objectOf = ({ labels: { resource, namespace, name, key } }: NotifiedAlert): string | undefined =>
-  name ? `${resource ?? ''} ${namespace ? `${namespace}/` : ''}${name}` : key
+  name ? `${kindLabelOfResource(resource ?? '')} ${namespace ? `${namespace}/` : ''}${name}` : key
 
 /** Returns the entries in reading order. A message about changes starts with the newest, and others keep their order. */
 export function entriesOf(alerts: readonly NotifiedAlert[]): Entry[] {

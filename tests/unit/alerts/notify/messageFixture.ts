@@ -27,7 +27,7 @@ export const alertOf = (id: string, overrides: Partial<NotifiedAlert> = {}): Not
 
 export const changeOf = (id: string, author: string, secondsAgo: number, overrides: Partial<NotifiedAlert> = {}) =>
   alertOf(id, {
-    summary: `prod: Custom: ${author} changed configmaps shop/${id}`,
+    summary: `prod: Custom: ${author} changed ConfigMap shop/${id}`,
     labels: { resource: 'configmaps', namespace: 'shop', name: id },
     annotations: {
       change_id: id,

@@ -21,13 +21,13 @@ describe('a message about changes', () => {
     expect(message.title).toBe('[FIRING:43] prod: Custom: 43 changes by ada and ben')
     expect(bodyText(message).split('\n')).toEqual([
       'prod: Custom: ada made 42 changes: Helm install of search, revision 1',
-      'Among them: configmaps shop/s0, configmaps shop/s1, configmaps shop/s2, configmaps shop/s3, configmaps shop/s4',
+      'Among them: ConfigMap shop/s0, ConfigMap shop/s1, ConfigMap shop/s2, ConfigMap shop/s3, ConfigMap shop/s4',
       'Diff: https://scope.example/c/prod/history?at=s0',
       'Details: https://scope.example/c/prod/alerts/firing/s0',
       'Rule: Custom (warning) on prod',
       'Changed by ada from 2026-03-01 03:20:08 UTC to 2026-03-01 03:20:10 UTC',
       '',
-      'prod: Custom: ben changed configmaps shop/flags',
+      'prod: Custom: ben changed ConfigMap shop/flags',
       'Diff: https://scope.example/c/prod/history?at=flags',
       'Details: https://scope.example/c/prod/alerts/firing/flags',
       'Rule: Custom (warning) on prod',
@@ -40,7 +40,7 @@ describe('a message about changes', () => {
       template: { body: '{{ author }} {{ labels.name }}' },
     })
     expect(entries.map(({ text }) => text)).toEqual([
-      `prod: Custom: ada made 42 changes: ${operation.title}\nada s0\nAmong them: ${many(5, (at) => `configmaps shop/s${at}`).join(', ')}\nChanged by ada from 2026-03-01 03:20:08 UTC to 2026-03-01 03:20:10 UTC`,
+      `prod: Custom: ada made 42 changes: ${operation.title}\nada s0\nAmong them: ${many(5, (at) => `ConfigMap shop/s${at}`).join(', ')}\nChanged by ada from 2026-03-01 03:20:08 UTC to 2026-03-01 03:20:10 UTC`,
       'ben flags',
     ])
   })
@@ -53,7 +53,7 @@ describe('a message about changes', () => {
         .sort(),
     ).toEqual([
       'Changed by ada at 2026-03-01 03:20:10 UTC',
-      'Changed: configmaps shop/a, configmaps shop/b',
+      'Changed: ConfigMap shop/a, ConfigMap shop/b',
       `prod: Custom: ada made 2 changes: ${operation.title}`,
     ])
   })
@@ -77,7 +77,7 @@ describe('a message about changes', () => {
 
   it('names the other objects of an operation that changed one repeatedly', () => {
     expect(bodyText(write(repeated.map((one) => ({ ...one, operation }))))).toContain(
-      'Changed: configmaps shop/flags, configmaps shop/binding, configmaps shop/image\n',
+      'Changed: ConfigMap shop/flags, ConfigMap shop/binding, ConfigMap shop/image\n',
     )
   })
 
@@ -103,7 +103,7 @@ describe('a message about changes', () => {
     })
     await deliver(fakeChannel('c', { target: { kind: 'discord', url } }), deliveryOf([change, edit]))
     const [{ title, description }] = JSON.parse(requests[0].body).embeds
-    expect(title).toBe('prod: Custom: \\_ada\\_ changed configmaps shop/a')
+    expect(title).toBe('prod: Custom: \\_ada\\_ changed ConfigMap shop/a')
     expect(description.split('\n')).toEqual([
       '```',
       '´´´',
