@@ -13,6 +13,8 @@ const longestServerPauseMs = 4 * 60_000
 const wakeCheckMs = 2_000
 /** A timer that is this late shows that the machine has slept. */
 const sleptAfterMs = 60_000
+/** A flapping VPN, or a tool that keeps writing the kubeconfig, causes only this many runs until a user is back. */
+const unattendedRuns = { reachable: 3, kubeconfig: 3 }
 
 const isDesktop = () =>
   ['darwin', 'win32'].includes(process.platform) ||
@@ -21,8 +23,9 @@ const isDesktop = () =>
 export class PluginBackoff {
   #failures = 0
   #isRequested = false
+  #runsLeft = { ...unattendedRuns }
   #hasKubeconfigChanged = () => false
-  readonly #servers = new Map<string, { isReachable: boolean; probeAtMs: number }>()
+  readonly #servers = new Map<string, { isReachable: boolean; probeAtMs: number; readonly signs: RetrySigns }>()
   #wakeTimer: NodeJS.Timeout | undefined
 
   /** The time from the end of the last run to the next one. Nothing makes it shorter than `firstMs`. */
@@ -34,9 +37,11 @@ export class PluginBackoff {
   /** Allows one early run. If that fails too, the pauses continue to grow. */
   request(): void {
     this.#isRequested = true
+    this.#runsLeft = { ...unattendedRuns }
   }
 
   started(): void {
+    if (this.#failures > 0 && this.#hasKubeconfigChanged()) this.#runsLeft.kubeconfig--
     this.#isRequested = false
   }
 
@@ -44,12 +49,13 @@ export class PluginBackoff {
     this.#failures++
     // The version is read after the run, because some plugins write to the kubeconfig themselves.
     const version = signs?.kubeconfigVersion()
-    this.#hasKubeconfigChanged = () => signs?.kubeconfigVersion() !== version
+    this.#hasKubeconfigChanged = () => this.#runsLeft.kubeconfig > 0 && signs?.kubeconfigVersion() !== version
     this.#wakeTimer ??= this.#watchForWaking()
   }
 
   reset(): void {
     this.#failures = 0
+    this.#runsLeft = { ...unattendedRuns }
     this.#servers.clear()
     clearInterval(this.#wakeTimer)
     this.#wakeTimer = undefined
@@ -57,12 +63,15 @@ export class PluginBackoff {
 
   /** Requests a run if the API server has become reachable, because the identity provider often needs the same VPN. */
   async probe(signs: RetrySigns, nowMs: number, intervalMs: number): Promise<void> {
-    const server = this.#servers.get(signs.server) ?? { isReachable: true, probeAtMs: nowMs }
+    const server = this.#servers.get(signs.server) ?? { isReachable: true, probeAtMs: nowMs, signs }
     if (nowMs < server.probeAtMs) return
     this.#servers.set(signs.server, server)
     server.probeAtMs = Number.POSITIVE_INFINITY
     const isReachable = await signs.isReachable()
-    if (isReachable && !server.isReachable) this.request()
+    if (isReachable && !server.isReachable && this.#runsLeft.reachable > 0) {
+      this.#runsLeft.reachable--
+      this.#isRequested = true
+    }
     Object.assign(server, { isReachable, probeAtMs: nowMs + intervalMs })
   }
 
@@ -74,8 +83,10 @@ export class PluginBackoff {
       lastMs = Date.now()
       if (!hasSlept) return
       this.request()
-      // That run can come before the network is back, and no probe may have seen the network down.
-      for (const server of this.#servers.values()) server.isReachable = false
+      // That run can come before the network is back, and the next regular probe only afterwards.
+      for (const server of this.#servers.values()) {
+        void server.signs.isReachable().then((isReachable) => Object.assign(server, { isReachable }))
+      }
     }, wakeCheckMs).unref()
   }
 }

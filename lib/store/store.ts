@@ -169,7 +169,7 @@ export interface StoreWriter
   openEpoch(
     cluster: ClusterRef,
     ownership: Ownership,
-    epoch: EpochCause & { etcdClusterId: string; atMs: number },
+    epoch: EpochCause & { etcdClusterId: string | null; atMs: number },
   ): Promise<Cursor>
 
   /** Sets which keys are recorded. An epoch has one scope, so a new epoch starts unless the current one is empty. */

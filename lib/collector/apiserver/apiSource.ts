@@ -57,15 +57,15 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
           return resumes ? { ...snapshot, gapKind: 'earlier-scope', gapReason: earlierScope } : snapshot
         },
         async *watch(cursor, until) {
-          const etcdClusterId = clusterId ?? cursor.etcdClusterId ?? 'unknown'
+          const etcdClusterId = clusterId ?? cursor.etcdClusterId
           try {
-            const before = watched ?? { destination, clusterId: cursor.etcdClusterId }
-            const isInDoubt = clusterId === null && (before.clusterId !== null || before.destination !== destination)
-            const isReplaced = isInDoubt && (await lacksRecordedObjects(source, inventory, cursor.epoch, context))
+            const hasMoved = watched !== undefined && watched.destination !== destination
+            const isInDoubt = clusterId === null && (watched === undefined || watched.clusterId !== null || hasMoved)
+            const isReplaced = isInDoubt && (await lacksRecordedObjects(source, inventory, cursor, hasMoved, context))
             watched = { destination, clusterId }
             if (isReplaced) {
               const reason = 'the context leads to another cluster, which has none of the recorded objects'
-              yield { kind: 'restored', epochKind: 'replaced', etcdClusterId, headRevision: head, reason }
+              yield { kind: 'restored', epochKind: 'replaced', etcdClusterId: null, headRevision: head, reason }
               return
             }
             if (head < cursor.revision)

@@ -113,7 +113,7 @@ async function recordOnce(
   if (missed !== null) {
     headsBeforeRead.set(cursor.epoch, { revision: contact.headRevision, atMs })
     const divergence = await storeSnapshot(missed, cursor, context)
-    const clusterId = contact.clusterId ?? cursor.etcdClusterId ?? 'unknown'
+    const clusterId = contact.clusterId ?? cursor.etcdClusterId
     return divergence === null
       ? writer.cursor(cluster)
       : openEpoch(clusterId, { kind: 'restored', reason: divergence }, context)
@@ -140,7 +140,7 @@ async function resolveEpoch(contact: SourceContact, cursor: Cursor, context: Rec
     const bump = revisionBump(status.lastSeen().get(cursor.epoch), headRevision, clock.nowMs())
     if (bump === null) return cursor
     const reason = `restored from a backup: ${bump}`
-    return openEpoch(cursor.etcdClusterId ?? 'unknown', { kind: 'restored', reason }, context)
+    return openEpoch(cursor.etcdClusterId, { kind: 'restored', reason }, context)
   }
   if (cursor.etcdClusterId !== null) {
     const reason = `cluster id changed from ${cursor.etcdClusterId} to ${clusterId}`
@@ -178,7 +178,7 @@ async function session(
   })
 }
 
-async function openEpoch(etcdClusterId: string, cause: EpochCause, context: RecordingContext): Promise<Cursor> {
+async function openEpoch(etcdClusterId: string | null, cause: EpochCause, context: RecordingContext): Promise<Cursor> {
   const { writer, cluster, log, clock } = context
   log(`${cluster.name}: ${cause.reason}, starting a new epoch`, 'warn')
   return writer.openEpoch(cluster, context.ownership(), { etcdClusterId, ...cause, atMs: clock.nowMs() })

@@ -25,7 +25,7 @@ export type WatchItem =
   /** A different cluster responds, or this one was rolled back. */
   | {
       readonly kind: 'restored'
-      readonly etcdClusterId: string
+      readonly etcdClusterId: string | null
       readonly headRevision: bigint
       readonly epochKind: RestoreKind
       /** The cluster's revision, if it is below the recorded one. */

@@ -51,6 +51,7 @@ async function record(server: FakeApiserver, url = server.url) {
   server.publishThrough(server.model.head)
   await recording.recorded(server.model.head)
   return {
+    recording,
     moveTo: (next: FakeApiserver) => kubeconfigFor(recording.folder, next.url, { cluster }),
     /** Returns the reason of each epoch, followed by the Pod of each change. A deletion would repeat a name. */
     async epochsAt(revision: bigint) {
@@ -91,6 +92,37 @@ describe.each([
     expect(await epochsAt(next.model.head)).toEqual(twoEpochs(reason))
     await expect.poll(() => old.openWatches).toEqual([])
   })
+})
+
+describe('a restart without a cluster ID', () => {
+  it.each([true, false])('starts an epoch only for another cluster (replaced: %s)', async (isReplaced) => {
+    const old = await serve(smallCluster(), false)
+    const { recording, moveTo, epochsAt } = await record(old)
+    await recording.stop()
+    old.model.write(paths.pods, 'ADDED', pod('meanwhile'))
+    const next = await (isReplaced ? serveAnother(false) : serve(old.model, false))
+    next.expireBelow(next.model.head, 'status')
+    await moveTo(next)
+    recording.start()
+    const expected = isReplaced ? twoEpochs(/another cluster/) : [[null, 'old', 'first', 'meanwhile']]
+    await expect.poll(() => epochsAt(next.model.head)).toEqual(expected)
+  })
+})
+
+it('starts only one epoch for another cluster whose ID becomes readable later', async () => {
+  const [old, next] = [await serve(), await serveAnother()]
+  const refusal = { status: 403, times: Infinity, match: ({ path }) => path.endsWith('/kube-system') }
+  next.refuse(refusal)
+  const { recording, moveTo, epochsAt } = await record(old)
+  await moveTo(next)
+  old.cut()
+  await until('the new watches', () => next.openWatches.length === next.model.kinds.size)
+  refusal.times = 0
+  next.cut()
+  const stored = () => recordedCluster(recording.reader, testClusterName)
+  await expect.poll(async () => (await stored()).epochs.at(-1).etcdClusterId).toBe('bbbbbbbbbbbb4bbb')
+  expect(await epochsAt(next.model.head)).toEqual(twoEpochs(/another cluster/))
+  expect((await recording.reader.verify(await stored())).firstBad).toBeNull()
 })
 
 it.each(['resumes', 'has expired'])('notices another cluster at the same address if one watch %s', async (how) => {

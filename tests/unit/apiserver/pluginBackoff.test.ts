@@ -61,13 +61,37 @@ it.each([true, false])('keeps its pause while the reachability stays %s', async 
   expect(backoff.pauseMs(firstMs)).toBe(10_000)
 })
 
-it('allows another run if the one after waking came before the network', async () => {
+it.each([
+  [false, 5_000],
+  [true, 10_000],
+])('allows a second run after waking only if the network was late (reachable: %s)', async (onWaking, pauseMs) => {
   fail()
   await probe(true)
+  isReachable = onWaking
   sleep()
   expect(fail()).toBe(10_000)
   await probe(true)
-  expect(backoff.pauseMs(firstMs)).toBe(5_000)
+  expect(backoff.pauseMs(firstMs)).toBe(pauseMs)
+})
+
+it.each([
+  ['a kubeconfig that keeps changing', () => (version += '+')],
+  ['a flapping VPN', () => probe(false).then(() => probe(true))],
+])('limits the early runs for %s, until a user is back', async (_, happen) => {
+  fail()
+  for (let visit = 0; visit < 2; visit++) {
+    fail()
+    let runs = 0
+    for (let count = 0; count < 20; count++) {
+      await happen()
+      if (backoff.pauseMs(firstMs) > firstMs) continue
+      runs++
+      fail()
+    }
+    expect(runs).toBe(3)
+    fail()
+    backoff.request()
+  }
 })
 
 it('starts over after a credential has worked', () => {
