@@ -9,15 +9,26 @@ export function describeBinary(base64: string): string {
   return `(binary, ${formatBytes(bytes)}, checksum ${(hash >>> 0).toString(16).padStart(8, '0')})`
 }
 
-/** Describes `binaryData` or one of its entries. Other text, such as the mark of a redaction, is kept. */
-export function describeBinaryEntries(value: unknown): unknown {
-  if (typeof value === 'string') return /[^A-Za-z0-9+/=]/.test(value) ? value : describeBinary(value)
-  if (!isJsonObject(value)) return value
-  return Object.fromEntries(Object.entries(value).map(([name, entry]) => [name, describeBinaryEntries(entry)]))
+/** A shorter value does not get in the way, and could be an ID. */
+const minGuessedChars = 1_024
+
+function isBinary(path: string, text: string): boolean {
+  const isDeclared = /^binaryData\b/.test(path)
+  // A ConfigMap declares its `data` as text.
+  if (!isDeclared && (text.length < minGuessedChars || /^data\b/.test(path))) return false
+  if (/[^A-Za-z0-9+/=]/.test(text)) return false
+  // Compressed or random bytes use the entire alphabet, unlike hex digits or words.
+  return (
+    isDeclared || path.endsWith('caBundle') || [/[A-Z]/, /[a-z]/, /\d/, /\+/, /\//].every((part) => part.test(text))
+  )
 }
 
-/** Prepares an object for reading. The result cannot be applied to a cluster. */
-export function withBinaryDescribed(object: unknown): unknown {
-  if (!isJsonObject(object) || object.kind !== 'ConfigMap' || object.binaryData === undefined) return object
-  return { ...object, binaryData: describeBinaryEntries(object.binaryData) }
+/** Prepares a Kubernetes object, or its field at `path`, for reading. The result must not be applied to a cluster. */
+export function withBinaryDescribed(value: unknown, path = ''): unknown {
+  if (typeof value === 'string') return isBinary(path, value) ? describeBinary(value) : value
+  if (Array.isArray(value)) return value.map((item) => withBinaryDescribed(item, path))
+  if (!isJsonObject(value)) return value
+  return Object.fromEntries(
+    Object.entries(value).map(([name, field]) => [name, withBinaryDescribed(field, path ? `${path}.${name}` : name)]),
+  )
 }

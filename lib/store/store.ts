@@ -361,12 +361,13 @@ export interface StoreReader
   ): Promise<{ label: string; changes: number; bytes: number; meaningless: number }[]>
 
   /**
-   * Finds keys that match all terms. A key matches a term if it contains the lowercase text or belongs to one of the
-   * term's resources. Live keys are preferred, and then shorter ones. If many keys match, only some are returned.
+   * Finds keys that match all terms. A key matches a term if it contains its folded text or its exact bytes, or belongs
+   * to one of its resources. Live keys are preferred, and then shorter ones.
+   * If many keys match, only some are returned.
    */
   findKeys(
     cluster: ClusterRef,
-    terms: readonly { text: string; resources: readonly string[] }[],
+    terms: readonly { text: string; bytes?: Uint8Array | null; resources: readonly string[] }[],
     options: { namespaces?: readonly string[] },
   ): Promise<FoundKey[]>
 

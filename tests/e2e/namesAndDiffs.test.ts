@@ -90,6 +90,7 @@ it('shows different keys differently, and accepts their printed names', async ()
     expect((await cli('export', '--key', name, '--format', 'ndjson')).out).toContain(`value ${at}`)
   }
   const binary = printed[3]
+  expect((await cli('changes', '--search', '\\xfd\\x00')).out).toContain(binary)
   for (const name of [binary, `base64:${keys[3].toString('base64')}`]) {
     for (const command of ['get', 'diff', 'blame']) expect((await cli(command, name)).out, command).toContain('value 3')
     for (const command of ['keys', 'changes']) expect((await cli(command, name)).out, command).toContain(binary)
@@ -143,15 +144,20 @@ it('says that a comparison is simplified, and keeps the headings beside a long k
 it('labels changes without internal names', async () => {
   const { revision } = await writeConfigMap('pool', [{ data: { n: '1' } }, { data: { n: '20000000000000' } }])
   await plane.kubectl(['delete', 'cm/pool'])
-  const page = await open('kube/history?name=pool&significance=spec')
+  const page = await open('kube/history?range=1h&name=pool&significance=spec')
   await expect.poll(() => page.locator('.significance').allInnerTexts()).toEqual(['deletion', 'config', 'config'])
   expect(await page.locator('main').innerText()).not.toMatch(/\bspec\b/)
 
   await page.goto(`${product.address}/c/kube/history?at=${revision}`)
   const panel = page.getByRole('complementary', { name: /^Selected change/ })
   await panel.getByText('1 field changed').waitFor()
-  await page.getByText('found later').first().waitFor()
-  expect(await page.locator('main').innerText()).not.toMatch(/resync|version unknown/)
   const isCut = (parts: Element[]) => parts.some((one) => one.scrollWidth > one.clientWidth)
   expect(await panel.locator('.summary, .summary > span').evaluateAll(isCut)).toBe(false)
+
+  const [listed] = (await get('kube/changes?resource=namespaces&name=default&order=asc')).items
+  expect(listed).toMatchObject({ origin: 'resync', version: '0' })
+  await page.goto(`${product.address}/c/kube/history?range=1h&resource=namespaces&at=${listed.revision}`)
+  await panel.getByText('found later').waitFor()
+  await page.getByRole('grid').getByText('found later').first().waitFor()
+  expect(await page.locator('main').innerText()).not.toMatch(/resync|version unknown/)
 })

@@ -54,7 +54,11 @@ function decodedLines(value: ResponseOf<'value'>, tab: ValueTab, managers: boole
 
 /** The YAML shows binary entries by their size. The JSON and the copied text have their data. */
 export const shownLines = (value: ResponseOf<'value'>, tab: ValueTab, managers: boolean): readonly CodeLine[] =>
-  decodedLines(tab === 'json' ? value : { ...value, object: withBinaryDescribed(value.object) }, tab, managers)
+  decodedLines(
+    tab === 'json' || value.encoding !== 'kubernetes' ? value : { ...value, object: withBinaryDescribed(value.object) },
+    tab,
+    managers,
+  )
 
 /**
  * Returns the decoded value as text. A line break is appended, because a YAML block scalar at the end of the text would

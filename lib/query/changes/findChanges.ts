@@ -1,5 +1,4 @@
 import type { Significance } from '../../contract'
-import { prefixRange } from '../../core/text/keyBytes'
 import { parsePrintedKey } from '../../core/text/printedKey'
 import { timeOf } from '../../core/time/instant'
 import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
@@ -49,9 +48,8 @@ export async function findChanges(
   }
   rows = merge([...rows, ...(await read({ ...withinPage(), author: text }))], page)
   // A name with escapes is not a part of its key.
-  const printed = filter.keyRange === undefined ? parsePrintedKey(text) : null
-  if (printed !== null)
-    rows = merge([...rows, ...(await read({ ...withinPage(), keyRange: prefixRange(printed) }))], page)
+  const printed = parsePrintedKey(text)
+  if (printed !== null) rows = merge([...rows, ...(await read({ ...withinPage(), keyPart: printed }))], page)
   // kubectl names an object as KIND/NAME, which is not a part of its key. The CLI also accepts KIND/NAMESPACE/NAME.
   const [, kind, namespace, name] = /^([\w.-]+)\/(?:([\w-]+)\/)?([^\s/]+)$/.exec(text) ?? []
   if (

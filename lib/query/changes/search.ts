@@ -31,15 +31,14 @@ async function objectsOf(
   { q, limit }: SearchParams,
 ): Promise<SearchResponse['objects']> {
   const known = await scope.reader.resourcesOf(cluster)
-  const words = foldCase(q)
-    .split(/[\s,]+/)
-    .filter((word) => word !== '')
-  const terms = words.map((text) => ({
+  const typed = q.split(/[\s,]+/).filter((word) => word !== '')
+  const words = typed.map(foldCase)
+  const terms = words.map((text, at) => ({
     text,
+    bytes: parsePrintedKey(typed[at] ?? ''),
     resources: resolveTypedResource(text, known).filter((one) => known.includes(one)),
   }))
-  const matches = await scope.reader.findKeys(cluster, terms, {})
-  const found = [...(await findPrintedKey(scope, cluster, q)), ...matches]
+  const found = await scope.reader.findKeys(cluster, terms, {})
   const kinds = await kindNames(scope, cluster)
   const rankOf = rankBy(words)
   return found
@@ -50,14 +49,6 @@ async function objectsOf(
       const kind = kinds.get(resource ?? '')
       return { ...keyFieldsOf(key), resource, ...(kind === undefined ? {} : { kind }), namespace, name, isLive }
     })
-}
-
-/** Finds the key whose escaped name was pasted into the search. */
-async function findPrintedKey({ reader }: Scope, cluster: ClusterRow, text: string): Promise<FoundKey[]> {
-  const key = parsePrintedKey(text.trim())
-  if (key === null) return []
-  const rows = await reader.changes(cluster, { key }, { order: 'desc', limit: 1, after: null })
-  return rows.map((row) => ({ ...row, isLive: row.op !== 'delete' && row.epoch === cluster.epochs.at(-1)?.epoch }))
 }
 
 /** Controllers write these resources about other objects. Users rarely search for them by name. */

@@ -65,7 +65,21 @@ export function matchLines(older: readonly string[], newer: readonly string[], t
   const results = [...anchors, end].map((to, at) =>
     matchBetween(anchors[at - 1] ?? start, to, editLimits.betweenAnchors),
   )
-  return { olderIndexes, simplified: results.includes(false) }
+  if (!mayHaveMoved([start, ...anchors, end])) return { olderIndexes, simplified: results.includes(false) }
+
+  const anchored = olderIndexes.slice()
+  olderIndexes.fill(-1)
+  const isExact = matchBetween(start, end, editLimits.betweenAnchors)
+  return { olderIndexes: isExact ? olderIndexes : anchored, simplified: !isExact }
+}
+
+const largeBlockLines = 100
+
+/** An anchor that moved makes the lines that it passed look like one large removal and one large addition. */
+function mayHaveMoved(pairs: readonly Pair[]): boolean {
+  const offsets = pairs.map(([old, now]) => now - old)
+  const growths = offsets.map((offset, at) => offset - (offsets[at - 1] ?? 0))
+  return growths.some((lines) => lines > largeBlockLines) && growths.some((lines) => lines < -largeBlockLines)
 }
 
 const indexesBetween = (from: number, to: number) => Array.from({ length: to - from - 1 }, (_, at) => from + 1 + at)

@@ -108,6 +108,8 @@ export interface ChangeFilter {
   readonly revisions?: readonly bigint[]
   readonly epoch?: number
   readonly key?: Uint8Array
+  /** Bytes that the key must contain. */
+  readonly keyPart?: Uint8Array
   /** [from, to) over raw key bytes. */
   readonly keyRange?: { from: Uint8Array; to: Uint8Array }
   readonly resources?: readonly string[]

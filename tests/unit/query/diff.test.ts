@@ -1,5 +1,6 @@
 import { applyPatch, createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff'
 import { describe, expect, it } from 'vitest'
+import { matchLines } from '@/lib/query/values/matchLines'
 import { printForComparison } from '@/lib/query/values/printForComparison'
 import { structuralDiff } from '@/lib/query/values/structuralDiff'
 import { unifiedDiff } from '@/lib/query/values/unifiedDiff'
@@ -115,6 +116,21 @@ describe('unifiedDiff', () => {
     const { unified, simplified } = unifiedDiff(before, after, names)
     expect(simplified).toBe(true)
     expect(applyPatch(before, unified)).toBe(after)
+  })
+
+  it('is not misled by a unique line that moved across many others', () => {
+    const lines = Array.from({ length: 8_000 }, (_, at) => `v${at % 50}`)
+    const edited = lines.map((line, at) => (at % 20 === 0 ? `v${(at + 7) % 50}` : line))
+    const { olderIndexes } = matchLines(['marker', ...lines], [...edited, 'marker'], Number.POSITIVE_INFINITY)
+    expect(olderIndexes.filter((index) => index === -1).length).toBe(401)
+  })
+
+  it('describes long base64 in any object, but not long text', () => {
+    const gzipJson = Buffer.from(Array.from({ length: 3_072 }, (_, at) => at % 256)).toString('base64')
+    const spec = { gzipJson, hooks: [{ caBundle: btoa('PEM'.repeat(1_024)) }], digits: 'ab12'.repeat(1_000) }
+    const { text } = printForComparison({ encoding: 'kubernetes', object: { spec }, bytes: Buffer.of(), note: null })
+    expect(text.match(/\w+(?=: \(binary, 3 KiB)/g)).toEqual(['gzipJson', 'caBundle'])
+    expect(text).toContain(spec.digits)
   })
 
   it('shows a change beyond the end of a hex dump', () => {

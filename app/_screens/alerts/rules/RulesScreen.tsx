@@ -14,6 +14,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import type { AlertRule } from '@/lib/contract'
 import { ruleHref } from '@/lib/contract/plain'
+import { foldCase } from '@/lib/core/text/foldCase'
 import { ImportRules } from './ImportRules'
 import { ruleColumns } from './ruleColumns'
 import { useClusterRules } from './useClusterRules'
@@ -89,8 +90,8 @@ export function RulesScreen({ cluster }: { cluster: string }) {
 }
 
 function matchesSearch(rule: AlertRule, text: string): boolean {
-  const terms = text.toLowerCase().split(/\s+/)
-  const searchable = `${rule.name} ${rule.group} ${rule.expression} ${rule.source}`.toLowerCase()
+  const terms = foldCase(text).split(/\s+/)
+  const searchable = foldCase(`${rule.name} ${rule.group} ${rule.expression} ${rule.source}`)
   return terms.every((term) => searchable.includes(term))
 }
 

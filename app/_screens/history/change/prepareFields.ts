@@ -1,7 +1,7 @@
 import { diffArrays } from 'diff'
 import type { DiffResponse } from '@/lib/contract'
 import { stringifyExactJson } from '@/lib/core/json/exactJson'
-import { describeBinaryEntries } from '@/lib/format/binaryData'
+import { withBinaryDescribed } from '@/lib/format/binaryData'
 import { commonPrefixLength, type WordPart, wordDiff } from './wordDiff'
 
 /** Prepares the changed fields for the side panel, with limits on their number and length. */
@@ -48,10 +48,10 @@ export function prepareFields(changes: DiffResponse['changes']): FieldChanges {
   }
 }
 
-/** Replaces the base64 in a change of a ConfigMap's `binaryData` by its description. */
+/** Replaces the binary data in a change of a Kubernetes object by its description. */
 export function withBinaryField(change: DiffResponse['changes'][number]): DiffResponse['changes'][number] {
-  if (!/^binaryData($|[.[])/.test(change.path)) return change
-  return { ...change, before: describeBinaryEntries(change.before), after: describeBinaryEntries(change.after) }
+  const { path, before, after } = change
+  return { ...change, before: withBinaryDescribed(before, path), after: withBinaryDescribed(after, path) }
 }
 
 /** Diffs two strings by line. Returns null if both are single lines, or if too many lines differ. */

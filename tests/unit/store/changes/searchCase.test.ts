@@ -33,6 +33,10 @@ it('finds keys, summaries and managers in any case, before and after their summa
   await append(Array.from({ length: 1_000 }, (_, at) => change({ revision: BigInt(at + 100), summary: `step ${at}` })))
   await expectAllFound()
 
+  const keyPart = Uint8Array.of(0, ...bytes('Ö'))
+  expect(await revisions({ keyPart })).toEqual([6])
+  expect(await reader.findKeys(cluster, [{ text: 'absent', bytes: keyPart, resources: [] }], {})).toHaveLength(1)
+
   const manyLetters = String.fromCodePoint(...Array.from({ length: 200 }, (_, at) => 0x1e00 + 2 * at))
   for (const text of ['Минск', manyLetters]) expect(await revisions({ text })).toEqual([])
 })

@@ -82,6 +82,7 @@ export function filterSql(
 
   key.add('k.cluster_id = ?', clusterId)
   if (filter.key !== undefined) key.add(dialect.keyEquals, filter.key)
+  if (filter.keyPart !== undefined) key.add('instr(k.key, ?) > 0', filter.keyPart)
   if (filter.keyRange !== undefined) {
     key.add(dialect.keyAtLeast, filter.keyRange.from)
     if (filter.keyRange.to.byteLength > 0) key.add(dialect.keyBelow, filter.keyRange.to)

@@ -80,7 +80,7 @@ export function createChangesReader(parts: ReadParts): ChangesReader {
       const resources = statements.dialect.inLiterals(resourceIds.all(cluster.id, cluster.id))
       return selectKeys(sql, { sql: `k.resource_id ${resources}`, values: [] })
     }
-    const narrowed = [filter.keyRange, filter.name, filter.resources?.[0]]
+    const narrowed = [filter.keyRange, filter.keyPart, filter.name, filter.resources?.[0]]
     if (narrowed.every((one) => one === undefined)) return null
     const ids: number[] = []
     const { from, to } = filter.keyRange ?? { from: NO_END, to: NO_END }

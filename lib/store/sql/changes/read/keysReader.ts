@@ -111,7 +111,8 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
       const epoch = epochs.all(cluster.id).at(-1)
       if (epoch === undefined || terms.length === 0) return []
       const wanted = terms.map(
-        ({ resources }) => `(instr(text, ?) > 0 OR resource_id ${dialect.inLiterals(labels.idsOf(resources))})`,
+        ({ bytes, resources }) =>
+          `(instr(text, ?) > 0 ${bytes ? 'OR instr(key, ?) > 0' : ''} OR resource_id ${dialect.inLiterals(labels.idsOf(resources))})`,
       )
       const folded = dialect.foldedBytes('key', terms.map(({ text }) => text).join(' '))
       const found: FoundKey[] = []
@@ -125,7 +126,11 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
           .from(`(SELECT *, ${folded} AS text FROM key
                    WHERE ${batch.sql} ${ofNamespaces(namespaces)}) AS k
              WHERE ${wanted.join(' AND ')} ORDER BY lives DESC, length(key) LIMIT ${maxMatchesPerBatch}`)
-          .all(epoch.id, ...batch.values, ...terms.map(({ text }) => Buffer.from(text)))
+          .all(
+            epoch.id,
+            ...batch.values,
+            ...terms.flatMap(({ text, bytes }) => [Buffer.from(text), ...(bytes ? [bytes] : [])]),
+          )
         for (const row of rows) found.push({ ...describeKey(row, labels), isLive: row.isLive })
       }
       return found
