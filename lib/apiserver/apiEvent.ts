@@ -29,6 +29,8 @@ export interface ApiResource {
   readonly kind: string
   readonly namespaced: boolean
   readonly shortNames: readonly string[]
+  /** Set if discovery describes the resource as it does those of a CRD. */
+  readonly looksCustom?: boolean
   /** If set, only the objects of this namespace are listed and watched. */
   readonly namespace?: string | undefined
 }

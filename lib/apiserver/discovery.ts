@@ -95,7 +95,17 @@ function add(entry: JsonObject, group: string, version: unknown, seen: Set<strin
   // A name with a slash is a subresource, such as status or scale, of an object that is already watched.
   if (name.includes('/') || seen.has(name) || !supported.includes('list') || !supported.includes('watch')) return
   seen.add(name)
-  resources.push({ group, version, plural: name, kind, namespaced: namespaced === true, shortNames: texts(shortNames) })
+  // The server of CRDs lists its verbs in a fixed order that starts like this. Other API servers sort them.
+  const looksCustom = supported.join().startsWith('delete,deletecollection,get,list,patch,create')
+  resources.push({
+    group,
+    version,
+    plural: name,
+    kind,
+    namespaced: namespaced === true,
+    shortNames: texts(shortNames),
+    looksCustom,
+  })
 }
 
 const list = (value: unknown): JsonObject[] => (Array.isArray(value) ? value.filter(isJsonObject) : [])

@@ -33,9 +33,9 @@ const reasonFor = (name: string) => recording.view.view().unreadable?.find(({ re
 const cursorOf = async (name: string) => (await recording.writer.resourceCursors(recording.cluster, 1)).get(name)
 const isListed = async (name: string) => (await cursorOf(name))?.missingSinceMs === null
 
-async function opsOf(resource: string): Promise<string[]> {
+async function opsOf(resource: string, { reader, cluster } = recording): Promise<string[]> {
   const page = { order: 'asc', limit: 100, after: null }
-  return (await recording.reader.changes(recording.cluster, { resources: [resource] }, page)).map(({ op }) => op)
+  return (await reader.changes(cluster, { resources: [resource] }, page)).map(({ op }) => op)
 }
 
 function definitionOf(group: string) {
@@ -73,6 +73,32 @@ it('deletes the objects of a deleted CRD, also after a pause, and does not repor
     await expect.poll(() => cursorOf(`pears.${group}`)).toBeUndefined()
     await expect.poll(() => reasonFor(`pears.${group}`)).toBeUndefined()
   }
+})
+
+it('deletes the objects of a CRD that was deleted during a pause, although CRDs are not recorded', async () => {
+  await create(plane, definitionOf('scoped.example'))
+  await recordPear(plane, 'scoped.example')
+  const scope = {
+    include: ['/registry/scoped.example/', '/registry/deployments/'],
+    exclude: [],
+    namespaces: [],
+    excludeNamespaces: [],
+  }
+  const scoped = await createApiRecording(plane.address, {
+    kubernetes: { kubeconfig: plane.kubeconfig, context: null },
+    scope,
+  })
+  onTestFinished(() => scoped.dispose())
+  scoped.start()
+  const known = async () =>
+    [...(await scoped.writer.resourceCursors(scoped.cluster, 1))]
+      .map(([name, { isCustom }]) => `${name} ${isCustom}`)
+      .sort()
+  await expect.poll(known).toEqual(['deployments.apps false', 'pears.scoped.example true'])
+  await scoped.stop()
+  await plane.kubectl(['delete', 'crd', 'pears.scoped.example'])
+  scoped.start()
+  await expect.poll(() => opsOf('pears.scoped.example', scoped)).toContain('delete')
 })
 
 it('keeps the objects of a removed aggregated API as unknown, and resumes when it returns', async () => {

@@ -101,17 +101,24 @@ function linesOf({ cluster, record, etcd }: Verified, knownHead: string | undefi
   const { checkedChanges, checkedValues, chain, firstBad, purged } = record
   const { name, epoch, storedRevision } = cluster
   const gaps = cluster.gaps.filter(isMissing)
+  // The hash chain does not cover the kind of a gap, so no kind may hide one.
+  const { allGaps = gaps.length } = record
+  const otherGaps = allGaps > gaps.length ? ` (${allGaps} of all kinds)` : ''
+  const gapLines = (label: string, all: typeof gaps) =>
+    all.map(
+      (gap) => `  ${label}: epoch ${gap.epoch}, revisions ${gap.fromRevision} to ${gap.toRevision}: ${gap.reason}`,
+    )
   return [
     `${name}: ${counted(checkedChanges, 'change')} and ${counted(checkedValues, 'value')} checked, stored up to revision ` +
-      `${storedRevision ?? 0} of epoch ${epoch}, ${counted(gaps.length, 'gap')}`,
+      `${storedRevision ?? 0} of epoch ${epoch}, ${counted(gaps.length, 'gap')}${otherGaps}`,
     ...(cluster.scope ? [`  scope: ${scopeText(cluster.scope)}`] : []),
     ...auditLine(record),
     ...(purged ? [`  purged: ${counted(purged.changes, 'change')}, most recently at ${purged.lastAt}`] : []),
-    ...gaps.map(
-      (gap) => `  gap: epoch ${gap.epoch}, revisions ${gap.fromRevision} to ${gap.toRevision}: ${gap.reason}`,
-    ),
-    ...(cluster.minorGaps ?? []).map(
-      (gap) => `  minor gap: epoch ${gap.epoch}, revisions ${gap.fromRevision} to ${gap.toRevision}: ${gap.reason}`,
+    ...gapLines('gap', gaps),
+    ...gapLines('minor gap', cluster.minorGaps ?? []),
+    ...gapLines(
+      'scope change',
+      cluster.gaps.filter((gap) => !isMissing(gap)),
     ),
     ...(firstBad === null
       ? [

@@ -66,8 +66,11 @@ export async function* watchSession(
       if (!served.has(name) && !unknownGroups.has(groupOf(name)))
         unserved.set(name, await streamOf(resourceNamed(name), absent))
     }
+    const knowsDefinitions =
+      definitions !== undefined && definitions.frontier > 0n && failures.get(definitionsName) === undefined
     for (const name of [...served.keys(), ...watched.keys(), ...parked]) {
-      if (definitions?.modRevisionOf(name) != null) positions.noteCustom(name)
+      const isInferred = !knowsDefinitions && served.get(name)?.looksCustom
+      if (isInferred || definitions?.modRevisionOf(name) != null) positions.noteCustom(name)
     }
     // The objects of a CRD that serves no version are still in etcd, so they must not be recorded as deleted.
     const isDefined = (name: string) =>

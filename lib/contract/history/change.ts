@@ -279,6 +279,11 @@ export const verifyResponse = z.object({
     .describe('Result for the audit log, if one was ingested.'),
   coverage: z.array(z.object({ epoch: z.number().int(), fromRevision: int64, toRevision: int64 })),
   gaps: z.number().int(),
+  allGaps: z
+    .number()
+    .int()
+    .optional()
+    .describe('Also counts minor gaps and those of a scope change. The hash chain does not cover the kind of a gap.'),
   range: z
     .object({
       from: time,

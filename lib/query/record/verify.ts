@@ -27,6 +27,7 @@ export async function verify(scope: Scope, input: InputOf<'verify'>): Promise<Re
     chain: { links: chain.links, head: chain.head, holdsHead: chain.holdsKnownHead },
     coverage: changeCoverage(cluster).map(rangeItem),
     gaps: cluster.gaps.filter(isMissing).length,
+    allGaps: cluster.gaps.length + (cluster.minorGaps?.length ?? 0),
     ...(purged && { purged: { changes: purged.changes, lastAt: timeOf(purged.lastMs) } }),
     ...(audit.pages === 0 && audit.firstBad === null ? {} : { audit }),
     ...(input.from === undefined

@@ -7,8 +7,7 @@ import { crc32 } from 'node:zlib'
  * length prefix, where 2^32 - 1 means null.
  *
  *     hash = SHA-512/256( previous hash (32 bytes; zeros before the first) ‖ u8 format ‖ change … ‖ end )
- *     change = [ u8 2 ‖ u32 marks ‖ text holders ] (only if the row has them, since storage format 12)
- *            ‖ u8 1 ‖ i64 revision ‖ u32 ordinal ‖ u8 op ‖ u8 significance ‖ u8 origin ‖ u8 at_source ‖ f64 at_ms
+ *     change = u8 1 ‖ i64 revision ‖ u32 ordinal ‖ u8 op ‖ u8 significance ‖ u8 origin ‖ u8 at_source ‖ f64 at_ms
  *            ‖ i64 create_revision ‖ i64 version ‖ i64 lease id ‖ u32 value_bytes ‖ bytes key ‖ bytes fingerprint
  *            ‖ text resource ‖ text namespace ‖ text name ‖ text manager ‖ text summary ‖ bytes value
  *     end    = u8 0 ‖ u8 kind ‖ u32 epoch ‖ i64 through revision ‖ i64 through ordinal (-1: all) ‖ u32 changes ‖ text body
@@ -43,8 +42,6 @@ export interface ChainedChange {
   readonly name: string | null
   readonly manager: string | null
   readonly summary: string | null
-  readonly markBits: number | null
-  readonly holdersJson: string | null
   readonly value: Uint8Array | null
   /** `hashOf(value)`. Its low 32 bits are the CRC-32. */
   readonly valueHash: bigint | null
@@ -64,8 +61,8 @@ export type LinkHasher = ReturnType<typeof createLinkHasher>
 /** Input is buffered, because each hash update call costs as much as hashing hundreds of bytes. */
 const scratchBytes = 256 * 1024
 const nullLength = 0xffffffff
-/** The size of a change's numeric fields and its nine length prefixes. */
-const fixedBytes = 58 + 9 * 4
+/** The size of a change's numeric fields and its eight length prefixes. */
+const fixedBytes = 53 + 8 * 4
 const bytesPerUtf16Unit = 3
 const shortText = 48
 
@@ -128,11 +125,6 @@ export function createLinkHasher() {
   }
 
   function putFields(change: ChainedChange): void {
-    if (change.markBits !== null) {
-      putByte(2)
-      putUint32(change.markBits)
-      putText(change.holdersJson)
-    }
     putByte(1)
     putInt64(change.revision)
     putUint32(change.ordinal)
@@ -202,8 +194,7 @@ function maxEncodedSize(change: ChainedChange): number {
     lengthOf(change.namespace) +
     lengthOf(change.name) +
     lengthOf(change.manager) +
-    lengthOf(change.summary) +
-    lengthOf(change.holdersJson)
+    lengthOf(change.summary)
   return fixedBytes + change.key.length + (change.fingerprint?.length ?? 0) + units * bytesPerUtf16Unit
 }
 

@@ -4,7 +4,7 @@ export interface ResourceCursor {
   readonly revision: bigint
   /** Set until the first list of the resource. Its changes after `revision` and after this time are missing. */
   readonly missingSinceMs: number | null
-  /** Whether a recorded CRD has defined the resource. */
+  /** Whether a CRD has defined the resource. */
   readonly isCustom: boolean
 }
 

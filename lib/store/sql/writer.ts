@@ -376,7 +376,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
     const { lastInsertRowid } = statements
       .insert('epoch', 'cluster_id, epoch, etcd_cluster_id, started_ms, reason, kind, fell_to')
       .run(cluster.id, epoch, etcdId, atMs, reason, kind, fellTo)
-    const entry = epochEntry(cluster, { epoch, etcdClusterId: etcdId, startedMs: atMs, reason, kind, fellTo })
+    const entry = epochEntry(cluster, { epoch, etcdClusterId: etcdId, startedMs: atMs, reason })
     chain.recordAction(cluster.id, { id: Number(lastInsertRowid), epoch }, 'epoch', entry)
   }
 

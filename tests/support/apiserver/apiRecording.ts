@@ -11,6 +11,7 @@ import type { RecordSource } from '../../../lib/collector/recording/recordSource
 import { superviseRecording } from '../../../lib/collector/recording/superviseRecording'
 import type { KubernetesSettings } from '../../../lib/config/settings'
 import { systemClock } from '../../../lib/core/clock'
+import type { RecordingScope } from '../../../lib/core/cluster/recordingScope'
 import { FailureLog } from '../../../lib/core/failureLog'
 import { type ClusterRef, openReader, openWriter, type StoreReader, type StoreWriter } from '../../../lib/store'
 import { clusterSettings, testClusterName } from '../collector/collectorHarness'
@@ -80,6 +81,7 @@ export async function createApiRecording(
     readonly limits?: Partial<ApiLimits>
     readonly user?: object
     readonly cluster?: object
+    readonly scope?: RecordingScope
     readonly kubernetes?: KubernetesSettings
     /** Lets a test observe what the source delivers. */
     readonly wrapSource?: (source: RecordSource) => RecordSource
@@ -90,7 +92,7 @@ export async function createApiRecording(
   const kubernetes = options.kubernetes ?? (await kubeconfigFor(folder, url, options))
   const writer = await openWriter({ databaseUrl, clock: systemClock })
   const reader = await openReader({ databaseUrl })
-  const settings = clusterSettings([], { kubernetes })
+  const settings = clusterSettings([], { kubernetes, ...(options.scope && { scope: options.scope }) })
   const cluster = await writer.ensureCluster(testClusterName, 'apiserver', false)
   const ownership = await writer.acquire(cluster, 'test', 3_600_000, systemClock.nowMs())
   if (ownership === null) throw new Error('the fresh lease was refused')

@@ -272,7 +272,7 @@ describe('databases written by released versions', () => {
     })
     const marked = await reader.changes(cluster, { mark: 'holder-changed' }, { order: 'asc', limit: 9, after: null })
     expect(marked).toMatchObject([{ marks: ['holder-changed'], holders: { from: 'ada', to: null } }])
-    const head = '35acde3f968785502c252961822881e3296dd2f4060892f77d73cf24b95e9034'
+    const head = '9d6a451c34c9bcbc0cbf2ac207c335f44da5a89b4c5b94f5401c2b50f0b10960'
     expect(await reader.verify(cluster, undefined, head)).toMatchObject({
       firstBad: null,
       chain: { holdsKnownHead: true },

@@ -10,14 +10,7 @@ import type { ChainWriter, LinkEpoch } from './chainWriter'
  */
 
 /** The field order is part of the hashed link body. */
-export const epochIdentity = {
-  epoch: int,
-  etcdClusterId: text.orNull,
-  startedMs: int,
-  reason: text.orNull,
-  kind: text.orNull,
-  fellTo: int64.orNull,
-}
+export const epochIdentity = { epoch: int, etcdClusterId: text.orNull, startedMs: int, reason: text.orNull }
 export type EpochIdentity = RowOf<typeof epochIdentity>
 export const gapColumns = {
   from: int64('from_revision'),
@@ -25,24 +18,13 @@ export const gapColumns = {
   reason: text,
   atMs: int,
   keyPrefixes: text.orNull,
-  kind: text.orNull,
-  ordinal: int,
 }
 
 type Body = Readonly<Record<string, unknown>>
 
-/** Omits the fields that are null, so that links written before those fields existed keep their hashes. */
-const laterFields = (fields: Body): Body =>
-  Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null))
-
 /** Includes the cluster name, so that one cluster's history cannot pass for another's. */
 export function epochEntry(cluster: Pick<ClusterRef, 'name'>, identity: EpochIdentity): Body {
-  const { kind, fellTo, ...original } = identity
-  return {
-    cluster: cluster.name,
-    ...original,
-    ...laterFields({ kind, fellTo: fellTo === null ? null : String(fellTo) }),
-  }
+  return { cluster: cluster.name, ...identity }
 }
 
 export function namedBody(etcdClusterId: string): Body {
@@ -52,21 +34,15 @@ export function namedBody(etcdClusterId: string): Body {
 export const readGaps = (statements: Statements, epochId: number) =>
   statements.select(gapColumns).from('gap WHERE epoch_id = ? ORDER BY from_revision, ordinal').all(epochId)
 
-export function gapBody({ from, to, reason, atMs, keyPrefixes, kind, ordinal }: RowOf<typeof gapColumns>): Body {
-  return {
-    from: String(from),
-    ...(ordinal !== 0 && { ordinal }),
-    to: String(to),
-    reason,
-    atMs,
-    ...laterFields({ keyPrefixes, kind }),
-  }
+export function gapBody({ from, to, reason, atMs, keyPrefixes }: RowOf<typeof gapColumns>): Body {
+  // `keyPrefixes` is omitted if null, so that links written before the field existed keep their hashes.
+  return { from: String(from), to: String(to), reason, atMs, ...(keyPrefixes === null ? {} : { keyPrefixes }) }
 }
 
-/** Identifies the gap of a link's body within its epoch. A later link of the same gap replaces the earlier one. */
+/** Returns what identifies the gap of a link's body within its epoch: its first revision and when it was found. */
 export function gapIdentity(body: string): { readonly id: string; readonly from: bigint } {
-  const [id = body, from = '0'] = /^\{"from":"(\d+)"(?:,"ordinal":-?\d+)?/.exec(body) ?? []
-  return { id, from: BigInt(from) }
+  const [, from = '0', atMs] = /^\{"from":"(\d+)".*?,"atMs":(-?\d+)/s.exec(body) ?? []
+  return { id: `${from} ${atMs}`, from: BigInt(from) }
 }
 
 /** Builds the hash chain for history that predates the chain. Edits to that history are detectable from then on. */

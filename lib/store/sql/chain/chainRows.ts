@@ -3,6 +3,7 @@ import { maxInt64 } from '@/lib/core/int64'
 import type { ChainedChange } from '../../chain/linkHasher'
 import { leaseColumn } from '../changes/changeColumns'
 import { describeKey } from '../changes/keys'
+import type { StoredMarks } from '../changes/markColumns'
 import { createLabelReader } from '../clusters/labels'
 import { blob, bytesOf, int, int64, lazy, numberOrNull, ofTable, type RowOf, text, unchecked } from '../engine/columns'
 import type { Cell, Statements } from '../engine/statements'
@@ -57,6 +58,7 @@ const columns = {
   }),
   fields: lazy({
     ...ofTable('c', { op: int, significance: int, origin: int, atMs: int, valueBytes: int }),
+    // These two are not hashed, but a purge needs them.
     markBits: int.orNull('c.marks'),
     holdersJson: text.orNull('c.holders'),
     atSource: int('(c.kind >> 6)'),
@@ -105,7 +107,7 @@ export function createChainRows(statements: Statements) {
     late: ({ epochId, seq }: LinkOfRows, after: ChainPosition): ChainRow[] =>
       prefetched(epochId, late.all(seq, epochId, seq, after.revision, after.ordinal)),
     /** Throws if a cell has the wrong type or the value cannot be decoded. */
-    read(row: ChainRow, clusterId: number): ChainedChange {
+    read(row: ChainRow, clusterId: number): ChainedChange & StoredMarks {
       if (numberOrNull(row.clusterId) !== clusterId) throw corruptError('its key is missing')
       const [fields, references, valueId] = [row.fields(), row.references(), numberOrNull(row.valueId)]
       const stored = valueId === null ? null : values.read(valueId)

@@ -57,6 +57,7 @@ export function applyActionLink(
   clusterNames: readonly string[],
 ): string | null {
   if (kind === 'gap') {
+    // A later link of the same gap extends it.
     progress.gaps.set(gapIdentity(body).id, body)
     return null
   }
@@ -79,16 +80,8 @@ export function checkEpoch(progress: EpochProgress): ChainFinding | null {
   const { facts } = progress
   if (!progress.opened) return findingAt(progress, 0n, 'the hash chain has no link that starts this epoch')
   if (!progress.isNamed) return findingAt(progress, 0n, "the hash chain has no link with this epoch's etcd cluster ID")
-  for (const [id, body] of progress.gaps) {
-    const stored = facts.gaps.get(id)
-    if (stored === body) continue
-    const reason = stored === undefined ? 'a recorded gap is missing' : 'a recorded gap was altered'
-    return findingAt(progress, gapIdentity(body).from, reason)
-  }
-  for (const [id, body] of facts.gaps) {
-    if (!progress.gaps.has(id))
-      return findingAt(progress, gapIdentity(body).from, 'this gap was not recorded by etcdscope')
-  }
+  const gapFinding = checkGaps(progress)
+  if (gapFinding !== null) return gapFinding
   const pruningFinding = checkPruning(progress.pruning, facts)
   if (pruningFinding !== null)
     return findingAt(progress, pruningFinding.revision, pruningFinding.reason, pruningFinding.toRevision)
@@ -110,4 +103,19 @@ export function checkEpoch(progress: EpochProgress): ChainFinding | null {
     )
   }
   return null
+}
+
+function checkGaps(progress: EpochProgress): ChainFinding | null {
+  const unmatched = new Set(progress.gaps.values())
+  const unlinked = progress.facts.gaps.filter((body) => !unmatched.delete(body)).map((body) => gapIdentity(body).from)
+  const [missing] = unmatched
+  if (missing !== undefined) {
+    const { from } = gapIdentity(missing)
+    return findingAt(
+      progress,
+      from,
+      unlinked.includes(from) ? 'a recorded gap was altered' : 'a recorded gap is missing',
+    )
+  }
+  return unlinked[0] === undefined ? null : findingAt(progress, unlinked[0], 'this gap was not recorded by etcdscope')
 }

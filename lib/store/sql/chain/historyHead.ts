@@ -2,7 +2,7 @@ import { int, int64 } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { horizonBody, readHorizons } from '../retention/horizons'
 import { emptyRangesSum, prunedRangeSums } from '../retention/prunedRanges'
-import { type EpochIdentity, epochIdentity, gapBody, gapIdentity, readGaps } from './chainActions'
+import { type EpochIdentity, epochIdentity, gapBody, readGaps } from './chainActions'
 import { selectNewestLink } from './chainWriter'
 
 /** The end of a cluster's history at one instant. Verification checks up to here and ignores later writes. */
@@ -19,8 +19,8 @@ export interface EpochFacts {
   readonly identity: EpochIdentity
   readonly firstRevision: bigint | null
   readonly lastMs: number | null
-  /** The hash chain link body that each stored gap should have, keyed by its `gapIdentity`. */
-  readonly gaps: ReadonlyMap<string, string>
+  /** The hash chain link body that each stored gap should have. */
+  readonly gaps: readonly string[]
   /** The revision of a late change (stored below the cursor by a resync) that no link covers. Null if there is none. */
   readonly strayLate: bigint | null
   /** How far each retention class is pruned, and the checksum of the pruned ranges, as the hash chain stores them. */
@@ -54,17 +54,12 @@ export function readHistoryHead(statements: Statements, clusterId: number): Hist
   const facts = epochs.map((row) => ({
     ...row,
     epoch: row.identity.epoch,
-    gaps: gapsOf(statements, row.id),
+    gaps: readGaps(statements, row.id).map((gap) => JSON.stringify(gapBody(gap))),
     strayLate: strayLate(statements, row.id, links),
     horizons: JSON.stringify(horizonBody(readHorizons(statements, row.id))),
     prunedRangesSum: sums.get(row.id) ?? emptyRangesSum,
   }))
   return { links, hash, epochs: facts }
-}
-
-function gapsOf(statements: Statements, epochId: number): Map<string, string> {
-  const bodies = readGaps(statements, epochId).map((row) => JSON.stringify(gapBody(row)))
-  return new Map(bodies.map((body) => [gapIdentity(body).id, body]))
 }
 
 function strayLate(statements: Statements, epochId: number, links: number): bigint | null {

@@ -1,12 +1,15 @@
 import { type ChangeMark, changeMarks, type Holders, indexedMarks } from '../../../contract/history/kindIds'
-import type { ChainedChange } from '../../chain/linkHasher'
 import { codeOf } from '../../codes'
 import type { ChangeRow } from '../../store'
 
 /** A change's marks are stored as bits, and its holders as JSON. Both are NULL before storage format 12. */
 
 type Marks = Pick<ChangeRow, 'marks' | 'holders'>
-type StoredMarks = Pick<ChainedChange, 'markBits' | 'holdersJson'>
+
+export interface StoredMarks {
+  readonly markBits: number | null
+  readonly holdersJson: string | null
+}
 
 export const bitsOf = (marks: readonly ChangeMark[]): number =>
   marks.reduce((bits, mark) => bits | (1 << codeOf(changeMarks, mark)), 0)

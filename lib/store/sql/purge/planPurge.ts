@@ -6,7 +6,7 @@ import { hashOf } from '../../value/encoding'
 import { beforeAll, type ChainPosition, createChainRows, pagesAfter, withReadAhead } from '../chain/chainRows'
 import type { LinkEpoch } from '../chain/chainWriter'
 import { newestSeq } from '../chain/historyHead'
-import { decodeMarks, encodeMarks } from '../changes/markColumns'
+import { decodeMarks, type StoredMarks } from '../changes/markColumns'
 import { blob, code, int, int64, ofTable, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { positionAt } from '../retention/linkRuns'
@@ -61,7 +61,7 @@ export async function* planPurge(
      WHERE l.cluster_id = ? AND l.seq > ? AND l.seq <= ? ORDER BY l.seq LIMIT ${linksPerPage}`)
   let [seq, previous, position] = [0, genesisHash, beforeAll]
 
-  function* changesOf(epochId: number, through: ChainPosition | null): Generator<ChainedChange> {
+  function* changesOf(epochId: number, through: ChainPosition | null): Generator<ChainedChange & StoredMarks> {
     const link = { epochId, seq }
     const pages =
       through === null
@@ -91,11 +91,7 @@ export async function* planPurge(
           if (next !== null) replaced.push({ ...next, revision: change.revision, ordinal: change.ordinal })
           original.add(change)
           checksums.push(
-            purged.add(
-              next === null
-                ? change
-                : { ...change, ...next, ...encodeMarks(next), valueHash: next.value && hashOf(next.value) },
-            ),
+            purged.add(next === null ? change : { ...change, ...next, valueHash: next.value && hashOf(next.value) }),
           )
         }
         position = through ?? position

@@ -257,10 +257,13 @@ describe('verification of tampered history', () => {
     ['a late row', 'DELETE FROM change WHERE epoch_id = 1 AND revision = 1', /missing/],
     ['the marker of a late row', 'DELETE FROM late_change', /not written|missing/],
     ['a deleted gap', 'DELETE FROM gap', /recorded gap is missing/],
-    ['the kind of a gap', `UPDATE gap SET kind = 'minor'`, /gap was altered/],
-    ['the ordinal of a gap', 'UPDATE gap SET ordinal = 1', /recorded gap is missing/],
-    ['the kind of an epoch', `UPDATE epoch SET kind = 'scope-changed' WHERE epoch = 2`, /altered after it began/],
-    ['marks on a row that had none', 'UPDATE change SET marks = 0', /altered/],
+    ['the time of a gap', 'UPDATE gap SET at_ms = at_ms + 1', /gap was altered/],
+    [
+      'a copy of a gap',
+      `INSERT INTO gap (id, ordinal, epoch_id, from_revision, to_revision, reason, at_ms)
+       SELECT id + 90, 1, epoch_id, from_revision, to_revision, reason, at_ms FROM gap`,
+      /not recorded by etcdscope/,
+    ],
     ['a widened gap', 'UPDATE gap SET to_revision = to_revision + 1', /gap was altered/],
     [
       'a forged gap',

@@ -11,6 +11,7 @@ import { readLeaseChanges } from '@/lib/query/applications/leaseLeaders'
 import { deletionRequestOf } from '@/lib/query/audit/deletionRequestOf'
 import { deletionRequests } from '@/lib/query/changes/deletions'
 import { changeItem } from '@/lib/query/common/changeItem'
+import { verify } from '@/lib/query/record/verify'
 import { maskedReader } from '@/lib/query/redaction/maskedReader'
 import { clusterItem } from '@/lib/query/service/clusters'
 import { purgeHistory } from '@/lib/runtime/purgeHistory'
@@ -132,14 +133,11 @@ it.each([0, 13])(
   },
 )
 
-it.each(['marks = 0', 'marks = NULL', `holders = '{"from":"ada","to":"eve"}'`])(
-  'verification finds %s',
-  async (edit) => {
-    const { reader, cluster, tables } = await record({})
-    tables.run(`UPDATE change SET ${edit} WHERE revision = 5`)
-    expect((await reader.verify(cluster)).firstBad).toMatchObject({ revision: 5n })
-  },
-)
+it('hashes a change as version 1.3 did, without its marks', async () => {
+  const { reader, cluster, tables } = await record({})
+  tables.run('UPDATE change SET marks = NULL, holders = NULL')
+  expect(await reader.verify(cluster)).toMatchObject({ checkedChanges: 13, firstBad: null })
+})
 
 const oldGapReasons = {
   lost: 'compacted before the collector reconnected',
@@ -179,7 +177,6 @@ it.each([
       atMs: 90_000,
     })
   }
-  expect((await reader.verify(cluster)).firstBad).toBeNull()
   if (wording === null) {
     tables.run('UPDATE gap SET kind = NULL')
     tables.run('UPDATE epoch SET kind = NULL, fell_to = NULL')
@@ -199,4 +196,11 @@ it.each([
     'diverged Infinity',
     'replaced Infinity',
   ])
+  expect(await verify({ reader, nowMs: 1e6 }, { cluster: cluster.name })).toMatchObject({
+    ok: true,
+    gaps: 2,
+    allGaps: 4,
+  })
+  tables.run('DELETE FROM gap WHERE ordinal = 1')
+  expect((await reader.verify(cluster)).firstBad.reason).toBe('a recorded gap is missing')
 })

@@ -158,8 +158,6 @@ export function createChangeRowWriter(
         atSource,
         atMs,
         valueHash,
-        markBits,
-        holdersJson,
         revision: change.revision,
         createRevision: change.createRevision,
         version: change.version,

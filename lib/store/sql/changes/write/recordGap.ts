@@ -3,10 +3,10 @@ import type { GapInput } from '../../../store'
 import { gapBody, gapColumns } from '../../chain/chainActions'
 import type { EpochState } from '../../clusters/epochs'
 import { gapKindColumn } from '../../clusters/kindColumns'
-import type { RowOf } from '../../engine/columns'
+import { int, type RowOf } from '../../engine/columns'
 import type { WriteParts } from './append'
 
-const storedColumns = { ...gapColumns, kind: gapKindColumn }
+const storedColumns = { ...gapColumns, kind: gapKindColumn, ordinal: int }
 
 /** Merging two gaps must neither extend the gap of other keys, nor hide a loss behind a kind that denies one. */
 function canMerge(stored: RowOf<typeof storedColumns>, gap: GapInput): boolean {
@@ -36,6 +36,8 @@ export function recordGap(
     gap.keyPrefixes === undefined || earlier === null
       ? null
       : JSON.stringify([...new Set([...(JSON.parse(earlier) as string[]), ...gap.keyPrefixes])].sort())
+  // The hash chain tells gaps with the same start apart by their times, so those must differ.
+  const atMs = Math.max(gap.atMs, ...sameStart.map((one) => one.atMs + 1))
   const row = statements
     .returning(
       gapColumns,
@@ -45,6 +47,6 @@ export function recordGap(
          SET to_revision = max(gap.to_revision, excluded.to_revision), key_prefixes = excluded.key_prefixes
        WHERE excluded.to_revision > gap.to_revision OR gap.key_prefixes IS DISTINCT FROM excluded.key_prefixes`,
     )
-    .get(state.id, gap.fromRevision, ordinal, gap.toRevision, gapKindOf(gap), gap.reason, gap.atMs, keyPrefixes)
+    .get(state.id, gap.fromRevision, ordinal, gap.toRevision, gapKindOf(gap), gap.reason, atMs, keyPrefixes)
   if (row !== undefined) chain.recordAction(clusterId, state, 'gap', gapBody(row))
 }
