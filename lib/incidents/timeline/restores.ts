@@ -38,7 +38,7 @@ export async function readRestores(reader: StoreReader, cluster: ClusterRef, spa
           .map((one) => one.value),
       ),
     ]
-    const isSameCluster = etcdClusterId === before.etcdClusterId
+    const isSameCluster = etcdClusterId === before.etcdClusterId && epochKindOf(row) !== 'replaced'
     const [fromRevision, toRevision] = [
       Number(before.storedRevision),
       Math.min(...seen.map(Number).filter((revision) => revision > 0)),
