@@ -23,7 +23,8 @@ export function createForwardedHeaders({
   let hasWarned = false
   const isTrusted = proxyaddr.compile([...trustedProxies])
   const identityHeaderNames = new Set(identityHeaders.map((name) => name.toLowerCase()))
-  const httpsHosts = httpsHostsOf(externalUrls)
+  const urls = externalUrls.map((url) => new URL(url))
+  const httpsHosts = httpsHostsOf(urls)
   return (request) => {
     const { headers } = request
     // A socket that listens on `::` reports an IPv4 client as an IPv4-mapped IPv6 address.
@@ -36,6 +37,7 @@ export function createForwardedHeaders({
     const client = isFromProxy ? proxyaddr(request, isTrusted) : peer
     const host = isFromProxy ? firstOf(headers['x-forwarded-host']) : undefined
     const scheme = isFromProxy ? firstOf(headers['x-forwarded-proto']) : undefined
+    const claimsHttps = firstOf(headers['x-forwarded-proto']) === 'https'
     for (const name of isFromProxy ? [] : Object.keys(headers)) {
       if (name.startsWith('x-forwarded-') || identityHeaderNames.has(name)) delete headers[name]
     }
@@ -44,7 +46,8 @@ export function createForwardedHeaders({
     headers['x-forwarded-proto'] =
       (scheme ?? ('encrypted' in request.socket ? 'https' : 'http')) === 'https' ? 'https' : 'http'
     if (host !== undefined) headers.host = host
-    const httpsHost = httpsHosts.get(headers.host?.toLowerCase() ?? '')
+    const requested = headers.host?.toLowerCase() ?? ''
+    const httpsHost = httpsHosts.get(claimsHttps ? withConfiguredPort(requested, urls) : requested)
     if (httpsHost !== undefined) {
       headers.host = httpsHost
       headers['x-forwarded-proto'] = 'https'
@@ -57,8 +60,7 @@ export function createForwardedHeaders({
  * Maps each Host header that implies HTTPS to the host as its URL has it, because a redirect URI must match exactly.
  * A host that is also configured with HTTP implies nothing.
  */
-function httpsHostsOf(externalUrls: readonly string[]): ReadonlyMap<string, string> {
-  const urls = externalUrls.map((url) => new URL(url))
+function httpsHostsOf(urls: readonly URL[]): ReadonlyMap<string, string> {
   const hosts = new Map<string, string>()
   for (const { host, port } of urls.filter(({ protocol }) => protocol === 'https:')) {
     hosts.set(host, host)
@@ -66,6 +68,12 @@ function httpsHostsOf(externalUrls: readonly string[]): ReadonlyMap<string, stri
   }
   for (const { host } of urls.filter(({ protocol }) => protocol === 'http:')) hosts.delete(host)
   return hosts
+}
+
+/** Restores the port that nginx's `$host` drops, if the external URLs have only one port for that name. */
+function withConfiguredPort(host: string, urls: readonly URL[]): string {
+  const [only = host, ...others] = new Set(urls.filter((url) => url.hostname === host).map((url) => url.host))
+  return others.length === 0 ? only : host
 }
 
 /** Returns the first value of a forwarded header. It describes the client, because each proxy appends its value. */

@@ -10,6 +10,7 @@ import path from 'node:path'
 import { promisify } from 'node:util'
 import type { Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest'
+import { routes } from '@/lib/contract/plain'
 import { startHttpReceiver } from '../support/alerts/httpReceiver'
 import { launchBrowser, watchErrors } from '../support/browser/browser'
 import { startEtcd } from '../support/etcd/etcdServer'
@@ -225,6 +226,16 @@ it('signs out, and signs in with a link from the admin-link command', async () =
   await page.getByRole('button', { name: 'Sign in' }).click()
   await sidebar().waitFor()
   expect(page.url()).toBe(`${base}/`)
+})
+
+it('sends the registered redirect URI if nginx drops the port from Host', async () => {
+  const [port = 0] = await freePorts(1)
+  const options = { port, upstreamPort: Number(env.PORT), basePath, certificates, host: '$host' } as const
+  cleanups.push(await startNginx({ ...options, folder: mkdtempSync(path.join(folder, 'nginx-')) }))
+  const start = `https://127.0.0.1:${port}${basePath}${routes.beginSignIn.path}`
+  const headers = (await page.request.get(start, { maxRedirects: 0 })).headers()
+  expect(new URL(headers.location).searchParams.get('redirect_uri')).toBe(`${base}/api/v1/session/oidc/callback`)
+  expect(headers['set-cookie']).toContain('Secure')
 })
 
 it('does not start if the path of the public URL differs from the base path of the build', async () => {

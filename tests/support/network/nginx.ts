@@ -12,10 +12,13 @@ interface NginxOptions {
   readonly certificates: Certificates
   /** Further directives for the `location` block. */
   readonly directives?: string
+  /** `$host` is common, and drops the port. */
+  readonly host?: '$http_host' | '$host'
 }
 
-/** Starts nginx with TLS and the `location` block from docs/operations/network.md. Only its path and port differ. */
-export function startNginx({ folder, port, upstreamPort, basePath, certificates, directives = '' }: NginxOptions) {
+/** Starts nginx with TLS and the `location` block from docs/operations/network.md. */
+export function startNginx(options: NginxOptions) {
+  const { folder, port, upstreamPort, basePath, certificates, directives = '', host = '$http_host' } = options
   const manual = readFileSync(path.resolve(import.meta.dirname, '../../../docs/operations/network.md'), 'utf8')
   const block = /^location \/ \{([^}]+)\}/m.exec(manual)?.[1]
   if (block === undefined) throw new Error('The manual has no nginx configuration.')
@@ -35,7 +38,7 @@ export function startNginx({ folder, port, upstreamPort, basePath, certificates,
         ssl_certificate ${certificates.serverCertFile};
         ssl_certificate_key ${certificates.serverKeyFile};
         location ${basePath}/ {
-          ${block.replace(':4380', `:${upstreamPort}`)}
+          ${block.replace(':4380', `:${upstreamPort}`).replaceAll('$http_host', host)}
           ${directives}
         }
       }

@@ -47,6 +47,7 @@ describe('createForwardedHeaders', () => {
     ['tls.example', 'https', 'tls.example'],
     ['TLS.example:443', 'https', 'tls.example'],
     ['localhost:8443', 'https', 'localhost:8443'],
+    ['localhost', 'https', 'localhost:8443'],
     ['localhost:4380', 'http', 'localhost:4380'],
     ['tls.example:4380', 'http', 'tls.example:4380'],
     ['both.example', 'http', 'both.example'],
@@ -63,6 +64,13 @@ describe('createForwardedHeaders', () => {
     const sent = { 'x-forwarded-host': 'tls.example', 'x-forwarded-proto': 'http' }
     expect(normalized('10.2.3.4', sent)['x-forwarded-proto']).toBe('https')
     expect(normalized('192.0.2.1', sent)['x-forwarded-proto']).toBe('http')
+  })
+
+  it('leaves a plain request to port 80 alone if the external URL has another port', () => {
+    expect(normalized('192.0.2.1', { host: 'localhost' })).toMatchObject({
+      host: 'localhost',
+      'x-forwarded-proto': 'http',
+    })
   })
 
   it('reports only the first untrusted proxy', () => {
