@@ -204,9 +204,9 @@ export const dateTimeField = (ms: number): string => wallClock(ms).toISOString()
 /** Reads the value of a `datetime-local` input. NaN if it is not a time. */
 export const readDateTimeField = (text: string): number => Date.parse(zone === 'utc' ? `${text}Z` : text)
 
-/** Formats a key's version, which counts its writes. It is 0 (unknown) if recorded through the Kubernetes API. */
+/** Formats a key's version, which counts its writes. */
 export function formatKeyVersion(version: string): string {
-  return version === '0' ? 'version unknown' : `version ${formatCount(Number(version))}`
+  return `version ${formatCount(Number(version))}`
 }
 
 /** "3 members", "1 member". */

@@ -1,10 +1,9 @@
 import { z } from 'zod'
 import { time } from '../api/common'
-import { outdatedReasons } from './outdated'
 
 const outdated = z.object({
   asOf: time.describe('The recorded data describes the cluster at this time.'),
-  reason: z.enum(outdatedReasons),
+  reason: z.enum(['not-recording', 'behind', 'writes-stopped', 'unreadable', 'not-observed', 'archived']),
 })
 export type Outdated = z.infer<typeof outdated>
 

@@ -2,15 +2,6 @@ import type { Freshness, Outdated, OutdatedResource } from './freshness'
 
 /** Looks up a part of the server's answer to "until when is this known?" (ADR 0074). */
 
-export const outdatedReasons = [
-  'not-recording',
-  'behind',
-  'writes-stopped',
-  'unreadable',
-  'not-observed',
-  'archived',
-] as const
-
 /**
  * What a reader depends on:
  * - `keys`: the recording as a whole. Stopped Kubernetes writes and single resources do not affect it.
