@@ -15,7 +15,9 @@ import { loadSecretKeys } from './dataFolder'
 const stopWithinMs = 1_500
 
 export function deliverOf({ alerts: { notify } }: Settings, clock: Clock): Deliver {
-  const network = { resolve: systemResolve, timeoutMs: sendTimeoutMs, nowMs: clock.nowMs, ca: notify.ca }
+  // Receivers compare this with their own clock. Alertmanager would expire an alert that has the time before a pause.
+  const nowMs = () => clock.nowMs() + Math.max(0, clock.jumps?.pendingMs() ?? 0)
+  const network = { resolve: systemResolve, timeoutMs: sendTimeoutMs, nowMs, ca: notify.ca }
   return (channel, delivery) =>
     createDeliver({ ...network, check: compilePolicy(policyOf(notify, channel)) })(channel, delivery)
 }

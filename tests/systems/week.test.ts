@@ -144,6 +144,9 @@ it('lives through a week on a laptop', { timeout: 1_200_000 }, async () => {
       const requests = laptop.vpn.requests
       await skipUntil(() => laptop.vpn.requests > requests, true, true)
     }
+    // Without a confirmation from the API server, a paused machine accepts its new time after two minutes.
+    const hasWoken = async () => (await laptop.get('alerts')).items.some((one) => Date.parse(one.evaluatedAt) > wokeMs)
+    if (night.laptop === 'paused') await skipUntil(hasWoken, true, true)
     lastRevision = await colleague.renewLease()
     await untilStored(lastRevision)
     const resumedMs = clock.nowMs()

@@ -155,7 +155,7 @@ export function openClusterView(
         memo: new Map<string, readonly Measured[]>(),
         series: (metric) => samples.of(metric),
         changes: (where, by, windowMs, countsLate) => tallyOf(changesId(where, by, windowMs, countsLate)).at(nowMs),
-        lastPause: () => pauses.latest,
+        lastPause: (input, labels) => pauses.of(input, labels, nowMs).at(-1),
         freshness: async () => (aheadMs > 0 ? null : freshness.at(await readRow(cluster.name), nowMs)),
         state(state, windowMs, countsLate) {
           const source = stateTable[state]
@@ -169,7 +169,9 @@ export function openClusterView(
           return input?.isAge ? measured.map((one) => pauses.recordedAge(one, input, nowMs)) : measured
         },
       }
-      await pauses.readThrough(view, oldestProblemMs(view))
+      const problemMs = oldestProblemMs(view)
+      await pauses.readThrough(view, problemMs)
+      pauses.observe((Number.isFinite(problemMs) && (await view.freshness?.())) || {}, nowMs)
       return view
     },
   }

@@ -10,12 +10,14 @@ import type { MetricView } from './view'
 
 /** Decides which alerts stay as they are, because what their rule reads is not known up to now (ADR 0082). */
 
-/** After a pause, workloads and problems must be derived, and a rate needs two scrapes. */
+/** After a pause, workloads and problems must be derived. */
 const settleMs = 20_000
 /** A shorter interruption leaves no backlog, and the samples from before it are still valid. */
 const shortPauseMs = 30_000
 /** An alert that began this long after the last poll or scrape has its data from another source. */
 const otherSourceAfterMs = 2 * minuteMs
+/** Slow growth needs about an hour of samples for a forecast. */
+const maxRefillMs = 90 * minuteMs
 
 export interface HoldContext {
   readonly view: MetricView
@@ -24,10 +26,10 @@ export interface HoldContext {
   readonly pausedMs: number | null
 }
 
-export function holdsOf({ inputs, metrics }: RuleInputs, { view, freshness, pausedMs }: HoldContext): HoldOf {
+export function holdsOf({ inputs, metrics, windowMs }: RuleInputs, { view, freshness, pausedMs }: HoldContext): HoldOf {
   const { nowMs } = view
   const waitMs = settleMs + (inputs.some(({ isCached }) => isCached) ? minuteMs : 0)
-  const pause = inputs.some(({ isAge }) => isAge) ? view.lastPause?.() : undefined
+  const ageInput = inputs.find(({ isAge }) => isAge)
   const hasSampleAfter = (ms: number) =>
     metrics.some((metric) => view.series(metric).some(({ rows }) => (rows.at(-1)?.atMs ?? 0) > ms))
 
@@ -39,21 +41,26 @@ export function holdsOf({ inputs, metrics }: RuleInputs, { view, freshness, paus
     return hasOtherSource ? null : asOfMs
   }
 
-  function isSettling({ asOfMs, outdatedMs }: Hold, isTrue: boolean): boolean {
+  function isSettling({ asOfMs, outdatedMs }: Hold, isTrue: boolean, hasValue: boolean): boolean {
     if (outdatedMs - asOfMs <= shortPauseMs) return false
+    // A rate or a forecast has no value until enough of its window is filled again.
+    const refillMs = Math.min(outdatedMs - asOfMs, Math.max(windowMs, lookbackMs), maxRefillMs)
+    if (!hasValue && inputs.includes(metricsInput) && nowMs - outdatedMs < refillMs) return true
     const awaitsSample = !isTrue && inputs.some(({ kind }) => kind === 'samples') && !hasSampleAfter(outdatedMs)
     return nowMs - outdatedMs < (awaitsSample ? lookbackMs : waitMs)
   }
 
-  return (labels, alert, next) => {
+  return ({ labels, measured }, alert, next) => {
     const holding = inputs.filter((input) => canHold(input, alert, next))
     if (holding.length === 0) return null
     const times = holding.flatMap((input) => outdatedSince(input, labels, alert) ?? [])
     if (alert !== undefined && pausedMs !== null) times.push(pausedMs)
     if (times.length > 0) return { asOfMs: alert?.hold?.asOfMs ?? Math.min(...times), outdatedMs: nowMs }
     // A problem that was about to alert before a pause has no alert yet, but must settle too.
+    const pause = ageInput && view.lastPause?.(ageInput, labels)
+    const hasValue = measured !== null && !Number.isNaN(measured.value)
     const hold = alert === undefined ? pause && { asOfMs: pause.fromMs, outdatedMs: pause.toMs } : alert.hold
-    return hold !== undefined && isSettling(hold, next !== null) ? hold : null
+    return hold !== undefined && isSettling(hold, next !== null, hasValue) ? hold : null
   }
 }
 

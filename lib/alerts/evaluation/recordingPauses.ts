@@ -3,7 +3,7 @@ import { firstIndex } from '../../core/firstIndex'
 import { median } from '../../core/median'
 import { timeOf } from '../../core/time/instant'
 import { dayMs } from '../../core/time/lengths'
-import { intersect, lengthOf, type TimeSpan } from '../../core/time/timeSpan'
+import { chained, hullOf, intersect, lengthOf, type TimeSpan } from '../../core/time/timeSpan'
 import type { ClusterRef, StoredSample, StoreReader } from '../../store'
 import type { Labels, Measured } from './measured'
 import { inputKnownUntilMs } from './ruleInputs'
@@ -22,6 +22,7 @@ export const pauseMetrics = [statusMetric, writeSilenceMetric, unreadableResourc
 const minPauseMs = 45_000
 const pauseAfterIntervals = 3
 const keptIntervals = 5
+const maxObserved = 50
 /** Older samples are too coarse to show a pause. */
 const maxAgeMs = 14 * dayMs
 
@@ -38,6 +39,9 @@ export class RecordingPauses {
   #fromMs = Number.POSITIVE_INFINITY
   #last = { atMs: 0, partsKey: '' }
   #intervalsMs: number[] = []
+  /** The pauses that live evaluations have seen. A restart loses those that no sample shows. */
+  #observed: Pause[] = []
+  #lastObserved: { readonly atMs: number; readonly partsKey: string } | null = null
 
   constructor(
     private readonly reader: StoreReader,
@@ -54,17 +58,31 @@ export class RecordingPauses {
   /** Subtracts the time in which its input was not recorded from an age in seconds. */
   recordedAge(measured: Measured, input: RuleInput, nowMs: number): Measured {
     const age = { fromMs: nowMs - measured.value * 1000, toMs: nowMs }
-    const pauses: TimeSpan[] = this.#pauses.filter(
-      ({ toMs, parts }) => toMs > age.fromMs && inputKnownUntilMs(parts, input, measured.labels) !== null,
-    )
-    if (this.#intervalsMs.length > 0 && this.#isOverdue(nowMs)) pauses.push({ fromMs: this.#last.atMs, toMs: nowMs })
+    const pauses = this.of(input, measured.labels, nowMs)
     const pausedMs = pauses.reduce((sum, pause) => sum + Math.max(0, lengthOf(intersect(pause, age))), 0)
     return pausedMs === 0 ? measured : { ...measured, value: (lengthOf(age) - pausedMs) / 1000 }
   }
 
-  /** The last known pause of the whole recording. */
-  get latest(): TimeSpan | undefined {
-    return this.#pauses.findLast(({ parts }) => parts === everything)
+  /** Adds what is outdated now. A watch that is behind, for example, leaves no sample. */
+  observe({ keys, kubernetes, resources }: Freshness, nowMs: number): void {
+    const isOutdated = (keys ?? kubernetes ?? resources) !== undefined
+    const partsKey = isOutdated ? [!keys, !kubernetes, resources?.map(({ resource }) => resource)].join() : ''
+    if (isOutdated) {
+      const continued = partsKey === this.#lastObserved?.partsKey ? this.#observed.pop() : undefined
+      const fromMs = continued?.fromMs ?? this.#lastObserved?.atMs ?? nowMs
+      const pause = { fromMs, toMs: nowMs, parts: { keys, kubernetes, resources } }
+      this.#observed = [...this.#observed.slice(1 - maxObserved), pause]
+    }
+    this.#lastObserved = { atMs: nowMs, partsKey }
+  }
+
+  /** The pauses of one series' input, oldest first and without overlaps. */
+  of(input: RuleInput, labels: Labels, nowMs: number): TimeSpan[] {
+    const pauses: TimeSpan[] = [...this.#pauses, ...this.#observed].filter(
+      ({ parts }) => parts.keys !== undefined || inputKnownUntilMs(parts, input, labels) !== null,
+    )
+    if (this.#intervalsMs.length > 0 && this.#isOverdue(nowMs)) pauses.push({ fromMs: this.#last.atMs, toMs: nowMs })
+    return chained(pauses, 0).map(hullOf)
   }
 
   async #load(afterMs: number, toMs: number): Promise<void> {

@@ -9,6 +9,8 @@ export interface RuleInputs {
   readonly inputs: readonly RuleInput[]
   /** The metrics whose samples show that the rule has data. */
   readonly metrics: readonly string[]
+  /** The longest time for which it reads samples. */
+  readonly windowMs: number
 }
 
 /** The collector writes these about itself, whether or not it reaches the cluster. */
@@ -25,9 +27,10 @@ export function ruleInputsOf({ comparison }: AlertRuleInput, { states, changes, 
     inputs.push(observed.some((name) => polledMetric.test(name)) ? membersInput : metricsInput)
   const ofStates = states.flatMap(({ state, windowMs }) => {
     const source = stateTable[state]
-    return source.kind === 'changes' ? [] : Object.keys(source.metrics(windowMs))
+    return source.kind === 'changes' ? [] : Object.entries(source.metrics(windowMs))
   })
-  return { inputs, metrics: [...observed, ...ofStates] }
+  const windowMs = Math.max(0, ...metrics.values(), ...ofStates.map(([, ms]) => ms))
+  return { inputs, metrics: [...observed, ...ofStates.map(([name]) => name)], windowMs }
 }
 
 /** Returns until when the input of one series is known, or null if it is current. */

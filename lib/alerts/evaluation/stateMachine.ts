@@ -22,7 +22,7 @@ export interface TransitionOptions {
 }
 
 /** Returns a hold if the alert of a series must stay as it is, instead of becoming `next`. */
-export type HoldOf = (labels: Labels, alert: AlertState | undefined, next: AlertState | null) => Hold | null
+export type HoldOf = (series: SeriesInput, alert: AlertState | undefined, next: AlertState | null) => Hold | null
 
 /** A pending alert starts over after an outage of this length. It matches Prometheus' default outage tolerance. */
 export const outageToleranceMs = 3_600_000
@@ -68,7 +68,7 @@ export function advanceRuleState(
       const evaluated =
         nextAlertState(rule, threshold, series, previousAlert, { nowMs, observedMs }) ??
         keptFiring(threshold, previousAlert, nowMs)
-      const hold = (previousAlert ?? evaluated) && holdOf?.(series.labels, previousAlert, evaluated)
+      const hold = (previousAlert ?? evaluated) && holdOf?.(series, previousAlert, evaluated)
       const next = hold ? previousAlert && { ...previousAlert, hold } : evaluated && released(evaluated)
       if (!next) continue
       if (previousAlert !== undefined) before.delete(key)

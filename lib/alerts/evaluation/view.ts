@@ -6,6 +6,7 @@ import type { Bookmarks } from './bookmarks'
 import type { Dependencies } from './dependencies'
 import type { Labels, Measured } from './measured'
 import type { TargetLabels } from './scrapeTarget'
+import type { RuleInput } from './states/stateInputs'
 
 /**
  * The data that an expression reads. It is already in memory, so evaluation is synchronous and pure. The live engine
@@ -20,8 +21,8 @@ export interface MetricView {
   state(state: AlertStateName, windowMs: number, countsLate?: boolean): readonly Measured[]
   /** Until when the cluster is known. Only a live view has it, and it can cost a read. */
   freshness?(): Promise<Freshness | null>
-  /** The last pause of the recording, if a problem is older than that. */
-  lastPause?(): TimeSpan | undefined
+  /** The last pause of an input, if a problem is older than that. */
+  lastPause?(input: RuleInput, labels: Labels): TimeSpan | undefined
   /** The cluster as PromQL sees it. */
   readonly target: TargetLabels
   /** Caches the results of expressions without operands (leaves), so that all rules of this evaluation share them. */

@@ -4,8 +4,8 @@ import { AppError } from '../../core/errors'
 import { minuteMs } from '../../core/time/lengths'
 
 /**
- * Lets the API server's `Date` header confirm a jump of the system clock. It counts only after a lost connection, which
- * a paused machine has and a wrong clock has not. An API server on this machine would otherwise confirm any mistake.
+ * Lets the API server's `Date` header confirm a jump of the system clock. It counts only if a connection was lost since
+ * the jump, as after a pause. An API server on this machine would otherwise confirm any mistake.
  */
 export function withClockWitness(client: ApiClient, clock: Clock): ApiClient {
   const { jumps } = clock
@@ -14,7 +14,7 @@ export function withClockWitness(client: ApiClient, clock: Clock): ApiClient {
 
   const open: ApiClient['open'] = async (path, query, signal, accept) => {
     const noteLoss = () => {
-      if (!signal.aborted) lostMs = clock.nowMs()
+      if (!signal.aborted && jumps.pendingMs() !== 0) lostMs = clock.nowMs()
     }
     try {
       const response = await client.open(path, query, signal, accept)

@@ -55,6 +55,7 @@ export function createSteadyClock(
       // Time spent suspended is not a jump.
       const now = sleptMs()
       offsetMs += now - slept
+      if (pendingJump !== null) pendingJump.offsetMs += now - slept
       slept = now
       if (!isNear(wall - awake, offsetMs)) {
         const steadyMs = Math.round(awake + offsetMs)

@@ -117,6 +117,15 @@ describe.each([false, true])('after a night, with restarts: %s', (restarts) => {
     expect(await night('DeletionHangs', history, { thresholds })).toEqual(expected)
   })
 
+  it('holds a rule that needs several scrapes until it has a value again', async () => {
+    const history = empty().gauge('etcd_mvcc_db_total_size_in_bytes', memberLabels('a'), (at) =>
+      isBlind(at) ? null : 9,
+    )
+    const measure = { kind: 'promql', expr: 'count_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) > 12' }
+    const edits = { measure, thresholds: [{ severity: 'warning', value: 0, forMs: 0 }] }
+    expect(await night('TooManyObjects', history, edits)).toEqual(['firing 3', 'as of 30'])
+  })
+
   it('reports its own blindness', async () => {
     expect(await night('etcdscopeSourceUnreachable', empty())).toEqual(['firing 122', 'resolved 130'])
   })
@@ -142,6 +151,13 @@ describe('a rule is held only by what it reads', () => {
     const { name } = builtInRules.find(({ measure }) => measure.state === 'alarm')
     expect(await live(name, alarm, stopped)).toEqual(['firing 10', 'resolved 20'])
     expect(await live('WorkloadNotConverged', rollout(1), stopped)).toEqual([])
+  })
+
+  it('while its watch is behind, which no sample shows', async () => {
+    const status = { outdatedResources: [{ resource: 'deployments.apps', asOf: time(10), reason: 'behind' }] }
+    expect(await live('WorkloadNotConverged', rollout(1), (at) => (at > 10 && at <= 50 ? status : {}))).toEqual([
+      'firing 57',
+    ])
   })
 
   it('while all members are seen to be down', async () => {

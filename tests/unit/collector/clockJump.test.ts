@@ -42,13 +42,17 @@ it.each([
   expect(timesMs).toEqual([writtenMs + aheadMs])
 })
 
-it('lets an API server confirm a jump only after a lost connection', async () => {
-  const { time, clock, wallMs } = jumpedMachine()
+it('lets an API server confirm a jump only if a connection was lost since the jump', async () => {
+  const { time, system, clock, wallMs } = jumpedMachine()
   const headers = { date: new Date(wallMs()).toUTCString() }
   const client = withClockWitness(
     { open: async () => Object.assign(new PassThrough(), { headers, complete: false }) },
     clock,
   )
+  system.aheadMs = 0
+  const earlier = await client.open('/api/v1/pods', {}, signal)
+  earlier.emit('close')
+  system.aheadMs = 8 * hourMs
   const watch = await client.open('/api/v1/pods', {}, signal)
   expect(clock.nowMs()).toBe(time.nowMs())
   watch.emit('close')

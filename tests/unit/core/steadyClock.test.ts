@@ -68,6 +68,7 @@ it('follows time spent suspended, even while a jump is pending', () => {
   expect(machine.now()).toBe(8 * 60 * minute)
   machine.sleep(minute)
   expect(machine.now()).toBe(8 * 60 * minute + minute)
+  expect(machine.jumps).toEqual([day])
 })
 
 it('follows a clock that NTP slews', () => {
