@@ -85,7 +85,7 @@ async function outputs(cluster: string, hasServer = true): Promise<Map<string, s
   const found = new Map<string, string>()
   for (const command of commands) {
     const { code, out, err } = await runCli([...command, '--cluster', cluster], { env })
-    expect(code, `${command.join(' ')}: ${err}`).toBe(0)
+    expect(code, `${command.join(' ')}: ${err}`).toBe(command[0] === 'diff' ? 1 : 0)
     found.set(command.join(' '), err + out)
   }
   for (const name of hasServer ? ['status', 'alerts', 'workloads', 'changes', 'explain', 'diff', 'value'] : []) {
@@ -156,6 +156,7 @@ it('says nothing while the recording is current', async () => {
 
 it('says so from the first moment after sleep, until the changes of the night are stored', async () => {
   const reader = await openReader({ databaseUrl: product.databaseUrl })
+  await until('a scrape', async () => (await reader.cluster('kube')).snapshot.document.confirmed.metrics)
   await until('three renewals', async () => {
     await renewLease()
     return (await reader.cluster('direct')).snapshot.document.kubernetesWrites?.renewals >= 3
