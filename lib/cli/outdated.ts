@@ -19,6 +19,9 @@ export function inputOfKey(name: KeyArgument): FreshnessInput {
   return parsed === null ? 'objects' : { resources: [parsed.resource], namespace: parsed.namespace }
 }
 
+/** A prefix can name a resource that `objects` leaves out. */
+export const inputsOfPrefix = (prefix = ''): FreshnessInput[] => ['objects', inputOfKey({ key: `${prefix}name` })]
+
 /** The end of the recording does not matter for a past point, because the server rejects one that is not recorded. */
 export function warningsAt(cluster: Cluster, inputs: readonly FreshnessInput[], at?: Point): string[] {
   const isPast = at !== undefined && at !== 'now'

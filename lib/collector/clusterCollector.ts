@@ -110,6 +110,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
       confirmed: true,
       outdatedResources: true,
       unreadable: true,
+      prometheus: true,
     })
     .safeParse(lastSnapshot).data
   const isDirect = sourceOf(settings) === 'etcd'
@@ -119,6 +120,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     // Only an API server reads each resource by itself.
     isDirect ? { ...stored, outdatedResources: [] } : stored,
   )
+  if (stored?.prometheus && settings.prometheus === undefined) confirmations.forget('metrics')
   const silence = new WriteSilence(settings.kubernetesPrefixes, stored, settings.scope)
   const renewals = new RenewalTracker(settings.kubernetesPrefixes, () => void noteActivity(clock.nowMs()), silence)
 
@@ -283,6 +285,10 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
   try {
     const forwardingStatus: CollectorStatus = {
       ...status,
+      reached(storedRevision, headRevision, epoch) {
+        if (headRevision <= 1n) silence.forget()
+        status.reached(storedRevision, headRevision, epoch)
+      },
       connection(item) {
         endpoint = item.state === 'open' ? item.endpoint : null
         status.connection(item)

@@ -19,7 +19,7 @@ type Stored = Pick<ClusterSnapshot, 'confirmed' | 'outdatedResources' | 'lastSee
 export class Confirmations {
   readonly #atMs = new Map<Part, number>()
   /** The resources whose watch had not caught up at the last report. */
-  readonly #behind = new Map<string, { readonly atMs: number; readonly reason: OutdatedResource['reason'] }>()
+  readonly #behind = new Map<string, { readonly atMs: number } & Pick<OutdatedResource, 'reason' | 'cause'>>()
   readonly #unreadableBefore: readonly UnreadableResource[]
   #listed: ReadonlySet<string> | null = null
   /** Until when the other resources are known. */
@@ -27,6 +27,9 @@ export class Confirmations {
   /** A head revision that is not stored yet. A busy cluster's newest one never is. */
   #awaited: { readonly revision: bigint; readonly atMs: number } | null = null
   #hasSeenHead = false
+  #hasLostHead = false
+  /** The period in which changes have kept arriving although the polls get no head revision. */
+  #unpolled: { readonly fromMs: number; readonly toMs: number } | null = null
 
   constructor(
     private readonly nowMs: () => number,
@@ -38,8 +41,8 @@ export class Confirmations {
       const at = stored[part]?.at
       if (at !== undefined) this.confirm(part, Date.parse(at))
     }
-    for (const { resource, asOf, reason } of outdatedResources)
-      this.#behind.set(resource, { atMs: Date.parse(asOf), reason })
+    for (const { resource, asOf, ...why } of outdatedResources)
+      this.#behind.set(resource, { atMs: Date.parse(asOf), ...why })
     this.#watchedMs = this.#atMs.get('keys')
     this.#unreadableBefore = unreadable
   }
@@ -64,16 +67,23 @@ export class Confirmations {
     return atMs !== undefined && this.nowMs() - atMs > this.maxAgeMs(part)
   }
 
-  /** A change keeps a recording current, but cannot make it so, because it may have waited in a socket all night. */
+  /**
+   * A change keeps a recording current, but cannot make it so, because it may have waited in a socket all night. If
+   * the polls fail, a steady flow of changes takes their place.
+   */
   noteChange(receivedMs: number): void {
-    if (!this.isOverdue('keys')) this.confirm('keys', receivedMs)
+    const [flow, limitMs] = [this.#unpolled, this.maxAgeMs('keys')]
+    const fromMs = flow !== null && receivedMs - flow.toMs <= limitMs ? flow.fromMs : receivedMs
+    this.#unpolled = this.#hasLostHead ? { fromMs, toMs: receivedMs } : null
+    if (!this.isOverdue('keys') || receivedMs - fromMs > limitMs) this.confirm('keys', receivedMs)
   }
 
   /** etcd's keys are known until the start of the last poll whose head revision is stored. */
   notePoll(view: Pick<CollectorView, 'state' | 'headRevision' | 'storedRevision'>, polledMs: number | null): void {
     const { state, headRevision: head, storedRevision: stored } = view
     this.#hasSeenHead ||= head !== null
-    if (state !== 'live' || stored === null || polledMs === null) {
+    this.#hasLostHead = head === null
+    if ((state !== 'live' && state !== 'backfilling') || stored === null || polledMs === null) {
       this.#awaited = null
       return
     }
@@ -82,7 +92,7 @@ export class Confirmations {
       this.#awaited = null
     }
     // If no member has ever reported a revision, the open watch is the only evidence that there can be.
-    if (head === null ? !this.#hasSeenHead : stored >= head) this.confirm('keys', polledMs)
+    if (head === null ? !this.#hasSeenHead && state === 'live' : stored >= head) this.confirm('keys', polledMs)
     else if (head !== null) this.#awaited ??= { revision: head, atMs: polledMs }
   }
 
@@ -93,6 +103,9 @@ export class Confirmations {
     const earlier = this.#listed === null ? this.#unreadableBefore : []
     this.#listed = new Set(watches.map(({ name }) => name))
     this.#noteUnreadable(earlier)
+    // Such an entry comes from an earlier epoch, or from a failure that hid the missing permission.
+    for (const [name, { cause }] of this.#behind)
+      if (cause === 'forbidden' && !this.#listed.has(name)) this.#behind.delete(name)
     if (current.size === 0 || readMs === null) return
     for (const watch of watches) {
       const knownMs = Math.min(this.#watchedMs ?? atMs, stalledSinceMs.get(watch.path) ?? atMs)
@@ -112,7 +125,7 @@ export class Confirmations {
     // Every watch is closed for a moment when it is renewed.
     const outdatedResources = [...this.#behind]
       .filter(([, { atMs, reason }]) => reason === 'unreadable' || this.nowMs() - atMs > this.maxAgeMs('keys'))
-      .map(([resource, { atMs, reason }]) => ({ resource, asOf: timeOf(atMs), reason }))
+      .map(([resource, { atMs, ...why }]) => ({ resource, asOf: timeOf(atMs), ...why }))
     const confirmed: Partial<Record<Part, Confirmation>> = {}
     for (const [part, atMs] of this.#atMs) confirmed[part] = { at: timeOf(atMs), isOverdue: this.isOverdue(part) }
     return { confirmed, ...(outdatedResources.length > 0 && { outdatedResources }) }
@@ -126,7 +139,7 @@ export class Confirmations {
       if (!wasRecorded && !isClusterProblem(one)) continue
       const sinceMs = Date.parse(one.since)
       const atMs = Math.min(sinceMs, known?.atMs ?? this.#watchedMs ?? sinceMs)
-      this.#behind.set(one.resource, { atMs, reason: 'unreadable' })
+      this.#behind.set(one.resource, { atMs, reason: 'unreadable', cause: one.reason })
     }
   }
 }

@@ -22,7 +22,10 @@ interface Parts {
 
 /** Gathers the fields of the status document from which `freshnessOf` answers, and the matching samples. */
 export function createFreshnessEvidence({ confirmations, silence, status, members, guard, clock }: Parts) {
-  if (members.polledMs === undefined) confirmations.forget('members')
+  if (members.polledMs === undefined && confirmations.atMs('members') !== undefined) {
+    confirmations.forget('members')
+    confirmations.forget('metrics')
+  }
   /** Set while the writes have stopped. Time in which no renewal could have been seen does not advance `seenMs`. */
   let stopped: { readonly sinceMs: number; readonly seenMs: number } | null = null
 

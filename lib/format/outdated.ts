@@ -3,7 +3,7 @@ import { type FreshnessInput, isClusterProblem, outdatedParts } from '../contrac
 
 /** Describes outdated data in the same words for screens, the CLI, MCP and rollbacks. */
 
-type Status = Pick<Cluster, 'freshness' | 'unreadable'>
+type Status = Pick<Cluster, 'freshness'>
 
 interface OutdatedNote {
   readonly asOf: string
@@ -24,7 +24,7 @@ const observedTitles = {
 
 /** Returns one note for each cause that affects the inputs. The widest cause comes first. */
 export function outdatedNotes(
-  { freshness = {}, unreadable = [] }: Status,
+  { freshness = {} }: Status,
   inputs: readonly FreshnessInput[],
   formatTime: (time: string) => string,
 ): OutdatedNote[] {
@@ -33,12 +33,6 @@ export function outdatedNotes(
     if (part === undefined || !parts.includes(part)) return []
     const [title, detail] = texts(formatTime(part.asOf))
     return [{ asOf: part.asOf, title, detail }]
-  }
-  const causeOf = ({ resource, reason }: OutdatedResource) => {
-    if (reason !== 'unreadable') return 'Recording is behind for'
-    const failure = unreadable.find((one) => one.resource === resource)
-    if (failure?.reason === 'forbidden') return 'etcdscope is no longer permitted to read'
-    return failure && isClusterProblem(failure) ? 'The API server cannot read' : 'etcdscope no longer records'
   }
   const resources = parts.filter((part): part is OutdatedResource => 'resource' in part)
   const { keys, kubernetes } = freshness
@@ -74,8 +68,8 @@ export function outdatedNotes(
  */
 export function outdatedWarnings(status: Status, ...inputs: readonly FreshnessInput[]): string[] {
   const readsObjects = inputs.some((input) => input === 'health' || typeof input === 'object')
-  const resources = (status.unreadable ?? [])
-    .filter(isClusterProblem)
+  const resources = (status.freshness?.resources ?? [])
+    .filter(isFailing)
     .map(({ resource }) => resource.replace(/.*\//, ''))
   const notes = outdatedNotes(status, readsObjects ? [...inputs, { resources }] : inputs, toSeconds)
   return notes.map(({ title, detail }) => `${title} ${detail}`)
@@ -88,6 +82,14 @@ export function latestLabel({ freshness }: Status, input: FreshnessInput): strin
 }
 
 const toSeconds = (time: string) => time.replace(/\.\d+Z$/, 'Z')
+
+const isFailing = ({ cause }: OutdatedResource) => cause !== undefined && isClusterProblem({ reason: cause })
+
+function causeOf(one: OutdatedResource): string {
+  if (one.reason !== 'unreadable') return 'Recording is behind for'
+  if (one.cause === 'forbidden') return 'etcdscope is no longer permitted to read'
+  return isFailing(one) ? 'The API server cannot read' : 'etcdscope no longer records'
+}
 
 function namesOf(resources: readonly OutdatedResource[]): string {
   const names = resources.map(({ resource }) => resource).sort()

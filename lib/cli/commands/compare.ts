@@ -2,7 +2,7 @@ import type { CompareItem } from '../../contract'
 import { badRequest } from '../../core/errors'
 import { clusterOption } from '../chosenCluster'
 import { formatObject } from '../objectKey'
-import { clusterWithWarning, warn, warningsOfClusters } from '../outdated'
+import { clusterWithWarning, inputsOfPrefix, warn, warningsOfClusters } from '../outdated'
 import { allPages } from '../pages'
 import { queryCommand } from '../queryCommand'
 import { Table, type TerminalColumn } from '../terminal/table'
@@ -48,7 +48,7 @@ export const compare = queryCommand(
       source,
       cluster,
       terminal,
-      ['objects'],
+      inputsOfPrefix(prefix),
       from === undefined || other !== undefined ? from : to,
     )
     if (other !== undefined) warn(terminal, await warningsOfClusters(source, [other], ['objects'], to))

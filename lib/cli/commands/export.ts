@@ -2,7 +2,7 @@ import { AppError, badRequest } from '../../core/errors'
 import { clusterOption } from '../chosenCluster'
 import { lostWritesLines } from '../lostWritesText'
 import { resolvePlainKey } from '../objectKey'
-import { clusterWithWarning } from '../outdated'
+import { clusterWithWarning, inputsOfPrefix } from '../outdated'
 import { sourceCommand } from '../queryCommand'
 import { writeDownload } from '../terminal/writeDownload'
 import { epochOption, parseRevisionOrTime } from '../timeOptions'
@@ -65,7 +65,7 @@ export const exportKeys = sourceCommand(
   },
   async ({ prefix, key, at, epoch, format, namespace, app, owned, lost, cluster }, context) => {
     const { source, terminal, abort } = context
-    const { name, contents } = await clusterWithWarning(source, cluster, terminal, ['objects'])
+    const { name, contents } = await clusterWithWarning(source, cluster, terminal, inputsOfPrefix(key ?? prefix))
     const selection = { cluster: name, prefix, epoch }
     if (lost && [key, at, namespace, app].some((one) => one !== undefined))
       throw badRequest('--lost', '--lost cannot be combined with --at, --key, --namespace or --app.')

@@ -2,7 +2,7 @@ import type { KeyItem } from '../../contract'
 import { exactNumber, formatBytes } from '../../format/units'
 import { clusterOption } from '../chosenCluster'
 import { formatKeyItem } from '../objectKey'
-import { clusterWithWarning } from '../outdated'
+import { clusterWithWarning, inputsOfPrefix } from '../outdated'
 import { firstItems, limitOption } from '../pages'
 import { queryCommand } from '../queryCommand'
 import { Table, type TerminalColumn } from '../terminal/table'
@@ -29,7 +29,7 @@ export const keys = queryCommand(
     ],
   },
   async ({ prefix, at, epoch, recursive, limit, cluster }, { source, terminal, asJson, printJson }) => {
-    const { name } = await clusterWithWarning(source, cluster, terminal, ['objects'], at)
+    const { name } = await clusterWithWarning(source, cluster, terminal, inputsOfPrefix(prefix), at)
     const delimiter = recursive ? undefined : '/'
     const parameters = { cluster: name, prefix, at: parseRevisionOrTime(at, 'at'), epoch, delimiter }
     const { items, nextCursor, first } = await firstItems(

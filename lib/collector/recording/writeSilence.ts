@@ -59,6 +59,12 @@ export class WriteSilence {
     }
   }
 
+  /** For an empty etcd that has replaced the cluster. No Kubernetes has run on it. */
+  forget(): void {
+    this.#renewals = 0
+    this.#hasStopped = false
+  }
+
   note(events: readonly KeyEvent[], atMs: number): void {
     for (const event of events) {
       if (Math.abs(atMs - this.#renewedMs) < restMs) return

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { time } from '../api/common'
+import { unreadableReasonIds } from './unreadableReasons'
 
 const outdated = z.object({
   asOf: time.describe('The recorded data describes the cluster at this time.'),
@@ -9,6 +10,7 @@ export type Outdated = z.infer<typeof outdated>
 
 export const outdatedResource = outdated.extend({
   resource: z.string().describe('For example `deployments.apps`, or `shop/pods` if the scope lists namespaces.'),
+  cause: z.enum(unreadableReasonIds).optional().describe('Present if the reason is `unreadable`.'),
 })
 export type OutdatedResource = z.infer<typeof outdatedResource>
 

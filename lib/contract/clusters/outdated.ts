@@ -61,10 +61,12 @@ export function knownUntilMs(freshness: Freshness | undefined, ...inputs: readon
 
 function partsOf(freshness: Freshness, input: FreshnessInput): (Outdated | undefined)[] {
   const { keys, kubernetes, resources = [] } = freshness
-  if (input === 'objects') return [keys, kubernetes, ...resources]
+  // A resource that has left this etcd never becomes current again, so only a reader that names it is told.
+  const remaining = resources.filter(({ cause }) => cause !== 'removed' && cause !== 'other-etcd')
+  if (input === 'objects') return [keys, kubernetes, ...remaining]
   if (input === 'workloads') return partsOf(freshness, { resources: workloadResources })
   if (input === 'health') {
-    const custom = resources.filter(({ resource }) => withoutBuiltInGroup(resource).includes('.'))
+    const custom = remaining.filter(({ resource }) => withoutBuiltInGroup(resource).includes('.'))
     return [...partsOf(freshness, { resources: [...workloadResources, ...assessedResources] }), ...custom]
   }
   if (typeof input === 'string') return [freshness[input]]

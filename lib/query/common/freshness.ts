@@ -76,7 +76,7 @@ function keysOf(row: ClusterRow, snapshot: RecordedSnapshot | null, state: keyof
 function resourcesOf({ outdatedResources = [], unreadable = [] }: ClusterSnapshot): OutdatedResource[] {
   const others = unreadable
     .filter((one) => isClusterProblem(one) && !outdatedResources.some(({ resource }) => resource === one.resource))
-    .map(({ resource, since }) => ({ resource, asOf: since, reason: 'unreadable' as const }))
+    .map(({ resource, since, reason: cause }) => ({ resource, cause, asOf: since, reason: 'unreadable' as const }))
   return [...outdatedResources, ...others]
 }
 

@@ -1,4 +1,4 @@
-import type { InputOf, RollbackResponse } from '../../contract'
+import type { FreshnessInput, InputOf, RollbackResponse } from '../../contract'
 import { AppError, badRequest } from '../../core/errors'
 import { keyIfGiven, keyRange } from '../../core/text/keyBytes'
 import { printYaml } from '../../core/text/printYaml'
@@ -23,7 +23,6 @@ import { deletionRequestOf } from '../audit/deletionRequestOf'
 import { exportSourceOf, fileStem } from '../changes/export'
 import { freshnessOf } from '../common/freshness'
 import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
-import { snapshotOf } from '../common/recordedSnapshot'
 import { clusterOf, type Scope } from '../common/scope'
 import { unifiedDiff } from '../values/unifiedDiff'
 import { deleteCommandOf } from './deleteCommand'
@@ -51,7 +50,7 @@ const maxObjects = 50
 const maxNotes = 20
 
 type Input = InputOf<'rollback'>
-type Preview = Omit<RollbackResponse['objects'][number], 'unified'>
+type Preview = Omit<RollbackResponse['objects'][number], 'unified'> & { readonly input: FreshnessInput }
 type Plan = Omit<RollbackResponse, 'warnings' | 'objects'> & {
   readonly objects: Preview[]
   readonly rewrites?: readonly Rewrite[]
@@ -62,22 +61,19 @@ const nothingToApply = { file: null, commands: [], objects: [], unchanged: 0, tr
 export async function rollback(scope: Scope, input: Input): Promise<RollbackResponse> {
   const cluster = await clusterOf(scope, input.cluster)
   const { rewrites = [], patch, ...found } = await prepare(scope, cluster, input)
-  const status = {
-    freshness: freshnessOf(cluster, scope.nowMs),
-    unreadable: snapshotOf(cluster, scope.nowMs)?.document.unreadable,
-  }
+  const status = { freshness: freshnessOf(cluster, scope.nowMs) }
   const key = keyIfGiven(input)
   const parsed =
     key && found.objects.length + found.unchanged <= 1 && rewrites.length <= 1
       ? parseKey(key, kubernetesPrefixesOf(scope, cluster))
       : null
-  const read = parsed ? { resources: [parsed.resource], namespace: parsed.namespace } : 'objects'
-  const outdated = adviceOf('outdated', ...outdatedWarnings(status, read))
+  const read = parsed ? inputOf(parsed) : 'objects'
+  const outdated = adviceOf('outdated', ...outdatedWarnings(status, read, ...found.objects.map((one) => one.input)))
   const restarts = rewrites[0] ? await restartWarnings(epochHistory(scope, cluster, rewrites[0].row.key), rewrites) : []
   const advice = [...outdated, ...found.advice, ...restarts]
   return {
     ...found,
-    objects: found.objects.map((one) => withDiff(one, latestLabel(status, read))),
+    objects: found.objects.map((one) => withDiff(one, latestLabel(status, one.input))),
     advice,
     warnings: advice.map(({ text }) => text),
     ...(patch && { patch: { ...patch, advice: [...outdated, ...patch.advice] } }),
@@ -243,8 +239,12 @@ async function helmRollback(
   const now = history.now.revision
   const stored = edits.filter(({ row }) => row.resource !== 'secrets' && row.fingerprint === null)
   const live = await Promise.all(stored.map(async ({ key }) => (await history.at(key, now))?.object ?? null))
-  const objects = stored.map(({ before }, index) =>
-    previewOf(live[index] ?? null, before && (restorableObject(before.object, live[index] ?? null)?.object ?? null)),
+  const objects = stored.map(({ row, before }, index) =>
+    previewOf(
+      row,
+      live[index] ?? null,
+      before && (restorableObject(before.object, live[index] ?? null)?.object ?? null),
+    ),
   )
   const newest = (await lastDeployed(history, { ...release, version: Number.POSITIVE_INFINITY }, now)) ?? version
   return {
@@ -285,7 +285,7 @@ async function undoCreation(scope: Scope, cluster: ClusterRow, change: ChangeRow
       advice: [...adviceOf('manual', `This change created the object. ${reason}`), ...advice],
     }
   }
-  const objects = live.object === null ? [] : [previewOf(live.object, null)]
+  const objects = live.object === null ? [] : [previewOf(change, live.object, null)]
   return { ...nothingToApply, commands: [command.text], objects, advice }
 }
 
@@ -326,7 +326,7 @@ async function restore(scope: Scope, cluster: ClusterRow, input: Input, alsoKey?
   return {
     file: commands.length === 0 && notes.length === 0 ? null : { name, text, exportQuery },
     commands,
-    objects: listed.map(({ live, document }) => previewOf(live, document)),
+    objects: listed.map(({ row, live, document }) => previewOf(row, live, document)),
     unchanged,
     truncated: text === null || changed.length > listed.length,
     rewrites: changed.flatMap(({ row, live, recorded }) => (live === null ? [] : { row, live, restored: recorded })),
@@ -409,17 +409,22 @@ function withOwners(text: string, document: JsonObject | undefined, recorded: Js
 /** Converts a live object to the format of a rollback manifest, so that a diff shows only what the rollback changes. */
 const manifestOf = (live: JsonObject) => restorableObject(live, live)?.object ?? live
 
-function previewOf(live: JsonObject | null, document: JsonObject | null): Preview {
+type Identity = Pick<ChangeRow, 'resource' | 'namespace'>
+
+const inputOf = ({ resource, namespace }: Identity): FreshnessInput =>
+  resource === null ? 'objects' : { resources: [resource], namespace }
+
+function previewOf(row: Identity, live: JsonObject | null, document: JsonObject | null): Preview {
   const object = document ?? live ?? {}
   const name = ['namespace', 'name'].flatMap((field) => textAt(metadataOf(object), field) ?? []).join('/')
   const title = `${textAt(object, 'kind')} ${name}`
   const print = (one: unknown) => (one === null ? '' : printYaml(withBinaryDescribed(one)))
   const [before, after] = [print(live && manifestOf(live)), print(document)]
   const action = document === null ? 'delete' : live === null ? 'create' : 'replace'
-  return { title, action, before, after }
+  return { title, action, before, after, input: inputOf(row) }
 }
 
-function withDiff(preview: Preview, latest: string): RollbackResponse['objects'][number] {
+function withDiff({ input: _input, ...preview }: Preview, latest: string): RollbackResponse['objects'][number] {
   const { title: name, before, after } = preview
   const sides = { before: { name, version: latest }, after: { name, version: 'after the rollback' } }
   return { ...preview, ...unifiedDiff(before, after, sides) }

@@ -85,7 +85,7 @@ it('dates a watch on an API server without etcd to the last check that passed', 
 it('marks a resource that became forbidden until it is read again, but not one that always was', () => {
   const { clock, startMs, answer, report, forbidden, restart } = collector()
   report({ leases: true, pods: true })
-  const expected = [{ resource: 'pods', asOf: timeOf(startMs), reason: 'unreadable' }]
+  const expected = [{ resource: 'pods', asOf: timeOf(startMs), reason: 'unreadable', cause: 'forbidden' }]
   expect(answer(forbidden('pods', 'secrets')).resources).toEqual(expected)
   clock.skipTime(nightMs)
   restart()
@@ -94,6 +94,44 @@ it('marks a resource that became forbidden until it is read again, but not one t
   expect(answer(forbidden('pods', 'secrets'))).toEqual({ resources: expected })
   report({ leases: true, pods: true })
   expect(answer(forbidden('secrets'))).toEqual({})
+})
+
+it('forgets a forbidden resource that this epoch has never listed', () => {
+  const { answer, report, forbidden } = collector()
+  report({ leases: true, secrets: true })
+  answer({ unreadable: [{ resource: 'widgets.example.com', reason: 'no-response', since: timeOf(0) }] })
+  answer(forbidden('secrets', 'widgets.example.com'))
+  report({ leases: true })
+  expect(answer(forbidden('secrets', 'widgets.example.com'))).toEqual({})
+})
+
+it.each(['removed', 'other-etcd'])('tells only the readers of a resource that it is %s', (reason) => {
+  const { startMs, answer, report } = collector()
+  report({ leases: true, events: true })
+  const found = answer({ unreadable: [{ resource: 'events', reason, since: timeOf(startMs) }] })
+  expect([knownUntilMs(found, 'objects'), knownUntilMs(found, { resources: ['events'] })]).toEqual([null, startMs])
+})
+
+it('follows a steady flow of changes while the polls fail', () => {
+  const { clock, confirmations, answer, poll } = collector()
+  poll(10n, 10n)
+  const reasons = [60_000, nightMs, 20_000, 20_000].map((ms) => {
+    clock.skipTime(ms)
+    poll(null, 10n)
+    confirmations.noteChange(clock.nowMs())
+    return answer().keys?.reason
+  })
+  expect(reasons).toEqual(['behind', 'behind', 'behind', undefined])
+})
+
+it('advances during a backfill that never reaches the head', () => {
+  const { clock, startMs, confirmations, answer, poll } = collector()
+  poll(10n, 10n)
+  for (const storedRevision of [10n, 900n]) {
+    clock.skipTime(120_000)
+    confirmations.notePoll({ state: 'backfilling', headRevision: storedRevision + 500n, storedRevision }, clock.nowMs())
+  }
+  expect(knownUntilMs(answer(), 'keys')).toBe(startMs + 120_000)
 })
 
 it('continues the status document of release 1.3', () => {

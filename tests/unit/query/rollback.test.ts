@@ -50,10 +50,10 @@ const crdDeleted = [
   crd(5, null),
 ]
 
-async function recorded(changes: readonly ChangeInput[], namespaces: string[] | null = null) {
+async function recorded(changes: readonly ChangeInput[], namespaces: string[] | null = null, status = {}) {
   const { reader, append, writer, cluster } = await testDatabase()
   await append(changes)
-  await writer.writeStatusDocument(cluster, liveStatus(timeOf(100)))
+  await writer.writeStatusDocument(cluster, liveStatus(timeOf(100), status))
   const grant = { role: 'viewer', clusters: null, namespaces } as const
   const scope = { reader: limitedReader(reader, grant), nowMs: timeOf(100), version: 'test' }
   return {
@@ -226,4 +226,20 @@ it('saves a manifest that is too large to inline, can save it again, and never o
   expect(statSync(file).size).toBeGreaterThan(4 * 1024 * 1024)
   writeFileSync(file, 'edited')
   expect((await run()).err).toContain('already exists with other content')
+})
+
+it('labels each diff by the freshness of its own resource', async () => {
+  const settings = (revision: number, more = {}) =>
+    change(revision, 'configmaps', object('v1', 'ConfigMap', 'app', { data: { pool: `${revision}` } }), 'app', more)
+  const outdatedResources = [
+    { resource: 'deployments.apps', asOf: '2026-01-01T00:00:09.000Z', reason: 'unreadable', cause: 'forbidden' },
+  ]
+  const changes = [web(1, 'a', {}, created), settings(2, created), web(3, 'b'), settings(4)]
+  const { prepare } = await recorded(changes, null, { outdatedResources })
+  const { objects, warnings } = await prepare({ namespace: 'shop', at: '2' })
+  expect(objects.map(({ unified }) => /^--- .*/m.exec(unified)[0]).sort()).toEqual([
+    expect.stringMatching(/ConfigMap.*now/),
+    expect.stringMatching(/Deployment.*as of 2026-01-01T00:00:09Z/),
+  ])
+  expect(warnings[0]).toContain('no longer permitted to read deployments.apps')
 })
