@@ -193,7 +193,12 @@ export function testOutdatedData({ isLong }: { isLong: boolean }): void {
     links[0].cut()
     await expect
       .poll(async () => (await freshness('kube')).resources ?? [])
-      .toContainEqual({ resource: 'deployments.apps', asOf: expect.any(String), reason: 'unreadable' })
+      .toContainEqual({
+        resource: 'deployments.apps',
+        asOf: expect.any(String),
+        reason: 'unreadable',
+        cause: 'forbidden',
+      })
     await expectOutdated('kube', /no longer permitted to read/)
     const other = ['get', 'ns/default', '--cluster', 'kube', '--server', product.address]
     await expect.poll(() => runCli(other)).toMatchObject({ code: 0, err: '' })
