@@ -36,8 +36,6 @@ export interface RetentionOptions {
 interface ClusterPolicy {
   readonly cluster: ClusterRef
   readonly policy: RetentionPolicy
-  /** A failed run may have removed changes without freeing their values, for example on a full disk. */
-  readonly hasFailed?: boolean
 }
 
 /** Resolves when the signal aborts. A failure in one cluster does not affect the others. */
@@ -45,20 +43,13 @@ export async function superviseRetention(options: RetentionOptions): Promise<voi
   const { clock, signal, log } = options
   const failureLog = new FailureLog(log)
   const ran = new Map<number, { atMs: number; policy: string }>()
-  const failed = new Set<number>()
   for (; !signal.aborted; await nextTick(clock, policyPollMs, signal)) {
     await failureLog.run('retention', async () => {
       for (const due of await policiesOf(options)) {
         const last = ran.get(due.cluster.id)
         const text = JSON.stringify(due.policy)
         if (last !== undefined && last.policy === text && clock.nowMs() - last.atMs < runIntervalMs) continue
-        if (signal.aborted) return
-        const hasRun = await runOnce({ ...due, hasFailed: failed.has(due.cluster.id) }, options).catch((error) => {
-          failed.add(due.cluster.id)
-          throw error
-        })
-        if (!hasRun) continue
-        failed.delete(due.cluster.id)
+        if (signal.aborted || !(await runOnce(due, options))) continue
         ran.set(due.cluster.id, { atMs: clock.nowMs(), policy: text })
       }
     })
@@ -123,12 +114,11 @@ async function applyPolicy(due: ClusterPolicy, ownership: () => Ownership, optio
     const done = await writer.retain(cluster, run)
     total.changes += done.removedChanges
     total.keys += done.removedKeys
-    if (done.removedChanges > 0) await writer.sweepValues({ pause, signal, cluster })
+    if (done.removedChanges > 0 || done.hasUnsweptValues) await writer.sweepValues({ pause, signal, cluster })
     return done
   }
   try {
     const { problem } = await retain(cutoffsOf(policy, clock.nowMs()))
-    if (due.hasFailed && total.changes === 0) await writer.sweepValues({ pause, signal, cluster })
     const sizeProblem = problem ?? (await shrink(due, retain, options))
     const { usedBytes } = await writer.usage()
     await writeState(clock.nowMs(), Math.max(0, before.usedBytes - usedBytes), sizeProblem)

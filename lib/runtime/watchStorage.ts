@@ -92,7 +92,7 @@ export function lowSpace(
       rule: 'etcdscopeDiskSpaceLow',
       severity: 'warning',
       summary: `The disk of etcdscope's database has ${formatBytes(disk.bavail * disk.bsize)} free`,
-      description: `Recording stops when ${folder} is full. Enlarge the volume, or shorten the retention in Settings, which always keeps the last hour.`,
+      description: `Recording stops when ${folder} is full. Enlarge the volume, or shorten the retention in Settings, which always keeps the last hour. Retention frees space only inside the database file, so it does not end this warning.`,
     },
   ]
 }

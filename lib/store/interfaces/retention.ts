@@ -24,6 +24,8 @@ export interface RetainOptions {
 }
 
 export interface RetentionResult {
+  /** Set if an earlier run removed changes, but ended before it had freed their values. */
+  readonly hasUnsweptValues?: true
   readonly removedChanges: number
   readonly removedKeys: number
   /** The reason why retention stopped early. Null if it finished. */

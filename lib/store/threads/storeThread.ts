@@ -4,7 +4,7 @@ import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
 import { terminateBetweenCalls } from '../../core/system/nativeCalls'
 import { bundleFile } from '../sql/engine/bundleFile'
 import { type DriverName, isPostgres, sharePostgresDriver } from '../sql/engine/postgresql/openPostgres'
-import { sharedSeats } from '../sql/engine/readTurns'
+import { createTurnFlags, turnMsOf } from '../sql/engine/readTurns'
 import { batched, type CallTarget, errorOf, type Reply, type Request, type ThreadData } from './messages'
 
 const closeWithinMs = 1_000
@@ -22,7 +22,7 @@ export class StoreThread {
   #isClosed = false
   #isConnected = false
   readonly #waiting = new Map<number, Waiting>()
-  readonly #cancelled = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT * (1 + sharedSeats)))
+  readonly #cancelled = createTurnFlags()
   readonly #send = batched<Request>((requests, transferred) => {
     if (!this.#isClosed) this.#worker ??= this.#start()
     this.#worker?.postMessage(requests, transferred)
@@ -66,6 +66,10 @@ export class StoreThread {
   /** While this is set, the read in this seat fails at its next statement. */
   setCancelled(seat: number, isCancelled: boolean): void {
     Atomics.store(this.#cancelled, seat, Number(isCancelled))
+  }
+
+  turnMs(): number {
+    return turnMsOf(this.#cancelled)
   }
 
   /** Stops the thread after a second at the latest, even if the database hangs. */

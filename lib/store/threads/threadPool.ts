@@ -3,7 +3,7 @@ import { sharedSeats } from '../sql/engine/readTurns'
 import { type CallTarget, errorOf, type Outcome } from './messages'
 import type { StoreThread } from './storeThread'
 
-type Thread = Pick<StoreThread, 'call' | 'setCancelled' | 'close'>
+type Thread = Pick<StoreThread, 'call' | 'setCancelled' | 'turnMs' | 'close'>
 
 interface Job {
   readonly target: CallTarget
@@ -135,6 +135,8 @@ export class ThreadPool {
       const [fewest] = [...this.#all]
         .map((thread) => ({ thread, jobs: this.#jobsOf(thread) }))
         .filter(({ jobs }) => jobs.some(({ seat }) => seat > 0) && jobs.length < sharedSeats)
+        // A thread in one long statement gets no more jobs, so they stay queued and make the pool grow.
+        .filter(({ thread }) => thread.turnMs() < this.growAfterMs)
         .sort((a, b) => a.jobs.length - b.jobs.length)
       if (fewest === undefined) return
       this.#queue.splice(this.#queue.indexOf(job), 1)

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { existsSync, statfsSync, statSync, truncateSync } from 'node:fs'
+import { existsSync, statfsSync, statSync, truncateSync, utimesSync } from 'node:fs'
 import { rename, rm, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import type { Database } from './database'
@@ -19,6 +19,8 @@ const startBytes = mib / 2
 const minFreeBytes = mib / 4
 /** With more free space than this, every transaction fits. */
 const ampleBytes = 256 * mib
+/** A write that did not fit counts for this long. The collector retries it every five seconds. */
+const failureMs = 12_000
 const noPageLimit = 2 ** 32 - 2
 
 const reserveOf = (path: string) => `${path}-reserve`
@@ -52,9 +54,10 @@ export function isDiskFull(path: string, error: unknown): boolean {
   return kind === 'full' || ((kind === 'io' || kind === 'unavailable') && diskOf(path).freeBytes < minFreeBytes)
 }
 
-/** Whether recording has stopped, because the file may not grow and has hardly any free pages. */
+/** Whether recording has stopped, because the file may not grow and has too few free pages. */
 export function isOutOfPages(path: string, db: Database): boolean {
   if (db.engine !== 'sqlite' || !isReleased(path)) return false
+  if (Math.abs(Date.now() - statSync(reserveOf(path)).mtimeMs) < failureMs) return true
   const { databaseBytes, usedBytes } = db.usage()
   return databaseBytes - usedBytes < mib
 }
@@ -62,12 +65,14 @@ export function isOutOfPages(path: string, db: Database): boolean {
 /** Creates the reserve, or takes a released one back, if the disk has room for it. */
 export async function holdReserve(path: string): Promise<void> {
   const file = reserveOf(path)
-  if ((sizeOf(file) ?? 0) > startBytes) return
+  const held = sizeOf(file)
+  const bytes = Math.min(reserveBytes(path), Math.floor(diskOf(path).freeBytes / 2 / mib) * mib)
+  // Only the first reserve may be smaller. Taking back a part of a released one would let recording use up the rest.
+  if (bytes <= (held ?? 0) || (held !== undefined && bytes < reserveBytes(path))) return
   const draft = `${file}.new`
   try {
-    if (diskOf(path).freeBytes < neededFreeMib(path) * mib) return
     // A file system that compresses would reserve nothing for zeros.
-    await writeFile(draft, Array(reserveBytes(path) / mib).fill(randomBytes(mib)), { mode: 0o600 })
+    await writeFile(draft, Array(bytes / mib).fill(randomBytes(mib)), { mode: 0o600 })
     await rename(draft, file)
   } finally {
     await rm(draft, { force: true })
@@ -77,8 +82,10 @@ export async function holdReserve(path: string): Promise<void> {
 function release(path: string, keptBytes: number): void {
   try {
     if ((sizeOf(reserveOf(path)) ?? 0) > keptBytes) truncateSync(reserveOf(path), keptBytes)
+    // The file's time tells other processes when a write last failed.
+    utimesSync(reserveOf(path), new Date(), new Date())
   } catch {
-    // A user who may only read the database cannot release its reserve.
+    // There is no reserve, or this user may only read the database.
   }
 }
 

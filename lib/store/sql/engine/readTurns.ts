@@ -16,6 +16,19 @@ export const sharedSeats = 32
 /** A turn that has waited this long goes first, so that a stream of quick reads cannot starve a scan. */
 const maxWaitMs = 1_000
 
+/** The shared array has each seat's cancellation flag, and then the start of the running turn, or 0. */
+const turnIndex = sharedSeats + 1
+export const createTurnFlags = () =>
+  new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT * (turnIndex + 1)))
+/** All threads share this clock. It wraps around at 32 bits, and is never 0. */
+const sharedMs = () => Number(process.hrtime.bigint() / 1_000_000n) | 1
+
+/** Returns how long the thread with these flags has been in its current turn. */
+export function turnMsOf(shared: Int32Array): number {
+  const startedMs = Atomics.load(shared, turnIndex)
+  return startedMs === 0 ? 0 : (sharedMs() - startedMs) | 0
+}
+
 let flags: Int32Array | null = null
 let current: Read | null = null
 let isScheduled = false
@@ -36,6 +49,13 @@ export const firstTurn = (seat: number): Promise<void> => turnOf({ seat, usedMs:
 
 /** A long read awaits this between its batches. Outside a shared thread, it only yields to the event loop. */
 export const nextTurn = (): Promise<unknown> => (current === null ? new Promise(setImmediate) : turnOf(current))
+
+/** Waits for the work of another read, even if that fails, and continues in a turn of this read. */
+export async function turnAfter(work: Promise<unknown>): Promise<void> {
+  const read = current
+  await work.catch(() => undefined)
+  if (read !== null) await turnOf(read)
+}
 
 function turnOf(read: Read): Promise<void> {
   return new Promise((resume) => {
@@ -59,11 +79,13 @@ function schedule(): void {
       waiting.reduce((least, one) => (one.read.usedMs < least.read.usedMs ? one : least))
     waiting.splice(waiting.indexOf(turn), 1)
     current = turn.read
+    if (flags !== null) Atomics.store(flags, turnIndex, sharedMs())
     turn.resume()
   })
   setImmediate(() => {
     if (current !== null) current.usedMs += performance.now() - startedMs
     current = null
+    if (flags !== null) Atomics.store(flags, turnIndex, 0)
     isScheduled = false
     schedule()
   })

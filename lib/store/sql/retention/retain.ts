@@ -8,7 +8,7 @@ import type { KeyWriter } from '../changes/keys'
 import type { ChangeCounterWriter } from '../clusters/changeCounters'
 import { createEpochReader, type EpochBounds } from '../clusters/epochReader'
 import type { OwnershipTable } from '../clusters/ownership'
-import { unchecked } from '../engine/columns'
+import { int, unchecked } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { dropIncidents } from '../incidents/incidentWriter'
 import { choosePrunable, type PrunableChange } from './choosePrunable'
@@ -18,6 +18,7 @@ import { emptyRangesSum, sumOf } from './prunedRanges'
 import { pruneRun } from './pruneRun'
 import { replacedChanges, type ScanRange } from './replacedChanges'
 import { readRetentionEntry } from './retentionEntry'
+import { unsweptMark } from './sweepLease'
 import { RunMismatch, verifyRun } from './verifyRun'
 
 export interface RetainParts {
@@ -41,7 +42,13 @@ export async function retain(
   options: RetainOptions,
 ): Promise<RetentionResult> {
   const total: Total = { changes: 0, keys: 0 }
-  const result = (problem: string | null) => ({ removedChanges: total.changes, removedKeys: total.keys, problem })
+  const isUnswept = parts.statements.select(int('value')).from('upkeep WHERE name = ?').get(unsweptMark) !== undefined
+  const result = (problem: string | null) => ({
+    removedChanges: total.changes,
+    removedKeys: total.keys,
+    problem,
+    ...(isUnswept && { hasUnsweptValues: true as const }),
+  })
   const epochs = createEpochReader(parts.statements)
   const { configuration } = options.cutoffs
   if (configuration !== null) parts.write(() => dropIncidents(parts.statements, cluster, Math.floor(configuration)))
@@ -132,6 +139,7 @@ async function pruneEpoch(
       try {
         const { keys } = write(() => {
           owners.check(cluster.id, options.ownership())
+          if (total.changes === 0) statements.upsert('upkeep', 'name', 'value').run(unsweptMark, 1)
           const forgetKey = parts.keys.forget
           const step = pruneRun({ statements, chain, forgetKey }, target, run, removed, remainder, sum)
           counters.bump(cluster.id, 'state')

@@ -62,3 +62,6 @@ export class SweepEnded extends Error {
     super('Another process has taken over deleting unused values.')
   }
 }
+
+/** The name of an `upkeep` row that exists from the removal of changes until their values have been swept. */
+export const unsweptMark = 'unswept'

@@ -4,7 +4,7 @@ import type { Statements } from '../engine/statements'
 import { createValueReader, type ValueReader } from '../values/valueReader'
 import type { ValueWriter } from '../values/valueWriter'
 import { type Bitset, createBitset } from './bitset'
-import { createSweepLease, SweepEnded } from './sweepLease'
+import { createSweepLease, SweepEnded, unsweptMark } from './sweepLease'
 
 /**
  * Deletes values that no change refers to, by mark and sweep. A value can be a delta against older values (its
@@ -85,7 +85,10 @@ export async function sweepValues(
   try {
     await markUsed(sweep)
     await reencodeDependents(sweep)
-    return { ...(await deleteUnused(sweep)), isComplete: !options.signal.aborted }
+    const { bytes } = await deleteUnused(sweep)
+    const isComplete = !options.signal.aborted
+    if (isComplete) write(() => statements.run('DELETE FROM upkeep WHERE name = ?').run(unsweptMark))
+    return { bytes, isComplete }
   } catch (error) {
     if (error instanceof SweepEnded) return { bytes: 0, isComplete: false }
     throw error

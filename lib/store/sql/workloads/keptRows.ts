@@ -1,5 +1,6 @@
 import { minBigInt } from '@/lib/core/int64'
 import { int, int64 } from '../engine/columns'
+import { turnAfter } from '../engine/readTurns'
 import type { Statements } from '../engine/statements'
 import { sweepState } from '../retention/sweepLease'
 
@@ -19,6 +20,15 @@ interface Kept {
   readonly rows: readonly { readonly keyId: number }[]
 }
 
+interface List {
+  readonly epochId: number
+  readonly role: number
+  readonly revision: bigint
+  readonly name: string
+}
+
+const keyOf = ({ epochId, role, name }: List) => `${epochId} ${role} ${name}`
+
 export function createKeptRows(statements: Statements) {
   const cache = statements.createCache<string, Kept>(cacheBytes)
   const progress = statements
@@ -32,11 +42,12 @@ export function createKeptRows(statements: Statements) {
    * Returns what `scan` would yield for all objects, in any order. The rows are shared and must not be modified.
    * `name` identifies the columns and the filter of the scan.
    */
-  return async <Row extends { readonly keyId: number }>(
-    { epochId, role, revision, name }: { epochId: number; role: number; revision: bigint; name: string },
+  const read = async <Row extends { readonly keyId: number }>(
+    list: List,
     scan: (keyIds?: readonly number[]) => AsyncIterable<Row[]>,
   ): Promise<readonly Row[]> => {
-    const key = `${epochId} ${role} ${name}`
+    const { epochId, role, revision } = list
+    const key = keyOf(list)
     const known = cache.get(key)
     // The progress is read first, so that a commit during the scan is read again by the next request.
     const [[state], changed = []] =
@@ -57,4 +68,15 @@ export function createKeptRows(statements: Statements) {
     cache.set(key, kept, key.length + rowBytes * rows.length)
     return rows
   }
+
+  const running = new Map<string, Promise<unknown>>()
+  /** Concurrent reads of a list run one after the other, so that only the first one scans. */
+  const readInOrder: typeof read = async (list, scan) => {
+    const key = keyOf(list)
+    for (let other = running.get(key); other !== undefined; other = running.get(key)) await turnAfter(other)
+    const rows = read(list, scan).finally(() => running.delete(key))
+    running.set(key, rows)
+    return rows
+  }
+  return readInOrder
 }

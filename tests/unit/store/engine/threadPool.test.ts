@@ -32,3 +32,17 @@ it.each([
   await vi.advanceTimersByTimeAsync(1_000)
   expect(create).toHaveBeenCalledTimes(threads)
 })
+
+it.each([
+  { turnMs: 10, threads: 1 },
+  { turnMs: 300, threads: 2 },
+])('has $threads threads if a read arrives $turnMs ms into the turn of another', async ({ turnMs, threads }) => {
+  vi.useFakeTimers()
+  onTestFinished(() => vi.useRealTimers())
+  const create = vi.fn(() => ({ call: () => new Promise(() => {}), turnMs: () => turnMs }))
+  const pool = new ThreadPool(create, 4, 250, 1, () => true)
+  for (const method of ['logEntries', 'clusters']) void pool.call({ store: 'reader', method })
+  await new Promise(process.nextTick)
+  await vi.advanceTimersByTimeAsync(1_000)
+  expect(create).toHaveBeenCalledTimes(threads)
+})

@@ -2,7 +2,16 @@
 
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { openServerStores } from '@/lib/store'
-import { cancelReadsThrough, firstTurn, nextTurn, throwIfCancelled } from '@/lib/store/sql/engine/readTurns'
+import { openForReading } from '@/lib/store/sql/engine/openDatabase'
+import {
+  cancelReadsThrough,
+  createTurnFlags,
+  firstTurn,
+  nextTurn,
+  throwIfCancelled,
+} from '@/lib/store/sql/engine/readTurns'
+import { createStatements } from '@/lib/store/sql/engine/statements'
+import { createKeptRows } from '@/lib/store/sql/workloads/keptRows'
 import { change, testDatabase } from '../testDatabase'
 
 it('responds to a quick read before a scan that started earlier', async () => {
@@ -55,8 +64,28 @@ it('prefers quick reads, but does not let them starve a scan', async () => {
 
 it('cancels one scan without the other one in its thread', async () => {
   const read = readsInTurns()
-  const flags = new Int32Array(3)
+  const flags = createTurnFlags()
   cancelReadsThrough(flags)
   const results = await Promise.allSettled([read(1, 4, () => flags.set([1], 1)), read(2, 4)])
   expect(results.map(({ status }) => status)).toEqual(['rejected', 'fulfilled'])
+})
+
+it('scans a list once for concurrent reads, also after the first of them is cancelled', async () => {
+  const db = openForReading((await testDatabase()).path)
+  onTestFinished(db.close)
+  const keptRows = createKeptRows(createStatements(db))
+  const flags = createTurnFlags()
+  cancelReadsThrough(flags)
+  let scans = 0
+  async function* scan() {
+    scans++
+    flags[1] = 1
+    await nextTurn()
+    throwIfCancelled()
+    yield [{ keyId: 1 }]
+  }
+  const list = { epochId: 1, role: 0, revision: 1n, name: 'all' }
+  const results = await Promise.allSettled([1, 2, 3].map((seat) => firstTurn(seat).then(() => keptRows(list, scan))))
+  expect(results).toMatchObject([{ status: 'rejected' }, { value: [{ keyId: 1 }] }, { value: [{ keyId: 1 }] }])
+  expect(scans).toBe(2)
 })
