@@ -11,6 +11,7 @@ const verifiedWithinMs = 60_000
 const texts = {
   restored: ['etcd no longer continues the recorded history', 'etcd no longer has the newest part of its history.'],
   replaced: ['etcd has a new cluster ID', 'etcd responds with a new cluster ID.'],
+  replacedBehindApi: ['Another Kubernetes cluster responds', 'The API server responds as another Kubernetes cluster.'],
   diverged: ['A member served a history that the others do not have', 'The majority has another history.'],
 } as const
 
@@ -45,8 +46,8 @@ export const restore: Detector = {
   isClusterWide: true,
   unprobedImpact: () => 'Clients may have lost writes, and their watches may miss changes.',
   detect: (timeline) =>
-    timeline.restores.map(({ atMs, how, fromRevision, toRevision, hasOldMembers }) => {
-      const [subject, fact] = texts[how]
+    timeline.restores.map(({ atMs, how, fromRevision, toRevision, hasOldMembers, isThroughApi }) => {
+      const [subject, fact] = texts[how === 'replaced' && isThroughApi ? 'replacedBehindApi' : how]
       const lost = fromRevision - toRevision
       const title = lost > 0 && how !== 'diverged' ? `The revision fell from ${fromRevision} to ${toRevision}` : subject
       const count = `${lost.toLocaleString('en-US')} ${lost === 1 ? 'revision' : 'revisions'}`
@@ -59,7 +60,7 @@ export const restore: Detector = {
         .flatMap((one) => one.outages)
         .filter((one) => overlaps(one, { fromMs: atMs - verifiedWithinMs, toMs: atMs }))
       const isDiverged = how === 'diverged'
-      const nextStep = `${isDiverged ? 'Find the member with `etcdctl endpoint hashkv --cluster`, and keep clients away from it. ' : ''}${how === 'replaced' ? 'If nobody restored or replaced etcd, check that its clients did not move to another one, and stop here. ' : ''}Restart every client that watches or caches keys, such as the Kubernetes API servers and controllers. Then run \`etcdscope export --lost\`, and review and apply the file that it prints. That brings back the lost writes up to revision ${fromRevision}, which the incident's page lists.`
+      const nextStep = `${isDiverged ? 'Find the member with `etcdctl endpoint hashkv --cluster`, and keep clients away from it. ' : ''}${how === 'replaced' ? 'If the cluster was re-created empty on purpose, nothing needs to be done. If nobody restored or replaced etcd, check that its clients did not move to another one, and stop here. ' : ''}Restart every client that watches or caches keys, such as the Kubernetes API servers and controllers. Then run \`etcdscope export --lost\`, and review and apply the file that it prints. That brings back the lost writes up to revision ${fromRevision}, which the incident's page lists.`
       const forced = forcedClustersOf(timeline).find(
         (one) => how === 'restored' && overlaps(one, widened({ fromMs: atMs, toMs: atMs }, verifiedWithinMs)),
       )

@@ -204,9 +204,12 @@ function changes(timeline: Timeline): Fact[] {
   ]
 }
 
+const replacementText = (isThroughApi: boolean) =>
+  isThroughApi ? 'The API server responded as another Kubernetes cluster.' : 'etcd responded with a new cluster ID.'
+
 function rollbacks({ restores }: Timeline): Fact[] {
-  return restores.flatMap(({ atMs, how, fromRevision, toRevision }) => [
-    ...(how === 'replaced' ? [fact('other-cluster-id', [], at(atMs), 'etcd responded with a new cluster ID.')] : []),
+  return restores.flatMap(({ atMs, how, fromRevision, toRevision, isThroughApi }) => [
+    ...(how === 'replaced' ? [fact('other-cluster-id', [], at(atMs), replacementText(isThroughApi))] : []),
     ...(toRevision < fromRevision
       ? [
           fact(

@@ -14,6 +14,8 @@ export interface Restore {
   readonly toRevision: number
   /** True if the scraped members kept the old revision, while the API server answered with a lower one. */
   readonly hasOldMembers: boolean
+  /** An API server does not show etcd's cluster ID. It identifies the Kubernetes cluster. */
+  readonly isThroughApi: boolean
 }
 
 /** The members are polled and the keys are read again within this time of a new epoch. */
@@ -53,6 +55,7 @@ export async function readRestores(reader: StoreReader, cluster: ClusterRef, spa
       fromRevision,
       toRevision,
       hasOldMembers: source === 'apiserver' && toRevision < fromRevision && keepsRevision,
+      isThroughApi: source === 'apiserver',
     })
   }
   return restores

@@ -5,7 +5,7 @@ import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObj
 import { conditionsOf, integerAt, objectAt, textAt } from '../../kubernetes/decode/fields'
 import { timeAt } from '../../kubernetes/decode/identity'
 import { explainFinalizer } from '../../kubernetes/kinds/finalizers'
-import type { ChangeRow, ClusterRef, StoreReader } from '../../store/store'
+import type { ChangeRow, ClusterRef, EpochRow, StoreReader } from '../../store/store'
 import { mapInBatches } from '../common/mapInBatches'
 import { perReader } from '../common/readerCache'
 import { clusterOf, type Scope } from '../common/scope'
@@ -72,11 +72,21 @@ export async function deletionRequests(
     if (goneMs !== null) continue
     const filter = { key: row.key, epoch: row.epoch, ops: ['delete'] as const, fromRevision: row.revision, toMs }
     const [gone] = await reader.changes(cluster, filter, { order: 'asc', limit: 1, after: null })
-    found.set(id, { row, goneMs: gone?.atMs ?? null })
+    found.set(id, { row, goneMs: gone?.atMs ?? (await endedByEpochMs(reader, cluster, row, newest)) })
   }
   const pods = await stuckPods(reader, cluster, newest?.epoch, toMs)
   if (last === undefined || cached !== null) readerCache.set(cluster.id, { atMs: toMs, storedMs, found, pods })
   return [...found.values(), ...pods]
+}
+
+/** An earlier epoch never gets the deletion, so the request ends unless the newest epoch has the object terminating. */
+async function endedByEpochMs(reader: Reader, cluster: ClusterRef, request: ChangeRow, newest: EpochRow | undefined) {
+  if (newest === undefined || newest.epoch === request.epoch || newest.storedRevision === 0n) return null
+  const version = await reader.valueAt(cluster, newest.epoch, request.key, newest.storedRevision)
+  if (version === null) return newest.startedMs
+  if (version.op === 'delete') return version.atMs
+  const object = recordedObject(version)
+  return object !== null && deletionTimestampMs(object) === null ? newest.startedMs : null
 }
 
 const significances = ['spec', 'metadata', 'status'] as const

@@ -114,6 +114,7 @@ it.each([
     title ? [{ severity: 'critical', to: null, title: expect.stringMatching(title) }] : [],
   )
   expect(JSON.stringify(incidents)).not.toContain('/secret/key')
+  expect(JSON.stringify(incidents)).not.toContain('new cluster ID')
 
   vi.setSystemTime(at(150))
   onTestFinished(() => void vi.useRealTimers())

@@ -1,5 +1,5 @@
 import { gapsWithin } from '@/lib/contract/history/gaps'
-import { gapKindOf } from '@/lib/contract/history/kinds'
+import { epochKindOf, gapKindOf } from '@/lib/contract/history/kinds'
 import { prefixRange } from '@/lib/core/text/keyBytes'
 import type { ClusterRef, GapRow, StoreReader } from '@/lib/store'
 import { firstIndex } from '../../../core/firstIndex'
@@ -54,7 +54,10 @@ export const gapRevisions: RecordedState = {
   metrics: () => ({}),
   async read(reader, cluster, { fromMs, windowMs }) {
     const row = await reader.cluster(cluster.name)
-    const recent = (row === null ? [] : gapsWithin(row)).filter(({ atMs }) => atMs > fromMs - windowMs)
+    // The past of a cluster that replaces another is no loss, just like that of the first cluster.
+    const isPast = ({ epoch, fromRevision }: GapRow) =>
+      fromRevision <= 1n && row?.epochs.some((one) => one.epoch === epoch && epochKindOf(one) === 'replaced')
+    const recent = (row === null ? [] : gapsWithin(row)).filter((gap) => gap.atMs > fromMs - windowMs && !isPast(gap))
     const isLoss = await Promise.all(recent.map((gap) => showsLoss(reader, cluster, gap)))
     const gaps = recent.filter((_, index) => isLoss[index])
     return ({ nowMs }) => {

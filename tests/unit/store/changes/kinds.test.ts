@@ -204,3 +204,27 @@ it.each([
   tables.run('DELETE FROM gap WHERE ordinal = 1')
   expect((await reader.verify(cluster)).firstBad.reason).toBe('a recorded gap is missing')
 })
+
+describe('a new epoch', () => {
+  it.each([
+    ['lacks the object', 3, 500_000],
+    ['has the object from before the request', 0, 500_000],
+    ['still has the terminating object', 1, null],
+  ])('that %s decides whether an earlier deletion is stuck', async (_name, index, goneMs) => {
+    const { reader, writer, cluster, ownership, append } = await record({})
+    await writer.openEpoch(cluster, ownership, { etcdClusterId: 'b', kind: 'replaced', reason: '', atMs: 500_000 })
+    await append([{ ...describedChanges()[index], op: 'create', marks: [], atMs: 500_000 }])
+    expect(await deletionRequests(reader, cluster, 1e6)).toMatchObject([{ row: { epoch: 1 }, goneMs }])
+  })
+
+  it.each([
+    ['replaced', 1n, 0],
+    ['replaced', 5n, 6],
+    ['restored', 1n, 10],
+  ])('of the kind %s with a gap from revision %d has lost %i revisions', async (kind, fromRevision, value) => {
+    const gaps = [{ epoch: 2, kind: 'lost', fromRevision, toRevision: 10n, reason: '', atMs: 1_000 }]
+    const reader = { cluster: async () => ({ epochs: [{ epoch: 1 }, { epoch: 2, kind }], gaps }) }
+    const valuesAt = await gapRevisions.read(reader, { name: 'prod' }, { ...always, windowMs: 60_000 })
+    expect(valuesAt({ nowMs: 2_000 })).toMatchObject([{ value }])
+  })
+})
