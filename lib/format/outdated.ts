@@ -3,7 +3,7 @@ import { type FreshnessInput, isClusterProblem, outdatedParts } from '../contrac
 
 /** Describes outdated data in the same words for screens, the CLI, MCP and rollbacks. */
 
-type Status = Pick<Cluster, 'freshness'>
+type Status = Partial<Pick<Cluster, 'freshness' | 'state' | 'error'>>
 
 interface OutdatedNote {
   readonly asOf: string
@@ -11,7 +11,8 @@ interface OutdatedNote {
   readonly detail: string
 }
 
-const maxNames = 8
+/** This is enough for all built-in resources of the Workloads screen. */
+const maxNames = 16
 const recordingTitles: Partial<Record<Outdated['reason'], string>> = {
   behind: 'Recording is behind.',
   archived: 'The cluster is archived.',
@@ -24,7 +25,7 @@ const observedTitles = {
 
 /** Returns one note for each cause that affects the inputs. The widest cause comes first. */
 export function outdatedNotes(
-  { freshness = {} }: Status,
+  { freshness = {}, state, error }: Status,
   inputs: readonly FreshnessInput[],
   formatTime: (time: string) => string,
 ): OutdatedNote[] {
@@ -36,10 +37,11 @@ export function outdatedNotes(
   }
   const resources = parts.filter((part): part is OutdatedResource => 'resource' in part)
   const { keys, kubernetes } = freshness
+  const failure = state === 'reconnecting' && error ? ` ${error}` : ''
   return [
     ...note(keys, (time) => [
       (keys && recordingTitles[keys.reason]) ?? 'The cluster is not being recorded.',
-      `Recorded state is shown as of ${time}.`,
+      `Recorded state is shown as of ${time}.${failure}`,
     ]),
     ...note(kubernetes, (time) => [
       `No Kubernetes writes since ${time}${keys ? ' are recorded' : ''}.`,

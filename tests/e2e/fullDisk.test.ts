@@ -77,6 +77,7 @@ it('starts on a full disk after a crash, names the cause, and records everything
   for (const [screen, text] of [
     ['overview', 'Storage failing'],
     ['alerts', 'these alerts may be out of date'],
+    ['history', /Recorded state is shown as of .* is full/],
     ['settings', 'New changes cannot be stored'],
   ]) {
     await page.goto(`${product.address}/c/default/${screen}`)

@@ -8,7 +8,7 @@ export function ConfigurationNote() {
   const { error = null, needsRestart = [] } = useConfiguration() ?? {}
   if (error === null && needsRestart.length === 0) return null
   return (
-    <div className="contact-note [overflow-wrap:anywhere]" role="status">
+    <div className="contact-note" role="status">
       <StatusMark tone="warn" />
       <b>{error === null ? 'A restart is needed.' : 'The configuration was not reloaded.'}</b>
       <span>
