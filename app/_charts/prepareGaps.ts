@@ -32,11 +32,13 @@ export function historyGaps(
 }
 
 /**
- * If the cluster is archived, stopped or reconnecting, returns a gap from the start of that state to the end of the
+ * If the cluster is archived, stopped or reconnecting, returns a gap from the end of its recording to the end of the
  * span. Unless the cluster is archived, the gap may still be backfilled.
  */
 function openGap(cluster: Cluster, span: TimeSpan): readonly ChartGap[] {
-  const fromMs = Math.max(span.fromMs, Date.parse(cluster.since))
+  // After sleep or a restart, the state begins much later than the recording ended.
+  const knownUntil = cluster.state === 'archived' ? undefined : cluster.freshness?.keys?.asOf
+  const fromMs = Math.max(span.fromMs, Date.parse(knownUntil ?? cluster.since))
   if (fromMs >= span.toMs) return []
   if (cluster.state === 'archived') {
     const boundaryMs = Date.parse(cluster.since)
