@@ -68,7 +68,8 @@ it('starts on a full disk after a crash, names the cause, and records everything
   await product.stop()
   await product.start()
 
-  expect(await storageError()).toMatch(/is full.*shorten its retention in Settings/)
+  // After a slow restart, the last failed write is too old to count, and the new collector has yet to try one.
+  await expect.poll(storageError).toMatch(/is full.*shorten its retention in Settings/)
   expect(await countOf('old')).toBe(oldVersions)
   expect(await countOf('default')).toBeLessThan(newVersions)
   const browser = await launchBrowser()

@@ -6,7 +6,7 @@ import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import path from 'node:path'
-import type { Browser, Page } from 'playwright-core'
+import type { Browser, Page, Request } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { launchBrowser } from '../support/browser/browser'
 import { horizontalOverflow } from '../support/browser/horizontalOverflow'
@@ -87,10 +87,11 @@ const untilRecorded = (key: string) =>
 const setSession = (page: Page, value: string) =>
   page.context().addCookies([{ name: 'sso', value, domain: '127.0.0.1', path: '/' }])
 
-async function open(screen: string, clockErrorMs = 0): Promise<Page> {
+async function open(screen: string, clockErrorMs = 0, onRequest?: (request: Request) => void): Promise<Page> {
   const viewport = { width: 1440, height: 900 }
   const page = await browser.newPage({ ignoreHTTPSErrors: true, timezoneId: 'Europe/Berlin', viewport })
   onTestFinished(() => page.close())
+  if (onRequest) page.on('request', onRequest)
   await setSession(page, 'ada')
   if (clockErrorMs !== 0) await page.clock.setSystemTime(Date.now() + clockErrorMs)
   await page.goto(`${base}/c/prod/${screen}`)
@@ -198,10 +199,13 @@ describe("a proxy's session that has expired", () => {
   })
 
   it('ignores a stream that is still open, and catches up after a sign-in elsewhere', async () => {
-    const page = await open('history?range=15m')
+    const sent: Request[] = []
+    const page = await open('history?range=15m', 0, (request) => sent.push(request))
     await page.locator('[data-stream=open]').waitFor()
     await row(page, 'prices').waitFor()
     await setSession(page, 'revoked')
+    // A late answer to a request with the old session would make the page assume that it is signed in again.
+    await Promise.all(sent.filter((one) => one.url().includes('/api/')).map((one) => one.response()))
     await put('/orchard/prices', '2')
     await page.getByText('Sign in again.').waitFor()
     const seen = watchRequests(page)
@@ -242,6 +246,6 @@ it('offers a reload after an upgrade, also in a paused tab', async () => {
   expect(await paused.getByText('etcdscope was updated.').count()).toBe(0)
 
   await note.waitFor()
-  await live.getByRole('button', { name: 'Reload' }).click()
+  await live.getByRole('status').getByRole('button', { name: 'Reload' }).click()
   await note.waitFor({ state: 'detached' })
 })

@@ -17,7 +17,7 @@ import { type CollectorHarness, createCollectorHarness, testClusterName } from '
 import { allChanges, recordedCluster, recordedState } from '../support/history/readHistory'
 import { type ControlPlane, startControlPlane } from '../support/kubernetes/controlPlane'
 import { runCli } from '../support/product/runCli'
-import { until } from '../support/until'
+import { until, untilValue } from '../support/until'
 
 /** Records a real Kubernetes control plane through both sources, and applies exported rollback manifests to it. */
 
@@ -186,7 +186,12 @@ async function waitForHead(): Promise<string> {
 }
 
 async function exported(...args: string[]): Promise<string> {
-  const { code, out, err } = await runCli(['export', ...args], { env: { DATABASE_URL: etcd.databaseUrl } })
+  // The command warns while the collector's status is a few seconds late.
+  const { code, out, err } = await untilValue(
+    'an export from a current recording',
+    () => runCli(['export', ...args], { env: { DATABASE_URL: etcd.databaseUrl } }),
+    (result) => !result.err.includes('Recorded state is shown as of'),
+  )
   expect(err).toBe('')
   expect(code).toBe(0)
   return out

@@ -117,7 +117,8 @@ it('opens Incidents on the time before a restore, although the history of the ne
   })
   await page.goto('about:blank')
   const [request] = await Promise.all([
-    page.waitForRequest('**/api/v1/clusters/demo/incidents?*'),
+    // The sidebar asks for the last minute, and does so first if the screen loads slowly.
+    page.waitForRequest(/\/api\/v1\/clusters\/demo\/incidents\?(?!from=-1m&)/),
     page.goto(`${product.address}/c/demo/incidents`),
   ])
   expect(new URL(request.url()).searchParams.get('from')).toBe('-6h')
