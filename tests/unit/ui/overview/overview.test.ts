@@ -491,3 +491,10 @@ it('counts a member as unhealthy in the sidebar only if that was observed', () =
   expect(countOf({ quorum: { ...oneDown, healthy: 0, responding: 0 } })).toBe(0)
   expect(countOf({ quorum: oneDown, state: 'stopped' })).toBe(0)
 })
+
+it('starts the open gap where the recording ended, although the collector noticed that later', () => {
+  const [asOf, since] = [1_000, 8_000].map((ms) => new Date(ms).toISOString())
+  const history = { gaps: [], epochs: [], coverage: [], firstTime: null }
+  const woken = { ...history, state: 'reconnecting', error: null, since, freshness: { keys: { asOf } } }
+  expect(historyGaps(woken, { fromMs: 0, toMs: 9_000 })).toMatchObject([{ fromMs: 1_000, toMs: 9_000 }])
+})
