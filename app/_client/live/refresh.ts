@@ -70,7 +70,7 @@ export function planRefresh<Q extends WatchedQuery>(
     const causes = frames.filter((frame) => frame.order > query.lastFetchOrder && affectsQuery(frame, query))
     if (causes.length === 0) continue
     const everyMs = Math.min(...causes.map(({ topic }) => query.everyMsByTopic?.[topic] ?? query.everyMs))
-    // An update lies in the future if the browser's clock has been set back since.
+    // An update has a future time if the browser's clock has been set back since.
     const dueMs = query.updatedAtMs > nowMs ? nowMs : query.updatedAtMs + everyMs
     const waitMs = query.fetching ? RECHECK_MS : dueMs - nowMs
     if (waitMs <= 0) {

@@ -61,7 +61,7 @@ export function knownUntilMs(freshness: Freshness | undefined, ...inputs: readon
 
 function partsOf(freshness: Freshness, input: FreshnessInput): (Outdated | undefined)[] {
   const { keys, kubernetes, resources = [] } = freshness
-  // A resource that has left this etcd never becomes current again, so only a reader that names it is told.
+  // A removed or moved resource can stay outdated for good, so it counts only for an input that names it.
   const remaining = resources.filter(({ cause }) => cause !== 'removed' && cause !== 'other-etcd')
   if (input === 'objects') return [keys, kubernetes, ...remaining]
   if (input === 'workloads') return partsOf(freshness, { resources: workloadResources })

@@ -21,6 +21,7 @@ const script = `
   const results = await Promise.allSettled([client.json('/version', {}, signal), client.metrics(signal)])
   console.log(results.map(({ value, reason }) => value?.gitVersion ?? reason.code).join())`
 
+// Only on Linux can a variable replace the system's certificates.
 it.runIf(process.platform === 'linux')("trusts the system's CAs only if the kubeconfig names none", async () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'etcdscope-system-ca-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))

@@ -10,7 +10,7 @@ const slices = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices'
 const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases'
 const endpoints = [{ addresses: ['10.0.0.1'], conditions: { ready: true } }]
 
-/** Writes to the cluster without the laptop's VPN, and stands in for its controllers. */
+/** Writes to the cluster without the laptop's VPN, and simulates its controllers. */
 export async function colleagueOf(plane: ControlPlane) {
   const agent = new Agent({ ca: plane.etcd.certificates.ca, keepAlive: true })
   onTestFinished(() => agent.destroy())

@@ -39,6 +39,7 @@ it('allows about a dozen runs in a night on a desktop', () => {
   expect(runs).toBe(13)
 })
 
+// macOS and Windows always count as desktops.
 it.runIf(process.platform === 'linux')('keeps the pause under five minutes on a server', () => {
   for (const name of ['DISPLAY', 'WAYLAND_DISPLAY', 'WSL_DISTRO_NAME', 'BROWSER']) vi.stubEnv(name, '')
   expect(Math.max(...Array.from({ length: 2_000 }, fail))).toBe(240_000)
