@@ -1,80 +1,81 @@
-import { readdirSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { readText } from '../../support/readText'
 
 const root = path.resolve(import.meta.dirname, '../../..')
-const read = (page: string) => readText(path.join(root, page))
-const sum = (numbers: number[]) => numbers.reduce((total, one) => total + one, 0)
-const scale = ['Right', 'Partly right', 'Missed', 'Wrong']
+const read = (file: string) => readText(path.join(root, file))
+const page = read('docs/development/unseen-faults.md')
 
-const trials = readdirSync(path.join(root, 'docs/development/trials')).map((file) => {
-  const text = read(`docs/development/trials/${file}`)
-  const field = (name: string) => text.match(new RegExp(`^- ${name}: (.+)$`, 'm'))?.[1] ?? ''
-  const counts = text.match(/^\| (\d+) \| (\d+) \| (\d+) \| (\d+) \|$/m)?.slice(1) ?? []
-  return { file, text, subject: field('Subject'), version: field('Version'), grades: counts.map(Number) }
-})
+/** Returns the text between a heading and the next heading of any level. */
+const sectionOf = (heading: string) => page.split(/^#+ /m).find((part) => part.startsWith(`${heading}\n`)) ?? ''
+const faultsUnder = (heading: string) => sectionOf(heading).match(/^- .+$/gm) ?? []
 
-/** The figures in a text, in the form in which `figureOf` returns them. */
-function publishedIn(text: string): string[] {
-  const sentences = text.replace(/\s+/g, ' ').matchAll(/all trials of version (\d+\.\d+),[^.]*?right for (\d+ of \d+)/g)
-  return [...sentences].map(([, version, figure]) => `${version}: ${figure}`)
-}
+const results = sectionOf('Latest results')
+  .split('\n')
+  .filter((line) => line.startsWith('|'))
+  .slice(2)
+  .map((line) => {
+    const [feature = '', version, cases, ...grades] = line.slice(2, -2).split(' | ')
+    return { feature: feature.replace(/^\[(.+)\]\(.+\)$/, '$1'), version, cases: Number(cases), grades: grades.map(Number) }
+  })
+const casesOf = (name: string) => results.find(({ feature }) => feature.includes(name))?.cases
 
-function figureOf(subject: string, version: string): string {
-  const grades = trials.filter((one) => one.subject === subject && one.version === version).map((one) => one.grades)
-  return `${version}: ${sum(grades.map(([right = 0]) => right))} of ${sum(grades.flat())}`
-}
-
-function currentFigureOf(subject: string): string {
-  const versions = trials.filter((one) => one.subject === subject).map((one) => one.version)
-  const [newest = ''] = versions.sort((a, b) => b.localeCompare(a, 'en', { numeric: true }))
-  return figureOf(subject, newest)
-}
-
-describe.each(trials)('the record $file', ({ file, text, subject, version, grades }) => {
-  it('has a known subject, a version and the grades of its row in the index', () => {
-    expect(['Incidents', 'Explanations', 'Doctor', 'Recovery', 'Dashboard']).toContain(subject)
+describe('the latest results', () => {
+  it.each(results)('of $feature name a version, and account for every case', ({ version, cases, grades }) => {
     expect(version).toMatch(/^\d+\.\d+$/)
-    expect(text).toContain(`| ${scale.join(' | ')} |`)
-    expect(read('docs/development/unseen-faults.md')).toContain(`(trials/${file}) | ${grades.join(' | ')} |`)
+    expect(grades).toHaveLength(4)
+    expect(grades.reduce((total, one) => total + one, 0)).toBe(cases)
+  })
+
+  it('count as many problems of SREGym as the tests have', () => {
+    const source = read('tests/acceptance/situations/benchmarkSituations.ts')
+    const problems = source.slice(source.indexOf('const problems')).match(/^ {2}[a-z_]+:/gm) ?? []
+    expect(casesOf('SREGym')).toBe(problems.length)
   })
 })
 
-it('the grades of single faults add up to the totals of their record', () => {
-  const detailed = trials.filter(({ text }) => text.includes('| Grade |\n'))
-  expect(detailed.length).toBeGreaterThan(0)
-  for (const { file, text, grades } of detailed) {
-    const faultRows = text.slice(text.indexOf('| Grade |\n')).split('\n')
-    const counted = scale.map((grade) => faultRows.filter((row) => row.endsWith(`| ${grade} |`)).length)
-    expect(counted, file).toEqual(grades)
-  }
+describe('the list of used faults', () => {
+  // A later trial must avoid these faults, so a list may only grow.
+  it.each([
+    ['Faults of etcd', 77],
+    ['Harmless operations', 7],
+    ['Workload failures', 10],
+    ['Broken clusters', 9],
+    ['Scenarios for doctor', 16],
+    ['Situations on the dashboard', 6],
+    ['Everyday situations', 14],
+  ])('keeps its entries under "%s"', (heading, atLeast) => {
+    expect(new Set(faultsUnder(heading)).size).toBeGreaterThanOrEqual(atLeast)
+  })
+
+  it('has every public report that the workload rules were fitted to', () => {
+    const reportsIn = (text: string) => text.match(/[\w.-]+\/[\w.-]+#\d+/g) ?? []
+    const fitted = reportsIn(read('tests/acceptance/lab/reportedSituations.ts'))
+    expect(fitted.length).toBeGreaterThan(0)
+    expect(reportsIn(sectionOf('Workload failures'))).toEqual(expect.arrayContaining(fitted))
+  })
 })
 
 it.each([
-  ['Incidents', 'docs/guides/incidents.md'],
-  ['Explanations', 'docs/guides/explanations.md'],
-])('the guide to %s leads with the newest figure, and each figure is the sum of its records', (subject, guide) => {
-  const published = publishedIn(read(guide))
-  expect(published[0]).toBe(currentFigureOf(subject))
-  expect(published).toEqual(published.map((figure) => figureOf(subject, figure.split(':')[0] ?? '')))
+  'README.md',
+  'docs/guides/incidents.md',
+  'docs/guides/explanations.md',
+  'docs/guides/doctor.md',
+  'docs/guides/recovery.md',
+])('%s links to the trials, and quotes no count that the next trial would outdate', (file) => {
+  const passages = read(file)
+    .split(/\n\n|\n(?=- |\|)/)
+    .filter((passage) => passage.includes('unseen-faults.md'))
+  expect(passages).not.toEqual([])
+  expect(passages.filter((passage) => /\d+\s+of\s+\d+/.test(passage))).toEqual([])
 })
 
-it('the README has the same figures', () => {
-  expect(publishedIn(read('README.md'))).toEqual([currentFigureOf('Incidents'), currentFigureOf('Explanations')])
-})
-
-it('the README gives the figure for unfamiliar faults beside the one for common faults', () => {
-  const figures = [
-    ...read('README.md')
-      .replace(/\s+/g, ' ')
-      .matchAll(/(\d+ of \d+) (common|unfamiliar)/g),
-  ]
-  expect(figures.map(([, , kind]) => kind)).toEqual(['common', 'unfamiliar'])
-  for (const [, figure, kind] of figures) {
-    const ofKind = trials.filter(({ text }) => text.includes(`- Faults: ${kind}\n`))
-    const newest = ofKind.map(({ version }) => version).sort((a, b) => b.localeCompare(a, 'en', { numeric: true }))[0]
-    const grades = ofKind.filter(({ version }) => version === newest).map((one) => one.grades)
-    expect(figure).toBe(`${sum(grades.map(([right = 0]) => right))} of ${sum(grades.flat())}`)
-  }
+it('the published numbers of right causes for recorded faults are those that the replay enforces', () => {
+  const achieved: Record<string, { isRight?: boolean }> = JSON.parse(read('tests/fixtures/faults/achieved.json'))
+  // The recordings in subfolders have tests of their own, and are not part of the published table.
+  const right = Object.keys(achieved).filter((name) => achieved[name]?.isRight && !name.includes('/'))
+  const withoutLogs = right.filter((name) => name.endsWith(' without logs')).length
+  const testing = read('docs/development/testing.md')
+  expect(testing).toContain(`| With logs | ${right.length - withoutLogs} |`)
+  expect(testing).toContain(`| Without logs | ${withoutLogs} |`)
 })

@@ -39,7 +39,7 @@ it('every link points to an existing file and heading', () => {
 })
 
 it('every page of the manual is in an index that the README links to', () => {
-  const indexes = ['docs/README.md', 'docs/adr/README.md', 'docs/development/unseen-faults.md']
+  const indexes = ['docs/README.md', 'docs/adr/README.md']
   expect(localLinks('README.md').map(({ file }) => file)).toEqual(expect.arrayContaining(indexes))
   const linked = new Set([...indexes, ...indexes.flatMap(localLinks).map(({ file }) => file)])
   expect(manual.filter((page) => !linked.has(page))).toEqual([])
