@@ -3,6 +3,7 @@ import { isFresh, writeStamp } from './inputsHash.mjs'
 import { matchesLock, packagesOf } from './lockedPackages.mjs'
 import { ownNpm } from './npmCommand.mjs'
 import { at, projectDir } from './project.mjs'
+import { repairableStep } from './repairableStep.mjs'
 import { quietEnv, runRequiredStep } from './runStep.mjs'
 
 const stamp = 'node_modules/.etcdscope-install'
@@ -14,10 +15,11 @@ export async function ensureInstalled() {
   const listed = Object.entries(packagesOf('node_modules/.package-lock.json'))
   const installed = Object.fromEntries(listed.filter(([path]) => existsSync(at(path))))
   const matches = existsSync(at('node_modules')) && matchesLock(packagesOf('package-lock.json'), installed)
-  if (matches && isFresh(stamp, platform)) return
   // Matching packages without a stamp file were installed by the user, and are kept.
-  if (!matches || existsSync(at(stamp))) await install()
-  writeStamp(stamp, platform)
+  const isCurrent = matches && (isFresh(stamp, platform) || !existsSync(at(stamp)))
+  // npm keeps every package that has its package.json, even if the other files were never unpacked.
+  await repairableStep({ name: 'packages', isCurrent, leftovers: ['node_modules'] }, install)
+  if (!isFresh(stamp, platform)) writeStamp(stamp, platform)
 }
 
 async function install() {

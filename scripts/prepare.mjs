@@ -6,8 +6,10 @@ import { inputsHash, isFresh, writeStamp } from './inputsHash.mjs'
 import { ensureInstalled } from './install.mjs'
 import { adaptManifest } from './packedManifest.mjs'
 import { at, bin, projectDir } from './project.mjs'
+import { repairableStep } from './repairableStep.mjs'
 import { printLine, quietEnv, runRequiredStep, ScriptError, seconds } from './runStep.mjs'
 import { serverBundle, serverBundleStamp } from './serverBundle.mjs'
+import { stepFailure } from './stepFailure.mjs'
 
 const projectSettings = ['package.json', 'package-lock.json', 'tsconfig.json']
 const serverInputs = ['lib', 'prisma', ...projectSettings]
@@ -27,15 +29,47 @@ export async function prepare({ webUi, useBasePath = false }) {
   // This restores package.json after `npm pack`, even if that was interrupted.
   adaptManifest(at('package.json'), 'checkout')
   await ensureInstalled()
-  await ensurePrismaClient()
-  await ensureServerBundle()
-  if (webUi) await ensureWebUi(useBasePath ? await requestedBasePath() : '')
+  await ensureBuilt(
+    { name: 'prisma', stamp: 'lib/store/generated/.inputs', hash: inputsHash(['prisma', 'package-lock.json']) },
+    generatePrismaClient,
+  )
+  await ensureBuilt(
+    { name: 'server', stamp: serverBundleStamp, hash: inputsHash([...serverInputs, 'scripts/serverBundle.mjs']) },
+    bundleServer,
+  )
+  if (webUi) await prepareWebUi({ useBasePath })
 }
 
-async function ensurePrismaClient() {
-  const hash = inputsHash(['prisma', 'package-lock.json'])
-  const stamp = 'lib/store/generated/.inputs'
-  if (isFresh(stamp, hash)) return
+/**
+ * The last step of {@link prepare}, for a caller that has run the others.
+ *
+ * @param {{ useBasePath: boolean }} options
+ */
+export async function prepareWebUi({ useBasePath }) {
+  const basePath = useBasePath ? await requestedBasePath() : ''
+  const hash = `${inputsHash(webUiInputs)}${basePath}`
+  const stamp = '.next/etcdscope-inputs'
+  if (!existsSync(at('.next/BUILD_ID'))) rmSync(at(stamp), { force: true })
+  await ensureBuilt({ name: 'web-ui', stamp, hash, leftovers: ['.next/cache'] }, () =>
+    runRequiredStep('Building the web UI', process.execPath, [bin('next/dist/bin/next'), 'build'], {
+      cwd: projectDir,
+      env: { ...quietEnv, NODE_ENV: 'production', ETCDSCOPE_BASE_PATH: basePath },
+    }),
+  )
+}
+
+/**
+ * @param {{ name: string, stamp: string, hash: string, leftovers?: string[] }} step
+ * @param {() => Promise<void>} build
+ */
+function ensureBuilt({ stamp, hash, ...step }, build) {
+  return repairableStep({ ...step, isCurrent: isFresh(stamp, hash) }, async () => {
+    await build()
+    writeStamp(stamp, hash)
+  })
+}
+
+async function generatePrismaClient() {
   // The PostgreSQL schema differs only in its provider and output directory.
   const derived = at('lib/store/generated/postgresql.prisma')
   const source = at('prisma/sqlite/schema.prisma')
@@ -51,30 +85,20 @@ async function ensurePrismaClient() {
       { cwd: projectDir, env: { ...quietEnv, PRISMA_SCHEMA_ENGINE_BINARY: process.execPath } },
     )
   }
-  writeStamp(stamp, hash)
 }
 
-async function ensureServerBundle() {
-  const hash = inputsHash([...serverInputs, 'scripts/serverBundle.mjs'])
-  if (isFresh(serverBundleStamp, hash)) return
+async function bundleServer() {
   const startedMs = performance.now()
   const { build, stop } = await import('esbuild')
-  const { metafile } = await build({ ...serverBundle, metafile: true })
+  const { metafile } = await build({ ...serverBundle, metafile: true }).catch((error) => {
+    // esbuild reports no signal. An error without a list of build errors means that its helper process has ended.
+    if (error.errors !== undefined || !/^The service (was stopped|is no longer running)/.test(error.message))
+      throw error
+    throw new ScriptError(stepFailure('Bundling the server', { code: 1, signal: 'SIGKILL', output: '' }))
+  })
   // The server runs in this process later. Without `stop`, esbuild's helper process would run as long as the server.
   await stop()
   const written = Object.keys(metafile.outputs).map((file) => basename(file))
   for (const file of readdirSync(at('dist'))) if (!written.includes(file)) rmSync(at('dist', file), { recursive: true })
-  writeStamp(serverBundleStamp, hash)
   printLine(`Bundling the server: ${seconds(performance.now() - startedMs)}`)
-}
-
-async function ensureWebUi(basePath) {
-  const hash = `${inputsHash(webUiInputs)}${basePath}`
-  const stamp = '.next/etcdscope-inputs'
-  if (existsSync(at('.next/BUILD_ID')) && isFresh(stamp, hash)) return
-  await runRequiredStep('Building the web UI', process.execPath, [bin('next/dist/bin/next'), 'build'], {
-    cwd: projectDir,
-    env: { ...quietEnv, NODE_ENV: 'production', ETCDSCOPE_BASE_PATH: basePath },
-  })
-  writeStamp(stamp, hash)
 }

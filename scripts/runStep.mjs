@@ -1,7 +1,8 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { constants } from 'node:os'
+import { stepFailure } from './stepFailure.mjs'
 
-// Runs the commands of the npm scripts. It imports only Node.js modules, because it runs before `npm install`.
+// Runs the commands of the npm scripts. It imports no package, because it runs before `npm install`.
 
 const running = new Set()
 let forwarding = false
@@ -51,7 +52,7 @@ function npmAbove(ppid) {
   return isShell === undefined ? [] : [Number(pid)]
 }
 
-function isAlive(pid) {
+export function isAlive(pid) {
   try {
     return process.kill(pid, 0)
   } catch (error) {
@@ -73,7 +74,7 @@ export const quietEnv = {
  * @param {string[]} args
  * @param {{ cwd?: string, env?: NodeJS.ProcessEnv, quiet?: boolean, shell?: boolean }} [options]
  *   `quiet` captures the output instead of printing it.
- * @returns {Promise<{ code: number, output: string, ms: number }>}
+ * @returns {Promise<{ code: number, signal: string | null, output: string, ms: number }>}
  */
 export function runStep(command, args, options = {}) {
   forwardSignals()
@@ -90,12 +91,13 @@ export function runStep(command, args, options = {}) {
     const chunks = []
     child.stdout?.on('data', (chunk) => chunks.push(chunk))
     child.stderr?.on('data', (chunk) => chunks.push(chunk))
-    const done = (code, message = '') => {
+    const done = (code, signal, message = '') => {
       running.delete(child)
-      resolve({ code, output: Buffer.concat(chunks).toString('utf8') + message, ms: performance.now() - startedMs })
+      const output = Buffer.concat(chunks).toString('utf8') + message
+      resolve({ code, signal, output, ms: performance.now() - startedMs })
     }
-    child.once('error', (error) => done(127, `${command}: ${error.message}\n`))
-    child.once('close', (code) => done(code ?? 1))
+    child.once('error', (error) => done(127, null, `${command}: ${error.message}\n`))
+    child.once('close', (code, signal) => done(code ?? 1, signal))
   })
 }
 
@@ -105,7 +107,7 @@ export async function runRequiredStep(label, command, args, options = {}) {
   const result = await runStep(command, args, { quiet: true, ...options })
   if (result.code !== 0) {
     process.stderr.write(result.output)
-    throw new ScriptError(`${label} failed (exit code ${result.code}).`)
+    throw new ScriptError(stepFailure(label, result))
   }
   printLine(`${label}: ${seconds(result.ms)}`)
 }
