@@ -1,8 +1,15 @@
 import { projectDir } from './project.mjs'
-import { stopWithNpm } from './runStep.mjs'
+import { printLine, stopWithNpm } from './runStep.mjs'
 import { startFromCheckout } from './startFromCheckout.mjs'
 
 /** `npm start` and `npm run collector`. Relative paths in settings are resolved from the project directory. */
+
+// Without `--`, npm keeps a flag as a setting of its own. The demo would then start instead of the named cluster.
+const keptByNpm = ['context', 'kubeconfig', 'endpoints'].find((flag) => process.env[`npm_config_${flag}`] !== undefined)
+if (keptByNpm !== undefined) {
+  printLine(`etcdscope: npm did not pass on --${keptByNpm}. Put -- before the flags: npm start -- --${keptByNpm} …`)
+  process.exit(2)
+}
 stopWithNpm()
 process.chdir(projectDir)
 await startFromCheckout(process.argv.slice(2))

@@ -1,23 +1,15 @@
-import { prepare } from './prepare.mjs'
+import { prepare, prepareWebUi } from './prepare.mjs'
 import { main, stopForwardingSignals } from './runStep.mjs'
 
-/** Builds what has changed in this checkout, then runs etcdscope in the same process. */
+/**
+ * Builds what has changed in this checkout, then runs etcdscope in the same process. The web UI is the slow step, so it
+ * is built only when the command is about to serve it. Wrong flags, settings and connections are reported before that.
+ */
 export function startFromCheckout(args) {
   return main(async () => {
-    await prepare({ webUi: needsWebUi(args), useBasePath: true })
+    await prepare({ webUi: false })
     stopForwardingSignals()
     const { run } = await import('../dist/etcdscope.js')
-    await run(args)
+    await run(args, { buildWebUi: () => main(() => prepareWebUi({ useBasePath: true })).then(stopForwardingSignals) })
   })
-}
-
-/** Only `connect` and `serve`, the default, need the production build. With `--dev`, Next.js builds pages on demand. */
-function needsWebUi(args) {
-  if (args[0] === 'connect') return true
-  if (args.includes('--dev') || args.some((argument) => argument.endsWith('collector'))) return false
-  const positionals = args.filter((argument) => !argument.startsWith('-'))
-  return (
-    positionals.every((positional) => ['serve', 'all', 'web'].includes(positional)) &&
-    process.env.ETCDSCOPE_ROLE !== 'collector'
-  )
 }

@@ -14,6 +14,8 @@ export interface CommandSpec {
   readonly arguments?: Readonly<Record<string, ArgumentSpec>>
   /** The options by long name, without the dashes. */
   readonly options?: Readonly<Record<string, OptionSpec>>
+  /** The options that select this command if the command line names none. */
+  readonly impliedBy?: readonly string[]
   readonly examples: readonly Example[]
   /** The exit codes whose meaning differs from exitCodes.ts. */
   readonly exitCodes?: Readonly<Record<number, string>>
@@ -78,6 +80,8 @@ export interface CommandContext {
   readonly env: NodeJS.ProcessEnv
   /** Aborted when standard output is closed. Commands that use `runInterruptible` also abort it on Ctrl+C. */
   readonly abort: AbortController
+  /** Builds the web UI if it is outdated. Only a checkout has this, because a package is already built. */
+  readonly buildWebUi?: () => Promise<void>
 }
 
 /** The exit code. Undefined means 0. */

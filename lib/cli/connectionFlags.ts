@@ -1,3 +1,4 @@
+import { readFlag } from '../config/environment'
 import type { ConfigCluster } from '../config/schema/clusterSchema'
 import { badRequest } from '../core/errors'
 import type { CommandSpec, ParsedValues } from './command'
@@ -38,9 +39,9 @@ export const flagOfSetting = (key: string) => `--${flags[key] ?? key}`
 
 /** Reads the settings without the clusters, so that a saved cluster that no longer loads does not get in the way. */
 export async function installationOf(given: NodeJS.ProcessEnv) {
-  const { readSettings } = await import('../runtime/readSettings')
+  const { readEnvironment, readSettings } = await import('../runtime/readSettings')
   const { settings, env } = readSettings({ ...given, ETCDSCOPE_DEMO: '1' })
-  return { dataDir: settings.dataDir, env }
+  return { dataDir: settings.dataDir, env, showsDemo: readFlag(readEnvironment(given).env, 'ETCDSCOPE_DEMO') }
 }
 
 /** Returns the entry of a configuration file that the flags describe. */
@@ -81,6 +82,6 @@ async function chosenContext(given: Record<'context' | 'kubeconfig', string | un
   const list = all
     .map(({ context, isCurrent }) => `\n  ${visibleText(context)}${isCurrent ? ' (current)' : ''}`)
     .join('')
-  const missing = given.context ? `There is no context named ${given.context}. ` : ''
+  const missing = given.context ? `There is no context named ${visibleText(given.context)}. ` : ''
   throw badRequest('context', `${missing}Choose one of these with --context:${list}`)
 }

@@ -19,20 +19,44 @@ const versionFlags = ['--version', '-v']
 
 /**
  * Parses the arguments after `etcdscope`. As in kubectl, options may precede the command. The default command is
- * `serve`. Throws BAD_REQUEST with the problem and, if possible, a suggestion.
+ * `serve`, unless an option implies another. Throws BAD_REQUEST with the problem and, if possible, a suggestion.
  */
 export function parseCommandLine(args: readonly string[], commands: readonly Command[]): ParsedCommandLine {
   const at = commandAt(args, commands)
-  const word = args[at] ?? 'serve'
+  const word = args[at] ?? impliedCommand(args, commands)
   const rest = args.filter((_, index) => index !== at)
   const command = commands.find(({ spec }) => spec.name === word)
   if (word === 'help') return { kind: 'help', command: commands.find(({ spec }) => spec.name === rest[0]) ?? null }
-  if (rest.some((argument) => helpFlags.includes(argument)) || rest.at(-1) === 'help') {
+  if (rest.some((argument) => helpFlags.includes(argument)) || (at !== -1 && rest.at(-1) === 'help')) {
     return { kind: 'help', command: at === -1 ? null : (command ?? null) }
   }
   if (rest.some((argument) => versionFlags.includes(argument))) return { kind: 'version' }
-  if (command === undefined) throw unknownArgument(word, commands)
+  if (command === undefined) throw misspelledOption(args.slice(0, at), commands) ?? unknownArgument(word, commands)
   return { kind: 'run', command, given: parseValues(rest, command.spec, commands) }
+}
+
+function impliedCommand(args: readonly string[], commands: readonly Command[]): string {
+  const { values } = parseLeniently(args, commands)
+  return commands.find(({ spec }) => spec.impliedBy?.some((name) => name in values))?.spec.name ?? 'serve'
+}
+
+/** The options with which a command line can begin: those of `serve`, and those that imply another command. */
+export function defaultOptions(commands: readonly Command[]): Readonly<Record<string, OptionSpec>> {
+  const entries = commands.flatMap(({ spec }) =>
+    Object.entries(spec.options ?? {}).filter(([name]) => spec.name === 'serve' || spec.impliedBy?.includes(name)),
+  )
+  return Object.fromEntries(entries)
+}
+
+function optionsOf(commands: readonly Command[]): Readonly<Record<string, OptionSpec>> {
+  return Object.assign({}, ...commands.map(({ spec }) => spec.options ?? {}))
+}
+
+/** The value of an option that no command has looks like a command, as `prod` does in `--contxt prod`. */
+function misspelledOption(before: readonly string[], commands: readonly Command[]): AppError | null {
+  const last = parseLeniently(before, commands).tokens.at(-1)
+  if (last?.kind !== 'option' || Object.hasOwn(optionsOf(commands), last.name)) return null
+  return unknownOption(last.rawName, defaultOptions(commands), 'etcdscope --help')
 }
 
 /** Returns the index of the first argument that is neither an option nor its value, or -1. */
@@ -42,8 +66,7 @@ export function commandAt(args: readonly string[], commands: readonly Command[])
 
 /** Parses a possibly incomplete command line with the options of all commands. */
 export function parseLeniently(args: readonly string[], commands: readonly Command[]) {
-  const options = Object.assign({}, ...commands.map(({ spec }) => spec.options ?? {})) as Record<string, OptionSpec>
-  return parseArgs({ args: [...args], options: toParseArgsOptions(options), strict: false, tokens: true })
+  return parseArgs({ args: [...args], options: toParseArgsOptions(optionsOf(commands)), strict: false, tokens: true })
 }
 
 function parseValues(args: readonly string[], spec: CommandSpec, commands: readonly Command[]) {
@@ -63,7 +86,7 @@ function parseValues(args: readonly string[], spec: CommandSpec, commands: reado
       continue
     }
     const option = options[token.name]
-    if (option === undefined) throw unknownOption(token.rawName, spec)
+    if (option === undefined) throw rejectedOption(token.rawName, spec, commands)
     given[token.name] = optionValue(option, token.rawName, token.value, token.inlineValue === true)
   }
   const missing = names.slice(positionals.length).find(([, argument]) => argument.optional !== true)
@@ -121,9 +144,15 @@ function unknownArgument(word: string, commands: readonly Command[], spec?: Comm
   return badRequest(word, `Unknown command ${quoted(word)}. ${hintOf(word, known, 'etcdscope --help')}`)
 }
 
-function unknownOption(rawName: string, spec: CommandSpec): AppError {
-  const known = Object.keys(spec.options ?? {}).map((name) => `--${name}`)
-  const list = spec.name === 'serve' ? 'etcdscope --help' : `etcdscope ${spec.name} --help`
+function rejectedOption(rawName: string, spec: CommandSpec, commands: readonly Command[]): AppError {
+  if (spec.name !== 'serve') return unknownOption(rawName, spec.options ?? {}, `etcdscope ${spec.name} --help`)
+  const options = defaultOptions(commands)
+  if (!Object.hasOwn(options, rawName.slice(2))) return unknownOption(rawName, options, 'etcdscope --help')
+  return badRequest(rawName, `${rawName} is an option of connect, not of serve. See etcdscope connect --help.`)
+}
+
+function unknownOption(rawName: string, options: Readonly<Record<string, OptionSpec>>, list: string): AppError {
+  const known = Object.keys(options).map((name) => `--${name}`)
   return badRequest(rawName, `Unknown option ${quoted(rawName)}. ${hintOf(rawName, known, list)}`)
 }
 

@@ -49,6 +49,8 @@ export interface ServeOptions {
   readonly dev: boolean
   readonly clock: Clock
   readonly log: Log
+  /** Called with the dashboard's URL once it serves pages. */
+  readonly onServing: (url: string) => void
   /** Called once if a component fails in a way that needs user action. */
   readonly onFatal: (error: Error) => void
 }
@@ -354,13 +356,14 @@ async function startWeb(
       log(`  note      port ${settings.port} is already in use, using ${web.port} instead`)
     }
     log(addressLine({ ...settings, port: web.port }))
+    const url = settings.externalUrls[0] ?? listenerUrl({ ...settings, port: web.port })
     if (settings.access.signIn && !(await hasAdmin(accessStore))) {
-      const url = settings.externalUrls[0] ?? listenerUrl({ ...settings, port: web.port })
       const logged = createSignInLink(operator, null, clock.nowMs()).then(({ path }) => log(firstAdminLine(url, path)))
       await unlessUnwritable(logged, 'The link for the first admin was not created.', log)
     }
     if (!settings.access.signIn && !isLoopback(settings.host)) log(openWarning(), 'warn')
     log(dataLine(settings))
+    options.onServing(url)
     // With ETCDSCOPE_DEMO, this instance would ignore a cluster that `etcdscope connect` saves.
     if (readFlag(options.env, 'ETCDSCOPE_DEMO')) return [stopServing, web.stop]
     const withdrawInstance = announceInstance(

@@ -1,9 +1,11 @@
 import { readEnvFile } from '../config/envFile'
+import { readFlag } from '../config/environment'
 import { logFormat } from '../config/server/logFormat'
 import { AppError } from '../core/errors'
 import { logFailure, logLine, openLog } from '../core/log'
 import { steadyClock } from '../core/time/steadyClock'
 import { openConfiguration } from './configuration'
+import { isAtDesktop, openBrowser, recordFirstStart } from './firstStart'
 import { logEnvFile, readEnvironment } from './readSettings'
 import { type RunningServer, serve } from './serve'
 import { startTracing } from './startTracing'
@@ -18,6 +20,10 @@ export interface ServiceOptions {
   readonly role: string | null
   /** Runs the Next.js development server instead of the production build. */
   readonly dev: boolean
+  /** False if the user has turned the browser off with a flag. */
+  readonly mayOpenBrowser: boolean
+  /** Called after the settings have passed validation, and only if the production build is served. */
+  readonly buildWebUi: (() => Promise<void>) | undefined
 }
 
 /** Runs the service until a stop signal (exit code 0) or a fatal error (exit code 1). */
@@ -25,7 +31,8 @@ export async function runService(start: ServiceOptions): Promise<void> {
   await runUntilStopped(start).catch(exitWithError)
 }
 
-async function runUntilStopped({ projectDir, version, role, dev }: ServiceOptions): Promise<void> {
+async function runUntilStopped(start: ServiceOptions): Promise<void> {
+  const { projectDir, version, role, dev } = start
   tuneV8()
   const given: NodeJS.ProcessEnv = {
     ...process.env,
@@ -38,6 +45,8 @@ async function runUntilStopped({ projectDir, version, role, dev }: ServiceOption
   process.on('SIGHUP', () => {})
   const { context, env } = readEnvironment(given, logEnvFile)
   const configuration = await openConfiguration(context, steadyClock, logLine)
+  const wantsBrowser = !readFlag(env, 'ETCDSCOPE_NO_OPEN') && start.mayOpenBrowser
+  if (!dev && configuration.settings.role !== 'collector') await start.buildWebUi?.()
   Object.assign(process.env, { NODE_ENV: env.NODE_ENV, NEXT_TELEMETRY_DISABLED: '1' })
 
   const endTracing = await startTracing('web', process.env)
@@ -67,6 +76,10 @@ async function runUntilStopped({ projectDir, version, role, dev }: ServiceOption
     dev,
     clock: steadyClock,
     log: logLine,
+    onServing(url) {
+      if (requestedExitCode !== null || !isAtDesktop(process)) return
+      if (recordFirstStart(configuration.settings) && wantsBrowser) void openBrowser(url, logLine)
+    },
     onFatal: (error) => {
       logFailure(error.message)
       stop(1)

@@ -1,4 +1,5 @@
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import {
   chownSync,
   cpSync,
@@ -9,18 +10,21 @@ import {
   readFileSync,
   rmSync,
   statSync,
+  writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { afterAll, beforeAll, expect, it } from 'vitest'
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { openReader } from '@/lib/store'
 import { assemblePackage } from '../../scripts/assemblePackage.mjs'
 import { adaptManifest } from '../../scripts/packedManifest.mjs'
 import { buildImage, runImage } from '../support/deploy/containerImage'
 import { startEtcd } from '../support/etcd/etcdServer'
+import { writeHomeKubeconfig } from '../support/kubernetes/homeKubeconfig'
+import { startKubeadmCluster } from '../support/kubernetes/kubeadmCluster'
 import { isLongRun, report } from '../support/longRun'
 import { freePorts } from '../support/network/freePorts'
-import { processTable } from '../support/processes/processTable'
+import { processTable, processTree } from '../support/processes/processTable'
 import { liveCluster, type StartedProgram, type StartOptions, startProgram } from '../support/product/startedProgram'
 import { createUnprivilegedUser, type UnprivilegedUser } from '../support/product/unprivilegedUser'
 import { until } from '../support/until'
@@ -87,6 +91,15 @@ function filesOf(directory: string): string[] {
 
 const installedBudgetMiB = 100
 
+async function startClusterOfNewcomer(): Promise<string> {
+  const plane = await startKubeadmCluster()
+  onTestFinished(() => plane.stop())
+  return writeHomeKubeconfig(plane, newcomer.env.HOME)
+}
+
+const clusterNames = async (address: string) =>
+  (await (await fetch(`${address}/api/v1/clusters`)).json()).items.map(({ name }) => name)
+
 it('installs the package of the current build offline within its size budget, and records the demo without etcd', async () => {
   // The package is assembled in a copy, because `npm pack` changes the checkout that other tests are using.
   const [source, unpacked] = [path.join(folder, 'source'), path.join(folder, 'unpacked')]
@@ -142,6 +155,77 @@ it('installs the package of the current build offline within its size budget, an
   await until('the demo to be recorded again', async () => (await storedRevision()) > resumedAt)
   await resumed.interrupt()
 })
+
+// This test uses the package that the first one installed.
+it('records a context with one command, and opens the browser only at the first start in a terminal', {
+  tags: ['etcd', 'kubernetes', 'terminal'],
+}, async () => {
+  const context = await startClusterOfNewcomer()
+  const [desktop, opened] = [path.join(folder, 'desktop'), path.join(newcomer.env.HOME, 'opened')]
+  mkdirSync(desktop)
+  writeFileSync(path.join(desktop, 'xdg-open'), `#!/bin/sh\necho "$1" >>${opened}\n`, { mode: 0o755 })
+  const etcdscope = path.join(folder, 'unpacked/node_modules/.bin/etcdscope')
+  const inTerminal = (flags: string) => ['script', '-qefc', `exec ${etcdscope} ${flags}`, '/dev/null']
+  async function serve(command: readonly string[], data: string, variables = {}) {
+    const env = { CI: '', DISPLAY: ':0', PATH: `${desktop}:${newcomer.env.PATH}`, ...variables }
+    const program = await start(command, { cwd: newcomer.env.HOME, env: { ...env, DATABASE_URL: `file:./${data}/db` } })
+    await liveCluster(program.address, 'shop')
+    expect(await clusterNames(program.address)).toEqual(['shop'])
+    await program.interrupt()
+    await until('every process to end', () => processesFrom(path.join(folder, 'unpacked')).length === 0)
+    return program.address
+  }
+
+  await serve([etcdscope, '--context', context], 'one')
+  const first = await serve(inTerminal(`--context ${context}`), 'one')
+  await serve(inTerminal(''), 'one')
+  await serve(inTerminal(`--context ${context} --no-open`), 'flag')
+  await serve(inTerminal(`--context ${context}`), 'variable', { ETCDSCOPE_NO_OPEN: '1' })
+  expect(readFileSync(opened, 'utf8')).toBe(`${first}\n`)
+})
+
+/** Runs npm in the clone as the user, until it exits. */
+function npmInClone(args: readonly string[], variables = {}) {
+  const env = { ...newcomer.env, CI: 'true', PORT: '0', ...variables }
+  const child = spawn('npm', args, { cwd: clone, ...newcomer.identity, env, stdio: ['ignore', 'pipe', 'pipe'] })
+  let output = ''
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (output += chunk))
+  return { pid: child.pid, ended: once(child, 'close').then(([code]) => ({ code, output })) }
+}
+
+if (isLongRun)
+  it('lists the contexts of a fresh clone before its web UI is built, and repairs a killed build', {
+    tags: ['etcd', 'kubernetes'],
+    timeout: installAndBuildMs,
+  }, async () => {
+    const context = await startClusterOfNewcomer()
+    const forgotten = await npmInClone(['start', `--context=${context}`]).ended
+    expect(forgotten).toEqual({ code: 2, output: expect.stringContaining('npm start -- --context') })
+    const wrong = await npmInClone(['start', '--', '--context', 'shpo']).ended
+    expect(wrong).toEqual({ code: 2, output: expect.stringContaining(`\n  ${context} (current)`) })
+    expect(existsSync(path.join(clone, '.next'))).toBe(false)
+
+    const env = { DATABASE_URL: `file:${path.join(newcomer.env.HOME, 'clone/etcdscope.db')}` }
+    const building = npmInClone(['start', '--', '--context', context], env)
+    await until('the build to write files', () => existsSync(path.join(clone, '.next/cache')))
+    const tree = processTree(building.pid)
+    const builder = processTable().find(({ pid, command }) => tree.includes(pid) && /next.build/.test(command))
+    process.kill(builder.pid, 'SIGKILL')
+    expect(await building.ended).toEqual({ code: 1, output: expect.stringContaining('most likely for lack of memory') })
+
+    const program = await start(['npm', 'start', '--', '--context', context], {
+      cwd: clone,
+      env,
+      withinMs: installAndBuildMs,
+    })
+    expect(program.output).toContain('The previous build did not finish')
+    await liveCluster(program.address, 'shop')
+    expect(await clusterNames(program.address)).toEqual(['shop'])
+    await program.interrupt()
+    await until('every process to end', () => processesFrom(clone).length === 0)
+    // The next test must build the web UI too.
+    rmSync(path.join(clone, '.next/BUILD_ID'))
+  })
 
 if (isLongRun)
   it('serves a fresh clone with npm start, stops cleanly, restarts without rebuilding, and records a real cluster', {

@@ -60,6 +60,12 @@ const requirements = (): Requirement[] => [
   ['node-20', 'Node.js 20.19', isInstalled('node-20'), conda('node-20.19', 'nodejs=20.19')],
   ['node-26', 'Node.js 26', isInstalled('node-26'), conda('node-26', 'nodejs=26')],
   ['actionlint', 'actionlint', isInstalled('actionlint'), conda('actionlint', 'actionlint')],
+  [
+    'terminal',
+    "util-linux's script",
+    /util-linux/.test(outputOf('script', '--version') ?? ''),
+    'sudo apt-get install bsdutils',
+  ],
   ['openssl', 'OpenSSL', succeeds('openssl', 'version'), install('openssl')],
   ...['bash', 'fish', 'zsh'].map((shell): Requirement => [shell, shell, succeeds(shell, '-c', 'true'), install(shell)]),
   [

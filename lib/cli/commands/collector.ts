@@ -1,6 +1,5 @@
-import { projectDir } from '../../config/installation'
 import { command } from '../command'
-import { version } from '../version'
+import { startService } from '../startService'
 import { serveOptions } from './serve'
 
 export const collector = command(
@@ -10,8 +9,5 @@ export const collector = command(
     options: serveOptions,
     examples: [{ line: 'etcdscope collector', description: 'run a collector close to the cluster' }],
   },
-  async ({ role, dev }) => {
-    const { runService } = await import('../../runtime/service')
-    await runService({ role: role ?? 'collector', dev, projectDir, version: version() })
-  },
+  ({ role = 'collector', dev }, context) => startService({ role, dev }, context),
 )

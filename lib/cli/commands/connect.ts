@@ -1,11 +1,10 @@
 import { accessSync, constants, statSync } from 'node:fs'
 import { localPath } from '../../config/file/namedFile'
-import { projectDir } from '../../config/installation'
 import { AppError, badRequest, systemErrorCode } from '../../core/errors'
 import { command } from '../command'
 import { connectionOptions, flagOfSetting, installationOf, wantedCluster } from '../connectionFlags'
+import { browserOption, startService } from '../startService'
 import { visibleText } from '../terminal/visibleText'
-import { version } from '../version'
 
 export const connect = command(
   {
@@ -24,19 +23,22 @@ export const connect = command(
         help: "API server's audit log to follow, for the authors of changes",
       },
       'no-serve': { help: 'do not start the dashboard' },
+      ...browserOption,
     },
+    impliedBy: ['context', 'kubeconfig', 'endpoints'],
     examples: [
-      { line: 'etcdscope connect --context prod', description: 'record a Kubernetes cluster' },
+      { line: 'etcdscope --context prod', description: 'record a Kubernetes cluster' },
       {
         line: 'etcdscope connect --name db --endpoints 10.0.0.1:2379 --cacert ca.crt',
         description: 'record etcd directly',
       },
     ],
   },
-  async (given, { terminal, env: processEnv }) => {
+  async (given, context) => {
+    const { terminal, env: processEnv } = context
     const { connectCluster } = await import('../../runtime/connect/connectCluster')
     const { runningInstance } = await import('../../runtime/connect/runningInstance')
-    const { dataDir, env } = await installationOf(processEnv)
+    const { dataDir, env, showsDemo } = await installationOf(processEnv)
     if (given.endpoints !== undefined && !given.name && !given.context)
       throw badRequest('name', '--endpoints needs --name.')
     const wanted = await wantedCluster(given, env)
@@ -60,8 +62,8 @@ export const connect = command(
     await terminal.write(snippet ?? `${summary}${running ? ` Open ${running.url}` : ''}\n`)
     for (const note of notes) terminal.note(visibleText(note))
     if (snippet !== null || running !== null || given['no-serve']) return
-    const { runService } = await import('../../runtime/service')
-    await runService({ role: null, dev: false, projectDir, version: version() })
+    if (showsDemo) terminal.note('ETCDSCOPE_DEMO is set, so only the demo is recorded. Unset it to record the cluster.')
+    await startService(given, context)
   },
 )
 

@@ -1,6 +1,5 @@
-import { projectDir } from '../../config/installation'
 import { command } from '../command'
-import { version } from '../version'
+import { browserOption, startService } from '../startService'
 
 export const serveOptions = {
   role: {
@@ -18,7 +17,7 @@ export const serve = command(
     about:
       'Runs until you press Ctrl+C. Without a cluster or a configuration file, it starts a demo cluster. ' +
       'SIGHUP reloads the configuration file.',
-    options: serveOptions,
+    options: { ...serveOptions, ...browserOption },
     examples: [
       { line: 'etcdscope', description: 'record the cluster in ETCDCTL_ENDPOINTS and print the web UI URL' },
       {
@@ -27,8 +26,5 @@ export const serve = command(
       },
     ],
   },
-  async ({ role, dev }) => {
-    const { runService } = await import('../../runtime/service')
-    await runService({ role: role ?? null, dev, projectDir, version: version() })
-  },
+  startService,
 )

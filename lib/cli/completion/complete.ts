@@ -1,5 +1,5 @@
 import type { Command, CompletionKind, OptionSpec } from '../command'
-import { commandAt } from '../parseCommandLine'
+import { commandAt, defaultOptions } from '../parseCommandLine'
 
 export interface Suggestion {
   readonly value: string
@@ -19,7 +19,7 @@ export function complete(line: string, commands: readonly Command[]): Completion
   const before = words.slice(0, -1)
   const at = commandAt(before, commands)
   const spec = commands.find((command) => command.spec.name === before[at])?.spec
-  const options = spec?.options ?? {}
+  const options = at === -1 ? defaultOptions(commands) : (spec?.options ?? {})
 
   // For `--role=w`, the shell replaces the entire word, so each candidate must start with `lead` (`--role=`).
   const [, lead = '', inlineName, value = typed] = /^(--([\w-]+)=)(.*)$/.exec(typed) ?? []

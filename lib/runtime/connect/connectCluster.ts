@@ -7,7 +7,7 @@ import type { KubeContext } from '../../config/clusters/mergedKubeconfig'
 import type { Environment } from '../../config/environment'
 import type { ConfigCluster } from '../../config/schema/clusterSchema'
 import type { ConnectResponse } from '../../contract'
-import { badRequest } from '../../core/errors'
+import { AppError, badRequest } from '../../core/errors'
 import { findEtcdSources } from './findEtcdSources'
 import { readSaved, writeSaved } from './savedFile'
 import { requestSignIn } from './signInRequests'
@@ -35,7 +35,13 @@ export async function connectCluster(
   const saved = isManaged ? [] : readSaved(dataDir)
   const name = chooseName(wanted, saved, options)
   const cluster = clusterOfEntry({ name, ...wanted }, options)
-  const { failures, context } = await testConnection(cluster, options.terminal)
+  const { failures, context } = await testConnection(cluster, options.terminal).catch((error: unknown) => {
+    // A user who starts with the same command every day must still find the history while the cluster is down.
+    if (!(error instanceof AppError) || options.origin !== 'flags' || !saved.some((one) => one.name === name))
+      throw error
+    const advice = `The saved connection of ${name} is unchanged. Start etcdscope without flags to browse its history.`
+    throw new AppError(error.code, `${error.message}\n${advice}`, { cause: error })
+  })
   await requestSignIn(dataDir)
   const { kubernetes, endpoints, metricsUrls } = cluster
   const isDirect = endpoints.length > 0

@@ -20,6 +20,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }))
 describe('__complete', () => {
   it.each([
     ['etcdscope hi', ['history']],
+    ['etcdscope --cont', ['--context']],
     ['etcdscope changes --fo', ['--follow']],
     ['etcdscope status -o ', ['text', 'json']],
     ['etcdscope serve --role=w', ['--role=web']],

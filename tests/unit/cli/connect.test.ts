@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { beforeEach, expect, it, onTestFinished } from 'vitest'
@@ -105,4 +105,23 @@ it("saves the audit log's path, keeps the other audit settings, and rejects what
     expect((await connect(...args)).out).toContain('history, workloads, audit log.')
     expect(loadSettings({}, { cwd }).clusters[0].audit).toMatchObject({ logFile, keepMs: 7 * 86_400_000 })
   }
+})
+
+it('lists the contexts for a wrong name without a command, and saves nothing', async () => {
+  const err =
+    'etcdscope: There is no context named three. Choose one of these with --context:\n  one\n  two (current)\n'
+  expect(await runCli(['--context', 'three'], { env })).toEqual({ code: 2, out: '', err })
+  expect(existsSync(at('data'))).toBe(false)
+})
+
+it('says how to reach the history of a saved cluster that is down, but not of one that was never saved', async () => {
+  const server = await startApiserver(smallCluster())
+  const { kubeconfig } = await kubeconfigFor(cwd, server.url)
+  const connect = (...args: string[]) =>
+    runCli(['--context=test', `--kubeconfig=${kubeconfig}`, '--api-only', '--no-serve', ...args], { env })
+  expect((await connect().finally(() => server.stop())).code).toBe(0)
+  const advice = 'Start etcdscope without flags to browse its history.'
+  expect(await connect()).toMatchObject({ code: 1, err: expect.stringContaining(advice) })
+  expect(await connect('--name=other')).toMatchObject({ code: 1, err: expect.not.stringContaining(advice) })
+  expect(loadSettings({}, { cwd })).toMatchObject({ demo: false, clusters: [{ name: 'test' }] })
 })

@@ -12,6 +12,14 @@ describe('parseCommandLine', () => {
     [['--dev'], 'serve', { dev: true }],
     [['--role=web'], 'serve', { role: 'web' }],
     [['collector'], 'collector', {}],
+    [['--no-open'], 'serve', { 'no-open': true }],
+    [['--context', 'prod'], 'connect', { context: 'prod' }],
+    [['--context', 'collector'], 'connect', { context: 'collector' }],
+    [['--context', 'help'], 'connect', { context: 'help' }],
+    [['--no-open', '--context=a@b c'], 'connect', { context: 'a@b c', 'no-open': true }],
+    [['--kubeconfig', 'file'], 'connect', { kubeconfig: 'file' }],
+    [['--name', 'db', '--endpoints', 'a:1'], 'connect', { name: 'db', endpoints: 'a:1' }],
+    [['--context', 'prod', 'doctor'], 'doctor', { context: 'prod' }],
     [['verify'], 'verify', {}],
     [['verify', `--head=${head}`], 'verify', { head }],
     [['import-snapshot', 'a.db', '--cluster', 'old'], 'import-snapshot', { file: 'a.db', cluster: 'old' }],
@@ -34,6 +42,7 @@ describe('parseCommandLine', () => {
     [['serve', '--help'], 'help', 'serve'],
     [['history', 'a', '-h'], 'help', 'history'],
     [['help', 'history'], 'help', 'history'],
+    [['history', 'help'], 'help', 'history'],
   ])('parses %j as a request for the %s', (args, kind, name) => {
     const call = parseCommandLine(args, commands)
     expect(call.kind).toBe(kind)
@@ -47,6 +56,10 @@ describe('usage errors', () => {
     [['frobnicate'], 'Unknown command "frobnicate". See etcdscope --help.'],
     [['--port'], 'Unknown option "--port". See etcdscope --help.'],
     [['--head=12'], 'Unknown option "--head". See etcdscope --help.'],
+    [['--contxt', 'prod'], 'Unknown option "--contxt". Did you mean "--context"?'],
+    [['--contxt=prod'], 'Unknown option "--contxt". Did you mean "--context"?'],
+    [['--context'], '--context needs a value: --context NAME.'],
+    [['serve', '--context', 'prod'], '--context is an option of connect, not of serve. See etcdscope connect --help.'],
     [['changes', '--folow'], 'Unknown option "--folow". Did you mean "--follow"?'],
     [['changes', '--follow=yes'], '--follow does not take a value.'],
     [['changes', '--from', '--follow'], '--from needs a value: --from TIME.'],

@@ -16,7 +16,12 @@ const results = sectionOf('Latest results')
   .slice(2)
   .map((line) => {
     const [feature = '', version, cases, ...grades] = line.slice(2, -2).split(' | ')
-    return { feature: feature.replace(/^\[(.+)\]\(.+\)$/, '$1'), version, cases: Number(cases), grades: grades.map(Number) }
+    return {
+      feature: feature.replace(/^\[(.+)\]\(.+\)$/, '$1'),
+      version,
+      cases: Number(cases),
+      grades: grades.map(Number),
+    }
   })
 const casesOf = (name: string) => results.find(({ feature }) => feature.includes(name))?.cases
 
