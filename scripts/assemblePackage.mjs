@@ -15,9 +15,9 @@ const copiedPackages = {
 const unused =
   /\.(map|nft\.json|d\.[cm]?ts)$|^node_modules\/(sharp|@img)\/|^\.next\/((build|cache|dev|diagnostics|types)\/|trace)/
 
-/** Bundled CommonJS libraries expect these names, which an ES module lacks. */
+/** Bundled CommonJS libraries expect these names, which an ES module lacks. `var` lets a library declare one itself. */
 const commonJsNames = `import { createRequire as __createRequire } from 'node:module';
-const require = __createRequire(import.meta.url), __dirname = import.meta.dirname;`
+var require = __createRequire(import.meta.url), __dirname = import.meta.dirname;`
 
 /**
  * Lets esbuild drop the Kubernetes client's generated API classes, which are slow to load.

@@ -7,7 +7,7 @@ import { ensureInstalled } from './install.mjs'
 import { adaptManifest } from './packedManifest.mjs'
 import { at, bin, projectDir } from './project.mjs'
 import { repairableStep } from './repairableStep.mjs'
-import { printLine, quietEnv, runRequiredStep, ScriptError, seconds } from './runStep.mjs'
+import { printLine, quietEnv, runRequiredStep, ScriptError, StepError, seconds } from './runStep.mjs'
 import { serverBundle, serverBundleStamp } from './serverBundle.mjs'
 import { stepFailure } from './stepFailure.mjs'
 
@@ -94,7 +94,7 @@ async function bundleServer() {
     // esbuild reports no signal. An error without a list of build errors means that its helper process has ended.
     if (error.errors !== undefined || !/^The service (was stopped|is no longer running)/.test(error.message))
       throw error
-    throw new ScriptError(stepFailure('Bundling the server', { code: 1, signal: 'SIGKILL', output: '' }))
+    throw new StepError(stepFailure('Bundling the server', { code: 1, signal: 'SIGKILL', output: '' }))
   })
   // The server runs in this process later. Without `stop`, esbuild's helper process would run as long as the server.
   await stop()

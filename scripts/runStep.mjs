@@ -107,13 +107,21 @@ export async function runRequiredStep(label, command, args, options = {}) {
   const result = await runStep(command, args, { quiet: true, ...options })
   if (result.code !== 0) {
     process.stderr.write(result.output)
-    throw new ScriptError(stepFailure(label, result))
+    throw new StepError(stepFailure(label, result))
   }
   printLine(`${label}: ${seconds(result.ms)}`)
 }
 
 /** An expected failure. Its message is printed without a stack trace. */
 export class ScriptError extends Error {}
+
+export class StepError extends ScriptError {
+  /** @param {ReturnType<typeof stepFailure>} failure */
+  constructor({ message, wasCutShort }) {
+    super(message)
+    this.wasCutShort = wasCutShort
+  }
+}
 
 export function printLine(line) {
   process.stderr.write(`${line}\n`)

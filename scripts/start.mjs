@@ -8,8 +8,11 @@ import { startFromCheckout } from './startFromCheckout.mjs'
 const keptByNpm = ['context', 'kubeconfig', 'endpoints'].find((flag) => process.env[`npm_config_${flag}`] !== undefined)
 if (keptByNpm !== undefined) {
   printLine(`etcdscope: npm did not pass on --${keptByNpm}. Put -- before the flags: npm start -- --${keptByNpm} …`)
+  printLine(`PowerShell can drop that --. There, run: node scripts/etcdscope.mjs --${keptByNpm} …`)
   process.exit(2)
 }
+// This is how npm passes on `npm start --no-open`.
+if (['', 'false'].includes(process.env.npm_config_open ?? 'true')) process.env.ETCDSCOPE_NO_OPEN = '1'
 stopWithNpm()
 process.chdir(projectDir)
 await startFromCheckout(process.argv.slice(2))

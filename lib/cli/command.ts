@@ -80,6 +80,8 @@ export interface CommandContext {
   readonly env: NodeJS.ProcessEnv
   /** Aborted when standard output is closed. Commands that use `runInterruptible` also abort it on Ctrl+C. */
   readonly abort: AbortController
+  /** True if the command line did not name the command. */
+  readonly isImplied?: boolean
   /** Builds the web UI if it is outdated. Only a checkout has this, because a package is already built. */
   readonly buildWebUi?: () => Promise<void>
 }

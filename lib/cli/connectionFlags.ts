@@ -1,4 +1,3 @@
-import { readFlag } from '../config/environment'
 import type { ConfigCluster } from '../config/schema/clusterSchema'
 import { badRequest } from '../core/errors'
 import type { CommandSpec, ParsedValues } from './command'
@@ -39,9 +38,9 @@ export const flagOfSetting = (key: string) => `--${flags[key] ?? key}`
 
 /** Reads the settings without the clusters, so that a saved cluster that no longer loads does not get in the way. */
 export async function installationOf(given: NodeJS.ProcessEnv) {
-  const { readEnvironment, readSettings } = await import('../runtime/readSettings')
+  const { readSettings } = await import('../runtime/readSettings')
   const { settings, env } = readSettings({ ...given, ETCDSCOPE_DEMO: '1' })
-  return { dataDir: settings.dataDir, env, showsDemo: readFlag(readEnvironment(given).env, 'ETCDSCOPE_DEMO') }
+  return { dataDir: settings.dataDir, env }
 }
 
 /** Returns the entry of a configuration file that the flags describe. */

@@ -36,7 +36,7 @@ export function overallHelp(commands: readonly Command[]): string {
     ...twoColumns(rows),
     '',
     ...twoColumns([
-      ['--context NAME', 'record a Kubernetes cluster and serve the web UI (short for connect --context NAME)'],
+      ['--context NAME', 'connect a Kubernetes cluster unless it is saved, and serve the web UI'],
       ['--no-open', 'do not open the browser at the first start (or set ETCDSCOPE_NO_OPEN=1)'],
       ['COMMAND --help', 'show the options and examples for a command'],
       ['--version', 'print the version'],

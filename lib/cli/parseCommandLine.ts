@@ -8,6 +8,7 @@ export type ParsedCommandLine =
   | {
       readonly kind: 'run'
       readonly command: Command
+      readonly isImplied: boolean
       readonly given: Readonly<Record<string, string | string[] | boolean>>
     }
   | { readonly kind: 'help'; readonly command: Command | null }
@@ -32,7 +33,7 @@ export function parseCommandLine(args: readonly string[], commands: readonly Com
   }
   if (rest.some((argument) => versionFlags.includes(argument))) return { kind: 'version' }
   if (command === undefined) throw misspelledOption(args.slice(0, at), commands) ?? unknownArgument(word, commands)
-  return { kind: 'run', command, given: parseValues(rest, command.spec, commands) }
+  return { kind: 'run', command, isImplied: at === -1, given: parseValues(rest, command.spec, commands) }
 }
 
 function impliedCommand(args: readonly string[], commands: readonly Command[]): string {

@@ -2,8 +2,10 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Environment, readText } from '../config/environment'
 import type { Settings } from '../config/settings'
+import type { Clock } from '../core/clock'
 import { errorMessage } from '../core/errors'
 import type { Log } from '../core/log'
+import type { StoreReader } from '../store'
 
 /** Opens the dashboard in the browser at the first start (ADR 0089). */
 
@@ -33,6 +35,24 @@ export function recordFirstStart({ dataDir, demo }: Pick<Settings, 'dataDir' | '
     return true
   } catch {
     return false
+  }
+}
+
+const pollMs = 100
+const maxPolls = 100
+
+/** Until the collector has registered the clusters, the first page would show none, or the demo that they replace. */
+export async function untilClustersAreListed(
+  { clusters }: Pick<Settings, 'clusters'>,
+  reader: Pick<StoreReader, 'clusters'>,
+  clock: Clock,
+): Promise<void> {
+  const replacesDemo = clusters.some(({ isSaved }) => isSaved)
+  for (let polls = 0; polls < maxPolls; polls++) {
+    const rows = await reader.clusters().catch(() => [])
+    const areListed = clusters.every(({ name }) => rows.some((row) => row.name === name))
+    if (areListed && !(replacesDemo && rows.some(({ demo }) => demo))) return
+    await clock.sleep(pollMs)
   }
 }
 

@@ -21,7 +21,7 @@ import { newestSeq } from '../live'
 import type { ProblemsOfRules } from '../query/common/scope'
 import { maskedReader } from '../query/redaction/maskedReader'
 import { provideServerContext, updateServerContext } from '../query/service/serverContext'
-import { announceCommit, openReader, openServerStores, openWriter, type ServerStores } from '../store'
+import { announceCommit, openReader, openServerStores, openWriter, type ServerStores, type StoreReader } from '../store'
 import { withAddressMasking } from './addressMasking'
 import type { Configuration } from './configuration'
 import { announceInstance } from './connect/runningInstance'
@@ -49,8 +49,8 @@ export interface ServeOptions {
   readonly dev: boolean
   readonly clock: Clock
   readonly log: Log
-  /** Called with the dashboard's URL once it serves pages. */
-  readonly onServing: (url: string) => void
+  /** Called once the dashboard serves pages. */
+  readonly onServing: (url: string, reader: StoreReader) => void
   /** Called once if a component fails in a way that needs user action. */
   readonly onFatal: (error: Error) => void
 }
@@ -363,7 +363,7 @@ async function startWeb(
     }
     if (!settings.access.signIn && !isLoopback(settings.host)) log(openWarning(), 'warn')
     log(dataLine(settings))
-    options.onServing(url)
+    options.onServing(url, reader)
     // With ETCDSCOPE_DEMO, this instance would ignore a cluster that `etcdscope connect` saves.
     if (readFlag(options.env, 'ETCDSCOPE_DEMO')) return [stopServing, web.stop]
     const withdrawInstance = announceInstance(

@@ -5,7 +5,7 @@ import { AppError } from '../core/errors'
 import { logFailure, logLine, openLog } from '../core/log'
 import { steadyClock } from '../core/time/steadyClock'
 import { openConfiguration } from './configuration'
-import { isAtDesktop, openBrowser, recordFirstStart } from './firstStart'
+import { isAtDesktop, openBrowser, recordFirstStart, untilClustersAreListed } from './firstStart'
 import { logEnvFile, readEnvironment } from './readSettings'
 import { type RunningServer, serve } from './serve'
 import { startTracing } from './startTracing'
@@ -76,9 +76,10 @@ async function runUntilStopped(start: ServiceOptions): Promise<void> {
     dev,
     clock: steadyClock,
     log: logLine,
-    onServing(url) {
-      if (requestedExitCode !== null || !isAtDesktop(process)) return
-      if (recordFirstStart(configuration.settings) && wantsBrowser) void openBrowser(url, logLine)
+    async onServing(url, reader) {
+      if (!isAtDesktop(process) || !recordFirstStart(configuration.settings) || !wantsBrowser) return
+      await untilClustersAreListed(configuration.settings, reader, steadyClock)
+      if (requestedExitCode === null) await openBrowser(url, logLine)
     },
     onFatal: (error) => {
       logFailure(error.message)

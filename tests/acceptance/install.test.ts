@@ -166,21 +166,25 @@ it('records a context with one command, and opens the browser only at the first 
   writeFileSync(path.join(desktop, 'xdg-open'), `#!/bin/sh\necho "$1" >>${opened}\n`, { mode: 0o755 })
   const etcdscope = path.join(folder, 'unpacked/node_modules/.bin/etcdscope')
   const inTerminal = (flags: string) => ['script', '-qefc', `exec ${etcdscope} ${flags}`, '/dev/null']
-  async function serve(command: readonly string[], data: string, variables = {}) {
+  async function serve(command: readonly string[], data: string, { variables = {}, opens = false } = {}) {
     const env = { CI: '', DISPLAY: ':0', PATH: `${desktop}:${newcomer.env.PATH}`, ...variables }
     const program = await start(command, { cwd: newcomer.env.HOME, env: { ...env, DATABASE_URL: `file:./${data}/db` } })
     await liveCluster(program.address, 'shop')
     expect(await clusterNames(program.address)).toEqual(['shop'])
+    if (opens) await until('the browser to open', () => existsSync(opened))
     await program.interrupt()
     await until('every process to end', () => processesFrom(path.join(folder, 'unpacked')).length === 0)
     return program.address
   }
 
-  await serve([etcdscope, '--context', context], 'one')
-  const first = await serve(inTerminal(`--context ${context}`), 'one')
+  const named = inTerminal(`--context ${context}`)
+  const first = await serve(named, 'one', { opens: true })
   await serve(inTerminal(''), 'one')
   await serve(inTerminal(`--context ${context} --no-open`), 'flag')
-  await serve(inTerminal(`--context ${context}`), 'variable', { ETCDSCOPE_NO_OPEN: '1' })
+  if (isLongRun) {
+    await serve(named, 'variable', { variables: { ETCDSCOPE_NO_OPEN: '1' } })
+    await serve([etcdscope, '--context', context], 'piped')
+  }
   expect(readFileSync(opened, 'utf8')).toBe(`${first}\n`)
 })
 

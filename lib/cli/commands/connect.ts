@@ -6,6 +6,9 @@ import { connectionOptions, flagOfSetting, installationOf, wantedCluster } from 
 import { browserOption, startService } from '../startService'
 import { visibleText } from '../terminal/visibleText'
 
+/** These flags select a context and say how to start, but do not describe a connection. */
+const startFlags = new Set(['context', 'kubeconfig', 'no-open', 'no-serve'])
+
 export const connect = command(
   {
     name: 'connect',
@@ -38,13 +41,29 @@ export const connect = command(
     const { terminal, env: processEnv } = context
     const { connectCluster } = await import('../../runtime/connect/connectCluster')
     const { runningInstance } = await import('../../runtime/connect/runningInstance')
-    const { dataDir, env, showsDemo } = await installationOf(processEnv)
+    const { readSaved, savedWithContext } = await import('../../runtime/connect/savedFile')
+    const { dataDir, env } = await installationOf(processEnv)
     if (given.endpoints !== undefined && !given.name && !given.context)
       throw badRequest('name', '--endpoints needs --name.')
     const wanted = await wantedCluster(given, env)
     if (given['audit-log'] !== undefined) wanted.audit = { logFile: auditLogPath(given['audit-log']) }
     const running = await runningInstance(dataDir)
     const configFile = running?.configFile ?? (env.ETCDSCOPE_CONFIG || null)
+    const finish = async (summary: string, notes: readonly string[]) => {
+      await terminal.write(`${summary}${running ? ` Open ${running.url}` : ''}\n`)
+      for (const note of notes) terminal.note(visibleText(note))
+      if (running !== null || given['no-serve']) return
+      for (const note of await notesOnVariables(processEnv)) terminal.note(note)
+      await startService(given, context)
+    }
+    // The short form is a daily start. It must work while the cluster is down, and must not undo an earlier --api-only.
+    const isStart = context.isImplied && configFile === null && Object.keys(given).every((flag) => startFlags.has(flag))
+    const saved = isStart ? savedWithContext(readSaved(dataDir), wanted.kubernetes) : undefined
+    if (saved !== undefined) {
+      return finish(`Using the saved connection of ${saved.name}.`, [
+        'To test it and look for new sources, add the command connect before the flags.',
+      ])
+    }
     terminal.progress('Testing the connection')
     const { summary, notes, snippet } = await connectCluster(wanted, {
       name: given.name,
@@ -58,14 +77,22 @@ export const connect = command(
       origin: 'flags',
     })
     terminal.progress(null)
-    if (snippet !== null) terminal.note(`The connection works. To record it, add this cluster to ${configFile}:`)
-    await terminal.write(snippet ?? `${summary}${running ? ` Open ${running.url}` : ''}\n`)
+    if (snippet === null) return finish(summary, notes)
+    terminal.note(`The connection works. To record it, add this cluster to ${configFile}:`)
+    await terminal.write(snippet)
     for (const note of notes) terminal.note(visibleText(note))
-    if (snippet !== null || running !== null || given['no-serve']) return
-    if (showsDemo) terminal.note('ETCDSCOPE_DEMO is set, so only the demo is recorded. Unset it to record the cluster.')
-    await startService(given, context)
   },
 )
+
+/** A variable that was set for other work can replace the named cluster, or add another. */
+async function notesOnVariables(env: NodeJS.ProcessEnv): Promise<string[]> {
+  const { readSettings } = await import('../../runtime/readSettings')
+  const { demo, clusters } = readSettings(env).settings
+  if (demo) return ['ETCDSCOPE_DEMO is set, so only the demo is recorded. Unset it to record the cluster.']
+  return clusters
+    .filter(({ isSaved }) => !isSaved)
+    .map(({ name }) => `Variables such as ETCDCTL_ENDPOINTS define the cluster ${name}, which is recorded too.`)
+}
 
 function auditLogPath(input: string): string {
   const path = localPath(input, process.cwd())

@@ -7,9 +7,9 @@ import type { KubeContext } from '../../config/clusters/mergedKubeconfig'
 import type { Environment } from '../../config/environment'
 import type { ConfigCluster } from '../../config/schema/clusterSchema'
 import type { ConnectResponse } from '../../contract'
-import { AppError, badRequest } from '../../core/errors'
+import { badRequest } from '../../core/errors'
 import { findEtcdSources } from './findEtcdSources'
-import { readSaved, writeSaved } from './savedFile'
+import { readSaved, savedWithContext, writeSaved } from './savedFile'
 import { requestSignIn } from './signInRequests'
 import { clusterOfEntry, type EntryOptions, testConnection } from './testConnection'
 
@@ -35,13 +35,7 @@ export async function connectCluster(
   const saved = isManaged ? [] : readSaved(dataDir)
   const name = chooseName(wanted, saved, options)
   const cluster = clusterOfEntry({ name, ...wanted }, options)
-  const { failures, context } = await testConnection(cluster, options.terminal).catch((error: unknown) => {
-    // A user who starts with the same command every day must still find the history while the cluster is down.
-    if (!(error instanceof AppError) || options.origin !== 'flags' || !saved.some((one) => one.name === name))
-      throw error
-    const advice = `The saved connection of ${name} is unchanged. Start etcdscope without flags to browse its history.`
-    throw new AppError(error.code, `${error.message}\n${advice}`, { cause: error })
-  })
+  const { failures, context } = await testConnection(cluster, options.terminal)
   await requestSignIn(dataDir)
   const { kubernetes, endpoints, metricsUrls } = cluster
   const isDirect = endpoints.length > 0
@@ -87,10 +81,8 @@ function chooseName(
 ): string {
   const used = new Set([demoClusterName, ...taken, ...saved.map((one) => one.name)])
   if (name === undefined && kubernetes?.context !== undefined) {
-    const { context, kubeconfig } = kubernetes
-    const same = saved.find(
-      (one) => !one.endpoints && one.kubernetes?.context === context && one.kubernetes.kubeconfig === kubeconfig,
-    )
+    const { context } = kubernetes
+    const same = savedWithContext(saved, kubernetes)
     if (same !== undefined) return same.name
     // kubeadm names a context `user@cluster`, and EKS uses an ARN that ends in `cluster/NAME`.
     const base =

@@ -15,6 +15,17 @@ export function readSaved(dataDir: string): readonly ConfigCluster[] {
   return readConfig(path, textOf(path)).content.clusters ?? []
 }
 
+/** Finds the cluster that is recorded through this context. Equal names in two kubeconfigs can be different clusters. */
+export function savedWithContext(saved: readonly ConfigCluster[], wanted: ConfigCluster['kubernetes']) {
+  return saved.find(
+    ({ endpoints, kubernetes }) =>
+      !endpoints &&
+      kubernetes &&
+      kubernetes.context === wanted?.context &&
+      kubernetes.kubeconfig === wanted?.kubeconfig,
+  )
+}
+
 /** Adds or replaces a cluster, or removes it if `entry` is null. Other entries and their comments are kept. */
 export function writeSaved(dataDir: string, name: string, entry: ConfigCluster | null): void {
   prepareDataFolder(dataDir)

@@ -114,14 +114,15 @@ it('lists the contexts for a wrong name without a command, and saves nothing', a
   expect(existsSync(at('data'))).toBe(false)
 })
 
-it('says how to reach the history of a saved cluster that is down, but not of one that was never saved', async () => {
+it('starts with a saved context as it is, also while the cluster is down, but tests it for connect', async () => {
   const server = await startApiserver(smallCluster())
   const { kubeconfig } = await kubeconfigFor(cwd, server.url)
-  const connect = (...args: string[]) =>
-    runCli(['--context=test', `--kubeconfig=${kubeconfig}`, '--api-only', '--no-serve', ...args], { env })
-  expect((await connect().finally(() => server.stop())).code).toBe(0)
-  const advice = 'Start etcdscope without flags to browse its history.'
-  expect(await connect()).toMatchObject({ code: 1, err: expect.stringContaining(advice) })
-  expect(await connect('--name=other')).toMatchObject({ code: 1, err: expect.not.stringContaining(advice) })
-  expect(loadSettings({}, { cwd })).toMatchObject({ demo: false, clusters: [{ name: 'test' }] })
+  const run = (...args: string[]) =>
+    runCli([...args, '--context=test', `--kubeconfig=${kubeconfig}`, '--no-serve'], { env })
+  expect((await run('--api-only').finally(() => server.stop())).out).toContain('Connected to test')
+  const saved = readFileSync(at('data/clusters.yaml'), 'utf8')
+
+  expect(await run()).toMatchObject({ code: 0, out: 'Using the saved connection of test.\n' })
+  for (const args of [['connect'], ['--api-only'], ['--name=other']]) expect((await run(...args)).code).toBe(1)
+  expect(readFileSync(at('data/clusters.yaml'), 'utf8')).toBe(saved)
 })

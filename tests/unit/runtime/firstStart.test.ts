@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { isAtDesktop, recordFirstStart } from '@/lib/runtime/firstStart'
+import { isAtDesktop, recordFirstStart, untilClustersAreListed } from '@/lib/runtime/firstStart'
 
 const terminal = { isTTY: true }
 
@@ -30,4 +30,15 @@ it('has one first start for the demo and one for clusters, and none if it cannot
   const starts = [true, true, false, false, true].map((demo) => recordFirstStart({ dataDir, demo }))
   expect(starts).toEqual([true, false, true, false, false])
   expect(recordFirstStart({ dataDir: path.join(dataDir, 'missing'), demo: false })).toBe(false)
+})
+
+it('waits until the cluster has replaced the demo, but not forever', async () => {
+  const [demo, prod] = [{ name: 'demo', demo: true }, { name: 'prod' }]
+  const settings = { clusters: [{ name: 'prod', isSaved: true }] }
+  const clock = { sleep: async () => {} }
+  const lists = [[], [demo], [demo, prod], [prod], []]
+  await untilClustersAreListed(settings, { clusters: async () => lists.shift() }, clock)
+  expect(lists).toEqual([[]])
+  const failing = { clusters: () => Promise.reject(new Error('closed')) }
+  await expect(untilClustersAreListed(settings, failing, clock)).resolves.toBeUndefined()
 })

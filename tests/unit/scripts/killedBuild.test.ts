@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -54,8 +56,10 @@ it('says that a step ran out of memory if its heap is full', () => {
   expect(stderr).toContain('etcdscope: Building ran out of memory.')
 })
 
-it('does not blame memory for another failure', () => {
-  expect(build('-e', 'process.exit(3)').stderr).toContain('etcdscope: Building failed (exit code 3).')
+it('does not blame memory for another failure, and deletes nothing after it', () => {
+  expect(build('-e', `${write('kept')} process.exit(3)`).stderr).toContain('etcdscope: Building failed (exit code 3).')
+  expect(build('-e', '0').status).toBe(0)
+  expect(existsSync(at('out/kept'))).toBe(true)
 })
 
 it('keeps the files of a step that another process is running', () => {
