@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import { apiLimits, createApiClient } from '../apiserver'
 import { clusterDefaults } from '../config/clusters/clusterDefaults'
 import { type ClusterSettings, hasMetricsPorts, type KubernetesSettings, sourceOf } from '../config/settings'
@@ -93,6 +94,8 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
   const { settings, writer, ingest, clock, log, failureLog, overload } = context
   const ownedAbort = new AbortController()
   const signal = AbortSignal.any([context.signal, ownedAbort.signal])
+  // Each of the cluster's loops waits on this signal, and Node would report more than ten as a leak.
+  setMaxListeners(0, signal)
   const lastSnapshot = await writer.snapshotDocument(cluster)
   const membership = new Membership(settings.endpoints, lastSnapshot)
   let prometheus: PrometheusSource | undefined

@@ -227,6 +227,7 @@ if (isLongRun)
     expect(await clusterNames(program.address)).toEqual(['shop'])
     await program.interrupt()
     await until('every process to end', () => processesFrom(clone).length === 0)
+    expect(program.output).not.toContain('MaxListenersExceededWarning')
     // The next test must build the web UI too.
     rmSync(path.join(clone, '.next/BUILD_ID'))
   })
