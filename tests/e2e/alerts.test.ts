@@ -107,10 +107,11 @@ describe('a channel', () => {
   })
 
   it('is created in a form with field errors, can be tested, and never reveals its secret', async () => {
-    const { page } = await openPage('/c/default/alerts/channels')
-    await page.getByRole('button', { name: 'New channel' }).first().click()
+    const { page } = await openPage('/c/default/alerts')
+    await page.getByRole('link', { name: 'Add a channel' }).click()
     const form = page.getByRole('complementary', { name: 'Channel' })
-    await form.getByLabel('Name').fill('on call')
+    await form.getByLabel('Name').and(page.locator(':focus')).waitFor()
+    await page.keyboard.type('on call')
     await form.getByLabel('URL').fill('receiver')
     await form.getByRole('button', { name: 'Create' }).click()
     await form.getByText('enter a URL that begins with http').waitFor()

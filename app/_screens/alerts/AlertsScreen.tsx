@@ -2,10 +2,13 @@
 
 import { useAlerts, useFiringAlerts } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
+import { useDenialReason } from '@/app/_client/session'
 import { useApiItems } from '@/app/_client/useApi'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { useStorageError } from '@/app/_screens/useStorageError'
+import { LinkButton } from '@/app/_ui/Button'
 import { Headline } from '@/app/_ui/Headline'
+import { screenHref } from '@/lib/contract/plain'
 import { unsuppressed } from '@/lib/format/severity'
 import { FiringPanel } from './FiringPanel'
 import { PendingPanel } from './PendingPanel'
@@ -20,6 +23,7 @@ export function AlertsScreen({ cluster }: Pick<ScreenProps, 'cluster'>) {
   const pending = useAlerts({ state: 'pending', cluster })
   const silences = useApiItems('silences', {})
   const channels = useApiItems('channels', {})
+  const mayAddChannel = useDenialReason('createChannel') === null
   const storageError = useStorageError()
   const alerts = sortAlerts(firing.data?.items ?? [])
   const pendingAlerts = unsuppressed(pending.data?.items ?? [])
@@ -31,10 +35,14 @@ export function AlertsScreen({ cluster }: Pick<ScreenProps, 'cluster'>) {
     channels: channels.data,
     nowMs,
   })
+  const addChannel =
+    mayAddChannel && channels.data?.length === 0 ? (
+      <LinkButton href={screenHref(cluster, 'alerts/channels', { channel: 'new' })}>Add a channel</LinkButton>
+    ) : undefined
   return (
     <div className="stack">
       {storageError === null ? (
-        <Headline {...(firing.data === undefined ? { sentence: 'Alerts' } : summary)} />
+        <Headline {...(firing.data === undefined ? { sentence: 'Alerts' } : summary)} actions={addChannel} />
       ) : (
         <Headline
           tone="critical"

@@ -1,7 +1,7 @@
 'use client'
 
 import { useMutation, useQueryClient } from '@tanstack/react-query'
-import { type FormEvent, useState } from 'react'
+import { type FormEvent, useEffect, useRef, useState } from 'react'
 import { request } from '@/app/_client/api'
 import { ApiProblem, problemMessage } from '@/app/_client/apiProblem'
 import { useRange } from '@/app/_client/range'
@@ -45,6 +45,12 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
   const client = useQueryClient()
   const { nowMs } = useRange()
   const [draft, setDraft] = useState<ChannelDraft>(() => (channel === null ? newChannel : draftOf(channel)))
+  const nameField = useRef<HTMLInputElement>(null)
+  const isNew = channel === null
+  // The panel takes the focus in its own effect, which would override `autoFocus`.
+  useEffect(() => {
+    if (isNew) nameField.current?.focus({ preventScroll: true })
+  }, [isNew])
   const change = (part: Partial<ChannelDraft>) => setDraft((before) => ({ ...before, ...part }))
   const refresh = () => client.invalidateQueries({ queryKey: ['alerts', '*', 'channels'] })
   const save = useMutation({
@@ -119,6 +125,7 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
           <p className="mid">{receivesText(draft)}</p>
           {formError !== null && <FieldError>{problemMessage(formError)}</FieldError>}
           <TextField
+            ref={nameField}
             label="Name"
             error={errorOf('name')}
             maxLength={120}

@@ -30,7 +30,7 @@ export async function checkedAddresses(
   if (bad !== undefined) {
     throw new BlockedTargetError(
       `${bare} is ${bad.address === bare ? '' : `${bad.address}, `}a private, local or reserved address, so it is blocked. ` +
-        'Add it to alerts.allowTargets, or allow a private address for this channel as an admin.',
+        'An admin can select "Allow a private address" in the channel, or add it to alerts.allowTargets.',
     )
   }
   if (addresses.length === 0) throw new BlockedTargetError(`${bare} does not resolve to an IP address.`)

@@ -98,7 +98,7 @@ describe('checkedAddresses', () => {
       { address: '127.0.0.1', family: 4 },
     ]
     await expect(checkedAddresses('rebind.test', strict, resolve)).rejects.toThrow(
-      /^rebind\.test is 127\.0\.0\.1, a private, local or reserved address, .* Add it to alerts\.allowTargets/,
+      /^rebind\.test is 127\.0\.0\.1, a private, local or reserved address, .* add it to alerts\.allowTargets/,
     )
   })
 
