@@ -86,7 +86,7 @@ export function superviseChild({ clock, log, name, start, message, onReport }: C
       child = null
       // A signal to the process group can end the child before the parent. Wait briefly for the parent to stop too, so
       // that a normal shutdown is not logged as a crash.
-      if (exitReason === 'exit code 0' || exitReason === 'SIGTERM') await clock.sleep(groupStopMs, abort.signal)
+      if (['exit code 0', 'SIGTERM', 'SIGINT'].includes(exitReason)) await clock.sleep(groupStopMs, abort.signal)
       if (abort.signal.aborted) return
       // SIGHUP ends a child that has not installed its handler yet. This is not a crash, so restart it immediately.
       if (exitReason === 'SIGHUP') continue

@@ -1,6 +1,8 @@
 import { accessSync, constants, statSync } from 'node:fs'
 import { localPath } from '../../config/file/namedFile'
+import { isCheckout } from '../../config/installation'
 import { AppError, badRequest, systemErrorCode } from '../../core/errors'
+import { option, sh } from '../../format/shellQuote'
 import { command } from '../command'
 import { connectionOptions, flagOfSetting, installationOf, wantedCluster } from '../connectionFlags'
 import { browserOption, startService } from '../startService'
@@ -60,8 +62,12 @@ export const connect = command(
     const isStart = context.isImplied && configFile === null && Object.keys(given).every((flag) => startFlags.has(flag))
     const saved = isStart ? savedWithContext(readSaved(dataDir), wanted.kubernetes) : undefined
     if (saved !== undefined) {
+      const flags = (['kubeconfig', 'context'] as const).map((flag) =>
+        given[flag] ? option(`--${flag}`, given[flag]) : [],
+      )
+      const program = isCheckout ? ['node', 'scripts/etcdscope.mjs'] : 'etcdscope'
       return finish(`Using the saved connection of ${saved.name}.`, [
-        'To test it and look for new sources, add the command connect before the flags.',
+        `To test it and look for new sources, run: ${sh`${program} connect ${flags}`}`,
       ])
     }
     terminal.progress('Testing the connection')

@@ -122,7 +122,10 @@ it('starts with a saved context as it is, also while the cluster is down, but te
   expect((await run('--api-only').finally(() => server.stop())).out).toContain('Connected to test')
   const saved = readFileSync(at('data/clusters.yaml'), 'utf8')
 
-  expect(await run()).toMatchObject({ code: 0, out: 'Using the saved connection of test.\n' })
+  const again = await run()
+  expect(again).toMatchObject({ code: 0, out: 'Using the saved connection of test.\n' })
+  const advised = /etcdscope\.mjs (connect .*)/.exec(again.err)[1].replaceAll("'", '').split(' ')
+  expect(await runCli(advised, { env })).toMatchObject({ code: 1, err: expect.stringContaining('failed for') })
   for (const args of [['connect'], ['--api-only'], ['--name=other']]) expect((await run(...args)).code).toBe(1)
   expect(readFileSync(at('data/clusters.yaml'), 'utf8')).toBe(saved)
 })

@@ -1,3 +1,4 @@
+import { EventEmitter } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -37,4 +38,18 @@ it('restarts a thread that throws, sends it the configuration again, and stops i
   expect(lines).toEqual([expect.stringMatching(/^The alert engine exited unexpectedly \(TypeError\)\. Restarting/)])
   expect([starts, reports]).toEqual([2, [{ type: 'ready', endpoints: ['a'] }]])
   expect(printed.mock.calls[0]?.[0]).toMatchObject({ message: 'a bug in a rule' })
+})
+
+it.each([
+  ['no crash if the parent stops too', 0, []],
+  ['a crash if the parent keeps running', 2_000, [expect.stringContaining('exited unexpectedly (SIGINT)')]],
+])('reports a child that Ctrl+C ends during its start as %s', async (_name, laterMs, expected) => {
+  const [clock, events, lines] = [new FakeClock(), new EventEmitter(), []]
+  const start = () => ({ events, send() {}, stop() {}, kill() {} })
+  const child = superviseChild({ name: 'collector', start, onReport() {}, clock, log: (line) => lines.push(line) })
+  events.emit('exit', null, 'SIGINT')
+  await new Promise(setImmediate)
+  await clock.advance(laterMs)
+  await child.stop()
+  expect(lines).toEqual(expected)
 })
