@@ -87,12 +87,23 @@ it('lives through a week on a laptop', { timeout: 1_200_000 }, async () => {
     await delay(1_010 - (Date.now() % 1_000))
   }
 
+  const firingAlertsOf = async (name: string) =>
+    (await laptop.get('alerts?state=firing')).items.filter(({ labels }) => labels.name === name)
+
+  /** A repeat waits 30 seconds for the first evaluation. Skipping would leave a busy machine under two seconds for it. */
+  const untilHeld = (name: string) =>
+    untilValue(
+      `the alerts of ${name} to be held`,
+      () => firingAlertsOf(name),
+      (alerts) => alerts.length > 0 && alerts.every(({ asOf }) => asOf !== undefined),
+    )
+
   /** While etcdscope is blind, it says so, and the alerts of the evening stay open without being repeated. */
   async function expectBlindMorning(name: string, eveningMs: number, from: number) {
     const resentFrom = alertmanager.requests.length
     const isBlindSent = () => sent(from).some((one) => one.labels.alertname === blindRule && one.status === 'firing')
     await skipUntil(isBlindSent, true, true)
-    const held = (await laptop.get('alerts?state=firing')).items.filter(({ labels }) => labels.name === name)
+    const held = await firingAlertsOf(name)
     expect(held.map(({ rule }) => rule).sort()).toEqual(faultRules)
     for (const { asOf } of held) expect(Math.abs(Date.parse(asOf) - eveningMs)).toBeLessThan(5 * minuteMs)
     expect((await runCli(['alerts', '--server', laptop.product.address])).out).toMatch(/As of .*has not converged/)
@@ -102,7 +113,8 @@ it('lives through a week on a laptop', { timeout: 1_200_000 }, async () => {
         .flatMap(({ body }) => JSON.parse(body))
         .some((one) => one.labels.name === name && one.annotations.as_of && Date.parse(one.endsAt) > clock.nowMs())
     await skipUntil(isKeptAlive, true, true)
-    expect(rulesSent('firing', name, from)).toEqual([])
+    const reasons = hook.requests.slice(from).map(({ body }) => JSON.parse(body).reason)
+    expect(rulesSent('firing', name, from), `messages with the reasons ${reasons}`).toEqual([])
   }
 
   await until('the first read', async () => isCurrent(await cluster()))
@@ -137,6 +149,8 @@ it('lives through a week on a laptop', { timeout: 1_200_000 }, async () => {
     laptop.vpn.isUp = night.morning !== 'late VPN'
     await (night.laptop === 'off' ? laptop.product.start() : laptop.thaw())
     if (night.morning === 'late VPN' || night.morning === 'expired sign-in') {
+      // A paused machine has the old time until skipping has made it accept the new one.
+      if (night.laptop !== 'paused') await untilHeld(stillFiring)
       await expectBlindMorning(stillFiring, eveningMs, from)
       expect(laptop.pluginRuns() - runs).toBeLessThan(12)
       laptop.signIn()
