@@ -10,9 +10,8 @@ import path from 'node:path'
 import { setTimeout as passed } from 'node:timers/promises'
 import postgres from 'postgres'
 import { createDatabase, startPostgres } from '../support/postgresql/postgresServer'
-import { startProduct } from '../support/product/product'
 import { until } from '../support/until'
-import { buildVersions, type Version, withCleanup } from './compare/versions'
+import { buildVersion, thisCheckout, type Version, withCleanup } from './compare/versions'
 import { fleets } from './fleets'
 import { cpuSeconds, processesUnder, programOf, pssMiB, quantile, report } from './measure'
 import { startMixinPrometheus } from './mixinPrometheus'
@@ -73,7 +72,7 @@ const row = (name: string, ...cells: (string | number)[]) =>
 
 await withCleanup(async (defer) => {
   const { BENCH_REF: ref } = process.env
-  const versions = ref ? buildVersions(ref) : [{ name: 'checkout', start: startProduct }]
+  const versions = ref ? [buildVersion(ref), thisCheckout] : [thisCheckout]
   const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-clusters-'))
   defer(() => rm(folder, { recursive: true, force: true }))
   const fleet = await fleets[fleetName](defer)
