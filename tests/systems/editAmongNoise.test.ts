@@ -45,7 +45,7 @@ let synced = 0
 
 const get = async (route: string) => (await fetch(`${product.address}/api/v1/clusters/${route}`)).json()
 const open = (screen: string) => openTab(context, `${product.address}/c/${screen}`, { size })
-const bottomOf = async (locator: Locator) => locator.boundingBox().then((box) => box.y + box.height)
+const bottomOf = async (locator: Locator) => locator.boundingBox().then((box) => box && box.y + box.height)
 const as = (user: string, ...args: string[]) => plane.kubectl([`--token=token-of-${user}`, '-n', 'shop', ...args])
 const run = (command: string, args: string[]) =>
   promisify(execFile)(command, args, {
@@ -162,10 +162,33 @@ it.each(['direct', 'kube', 'bare'])('shows the edit on the overview and on Histo
     await row('400 rewrites').waitFor()
     const edit = row(/apple.*10 → 99/)
     expect(await edit.innerText()).toContain(cluster === 'bare' ? 'kubectl-patch' : ben)
-    expect(await bottomOf(edit)).toBeLessThan(size.height)
-    expect(await row(/search/).allInnerTexts()).toEqual([expect.stringMatching(/Helm install of search.*42 changes/s)])
+    // The default range of a young history grows every 30 seconds, and the list then loads its older pages again.
+    await expect.poll(() => bottomOf(edit)).toBeLessThan(size.height)
+    await expect
+      .poll(() => row(/search/).allInnerTexts())
+      .toEqual([expect.stringMatching(/Helm install of search.*42 changes/s)])
     expect(errors).toEqual([])
   }
+})
+
+it('shows the edit again in another range, also after an older page has failed to load', async () => {
+  const { page } = await open('direct/history?range=1h')
+  const edit = page.locator('.history-log .dt-row', { hasText: /apple.*10 → 99/ })
+  const olderPageOf = (duration: string) => (url: URL) =>
+    url.searchParams.has('cursor') && url.searchParams.get('from') === `-${duration}`
+  async function choose(label: string, duration: string) {
+    const olderPage = page.waitForRequest((one) => olderPageOf(duration)(new URL(one.url())))
+    await page.locator('.range-btn').click()
+    await page.getByRole('button', { name: label }).click()
+    await olderPage
+  }
+  await edit.waitFor()
+  await page.route(olderPageOf('6h'), (route) => route.abort())
+  await choose('Last 6 hours', '6h')
+  await page.getByText('older ones could not be loaded').waitFor()
+  expect(await edit.count()).toBe(0)
+  await choose('Last 24 hours', '24h')
+  await expect.poll(() => edit.count()).toBe(1)
 })
 
 it('opens an operation from the overview, and shows whole authors beside the panel', async () => {

@@ -1,6 +1,6 @@
 'use client'
 
-import { type UseQueryResult, useQuery, useQueryClient } from '@tanstack/react-query'
+import { hashKey, type UseQueryResult, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useCallback, useRef, useState } from 'react'
 import { keepAcrossRanges } from '@/app/_client/keepAcrossRanges'
 import { appendOlderPage, type ChangeLog, countAwaitingAuthors, mergeNewestPage } from './mergePages'
@@ -43,7 +43,6 @@ export function useLog(
       const head = await readPage({ limit }, signal)
       const merged = mergeNewestPage(loaded(), head)
       const isReplaced = before !== undefined && merged === head && head.nextCursor !== null
-      if (isReplaced) loadingCursor.current = null
       return { ...merged, replacements: isReplaced ? (before.replacements ?? 0) + 1 : 0 }
     },
     // `mergeNewestPage` already preserves item identity. Deep-comparing thousands of items would delay rendering.
@@ -51,26 +50,28 @@ export function useLog(
     // A search reads values, which is too slow to repeat on every write.
     meta: { everyMs: isSearch ? 2000 : (sizes.everyMs ?? 0) },
   })
-  const loadingCursor = useRef<string | null>(null)
-  const [olderFailed, setOlderFailed] = useState(false)
+  const loadingPage = useRef<string | null>(null)
+  const [failedPage, setFailedPage] = useState<string | null>(null)
   const cursor = query.isPlaceholderData ? null : (query.data?.nextCursor ?? null)
+  // The cursor alone does not identify a page, because lists with other ranges or filters can end at the same change.
+  const olderPage = hashKey([...queryKey, cursor])
   const latest = useRef({ queryKey, readPage, older: sizes.older })
   latest.current = { queryKey, readPage, older: sizes.older }
   const readOlder = useCallback(() => {
-    if (cursor === null || loadingCursor.current === cursor) return
-    loadingCursor.current = cursor
+    if (cursor === null || loadingPage.current === olderPage) return
+    loadingPage.current = olderPage
     const { queryKey: key, readPage: read, older } = latest.current
     read({ limit: older, cursor })
       .then((page) => {
-        setOlderFailed(false)
+        setFailedPage(null)
         client.setQueryData<ChangeLog>(key, (loaded) =>
           loaded === undefined ? loaded : appendOlderPage(loaded, cursor, page),
         )
       })
-      .catch(() => {
-        loadingCursor.current = null
-        setOlderFailed(true)
+      .catch(() => setFailedPage(olderPage))
+      .finally(() => {
+        if (loadingPage.current === olderPage) loadingPage.current = null
       })
-  }, [client, cursor])
-  return { query, readOlder, olderFailed }
+  }, [client, cursor, olderPage])
+  return { query, readOlder, olderFailed: failedPage === olderPage }
 }
