@@ -116,6 +116,16 @@ describe('release:check', () => {
     expect(results().last).not.toHaveProperty('failures')
   })
 
+  it('writes a failure in the format that Biome requires of the committed file', () => {
+    const record = "(await import('./scripts/failures.mjs')).recordFailure({ name: 'a.test.ts > b' })"
+    const { check, read } = createRepository({ second: `node --input-type=module -e "${record}"; exit 1` })
+    check()
+    const input = read('.ci/release-results.json')
+    expect(input).toContain('a.test.ts > b')
+    const args = ['format', '--stdin-file-path=.ci/release-results.json']
+    expect(execFileSync('node_modules/.bin/biome', args, { cwd: projectDir, input, encoding: 'utf8' })).toBe(input)
+  })
+
   it('runs a named suite alone, even if it has passed', () => {
     const { check } = createRepository()
     expect(check(['last'])).toMatchObject({ status: 0, ran: ['last'] })
