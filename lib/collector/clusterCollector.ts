@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events'
 import { apiLimits, createApiClient } from '../apiserver'
 import { clusterDefaults } from '../config/clusters/clusterDefaults'
+import { commandContextOf } from '../config/clusters/commandContext'
 import { type ClusterSettings, hasMetricsPorts, type KubernetesSettings, sourceOf } from '../config/settings'
 import { type ClusterSnapshot, clusterSnapshot } from '../contract'
 import type { Clock } from '../core/clock'
@@ -156,6 +157,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     ...snapshotOf(members.view(), status, members.headRevision()),
     membership: membership.toStored(),
     labels: settings.labels ?? {},
+    commandContext: commandContextOf(settings),
     ...(overload.slowdown() > 1 && { overloaded: true }),
     ...(overload.intervalFactor() > 1 && { intervalFactor: overload.intervalFactor() }),
     ...(settings.logs?.length && { readsLog: true }),

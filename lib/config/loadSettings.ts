@@ -4,6 +4,7 @@ import { configAccess } from './access/configAccess'
 import { configAlerts } from './alerts/configAlerts'
 import { badSetting } from './badSetting'
 import { clusterDefaults, clusterNamePattern, clusterNameRule } from './clusters/clusterDefaults'
+import { withoutSharedContexts } from './clusters/commandContext'
 import { configClusters } from './clusters/configClusters'
 import { environmentLabels } from './clusters/environmentLabels'
 import { etcdctlCluster } from './clusters/etcdctlCluster'
@@ -81,7 +82,7 @@ export function loadSettings(
   const isDemoApart =
     demo && database.databaseUrl === `file:${defaultDatabase}` && namedFileExists(savedClustersPath(dataDir))
   return {
-    clusters: [...clusters, ...(saved ?? [])],
+    clusters: withoutSharedContexts([...clusters, ...(saved ?? [])]),
     demo: demo || (config === null && saved === null && clusters.length === 0),
     alerts: configAlerts(config, { env, folder: configFolder, ownUrl }),
     access: configAccess(config, {
@@ -135,6 +136,12 @@ function findClusters(
       `${ignored} does not apply to clusters in ETCDSCOPE_CONFIG. Set prometheus in the file instead.`,
     )
   }
+  if (isInFile && readText(env, 'ETCDSCOPE_COMMAND_CONTEXT') !== null) {
+    throw badSetting(
+      'ETCDSCOPE_COMMAND_CONTEXT',
+      'ETCDSCOPE_COMMAND_CONTEXT does not apply to clusters in ETCDSCOPE_CONFIG. Set commandContext in the file instead.',
+    )
+  }
   const clusters = isInFile ? configClusters(config, { env, ...context }) : environmentClusters(env, cwd)
   // Require `clusters` unless the environment defines one. Otherwise, a truncated file would remove all clusters.
   if (listed === undefined && clusters.length === 0) {
@@ -158,13 +165,14 @@ function environmentClusters(env: Environment, cwd: string): readonly ClusterSet
   const kubernetes = environmentKubernetes(env, cwd)
   const labels = environmentLabels(env)
   const scope = environmentScope(env)
+  const commandContext = readText(env, 'ETCDSCOPE_COMMAND_CONTEXT') ?? undefined
   const needsCluster = etcd === null && kubernetes === null ? prometheusVariable(env) : undefined
   if (needsCluster !== undefined) {
     throw badSetting(needsCluster, `${needsCluster} is set without a cluster. Also set ETCDCTL_ENDPOINTS.`)
   }
   const prometheus = environmentPrometheus(env, { folder: cwd, hasEtcd: etcd !== null })
-  if (kubernetes === null) return etcd === null ? [] : [{ ...etcd, labels, scope, prometheus }]
-  return [{ ...(etcd ?? clusterWithoutEtcd(name)), labels, scope, prometheus, kubernetes }]
+  if (kubernetes === null) return etcd === null ? [] : [{ ...etcd, labels, scope, prometheus, commandContext }]
+  return [{ ...(etcd ?? clusterWithoutEtcd(name)), labels, scope, prometheus, commandContext, kubernetes }]
 }
 
 const kubernetesVariables = {

@@ -103,6 +103,8 @@ export interface ClusterSettings {
   readonly responseTimeoutMs?: number | undefined
   /** The key prefixes under which Kubernetes stores objects, such as `/registry`. Secrets under them are redacted. */
   readonly kubernetesPrefixes: readonly string[]
+  /** The context that printed commands name. If absent, it is the recorded one. Null means that there is none. */
+  readonly commandContext?: string | null | undefined
   /** If absent, the entire cluster is recorded. */
   readonly scope?: RecordingScope | undefined
   /** Data to redact in addition to Secrets. */

@@ -52,5 +52,7 @@ export const operands = (...words: string[]): string[] =>
 export const option = (flag: string, value: string): Argument =>
   value.startsWith('-') ? sh`${flag}=${value}` : [flag, value]
 
+export const variableName = (name: string): string => name.replace(/\W/g, '_')
+
 /** A shell variable that the operator sets. The command fails while it is unset or empty. */
-export const requiredVariable = (name: string): Shell => new Shell(`"\${${name.replace(/\W/g, '_')}:?}"`)
+export const requiredVariable = (name: string): Shell => new Shell(`"\${${variableName(name)}:?}"`)

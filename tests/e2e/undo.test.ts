@@ -60,7 +60,7 @@ it('gives the same advice in the panel and on the diff, and undoes the edit with
   for (const data of [{ size: '1' }, { later: 'kept' }])
     await plane.kubectl(['patch', 'cm/pool', '-p', JSON.stringify({ data })])
   const { page, panel, dialog } = await openUndo('kube', '/registry/configmaps/default/pool', 3, 1)
-  const restart = 'kubectl rollout restart deployments/web -n default'
+  const restart = 'kubectl --context test rollout restart deployments/web -n default'
   const warnings = await dialog.getByRole('list', { name: 'Warnings' }).innerText()
   expect(warnings).toContain(restart)
 
@@ -71,7 +71,8 @@ it('gives the same advice in the panel and on the diff, and undoes the edit with
   expect(await dialog.getByRole('list', { name: 'Warnings' }).innerText()).toBe(warnings)
   await dialog.getByText(/^Undo only revision/).click()
   expect(await dialog.getByRole('list', { name: 'Advice for the patch' }).innerText()).toContain(restart)
-  const args = (await dialog.getByText(/^kubectl patch /).innerText()).split(' ').slice(1, -1)
+  expect(await dialog.innerText()).toContain('The commands act on cluster kube, through the context test.')
+  const args = (await dialog.getByText(/^kubectl --context test patch /).innerText()).split(' ').slice(1, -1)
   await plane.kubectl([...args, await download(dialog, 'Download the patch')])
   expect(JSON.parse(await plane.kubectl(['get', 'cm/pool', '-o', 'json'])).data).toEqual({ size: '10', later: 'kept' })
 })
@@ -81,6 +82,7 @@ it('offers the transactions that undo the update and the creation of a plain key
   for (const [age, operation] of [/^put .*my mode.*good/m, /^del .*my mode/m].entries()) {
     const { dialog } = await openUndo('direct', '/app/my mode', 2, age)
     expect(readFileSync(await download(dialog, 'Download'), 'utf8')).toMatch(operation)
+    expect(await dialog.getByText(/^env .* txn </).innerText()).toContain(`--endpoints=${plane.etcd.endpoints[0]} `)
   }
 })
 

@@ -269,7 +269,7 @@ describe('a real control plane', () => {
       await waitForHead()
 
       const file = await exported('--namespace', 'shop', '--at', savedRevision)
-      expect(file).toContain('# none of these objects exist any more: kubectl create -f FILE\n')
+      expect(file).toMatch(/# none of these objects exist any more: kubectl --context \S+ create -f FILE\n/)
       expect(file).toContain('#   password: FILL IN\n')
       const filledIn = file
         .replace(/^# ---\n(# .*\n)+?# {3}password: .*\n/m, (secret) => secret.replace(/^# /gm, ''))

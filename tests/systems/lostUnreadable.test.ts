@@ -57,7 +57,9 @@ it('deletes no Secret that was unreadable before a restore, and names an object 
   await until('the Secret', async () => (await cli('get', 'secret/a-readable', '-n', 'default')).code === 0)
 
   const { out, err } = await cli('export', '--lost')
-  expect(out.match(/kubectl delete .*/g), err).toEqual(['kubectl delete configmaps legacy -n default'])
+  expect(out.match(/kubectl .* delete .*/g), err).toEqual([
+    'kubectl --context test delete configmaps legacy -n default',
+  ])
   expect(out).toMatch(/^# The lost writes to secrets are unknown/m)
   expect(out).toMatch(/^# needs a step of yours: configmaps default\/frozen: .*delete only this object/m)
 
@@ -69,7 +71,7 @@ it('deletes no Secret that was unreadable before a restore, and names an object 
     for await (const piece of pieces) text += piece
     return text
   }
-  expect((await exportedTo('default')).match(/kubectl delete .*/g)).toEqual(out.match(/kubectl delete .*/g))
+  expect((await exportedTo('default')).match(/kubectl .* delete .*/g)).toEqual(out.match(/kubectl .* delete .*/g))
   expect(await exportedTo('kube-public')).not.toMatch(/legacy|frozen|a-readable/)
 
   await plane.kubectl(['delete', 'configmap', 'frozen'])

@@ -20,7 +20,11 @@ beforeAll(async () => {
   plane = await startControlPlane()
   const { certificates, endpoints } = plane.etcd
   etcd = await createCollectorHarness(plane.etcd)
-  await etcd.start({ endpoints, tls: { ca: certificates?.ca ?? null, cert: null, key: null, serverName: null } })
+  await etcd.start({
+    commandContext: 'test',
+    endpoints,
+    tls: { ca: certificates?.ca ?? null, cert: null, key: null, serverName: null },
+  })
   process.chdir(folder)
 })
 afterAll(async () => {
@@ -110,7 +114,7 @@ it('restores any text with a patch, and advises the same restart as the other wa
   const bad = await edit('cm/pool', { data: { size: '1', text: `${text}!` } })
   await edit('cm/pool', { data: { later: 'kept' } })
 
-  const restart = 'rollout restart deployments/reader -n default'
+  const restart = '--context test rollout restart deployments/reader -n default'
   await plane.kubectl(restart.split(' '))
   const patched = await rollBack('cm/default/pool', '--undo', bad, '--patch')
   expect(patched.exitCodes).toEqual([0])

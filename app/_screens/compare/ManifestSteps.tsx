@@ -7,6 +7,8 @@ import { useApi } from '@/app/_client/useApi'
 import { download, saveFile } from '@/app/_ui/SaveButton'
 import { queryState } from '@/app/_ui/States'
 import type { RollbackResponse } from '@/lib/contract'
+import { contextNote } from '@/lib/format/clusterCommands'
+import { guardedRollback } from '@/lib/format/guardedRollback'
 import { DiffTable } from '../history/object/DiffTable'
 import { parseUnified } from '../history/object/prepareLines'
 import { AdviceList } from './AdviceList'
@@ -29,13 +31,14 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
     },
   )
   if (query.data === undefined) return queryState(query, { failed: 'The rollback could not be prepared' })
-  const { file, commands, objects, unchanged, truncated, advice, patch } = query.data
+  const { file, commands, objects, unchanged, truncated, advice, patch, commandTarget } = guardedRollback(query.data)
+  const targetNote = commandTarget && contextNote(commandTarget)
   const save = ({ name, text, exportQuery }: NonNullable<typeof file>) =>
     text === null ? download(endpointHref('export', { cluster, ...exportQuery })) : saveFile(name, text)
   return (
-    <Steps onDownload={file === null ? null : () => save(file)} command={commands.join('\n')}>
+    <Steps onDownload={file === null ? null : () => save(file)} command={commands.join('\n')} targetNote={targetNote}>
       <AdviceList label="Warnings" advice={advice} />
-      {patch && <PatchSteps patch={patch} />}
+      {patch && <PatchSteps patch={patch} targetNote={targetNote} />}
       {objects.map((object) => (
         <ObjectPreview key={object.title} object={object} isOpen={objects.length <= MAX_OPEN_PREVIEWS} />
       ))}

@@ -7,8 +7,13 @@ import type { RollbackResponse } from '@/lib/contract'
 import { patchConflictText } from '@/lib/format/patchConflict'
 import { AdviceList } from './AdviceList'
 
+interface PatchProps {
+  readonly patch: NonNullable<RollbackResponse['patch']>
+  readonly targetNote: string | undefined
+}
+
 /** Offers the patch that undoes one change, as an alternative to the whole rollback. */
-export function PatchSteps({ patch }: { patch: NonNullable<RollbackResponse['patch']> }) {
+export function PatchSteps({ patch, targetNote }: PatchProps) {
   const { revision, summary, file, command } = patch
   if (file === null || command === null) return <p className="mid">{patchConflictText(patch)}</p>
   return (
@@ -25,6 +30,7 @@ export function PatchSteps({ patch }: { patch: NonNullable<RollbackResponse['pat
       <Button icon="download" onClick={() => saveFile(file.name, file.text)}>
         Download the patch
       </Button>
+      <p>{targetNote}</p>
       <pre>{command}</pre>
       <CopyButton label="Copy the patch command" text={() => command} />
     </details>

@@ -39,7 +39,9 @@ export function RollBack({
         onClose={() => setOpen(false)}
       >
         <div className="panel-head">
-          <h2>Roll back to {when}</h2>
+          <h2>
+            Roll back to {when} in {target.cluster}
+          </h2>
           <div className="panel-actions">
             <IconButton icon="x" label="Close" onClick={() => dialog.current?.close()} />
           </div>

@@ -8,7 +8,7 @@ import { useCluster, useDiff } from '@/app/_client/queries'
 import { saveFile } from '@/app/_ui/SaveButton'
 import { FailedState, LoadingState, queryState } from '@/app/_ui/States'
 import { type KeyName, keyParams } from '@/lib/contract/plain'
-import { shellQuote } from '@/lib/format/shellQuote'
+import { endpointNote, txnCommand, txnScriptCommand } from '@/lib/format/clusterCommands'
 import { DiffTable } from '../history/object/DiffTable'
 import { parseUnified } from '../history/object/prepareLines'
 import { ManifestSteps } from './ManifestSteps'
@@ -81,6 +81,7 @@ interface TransactionProps {
  * omits. If the rollback does not fit in one transaction, the file is a shell script and the command is `sh`.
  */
 function TransactionSteps({ cluster, what, at, epoch, file, children }: TransactionProps) {
+  const target = useCluster(cluster).data?.commandTarget ?? { cluster, context: null, endpoint: null }
   const query = useQuery({
     queryKey: ['moment', cluster, 'rollback', what, at, epoch],
     gcTime: 0,
@@ -102,7 +103,8 @@ function TransactionSteps({ cluster, what, at, epoch, file, children }: Transact
   return (
     <Steps
       onDownload={() => saveFile(name, new Blob([text]))}
-      command={`${isScript ? 'sh' : 'etcdctl txn <'} ${shellQuote(name)}`}
+      command={(isScript ? txnScriptCommand : txnCommand)(target, name).text}
+      targetNote={endpointNote(target)}
     >
       {children}
       <pre style={{ whiteSpace: 'pre-wrap' }}>

@@ -9,11 +9,13 @@ interface StepsProps {
   readonly onDownload: (() => void) | null
   /** Empty if there is nothing to run. */
   readonly command: string
+  /** Names the cluster that the command acts on. */
+  readonly targetNote: string | undefined
   readonly children: ReactNode
 }
 
 /** Lays out the steps of the rollback dialog: review, download and apply. */
-export function Steps({ onDownload, command, children }: StepsProps) {
+export function Steps({ onDownload, command, targetNote, children }: StepsProps) {
   return (
     <div className="roll-back-steps">
       <h3>1. Review what changes</h3>
@@ -29,6 +31,7 @@ export function Steps({ onDownload, command, children }: StepsProps) {
       {command !== '' && (
         <>
           <h3>{onDownload === null ? '2. Run the command' : '3. Read the file, then apply it'}</h3>
+          <p>{targetNote}</p>
           <pre>{command}</pre>
           <CopyButton label="Copy command" text={() => command} />
         </>

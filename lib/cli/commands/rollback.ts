@@ -2,7 +2,9 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { AppError, badRequest } from '../../core/errors'
+import { contextNote } from '../../format/clusterCommands'
 import { simplifiedDiffNote } from '../../format/diffNotes'
+import { guardedRollback } from '../../format/guardedRollback'
 import { patchConflictText } from '../../format/patchConflict'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { type KeyArgument, keyArgument, resolveKey } from '../objectKey'
@@ -59,16 +61,21 @@ export const rollback = queryCommand(
     const response = await source.request('rollback', { cluster: name, ...(keyName ?? { namespace, app }), ...point })
     if (asJson) return printJson(response)
 
-    const { file, commands, objects, warnings, advice, truncated, patch } = response
+    const { file, commands, objects, warnings, advice, truncated, patch, commandTarget } = guardedRollback(response)
+    const printCommands = (lines: string) => {
+      if (commandTarget) terminal.note(visibleLines(contextNote(commandTarget)))
+      return terminal.write(visibleLines(`\n${lines}\n`))
+    }
     if (more.patch) {
       if (patch?.file) await terminal.write(visibleLines(patch.file.text))
       for (const warning of patch?.advice ?? []) terminal.note(visibleLines(`Warning: ${warning.text}`))
-      if (patch?.file == null) throw badRequest('--patch', patch ? patchConflictText(patch) : noPatchMessage)
+      if (patch?.file == null || patch.command === null)
+        throw badRequest('--patch', patch ? patchConflictText(patch) : noPatchMessage)
       if (!more['dry-run']) {
         await save(patch.file.name, patch.file.text)
         terminal.note(`Saved ${patch.file.name}. Read it before you apply it.`)
       }
-      return terminal.write(visibleLines(`\n${patch.command}\n`))
+      return printCommands(patch.command)
     }
     await terminal.write(colorizeDiff(visibleLines(objects.map(({ unified }) => unified).join('')), terminal.paint))
     if (objects.some(({ simplified }) => simplified)) terminal.note(simplifiedDiffNote)
@@ -81,7 +88,7 @@ export const rollback = queryCommand(
       terminal.note(visibleLines(`Saved ${file.name}. Read it before you apply it.`))
     }
     if (commands.length === 0) terminal.note('There is nothing to apply.')
-    else await terminal.write(visibleLines(`\n${commands.join('\n')}\n`))
+    else await printCommands(commands.join('\n'))
   },
 )
 

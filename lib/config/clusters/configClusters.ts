@@ -73,6 +73,7 @@ function configCluster(cluster: ConfigCluster, where: Where, configContext: Conf
     ...(metricsPods && { metricsPods: { ...metricsPods, namespace: metricsPods.namespace ?? 'kube-system' } }),
     name: cluster.name,
     labels: cluster.labels,
+    commandContext: cluster.commandContext,
     endpoints,
     discovery,
     tls: encrypted ? clusterTls(cluster, where, configContext) : null,

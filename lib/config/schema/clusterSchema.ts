@@ -203,6 +203,11 @@ export const configCluster = z.strictObject({
     configPrometheus,
     'Reads earlier history and missing metrics from [Prometheus](../operations/prometheus.md).',
   ),
+  commandContext: optionalKey(
+    text,
+    'The kubeconfig context that [printed commands](../guides/rollback.md#the-cluster-of-a-command) name.',
+    'the recorded context',
+  ),
   intervals: optionalKey(intervals, 'Polling and commit intervals.'),
   timeouts: optionalKey(timeouts, 'Polling timeouts.'),
   kubernetesPrefixes: optionalKey(

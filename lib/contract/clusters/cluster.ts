@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { clusterName, hexId, int64, time } from '../api/common'
 import { epochKinds, gapKinds } from '../history/kindIds'
+import { commandTarget } from './commandTarget'
 import { freshness } from './freshness'
 import { prometheusStatus } from './prometheus'
 import { unreadableResource } from './unreadable'
@@ -86,6 +87,7 @@ export const cluster = z.object({
   source: z.enum(['etcd', 'apiserver']),
   demo: z.boolean(),
   labels: clusterLabels.default({}).describe('Labels from the configuration.'),
+  commandTarget: commandTarget.optional(),
   version: z.string().nullable().describe('The lowest server version among the members.'),
   state: collectorState,
   error: z.string().nullable().describe('The current error, if any.'),

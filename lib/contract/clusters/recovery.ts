@@ -24,6 +24,10 @@ export const recoveryQuery = z.object({
 export const recoveryStep = z.object({
   text: z.string(),
   command: z.string().optional().describe('Quoted for a POSIX shell.'),
+  guardedCommand: z
+    .string()
+    .optional()
+    .describe('Present if `command` names no context. This form fails until a variable names one.'),
 })
 export type RecoveryStep = z.infer<typeof recoveryStep>
 

@@ -52,6 +52,7 @@ export const clusterSnapshot = z.object({
   overloaded: z.boolean().optional(),
   lastObserved,
   readsLog: z.boolean().optional(),
+  commandContext: z.string().nullish(),
   automation: z.array(z.string()).optional(),
   /** The factor by which the interval between snapshots is longer than usual. Absent at the usual interval. */
   intervalFactor: z.number().optional(),

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { int64 } from '../api/common'
+import { commandTarget } from '../clusters/commandTarget'
 import { exportQuery } from './compare'
 
 /** Schemas for a prepared rollback of Kubernetes objects: its file, its effect and its commands. */
@@ -18,6 +19,10 @@ const advice = z.object({
     .enum(['outdated', 'overwrite', 'restart', 'helm', 'operation', 'later-changes', 'manual', 'manifest'])
     .describe('What the warning is about. The rollback guide describes each kind.'),
   text: z.string(),
+  guardedText: z
+    .string()
+    .optional()
+    .describe('Present if a command in `text` names no context. See `guardedCommands`.'),
 })
 export type RollbackAdvice = z.infer<typeof advice>
 
@@ -30,7 +35,16 @@ export const rollbackResponse = z.object({
     })
     .nullable()
     .describe('The manifest that the commands name. Null if the rollback needs none, or has nothing to apply.'),
-  commands: z.array(z.string()).describe('Shell commands, to run in this order. Empty if there is nothing to apply.'),
+  commandTarget: commandTarget.optional(),
+  commands: z
+    .array(z.string())
+    .describe(
+      'Shell commands, to run in this order. Empty if there is nothing to apply. Without a known context, they act on the current one.',
+    ),
+  guardedCommands: z
+    .array(z.string())
+    .optional()
+    .describe('The same commands. Without a known context, they fail until a variable names one.'),
   objects: z
     .array(
       z.object({
@@ -53,6 +67,7 @@ export const rollbackResponse = z.object({
       summary: z.string(),
       file: z.object({ name: z.string(), text: z.string() }).nullable().describe('A JSON patch. Null with conflicts.'),
       command: z.string().nullable(),
+      guardedCommand: z.string().nullish().describe('The same command in the form of `guardedCommands`.'),
       conflicts: z.array(z.string()).describe('The JSON pointers of the fields that have changed again.'),
       advice: z.array(advice).default([]).describe('What to know before applying the patch instead of the commands.'),
     })

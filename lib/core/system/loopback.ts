@@ -10,3 +10,6 @@ export const isLoopbackUrl = (url: string): boolean => /^unix/i.test(url) || isL
 
 /** Whether a client that connects to this URL reaches its own machine. That includes the wildcard addresses. */
 export const isLocalUrl = (url: string): boolean => isLoopbackUrl(url) || ['0.0.0.0', '[::]'].includes(hostOf(url))
+
+/** Whether this is etcd's usual local address, which leads to another cluster on each machine. */
+export const isDefaultEtcdUrl = (url: string): boolean => isLocalUrl(url) && /^unix|:2379\/?$/i.test(url)

@@ -1,3 +1,4 @@
+import { type CommandTarget, commandTargetOf } from '../../contract'
 import { prefixRange } from '../../core/text/keyBytes'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { ChangeFilter, ChangeRow, ClusterRef, StoreReader } from '../../store/store'
@@ -6,7 +7,7 @@ import { configurationFilter, countConfiguration, hasFewKeys, isTestNamespace } 
 import { type Request, requestOf } from './requestOf'
 
 export interface MassDeletion extends TimeSpan, Omit<Burst, 'rows'>, Request {
-  readonly cluster: string
+  readonly target: CommandTarget
   readonly count: number
   /** True if the deletion has more keys than were read. */
   readonly isPartial: boolean
@@ -103,12 +104,13 @@ export class DeletionTracker {
       totalBefore,
       (earlier !== null && (await totalAt(earlier))) || totalBefore - (await youngCount()),
     )
+    const stored = await reader.cluster(cluster.name)
     return {
       ...burst,
       ...(await requestOf(reader, cluster, first, burst.namespace)),
       // The keys that were not read can have another prefix.
       ...(isPartial && { prefix: '', namespace: null, resource: null }),
-      cluster: cluster.name,
+      target: stored ? commandTargetOf(stored) : { cluster: cluster.name, context: null, endpoint: null },
       fromMs: first.atMs,
       toMs: last.atMs,
       count,

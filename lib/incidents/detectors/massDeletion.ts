@@ -1,5 +1,6 @@
 import { lengthOf } from '../../core/time/timeSpan'
 import { shortUser } from '../../format/author'
+import { kubectl, txnScriptCommand } from '../../format/clusterCommands'
 import { operands, option, sh } from '../../format/shellQuote'
 import { exactNumber, formatDuration } from '../../format/units'
 import { type MassDeletion, manyKeys } from '../deletions/deletionTracker'
@@ -71,14 +72,14 @@ function subjectOf({ isKubernetes, resource, namespace, prefix }: MassDeletion):
 }
 
 function exportCommand(
-  { cluster, epoch, intactRevision, namespace, resource, prefix, isWholeNamespace }: MassDeletion,
+  { target, epoch, intactRevision, namespace, resource, prefix, isWholeNamespace }: MassDeletion,
   format = '',
 ) {
   const isByNamespace = namespace !== null && (isWholeNamespace || resource === null)
   const selection = isByNamespace ? ['-n', namespace] : prefix === '' ? [] : operands(prefix)
   // After a restore, the revision alone would refer to the new epoch.
   const point = ['--epoch', String(epoch), '--at', String(intactRevision)]
-  return sh`etcdscope export ${option('--cluster', cluster)} ${point} ${format ? ['--format', format] : []} ${selection}`
+  return sh`etcdscope export ${option('--cluster', target.cluster)} ${point} ${format ? ['--format', format] : []} ${selection}`
 }
 
 function undoKeys(deletion: MassDeletion): string {
@@ -86,10 +87,10 @@ function undoKeys(deletion: MassDeletion): string {
     deletion.count > maxUndoneKeys
       ? ` One export holds ${exactNumber(maxUndoneKeys)} keys, so run it with longer prefixes, or restore a snapshot.`
       : ''
-  return `run \`${exportCommand(deletion, 'txn-script')} > undo.sh\` and read the file. Then run \`sh undo.sh\` where etcdctl reaches the cluster. It also reverts later changes ${deletion.prefix === '' ? 'of all other keys' : 'under that prefix'}, and lists the keys that it cannot restore.${parts}`
+  return `run \`${exportCommand(deletion, 'txn-script')} > undo.sh\` and read the file. Then run \`${txnScriptCommand(deletion.target, 'undo.sh')}\`. It also reverts later changes ${deletion.prefix === '' ? 'of all other keys' : 'under that prefix'}, and lists the keys that it cannot restore.${parts}`
 }
 
 function undoObjects(deletion: MassDeletion): string {
   const wait = deletion.isWholeNamespace ? 'wait until the Namespace is gone. Then ' : ''
-  return `${wait}run \`${exportCommand(deletion)} > undo.yaml\` and read the file's notes. Run \`kubectl create -f undo.yaml\` to re-create the objects. Those that still exist are not changed. The values of Secrets and the data in volumes are not recorded.`
+  return `${wait}run \`${exportCommand(deletion)} > undo.yaml\` and read the file's notes. Run \`${kubectl(deletion.target)} create -f undo.yaml\` to re-create the objects. Those that still exist are not changed. The values of Secrets and the data in volumes are not recorded.`
 }

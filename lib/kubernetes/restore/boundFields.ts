@@ -60,8 +60,15 @@ export function withoutBinding(
   return object.kind === 'PersistentVolume' ? withSafeClaimRef(unbound, live) : { object: unbound, remarks: [] }
 }
 
-/** A volume cannot bind to a re-created claim until the UID of the deleted claim is removed from its `claimRef`. */
-export function volumeRemarks({ kind, metadata, spec }: JsonObject, live: JsonObject | null): string[] {
+/**
+ * A volume cannot bind to a re-created claim until the UID of the deleted claim is removed from its `claimRef`.
+ * `kubectl` is the start of a command that names the cluster.
+ */
+export function volumeRemarks(
+  { kind, metadata, spec }: JsonObject,
+  live: JsonObject | null,
+  kubectl: string,
+): string[] {
   const volume = kind === 'PersistentVolumeClaim' && live === null && isJsonObject(spec) ? spec.volumeName : undefined
   if (typeof volume !== 'string' || volume === '') return []
   const uid = isJsonObject(metadata) ? metadata.uid : undefined
@@ -73,7 +80,7 @@ export function volumeRemarks({ kind, metadata, spec }: JsonObject, live: JsonOb
     { op: 'test', path, value: uid },
     { op: 'remove', path },
   ])
-  return [`${remark}; to make it available, run: kubectl patch pv ${volume} --type=json -p '${patch}'`]
+  return [`${remark}; to make it available, run: ${kubectl} patch pv ${volume} --type=json -p '${patch}'`]
 }
 
 /** Ephemeral containers cannot be removed from a Pod, so the API server rejects a manifest without them. */

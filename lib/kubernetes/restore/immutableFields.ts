@@ -46,10 +46,10 @@ export function immutableFieldsRemark(recorded: JsonObject, live: JsonObject): s
 }
 
 function recreateAdvice(kind: string): string {
-  if (kind === 'StatefulSet') return 'delete it with --cascade=orphan to keep its Pods, then run kubectl create'
+  if (kind === 'StatefulSet') return 'delete it with --cascade=orphan to keep its Pods, then create it from the file'
   if (kind === 'PersistentVolumeClaim') return 'keep the claim as it is, because re-creating it could delete its data'
   // `kubectl replace --force` would delete every object in the file, including a Namespace with all its contents.
-  const advice = 'delete only this object, then run kubectl create'
+  const advice = 'delete only this object, then create it from the file'
   return kind === 'Job' || kind === 'Pod' ? `${advice}, and it runs again` : advice
 }
 

@@ -6,7 +6,7 @@
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { metadataOf } from '../decode/identity'
 import { managersOf } from '../describe/managedFields'
-import { isJob, volumeRemarks, withoutBinding } from './boundFields'
+import { isJob, withoutBinding } from './boundFields'
 import { immutableFieldsRemark } from './immutableFields'
 import { restorableService } from './restorableService'
 import { toServedVersion } from './toServedVersion'
@@ -55,7 +55,6 @@ export function restorableObject(recorded: JsonObject, live: JsonObject | null):
       ...bound.remarks,
       ...(service?.remarks ?? []),
       ...(live === null && isDefaultAccount(recorded) ? [defaultAccountRemark] : []),
-      ...volumeRemarks(recorded, live),
       ...immutableRemarks(served.object, live),
       ...(owners === undefined ? ownerRemarks(metadata) : []),
       ...(metadata.deletionTimestamp === undefined
@@ -103,7 +102,7 @@ function whyLeftOut(recorded: JsonObject): string | null {
 }
 
 const defaultAccountRemark =
-  'Kubernetes creates an empty one first: if create reports AlreadyExists, run kubectl replace -f FILE afterwards'
+  'Kubernetes creates an empty one first: if create reports AlreadyExists, repeat the command with replace'
 
 const isDefaultAccount = ({ kind, metadata }: JsonObject) =>
   kind === 'ServiceAccount' && isJsonObject(metadata) && metadata.name === 'default'

@@ -68,7 +68,7 @@ async function exportTransaction(scope: Scope, cluster: ClusterRow, input: Input
     ...[scopeNotice(cluster, point.epoch) ?? []].flat(),
   ]
   const isScript = input.format === 'txn-script'
-  const text = (isScript ? txnScript : txnFile)(plan, heading)
+  const text = (isScript ? txnScript : txnFile)(cluster, plan, heading)
   return {
     fileName: `${fileStem(cluster.name, { what: nameOf(range.from), point })}.${isScript ? 'sh' : 'txn'}`,
     mediaType: 'text/plain; charset=utf-8',

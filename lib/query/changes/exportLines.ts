@@ -1,8 +1,10 @@
 import { stringifyExactJson } from '../../core/json/exactJson'
 import { keyFieldsOf } from '../../core/text/keyBytes'
 import { printYaml } from '../../core/text/printYaml'
+import { kubectl, unknownContext } from '../../format/clusterCommands'
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
+import { volumeRemarks } from '../../kubernetes/restore/boundFields'
 import { obstaclesOf } from '../../kubernetes/restore/obstacles'
 import { restorableObject } from '../../kubernetes/restore/restorableObject'
 import type { ValueRow } from '../../store/store'
@@ -56,6 +58,7 @@ export function restorePart(
   row: ValueRow,
   live: { readonly isExisting: boolean; readonly object: JsonObject | null },
   owned: boolean,
+  target = unknownContext,
 ): YamlPart {
   const at = `revision ${row.revision}`
   if (row.value === null) return redactedPart(row, at, live.isExisting)
@@ -79,7 +82,8 @@ export function restorePart(
   if (leftOut !== null && !owned) {
     return { kind: 'leftOut', text: comment(`left out: ${keyText(row.key)}, ${at}: ${leftOut}`) }
   }
-  const comments = [`${keyText(row.key)}, ${at}`, ...restorable.remarks, ...(leftOut === null ? [] : [leftOut])]
+  const remarks = [...restorable.remarks, ...volumeRemarks(recorded, live.object, kubectl(target).text)]
+  const comments = [`${keyText(row.key)}, ${at}`, ...remarks, ...(leftOut === null ? [] : [leftOut])]
   const obstacles = obstaclesOf(object)
   if (obstacles.length === 0) {
     const note = presented.note === null ? [] : ['some bytes cannot be decoded and are not in this document']
@@ -87,7 +91,7 @@ export function restorePart(
       kind: 'object',
       text: `---\n${[...comments, ...note].map(comment).join('')}${printYaml(object)}`,
       document: object,
-      remarks: [...restorable.remarks, ...note],
+      remarks: [...remarks, ...note],
     }
   }
   // The object is commented out, so that a placeholder or an incomplete object is never applied by accident.
@@ -134,7 +138,7 @@ function redactedPart(
 /** Advice by Secret type, for Secrets whose values a tool generates and a user cannot fill in. */
 const generatedSecrets: Readonly<Record<string, string>> = {
   'helm.sh/release.v1':
-    "this is Helm's release history, which cannot be filled in: run helm upgrade --install after the rollback",
+    "this is Helm's release history, which cannot be filled in: install the release again with Helm after the rollback",
   'bootstrap.kubernetes.io/token': 'this is a bootstrap token: run kubeadm token create for a new one',
 }
 

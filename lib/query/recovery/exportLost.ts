@@ -1,6 +1,7 @@
-import type { InputOf } from '../../contract'
+import { commandTargetOf, type InputOf } from '../../contract'
 import { AppError, badRequest } from '../../core/errors'
 import { type KeyBounds, prefixOf, prefixRange } from '../../core/text/keyBytes'
+import { contextNote, kubectl } from '../../format/clusterCommands'
 import { immutableFieldsRemark } from '../../kubernetes/restore/immutableFields'
 import { restoreRank } from '../../kubernetes/restore/restoreOrder'
 import type { ChangeRow, ClusterRow, ValueRow } from '../../store/store'
@@ -43,7 +44,8 @@ export async function exportLost(scope: Scope, cluster: ClusterRow, input: Input
   }
   const { plan, automatic } = await transactionPlan(scope, point, range)
   const notes = [...heading, ...automatic]
-  const text = format === 'txn' ? txnFile(plan, notes) : txnScript(plan, notes, 'Applied the lost writes to')
+  const text =
+    format === 'txn' ? txnFile(cluster, plan, notes) : txnScript(cluster, plan, notes, 'Applied the lost writes to')
   return {
     fileName: `${stem}.${format === 'txn' ? 'txn' : 'sh'}`,
     mediaType: 'text/plain; charset=utf-8',
@@ -87,6 +89,7 @@ function immutableRemarkOf({ earlier, now }: LostChange): string | null {
 async function* manifest(scope: Scope, point: RestorePoint, range: KeyBounds, heading: readonly string[]) {
   const { cluster } = point
   const prefixes = kubernetesPrefixesOf(scope, cluster)
+  const target = commandTargetOf(cluster)
   const written: ChangeRow[] = []
   const definitions: ValueRow[] = []
   const [deletions, exceptions, automatic]: [string[], string[], string[]] = [[], [], []]
@@ -99,17 +102,18 @@ async function* manifest(scope: Scope, point: RestorePoint, range: KeyBounds, he
     else if (outcome === 'conflict') exceptions.push(`conflict, left alone: ${name}: ${reason}`)
     else if (outcome === 'unavailable') exceptions.push(`cannot come back: ${name}: ${reason}`)
     else if (!isKubernetes) exceptions.push(`left out: ${name}: not a Kubernetes object, use the format txn-script`)
-    else if (outcome === 'delete') deletions.push(`  ${deletionOf(change.key, prefixes)?.text}`)
+    else if (outcome === 'delete') deletions.push(`  ${deletionOf(change.key, prefixes, target)?.text}`)
     // The part of a withheld object is a commented-out template, which the user can complete.
     if (isKubernetes && earlier !== null && (isExported(outcome) || outcome === 'unavailable')) written.push(change)
     if (outcome === 'create' && earlier !== null && prefixOfInstances(change.key) !== null) definitions.push(earlier)
   }
-  const wait = waitCommandOf(definitions)
+  const wait = waitCommandOf(definitions, target)
   yield [
     ...heading,
+    contextNote(target),
     'apply it soon, because kubectl does not check whether an object has changed since this export:',
-    '  kubectl replace -f FILE; kubectl create -f FILE',
-    ...(wait === null ? [] : [`  ${wait}; kubectl create -f FILE`]),
+    `  ${kubectl(target)} replace -f FILE; ${kubectl(target)} create -f FILE`,
+    ...(wait === null ? [] : [`  ${wait}; ${kubectl(target)} create -f FILE`]),
     'expect "not found" errors from replace and "already exists" errors from create',
     ...(deletions.length === 0 ? [] : ['the restore brought back these deleted objects, so delete them again:']),
     ...deletions,
@@ -127,7 +131,7 @@ async function* manifest(scope: Scope, point: RestorePoint, range: KeyBounds, he
       continue
     }
     const live = await latestStateOf(scope, { cluster }, row)
-    const part = restorePart(row, live, false)
+    const part = restorePart(row, live, false, target)
     objects += Number(part.kind === 'object')
     yield part.text
     // Such an object looks intact in the cluster, so nothing else shows that a change was lost.

@@ -21,6 +21,9 @@ const patterns = {
   id: String.raw`\b[0-9a-f]{14,16}\b`,
 }
 
+/** The context of a printed command. It takes precedence over a known name, with which it can begin. */
+const contextName = String.raw`(?<=--context[ =])(?:'[^']*'|\\'|[^\s'"])+`
+
 /**
  * Returns a function that replaces names and addresses with labels such as `member-2`. The same text always gets the
  * same label, so a reader can still follow one member through the report.
@@ -39,7 +42,7 @@ export function createMask(known: Readonly<Record<string, readonly string[]>>): 
   const names = [...labels.keys()].sort((a, b) => b.length - a.length).map((name) => name.replace(/\W/g, '\\$&'))
   // A known name inside a host name, such as "m1" in "m1.example.com", is masked as part of that host name.
   const knownName = names.length === 0 ? '(?!)' : String.raw`(?<![\w.-])(?:${names.join('|')})(?![\w-]|\.\w|(?<=/)\w)`
-  const kinds = Object.entries({ name: knownName, ...patterns })
+  const kinds = Object.entries({ context: contextName, name: knownName, ...patterns })
   const expression = new RegExp(kinds.map(([, pattern]) => `(${pattern})`).join('|'), 'gi')
   return (text) =>
     text.replace(expression, (match, ...groups: unknown[]) => {

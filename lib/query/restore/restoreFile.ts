@@ -1,5 +1,7 @@
+import { commandTargetOf } from '../../contract'
 import { textOfBytes } from '../../core/text/keyBytes'
 import { timeOf } from '../../core/time/instant'
+import { type ContextTarget, contextNote, kubectl } from '../../format/clusterCommands'
 import { sh } from '../../format/shellQuote'
 import { parseKey } from '../../kubernetes/decode/parseKey'
 import { isShortLivedResource, restoreRank } from '../../kubernetes/restore/restoreOrder'
@@ -54,6 +56,7 @@ export async function* restorePieces(
   const owned = options.owned || target.row !== null
   const members = await appMembersOf(scope, target, owned)
   const prefixes = kubernetesPrefixesOf(scope, target.cluster)
+  const commandTarget = commandTargetOf(target.cluster)
   const counts = { object: 0, withheld: 0, other: 0, leftOut: 0 }
   const listed: Listed[] = target.row === null ? [] : [{ key: target.row.key, row: target.row }]
   for (const selection of target.selections) {
@@ -77,7 +80,7 @@ export async function* restorePieces(
       yield { text: unknownPart(one.key).text, warnings: [`${textOfBytes(one.key)}: retention removed this version.`] }
     } else if ('row' in one || isSelected(row, one.selection, members)) {
       const live = await latestStateOf(scope, target, row)
-      const part = restorePart(row, live, owned)
+      const part = restorePart(row, live, owned, commandTarget)
       counts[part.kind] += 1
       yield { text: part.text, source: { ...part, row, live } }
     }
@@ -118,9 +121,9 @@ async function prerequisitesOf(scope: Scope, target: ExportTarget, listed: reado
 }
 
 /** Returns the command that waits until the API server serves these definitions, or null if there are none. */
-export function waitCommandOf(definitions: readonly ValueRow[]): string | null {
+export function waitCommandOf(definitions: readonly ValueRow[], target: ContextTarget): string | null {
   const names = definitions.flatMap(({ name }) => (name !== null ? `crd/${name}` : []))
-  return names.length === 0 ? null : sh`kubectl wait --for=condition=Established ${names}`.text
+  return names.length === 0 ? null : sh`${kubectl(target)} wait --for=condition=Established ${names}`.text
 }
 
 /** Lists the objects created after the target revision, which must be deleted to complete the rollback. */
@@ -142,7 +145,7 @@ async function* laterObjects(scope: Scope, target: ExportTarget): AsyncGenerator
       const row = await readRow(scope, present, key)
       const isInExport =
         row !== null && isSelected(row, selection, null) && (target.app === null || isOfApp(row, target.app))
-      const command = isInExport ? deleteCommandOf(row, prefixes) : null
+      const command = isInExport ? deleteCommandOf(row, prefixes, commandTargetOf(target.cluster)) : null
       if (command === null) continue
       if (listedCount === 0)
         yield '# these objects were created later and are not in this file; delete them to complete the rollback:\n'
@@ -159,7 +162,8 @@ async function headerOf(scope: Scope, target: ExportTarget, definitions: readonl
   const thinned = await prunedAt(scope, cluster, [point])
   const partial = scopeNotice(cluster, point.epoch)
   const missing = thinned.map((each) => `${each.class} up to revision ${each.revision}`).join(', ')
-  const wait = waitCommandOf(definitions)
+  const commandTarget = commandTargetOf(cluster)
+  const wait = waitCommandOf(definitions, commandTarget)
   return [
     `# etcdscope ${scope.version} rollback manifest: review it before use`,
     `# cluster ${cluster.name}, epoch ${point.epoch}, revision ${point.revision}`,
@@ -169,12 +173,13 @@ async function headerOf(scope: Scope, target: ExportTarget, definitions: readonl
     ...(target.app === null
       ? []
       : [comment(`includes only the app ${target.app} and the objects it references`).trimEnd()]),
+    comment(contextNote(commandTarget)).trimEnd(),
     ...(await commandOf(scope, target)),
     ...(wait === null
       ? []
       : [
           '# a deleted CustomResourceDefinition is included, and create can reject its objects until it is established, so then run:',
-          `#   ${wait}; kubectl create -f FILE`,
+          `#   ${wait}; ${kubectl(commandTarget)} create -f FILE`,
         ]),
     '# left out: status, other server-managed fields, and the data of Secrets and other redacted values\n',
   ].join('\n')
@@ -182,17 +187,18 @@ async function headerOf(scope: Scope, target: ExportTarget, definitions: readonl
 
 /** Suggests `replace` or `create`, because `kubectl apply` would keep fields that were added later. */
 async function commandOf(scope: Scope, target: ExportTarget): Promise<string[]> {
+  const program = kubectl(commandTargetOf(target.cluster))
   if (target.row !== null) {
     const { isExisting } = await latestStateOf(scope, target, target.row)
     return [
       isExisting
-        ? '# the object still exists: kubectl replace -f FILE   (apply would keep fields that were added later)'
-        : '# the object no longer exists: kubectl create -f FILE',
+        ? `# the object still exists: ${program} replace -f FILE   (apply would keep fields that were added later)`
+        : `# the object no longer exists: ${program} create -f FILE`,
     ]
   }
-  if (await isAllGone(scope, target)) return ['# none of these objects exist any more: kubectl create -f FILE']
+  if (await isAllGone(scope, target)) return [`# none of these objects exist any more: ${program} create -f FILE`]
   return [
-    '# kubectl replace -f FILE; kubectl create -f FILE',
+    `# ${program} replace -f FILE; ${program} create -f FILE`,
     '#   replace reverts changes, including added fields (apply would keep them), and reports NotFound for deleted objects;',
     '#   create restores the deleted objects and reports AlreadyExists for the others (an existing Job is reported as invalid)',
   ]

@@ -1,4 +1,4 @@
-import type { FreshnessInput, InputOf, RollbackResponse } from '../../contract'
+import { commandTargetOf, type FreshnessInput, type InputOf, type RollbackResponse } from '../../contract'
 import { AppError, badRequest } from '../../core/errors'
 import { keyIfGiven, keyRange } from '../../core/text/keyBytes'
 import { printYaml } from '../../core/text/printYaml'
@@ -9,6 +9,7 @@ import { lastDeployed, releaseIn } from '../../explain/rules/release'
 import { isReverted } from '../../explain/suspects'
 import type { ObjectChange } from '../../explain/version'
 import { withBinaryDescribed } from '../../format/binaryData'
+import { kubectl } from '../../format/clusterCommands'
 import { latestLabel, outdatedWarnings } from '../../format/outdated'
 import { sh } from '../../format/shellQuote'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
@@ -42,6 +43,7 @@ import {
   type Rewrite,
   restartWarnings,
 } from './undoAdvice'
+import { withScriptForms } from './withScriptForms'
 
 /** Prepares a rollback. The preview, the warnings and the commands are all derived from the documents of its file. */
 
@@ -71,13 +73,13 @@ export async function rollback(scope: Scope, input: Input): Promise<RollbackResp
   const outdated = adviceOf('outdated', ...outdatedWarnings(status, read, ...found.objects.map((one) => one.input)))
   const restarts = rewrites[0] ? await restartWarnings(epochHistory(scope, cluster, rewrites[0].row.key), rewrites) : []
   const advice = [...outdated, ...found.advice, ...restarts]
-  return {
+  return withScriptForms({
     ...found,
+    commandTarget: commandTargetOf(cluster),
     objects: found.objects.map((one) => withDiff(one, latestLabel(status, one.input))),
     advice,
-    warnings: advice.map(({ text }) => text),
     ...(patch && { patch: { ...patch, advice: [...outdated, ...patch.advice] } }),
-  }
+  })
 }
 
 async function prepare(scope: Scope, cluster: ClusterRow, input: Input): Promise<Plan> {
@@ -139,7 +141,7 @@ function combined(parts: readonly Plan[], name: string): Plan {
       'undo',
       'This operation is too large for one file. Roll back each namespace or prefix to a time before it.',
     )
-  const lists = parts.map(({ commands }) => commands.map((one) => one.replace(/ -f .*/, ` -f ${name}`)))
+  const lists = parts.map(({ commands }) => commands.map((one) => one.replace(/ -f \S+\.yaml$/, ` -f ${name}`)))
   // The longest list has the commands that must be repeated, in their order.
   const [longest = []] = lists.toSorted((a, b) => b.length - a.length)
   const commands = [...new Set(lists.flat().filter((one) => !longest.includes(one))), ...longest]
@@ -273,7 +275,7 @@ async function undoCreation(scope: Scope, cluster: ClusterRow, change: ChangeRow
   const live = await latestStateOf(scope, { cluster }, change)
   if (row === null || !live.isExisting)
     return { ...nothingToApply, advice: adviceOf('manual', 'The object has already been deleted.') }
-  const command = deleteCommandOf(row, kubernetesPrefixesOf(scope, cluster))
+  const command = deleteCommandOf(row, kubernetesPrefixesOf(scope, cluster), commandTargetOf(cluster))
   const advice = await overwriteWarnings(scope, cluster, live.object === null ? [] : [live.object])
   if (!command?.isCommand) {
     const reason =
@@ -304,15 +306,17 @@ async function restore(scope: Scope, cluster: ClusterRow, input: Input, alsoKey?
   const name = `${text === null ? fileStem(cluster.name, source) : shortStemOf(source)}.yaml`
   const needs = (isExisting: boolean) =>
     text === null || [...changed, ...toFillIn].some((one) => one.isExisting === isExisting)
-  const create = sh`kubectl create -f ${name}`.text
-  const wait = waitCommandOf(definitions)
+  const commandTarget = commandTargetOf(cluster)
+  const create = sh`${kubectl(commandTarget)} create -f ${name}`.text
+  const replace = sh`${kubectl(commandTarget)} replace -f ${name}`.text
+  const wait = waitCommandOf(definitions, commandTarget)
   const hasOwners = changed.some(({ recorded }) => isAppliedByHelm(recorded))
   const commands = [
-    ...(needs(true) ? [sh`kubectl replace -f ${name}`.text] : []),
+    ...(needs(true) ? [replace] : []),
     ...(needs(false) ? [create] : []),
     ...(wait === null ? [] : [wait, create]),
     // kubectl becomes the owner of the fields that it changes. A write that changes none keeps the owners in the file.
-    ...(hasOwners && text !== null ? [sh`kubectl replace -f ${name}`.text] : []),
+    ...(hasOwners && text !== null ? [replace] : []),
   ]
   const isMixed = needs(false) && (needs(true) || unchanged > 0)
   const {

@@ -1,7 +1,8 @@
-import type { RollbackAdvice, RollbackResponse } from '../../contract'
+import { commandTargetOf, type RollbackAdvice, type RollbackResponse } from '../../contract'
 import { stringifyExactJson } from '../../core/json/exactJson'
 import { yamlSafeJson } from '../../core/text/printYaml'
 import { authorOf } from '../../format/author'
+import { kubectl } from '../../format/clusterCommands'
 import { sh } from '../../format/shellQuote'
 import { plural } from '../../format/units'
 import { isUndecodedName } from '../../kubernetes/decode/undecoded'
@@ -95,5 +96,6 @@ export async function patchFor(
     text: `[\n${operations.map((operation) => `  ${yamlSafeJson(stringifyExactJson(operation))}`).join(',\n')}\n]\n`,
   }
   const target = [`${type}/${name}`, namespace === null ? [] : ['-n', namespace]]
-  return { ...subject, advice, file, command: sh`kubectl patch ${target} --type=json --patch-file ${file.name}`.text }
+  const command = sh`${kubectl(commandTargetOf(cluster))} patch ${target} --type=json --patch-file ${file.name}`.text
+  return { ...subject, advice, file, command }
 }

@@ -1,5 +1,9 @@
+import { commandTargetOf } from '../../contract'
 import { badRequest } from '../../core/errors'
+import { txnCommand, txnScriptCommand } from '../../format/clusterCommands'
+import { sh } from '../../format/shellQuote'
 import { plural } from '../../format/units'
+import type { ClusterRow } from '../../store/store'
 import { comment } from '../changes/exportLines'
 import type { RollbackPlan, RollbackWrite } from './plainRollback'
 
@@ -53,31 +57,48 @@ function notes({ from, to, writes, leftOut }: RollbackPlan, heading: readonly st
 }
 
 /** Formats the input for `etcdctl txn`. The format has no comments, so the notes follow the part that etcdctl reads. */
-export function txnFile(plan: RollbackPlan, heading: readonly string[]): string {
+export function txnFile(cluster: ClusterRow, plan: RollbackPlan, heading: readonly string[]): string {
   const batches = batchesOf(plan.writes)
   if (batches.length > 1) {
     const message = `The rollback of ${plan.writes.length} keys exceeds etcd's limit of 128 operations or 1.5 MiB in one transaction. Use the format txn-script, which runs ${batches.length} transactions.`
     throw badRequest('format', message)
   }
-  const usage = 'apply with: etcdctl txn < FILE   (it prints FAILURE and changes nothing if a key has changed since)'
+  const usage = `apply with: ${txnCommand(commandTargetOf(cluster), 'FILE')}   (it prints FAILURE and changes nothing if a key has changed since)`
   return transaction(plan.writes, plan.writes) + notes(plan, [...heading, usage])
 }
 
+/** Existing callers run the script without `--endpoints`, so it compares the cluster ID before it writes. */
+function clusterCheck({ name, epochs, archivedMs }: ClusterRow): string {
+  const id = epochs.at(-1)?.etcdClusterId
+  // The keys of an archived cluster can only be restored to its successor.
+  if (!id || archivedMs != null) return ''
+  const refusal = `etcdctl reaches a cluster other than ${name}. Nothing was written.`
+  return `  header=$(printf '\\n\\n\\n' | etcdctl "$@" txn -w fields) || exit
+  echo "$header" | grep -Eqx '"ClusterID" : (${BigInt(`0x${id}`)}|${id})' || { ${sh`echo ${refusal}`} >&2; exit 1; }\n`
+}
+
 /** Formats a shell script of several transactions. They run from a function, so a truncated file runs nothing. */
-export function txnScript(plan: RollbackPlan, heading: readonly string[], action = 'Rolled back'): string {
+export function txnScript(
+  cluster: ClusterRow,
+  plan: RollbackPlan,
+  heading: readonly string[],
+  action = 'Rolled back',
+): string {
   const batches = batchesOf(plan.writes)
   const run = (failure: string, text: string) => `  txn '${failure}' "$@" <<'TXN'\n${text}TXN\n`
   const changed = 'A key has changed since the export.'
   return [
     '#!/bin/sh\n',
-    notes(plan, [...heading, 'apply with: sh FILE [ETCDCTL FLAGS]']),
+    notes(plan, [...heading, `apply with: ${txnScriptCommand(commandTargetOf(cluster), 'FILE')} [ETCDCTL FLAGS]`]),
     `txn() {
   failure=$1
   shift
   result=$(etcdctl "$@" txn -w simple) || exit
   case $result in SUCCESS*) ;; *) echo "$failure" >&2; exit 1 ;; esac
 }
-rollback() {\n`,
+rollback() {
+  case " $*" in *' --endpoints'*) unset ETCDCTL_ENDPOINTS ;; esac\n`,
+    clusterCheck(cluster),
     ...batches.slice(1).map((batch) => run(`${changed} Nothing was written.`, transaction(batch, []))),
     ...batches.map((batch, at) =>
       run(`${changed} ${at} of ${batches.length} transactions were applied.`, transaction(batch, batch)),

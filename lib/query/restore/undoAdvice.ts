@@ -1,10 +1,11 @@
-import type { RollbackAdvice } from '../../contract'
+import { commandTargetOf, type RollbackAdvice } from '../../contract'
 import { keyTextOf, type ObjectHistory } from '../../explain/objectHistory'
 import { operationOf } from '../../explain/operation'
 import { workloadResources } from '../../explain/ownership'
 import { lastDeployed, releaseIn, releaseOf } from '../../explain/rules/release'
 import { isReverted } from '../../explain/suspects'
 import type { ObjectChange } from '../../explain/version'
+import { helm, kubectl } from '../../format/clusterCommands'
 import { sh } from '../../format/shellQuote'
 import { plural } from '../../format/units'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
@@ -48,7 +49,8 @@ export async function helmCommandOf(history: ObjectHistory, change: ObjectChange
     .flat()
     .filter(({ object }) => objectIn(object, 'metadata.annotations')['meta.helm.sh/release-name'] === name)
   const isForced = [...written, ...members].some((one) => isAppliedByHelm(one?.object))
-  return `helm rollback ${name} ${target} -n ${namespace}${isForced ? ' --force-conflicts' : ''}`
+  const flags = ['-n', namespace, isForced ? '--force-conflicts' : []]
+  return sh`${helm(commandTargetOf(history.cluster))} rollback ${name} ${String(target)} ${flags}`.text
 }
 
 /** Says how to undo the whole operation of a change, for a patch or a manifest that covers only its object. */
@@ -112,7 +114,7 @@ export async function restartWarnings(history: ObjectHistory, writes: readonly R
       const command =
         one.resource === 'statefulsets'
           ? `delete those Pods of StatefulSet ${one.name}.`
-          : `run: ${sh`kubectl rollout restart ${`${one.resource}/${one.name}`} -n ${namespace ?? 'default'}`}`
+          : `run: ${sh`${kubectl(commandTargetOf(history.cluster))} rollout restart ${`${one.resource}/${one.name}`} -n ${namespace ?? 'default'}`}`
       warnings.push(`Pods that read the changed values keep them until they restart. Afterwards, ${command}`)
     }
   }

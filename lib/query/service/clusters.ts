@@ -1,5 +1,6 @@
 import {
   type Cluster,
+  commandTargetOf,
   type Freshness,
   type InputOf,
   type Member,
@@ -69,6 +70,7 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
     epoch: epoch?.epoch ?? 1,
     source: row.source,
     demo: row.demo,
+    commandTarget: commandTargetOf(row),
     labels: lastSnapshot?.labels ?? {},
     version: lastSnapshot?.version ?? lastKnownVersion(members),
     ...(lastSnapshot?.readsLog && { readsLog: true }),

@@ -56,7 +56,11 @@ async function auditRole(page: Page): Promise<void> {
   await main.getByRole('link', { name: 'Open diff' }).click()
   await page.waitForURL(/history\/object/)
   await main.getByRole('button', { name: 'Roll back' }).first().click()
-  await page.getByRole('dialog').getByText('kubectl replace').first().waitFor()
+  await page
+    .getByRole('dialog')
+    .getByText(/kubectl .* replace/)
+    .first()
+    .waitFor()
   await saveScreenshot(page, 'guide-rollback')
 }
 

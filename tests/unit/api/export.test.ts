@@ -351,8 +351,8 @@ describe('a rollback manifest', () => {
     expect(text).toContain(
       '# left out: "/registry/jobs/bank/done", revision 22: it had finished and would run again if restored\n',
     )
-    expect(text).toContain('#   kubectl delete configmaps extra -n bank\n')
-    expect(text).toMatch(/# kubectl replace -f FILE; kubectl create -f FILE\n/)
+    expect(text).toMatch(/# {3}kubectl --context \S+ delete configmaps extra -n bank\n/)
+    expect(text).toMatch(/# (kubectl --context \S+) replace -f FILE; \1 create -f FILE\n/)
   })
   it('can be limited to one application and the objects that its Pods reference', async () => {
     const { objects, text } = await yamlOf({ namespace: 'bank', app: 'api', at: beforeDeletions })
@@ -374,7 +374,7 @@ describe('a rollback manifest', () => {
     async (selection) => {
       const query = { ...selection, at: beforeDeletions }
       const [usual, custom] = [await yamlOf(query), await yamlOf(query, 'custom')]
-      const commandsIn = (text: string) => text.match(/kubectl delete .*/g)
+      const commandsIn = (text: string) => text.match(/(?<=kubectl --context \S+ )delete .*/g)
       expect(custom.objects).toEqual(usual.objects)
       expect(commandsIn(custom.text)).toEqual(commandsIn(usual.text))
     },
@@ -382,9 +382,9 @@ describe('a rollback manifest', () => {
   it('uses the current owner references, and names the command that restores the object', async () => {
     const alive = await yamlOf({ key: '/registry/configmaps/bank/rates', at: beforeDeletions })
     expect(alive.objects[0].metadata.ownerReferences).toEqual([{ kind: 'App', name: 'bank', uid: 'u-2' }])
-    expect(alive.text).toContain('# the object still exists: kubectl replace -f FILE')
+    expect(alive.text).toMatch(/# the object still exists: kubectl --context \S+ replace -f FILE/)
     const gone = await yamlOf({ key: '/registry/persistentvolumeclaims/bank/data', at: beforeDeletions })
-    expect(gone.text).toContain('# the object no longer exists: kubectl create -f FILE\n')
+    expect(gone.text).toMatch(/# the object no longer exists: kubectl --context \S+ create -f FILE\n/)
   })
   it('contains a commented template for a deleted Secret', async () => {
     const { text, objects } = await yamlOf({ namespace: 'bank', at: beforeDeletions })
@@ -500,6 +500,6 @@ describe('compare', () => {
 
 it('explains how to restore the default ServiceAccount of a re-created namespace', () => {
   const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default' }, imagePullSecrets: [] }
-  expect(restorableObject(account, null).remarks).toEqual([expect.stringContaining('kubectl replace')])
+  expect(restorableObject(account, null).remarks).toEqual([expect.stringContaining('repeat the command with replace')])
   expect(restorableObject(account, account).remarks).toEqual([])
 })

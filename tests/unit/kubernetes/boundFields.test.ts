@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { restorableObject } from '@/lib/kubernetes/restore/restorableObject'
+import { volumeRemarks } from '@/lib/kubernetes/restore/boundFields'
 
 const claim = (spec: object, uid = 'u-9') => ({
   apiVersion: 'v1',
@@ -8,7 +8,7 @@ const claim = (spec: object, uid = 'u-9') => ({
   spec,
 })
 const releaseAdvice =
-  "its data is on volume disk-1: if the claim stays Pending, the volume is still Released; to make it available, run: kubectl patch pv disk-1 --type=json -p '" +
+  "its data is on volume disk-1: if the claim stays Pending, the volume is still Released; to make it available, run: kubectl --context prod patch pv disk-1 --type=json -p '" +
   '[{"op":"test","path":"/spec/claimRef/uid","value":"u-9"},{"op":"remove","path":"/spec/claimRef/uid"}]\''
 
 it.each<[string, object, object | null, string[]]>([
@@ -22,5 +22,5 @@ it.each<[string, object, object | null, string[]]>([
     ['its data is on volume a; reboot: if the claim stays Pending, the volume is still Released'],
   ],
 ])('gives the right volume advice for a claim that %s', (_what, recorded, live, remarks) => {
-  expect(restorableObject({ ...recorded }, live && { ...live })?.remarks).toEqual(remarks)
+  expect(volumeRemarks({ ...recorded }, live && { ...live }, 'kubectl --context prod')).toEqual(remarks)
 })

@@ -28,10 +28,10 @@ it('exports only a key that is untouched and has no obstacle, and gives a reason
 })
 
 it.each([
-  ['clusterrolebindings/ada@example.com', 'kubectl delete clusterrolebindings ada@example.com'],
-  ['roles/shop/read only', "kubectl delete roles 'read only' -n shop"],
-  ['roles/shop/--all', 'kubectl delete -n shop -- roles --all'],
-  ['clusterroles/--all', 'kubectl delete -- clusterroles --all'],
+  ['clusterrolebindings/ada@example.com', 'kubectl --context prod delete clusterrolebindings ada@example.com'],
+  ['roles/shop/read only', "kubectl --context prod delete roles 'read only' -n shop"],
+  ['roles/shop/--all', 'kubectl --context prod delete -n shop -- roles --all'],
+  ['clusterroles/--all', 'kubectl --context prod delete -- clusterroles --all'],
 ])('deletes only the object %s', (key, text) => {
-  expect(deletionOf(Buffer.from(`/registry/${key}`), [])).toEqual({ text, isCommand: true })
+  expect(deletionOf(Buffer.from(`/registry/${key}`), [], { context: 'prod' })).toEqual({ text, isCommand: true })
 })

@@ -128,15 +128,15 @@ describe('a deleted CustomResourceDefinition', () => {
     { namespace: 'shop', app: 'blue', at: '2' },
     { prefix: '/registry/example.com/', at: '2' },
   ])('is restored before its objects for the query %j', async (query) => {
-    const { prepare, exported } = await recorded(crdDeleted)
+    const { prepare, exported } = await recorded(crdDeleted, null, { commandContext: 'prod' })
     const { file, commands } = await prepare(query)
     expect(kindsIn(file.text)).toEqual(['CustomResourceDefinition', 'Widget'])
     const [create, wait] = [
-      `kubectl create -f ${file.name}`,
-      'kubectl wait --for=condition=Established crd/widgets.example.com',
+      `kubectl --context prod create -f ${file.name}`,
+      'kubectl --context prod wait --for=condition=Established crd/widgets.example.com',
     ]
     expect(commands).toEqual([create, wait, create])
-    expect(await exported(file.exportQuery)).toContain(`#   ${wait}; kubectl create -f FILE`)
+    expect(await exported(file.exportQuery)).toContain(`#   ${wait}; kubectl --context prod create -f FILE`)
   })
 
   it('is restored with the app that owned it, with a note about the objects of other apps', async () => {

@@ -1,0 +1,62 @@
+import type { CommandTarget, RecoveryStep } from '../contract/plain'
+import { type Argument, option, requiredVariable, type Shell, sh, variableName } from './shellQuote'
+
+/**
+ * Begins every printed command that changes a cluster, so that none depends on what is current in the reader's shell.
+ * A target that is not known becomes a variable, and the command fails until the reader sets it (ADR 0091).
+ */
+
+/** `cluster` is absent if the cluster has no name in etcdscope. */
+export type ContextTarget = Pick<CommandTarget, 'context'> & { readonly cluster?: string }
+
+export const unknownContext: ContextTarget = { context: null }
+
+/** Each cluster has its own variables, so a value that is left from the work on another cluster has no effect. */
+const contextVariable = ({ cluster = 'CLUSTER' }: ContextTarget) => variableName(`CONTEXT_OF_${cluster}`)
+const endpointVariable = ({ cluster }: CommandTarget) => variableName(`ENDPOINT_OF_${cluster}`)
+
+const contextFlag = (flag: string, target: ContextTarget): Argument =>
+  target.context ? option(flag, target.context) : [flag, requiredVariable(contextVariable(target))]
+
+export const kubectl = (target: ContextTarget): Shell => sh`kubectl ${contextFlag('--context', target)}`
+export const oc = (target: ContextTarget): Shell => sh`oc ${contextFlag('--context', target)}`
+export const helm = (target: ContextTarget): Shell => sh`helm ${contextFlag('--kube-context', target)}`
+
+export const etcdctlAt = (endpoints: Argument): Shell => sh`etcdctl --endpoints=${endpoints}`
+
+/** For general advice, in which the reader chooses the member. */
+export const etcdctlAtMember = etcdctlAt(requiredVariable('MEMBER_URL'))
+export const etcdctlAtLeader = etcdctlAt(requiredVariable('LEADER_URL'))
+
+const endpointOf = (target: CommandTarget) => target.endpoint ?? requiredVariable(endpointVariable(target))
+
+/** Applies a file in the format `txn`. etcdctl rejects a flag whose variable is also set. */
+export const txnCommand = (target: CommandTarget, file: string): Shell =>
+  sh`env -u ETCDCTL_ENDPOINTS ${etcdctlAt(endpointOf(target))} txn < ${file}`
+
+export const txnScriptCommand = (target: CommandTarget, file: string): Shell =>
+  sh`sh ${file} --endpoints=${endpointOf(target)}`
+
+/** Names the cluster of kubectl and Helm commands, and the variable that they need. */
+export function contextNote(target: ContextTarget): string {
+  const cluster = target.cluster === undefined ? 'this cluster' : `cluster ${target.cluster}`
+  return target.context
+    ? `The commands act on ${cluster}, through the context ${target.context}.`
+    : `Set ${contextVariable(target)} to your kubeconfig context for ${cluster}. The commands fail without it, because etcdscope knows no context that identifies the cluster.`
+}
+
+/** The same for a transaction. */
+export const endpointNote = (target: CommandTarget): string =>
+  target.endpoint === null
+    ? `Set ${endpointVariable(target)} to a client URL of cluster ${target.cluster}. The command fails without it, because etcdscope knows no URL that identifies the cluster.`
+    : `The command acts on cluster ${target.cluster}, at ${target.endpoint}.`
+
+/** Removes the flags that need a context variable. Only the API fields that existing scripts run have this form. */
+export const unguarded = (command: string): string =>
+  command.replace(/ --(?:kube-)?context "\$\{CONTEXT_OF_\w+:\?\}"/g, '')
+
+/** The form of a step that is shown to a person. */
+export const guardedStep = ({ text, command, guardedCommand = command }: RecoveryStep) => ({
+  text,
+  command: guardedCommand,
+})

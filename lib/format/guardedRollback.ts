@@ -1,0 +1,16 @@
+import type { RollbackAdvice, RollbackResponse } from '../contract/plain'
+
+const guardedAdvice = (advice: readonly RollbackAdvice[]) =>
+  advice.map(({ kind, text, guardedText = text }) => ({ kind, text: guardedText }))
+
+/** The form of a rollback that is shown to a person. A server before 1.5 sends no guarded fields. */
+export function guardedRollback(response: RollbackResponse): RollbackResponse {
+  const { commands, guardedCommands = commands, advice, patch } = response
+  return {
+    ...response,
+    commands: guardedCommands,
+    advice: guardedAdvice(advice),
+    warnings: response.warnings.map((text, at) => advice[at]?.guardedText ?? text),
+    patch: patch && { ...patch, command: patch.guardedCommand ?? patch.command, advice: guardedAdvice(patch.advice) },
+  }
+}
