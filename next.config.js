@@ -9,8 +9,12 @@ const config = {
   typescript: { ignoreBuildErrors: true },
   // The web UI has no images to resize.
   images: { unoptimized: true },
-  // Loading all routes at startup costs about two seconds of CPU. Each route loads on its first request.
-  experimental: { preloadEntriesOnStart: false },
+  experimental: {
+    // Loading all routes at startup costs about two seconds of CPU. Each route loads on its first request.
+    preloadEntriesOnStart: false,
+    // Source maps slow the build down, and the package does not include them.
+    ...(process.env.NODE_ENV === 'production' && { turbopackSourceMaps: false, turbopackInputSourceMaps: false }),
+  },
   poweredByHeader: false,
   reactStrictMode: true,
   devIndicators: false,

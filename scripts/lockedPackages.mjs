@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { at } from './project.mjs'
 
-/** @typedef {Record<string, { version?: string, os?: string[], dev?: boolean, optional?: boolean, devOptional?: boolean }>} Packages */
+/** @typedef {Record<string, { name?: string, version?: string, resolved?: string, integrity?: string, os?: string[], dev?: boolean, optional?: boolean, devOptional?: boolean }>} Packages */
 
 /**
  * Reads the packages of a lock file, by installation path. A missing file has none.
@@ -20,9 +20,43 @@ export function packagesOf(file) {
  *
  * @param {Packages} locked
  * @param {Packages} installed
+ * @param {{ testTools?: boolean }} [options] Without `testTools`, linters and test tools may be absent too.
  */
-export function matchesLock(locked, installed) {
-  return Object.entries(locked).every(([path, { version, optional, devOptional }]) =>
-    path in installed ? installed[path]?.version === version : optional || devOptional,
-  )
+export function matchesLock(locked, installed, { testTools = true } = {}) {
+  return Object.entries(locked).every(([path, { version, dev, optional, devOptional }]) => {
+    if (path in installed) return installed[path]?.version === version
+    if (buildTools.some((name) => path === `node_modules/${name}`)) return false
+    return optional || devOptional || (dev && !testTools)
+  })
+}
+
+/** The development dependencies that a build needs. Next.js would install TypeScript and these types by itself. */
+export const buildTools = [
+  '@tailwindcss/postcss',
+  '@types/node',
+  '@types/react',
+  '@types/react-dom',
+  'esbuild',
+  'postcss',
+  'tailwindcss',
+  'typescript',
+]
+
+/**
+ * Adds the usual address of each package in the registry that npm is configured to use for it.
+ *
+ * @param {Packages} packages
+ * @param {Record<string, string>} settings The configuration of npm.
+ * @returns {Packages}
+ */
+export function withAddresses(packages, settings) {
+  const entries = Object.entries(packages).map(([path, entry]) => {
+    // The project itself and bundled packages have no hash, and are not downloaded.
+    if (entry.integrity === undefined) return [path, entry]
+    const name = entry.name ?? path.split('node_modules/').at(-1)
+    const segments = name.split('/')
+    const registry = (settings[`${segments[0]}:registry`] ?? settings.registry).replace(/\/$/, '')
+    return [path, { resolved: `${registry}/${name}/-/${segments.at(-1)}-${entry.version}.tgz`, ...entry }]
+  })
+  return Object.fromEntries(entries)
 }

@@ -20,15 +20,16 @@ const webUiInputs = ['app', 'public', ...webUiModules, 'next.config.js', 'postcs
 /**
  * Installs and builds what a checkout needs. Each step runs only if its inputs have changed.
  *
- * @param {{ webUi: boolean, useBasePath?: boolean }} options `webUi` adds the Next.js production build, which is the slow
- * step. `useBasePath` applies ETCDSCOPE_BASE_PATH, which tests and benchmarks ignore.
+ * @param {{ webUi: boolean, useBasePath?: boolean, testTools?: boolean }} options `webUi` adds the Next.js production
+ * build, which is the slow step. `useBasePath` applies ETCDSCOPE_BASE_PATH, which tests and benchmarks ignore.
+ * `testTools` requires the linters and test tools.
  */
-export async function prepare({ webUi, useBasePath = false }) {
+export async function prepare({ webUi, useBasePath = false, testTools = true }) {
   const error = nodeVersionError()
   if (error !== null) throw new ScriptError(error)
   // This restores package.json after `npm pack`, even if that was interrupted.
   adaptManifest(at('package.json'), 'checkout')
-  await ensureInstalled()
+  await ensureInstalled({ testTools })
   await ensureBuilt(
     { name: 'prisma', stamp: 'lib/store/generated/.inputs', hash: inputsHash(['prisma', 'package-lock.json']) },
     generatePrismaClient,
@@ -76,15 +77,18 @@ async function generatePrismaClient() {
   mkdirSync(dirname(derived), { recursive: true })
   const text = readFileSync(source, 'utf8').replace('provider = "sqlite"', 'provider = "postgresql"')
   writeFileSync(derived, text.replace('../../lib/store/generated/sqlite', './postgresql'))
-  for (const [engine, schema] of Object.entries({ SQLite: source, PostgreSQL: derived })) {
-    await runRequiredStep(
+  const steps = Object.entries({ SQLite: source, PostgreSQL: derived }).map(([engine, schema]) =>
+    runRequiredStep(
       `Generating the Prisma client for ${engine}`,
       process.execPath,
       [bin('prisma/build/index.js'), 'generate', '--schema', schema],
       // Without this variable, Prisma downloads a schema engine that `generate` never runs. That fails behind a firewall.
       { cwd: projectDir, env: { ...quietEnv, PRISMA_SCHEMA_ENGINE_BINARY: process.execPath } },
-    )
-  }
+    ),
+  )
+  // Both must end before a failure is reported, or one would outlive the script.
+  await Promise.allSettled(steps)
+  await Promise.all(steps)
 }
 
 async function bundleServer() {

@@ -7,7 +7,7 @@ import { main, stopForwardingSignals } from './runStep.mjs'
  */
 export function startFromCheckout(args) {
   return main(async () => {
-    await prepare({ webUi: false })
+    await prepare({ webUi: false, testTools: false })
     stopForwardingSignals()
     const { run } = await import('../dist/etcdscope.js')
     await run(args, { buildWebUi: () => main(() => prepareWebUi({ useBasePath: true })).then(stopForwardingSignals) })

@@ -11,3 +11,11 @@ it.each([
 ])('compares the installation with the lock file when %s', (_name, installed, expected) => {
   expect(matchesLock(locked, installed)).toBe(expected)
 })
+
+it.each([
+  ['vitest', false, true],
+  ['vitest', true, false],
+  ['esbuild', false, false],
+])('decides whether %s may be absent if testTools is %s', (name, testTools, expected) => {
+  expect(matchesLock({ [`node_modules/${name}`]: { version: '1', dev: true } }, {}, { testTools })).toBe(expected)
+})
