@@ -31,16 +31,16 @@ const inProcess = { maxWorkers: '100%', sequence: { groupOrder: 1 } }
  */
 const withPrograms = { maxWorkers: Math.min(8, availableParallelism()), sequence: { groupOrder: 2 } }
 
-/** A test in the background gets almost no CPU time while the other tests keep every core busy. */
-const timeoutMs = process.env.ETCDSCOPE_TEST_BACKGROUND === '1' ? 3_600_000 : 300_000
+const timeoutMs = 300_000
 
 /** Like the tag of a program, it keeps a file out of `npm test`. */
-const slowTag = { name: 'slow', description: 'Takes more than about three seconds.' }
-const replayTag = { name: 'replay', description: 'Is slow, and only computes on recorded data.' }
+const slowTag = { name: 'slow', description: 'Takes more than about a second.' }
+const replayTag = { name: 'replay', description: 'Is slow, and only computes on recorded data.', timeout: 900_000 }
+const gateTag = { name: 'gate', description: 'Uses real programs, and is part of `npm test -- --gate`.' }
 
 export default defineConfig({
   test: {
-    tags: [slowTag, replayTag, ...requirementTags()],
+    tags: [slowTag, replayTag, gateTag, ...requirementTags()],
     // A worker keeps its modules, because loading them takes longer than many files run.
     isolate: false,
     setupFiles: ['tests/support/eachFile.ts'],

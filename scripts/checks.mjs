@@ -6,7 +6,7 @@ import { printLine, runStep, seconds } from './runStep.mjs'
 /** A copy that bypassed .gitattributes can have CRLF in every file, which is no formatting error. */
 const lineEnding = readFileSync(new URL(import.meta.url), 'utf8').includes('\r\n') ? 'crlf' : 'lf'
 
-/** The static checks, by the npm script that runs them. */
+/** The static checks, by the npm script that runs them. The quick tier leaves out the slow ones. */
 export const checks = {
   // TypeScript 7 needs an eighth of the CPU time of TypeScript 5, which Next.js and the lint tools still require.
   typecheck: [{ name: 'TypeScript', args: [bin('typescript-native/bin/tsc'), '-p', 'tsconfig.source.json'] }],
@@ -24,9 +24,10 @@ export const checks = {
     },
     {
       name: 'import rules',
+      isSlow: true,
       args: [bin('dependency-cruiser/bin/dependency-cruise.mjs'), 'lib', 'app', '--config', '.dependency-cruiser.cjs'],
     },
-    { name: 'unused code', args: [bin('knip/bin/knip.js'), '--no-progress'] },
+    { name: 'unused code', isSlow: true, args: [bin('knip/bin/knip.js'), '--no-progress'] },
   ],
 }
 

@@ -11,9 +11,6 @@ export default class ProgressReporter extends MinimalReporter {
 
   onInit(vitest) {
     vitest.logger.printBanner = () => {}
-    // The JSON reporter has no option to omit this line.
-    const log = vitest.logger.log.bind(vitest.logger)
-    vitest.logger.log = (...parts) => String(parts[0]).startsWith('JSON report written') || log(...parts)
     super.onInit(vitest)
   }
 

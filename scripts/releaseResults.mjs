@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { at, projectDir } from './project.mjs'
 import { ScriptError } from './runStep.mjs'
+import { parts } from './testParts.mjs'
 
 /**
  * @typedef {{ name: string, command: string }} Suite
@@ -20,7 +21,7 @@ const git = (/** @type {string[]} */ ...args) =>
 const { source, release } = readJson('.ci/suites.json')
 
 /** The suites that a release must pass, in the order in which they run. */
-export const releaseSuites = release
+export const releaseSuites = [...release, ...parts.map(({ name }) => ({ name, command: `npm test -- --part ${name}` }))]
 
 /**
  * Identifies the source by its files instead of its commit, so that a result outlasts a rebase, a shallow clone and the

@@ -14,7 +14,7 @@ import { countResults } from './testResults.mjs'
  */
 
 /**
- * Runs Vitest projects in one worker pool and counts the results from the JSON report.
+ * Runs Vitest projects in one worker pool and counts the results from its report.
  *
  * @param {string[]} projects
  * @param {Options} [options]
@@ -28,8 +28,8 @@ export async function runSuites(projects, { name = projects.join('+'), args = []
     `--reporter=${at('scripts/webUiReporter.mjs')}`,
     `--reporter=${at('scripts/progressReporter.mjs')}`,
     `--reporter=${at('scripts/failureReporter.mjs')}`,
-    '--reporter=json',
-    `--outputFile.json=${report}`,
+    `--reporter=${at('scripts/resultsReporter.mjs')}`,
+    `--outputFile=${report}`,
   ]
   const folder = isLong ? null : createMemoryFolder()
   const settings = { ...(isLong && { ETCDSCOPE_TEST_LONG: '1' }), ...(folder && { TMPDIR: folder }) }
@@ -38,7 +38,7 @@ export async function runSuites(projects, { name = projects.join('+'), args = []
     cwd: projectDir,
     env: { ...quietEnv, CI: 'true', ...settings, ...env },
   })
-  return countResults(existsSync(report) ? JSON.parse(readFileSync(report, 'utf8')).testResults : [], code)
+  return countResults(existsSync(report) ? JSON.parse(readFileSync(report, 'utf8')) : [], code)
 }
 
 /**

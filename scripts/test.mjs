@@ -5,9 +5,11 @@ import { changedFiles } from './changedFiles.mjs'
 import { checks, runCheck } from './checks.mjs'
 import { clearFailures, failureLine, readFailures } from './failures.mjs'
 import { prepare } from './prepare.mjs'
-import { main, printLine, seconds } from './runStep.mjs'
+import { main, printLine, ScriptError, seconds } from './runStep.mjs'
+import { runStages } from './stages.mjs'
 import { runFiles, runSuites } from './suites.mjs'
-import { allSuites, isQuick, listTestFiles, programSuites } from './testFiles.mjs'
+import { allSuites, gateOf, isQuick, listTestFiles, programSuites } from './testFiles.mjs'
+import { partOf, parts } from './testParts.mjs'
 import { summarize } from './testResults.mjs'
 
 /** @typedef {import('./testResults.mjs').Results} Results */
@@ -16,39 +18,61 @@ import { summarize } from './testResults.mjs'
 const [script = 'test', ...args] = process.argv.slice(2)
 /** What a run did not test, and what failed. These lines are printed above the totals. */
 const notes = []
+const failOnSkip = process.env.ETCDSCOPE_TEST_NO_SKIP === '1'
+const allChecks = [...checks.typecheck, ...checks.lint]
 
 const hasFailed = (/** @type {Results[]} */ results) => results.some(({ failed }) => failed > 0)
-const runChecks = () => Promise.all([...checks.typecheck, ...checks.lint].map(runCheck))
+const runChecks = (selected = allChecks) => Promise.all(selected.map(runCheck))
 
 /** Builds the web UI during the static checks, because neither keeps every core busy until its end. */
-async function checkAndBuild() {
-  const [checked, built] = await Promise.allSettled([runChecks(), prepare({ webUi: true })])
+async function checkAndBuild(selected = allChecks) {
+  const [checked, built] = await Promise.allSettled([runChecks(selected), prepare({ webUi: true })])
   if (built.status === 'rejected') throw built.reason
   return checked.value
 }
 
-/** Runs the static checks, and then the tests. After a failed check, only CI continues, to report everything at once. */
-async function afterChecks(check, runTests) {
-  const checked = await check()
-  if (hasFailed(checked) && !process.env.CI) return checked
-  return [...checked, ...(await runTests())]
+/** @param {import('./stages.mjs').Stages} stages */
+async function inStages(stages) {
+  const run = await runStages(stages, { failOnSkip })
+  notes.push(...run.notes)
+  return run.results
 }
 
-async function runQuickTier() {
+function runQuickTier() {
   const files = listTestFiles()
   notes.push(
     `Left out: ${files.filter((file) => !isQuick(file)).length} of ${files.length} test files, which are slow or need programs such as etcd, PostgreSQL or Chromium.`,
     '"npm test -- --all" runs them, and "npm run test:changed" runs those that your changes can affect.',
+    'Both also check the import rules and look for unused code.',
   )
-  return [await runFiles('quick', files.filter(isQuick))]
+  return inStages({
+    checks: () => checkAndBuild(allChecks.filter(({ isSlow }) => !isSlow)),
+    quick: () => runFiles('quick', files.filter(isQuick)),
+  })
 }
 
-/** Runs every file. The replays use the CPU time that the other tests leave while they wait (ADR 0067). */
-function runAll() {
-  const replays = listTestFiles().filter(({ tags }) => tags.includes('replay'))
-  const env = { ETCDSCOPE_TEST_BACKGROUND: '1', VITEST_MAX_WORKERS: '1' }
-  const others = listTestFiles().filter(({ tags }) => !tags.includes('replay'))
-  return Promise.all([runFiles('all', others), runFiles('replays', replays, { env })])
+/** Runs what every change must pass (ADR 0067). */
+function runGate() {
+  const files = listTestFiles()
+  const { inProcess, core } = gateOf(files)
+  const leftOut = files.length - inProcess.length - core.length
+  notes.push(`Left out: ${leftOut} of ${files.length} test files. "npm test -- --all" runs them.`)
+  return inStages({
+    checks: checkAndBuild,
+    'in-process': () => runFiles('in-process', inProcess),
+    core: () => runFiles('core', core),
+  })
+}
+
+const runAll = () => inStages({ checks: checkAndBuild, all: () => runFiles('all', listTestFiles()) })
+
+/** @param {string} name */
+function runPart(name) {
+  const part = parts.find((one) => one.name === name)
+  if (part === undefined)
+    throw new ScriptError(`There is no part named "${name}". Use ${parts.map((one) => one.name).join(', ')}.`)
+  const files = listTestFiles().filter(({ path }) => partOf(path) === part)
+  return inStages({ ...(part.withChecks && { checks: checkAndBuild }), [name]: () => runFiles(name, files) })
 }
 
 /** Runs the suites with real programs on a machine that is overloaded on purpose. It does not gate a release. */
@@ -84,15 +108,17 @@ const scripts = {
   lint: () => Promise.all(checks.lint.map(runCheck)),
   typecheck: () => Promise.all(checks.typecheck.map(runCheck)),
   unit: async () => [await runSuites(['unit'], { args })],
-  verify: () => afterChecks(runChecks, scripts.unit),
+  verify: () => inStages({ checks: runChecks, unit: scripts.unit }),
   changed: runChanged,
   load: runUnderLoad,
   systems: async () => [await runSuites(['systems'], { args })],
   acceptance: async () => [await runSuites(allSuites, { args, isLong: true })],
   async test() {
-    if (args.join() === '--all') return afterChecks(checkAndBuild, runAll)
-    if (args.length > 0) return [await runSuites(allSuites, { args })]
-    return afterChecks(checkAndBuild, runQuickTier)
+    if (args.length === 0) return runQuickTier()
+    if (args.join() === '--gate') return runGate()
+    if (args.join() === '--all') return runAll()
+    if (args[0] === '--part') return runPart(args.slice(1).join(' '))
+    return [await runSuites(allSuites, { args })]
   },
 }
 
@@ -100,11 +126,11 @@ await main(async () => {
   const run = scripts[script]
   if (run === undefined) throw new Error(`There is no test script named ${script}.`)
   await prepare({ webUi: false })
-  const failOnSkip = process.env.ETCDSCOPE_TEST_NO_SKIP === '1'
   clearFailures()
   const results = await run()
   notes.push(...readFailures().map(failureLine))
-  const { lines, failed } = summarize(results, { failOnSkip, slowest: process.env.CI ? 20 : 3, notes })
+  const slowest = ['--gate', '--all', '--part'].includes(args[0]) ? Number.POSITIVE_INFINITY : 3
+  const { lines, failed } = summarize(results, { failOnSkip, slowest, notes })
   printLine(`Finished in ${seconds(performance.now())}.`)
   process.stdout.write(`${lines.join('\n')}\n`)
   process.exitCode = failed === 0 ? 0 : 1

@@ -36,3 +36,13 @@ function moduleTagsOf(path) {
  * @param {TestFile} file
  */
 export const isQuick = ({ suite, tags }) => quickSuites.includes(suite) && tags.length === 0
+
+/**
+ * Returns the files of the gate by stage. They depend neither on the changes nor on the speed of the machine.
+ *
+ * @param {TestFile[]} files
+ */
+export const gateOf = (files) => ({
+  inProcess: files.filter(({ suite }) => quickSuites.includes(suite)),
+  core: files.filter(({ suite, tags }) => programSuites.includes(suite) && tags.includes('gate')),
+})

@@ -1,12 +1,12 @@
 /**
  * @typedef {{ passed: number, failed: number, skipped: string[][], files: { name: string, ms: number }[] }} Results
  *   `skipped` has one entry per skipped test, with a message for each program that the test is missing.
- * @typedef {{ status: string, meta?: Record<string, string> }} ReportedTest
- * @typedef {{ name: string, status: string, startTime: number, endTime: number, assertionResults: ReportedTest[] }} ReportedFile
+ * @typedef {{ name: string, status: string, ms?: number, meta?: Record<string, string> }} ReportedTest
+ * @typedef {{ name: string, status: string, ms: number, tests: ReportedTest[] }} ReportedFile
  */
 
 /**
- * Counts the tests in Vitest's JSON report. A failure outside any test, as in an import or a hook, counts too.
+ * Counts the tests in a report. A failure outside any test, as in an import or a hook, counts too.
  *
  * @param {ReportedFile[]} files
  * @param {number} exitCode
@@ -15,8 +15,8 @@
 export function countResults(files, exitCode) {
   /** @type {Results} */
   const results = { passed: 0, failed: 0, skipped: [], files: [] }
-  for (const { name, status: fileStatus, startTime, endTime, assertionResults: tests } of files) {
-    results.files.push({ name: name.replace(/^.*\/tests\//, ''), ms: endTime - startTime })
+  for (const { name, status: fileStatus, ms, tests } of files) {
+    results.files.push({ name: name.replace(/^.*\/tests\//, ''), ms })
     for (const { status, meta = {} } of tests) {
       // tests/support/requirements.ts sets these entries.
       const missing = Object.entries(meta).flatMap(([key, message]) => (key.startsWith('missing ') ? [message] : []))

@@ -31,10 +31,28 @@ jobs:
           cache: npm
       - run: npm test
 
-  full:
-    name: All suites against real programs
+  plan:
+    name: List the parts of the complete run
     runs-on: ubuntu-latest
-    timeout-minutes: 70
+    timeout-minutes: 5
+    outputs:
+      parts: ${{ steps.list.outputs.parts }}
+    steps:
+      - uses: actions/checkout@v4
+      - id: list
+        run: echo "parts=$(jq --compact-output '.parts | map(.name)' .ci/suites.json)" >>"$GITHUB_OUTPUT"
+
+  # Together, the parts include every test of the gate.
+  part:
+    name: Complete run (${{ matrix.part }})
+    needs: plan
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(needs.plan.outputs.parts) }}
+    runs-on: ubuntu-latest
+    # A part may take 20 minutes, after about 10 for the installation and the build.
+    timeout-minutes: 45
     container:
       image: node:22-bookworm
       # Some tests attach strace to a process or create a mount namespace.
@@ -46,11 +64,13 @@ jobs:
           init-shell: none
       # The installation test clones the checkout, which belongs to another user.
       - run: git config --global --add safe.directory '*'
-      - run: bash .ci/run
+      - run: bash .ci/run --part "$PART"
+        env:
+          PART: ${{ matrix.part }}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: test-results
+          name: test-results-${{ matrix.part }}
           include-hidden-files: true
           path: .cache/test-results
 

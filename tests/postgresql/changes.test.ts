@@ -1,3 +1,4 @@
+// @module-tag gate
 // @module-tag postgresql
 
 import { describe } from 'vitest'

@@ -1,3 +1,4 @@
+// @module-tag gate
 // @module-tag postgresql
 
 import { expect, it, onTestFinished } from 'vitest'

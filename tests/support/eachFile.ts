@@ -1,13 +1,9 @@
 import { rmSync } from 'node:fs'
-import { constants, setPriority } from 'node:os'
 import { aroundAll, vi } from 'vitest'
 import { evidenceFolderOf } from '../../scripts/failures.mjs'
 import { collectEvidenceIn, saveRemainingEvidence } from './evidence'
 
 /** Vitest runs this module before each test file. */
-
-// Vitest limits the time in which a worker starts, so the priority is lowered only now.
-if (process.env.ETCDSCOPE_TEST_BACKGROUND === '1') setPriority(constants.priority.PRIORITY_LOW)
 
 // biome-ignore lint/correctness/noEmptyPattern: Vitest requires a pattern in the position of the fixtures.
 aroundAll(async (runFile, {}, { filepath }) => {

@@ -1,5 +1,5 @@
 import { realpathSync } from 'node:fs'
-import { getPriority, setPriority, tmpdir } from 'node:os'
+import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { installedEtcd } from './etcd/etcdBinaries.ts'
 
@@ -19,6 +19,4 @@ export function prepareEnvironment(env: NodeJS.ProcessEnv): void {
   env.TMPDIR = realpathSync(tmpdir())
   // Go programs such as the API server then collect garbage less often, which saves CPU. Long tests measure their memory.
   if (env.ETCDSCOPE_TEST_LONG !== '1') env.GOGC ??= '400'
-  // The collector lowers its own priority to nice 10. Tests with a higher priority would starve it of CPU.
-  setPriority(Math.max(10, getPriority()))
 }

@@ -1,3 +1,5 @@
+// @module-tag gate
+
 import { isDeepStrictEqual } from 'node:util'
 import { afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { type ApiLimits, apiLimits } from '../../../lib/apiserver'

@@ -1,3 +1,4 @@
+// @module-tag gate
 // @module-tag etcd
 
 import { connect } from 'node:net'

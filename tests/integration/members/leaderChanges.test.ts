@@ -1,3 +1,4 @@
+// @module-tag gate
 // @module-tag etcd
 
 import { afterEach, beforeEach, expect, it } from 'vitest'

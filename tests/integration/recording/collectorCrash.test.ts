@@ -1,3 +1,4 @@
+// @module-tag gate
 // @module-tag etcd
 
 import { type ChildProcess, spawn } from 'node:child_process'

@@ -1,3 +1,4 @@
+// @module-tag gate
 // @module-tag etcd
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'

@@ -1,3 +1,4 @@
+// @module-tag gate
 // @module-tag etcd
 
 import { execFile } from 'node:child_process'

@@ -1,3 +1,4 @@
+// @module-tag gate
 // @module-tag etcd
 
 import path from 'node:path'

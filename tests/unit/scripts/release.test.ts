@@ -62,7 +62,7 @@ function createRepository(scripts: Record<string, string> = {}) {
   const release = names.map((name) => ({ name, command: `echo ${name} >>.cache/ran && bash tests/${name}` }))
   repository.git('init', '--quiet')
   repository.commit({
-    '.ci/suites.json': JSON.stringify({ source, release }),
+    '.ci/suites.json': JSON.stringify({ source, release, parts: [] }),
     'package.json': '{ "version": "1.0.0" }',
     'lib/main.ts': 'one',
     'deploy/helm/etcdscope/values.yaml': '',

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { countResults, summarize } from '@/scripts/testResults.mjs'
 
-const file = (status, ...assertionResults) => ({ name: '/clone/tests/e2e/alerts.test.ts', status, assertionResults })
+const file = (status, ...tests) => ({ name: '/clone/tests/e2e/alerts.test.ts', status, tests })
 const passed = { status: 'passed' }
 const skipped = { status: 'skipped', meta: { 'missing etcd': 'Install etcd.', 'missing browser': 'Install Chromium.' } }
 
@@ -13,8 +13,8 @@ it('lists a skipped test under each missing program and counts it once', () => {
 })
 
 it('lists the slowest files of all runs before the totals', () => {
-  const run = (name, endTime) => countResults([{ ...file('passed', passed), name, startTime: 1000, endTime }], 0)
-  const runs = [run('/tests/a.test.ts', 2000), run('/tests/b.test.ts', 13_500), run('/tests/c.test.ts', 4000)]
+  const run = (name, ms) => countResults([{ ...file('passed', passed), name, ms }], 0)
+  const runs = [run('/tests/a.test.ts', 1000), run('/tests/b.test.ts', 12_500), run('/tests/c.test.ts', 3000)]
   expect(summarize(runs, { failOnSkip: false, slowest: 2 }).lines).toEqual([
     'Slowest files:',
     '   12.5 s  b.test.ts',
