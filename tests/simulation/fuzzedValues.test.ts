@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { expect, it } from 'vitest'
 import { createDescriber } from '../../lib/applications'
 import { presentValue, printValue } from '../../lib/kubernetes'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { expect, it, onTestFinished } from 'vitest'
 import { readChangeCounters } from '@/lib/alerts/engine/commitWatcher'
 import { openClusterView } from '@/lib/alerts/evaluation/clusterView'

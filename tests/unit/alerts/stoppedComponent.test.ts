@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { expect, it } from 'vitest'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { backtest } from '@/lib/alerts/evaluation/backtest'

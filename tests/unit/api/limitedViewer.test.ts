@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { expect, it, onTestFinished } from 'vitest'
 import type { Caller } from '@/lib/access'
 import { builtInRules } from '@/lib/alerts/builtin'

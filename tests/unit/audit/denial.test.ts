@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { expect, it } from 'vitest'
 import { denialOf } from '@/lib/audit/denial'
 import { requestOf } from '@/lib/audit/requestOf'

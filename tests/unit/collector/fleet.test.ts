@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { startMembers } from '@/lib/collector/members'
 import { detectOverload } from '@/lib/collector/overload'

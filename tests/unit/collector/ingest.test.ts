@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { expect, it, onTestFinished } from 'vitest'
 import { createIngest } from '@/lib/collector/ingest/ingest'
 import { batchLimits } from '@/lib/collector/recording/eventBatch'

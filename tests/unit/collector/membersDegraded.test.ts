@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { expect, it, onTestFinished } from 'vitest'
 import { startMembers } from '@/lib/collector/members'
 import { clockOffset } from '@/lib/collector/members/metrics/derivedSeries'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { describe, expect, it } from 'vitest'
 import { Membership } from '@/lib/collector/etcd/membership'
 import { type MemberWatch, startMembers } from '@/lib/collector/members'

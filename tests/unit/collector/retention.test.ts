@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { describe, expect, it } from 'vitest'
 import { type RetentionOptions, superviseRetention } from '@/lib/collector/retention'
 import { clusterDefaults } from '@/lib/config/clusters/clusterDefaults'

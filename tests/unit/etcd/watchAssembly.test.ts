@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { describe, expect, it, vi } from 'vitest'
 import { AppError } from '@/lib/core/errors'
 import { defaultFragmentPlan, planAfterFailure } from '@/lib/etcd/watch/fragments'

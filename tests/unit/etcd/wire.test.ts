@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { describe, expect, it } from 'vitest'
 import { decodeHashKvResponse, encodeHashKvRequest } from '@/lib/etcd/wire/maintenance'
 import { decodeRangeResponse, encodeRangeRequest } from '@/lib/etcd/wire/range'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { expect, it } from 'vitest'
 import { IncidentRecorder } from '@/lib/incidents/record/recorder'
 import { report } from '@/lib/query/report/report'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { afterAll, expect, it } from 'vitest'
 import { incidentText } from '@/lib/alerts/notify/message/incidentText'
 import { whatChanged } from '@/lib/query/incidents/whatChanged'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { describe, expect, it } from 'vitest'
 import { createDescriber, createRedactor } from '@/lib/applications'
 import { redactOf } from '@/lib/config/clusters/redactSettings'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import protobuf from 'protobufjs'
 import { describe, expect, it } from 'vitest'
 import { decodeObject } from '@/lib/kubernetes/decode/decodeObject'

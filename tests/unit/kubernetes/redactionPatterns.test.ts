@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { describe, expect, it } from 'vitest'
 import { containsSecret } from '@/lib/kubernetes/redact/containsSecret'
 import { privateKeys, urlPasswords } from '@/lib/kubernetes/redact/redactText'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { describe, expect, it } from 'vitest'
 import { printYaml } from '@/lib/core/text/printYaml'
 import { fingerprintOf } from '@/lib/kubernetes/redact/fingerprint'

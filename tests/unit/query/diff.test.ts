@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { applyPatch, createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff'
 import { describe, expect, it } from 'vitest'
 import { matchLines } from '@/lib/query/values/matchLines'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { describe, expect, it } from 'vitest'
 import { limitedReader } from '@/lib/access/limitedReader'
 import { workloadContext } from '@/lib/alerts/notify/message/workloadContext'

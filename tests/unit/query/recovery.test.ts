@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { describe, expect, it, onTestFinished } from 'vitest'
 import type { Member, RecoveryPlan } from '@/lib/contract'
 import { maintenanceProcedures } from '@/lib/format/maintenance'

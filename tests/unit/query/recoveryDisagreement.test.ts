@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { agreementOf } from '@/lib/collector/members/consistency/agreement'
 import { compareHashes } from '@/lib/collector/members/consistency/hashCheck'

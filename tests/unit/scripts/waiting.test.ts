@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { expect, it, vi } from 'vitest'
 import { freePorts } from '../../support/network/freePorts'
 import { arrange, SetupError } from '../../support/setup'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { gzipSync } from 'node:zlib'
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { systemClock } from '@/lib/core/clock'

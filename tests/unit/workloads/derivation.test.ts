@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { afterEach, describe, expect, it } from 'vitest'
 import { endpoints } from '@/lib/contract'
 import type { AppError } from '@/lib/core/errors'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { expect, it } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
 import type { DerivedBatch } from '@/lib/store'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { describe, expect, it } from 'vitest'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { explains } from '@/lib/alerts/notify/incidents/explains'

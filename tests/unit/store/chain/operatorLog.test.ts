@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { expect, it, onTestFinished } from 'vitest'
 import { keepAll } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
 import { type Cutoffs, openWriter } from '@/lib/store'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { describe, expect, it } from 'vitest'
 import type { SampleInput, SeriesPoints } from '@/lib/store'
 import { seededRandom } from '../../../support/generators/seededRandom'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { expect, it } from 'vitest'
 import { prepareFields } from '@/app/_screens/history/change/prepareFields'
 import { prepareDiffItems } from '@/app/_screens/history/object/prepareFolds'
