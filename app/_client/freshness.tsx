@@ -30,9 +30,17 @@ const ShownAsOf = createContext<number | null>(null)
 export const useShownAsOf = () => useContext(ShownAsOf)
 
 /** Wraps a view of the present state of Kubernetes objects or applications. A view of the past is left as it is. */
-export function RecordedState({ cluster, children }: { cluster: string; children: ReactNode }) {
+export function RecordedState({
+  cluster,
+  input = 'workloads',
+  children,
+}: {
+  cluster: string
+  input?: FreshnessInput
+  children: ReactNode
+}) {
   const { span } = useRange()
-  const asOfMs = useAsOf(cluster, 'workloads')
+  const asOfMs = useAsOf(cluster, input)
   const shownMs = asOfMs !== null && span.toMs > asOfMs ? asOfMs : null
   return (
     <ShownAsOf value={shownMs}>

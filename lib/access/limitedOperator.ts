@@ -82,6 +82,7 @@ export function limitedOperator(operator: OperatorWriter, reader: StoreReader, g
     deleteToken: deny,
     renameCluster: deny,
     archiveCluster: deny,
+    acceptRole: deny,
     deleteCluster: deny,
   }
 }

@@ -25,6 +25,7 @@ export const handlers = {
   kubeContexts: async () => (await import('../query/service/clusterLifecycle')).kubeContexts,
   connect: async () => (await import('../query/service/clusterLifecycle')).connect,
   renameCluster: async () => (await import('../query/service/clusterLifecycle')).renameCluster,
+  acceptRole: async () => (await import('../query/service/acceptRole')).acceptRole,
   archiveCluster: async () => (await import('../query/service/clusterLifecycle')).archiveCluster,
   deleteCluster: async () => (await import('../query/service/clusterLifecycle')).deleteCluster,
   members: async () => (await import('../query/members/members')).members,

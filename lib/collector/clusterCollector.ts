@@ -25,9 +25,11 @@ import { Membership } from './etcd/membership'
 import { maxEvidenceAgeMs } from './evidenceAge'
 import { createFreshnessEvidence } from './freshnessEvidence'
 import type { Ingest } from './ingest/ingest'
+import { MemberSight } from './memberSight'
 import { type MembersView, startMembers } from './members'
 import { withLastKnown } from './members/lastKnown'
 import type { NamedMetrics } from './members/metrics/namedMetrics'
+import { followMissedElections } from './members/missedElections'
 import { withScrapedMembers } from './members/scraped/withScrapedMembers'
 import type { Overload } from './overload'
 import { createPeriodicWrites, writeIntervalMs } from './periodicWrites'
@@ -52,7 +54,7 @@ const standbyMs = 1_000
 export interface CollectorContext {
   readonly settings: ClusterSettings
   readonly writer: StoreWriter
-  readonly reader?: Pick<AsyncReader, 'logEntries'> | undefined
+  readonly reader?: Pick<AsyncReader, 'logEntries' | 'leaderChanges' | 'cluster'> | undefined
   readonly ingest: Ingest
   readonly fingerprintKey: Buffer
   readonly owner: string
@@ -114,6 +116,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
       confirmed: true,
       outdatedResources: true,
       unreadable: true,
+      lostSight: true,
       prometheus: true,
     })
     .safeParse(lastSnapshot).data
@@ -204,7 +207,17 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
       slot: cluster.id,
       overload,
     })
-  const freshness = createFreshnessEvidence({ confirmations, silence, status, members, guard, clock })
+  const freshness = createFreshnessEvidence({
+    confirmations,
+    silence,
+    status,
+    members,
+    guard,
+    evidence,
+    clock,
+    sight: new MemberSight(stored?.lostSight, clock.nowMs()),
+    lostInPrometheus: () => prometheus?.lostSight() ?? null,
+  })
 
   if (settings.prometheus !== undefined) {
     prometheus = context.startPrometheus?.({
@@ -255,9 +268,19 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     log(`${settings.name}: ${message}`, 'warn')
     ownedAbort.abort()
   }
+  const readAcceptance = () =>
+    failureLog.run('failed to read whether the role was accepted', async () => {
+      if (confirmations.hasLostPermissions) confirmations.acceptRole(await writer.roleAcceptedMs(cluster.id))
+    })
   const periodicWrites = createPeriodicWrites(
     clock,
-    [write, sample, () => failureLog.run('failed to check the stored cursor', checkCursor), members.extendStates],
+    [
+      write,
+      sample,
+      readAcceptance,
+      () => failureLog.run('failed to check the stored cursor', checkCursor),
+      members.extendStates,
+    ],
     {
       renewLease: () => failureLog.run('failed to renew the collector lease', renew),
       intervalFactor: overload.intervalFactor,
@@ -286,6 +309,8 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     api &&
     pollStorageMetrics({ ...owned, kubernetes, settings, view: api, onStored: freshness.noteApiScrape })
   const probing = Promise.all([evidence?.run(signal), guard?.run(signal)])
+  const { reader } = context
+  const elections = reader && settings.logs?.length && followMissedElections({ ...owned, reader, failureLog, members })
 
   try {
     const forwardingStatus: CollectorStatus = {
@@ -300,7 +325,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
       },
       durable(progress) {
         status.durable(progress)
-        if (progress.changes > 0 && !progress.catchingUp) confirmations.noteChange(clock.nowMs() - progress.lagMs)
+        if (progress.changes > 0 && !progress.catchingUp) freshness.noteChange(clock.nowMs() - progress.lagMs)
         if (progress.renewals === 'only') return
         periodicWrites.soon()
         // The evidence dates from the arrival of the events, because the member may have died before the commit.
@@ -347,7 +372,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
   } finally {
     ownedAbort.abort()
     ingestAbort.abort()
-    await Promise.all([writing, ingesting, kinds, storage, probing, prometheus?.stopped, members.stop()])
+    await Promise.all([writing, ingesting, kinds, storage, probing, elections, prometheus?.stopped, members.stop()])
     status.stopped()
     await write()
     await writer.release(cluster, ownership)

@@ -3,6 +3,7 @@ import {
   type ClusterSnapshot,
   type Confirmation,
   isClusterProblem,
+  isLostPermission,
   type OutdatedResource,
   type UnreadableResource,
 } from '../contract'
@@ -19,7 +20,10 @@ type Stored = Pick<ClusterSnapshot, 'confirmed' | 'outdatedResources' | 'lastSee
 export class Confirmations {
   readonly #atMs = new Map<Part, number>()
   /** The resources whose watch had not caught up at the last report. */
-  readonly #behind = new Map<string, { readonly atMs: number } & Pick<OutdatedResource, 'reason' | 'cause'>>()
+  readonly #behind = new Map<
+    string,
+    { readonly atMs: number } & Pick<OutdatedResource, 'reason' | 'cause' | 'isAccepted'>
+  >()
   readonly #unreadableBefore: readonly UnreadableResource[]
   #listed: ReadonlySet<string> | null = null
   /** Until when the other resources are known. */
@@ -56,6 +60,18 @@ export class Confirmations {
   /** For a part that is no longer configured. */
   forget(part: Part): void {
     this.#atMs.delete(part)
+  }
+
+  get hasLostPermissions(): boolean {
+    return [...this.#behind.values()].some(isLostPermission)
+  }
+
+  /** Accepts the permissions that were lost up to this time. Their objects stay outdated. */
+  acceptRole(throughMs: number | null): void {
+    if (throughMs === null) return
+    for (const [name, one] of this.#behind)
+      if (isLostPermission(one) && Math.floor(one.atMs) <= throughMs)
+        this.#behind.set(name, { ...one, isAccepted: true })
   }
 
   atMs(part: Part): number | undefined {
@@ -139,7 +155,13 @@ export class Confirmations {
       if (!wasRecorded && !isClusterProblem(one)) continue
       const sinceMs = Date.parse(one.since)
       const atMs = Math.min(sinceMs, known?.atMs ?? this.#watchedMs ?? sinceMs)
-      this.#behind.set(one.resource, { atMs, reason: 'unreadable', cause: one.reason })
+      const isAccepted = one.reason === 'forbidden' && known?.isAccepted
+      this.#behind.set(one.resource, {
+        atMs,
+        reason: 'unreadable',
+        cause: one.reason,
+        ...(isAccepted && { isAccepted }),
+      })
     }
   }
 }

@@ -1,11 +1,13 @@
+import type { LostSight } from '../contract'
 import type { Clock } from '../core/clock'
 import { limits } from '../core/cluster/limits'
 import type { WatchGuard } from './apiserver/watchGuard'
-import type { CollectorStatus } from './collectorStatus'
+import type { CollectorStatus, SourceEvidence } from './collectorStatus'
 import type { Confirmations } from './confirmations'
-import type { MemberWatch } from './members'
+import type { MemberSight } from './memberSight'
+import type { MembersView, MemberWatch } from './members'
 import type { WriteSilence } from './recording/writeSilence'
-import { recordingSamples, seesRenewals, silenceSamples } from './recordingSamples'
+import { recordingSamples, seesRenewals, sightSamples, silenceSamples } from './recordingSamples'
 
 /** A silence that an earlier collector reported had lasted at least this long. */
 const minSilenceMs = limits.writeSilenceSeconds.warning * 1000
@@ -17,17 +19,32 @@ interface Parts {
   readonly members: Pick<MemberWatch, 'view' | 'headRevision' | 'polledMs' | 'scrapedMs'>
   /** Absent on a direct connection. */
   readonly guard: Pick<WatchGuard, 'reopen'> | undefined
+  /** Absent on a direct connection. */
+  readonly evidence: SourceEvidence | undefined
+  readonly sight: MemberSight
+  readonly lostInPrometheus: () => LostSight | null
   readonly clock: Clock
 }
 
 /** Gathers the fields of the status document from which `freshnessOf` answers, and the matching samples. */
-export function createFreshnessEvidence({ confirmations, silence, status, members, guard, clock }: Parts) {
+export function createFreshnessEvidence(parts: Parts) {
+  const { confirmations, silence, status, members, guard, evidence, sight, clock } = parts
   if (members.polledMs === undefined && confirmations.atMs('members') !== undefined) {
     confirmations.forget('members')
     confirmations.forget('metrics')
   }
   /** Set while the writes have stopped. Time in which no renewal could have been seen does not advance `seenMs`. */
   let stopped: { readonly sinceMs: number; readonly seenMs: number } | null = null
+  let writtenMs: number | null = null
+  let hadLostPermissions = confirmations.hasLostPermissions
+
+  function missingMembers(view: MembersView | null): LostSight | null {
+    if (evidence !== undefined) return view?.unscraped ?? parts.lostInPrometheus()
+    // Behind a load balancer, polls reach single members only now and then. So only the loss of all of them counts.
+    if (!confirmations.isOverdue('members')) return null
+    const cause = view?.error ?? view?.members[0]?.error ?? 'The polls get no response.'
+    return { members: view?.members.map(({ name, id }) => name || id) ?? [], cause }
+  }
 
   function toStored() {
     const [recording, view] = [status.view(members.headRevision()), members.view()]
@@ -41,6 +58,19 @@ export function createFreshnessEvidence({ confirmations, silence, status, member
       confirmations.confirm('metrics', members.scrapedMs(id))
     }
     const stored = confirmations.toStored(view?.unreadable)
+    // An open watch outlives its permission by minutes. Reopening all of them shows the whole new role at once.
+    if (confirmations.hasLostPermissions && !hadLostPermissions) guard?.reopen()
+    hadLostPermissions = confirmations.hasLostPermissions
+
+    const isRecording = recording.state === 'live' || recording.state === 'backfilling'
+    const reachedMs = evidence === undefined ? nowMs : evidence.readMs
+    const seen = sight.check({
+      nowMs,
+      members: view?.members ?? [],
+      missing: missingMembers(view),
+      reachedMs: isRecording ? reachedMs : null,
+      servedMs: evidence?.readMs ?? writtenMs,
+    })
 
     const isCurrent = !confirmations.isOverdue('keys') && seesRenewals(recording, view, stored.outdatedResources)
     const sinceMs = silence.check(nowMs, isCurrent)
@@ -48,17 +78,23 @@ export function createFreshnessEvidence({ confirmations, silence, status, member
     if (sinceMs !== null && stopped === null) guard?.reopen()
     const seenMs = isCurrent ? nowMs : (stopped?.seenMs ?? confirmations.atMs('keys') ?? nowMs)
     stopped = sinceMs === null ? null : { sinceMs, seenMs: Math.max(seenMs, sinceMs + minSilenceMs) }
-    return { ...stored, ...silence.toStored() }
+    return { ...stored, ...seen, ...silence.toStored() }
   }
 
   return {
     toStored,
     samples(isOverloaded: boolean) {
-      const { outdatedResources } = toStored()
+      const { outdatedResources, lostSight } = toStored()
       return [
         ...recordingSamples(status.view(members.headRevision()), isOverloaded, members.view(), outdatedResources),
+        ...sightSamples(lostSight),
         ...(stopped === null ? [] : silenceSamples(stopped.sinceMs, stopped.seenMs, members.view())),
       ]
+    },
+    /** Takes note of a new change. A backlog does not count. */
+    noteChange(receivedMs: number): void {
+      writtenMs = receivedMs
+      confirmations.noteChange(receivedMs)
     },
     /** The API server's own metrics are no substitute for those of known members. */
     noteApiScrape(atMs: number): void {

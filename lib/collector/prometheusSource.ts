@@ -1,5 +1,5 @@
 import type { PrometheusSettings } from '../config/settings'
-import type { ClusterSnapshot } from '../contract'
+import type { ClusterSnapshot, LostSight } from '../contract'
 import type { Clock } from '../core/clock'
 import type { FailureLog } from '../core/failureLog'
 import type { Log } from '../core/log'
@@ -29,6 +29,8 @@ export interface PrometheusContext {
 export interface PrometheusSource {
   /** Adds this source's status and cursor to the cluster's status document. */
   complete(snapshot: ClusterSnapshot): ClusterSnapshot
+  /** The members, if Prometheus is their only source and their samples have stopped arriving. */
+  lostSight(): LostSight | null
   /** Resolves after the signal has aborted. It never rejects. */
   readonly stopped: Promise<void>
 }

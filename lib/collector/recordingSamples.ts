@@ -1,7 +1,10 @@
 import {
   isClusterProblem,
+  isLostPermission,
+  type LostSight,
+  type OutdatedResource,
   storageFailureMetric,
-  type UnreadableResource,
+  unobservedMembersMetric,
   unreadableResourceMetric,
   writeSilenceMetric,
 } from '../contract'
@@ -19,11 +22,11 @@ export function recordingSamples(
   { state, lagMs, storageFailureMs }: CollectorView,
   isOverloaded = false,
   members: Pick<MembersView, 'healthy' | 'unreadable'> | null = null,
-  outdated: readonly { readonly resource: string }[] = [],
+  outdated: readonly OutdatedResource[] = [],
 ): SampleInput[] {
   // A permission that was never granted is a choice, but one that was lost has ended a recording.
-  const isLost = (one: UnreadableResource) =>
-    one.reason === 'forbidden' && outdated.some(({ resource }) => resource === one.resource)
+  const lost = outdated.filter(isLostPermission).map(({ resource }) => ({ resource, reason: 'forbidden' as const }))
+  const failing = members?.unreadable?.filter(isClusterProblem) ?? []
   // An overloaded collector can miss its own watch deadlines. A successful read then shows that etcd is reachable.
   const isReachable = state === 'live' || state === 'backfilling' || (isOverloaded && members?.healthy === true)
   return [
@@ -31,17 +34,21 @@ export function recordingSamples(
     ...(lagMs === null ? [] : [gauge('etcdscope_recording_lag_seconds', lagMs / 1000)]),
     ...(storageFailureMs === undefined ? [] : [gauge(storageFailureMetric, storageFailureMs / 1000)]),
     ...(isOverloaded ? [gauge('etcdscope_collector_overloaded', true)] : []),
-    ...(members?.unreadable ?? [])
-      .filter((one) => isClusterProblem(one) || isLost(one))
-      .slice(0, maxUnreadableSeries)
-      .map((one) =>
-        gauge(unreadableResourceMetric, true, {
-          resource: one.resource,
-          reason: one.reason,
-          cause: unreadableCause(one),
-        }),
-      ),
+    ...[...failing.slice(0, maxUnreadableSeries), ...lost.slice(0, maxUnreadableSeries)].map((one) =>
+      gauge(unreadableResourceMetric, true, {
+        resource: one.resource,
+        reason: one.reason,
+        cause: unreadableCause(one),
+      }),
+    ),
   ]
+}
+
+export function sightSamples(lost: LostSight | undefined): SampleInput[] {
+  if (lost === undefined) return []
+  // A direct connection that has never been polled since the start knows no names.
+  const labels = { members: lost.members.join(', ') || 'the members', cause: lost.cause }
+  return [gauge(unobservedMembersMetric, Math.max(1, lost.members.length), labels)]
 }
 
 const maxLagMs = 10_000

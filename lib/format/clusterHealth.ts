@@ -124,6 +124,12 @@ function quorumProblems(cluster: Cluster, nowMs: number, formatTime = formatTime
   if (voters === 0) return []
   const { lastObserved: last } = cluster
   const lastSeen = last ? `. Last seen ${formatTime(Date.parse(last.at), nowMs)}: ${last.summary}` : ''
+  if (quorum.servedAt !== undefined && state === 'unknown' && quorum.unknown > 0) {
+    const cause = cluster.lostSight ? `. ${cluster.lostSight.cause.replace(/\.$/, '')}` : ''
+    const detail = `quorum confirmed by a request${cause}`
+    const predicate = `has members that are not observed (${detail})`
+    return [{ tone: 'warn', label: `${plural(quorum.unknown, 'member')} not observed`, detail, predicate }]
+  }
   if (isUnreachable(cluster)) {
     const cause = causeOf(cluster, 'no member responds') + lastSeen
     return critical('Not reachable', cause, `is not reachable (${cause})`)

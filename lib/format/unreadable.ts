@@ -1,5 +1,6 @@
 import type { UnreadableResource } from '../contract'
 import { isClusterProblem, type UnreadableReason } from '../contract/plain'
+import { option, sh } from './shellQuote'
 
 /** Describes the Kubernetes resources that cannot be recorded, for the overview, `doctor` and alerts. */
 
@@ -82,3 +83,8 @@ export function unreadableSentences(all: readonly Unreadable[]): string[] {
 export const unreadableRemedies = (all: readonly Unreadable[]): string[] => [
   ...new Set(all.flatMap(({ reason }) => texts[reason].remedy ?? [])),
 ]
+
+export function acceptRoleAdvice(cluster: string): string {
+  const command = sh`etcdscope accept-role ${option('--cluster', cluster)}`
+  return `If the role was narrowed on purpose, run \`${command}\`. Otherwise, restore its permissions.`
+}

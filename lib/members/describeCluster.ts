@@ -48,7 +48,13 @@ export function describeCluster(members: readonly ObservedMember[], context: Con
   const { source = 'metrics', roles = [], commitsMs = [], maxGapMs, logged, assumesFollowers = false } = context
   const reports = members.flatMap((one) => {
     const member = { id: idOf(one), name: one.name }
-    return responsesOf(one).map(({ atMs, state, changesSeen }) => ({ member, atMs, state, changesSeen }))
+    return responsesOf(one).map(({ atMs, state, changesSeen, processStart }) => ({
+      member,
+      atMs,
+      state,
+      changesSeen,
+      processStart,
+    }))
   })
   const { changes, leader } = scrapedChanges([...roles, ...reports], source)
   const reigns = [...roles, ...reports].flatMap(({ atMs, state, member }) =>

@@ -5,6 +5,15 @@ import { contains } from '../core/time/timeSpan'
 import type { LeaderChangeInput } from '../store'
 import type { Line, ObservedMember } from './observations'
 
+/** The lines that `loggedChanges` reads. */
+export const electionKinds: readonly LogKind[] = [
+  'leader-elected',
+  'leader-lost',
+  'leader-transfer',
+  'election-started',
+  'signal',
+]
+
 /** Derives leader changes from the Raft lines of the members' logs. */
 export function loggedChanges(members: readonly Omit<ObservedMember, 'scrapes'>[]): LeaderChangeInput[] {
   const memberOf = (id = '') => members.find(({ ids }) => ids.includes(id))

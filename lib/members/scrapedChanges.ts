@@ -3,6 +3,7 @@ import type { Response } from './observations'
 
 export interface RoleReport extends Pick<Response, 'atMs' | 'state' | 'changesSeen'> {
   readonly member: { readonly id: string; readonly name: string }
+  readonly processStart?: number | null
 }
 
 /**
@@ -32,7 +33,10 @@ export function scrapedChanges(reports: readonly RoleReport[], transition: 'metr
       // Only the next report tells that from a re-election, and a stored change cannot be taken back.
       if (!isSameLeader || isDeposed || next === undefined) continue
     }
-    const isElected = before === undefined ? !isSameLeader : before.state !== 'leader' || counted > 0 || counted < 0
+    const isElected =
+      before === undefined
+        ? !isSameLeader
+        : before.state !== 'leader' || counted > 0 || counted < 0 || (previous.size > 1 && hasRestarted(before, report))
     if (isElected) {
       changes.push({
         atMs,
@@ -51,4 +55,13 @@ export function scrapedChanges(reports: readonly RoleReport[], transition: 'metr
     if (isElected || isSameLeader) leader = report
   }
   return { changes, leader }
+}
+
+/** The reported start of one process can vary by this much. */
+const startJitterSeconds = 2
+
+/** A leader that has restarted was elected again, even if its new counter has the old value. */
+function hasRestarted(before: RoleReport, { processStart }: RoleReport): boolean {
+  if (processStart == null || before.processStart == null) return false
+  return processStart > Math.max(before.processStart + startJitterSeconds, before.atMs / 1000)
 }

@@ -1,3 +1,4 @@
+import { hasTooFewVoters } from '../contract/clusters/quorum'
 import type { TimeSpan } from '../core/time/timeSpan'
 import { indexAt, type ObservedMember, type Response, type Silence } from './observations'
 
@@ -16,6 +17,10 @@ export const maxScrapeGapMs = 300_000
 const minQuietMs = 1_500
 /** Sends to a member that hangs are queued for several seconds before they count as failed. */
 const minUnaddressedMs = 9_000
+/** A commit can be noticed this much later, with the next round of scrapes. */
+const commitDelayMs = 9_000
+/** Even an idle API server renews its Lease every ten seconds. */
+const maxCommitAgeMs = 20_000
 
 export interface SilentPeriod extends TimeSpan {
   /** The member's last response before the period, and its first one afterwards. */
@@ -85,7 +90,24 @@ export function judgeSilence(
   const isDisconnected = latest.some(({ connections }) => valueIn(connections) === 0)
   // One cut link also disconnects a member that works. The traffic of the next scrapes tells them apart.
   const isAgreed = latest.every(({ connections }) => !valueIn(connections))
-  return isMissed || isRefused || (isDisconnected && isAgreed) || hasEnded(member, period, peers) ? 'down' : null
+  const hasExited = isRefused && !commitsDespiteRefusals([member, ...peers], atMs, commitsMs)
+  return isMissed || hasExited || (isDisconnected && isAgreed) || hasEnded(member, period, peers) ? 'down' : null
+}
+
+/** If the cluster commits while a majority refuses the scrapes, only the metrics ports are closed. */
+function commitsDespiteRefusals(
+  members: readonly ObservedMember[],
+  atMs: number,
+  commitsMs: readonly number[],
+): boolean {
+  const commitMs = commitsMs.findLast((ms) => ms <= atMs)
+  if (commitMs === undefined || atMs - commitMs > maxCommitAgeMs) return false
+  const refusing = members.filter(({ scrapes }) => {
+    const first = indexAt(scrapes, commitMs - commitDelayMs)
+    const since = scrapes.slice(first, indexAt(scrapes, atMs) + 1)
+    return first >= 0 && since.every((one) => one.state === null && one.isRefused)
+  })
+  return hasTooFewVoters(members.length, refusing.length)
 }
 
 /** Without metrics about peers, a silence is an outage if a new process follows it or another member takes over. */

@@ -235,8 +235,8 @@ export interface StoreWriter
     atMs: number,
     pausedAfterMs: number,
   ): Promise<void>
-  /** Stored once per cluster, term and new leader. Duplicates are ignored. */
-  recordLeaderChange(cluster: ClusterRef, change: LeaderChangeInput): Promise<void>
+  /** Stored once per cluster, term and new leader. Duplicates are ignored. It replaces that leader's change at `replacedMs`. */
+  recordLeaderChange(cluster: ClusterRef, change: LeaderChangeInput, replacedMs?: number): Promise<void>
   /** The last recorded leader, from which a restarted collector continues. */
   newestLeader(cluster: ClusterRef): Promise<{ term: bigint; memberId: string; lastSeenMs: number } | null>
   /** Set `shouldNotify` to false if the samples equal the previous ones, so that readers are not notified. */
@@ -246,6 +246,8 @@ export interface StoreWriter
     samples: readonly SampleInput[],
     shouldNotify?: boolean,
   ): Promise<void>
+  /** What `acceptRole` stored. It takes an ID, because on Citus the row is not among the cluster's tables. */
+  roleAcceptedMs(clusterId: number): Promise<number | null>
   /** The stored alert rules, not validated. The collector reads them to find additional metrics to collect. */
   ruleDocuments(): Promise<unknown[]>
   /** The status document that `writeStatusDocument` last stored, not validated. Null if none was written. */

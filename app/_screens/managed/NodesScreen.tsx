@@ -11,7 +11,7 @@ import { Pager, usePage } from '@/app/_ui/Pager'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
-import { objectHref } from '@/lib/contract/plain'
+import { nodesInput, objectHref } from '@/lib/contract/plain'
 import { hasFailingStorage } from '@/lib/format/clusterHealth'
 import { AdvicePanel } from '../members/AdvicePanel'
 import { RecoveryPanel } from '../members/RecoveryPanel'
@@ -27,7 +27,7 @@ export function NodesScreen({ cluster }: { cluster: string }) {
     <div className="stack">
       {/* Without members, only the API server's own report tells an outage from a lost connection. */}
       {mayRecover && <RecoveryPanel cluster={cluster} isNeeded={hasFailingStorage} />}
-      <RecordedState cluster={cluster}>
+      <RecordedState cluster={cluster} input={nodesInput}>
         <Nodes cluster={cluster} />
       </RecordedState>
       <AdvicePanel cluster={cluster} members={[]} />

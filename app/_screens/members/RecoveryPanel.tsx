@@ -31,14 +31,24 @@ const mayBeDown = ({ quorum, state }: Cluster) =>
 /** The plan of `etcdscope recover`. It stays while an option is open, because steps follow the return of the quorum. */
 export function RecoveryPanel({ cluster, isNeeded = mayBeDown }: { cluster: string; isNeeded?: typeof mayBeDown }) {
   const status = useCluster(cluster).data
-  const { query, mark, markOf, clear, setDistribution } = useRecoveryPlan(cluster)
+  const { query, mark, markOf, clear, setDistribution, isAsked, ask } = useRecoveryPlan(cluster)
   const [open, setOpen] = useOpenProcedure()
   const plan = query.data
   const isInDoubt =
     plan?.disagreement !== undefined ||
     plan?.members.some((one) => one.state === 'damaged' || one.origin !== undefined || markOf(one) !== 'unmarked') ===
       true
-  if (open === null && !isInDoubt && !(status && isNeeded(status))) return null
+  if (open === null && !isInDoubt && !isAsked) {
+    if (status?.quorum.servedAt !== undefined)
+      return (
+        <p className="recording-note mid">
+          The cluster serves requests, so it needs no recovery.{' '}
+          <Button onClick={() => ask(true)}>Plan one anyway</Button>
+        </p>
+      )
+    if (!(status && isNeeded(status))) return null
+  }
+  const isPlanned = plan !== undefined && (plan.quorum !== 'available' || isAsked)
   const change = (apply: () => void) => {
     setOpen(null)
     apply()
@@ -72,7 +82,7 @@ export function RecoveryPanel({ cluster, isNeeded = mayBeDown }: { cluster: stri
               <WithCode text={plan.summary} />
             </span>
           </Status>
-          {(plan.quorum !== 'available' || isInDoubt) && (
+          {(isPlanned || isInDoubt) && (
             <>
               <Lines lines={[...plan.notes, ...(plan.distribution.note === null ? [] : [plan.distribution.note])]} />
               <div className="recovery-members">
@@ -87,10 +97,10 @@ export function RecoveryPanel({ cluster, isNeeded = mayBeDown }: { cluster: stri
               </div>
             </>
           )}
-          {plan.quorum === 'available' && isInDoubt && (
+          {!isPlanned && isInDoubt && (
             <p>The steps are under "What to do" on Members. They follow what you choose here.</p>
           )}
-          {plan.quorum !== 'available' && (
+          {isPlanned && (
             <>
               <h3>First, keep your options open</h3>
               <p>{etcdctlSetup}</p>
@@ -99,6 +109,11 @@ export function RecoveryPanel({ cluster, isNeeded = mayBeDown }: { cluster: stri
             </>
           )}
           <ProcedureList procedures={plan.options.map(procedureOf)} open={open} onOpen={setOpen} />
+          {isAsked && (
+            <p>
+              <Button onClick={() => change(() => ask(false))}>Close the plan</Button>
+            </p>
+          )}
         </div>
       )}
     </Panel>

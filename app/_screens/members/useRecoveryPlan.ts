@@ -14,11 +14,20 @@ export function useRecoveryPlan(cluster: string) {
   const lists = { intact, damaged, gone }
   const [named, setDistribution] = useUrlParam('distribution')
   const distribution = distributionIds.find((id) => id === named)
+  const [asked, setAsked] = useUrlParam('plan')
+  const isAsked = asked === 'all'
   const input = { cluster, intact: intact.join(), damaged: damaged.join(), gone: gone.join(), distribution }
   const isFor = (member: RecoveryMember, word: string) => word === member.id || word === member.name
   return {
-    query: useApi('recovery', input, { placeholderData: keepPreviousData }),
+    query: useApi(
+      'recovery',
+      { ...input, ...(isAsked && { all: 'true' as const }) },
+      { placeholderData: keepPreviousData },
+    ),
     setDistribution,
+    /** The operator wants the plan although the cluster has a quorum. */
+    isAsked,
+    ask: (wanted: boolean) => setAsked(wanted ? 'all' : null),
     clear: () => writeParams({ intact: null, damaged: null, gone: null }, 'replace'),
     markOf: (member: RecoveryMember): Mark =>
       marks.find((kind) => lists[kind].some((word) => isFor(member, word))) ?? 'unmarked',

@@ -9,7 +9,7 @@ import { useSharedSearch } from '@/app/_client/useUrlState'
 import { useStorageError } from '@/app/_screens/useStorageError'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Cluster } from '@/lib/contract'
-import { screenHref } from '@/lib/contract/plain'
+import { nodesInput, screenHref } from '@/lib/contract/plain'
 import type { ClusterFacts } from '@/lib/format/overviewSummary'
 import { unsuppressed } from '@/lib/format/severity'
 import { useApplications } from '../applications/useApplications'
@@ -19,6 +19,7 @@ import { prepareKeyFigures } from './prepareKeyFigures'
 export function KeyFigures({ cluster, facts }: { cluster: Cluster; facts: ClusterFacts }) {
   const applications = useApplications(cluster.name).data?.items
   const asOfMs = useAsOf(cluster.name, 'workloads')
+  const nodesAsOfMs = useAsOf(cluster.name, nodesInput)
   const { nowMs, params, isSettled } = useRange()
   const isManaged = useIsManaged(cluster.name)
   const search = useSharedSearch()
@@ -39,6 +40,7 @@ export function KeyFigures({ cluster, facts }: { cluster: Cluster; facts: Cluste
         pending,
         nodes,
         asOfMs,
+        nodesAsOfMs,
       )
         .filter(({ screen }) => mayReadMembers || (screen !== 'members' && screen !== 'metrics'))
         .map(({ title, screen, tone, value, detail }) => (

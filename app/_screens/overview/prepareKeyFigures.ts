@@ -30,16 +30,17 @@ export function prepareKeyFigures(
   pending: readonly Pick<Alert, 'severity'>[] = [],
   nodes?: WorkloadsResponse,
   asOfMs: number | null = null,
+  nodesAsOfMs = asOfMs,
 ) {
-  const recorded = (figure: Figure): Figure =>
-    asOfMs === null || figure === loading
+  const recorded = (figure: Figure, knownMs = asOfMs): Figure =>
+    knownMs === null || figure === loading
       ? figure
-      : { ...figure, tone: 'unknown', detail: `As of ${formatTimestamp(asOfMs, nowMs)}` }
+      : { ...figure, tone: 'unknown', detail: `As of ${formatTimestamp(knownMs, nowMs)}` }
   const { tone, label, detail } = clusterHealth(cluster, nowMs)
   // If the history is unavailable, show only that. The other figures are unknown, and no rules are evaluated.
   if (cluster.historyUnavailable) return [{ title: 'Recording', screen: 'members', tone, value: label, detail }]
   if (cluster.source === 'apiserver' && cluster.quorum.voters === 0) {
-    const nodesFigure = nodes === undefined ? loading : recorded(nodesStatus(nodes))
+    const nodesFigure = nodes === undefined ? loading : recorded(nodesStatus(nodes), nodesAsOfMs)
     // Omit values that cannot be read. If a missing permission is the reason, a separate note on the screen says so.
     return [
       { title: 'Control plane', screen: 'metrics', tone, value: label, detail },

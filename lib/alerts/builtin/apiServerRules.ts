@@ -59,10 +59,9 @@ export const apiServerRules: readonly BuiltInRule[] = [
   }),
   rule('ResourceUnreadable', stateMeasure('resource-unreadable'), '>', [['warning', 0, 2 * minute]], {
     summary: '{{ cluster }}: cannot read {{ labels.resource }}: {{ labels.cause }}',
-    description:
-      'Changes of this resource are not recorded. Unless etcdscope has lost a permission, other clients probably cannot list it either.',
+    description: 'The changes are not recorded. {{ labels.advice }}',
     meaning:
-      'The API server serves other resources, but fails to list or watch this one. A resource that etcdscope may not read counts only if it was recorded before.',
+      'The API server serves other resources, but fails to list or watch this one. Resources that were recorded and have become forbidden share one alert.',
     impact:
       "Controllers, backups and garbage collection can stall. The history has a gap for this resource's keys only.",
     diagnosis: [
@@ -71,7 +70,7 @@ export const apiServerRules: readonly BuiltInRule[] = [
     ],
     mitigation: [
       'Repair the conversion webhook, restore the encryption key, or remove the damaged object from etcd. Recording resumes automatically.',
-      'If the resource is forbidden, restore the permission. If it was removed on purpose, exclude the resource from the scope.',
+      'If resources are forbidden, restore the permissions, or accept the narrower role with `etcdscope accept-role`.',
     ],
   }),
   rule(

@@ -22,6 +22,23 @@ export const recordingRules: readonly BuiltInRule[] = [
     },
     { missingData: 'fire' },
   ),
+  rule('etcdscopeMembersUnobserved', stateMeasure('members-unobserved'), '>', [['warning', 0, minute]], {
+    summary: '{{ cluster }}: cannot observe {{ value }} member(s) any more: {{ labels.cause }}',
+    description:
+      'etcdMembersDown, etcdInsufficientMembers, etcdNoLeader and the alerts on metrics cannot fire for {{ labels.members }}. Without the log of etcd, neither can etcdUnexplainedLeaderChurn.',
+    meaning:
+      'etcdscope still reaches the cluster, but has lost sight of members that it used to observe. This does not mean that they have failed.',
+    impact:
+      'Alerts on the health, leadership, database and latency of these members cannot fire. Changes are still recorded.',
+    diagnosis: [
+      'Read the cause in the notification or on Members.',
+      'Check the permission for `pods/portforward`, the addresses in `metricsUrls`, or Prometheus and its scrapes.',
+    ],
+    mitigation: [
+      'Restore the access that the cause names.',
+      'To stop observing the members, remove `metricsPods`, `metricsUrls` or `prometheus` from the cluster. For a saved connection, run `etcdscope connect` again.',
+    ],
+  }),
   rule(
     'etcdscopeWatchdog',
     stateMeasure('source-reachable'),

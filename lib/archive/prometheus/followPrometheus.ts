@@ -165,6 +165,11 @@ export function followPrometheus(reader: AsyncReader, context: PrometheusContext
       isBehind = data.period.toMs < dueMs && data.settledMs > fromMs
       if (!isBehind) readMs = dueMs
       ;({ targets, lastScrapes } = data)
+      const scrapedMs = newestScrapeMs(targets)
+      if (scrapedMs > (cursor.newest?.scrapedMs ?? 0)) {
+        const names = [...new Set(targets.map(({ name }) => name))]
+        cursor = { ...cursor, newest: { scrapedMs, readMs: clock.nowMs(), members: names } }
+      }
       for (const { metric, labels, value } of data.samples.flatMap((list) => list.at(-1)?.samples ?? [])) {
         if (metric === quotaMetric && value > 0) quotaBytes.set(labels.member_id ?? '', value)
       }
@@ -222,6 +227,12 @@ export function followPrometheus(reader: AsyncReader, context: PrometheusContext
 
   return {
     stopped: run(),
+    lostSight() {
+      const newest = cursor?.newest
+      if (members !== null || newest === undefined) return null
+      if (clock.nowMs() - newest.readMs <= usualDelayMs + Math.max(...intervalsOf(targets))) return null
+      return { members: newest.members, cause: error ?? noTargetsMessage({ match, members }) }
+    },
     complete(snapshot) {
       if (cursor === undefined) return snapshot
       const prometheus = statusOf(cursor)

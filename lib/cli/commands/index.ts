@@ -1,4 +1,5 @@
 import type { Command } from '../command'
+import { acceptRole } from './acceptRole'
 import { adminLink } from './adminLink'
 import { alerts } from './alerts'
 import { analyze } from './analyze'
@@ -42,6 +43,7 @@ export const commands: readonly Command[] = [
   doctor,
   connect,
   disconnect,
+  acceptRole,
   collector,
   check,
   checkConfig,

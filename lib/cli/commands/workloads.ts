@@ -1,4 +1,5 @@
 import type { WorkloadHealth, WorkloadItem } from '../../contract'
+import { inputOfKinds } from '../../contract'
 import { derivationNote, workloadsStatus } from '../../format/clusterStatus'
 import { formatSpan } from '../../format/units'
 import { clusterOption } from '../chosenCluster'
@@ -39,7 +40,7 @@ export const workloads = queryCommand(
     ],
   },
   async ({ at, namespace, kind, health, status, search, limit, cluster }, { source, terminal, asJson, printJson }) => {
-    const { name } = await clusterWithWarning(source, cluster, terminal, ['health'], at)
+    const { name } = await clusterWithWarning(source, cluster, terminal, [inputOfKinds(kind)], at)
     const filter = { cluster: name, at: parseRevisionOrTime(at, 'at'), namespace, kind, health, status, q: search }
     const { items, nextCursor, first } = await firstItems(
       (page) => source.request('workloads', { ...filter, ...page }),

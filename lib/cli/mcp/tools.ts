@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { allInputs, type Cluster, etcdInputs, type FreshnessInput } from '../../contract'
+import { allInputs, type Cluster, etcdInputs, type FreshnessInput, inputOfKinds } from '../../contract'
 import { clusterHealth, clusterProblems, formatHealth } from '../../format/clusterHealth'
 import { chosenCluster } from '../chosenCluster'
 import { diffWithoutManagedFields, latestChangeRange } from '../commands/diff'
@@ -152,7 +152,7 @@ export const tools: Readonly<Record<string, Tool>> = {
       ...paging,
     },
     async (input, call) => {
-      const name = await nameOf(call, input.cluster, ['health'], input.at)
+      const name = await nameOf(call, input.cluster, [inputOfKinds(input.kind)], input.at)
       return page(call, input.limit, (limit) => call.source.request('workloads', { ...input, cluster: name, limit }))
     },
   ),

@@ -7,7 +7,7 @@ import type { Scope } from '../../query/common/scope'
 import { maskedReader } from '../../query/redaction/maskedReader'
 import { existingFingerprintKey } from '../../runtime/dataFolder'
 import { discoverEndpoints } from '../../runtime/readSettings'
-import { openReader, upgradeDatabase } from '../../store'
+import { openOperatorWriter, openReader, upgradeDatabase } from '../../store'
 import { checkedInput } from './parameters'
 import { requireExistingDatabase } from './requireExistingDatabase'
 import type { ChangeNotification, QueryEndpoint, Source } from './source'
@@ -72,6 +72,11 @@ export async function openDatabaseSource(options: {
       } catch (error) {
         return { failure: errorMessage(error) }
       }
+    },
+    async acceptRole(cluster) {
+      const { acceptRole } = await import('../../query/service/acceptRole')
+      const operator = await openOperatorWriter({ databaseUrl, clock: systemClock })
+      return acceptRole({ ...scope(), operator }, { cluster }).finally(() => operator.close())
     },
     async close() {
       hub.close()

@@ -46,11 +46,21 @@ export function openServerSource(server: Server): Source {
     },
     notifications: (cluster, signal) => notificationsOf(server, cluster, signal),
     compareWithEtcd: async () => null,
+    async acceptRole(cluster) {
+      const response = await send(
+        server,
+        requestPath('acceptRole', { cluster }),
+        'application/json',
+        server.signal,
+        '{}',
+      )
+      return endpoints.acceptRole.response.parse(await response.json())
+    },
     close: async () => {},
   }
 }
 
-function requestPath<N extends QueryEndpoint | Download | 'stream' | 'reportBackup'>(
+function requestPath<N extends QueryEndpoint | Download | 'stream' | 'reportBackup' | 'acceptRole'>(
   name: N,
   parameters: Parameters<N>,
 ): string {

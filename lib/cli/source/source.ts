@@ -67,5 +67,6 @@ export interface Source {
   notifications(cluster: string, signal: AbortSignal): AsyncIterable<ChangeNotification | null>
   /** Compares the latest recorded state with etcd. Returns null if this process has no settings for the cluster. */
   compareWithEtcd(cluster: string): Promise<EtcdComparison | null>
+  acceptRole(cluster: string): Promise<ResponseOf<'acceptRole'>>
   close(): Promise<void>
 }

@@ -1,3 +1,4 @@
+import type { LogKind } from '../../contract/clusters/logKinds'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { ObservedMember } from '../../members/observations'
 import { readLine, stateKinds } from '../../members/readLine'
@@ -11,9 +12,10 @@ export async function withLines<Member extends Omit<ObservedMember, 'lines'>>(
   reader: Pick<AsyncReader, 'logEntries'>,
   cluster: ClusterRef,
   span: TimeSpan,
+  kinds: readonly LogKind[] = stateKinds,
 ) {
   const range = { fromMs: Math.floor(span.fromMs), toMs: Math.ceil(span.toMs) }
-  const entries = (await reader.logEntries(cluster, { ...range, kinds: stateKinds, limit: maxLines, order: 'desc' }))
+  const entries = (await reader.logEntries(cluster, { ...range, kinds, limit: maxLines, order: 'desc' }))
     // The read may be shared with other callers, so it is not reversed in place.
     .toReversed()
   // A log source can have another name than the metrics target of the same member.

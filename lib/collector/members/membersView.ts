@@ -1,4 +1,11 @@
-import type { ClusterSnapshot, ForeignEndpoint, Member, Restriction, UnreadableResource } from '../../contract'
+import type {
+  ClusterSnapshot,
+  ForeignEndpoint,
+  LostSight,
+  Member,
+  Restriction,
+  UnreadableResource,
+} from '../../contract'
 import { maxBigInt } from '../../core/int64'
 import { knownBugs } from '../../doctor/knownBugs'
 import { compareVersions } from '../../etcd'
@@ -29,6 +36,8 @@ export interface MembersView extends ClusterAlarms {
   readonly storage?: ClusterSnapshot['storage']
   /** Only an API server source sets it, while it observes no member. */
   readonly lastObserved?: ClusterSnapshot['lastObserved']
+  /** The known members whose state the newest scrapes do not show. Only an API server source sets it. */
+  readonly unscraped?: LostSight | null
   /** Only an API server source sets it. */
   readonly unreadable?: readonly UnreadableResource[]
   readonly error: string | null

@@ -121,9 +121,12 @@ export const alertStateCatalogue = {
     forMs: 2 * MINUTE_MS,
   }),
   'gap-revisions': count('Revisions lost in gaps', 'revisions lost in gaps', { windowMs: 15 * MINUTE_MS }),
+  'members-unobserved': count('Members that are no longer observed', 'members that were observed and no longer are', {
+    forMs: MINUTE_MS,
+  }),
   'resource-unreadable': count(
     'Unreadable Kubernetes resource',
-    '1 for a resource that the API server fails to serve, or that has become forbidden',
+    '1 for a resource that the API server fails to serve, and 1 for all that have become forbidden',
     {
       forMs: 2 * MINUTE_MS,
     },

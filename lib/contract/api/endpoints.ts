@@ -293,6 +293,12 @@ export const endpoints = {
     ...clusterEndpoint(routes.renameCluster, 'Rename a cluster and keep its history', none, clusterChanged),
     body: renameClusterInput,
   },
+  acceptRole: clusterEndpoint(
+    routes.acceptRole,
+    'Accept that recorded resources have become forbidden',
+    none,
+    clusterChanged,
+  ),
   archiveCluster: clusterEndpoint(
     routes.archiveCluster,
     'Archive a cluster that is no longer configured',

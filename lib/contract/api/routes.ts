@@ -37,6 +37,7 @@ export const routes = {
   searchClusters: { path: '/api/v1/search', ...viewer },
   cluster: { path: '/api/v1/clusters/{cluster}', ...viewer },
   renameCluster: { method: 'POST', path: '/api/v1/clusters/{cluster}/rename', ...unlimitedAdmin },
+  acceptRole: { method: 'POST', path: '/api/v1/clusters/{cluster}/accept-role', ...unlimitedAdmin },
   archiveCluster: { method: 'POST', path: '/api/v1/clusters/{cluster}/archive', ...unlimitedAdmin },
   deleteCluster: { method: 'DELETE', path: '/api/v1/clusters/{cluster}', ...unlimitedAdmin },
   members: { path: '/api/v1/clusters/{cluster}/members', ...viewerOfAll },

@@ -20,6 +20,12 @@ export const backfill = z.object({
 })
 export type Backfill = z.infer<typeof backfill>
 
+export const lostSight = z.object({
+  members: z.array(z.string()).describe('The names of the members.'),
+  cause: z.string(),
+})
+export type LostSight = z.infer<typeof lostSight>
+
 export const lastObserved = z
   .object({ at: time, summary: z.string() })
   .optional()
@@ -106,6 +112,11 @@ export const cluster = z.object({
   raftTerm: int64.nullable(),
   quorum: z.object({
     state: z.enum(['available', 'lost', 'unknown']).default('unknown'),
+    servedAt: time
+      .optional()
+      .describe(
+        'Present if the members do not show a quorum, but a write or a consistent read at this recent time does.',
+      ),
     voters: z.number().int(),
     isPartial: z
       .literal(true)
@@ -130,6 +141,7 @@ export const cluster = z.object({
   backfill: backfill.optional().describe('Present only while the state is backfilling.'),
   overloaded,
   lastObserved,
+  lostSight: lostSight.optional().describe('Present while members that were observed no longer are.'),
   readsLog: z.boolean().optional().describe("Present if the collector is configured to read etcd's log."),
   historyUnavailable: z
     .boolean()

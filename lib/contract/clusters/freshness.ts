@@ -11,6 +11,7 @@ export type Outdated = z.infer<typeof outdated>
 export const outdatedResource = outdated.extend({
   resource: z.string().describe('For example `deployments.apps`, or `shop/pods` if the scope lists namespaces.'),
   cause: z.enum(unreadableReasonIds).optional().describe('Present if the reason is `unreadable`.'),
+  isAccepted: z.literal(true).optional().describe('Present if an admin has accepted that the resource is forbidden.'),
 })
 export type OutdatedResource = z.infer<typeof outdatedResource>
 

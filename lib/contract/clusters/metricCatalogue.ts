@@ -124,6 +124,7 @@ const rows: readonly Row[] = [
     'How long Kubernetes has written nothing, although it used to renew Leases. Absent otherwise.',
   ],
   ['etcdscope_collector_overloaded', 'ratio', 'gauge', '1 while the collector is overloaded. Absent otherwise.'],
+  ['etcdscope_members_unobserved', 'count', 'gauge', 'Members that were observed and no longer are. Absent otherwise.'],
   ['etcdscope_resource_unreadable', 'ratio', 'gauge', '1 for each resource that the API server fails to serve.'],
   [
     'etcdscope_source_reachable',

@@ -28,7 +28,6 @@ const workloadResources: readonly string[] = [
   'jobs.batch',
   'cronjobs.batch',
   'pods',
-  'nodes',
 ]
 
 const assessedResources = [
@@ -40,9 +39,19 @@ const assessedResources = [
   'horizontalpodautoscalers',
 ]
 
+/** Workloads are derived without the Nodes, which the role `view` cannot read. */
+export const nodesInput: FreshnessInput = { resources: ['nodes'] }
+
+/** The list of workloads has the Nodes only if they are asked for. */
+export const inputOfKinds = (kinds = ''): FreshnessInput => (/^no(des?)?$/i.test(kinds.trim()) ? nodesInput : 'health')
+
 /** What etcd's incidents are found in. */
 export const etcdInputs: readonly FreshnessInput[] = ['members', 'metrics', 'logs']
 export const allInputs: readonly FreshnessInput[] = ['objects', ...etcdInputs]
+
+/** Whether a recorded resource has become forbidden, and nobody has accepted that yet. */
+export const isLostPermission = ({ cause, isAccepted }: Pick<OutdatedResource, 'cause' | 'isAccepted'>) =>
+  cause === 'forbidden' && !isAccepted
 
 /** Returns the outdated parts that the inputs depend on, oldest first. */
 export function outdatedParts(
@@ -61,8 +70,10 @@ export function knownUntilMs(freshness: Freshness | undefined, ...inputs: readon
 
 function partsOf(freshness: Freshness, input: FreshnessInput): (Outdated | undefined)[] {
   const { keys, kubernetes, resources = [] } = freshness
-  // A removed or moved resource can stay outdated for good, so it counts only for an input that names it.
-  const remaining = resources.filter(({ cause }) => cause !== 'removed' && cause !== 'other-etcd')
+  // A removed, moved or given up resource can stay outdated for good, so it counts only for an input that names it.
+  const remaining = resources.filter(
+    ({ cause, isAccepted }) => !isAccepted && cause !== 'removed' && cause !== 'other-etcd',
+  )
   if (input === 'objects') return [keys, kubernetes, ...remaining]
   if (input === 'workloads') return partsOf(freshness, { resources: workloadResources })
   if (input === 'health') {

@@ -36,6 +36,8 @@ export const prometheusCursor = z.object({
   /** How far each member and host has been read. `toMs` waits for the slowest of them. */
   copiedMs: z.record(z.string(), z.number()).optional(),
   oldestSampleMs: z.number().nullable(),
+  /** The newest successful scrape of any member, when etcdscope first read it, and the members at that time. */
+  newest: z.object({ scrapedMs: z.number(), readMs: z.number(), members: z.array(z.string()) }).optional(),
   /** The times of the earliest member state and member metric that were stored before the backfill. */
   firstStateMs: z.number(),
   firstMetricMs: z.number(),

@@ -1,13 +1,23 @@
 import { z } from 'zod'
 import { int64, time } from '../api/common'
 import { profile } from '../applications/profile'
-import { alarm, backfill, clusterLabels, collectorState, foreignEndpoint, lastObserved, restriction } from './cluster'
+import {
+  alarm,
+  backfill,
+  clusterLabels,
+  collectorState,
+  foreignEndpoint,
+  lastObserved,
+  lostSight,
+  restriction,
+} from './cluster'
 import { confirmations, outdatedResource } from './freshness'
 import { member, memberUrls } from './member'
 import { prometheusCursor, prometheusStatus } from './prometheus'
 import { unreadableResource } from './unreadable'
 
 export const writeSilenceMetric = 'etcdscope_kubernetes_silence_seconds'
+export const unobservedMembersMetric = 'etcdscope_members_unobserved'
 
 const urls = memberUrls.readonly()
 
@@ -51,6 +61,9 @@ export const clusterSnapshot = z.object({
   /** Set while the collector is overloaded. Its next snapshot can then be late. */
   overloaded: z.boolean().optional(),
   lastObserved,
+  lostSight: lostSight.optional(),
+  /** The time of a recent request that needed a quorum. Set only while some member is not known to be healthy. */
+  servedAt: time.optional(),
   readsLog: z.boolean().optional(),
   commandContext: z.string().nullish(),
   automation: z.array(z.string()).optional(),

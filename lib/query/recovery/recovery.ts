@@ -1,4 +1,4 @@
-import type { Disagreement, InputOf, RecoveryPlan } from '../../contract'
+import type { Cluster, Disagreement, InputOf, RecoveryPlan } from '../../contract'
 import { timeOf } from '../../core/time/instant'
 import { hasFailingStorage } from '../../format/clusterHealth'
 import { distributions } from '../../format/recovery/distributions'
@@ -21,7 +21,7 @@ import { type Situation, situationOf } from './situation'
 /** Plans the recovery of a cluster from what was recorded. It needs no connection to the cluster (ADR 0063). */
 export async function recovery(scope: Scope, input: InputOf<'recovery'>): Promise<RecoveryPlan> {
   const row = await clusterOf(scope, input.cluster)
-  const cluster = await clusterItem(scope, row)
+  const cluster = withProvenQuorum(await clusterItem(scope, row))
   const snapshot = snapshotOf(row, scope.nowMs)
   const current = membersOf(snapshot, stalenessMessage(row, snapshot, scope.nowMs))
   const former = (snapshot?.document.formerMembers ?? []).map((one) => {
@@ -36,13 +36,17 @@ export async function recovery(scope: Scope, input: InputOf<'recovery'>): Promis
   const planned = situation.members.length === 0 ? { ...situation, members: [placeholder], isAssumed: true } : situation
   return {
     quorum,
-    summary: summaryOf(situation),
+    summary: summaryOf(scope, situation),
     distribution: distributionOf(installation, input),
     members: situation.members.map(({ id, name, isLearner, state, reason, origin, lastKnown }) => {
       return { id, name, isLearner, state, reason, ...(origin && { origin }), lastKnown }
     }),
     ...(situation.disagreement && { disagreement: situation.disagreement }),
     notes: [
+      ...(cluster.lostSight ? [`Cannot observe the members: ${cluster.lostSight.cause}`] : []),
+      ...(cluster.quorum.servedAt && !isPlanned
+        ? ['For a plan anyway, run `etcdscope recover --option rebuild`.']
+        : []),
       ...namesakeNotes(situation.members, isPlanned),
       ...dataNotesOf(situation, isPlanned),
       ...(isPlanned ? notesOf(scope, row, situation, canRestore) : []),
@@ -50,6 +54,12 @@ export async function recovery(scope: Scope, input: InputOf<'recovery'>): Promis
     first: isPlanned ? printed(firstSteps(situation)) : [],
     options: isPlanned && canRestore ? await recoveryOptions(scope, planned, input) : [],
   }
+}
+
+/** A cluster that serves requests needs no recovery, whatever etcdscope sees of its members. */
+function withProvenQuorum(cluster: Cluster): Cluster {
+  const { quorum } = cluster
+  return quorum.servedAt === undefined ? cluster : { ...cluster, quorum: { ...quorum, state: 'available' } }
 }
 
 /** Stands for the members of a cluster that shows none, so that the restore of a backup can still be described. */
@@ -64,7 +74,7 @@ const placeholder: Situation['members'][number] = {
   dataDirectory: null,
 }
 
-function summaryOf(situation: Situation): string {
+function summaryOf(scope: Scope, situation: Situation): string {
   const { cluster, members } = situation
   const voters = members.filter(({ isLearner }) => !isLearner)
   const older = members.some(({ origin }) => origin === 'empty') ? survivorsOf(situation) : []
@@ -74,6 +84,8 @@ function summaryOf(situation: Situation): string {
     return 'The cluster has a quorum, but it was reset and kept none of its recorded data. Restore a backup, or export the lost writes.'
   if (cluster.quorum.state === 'available' && situation.disagreement)
     return 'The cluster has a quorum, but the data of its members is in doubt.'
+  if (cluster.quorum.servedAt !== undefined)
+    return `The cluster has a quorum, because it served a request ${ago(scope, cluster.quorum.servedAt)}. It needs no rebuild or restore, although etcdscope cannot observe enough of its members.`
   if (cluster.quorum.state === 'available') {
     const hasTwoVoters = voters.length === 2 && !cluster.quorum.isPartial
     const advice = hasTwoVoters ? ` Its two voters tolerate no failure, so add a third. ${addMemberPointer}` : ''

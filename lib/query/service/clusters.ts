@@ -64,6 +64,8 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
   const isUnconfirmed = lastSnapshot?.state === 'live' && lastSnapshot.confirmed?.keys?.isOverdue
   const lagMs = isUnconfirmed && freshness.keys ? scope.nowMs - Date.parse(freshness.keys.asOf) : lastSnapshot?.lagMs
   const collector = collectorState(snapshot, staleness, epoch)
+  const quorum = quorumOf(members, lastSnapshot?.healthy ?? null, isPartial)
+  const { lostSight, servedAt } = staleness === null && collector.state !== 'archived' ? (lastSnapshot ?? {}) : {}
   return {
     name: row.name,
     clusterId: lastSnapshot?.clusterId ?? epoch?.etcdClusterId ?? null,
@@ -75,11 +77,12 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
     version: lastSnapshot?.version ?? lastKnownVersion(members),
     ...(lastSnapshot?.readsLog && { readsLog: true }),
     ...(lastSnapshot?.lastObserved && { lastObserved: lastSnapshot.lastObserved }),
+    ...(lostSight && { lostSight }),
     ...collector,
     ...freshnessFields(freshness),
     leader: staleness === null && !lastSnapshot?.confirmed?.members?.isOverdue ? (lastSnapshot?.leader ?? null) : null,
     raftTerm: lastSnapshot?.raftTerm ?? null,
-    quorum: quorumOf(members, lastSnapshot?.healthy ?? null, isPartial),
+    quorum: { ...quorum, ...(servedAt && quorum.state !== 'available' && { servedAt }) },
     revision: lastSnapshot?.revision ?? null,
     compactRevision: lastSnapshot?.compactRevision ?? null,
     storedRevision: epoch && epoch.storedRevision > 0n ? String(epoch.storedRevision) : null,

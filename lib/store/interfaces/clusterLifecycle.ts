@@ -10,6 +10,9 @@ export interface ClusterList {
   readonly names: readonly string[]
 }
 
+/** The name of the `upkeep` row that has the time up to which lost permissions are accepted. */
+export const acceptedRoleMark = (clusterId: number) => `accepted-role:${clusterId}`
+
 export interface ClusterLifecycleWriter {
   /**
    * Archives the clusters that `list` no longer names, and restores those that it names again. `previousId` is the ID
@@ -20,7 +23,7 @@ export interface ClusterLifecycleWriter {
   eraseDeletedClusters(pause: () => Promise<void>, signal: AbortSignal): Promise<number>
 }
 
-/** Each method returns notes about what the admin still has to change by hand. */
+/** The returned texts are notes about what the admin still has to change by hand. */
 export interface ClusterOperator {
   /**
    * Also renames the cluster in stored grants, rules, silences and channels. Rejects if a grant lists the new name but
@@ -32,6 +35,8 @@ export interface ClusterOperator {
     name: string,
     context: { readonly isArchived: boolean; readonly groups: readonly Grant[] },
   ): Promise<string[]>
+  /** Accepts that these resources are forbidden. The last of them was recorded until `throughMs`. */
+  acceptRole(cluster: ClusterRef, resources: readonly string[], throughMs: number): Promise<void>
   /** Rejects while the configuration of a running instance lists the cluster. */
   archiveCluster(cluster: ClusterRef): Promise<string[]>
   /** Hides the cluster and frees its name. A collector erases the rows later. Rejects like `archiveCluster`. */

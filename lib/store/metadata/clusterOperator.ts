@@ -1,6 +1,6 @@
 import { AppError, badRequest } from '@/lib/core/errors'
 import { isOwnerGone } from '@/lib/core/system/ownerName'
-import type { ClusterOperator } from '../interfaces/clusterLifecycle'
+import { acceptedRoleMark, type ClusterOperator } from '../interfaces/clusterLifecycle'
 import type { ClusterRef } from '../interfaces/identity'
 import { schemaOf } from '../sql/engine/postgresql/messages'
 import { type MetadataClient, type Models, nameTaken } from './client'
@@ -91,6 +91,12 @@ export function createClusterOperator({ change, clock, engine }: LoggedChanges):
           ...notes,
         ]
       }),
+    acceptRole: (cluster, resources, throughMs) =>
+      change(clusterSubject(cluster.id, `accepted a role without ${resources.join(', ')}`), async (db) => {
+        await checkExists(db, cluster)
+        const name = acceptedRoleMark(cluster.id)
+        await db.upkeep.upsert({ where: { name }, create: { name, value: throughMs }, update: { value: throughMs } })
+      }),
     archiveCluster: (cluster) =>
       change(clusterSubject(cluster.id, 'archived'), async (db, announce) => {
         const nowMs = Math.round(clock.nowMs())
@@ -106,6 +112,7 @@ export function createClusterOperator({ change, clock, engine }: LoggedChanges):
         // Free the old name. The new name contains a colon, so it cannot collide with a valid cluster name.
         await db.cluster.update({ where: { id }, data: { name: `deleted:${id}`, deleted: true, renamedFrom: null } })
         await revokeLease(db, engine, id)
+        await db.upkeep.deleteMany({ where: { name: acceptedRoleMark(id) } })
         await db.retentionPolicy.deleteMany({ where: { clusterId: id } })
         await invalidate(db, announce)
         // The name stays in rules and grants. Removing it could make a rule match all clusters, or a grant invalid.

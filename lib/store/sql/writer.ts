@@ -3,6 +3,7 @@ import { AppError } from '../../core/errors'
 import type { Log } from '../../core/log'
 import { isOwnerGone } from '../../core/system/ownerName'
 import type { EpochCause } from '../interfaces/change'
+import { acceptedRoleMark } from '../interfaces/clusterLifecycle'
 import type { ClusterRef, StatusDocumentInput, StoreWriter } from '../store'
 import { applyMigrations, needsMigration } from './applyMigrations'
 import { adoptHistory, epochEntry, namedBody } from './chain/chainActions'
@@ -313,10 +314,13 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
       }, cluster),
 
     observeMembers: sharingStatements(writeStatus, members.observe),
-    recordLeaderChange: (cluster, change) => writeStatus(() => members.recordLeaderChange(cluster.id, change), cluster),
+    recordLeaderChange: (cluster, change, replacedMs) =>
+      writeStatus(() => members.recordLeaderChange(cluster.id, change, replacedMs), cluster),
     newestLeader: async (cluster) => members.newestLeader(cluster.id),
     writeSamples: sharingStatements(writeStatus, samples.write),
     ...createMetricImporter({ statements, clock, samples, upkeep: maintenance, counters, write }),
+    roleAcceptedMs: async (clusterId) =>
+      statements.select(int('value')).from('upkeep WHERE name = ?').get(acceptedRoleMark(clusterId)) ?? null,
     ruleDocuments: async () => statements.select(json('document')).from('alert_rule ORDER BY id').all(),
     snapshotDocument: async (cluster) =>
       statements.select(json('document')).from('snapshot WHERE cluster_id = ?').get(cluster.id) ?? null,

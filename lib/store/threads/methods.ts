@@ -81,7 +81,7 @@ export const writerMethods = methodTable<RemoteWriter>('writer')({
   ],
   status: [
     'cursor', 'observeMembers', 'recordLeaderChange', 'newestLeader', 'writeSamples', 'writeStatusDocument',
-    'snapshotDocument', 'ruleDocuments',
+    'snapshotDocument', 'ruleDocuments', 'roleAcceptedMs',
   ],
   cluster: [
     'acquire', 'release', 'setEpochClusterId', 'openEpoch', 'changeScope', 'append', 'appendResync', 'finishResync', 'liveKeys',
@@ -110,7 +110,7 @@ export const operatorMethods = methodTable<Omit<OperatorWriter, 'as'>>('operator
     'saveUser', 'deleteUser', 'endSessions', 'addLink', 'useLink', 'createToken', 'deleteToken', 'saveAlertRule',
     'deleteAlertRule', 'acknowledgeAlert', 'renameCluster', 'archiveCluster', 'deleteCluster', 'saveSilence',
     'deleteSilence', 'saveChannel', 'resealChannel', 'deleteChannel', 'recordChannelTest', 'setRetentionPolicy',
-    'addIncidentNote',
+    'addIncidentNote', 'acceptRole',
   ],
 })
 

@@ -383,6 +383,19 @@ const cases: Readonly<Record<string, Case>> = {
       )
     },
   },
+  etcdscopeMembersUnobserved: {
+    // A second member and another cause continue the alert.
+    fires: (r) => {
+      r.gauge('etcdscope_source_reachable', {}, always(1))
+      r.gauge('etcdscope_members_unobserved', { cause: 'reset' }, (m) => (m >= faultMinute && m < 35 ? 1 : null))
+      r.gauge('etcdscope_members_unobserved', { cause: 'denied' }, (m) => (m >= 35 ? 2 : null))
+    },
+    at: ['warning 31'],
+    silent: (r) => {
+      r.gauge('etcdscope_source_reachable', {}, always(1))
+      r.gauge('etcdscope_members_unobserved', {}, (m) => (m >= faultMinute && m < faultMinute + 0.5 ? 3 : null))
+    },
+  },
   etcdscopeSourceUnreachable: {
     fires: (r) => r.gauge('etcdscope_source_reachable', {}, from(0, 1)),
     at: ['critical 32'],

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { withinNamespaces } from '@/lib/access/limitedStatus'
 import { WatchProgress } from '@/lib/apiserver/watchProgress'
 import { Confirmations } from '@/lib/collector/confirmations'
-import { knownUntilMs } from '@/lib/contract'
+import { isLostPermission, knownUntilMs } from '@/lib/contract'
 import { timeOf } from '@/lib/core/time/instant'
 import { freshnessOf } from '@/lib/query/common/freshness'
 import { FakeClock } from '../../support/fakes/fakeClock'
@@ -191,4 +191,26 @@ it('counts a watch as caught up once its backlog has ended and is delivered', ()
   expect(progress.hasCaughtUp('pods', 9n, 2_000)).toBe(true)
   progress.setOpen('pods', false, 2_000)
   expect(progress.hasCaughtUp('pods', 10n, 9_000)).toBe(false)
+})
+
+it('accepts lost permissions across a restart, but not a later loss', () => {
+  const one = collector()
+  const lost = (...names: string[]) =>
+    one
+      .answer(one.forbidden(...names))
+      .resources.filter(isLostPermission)
+      .map(({ resource }) => resource)
+  one.report({ nodes: true, secrets: true, pods: true })
+  expect(lost('nodes')).toEqual(['nodes'])
+  one.confirmations.acceptRole(one.startMs)
+  one.restart()
+  expect(lost('nodes')).toEqual([])
+  expect(knownUntilMs(one.answer(), 'objects', 'workloads', 'health')).toBeNull()
+  expect(knownUntilMs(one.answer(), { resources: ['nodes'] })).toBe(one.startMs)
+
+  one.clock.skipTime(10_000)
+  one.report({ nodes: true, secrets: true, pods: true })
+  lost('nodes', 'secrets')
+  one.confirmations.acceptRole(one.startMs)
+  expect(lost('nodes', 'secrets')).toEqual(['nodes', 'secrets'])
 })

@@ -233,3 +233,17 @@ it.each([
 ])('judges the quorum of %j as %s', (states, loss) => {
   expect(quorumLoss(states)).toBe(loss)
 })
+
+it('takes closed metrics ports for an outage only if the commits stop too', () => {
+  const members = [scraped('a', 'LL----'), scraped('b', 'FF----'), scraped('c', 'FF----')]
+  for (const scrape of members.flatMap(({ scrapes }) => scrapes)) scrape.isRefused = scrape.state === null
+  expect(verdicts(describeCluster(members, { commitsMs: [at(10), at(25)] }))).toEqual([null, null, null])
+  expect(verdicts(describeCluster(members, { commitsMs: [at(10), at(15)] }))).toEqual(['down', 'down', 'down'])
+})
+
+it('finds an election if the same leader returns from a gap as a new process', () => {
+  const members = [scraped('a', 'LL---L'), scraped('b', 'FF---F')]
+  expect(describeCluster(members).changes).toEqual([])
+  members[0].scrapes[5].processStart = at(15) / 1000
+  expect(describeCluster(members).changes).toMatchObject([{ fromName: 'a', toName: 'a' }])
+})

@@ -58,6 +58,8 @@ function countState(counts: (change: LeaderChangeInput, view: StateView) => bool
         const inferred = unstoredChanges(view).filter(
           ({ atMs, toMemberId, leaderlessMs }) =>
             within(atMs) &&
+            // After a gap in the samples, the stored change can be older than the window.
+            (leaderlessMs <= 2 * maxScrapeIntervalMs || within(atMs - leaderlessMs)) &&
             !rows.some(
               (one) =>
                 one.toMemberId === toMemberId &&

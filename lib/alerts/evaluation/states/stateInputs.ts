@@ -58,6 +58,7 @@ export const stateInputs: Readonly<Record<AlertStateName, RuleInput | null>> = {
   'writer-share': findingsInput,
   'recording-lag-seconds': null,
   'gap-revisions': null,
+  'members-unobserved': findingsInput,
   'resource-unreadable': findingsInput,
   'kubernetes-silent-seconds': keysInput,
   'controller-stopped-seconds': objects('leases'),

@@ -32,7 +32,7 @@ import {
 } from './sampledStates'
 import { secretAgeDays } from './secretState'
 import type { StateTable } from './state'
-import { kubernetesSilentSeconds, resourceUnreadable } from './statusStates'
+import { kubernetesSilentSeconds, membersUnobserved, resourceUnreadable } from './statusStates'
 import { nodeNotReady, rolloutFailed, workloadUnconvergedSeconds } from './workloadStates'
 
 export const stateTable: StateTable = {
@@ -61,6 +61,7 @@ export const stateTable: StateTable = {
   'writer-share': writerShare,
   'recording-lag-seconds': recordingLag,
   'gap-revisions': gapRevisions,
+  'members-unobserved': membersUnobserved,
   'resource-unreadable': resourceUnreadable,
   'kubernetes-silent-seconds': kubernetesSilentSeconds,
   'controller-stopped-seconds': controllerStoppedSeconds,

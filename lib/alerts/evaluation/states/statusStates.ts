@@ -1,7 +1,8 @@
-import { unreadableResourceMetric, writeSilenceMetric } from '@/lib/contract'
+import { unobservedMembersMetric, unreadableResourceMetric, writeSilenceMetric } from '@/lib/contract'
+import { acceptRoleAdvice } from '@/lib/format/unreadable'
 import { lookbackMs } from '../dependencies'
 import type { SampleSeries } from '../view'
-import type { SampledState, StateView } from './state'
+import type { RecordedState, SampledState, StateView } from './state'
 
 /** The collector writes this metric together with every other sample of its own status. */
 const statusMetric = 'etcdscope_source_reachable'
@@ -16,16 +17,38 @@ function inLatestStatus(view: StateView, metric: string) {
   })
 }
 
-/** 1 for each resource that the collector's latest status lists as unreadable because of a problem of the cluster. */
-export const resourceUnreadable: SampledState = {
-  kind: 'samples',
+const maxNames = 4
+
+/** 1 for each resource that the cluster fails to serve. All lost permissions share one series, as they have one cause. */
+export const resourceUnreadable: RecordedState = {
+  kind: 'record',
   metrics: () => ({ [unreadableResourceMetric]: lookbackMs, [statusMetric]: lookbackMs }),
+  read: async (_reader, cluster) => (view) => {
+    const all = inLatestStatus(view, unreadableResourceMetric).map(({ labels }) => labels)
+    const failing = all
+      .filter(({ reason }) => reason !== 'forbidden')
+      .map((details) => ({
+        labels: { resource: details.resource ?? '' },
+        value: 1,
+        details: { ...details, advice: 'Other clients probably cannot list the resource either.' },
+      }))
+    const forbidden = all.filter(({ reason }) => reason === 'forbidden')
+    if (forbidden.length === 0) return failing
+    // The best known resources, such as Nodes and Secrets, have the shortest names.
+    const names = forbidden.map(({ resource = '' }) => resource).sort((a, b) => a.length - b.length)
+    // The samples can be fewer than the resources, so the text has no count.
+    const resource = `${names.slice(0, maxNames).join(', ')}${names.length > maxNames ? ' and others' : ''}`
+    const details = { ...forbidden[0], resource, advice: acceptRoleAdvice(cluster.name) }
+    return [...failing, { labels: { reason: 'forbidden' }, value: 1, details }]
+  },
+}
+
+/** It has no labels, so that another member or cause starts no second alert. */
+export const membersUnobserved: SampledState = {
+  kind: 'samples',
+  metrics: () => ({ [unobservedMembersMetric]: lookbackMs, [statusMetric]: lookbackMs }),
   at: (view) =>
-    inLatestStatus(view, unreadableResourceMetric).map(({ labels }) => ({
-      labels: { resource: labels.resource ?? '' },
-      value: 1,
-      details: labels,
-    })),
+    inLatestStatus(view, unobservedMembersMetric).map(({ labels, value }) => ({ labels: {}, value, details: labels })),
 }
 
 export const kubernetesSilentSeconds: SampledState = {

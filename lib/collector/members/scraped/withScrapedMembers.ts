@@ -1,6 +1,6 @@
 import { apiLimits, createApiClient } from '../../../apiserver'
 import type { KubernetesSettings } from '../../../config/settings'
-import { clusterSnapshot, noMetricsMessage, scrapeDurationMetric } from '../../../contract'
+import { clusterSnapshot, type LostSight, noMetricsMessage, scrapeDurationMetric } from '../../../contract'
 import { errorMessage } from '../../../core/errors'
 import type { FailureLog } from '../../../core/failureLog'
 import { timeOf } from '../../../core/time/instant'
@@ -63,6 +63,7 @@ export function withScrapedMembers(api: MemberWatch, context: Context): MemberWa
     restrictions: [] as MembersView['restrictions'],
   }
   let polledMs: number | null = null
+  let listError: string | null = null
   let lastObserved = stored?.lastObserved
   let [revision, commitsMs] = [api.headRevision(), [] as number[]]
   let scraped = { atMs: 0, results: [] as readonly ScrapeResult[] }
@@ -76,12 +77,14 @@ export function withScrapedMembers(api: MemberWatch, context: Context): MemberWa
     try {
       const before = targets
       const found = await findMetricsTargets(settings, client, signal)
+      listError = null
       targets = found.map((one) => before.find(({ address }) => address === one.address) ?? one)
       for (const target of before) if (!targets.includes(target)) target.close()
       const failing = targets.filter(({ name }) => own.members.some((one) => one.name === name && !one.healthy))
       silentNodes = await onSilentNodes(failing, client, signal)
     } catch (error) {
-      const what = `${noMetricsMessage}: ${errorMessage(error).replace(/\.$/, '')}`
+      listError = errorMessage(error)
+      const what = `${noMetricsMessage}: ${listError.replace(/\.$/, '')}`
       if (targets.length === 0) own = { ...own, restrictions: [{ what, remedy: null }] }
     }
   }
@@ -191,6 +194,16 @@ export function withScrapedMembers(api: MemberWatch, context: Context): MemberWa
     }
   }
 
+  function unscraped(isBlind: boolean): LostSight | null {
+    // A member whose address was taken out of `metricsUrls` is left out on purpose.
+    const isWanted = (name: string) =>
+      isBlind || settings.metricsPods !== undefined || targets.some((one) => one.name === name)
+    const lost = own.members.filter(({ name, observed, seenAt }) => !observed && seenAt !== null && isWanted(name))
+    if (lost.length === 0) return null
+    const cause = targets.length === 0 ? listError : lost[0]?.error
+    return { members: lost.map(({ name }) => name), cause: cause ?? noMetricsMessage }
+  }
+
   async function repeat(work: () => Promise<unknown>, intervalMs: number): Promise<void> {
     while (!signal.aborted) {
       const fromMs = clock.nowMs()
@@ -216,7 +229,15 @@ export function withScrapedMembers(api: MemberWatch, context: Context): MemberWa
       // The members report their real size and quota, which replace the API server's estimates.
       const storage = own.members.length > 0 ? undefined : base.storage
       const isBlind = !own.members.some(({ observed }) => observed)
-      return { ...base, ...own, restrictions, storage, alarms: scraper.alarms, ...(isBlind && { lastObserved }) }
+      return {
+        ...base,
+        ...own,
+        restrictions,
+        storage,
+        alarms: scraper.alarms,
+        unscraped: unscraped(isBlind),
+        ...(isBlind && { lastObserved }),
+      }
     },
     scrapedMs: (memberId) => scraper.scrapedMs(memberId),
     polledMs: () => polledMs,

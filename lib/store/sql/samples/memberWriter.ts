@@ -31,6 +31,9 @@ export function createMemberWriter(statements: Statements, counters: ChangeCount
      SET planned = excluded.planned, transition = excluded.transition
      WHERE leader_change.planned < excluded.planned AND leader_change.at_ms = excluded.at_ms`,
   )
+  const removeChange = statements.run(
+    'DELETE FROM leader_change WHERE cluster_id = ? AND at_ms = ? AND to_member_id = ?',
+  )
   const newestChange = statements
     .select({ term: int64, memberId: text('to_member_id'), lastSeenMs: int('at_ms') })
     .from('leader_change WHERE cluster_id = ? AND term >= 0 ORDER BY term DESC, id DESC LIMIT 1')
@@ -61,12 +64,13 @@ export function createMemberWriter(statements: Statements, counters: ChangeCount
 
   return {
     observe,
-    recordLeaderChange(clusterId: number, c: LeaderChangeInput): void {
+    recordLeaderChange(clusterId: number, c: LeaderChangeInput, replacedMs?: number): void {
+      if (replacedMs !== undefined) removeChange.run(clusterId, replacedMs, c.toMemberId)
       const { planned, transition = null } = c
       // Leader changes are unique by term and leader. An imported one has no term, so `-atMs` is stored as its term.
       const term = transition === 'prometheus' || transition === 'metrics' ? -c.atMs : c.term
       const { changes } = insertChange.save({ ...c, clusterId, term, planned: Number(planned), transition })
-      if (changes > 0) counters.bump(clusterId, 'leader')
+      if (changes > 0 || replacedMs !== undefined) counters.bump(clusterId, 'leader')
     },
     newestLeader(clusterId: number): { term: bigint; memberId: string; lastSeenMs: number } | null {
       const leaders = [newestChange.get(clusterId), newestSeen.get(clusterId)].filter((row) => row !== undefined)
