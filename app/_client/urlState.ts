@@ -246,3 +246,7 @@ export function decodeUrlPart(text: string): string {
     return text
   }
 }
+
+/** Reads a comma-separated list. If the parameter is repeated, each occurrence adds its values. */
+export const listParam = (params: Pick<URLSearchParams, 'getAll'>, name: string): string =>
+  params.getAll(name).filter(Boolean).join(',')

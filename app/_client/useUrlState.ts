@@ -2,7 +2,7 @@
 
 import { useSearchParams } from 'next/navigation'
 import { useCallback, useMemo } from 'react'
-import { decodeUrlPart, parseUrlState, type UrlState, urlStateParams, withParams } from './urlState'
+import { decodeUrlPart, listParam, parseUrlState, type UrlState, urlStateParams, withParams } from './urlState'
 
 type HistoryMode = 'push' | 'replace'
 type ValueAndSetter<T> = readonly [T, (value: T, entry?: HistoryMode) => void]
@@ -33,9 +33,15 @@ export function useUrlState(): readonly [UrlState, (change: Partial<UrlState>, e
   return [state, update]
 }
 
+/** These lists are also passed on as text, to other screens and to the API. */
+const sharedLists = ['namespace', 'label', 'hide']
+
+const paramOf = (params: URLSearchParams, name: string) =>
+  sharedLists.includes(name) && params.has(name) ? listParam(params, name) : params.get(name)
+
 /** One URL parameter of a screen, such as a filter or a selection. Its value is null if it is absent. */
 export function useUrlParam(name: string): ValueAndSetter<string | null> {
-  const value = useSearchParams().get(name)
+  const value = paramOf(useSearchParams(), name)
   const set = useCallback(
     (next: string | null, entry: HistoryMode = 'push') => writeParams({ [name]: next }, entry),
     [name],
@@ -45,7 +51,8 @@ export function useUrlParam(name: string): ValueAndSetter<string | null> {
 
 /** A comma-separated list in one URL parameter. Commas inside items are escaped. */
 export function useUrlList(name: string): ValueAndSetter<readonly string[]> {
-  const [text, setText] = useUrlParam(name)
+  const text = listParam(useSearchParams(), name)
+  const [, setText] = useUrlParam(name)
   const items = useMemo(() => (text ? text.split(',').map(decodeUrlPart) : []), [text])
   const set = useCallback(
     (next: readonly string[], entry: HistoryMode = 'push') =>
@@ -63,7 +70,7 @@ export function useSharedSearch({ isSameCluster = true } = {}): string {
   return useMemo(() => {
     const shared = new URLSearchParams()
     for (const name of ['range', 'zoom', 'axis', 'paused', 'hide', ...(isSameCluster ? ['namespace'] : [])]) {
-      const value = params.get(name)
+      const value = paramOf(params, name)
       if (value !== null) shared.set(name, value)
     }
     const text = shared.toString()

@@ -47,6 +47,8 @@ export interface OptionSpec {
   /** The placeholder of the value in help, such as `NAME`. An option without it is a boolean flag. */
   readonly value?: string
   readonly choices?: readonly string[]
+  /** The value is a comma-separated list, and repeating the option adds to it. */
+  readonly isList?: true
   /** A pattern that the value must match, and the error text that follows the option's name. */
   readonly form?: { readonly pattern: RegExp; readonly message: string }
   readonly completes?: CompletionKind

@@ -10,6 +10,7 @@ export type ParsedCommandLine =
       readonly command: Command
       readonly isImplied: boolean
       readonly given: Readonly<Record<string, string | string[] | boolean>>
+      readonly warnings: readonly string[]
     }
   | { readonly kind: 'help'; readonly command: Command | null }
   | { readonly kind: 'version' }
@@ -27,13 +28,23 @@ export function parseCommandLine(args: readonly string[], commands: readonly Com
   const word = args[at] ?? impliedCommand(args, commands)
   const rest = args.filter((_, index) => index !== at)
   const command = commands.find(({ spec }) => spec.name === word)
+  const flags = rest.includes('--') ? rest.slice(0, rest.indexOf('--')) : rest
   if (word === 'help') return { kind: 'help', command: commands.find(({ spec }) => spec.name === rest[0]) ?? null }
-  if (rest.some((argument) => helpFlags.includes(argument)) || (at !== -1 && rest.at(-1) === 'help')) {
+  if (
+    flags.some((argument) => helpFlags.includes(argument)) ||
+    (at !== -1 && endsWithHelp(rest, command ? [command] : commands))
+  ) {
     return { kind: 'help', command: at === -1 ? null : (command ?? null) }
   }
-  if (rest.some((argument) => versionFlags.includes(argument))) return { kind: 'version' }
+  if (flags.some((argument) => versionFlags.includes(argument))) return { kind: 'version' }
   if (command === undefined) throw misspelledOption(args.slice(0, at), commands) ?? unknownArgument(word, commands)
-  return { kind: 'run', command, isImplied: at === -1, given: parseValues(rest, command.spec, commands) }
+  return { kind: 'run', command, isImplied: at === -1, ...parseValues(rest, command.spec, commands) }
+}
+
+/** A last word `help` asks for help, unless it is the value of an option or follows `--`. */
+function endsWithHelp(args: readonly string[], commands: readonly Command[]): boolean {
+  const last = parseLeniently(args, commands).tokens.at(-1)
+  return last?.kind === 'positional' && last.value === 'help' && !args.includes('--')
 }
 
 function impliedCommand(args: readonly string[], commands: readonly Command[]): string {
@@ -76,6 +87,7 @@ function parseValues(args: readonly string[], spec: CommandSpec, commands: reado
   const given: Record<string, string | string[] | boolean> = {}
   const names = Object.entries(spec.arguments ?? {})
   const positionals: string[] = []
+  const overridden = new Set<string>()
   for (const token of tokens) {
     if (token.kind === 'option-terminator') continue
     if (token.kind === 'positional') {
@@ -88,7 +100,10 @@ function parseValues(args: readonly string[], spec: CommandSpec, commands: reado
     }
     const option = options[token.name]
     if (option === undefined) throw rejectedOption(token.rawName, spec, commands)
-    given[token.name] = optionValue(option, token.rawName, token.value, token.inlineValue === true)
+    const value = optionValue(option, token.rawName, token.value, token.inlineValue === true)
+    const earlier = given[token.name]
+    if (!option.isList && earlier !== undefined && earlier !== value) overridden.add(token.name)
+    given[token.name] = option.isList ? [earlier, value].filter(Boolean).join(',') : value
   }
   const missing = names.slice(positionals.length).find(([, argument]) => argument.optional !== true)
   if (missing !== undefined) {
@@ -99,7 +114,9 @@ function parseValues(args: readonly string[], spec: CommandSpec, commands: reado
     const shown = `--${needed[0]} ${needed[1].value}`
     throw badRequest(shown, `${spec.name} requires ${shown}. Usage: ${usageOf(spec)}`)
   }
-  return given
+  // The values are left out, because they can be credentials.
+  const warnings = [...overridden].map((name) => `--${name} is given more than once. Only its last value is used.`)
+  return { given, warnings }
 }
 
 function optionValue(

@@ -16,8 +16,10 @@ export async function runCommandLine(args: readonly string[], context: CommandCo
   try {
     const call = parseCommandLine(args, commands)
     failureCode = (call.kind === 'run' ? call.command.spec.failureCode : undefined) ?? failureCode
-    if (call.kind === 'run')
+    if (call.kind === 'run') {
+      for (const warning of call.warnings) terminal.note(`Warning: ${warning}`)
       return (await call.command.run(call.given, { ...context, isImplied: call.isImplied })) ?? exitCodes.done
+    }
     const text = call.kind === 'version' ? `${version()}\n` : helpOf(call.command)
     await terminal.write(text)
     return exitCodes.done

@@ -1,4 +1,5 @@
 import type { QueryParams } from '@/app/_client/api'
+import { listParam } from '@/app/_client/urlState'
 import { healthStatuses } from '@/lib/core/cluster/healthRule'
 
 /** Converts workload filters to and from URL parameters. Invalid values are ignored. */
@@ -20,7 +21,11 @@ export interface WorkloadFilters {
 
 export function parseFilters(params: URLSearchParams): WorkloadFilters {
   const list = (name: WorkloadListFilter) => [
-    ...new Set((params.get(name) ?? '').split(',').filter((one) => one !== '')),
+    ...new Set(
+      listParam(params, name)
+        .split(',')
+        .filter((one) => one !== ''),
+    ),
   ]
   const known: readonly string[] = [...statuses, NOT_CURRENT]
   return {

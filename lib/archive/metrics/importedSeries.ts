@@ -41,7 +41,12 @@ export function parseMatch(match = ''): MetricReadOptions['match'] {
     const value = rest.join('=').trim()
     return [name.trim(), value.replace(/^"(.*)"$/, '$1')]
   })
-  return Object.fromEntries(labels)
+  const selected = Object.fromEntries(labels)
+  const [repeated] = labels.find(([name = '', value]) => selected[name] !== value) ?? []
+  if (repeated !== undefined) {
+    throw new AppError('BAD_SETTING', `--match: ${repeated} is given with two values.`, { subject: 'match' })
+  }
+  return selected
 }
 
 /** The labels that etcd itself sets, by metric name prefix. All other labels come from Prometheus. */

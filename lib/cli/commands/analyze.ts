@@ -24,7 +24,11 @@ export const analyze = command(
         // This keeps `-o *.log` from overwriting a log.
         form: { pattern: /\.html?$/i, message: 'must end with .html' },
       },
-      match: { value: 'NAME=VALUE', help: 'read only series with this label, if the metrics cover several clusters' },
+      match: {
+        value: 'NAME=VALUE',
+        isList: true,
+        help: 'read only series with this label, if the metrics cover several clusters',
+      },
       mask: { help: 'replace names, addresses and keys with labels' },
       'time-zone': { value: 'ZONE', help: 'time zone of lines that state none, such as UTC (default: local)' },
     },

@@ -22,17 +22,27 @@ const noAuditLogNote = 'This cluster has no audit log, so field managers stand i
 const noChangesNote = 'No matching changes were recorded.'
 
 export const changeFilterOptions = {
-  namespace: { short: 'n', value: 'NAMES', help: 'comma-separated namespaces' },
+  namespace: { short: 'n', value: 'NAMES', isList: true, help: 'comma-separated namespaces' },
   resource: {
     short: 'r',
     value: 'KINDS',
+    isList: true,
     help: 'comma-separated resources, such as deploy, pods or widgets.example.io',
   },
-  manager: { short: 'm', value: 'NAMES', help: 'comma-separated field managers, such as kubectl or kubelet' },
+  manager: {
+    short: 'm',
+    value: 'NAMES',
+    isList: true,
+    help: 'comma-separated field managers, such as kubectl or kubelet',
+  },
   user: { value: 'TEXT', help: 'filter by user, client or address from the audit log' },
-  author: { value: 'NAMES', help: 'comma-separated users; * matches any text, and --author=-NAME excludes one' },
+  author: {
+    value: 'NAMES',
+    isList: true,
+    help: 'comma-separated users; * matches any text, and --author=-NAME excludes one',
+  },
   people: { help: 'leave out service accounts, nodes, the control plane and other automation' },
-  op: { value: 'OPS', help: 'comma-separated operations: create, update, delete' },
+  op: { value: 'OPS', isList: true, help: 'comma-separated operations: create, update, delete' },
   search: { short: 's', value: 'TEXT', help: 'search keys, authors, and changed fields and lines' },
 } as const
 

@@ -39,7 +39,7 @@ export const exportKeys = sourceCommand(
       format: {
         value: 'FORMAT',
         choices: ['yaml', 'ndjson', 'txn', 'txn-script'],
-        help: 'yaml (default) for kubectl, ndjson for one recorded key per line, txn for etcdctl txn, or txn-script for several transactions',
+        help: 'yaml (default) for kubectl, ndjson for one recorded key per line, txn for one transaction of etcdctl, or txn-script for several transactions',
       },
       ...epochOption,
       ...clusterOption,
@@ -47,7 +47,7 @@ export const exportKeys = sourceCommand(
     examples: [
       {
         line: 'etcdscope export /registry/configmaps/shop/ --at yesterday > configmaps.yaml',
-        description: "export yesterday's ConfigMaps for kubectl replace",
+        description: "export yesterday's ConfigMaps for kubectl",
       },
       {
         line: 'etcdscope export -n shop --at 1h > shop.yaml',
@@ -55,7 +55,7 @@ export const exportKeys = sourceCommand(
       },
       {
         line: 'etcdscope export /apisix/routes/ --at 1h --format txn > routes.txn',
-        description: 'export a rollback of plain keys for etcdctl txn',
+        description: 'export a rollback of plain keys for etcdctl',
       },
       {
         line: 'etcdscope export --lost > lost.yaml',

@@ -16,7 +16,7 @@ export const exportChanges = sourceCommand(
     arguments: { prefix: { placeholder: 'PREFIX', help: 'filter by key prefix', optional: true, completes: 'key' } },
     options: {
       format: { value: 'FORMAT', choices: ['csv', 'ndjson'], help: 'csv (default) or ndjson' },
-      preset: { value: 'NAMES', help: `comma-separated presets: ${presetNames.join(', ')}` },
+      preset: { value: 'NAMES', isList: true, help: `comma-separated presets: ${presetNames.join(', ')}` },
       all: { short: 'a', help: 'include status updates and heartbeats' },
       from: { value: 'TIME', help: 'start time, such as 7d, yesterday or 2026-01-31 14:00' },
       'from-revision': { value: 'REV', help: 'first revision' },

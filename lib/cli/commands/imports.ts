@@ -45,7 +45,11 @@ export const importMetrics = command(
     },
     options: {
       ...importOptions,
-      match: { value: 'NAME=VALUE', help: 'import only series with this label, if the file covers several clusters' },
+      match: {
+        value: 'NAME=VALUE',
+        isList: true,
+        help: 'import only series with this label, if the file covers several clusters',
+      },
       instance: { value: 'ADDRESS', help: 'member address for samples that do not identify their member' },
       time: { value: 'TIME', help: 'time for samples without a timestamp' },
     },

@@ -28,12 +28,17 @@ export const recover = queryCommand(
       'and changes nothing. If the cluster has a quorum, it prints how to replace a failed member.',
     options: {
       option: { value: 'ID', help: 'print the steps of this option, such as rebuild, rebuild:m2 or backup' },
-      members: { value: 'NAMES', help: 'comma-separated names of all members, if etcdscope knows none' },
-      gone: { value: 'NAMES', help: 'comma-separated members whose hosts are gone' },
-      damaged: { value: 'NAMES', help: 'comma-separated members whose data is lost or damaged' },
-      intact: { value: 'NAMES', help: 'comma-separated members whose data is right, whatever etcdscope concluded' },
+      members: { value: 'NAMES', isList: true, help: 'comma-separated names of all members, if etcdscope knows none' },
+      gone: { value: 'NAMES', isList: true, help: 'comma-separated members whose hosts are gone' },
+      damaged: { value: 'NAMES', isList: true, help: 'comma-separated members whose data is lost or damaged' },
+      intact: {
+        value: 'NAMES',
+        isList: true,
+        help: 'comma-separated members whose data is right, whatever etcdscope concluded',
+      },
       'new-address': {
         value: 'LIST',
+        isList: true,
         help: 'comma-separated NAME=HOST or NAME=HOST:CLIENT_PORT:PEER_PORT of members that get another address',
       },
       backup: { value: 'FILE', help: 'check this backup, and use it instead of the last good one' },

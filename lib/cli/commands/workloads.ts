@@ -17,11 +17,21 @@ export const workloads = queryCommand(
     summary: 'list desired and actual workload state, problems first',
     options: {
       at: { value: 'REV|TIME', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
-      namespace: { short: 'n', value: 'NAMES', help: 'comma-separated namespaces' },
-      kind: { short: 'k', value: 'KINDS', help: 'comma-separated kinds, such as Deployment or StatefulSet' },
-      health: { value: 'HEALTH', help: 'comma-separated: Degraded, Progressing, Suspended, Unknown, Healthy' },
+      namespace: { short: 'n', value: 'NAMES', isList: true, help: 'comma-separated namespaces' },
+      kind: {
+        short: 'k',
+        value: 'KINDS',
+        isList: true,
+        help: 'comma-separated kinds, such as Deployment or StatefulSet',
+      },
+      health: {
+        value: 'HEALTH',
+        isList: true,
+        help: 'comma-separated: Degraded, Progressing, Suspended, Unknown, Healthy',
+      },
       status: {
         value: 'STATUS',
+        isList: true,
         help: 'the kstatus verdict: Failed, InProgress, Terminating, Unknown, Current, or notCurrent for all except Current',
       },
       search: { short: 's', value: 'TEXT', help: 'search names, reasons and insights' },

@@ -117,7 +117,7 @@ it('docs/reference/cli.md matches the command definitions', async () => {
 
 ${generatedNotice('cli/manual')}
 
-Run \`etcdscope COMMAND --help\` for more examples.
+Run \`etcdscope COMMAND --help\` for more examples. If you repeat an option that takes a list, its values are added. Any other option keeps its last value, with a warning.
 
 The query commands are ${specs.filter(isQuery).map(link).join(', ')}.
 

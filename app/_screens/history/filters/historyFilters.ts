@@ -1,4 +1,5 @@
 import type { QueryParams } from '@/app/_client/api'
+import { listParam } from '@/app/_client/urlState'
 import type { ChangeSelector } from '@/lib/contract'
 import { type KeyName, presets, significancesOfPeople } from '@/lib/contract/plain'
 import { parsePrintedKey, printKey, printKeyName } from '@/lib/core/text/printedKey'
@@ -32,7 +33,7 @@ const defaultSignificances = ['spec', 'metadata'] as const
 
 export function parseFilters(params: URLSearchParams): HistoryFilters {
   const list = (name: ListFilter) => {
-    const items = splitList(params.get(name) ?? '')
+    const items = splitList(listParam(params, name))
     if (name !== 'op' && name !== 'significance') return items
     const known: readonly string[] = enumFilterValues[name]
     return items.filter((item) => known.includes(item))
