@@ -1,5 +1,6 @@
 import type { Cluster, DistributionId, EtcdLoad, UnreadableResource } from '../contract'
 import type { JsonObject } from '../core/json/jsonObject'
+import type { ContextTarget } from '../format/clusterCommands'
 import type { StartSettings } from './settings'
 
 /** What the checks know about a cluster. A survey, the history and saved files each supply a part of it. */
@@ -66,6 +67,7 @@ export type Facts = {
   isComplete: boolean
   isKubernetes: boolean
   distribution: DistributionId
+  commandTarget: ContextTarget
   /** Whether the cluster uses its distribution's design with two voters and fencing. */
   isFenced: boolean
   /** Whether a member responds but is slow or behind. */

@@ -56,7 +56,10 @@ export const unguarded = (command: string): string =>
   command.replace(/ --(?:kube-)?context "\$\{CONTEXT_OF_\w+:\?\}"/g, '')
 
 /** The form of a step that is shown to a person. */
-export const guardedStep = ({ text, command, guardedCommand = command }: RecoveryStep) => ({
-  text,
-  command: guardedCommand,
-})
+export function guardedStep(step: RecoveryStep): RecoveryStep {
+  if (step.guardedCommand === undefined) return step
+  return {
+    text: `${step.text} Set the variable in the command to your kubeconfig context for this cluster.`,
+    command: step.guardedCommand,
+  }
+}

@@ -1,5 +1,6 @@
 import type { Member } from '../contract/plain'
-import { isLocalUrl } from '../core/system/loopback'
+import { isDefaultEtcdUrl, isLocalUrl } from '../core/system/loopback'
+import { etcdctlAt, etcdctlAtMember } from './clusterCommands'
 import { type Argument, commaList, operands, requiredVariable, type Shell, sh } from './shellQuote'
 
 /** Builds etcdctl commands for the operator to run. etcdscope never runs them. */
@@ -43,17 +44,32 @@ export function etcdctlCommand(members: readonly Addressed[], ...args: Argument[
   const endpoints = members.flatMap(
     (member) => clientUrl(member) ?? (member.peerUrls.length === 0 ? unknownSetting('CLIENT_URL', member) : []),
   )
-  return sh`etcdctl --endpoints=${commaList([...new Set(endpoints)])} ${args}`
+  return sh`${endpoints.length === 0 ? etcdctlAtMember : etcdctlAt(commaList([...new Set(endpoints)]))} ${args}`
 }
 
 export const etcdctl = (members: readonly Addressed[], ...args: Argument[]): string =>
   etcdctlCommand(members, ...args).text
 
-export const grantRootCommand = (user = 'USER'): string => sh`etcdctl user grant-role ${operands(user, 'root')}`.text
+/** Names the hosts for a command whose URL would lead to another etcd elsewhere. Empty if it can run anywhere. */
+export function whereToRun(members: readonly Addressed[]): string {
+  const local = members.filter((one) => isReachedLocally(one, members))
+  return local.length === 0 ? '' : ` Run the command on ${anyOf(local)}.`
+}
+
+export const anyOf = (members: readonly Addressed[]) => members.map(({ name }) => name).join(' or ')
+
+export const etcdctlStep = (text: string, members: readonly Addressed[], ...args: Argument[]) => ({
+  text: `${text}${whereToRun(members)}`,
+  command: etcdctl(members, ...args),
+})
+
+export const grantRootCommand = (endpoints: readonly string[], user = 'USER'): string =>
+  sh`${etcdctlAt(endpoints.join(','))} user grant-role ${operands(user, 'root')}`.text
 
 /** Whether the URL leads to this member only on its own host. Every member of k0s advertises the same loopback URL. */
 export function isReachedLocally(member: Addressed, members: readonly Addressed[]): boolean {
-  return isLocalUrl(clientUrl(member) ?? '') && sharesUrl(member, members)
+  const url = clientUrl(member) ?? ''
+  return isDefaultEtcdUrl(url) || (isLocalUrl(url) && sharesUrl(member, members))
 }
 
 export const sharesUrl = (member: Addressed, members: readonly Addressed[]) =>

@@ -1,7 +1,7 @@
 import type { Cluster, Disagreement, Member, RecoveryPlan, RecoveryStep as Step } from '../contract/plain'
 import { limits } from '../core/cluster/limits'
 import { hasFreeSpace, isFullOfLiveKeys, wasNeverCompacted } from './clusterHealth'
-import { etcdctl, longTimeout } from './etcdctl'
+import { etcdctl, etcdctlStep, longTimeout } from './etcdctl'
 import {
   backUp,
   defragment,
@@ -43,7 +43,7 @@ export function maintenanceProcedures(
     .sort((a, b) => Number(a.isLeader) - Number(b.isLeader))
   const prepared = (procedures: readonly Procedure[]) =>
     procedures
-      .map((one) => ({ ...one, steps: withEtcdctl(installed.distribution, one.steps) }))
+      .map((one) => ({ ...one, steps: withEtcdctl(installed, one.steps) }))
       .sort((a, b) => Number(b.isUrgent) - Number(a.isUrgent))
   const comparison = () => (disagreement ? [compareMembers(cluster, members, disagreement, installed)] : [])
   if (source === undefined) return prepared(comparison())
@@ -169,6 +169,6 @@ function raiseSmallerQuotas(cluster: Cluster, members: readonly Member[], health
 /** Compacts only what is already recorded, so that the history gets no gap. */
 function compact({ storedRevision, compactRevision }: Cluster, source: Member): Step[] {
   if (storedRevision === null || BigInt(storedRevision) <= BigInt(compactRevision ?? 0)) return []
-  const command = etcdctl([source], longTimeout, 'compaction', '--physical', storedRevision)
-  return [{ text: "Discard etcd's history up to the last revision that etcdscope has recorded.", command }]
+  const text = "Discard etcd's history up to the last revision that etcdscope has recorded."
+  return [etcdctlStep(text, [source], longTimeout, 'compaction', '--physical', storedRevision)]
 }

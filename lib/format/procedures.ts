@@ -1,7 +1,7 @@
 import type { Cluster, RecoveryStep } from '../contract/plain'
-import { type Addressed, etcdctl, etcdctlCommand, isReachedLocally, longTimeout, sharesUrl } from './etcdctl'
+import { type Addressed, etcdctlCommand, etcdctlStep, isReachedLocally, longTimeout, sharesUrl } from './etcdctl'
 import type { Distribution } from './recovery/distribution'
-import { change, type Step, step, timestamp } from './recovery/step'
+import { change, namesOf, type Step, step, timestamp } from './recovery/step'
 import { sh } from './shellQuote'
 
 /** The routine procedures. Maintenance and the checks of `doctor` both print these, so they cannot disagree. */
@@ -35,18 +35,24 @@ export const saveSnapshot = (member: Addressed, file?: string) =>
   etcdctlCommand([member], 'snapshot', 'save', file ?? sh`"etcd-${timestamp}.db"`)
 
 export function disarm(members: readonly Addressed[]): RecoveryStep {
-  return { text: 'Disarm the alarm so that etcd accepts writes.', command: etcdctl(members, 'alarm', 'disarm') }
+  return etcdctlStep('Disarm the alarm so that etcd accepts writes.', members, 'alarm', 'disarm')
 }
 
 export const hasAlarm = ({ alarms }: Cluster, type: 'NOSPACE' | 'CORRUPT') =>
   alarms.some((alarm) => alarm.type === type)
 
+/** The distribution's setup of etcdctl, with the hosts on which it runs. */
+export function etcdctlSetupOf({ distribution: { etcdctlSetup = [] }, members }: Installed): Step[] {
+  const hosts = members.length === 0 ? '' : ` This cluster runs on ${namesOf(members)}.`
+  return etcdctlSetup.map((one) => ({ ...one, text: `${one.text}${hosts}` }))
+}
+
 /** Puts the distribution's setup of etcdctl before steps that use it. */
 export function withEtcdctl<One extends { readonly command?: string | undefined }>(
-  { etcdctlSetup = [] }: Distribution,
+  installed: Installed,
   steps: readonly One[],
 ): (One | Step)[] {
-  return [...(steps.some(({ command }) => command?.startsWith('etcdctl ')) ? etcdctlSetup : []), ...steps]
+  return [...(steps.some(({ command }) => command?.startsWith('etcdctl ')) ? etcdctlSetupOf(installed) : []), ...steps]
 }
 
 export interface Condition {

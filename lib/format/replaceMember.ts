@@ -7,7 +7,8 @@ import {
   roleOf,
   type RecoveryStep as Step,
 } from '../contract/plain'
-import { etcdctl, initialCluster } from './etcdctl'
+import { unknownContext } from './clusterCommands'
+import { etcdctlStep, initialCluster } from './etcdctl'
 import { backUp, disarm, hasAlarm, type Installed, type Procedure } from './procedures'
 import { askMembers } from './recovery/checks'
 import {
@@ -100,8 +101,9 @@ export function replaceMember(repair: Repair): Procedure[] {
     ...(disagreement ? [step(compareAgain)] : []),
   ]
   if (distribution.replace !== undefined) {
+    const target = repair.cluster.commandTarget ?? unknownContext
     const note = step(repair.plan?.distribution.note ?? '')
-    return procedure(note, ...preparation, ...distribution.replace(member, repair.trusted), ...ending)
+    return procedure(note, ...preparation, ...distribution.replace(member, repair.trusted, target), ...ending)
   }
   const isListExact = (isStarting || alsoDown.length === 0) && members.every((one) => one.name !== '')
   const leading = disagreement ? [lead(leader, voters, `you add ${name} again`, repair)] : []
@@ -174,10 +176,8 @@ function startVoters({ disagreement, distribution }: Repair, stopped: readonly M
   ]
 }
 
-const removal = ({ trusted }: Repair, { id }: Member): Step => ({
-  text: 'Remove the member from the cluster.',
-  command: etcdctl(trusted, 'member', 'remove', id),
-})
+const removal = ({ trusted }: Repair, { id }: Member): Step =>
+  etcdctlStep('Remove the member from the cluster.', trusted, 'member', 'remove', id)
 
 function addAgain(repair: Repair, member: Member, { isListExact, leading }: { isListExact: boolean; leading: Step[] }) {
   const { members, trusted } = repair
@@ -190,18 +190,27 @@ function addAgain(repair: Repair, member: Member, { isListExact, leading }: { is
     { text: `Stop etcd on ${name} and move its data directory to a safe place.` },
     removal(repair, member),
     ...leading,
-    {
-      text: 'Add it again as a learner, which does not count towards quorum. If etcd reports an unhealthy cluster, try again in a few seconds.',
-      command: etcdctl(trusted, 'member', 'add', '--learner', `--peer-urls=${peerUrls.join(',')}`, '--', name),
-    },
+    etcdctlStep(
+      'Add it again as a learner, which does not count towards quorum. If etcd reports an unhealthy cluster, try again in a few seconds.',
+      trusted,
+      'member',
+      'add',
+      '--learner',
+      `--peer-urls=${peerUrls.join(',')}`,
+      '--',
+      name,
+    ),
     {
       text: `Start etcd on ${name} with ${settings}. Change these two settings where the member has them now, because etcd rejects a variable that repeats a flag, and ignores both with a configuration file.`,
     },
-    {
-      text: 'When it has caught up, promote it. Replace NEW_ID with the ID that member add printed.',
+    etcdctlStep(
+      'When it has caught up, promote it. Replace NEW_ID with the ID that member add printed.',
       // With authentication, a follower of etcd 3.4 fails to forward this request. The leader is the last one.
-      command: etcdctl(trusted.slice(-1), 'member', 'promote', 'NEW_ID'),
-    },
+      trusted.slice(-1),
+      'member',
+      'promote',
+      'NEW_ID',
+    ),
   ]
 }
 

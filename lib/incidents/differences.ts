@@ -2,6 +2,7 @@ import type { CauseKind } from '../contract'
 import { compareVersions, minorVersion } from '../core/cluster/serverVersion'
 import { listText } from '../core/text/listText'
 import { comparedSetting } from '../doctor/settings'
+import { etcdctlAtMember } from '../format/clusterCommands'
 import { convincingScore, type DetectorFinding, type Difference } from './finding'
 import { linesIn, textOf } from './timeline/logLines'
 import { changeText, isAddress, labelOf, type Reading, settingsOf } from './timeline/memberSettings'
@@ -32,14 +33,14 @@ const absences = /^(failed-start|restart-loop|quorum-lost|data-loss|member-(down
 function adviceOn(timeline: Timeline, name: string, member: string, now: Reading, usual: Reading): string | null {
   const id = timeline.historyOf(member)?.memberId
   if (name === 'peerAddress')
-    return `Compare the peer URL of ${member} with \`etcdctl member list\`. If they differ, run \`etcdctl member update ${id} --peer-urls=NEW_URL\`, or restore the previous address.`
+    return `Compare the peer URL of ${member} with \`etcdctl member list\`. If they differ, run \`${etcdctlAtMember} member update ${id} --peer-urls=NEW_URL\`, or restore the previous address.`
   if (name === 'clientAddress' && now.urls && now.urls.advertised === usual.urls?.advertised)
     return `${member} now listens on ${now.urls.listened} instead of ${usual.urls.listened}, but still advertises ${now.urls.advertised}. Check its \`--listen-client-urls\`.`
   if (name === 'clientAddress')
     return `${member} now advertises ${now.urls?.advertised} instead of ${usual.urls?.advertised}. Check that clients and etcdscope use the new address.`
   if (isAddress(name)) return null
   if (name === 'version' && compareVersions(minorVersion(now.text), minorVersion(usual.text)) < 0)
-    return `This is a downgrade. Unless \`etcdctl downgrade enable\` prepared it, start etcd ${usual.text} on ${member} again.`
+    return `This is a downgrade. Unless etcdctl's \`downgrade enable\` prepared it, start etcd ${usual.text} on ${member} again.`
   if (name.endsWith('-dir')) return `Undo the change of \`--${name}\` on ${member}, or move its files to the new place.`
   if (name === 'version') return `Check ${member} against the upgrade notes for etcd ${usual.text} and ${now.text}.`
   if (now.value === undefined) return `Check why ${member} has ${name} ${now.text} instead of ${usual.text}.`

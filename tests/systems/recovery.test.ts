@@ -50,7 +50,7 @@ beforeAll(async () => {
   await until('the ServiceAccount', () => kubectl('-n kube-system get serviceaccount default').catch(() => null))
   await kubectl(`-n kube-system run etcd-${name} --image=etcd --labels=component=etcd --command -- etcd ${flags}`)
   sources.direct = await createCollectorHarness(plane.etcd)
-  await sources.direct.start({ tls: clientTls(plane.etcd) })
+  await sources.direct.start({ commandContext: 'test', tls: clientTls(plane.etcd) })
   sources.apiserver = await createCollectorHarness({ endpoints: [] })
   await sources.apiserver.start({ kubernetes: { kubeconfig: plane.kubeconfig, context: null } })
   await until('both clusters', () => Promise.all(Object.values(sources).map(clusterOf)).catch(() => null))

@@ -107,9 +107,7 @@ function TransactionSteps({ cluster, what, at, epoch, file, children }: Transact
       targetNote={endpointNote(target)}
     >
       {children}
-      <pre style={{ whiteSpace: 'pre-wrap' }}>
-        {[...notes.slice(0, -1).slice(0, MAX_NOTES_SHOWN), ...notes.slice(-1)].join('\n')}
-      </pre>
+      <pre>{[...notes.slice(0, -1).slice(0, MAX_NOTES_SHOWN), ...notes.slice(-1)].join('\n')}</pre>
       <p>The transaction fails if one of its keys has changed since this dialog opened.</p>
     </Steps>
   )

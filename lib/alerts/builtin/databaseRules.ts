@@ -1,4 +1,5 @@
 import { limits } from '../../core/cluster/limits'
+import { etcdctlAtMember } from '../../format/clusterCommands'
 import { type BuiltInRule, both, compared, divided, expression, hour, latest, minute, number, rule } from './build'
 
 const dbSize = 'etcd_mvcc_db_total_size_in_bytes'
@@ -21,7 +22,7 @@ const quotaTexts = {
     'Stop the client that causes the growth, and delete data that is not needed.',
     'Compact the history, then defragment one member at a time, the leader last. Compaction alone does not shrink the file.',
     'If the data is needed, raise `--quota-backend-bytes` on every member.',
-    'If NOSPACE was raised, run `etcdctl alarm disarm`.',
+    `If NOSPACE was raised, run \`${etcdctlAtMember} alarm disarm\`.`,
     'If the source is the API server, the quota is assumed until you set `kubernetes.etcdQuota`.',
   ],
 }
@@ -40,7 +41,7 @@ export const databaseRules: readonly BuiltInRule[] = [
     mitigation: [
       'For NOSPACE, compact the history, then defragment one member at a time, the leader last.',
       'For CORRUPT, replace the affected member as described for etcdHashDivergence.',
-      'Then run `etcdctl alarm disarm`.',
+      `Then run \`${etcdctlAtMember} alarm disarm\`.`,
     ],
   }),
   rule('etcdDatabaseQuotaLowSpace', expression(quotaShare), '>', [['critical', limits.quotaShare.mixin, 10 * minute]], {
@@ -110,7 +111,7 @@ export const databaseRules: readonly BuiltInRule[] = [
       impact: 'The file uses more disk space and more of the quota than the data needs.',
       diagnosis: ['Compare the total size with the size in use on Members.'],
       mitigation: [
-        'Run `etcdctl defrag` on one member at a time, the leader last. A member does not serve requests while it is being defragmented.',
+        `Run \`${etcdctlAtMember} defrag\` on one member at a time, the leader last. A member does not serve requests while it is being defragmented.`,
       ],
     },
   ),

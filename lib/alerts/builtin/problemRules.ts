@@ -1,4 +1,5 @@
 import type { AlertStateName, Runbook } from '../../contract'
+import { helm, unknownContext } from '../../format/clusterCommands'
 import { type BuiltInRule, rule, stateMeasure } from './build'
 
 /** Rules for the problems of Kubernetes objects other than workloads. */
@@ -54,7 +55,7 @@ export const problemRules: readonly BuiltInRule[] = [
     impact: 'Helm rejects further upgrades of the release.',
     diagnosis: ['Open Helm releases to see what the operation changed. Check that it is no longer running.'],
     mitigation: [
-      'Run `helm rollback` to the last deployed revision. After a first installation, run `helm uninstall`.',
+      `Run \`${helm(unknownContext)} rollback\` to the last deployed revision. After a first installation, run \`${helm(unknownContext)} uninstall\`.`,
     ],
   }),
   problemRule('RunawayObjectCreation', 'problem-runaway-seconds', 60, {

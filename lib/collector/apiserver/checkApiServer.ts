@@ -1,4 +1,5 @@
 import { type ApiClient, apiLimits, createApiClient, type PluginContext, type ReadContext } from '../../apiserver'
+import { contextTargetOf } from '../../config/clusters/commandContext'
 import { type ClusterSettings, sourceOf } from '../../config/settings'
 import type { ConnectionResponse } from '../../contract'
 import { apiServerSteps } from '../../contract/api/constants'
@@ -52,7 +53,7 @@ export async function checkApiServer(
         : { outcome: 'not-needed', detail: 'The API server does not use TLS' },
     'sign-in': () => passed('The API server accepts the credentials'),
     permission: async () => passed(await describePermissions(cluster, { client, limits, clock, signal })),
-    metrics: () => checkMetrics(client, signal),
+    metrics: () => checkMetrics(cluster, client, signal),
     version: async () => {
       const version = await versionOf(client, signal)
       return version === null
@@ -95,13 +96,13 @@ async function describePermissions(cluster: ClusterSettings, context: ReadContex
 }
 
 /** This step never fails, because history is recorded without the metrics. */
-async function checkMetrics(client: ApiClient, signal: AbortSignal): Promise<Outcome> {
+async function checkMetrics(cluster: ClusterSettings, client: ApiClient, signal: AbortSignal): Promise<Outcome> {
   try {
     const response = await client.open('/metrics', {}, signal, 'text/plain')
     response.destroy()
     return { outcome: 'passed', detail: '/metrics is readable' }
   } catch (error) {
-    const { what, remedy } = restrictionOf(error)
+    const { what, remedy } = restrictionOf(error, contextTargetOf(cluster))
     return { outcome: 'not-needed', detail: what, remedy }
   }
 }

@@ -1,10 +1,12 @@
 import { apiLimits, createApiClient } from '../../apiserver'
+import { contextTargetOf } from '../../config/clusters/commandContext'
 import { type ClusterSettings, hasMetricsPorts, type KubernetesSettings } from '../../config/settings'
 import { apiServerScrapeMs, type Restriction, storageMetricsMessage } from '../../contract'
 import type { Clock } from '../../core/clock'
 import { AppError, errorMessage } from '../../core/errors'
 import { FailureLog } from '../../core/failureLog'
 import type { Log } from '../../core/log'
+import { type ContextTarget, kubectl } from '../../format/clusterCommands'
 import type { ClusterRef, StoreWriter } from '../../store'
 import type { ApiView } from './apiView'
 import { providerQuotaBytes } from './providerQuota'
@@ -13,7 +15,11 @@ import { storageScrape } from './storageScrape'
 
 interface StorageContext {
   readonly kubernetes: KubernetesSettings
-  readonly settings: Pick<ClusterSettings, 'metricsIntervalMs' | 'prometheus'> & Parameters<typeof hasMetricsPorts>[0]
+  readonly settings: Pick<
+    ClusterSettings,
+    'name' | 'kubernetes' | 'commandContext' | 'metricsIntervalMs' | 'prometheus'
+  > &
+    Parameters<typeof hasMetricsPorts>[0]
   readonly cluster: ClusterRef
   readonly view: Pick<ApiView, 'view' | 'setStorage'>
   readonly writer: Pick<StoreWriter, 'writeSamples'>
@@ -40,7 +46,7 @@ export async function pollStorageMetrics(context: StorageContext): Promise<void>
   async function scrape(): Promise<void> {
     const text = await client.metrics(signal).catch((error: unknown) => {
       if (signal.aborted) return null
-      const restriction = restrictionOf(error)
+      const restriction = restrictionOf(error, contextTargetOf(settings))
       view.setStorage(null, [restriction])
       throw new AppError('UNREACHABLE', restriction.what, { cause: error })
     })
@@ -72,14 +78,14 @@ export async function pollStorageMetrics(context: StorageContext): Promise<void>
   }
 }
 
-export function restrictionOf(error: unknown): Restriction {
+export function restrictionOf(error: unknown, target: ContextTarget): Restriction {
   if (!(error instanceof AppError && error.code === 'PERMISSION_DENIED')) {
     return { what: `${storageMetricsMessage}. ${errorMessage(error).replace(/\.$/, '')}`, remedy: null }
   }
   return {
     what: `${storageMetricsMessage}: grant get on the non-resource URL /metrics`,
     remedy:
-      'kubectl create clusterrole etcdscope-metrics --verb=get --non-resource-url=/metrics && ' +
-      'kubectl create clusterrolebinding etcdscope-metrics --clusterrole=etcdscope-metrics --serviceaccount=NAMESPACE:NAME',
+      `${kubectl(target)} create clusterrole etcdscope-metrics --verb=get --non-resource-url=/metrics && ` +
+      `${kubectl(target)} create clusterrolebinding etcdscope-metrics --clusterrole=etcdscope-metrics --serviceaccount=NAMESPACE:NAME`,
   }
 }

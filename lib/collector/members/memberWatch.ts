@@ -290,8 +290,8 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
         ...logNewRestrictions([
           ...(membership?.notices() ?? []),
           ...reloadNotices(settings),
-          ...restrictionsOf(result, vitals, settings.auth?.user),
-          ...comparisonRestrictions(hashChecker.denied, alarmsDenied, settings.auth?.user),
+          ...restrictionsOf(result, vitals, settings),
+          ...comparisonRestrictions(hashChecker.denied, alarmsDenied, settings),
         ]),
         // The scraper logs this restriction itself.
         ...metricsRestriction(scraper.misconfigured),
@@ -469,9 +469,13 @@ function reloadNotices({ tls, auth }: ClusterSettings): Restriction[] {
 }
 
 /** Lists the member information that is unavailable to this user or from this network. */
-function restrictionsOf({ denying, observed }: PollResult, vitals: VitalsTracker, user?: string): Restriction[] {
+function restrictionsOf(
+  { denying, observed }: PollResult,
+  vitals: VitalsTracker,
+  { endpoints, auth }: ClusterSettings,
+): Restriction[] {
   const found: Restriction[] = []
-  if (observed.isPartial) found.push({ what: memberListDeniedMessage, remedy: grantRootCommand(user) })
+  if (observed.isPartial) found.push({ what: memberListDeniedMessage, remedy: grantRootCommand(endpoints, auth?.user) })
   if (denying.some(({ id }) => vitals.of(id) === null)) {
     const what =
       'The leader, Raft indexes and database sizes are unknown. Status requires the root role, and the client URLs do not serve /metrics. Set metricsUrls'

@@ -1,4 +1,5 @@
 import { type ApiClient, apiLimits, createApiClient } from '../../apiserver'
+import { contextTargetOf } from '../../config/clusters/commandContext'
 import { type ClusterSettings, hasMetricsPorts } from '../../config/settings'
 import type { Clock } from '../../core/clock'
 import { AppError, errorMessage } from '../../core/errors'
@@ -72,6 +73,7 @@ export async function surveyCluster(settings: ClusterSettings, options: SurveyOp
     secrets: members.secrets ?? storage?.secrets,
     isKubernetes: members.isKubernetes ?? (client ? true : undefined),
     hasKubeconfig: Boolean(client),
+    commandTarget: contextTargetOf(settings),
     notes: [...notes],
   }
 }

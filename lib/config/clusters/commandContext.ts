@@ -21,6 +21,11 @@ export function commandContextOf(cluster: Named): string | null {
   return context && !defaultNames.has(context.toLowerCase()) ? context : null
 }
 
+export const contextTargetOf = (cluster: Named & Pick<ClusterSettings, 'name'>) => ({
+  cluster: cluster.name,
+  context: commandContextOf(cluster),
+})
+
 /** A name that two clusters have in different kubeconfigs identifies neither of them. */
 export function withoutSharedContexts(clusters: readonly ClusterSettings[]): ClusterSettings[] {
   return clusters.map((cluster) => {

@@ -91,7 +91,7 @@ export const exportQuery = z.object({
     .default('yaml')
     .describe(
       'yaml: a rollback manifest for kubectl, with instructions in its header. ndjson: every key as recorded, ' +
-        'one per line (application/x-ndjson). txn: a rollback of plain keys for etcdctl txn. txn-script: the same as a ' +
+        'one per line (application/x-ndjson). txn: a rollback of plain keys for etcdctl. txn-script: the same as a ' +
         'shell script, for more than one transaction (both text/plain).',
     ),
 })

@@ -1,5 +1,5 @@
 import type { RecoveryStep } from '../../contract'
-import { etcdctl, longTimeout } from '../../format/etcdctl'
+import { etcdctlStep, longTimeout } from '../../format/etcdctl'
 import { type Check, defragmentSteps, etcdDocs, failed, namesOf, passed, unknown, warning } from '../check'
 import type { Facts } from '../facts'
 
@@ -35,10 +35,9 @@ function repairs(facts: Facts): RecoveryStep[] {
   const voters = members.filter(({ isHealthy, isLearner }) => isHealthy && !isLearner)
   const removals = members
     .filter(({ isUnstarted, isLearner }) => isUnstarted && !isLearner)
-    .map(({ name, id = 'ID' }) => ({
-      text: `Start ${name}, or else remove it. A removal needs a quorum.`,
-      command: etcdctl(voters, 'member', 'remove', id),
-    }))
+    .map(({ name, id = 'ID' }) =>
+      etcdctlStep(`Start ${name}, or else remove it. A removal needs a quorum.`, voters, 'member', 'remove', id),
+    )
   const hasOtherFault =
     problems.length > 0 ||
     alarms.some((type) => type !== 'NOSPACE') ||
@@ -49,15 +48,19 @@ function repairs(facts: Facts): RecoveryStep[] {
     return [{ text }, ...removals]
   }
   if (alarms.length === 0) return removals
-  const compact = {
-    text: "Discard etcd's history. Clients that watch from an older revision must list again.",
-    command: etcdctl(voters, longTimeout, 'compaction', '--physical', String(compaction?.revision ?? 'REVISION')),
-  }
+  const compact = etcdctlStep(
+    "Discard etcd's history. Clients that watch from an older revision must list again.",
+    voters,
+    longTimeout,
+    'compaction',
+    '--physical',
+    String(compaction?.revision ?? 'REVISION'),
+  )
   return [
     ...removals,
     { text: 'If live keys fill the database, delete some and run `doctor` again, or raise `--quota-backend-bytes`.' },
     ...(compaction !== undefined && compaction.revision <= compaction.compactRevision ? [] : [compact]),
     ...defragmentSteps(facts, voters),
-    { text: 'Disarm the alarm so that etcd accepts writes.', command: etcdctl(voters, 'alarm', 'disarm') },
+    etcdctlStep('Disarm the alarm so that etcd accepts writes.', voters, 'alarm', 'disarm'),
   ]
 }

@@ -1,5 +1,5 @@
 import { hourMs } from '../../core/time/lengths'
-import { etcdctl } from '../../format/etcdctl'
+import { etcdctlStep } from '../../format/etcdctl'
 import { formatSpan } from '../../format/units'
 import { type Check, etcdDocs, namesOf, passed, unknown, warning } from '../check'
 
@@ -19,7 +19,7 @@ export const learners: Check = {
     const leaders = voters.filter(({ isLeader }) => isLeader)
     const targets = leaders.length > 0 ? leaders : voters
     const findings = all.flatMap(({ id = 'ID', name, isUnstarted, peerUrls, startedMs = nowMs }) => {
-      const step = (text: string, verb: string) => ({ text, command: etcdctl(targets, 'member', verb, id) })
+      const step = (text: string, verb: string) => etcdctlStep(text, targets, 'member', verb, id)
       if (isUnstarted) {
         const fix = step(`Start ${name}, or else remove it.`, 'remove')
         return { detail: `The learner ${name} at ${peerUrls.join(', ')} was added but has not started.`, fix }

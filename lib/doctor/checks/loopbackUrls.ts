@@ -1,4 +1,5 @@
 import { isLoopbackUrl } from '../../core/system/loopback'
+import { etcdctlAtMember } from '../../format/clusterCommands'
 import { type Check, distributionOf, etcdDocs, passedIfSeen, warning } from '../check'
 
 const clientFix =
@@ -25,7 +26,7 @@ export const loopbackUrls: Check = {
       return warning(
         [...peers, ...clients, 'The peer URLs show that the members are on separate hosts.'],
         ...(peers.length > 0
-          ? ['Change the peer URL with `etcdctl member update`. The flag alone has no effect.']
+          ? [`Change the peer URL with \`${etcdctlAtMember} member update\`. The flag alone has no effect.`]
           : []),
         ...(clients.length > 0 ? [clientFix] : []),
       )

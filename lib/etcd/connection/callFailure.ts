@@ -3,6 +3,7 @@ import { adviceFor, withAdviceFor } from '../../config/clusters/settingNames'
 import type { ClusterSettings } from '../../config/settings'
 import { type Clock, systemClock } from '../../core/clock'
 import { AppError } from '../../core/errors'
+import { etcdctlAt } from '../../format/clusterCommands'
 import { grantRootCommand } from '../../format/etcdctl'
 import { type Endpoint, parseEndpoint } from './endpoint'
 import { probeFailure, socketError } from './failureProbe'
@@ -148,12 +149,12 @@ export function explainErrorResponse(failure: Omit<Failure, 'deadlineMs' | 'cloc
   return null
 }
 
-function permissionDenied({ authority }: Endpoint, { auth, scope }: ClusterSettings, method: string): AppError {
+function permissionDenied({ authority, url }: Endpoint, { auth, scope }: ClusterSettings, method: string): AppError {
   const lacks = `${auth ? `User ${auth.user}` : 'This client'} lacks permission to`
-  const grant = "To grant it to one of the user's roles, run: etcdctl role grant-permission ROLE read"
+  const grant = `To grant it to one of the user's roles, run: ${etcdctlAt(url)} role grant-permission ROLE read`
   const prefixes = scope?.include ?? []
   const message = !/Range|Watch/.test(method)
-    ? `${lacks} call ${method} on ${authority}. To grant it, run: ${grantRootCommand(auth?.user)}`
+    ? `${lacks} call ${method} on ${authority}. To grant it, run: ${grantRootCommand([url], auth?.user)}`
     : prefixes.length > 0
       ? `${lacks} read all keys under ${prefixes.join(', ')} on ${authority}. ${grant} PREFIX --prefix`
       : `${lacks} read all keys on ${authority}. To record only the permitted prefixes, list them in scope.include or ETCDSCOPE_INCLUDE. ${grant} '' --from-key`

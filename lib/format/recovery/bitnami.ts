@@ -1,4 +1,5 @@
 import { compareVersions } from '../../core/cluster/serverVersion'
+import { type ContextTarget, helm, kubectl } from '../clusterCommands'
 import type { Addressed } from '../etcdctl'
 import { operands, requiredVariable, type Shell, sh } from '../shellQuote'
 import { checkNewCluster, checkWorkstation } from './checks'
@@ -16,13 +17,13 @@ const statefulSetOf = ({ name }: Addressed) => name.replace(/-\d+$/, '')
 /** A peer URL has the form `POD.SERVICE.NAMESPACE.svc`. */
 const namespaceOf = ({ peerUrls }: Addressed) =>
   /\.([a-z0-9-]+)\.svc\b/.exec(peerUrls[0] ?? '')?.[1] ?? requiredVariable('NAMESPACE')
-const kubectl = (member: Addressed) => sh`kubectl -n ${namespaceOf(member)}`
+const kubectlFor = (member: Addressed, target: ContextTarget) => sh`${kubectl(target)} -n ${namespaceOf(member)}`
 
 /** Other charts name their Service in the same way, but their Pods do not replace their own members. */
-const checkChart = (member: Addressed) =>
+const checkChart = (member: Addressed, target: ContextTarget) =>
   step(
     "Check that this is Bitnami's chart. If the command fails, print the plan again with `--distribution plain`.",
-    sh`${kubectl(member)} get ${`statefulset/${statefulSetOf(member)}`} -o yaml | grep ${`mountPath: ${volume}`}`,
+    sh`${kubectlFor(member, target)} get ${`statefulset/${statefulSetOf(member)}`} -o yaml | grep ${`mountPath: ${volume}`}`,
     requires('settings'),
   )
 
@@ -35,7 +36,7 @@ const copyData = (recovery: Recovery) =>
     step(
       `Copy the data of ${host.name}. If its container does not run, run the same tar in another Pod that mounts its claim.`,
       saveOnce(
-        sh`${kubectl(host)} exec ${`pod/${host.name}`} -- tar -C ${dataDirectory} -czf - member`,
+        sh`${kubectlFor(host, recovery)} exec ${`pod/${host.name}`} -- tar -C ${dataDirectory} -czf - member`,
         archiveOf(recovery, host),
       ),
       copies(dataOf(recovery, host), withOperator(archiveOf(recovery, host))),
@@ -54,7 +55,7 @@ function installNewRelease(recovery: Recovery, source: Source): Step[] {
     step(`Copy ${file} to a volume that every Pod can mount, and set CLAIM to the name of its claim.`),
     step(
       `Set NEW_RELEASE to a new name, and CHART and VALUES to those of the old release. The values must name images that can still be pulled. The restored database keeps its root password, so they must also name the old Secret, usually ${statefulSetOf(first)}, as \`auth.rbac.existingSecret\`. Then install the new release, and keep the claims of the old one.`,
-      sh`helm -n ${namespaceOf(first)} install ${requiredVariable('NEW_RELEASE')} ${requiredVariable('CHART')} -f ${requiredVariable('VALUES')} ${values.map((one) => ['--set', one])}`,
+      sh`${helm(recovery)} -n ${namespaceOf(first)} install ${requiredVariable('NEW_RELEASE')} ${requiredVariable('CHART')} -f ${requiredVariable('VALUES')} ${values.map((one) => ['--set', one])}`,
       change,
     ),
     step('Point the clients and etcdscope at the new release, and scale the old one to zero.', undefined, change),
@@ -65,7 +66,7 @@ function restoreIntoClaims(recovery: Recovery, source: Source): Step[] {
   const { members } = recovery
   const [first] = members
   const scale = (replicas: string | Shell) =>
-    sh`${kubectl(first)} scale ${`statefulset/${statefulSetOf(first)}`} --replicas=${replicas}`
+    sh`${kubectlFor(first, recovery)} scale ${`statefulset/${statefulSetOf(first)}`} --replicas=${replicas}`
   return [
     step(
       "The chart's `startFromSnapshot` and `disasterRecovery` are known to fail on etcd 3.6, so these steps restore with etcdutl. Stop the members.",
@@ -96,19 +97,19 @@ export const bitnami: Distribution = {
       'Check whether the release sets `disasterRecovery.enabled`. If it does, a Pod that starts without a quorum deletes its data and restores the last snapshot. Copy the data volumes before any Pod restarts.',
     ),
   ],
-  replace: (member) => [
-    checkChart(member),
+  replace: (member, _healthy, target) => [
+    checkChart(member, target),
     checkSavedBackup,
     step(
       `Delete the claim and the Pod of ${member.name}. The new Pod replaces its own member.`,
-      sh`${kubectl(member)} delete --wait=false ${operands(`pvc/data-${member.name}`, `pod/${member.name}`)}`,
+      sh`${kubectlFor(member, target)} delete --wait=false ${operands(`pvc/data-${member.name}`, `pod/${member.name}`)}`,
       erases(onHost(member, volume)),
     ),
   ],
   bumps: (recovery) => !canChartRestore(recovery) && canBump(recovery),
   recover: (recovery, source) => [
     checkWorkstation(recovery, source, 'kubectl', ...(canChartRestore(recovery) ? ['helm'] : [])),
-    checkChart(recovery.members[0]),
+    checkChart(recovery.members[0], recovery),
     ...checkBackup(recovery, source),
     ...copyData(recovery),
     ...compareCopies(recovery, source),

@@ -1,6 +1,6 @@
 import type { Cluster, Disagreement, Member } from '../../contract/plain'
 import { listText } from '../../core/text/listText'
-import { type Addressed, etcdctlCommand, isReachedLocally } from '../etcdctl'
+import { type Addressed, anyOf, etcdctlCommand, isReachedLocally } from '../etcdctl'
 import { type Installed, saveSnapshot } from '../procedures'
 import { option, type Shell, sh } from '../shellQuote'
 import { dataDirOf, fileStemOf, saveOnce } from './copies'
@@ -69,7 +69,9 @@ export function lead(trusted: Member, running: readonly Member[], before: string
   const text = `Make sure that ${trusted.name} leads before ${before}, because a member can get all its data from the leader.`
   const { status } = installed.distribution
   if (status !== undefined) return step(`${text} Do not continue while another member leads.`, status(running))
-  const where = isReachedLocally(trusted, installed.members) ? " Run the command on the present leader's host." : ''
+  const where = isReachedLocally(trusted, installed.members)
+    ? ` Run the command on the present leader's host, which is ${anyOf(running)}.`
+    : ''
   return step(`${text}${where}`, etcdctlCommand(running, 'move-leader', trusted.id), change)
 }
 

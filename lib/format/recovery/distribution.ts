@@ -1,4 +1,5 @@
 import type { RecoveryMember } from '../../contract/plain'
+import type { ContextTarget } from '../clusterCommands'
 import type { Addressed } from '../etcdctl'
 import type { Shell } from '../shellQuote'
 import type { Named, Step } from './step'
@@ -8,7 +9,7 @@ import type { Named, Step } from './step'
 export type Host = Addressed & Pick<RecoveryMember, 'id' | 'state'> & { readonly isRunning?: boolean }
 
 /** The facts that the steps of a recovery depend on. */
-export interface Recovery {
+export interface Recovery extends ContextTarget {
   readonly cluster: string
   readonly distribution: Distribution
   /** The members of the new cluster. */
@@ -61,7 +62,7 @@ export interface Distribution {
     readonly check: Step
   }
   /** Turns on the encryption of Secrets. `rewrites` is true if the existing Secrets are then encrypted too. */
-  readonly encryption?: { readonly enable: Step; readonly rewrites?: true }
+  readonly encryption?: { readonly enable: (target: ContextTarget) => Step; readonly rewrites?: true }
   /** Sentences about the maintenance that it does by itself. */
   readonly automatic?: { readonly backup?: string; readonly defragmentation?: string }
   /** What must be done before anything else while the quorum is lost. */
@@ -81,7 +82,7 @@ export interface Distribution {
   readonly defragment?: (member: Addressed) => Shell
   /** Saves a backup in the form that its restore needs. */
   readonly backUp?: (source: Addressed) => Step
-  readonly replace?: (member: Named, healthy: readonly Addressed[]) => Step[]
+  readonly replace?: (member: Named, healthy: readonly Addressed[], target: ContextTarget) => Step[]
   /** Forms the new cluster. */
   readonly recover?: (recovery: Recovery, source: Source) => Step[]
   /** True if `recover` starts a stopped survivor before it is copied, as the steps of plain etcd do. */

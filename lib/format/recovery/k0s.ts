@@ -1,3 +1,4 @@
+import { anyOf } from '../etcdctl'
 import { sh } from '../shellQuote'
 import { checkData, checkHosts, checkNewCluster, checkWorkstation } from './checks'
 import { backupPath, checkBackup, compareCopies, copySurvivors, restorerOf, stopEtcd } from './copies'
@@ -31,9 +32,9 @@ const reset = (members: readonly Named[]) =>
     ...members.flatMap((one) => [copies(onHost(one, home), onHost(one, `${home}.old`)), erases(onHost(one, home))]),
   )
 
-const join = (members: readonly Named[]) =>
+const join = (members: readonly Named[], running: readonly Named[]) =>
   step(
-    `On a controller that runs, create a token. Join ${namesOf(members)} with it.`,
+    `On ${anyOf(running)}, create a token. Join ${namesOf(members)} with it.`,
     sh`k0s token create --role=controller`,
     change,
   )
@@ -45,9 +46,10 @@ export const k0s: Distribution = {
   bundlesEtcd: true,
   hasLocalClients: true,
   encryption: {
-    enable: step(
-      'On every controller, set `encryption-provider-config` under `spec.api.extraArgs` in the configuration of k0s.',
-    ),
+    enable: () =>
+      step(
+        'On every controller, set `encryption-provider-config` under `spec.api.extraArgs` in the configuration of k0s.',
+      ),
   },
   etcdctlSetup: [
     step(
@@ -59,16 +61,16 @@ export const k0s: Distribution = {
   start: () => sh`k0s start`,
   stop,
   backUp: (source) => step(`On ${source.name}, save a backup.`, sh`k0s backup --save-path=.`),
-  replace: (member) => [
+  replace: (member, healthy) => [
     checkSavedBackup,
     step(
-      `On a healthy controller, remove ${member.name}.`,
+      `On ${anyOf(healthy)}, remove ${member.name}.`,
       sh`k0s etcd leave --peer-address=${addressOf(member)}`,
       change,
     ),
     step(`On ${member.name}, stop k0s.`, stop, change),
     reset([member]),
-    join([member]),
+    join([member], healthy),
   ],
   canRebuild: () => false,
   bumps: () => false,
@@ -104,7 +106,7 @@ export const k0s: Distribution = {
         sh`k0s install controller --config=${restoredConfig} && k0s start`,
         change,
       ),
-      ...(others.length > 0 ? [join(others)] : []),
+      ...(others.length > 0 ? [join(others, [restorer])] : []),
       checkNewCluster(recovery),
     ]
   },

@@ -1,4 +1,5 @@
 import { compareVersions } from '../../core/cluster/serverVersion'
+import { anyOf } from '../etcdctl'
 import { requiredVariable, sh } from '../shellQuote'
 import type { Distribution } from './distribution'
 import { checkSavedBackup, removeMember } from './replacement'
@@ -54,7 +55,7 @@ export const kubeadm: Distribution = {
     ),
     removeMember(member, healthy),
     step(
-      `On a healthy control plane node, print the join command. Then run that command on ${member.name}.`,
+      `On ${anyOf(healthy)}, print the join command. Then run that command on ${member.name}.`,
       sh`kubeadm token create --print-join-command --certificate-key "$(kubeadm init phase upload-certs --upload-certs | tail -n 1)"`,
       change,
     ),
@@ -74,7 +75,9 @@ export const kubespray: Distribution = {
       'the Kubespray documentation, but do not run recover-control-plane.yml, which deletes data and fails on etcd 3.6',
   },
   dataDirectoryHint: `It is ETCD_DATA_DIR in /etc/etcd.env, usually ${dataDirectory}.`,
-  encryption: { enable: step('Set `kube_encrypt_secret_data: true` in the inventory, and apply it with Kubespray.') },
+  encryption: {
+    enable: () => step('Set `kube_encrypt_secret_data: true` in the inventory, and apply it with Kubespray.'),
+  },
   etcdctlSetup: [
     step(
       'On every etcd host, set the credentials of etcdctl. Run each etcdctl command on one of these hosts.',

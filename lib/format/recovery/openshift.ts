@@ -1,4 +1,5 @@
 import { compareVersions } from '../../core/cluster/serverVersion'
+import { type ContextTarget, oc } from '../clusterCommands'
 import { operands, sh } from '../shellQuote'
 import { checkData, checkHosts, checkWorkstation } from './checks'
 import { backupPath, checkBackup, compareCopies, copySurvivors, dataOf, restorerOf, stopEtcd } from './copies'
@@ -17,18 +18,24 @@ const title = 'Control plane backup and restore in the OpenShift documentation'
 const hasScripts = ({ kubernetesVersion }: Pick<Recovery, 'kubernetesVersion'>) =>
   kubernetesVersion === null || compareVersions(kubernetesVersion, '1.31') >= 0
 
-const patch = (json: string) => sh`oc patch etcd cluster --type=merge -p ${json}`
-const guardOff = step(
-  'Turn the quorum guard off.',
-  patch('{"spec":{"unsupportedConfigOverrides":{"useUnsupportedUnsafeNonHANonProductionUnstableEtcd":true}}}'),
-  change,
-)
-const guardOn = step(
-  'Turn the quorum guard on again when all members run.',
-  patch('{"spec":{"unsupportedConfigOverrides":null}}'),
-  change,
-)
-const awaitOperators = step('Wait for the control plane.', sh`oc adm wait-for-stable-cluster`)
+const patch = (target: ContextTarget, json: string) => sh`${oc(target)} patch etcd cluster --type=merge -p ${json}`
+const guardOff = (target: ContextTarget) =>
+  step(
+    'Turn the quorum guard off.',
+    patch(
+      target,
+      '{"spec":{"unsupportedConfigOverrides":{"useUnsupportedUnsafeNonHANonProductionUnstableEtcd":true}}}',
+    ),
+    change,
+  )
+const guardOn = (target: ContextTarget) =>
+  step(
+    'Turn the quorum guard on again when all members run.',
+    patch(target, '{"spec":{"unsupportedConfigOverrides":null}}'),
+    change,
+  )
+const awaitOperators = (target: ContextTarget) =>
+  step('Wait for the control plane.', sh`${oc(target)} adm wait-for-stable-cluster`)
 
 /** The variables name the certificates as they are mounted in etcd's Pod. */
 const hostPaths = sh`eval "$(export -p | sed -En '/ETCDCTL_(CACERT|CERT|KEY)=/s|static-pod-certs|static-pod-resources/etcd-certs|p')"`
@@ -41,7 +48,7 @@ function rebuild(recovery: Recovery): Step[] {
       ...recovery.survivors.map((host) => erases(dataOf(recovery, host))),
     ),
     step('Delete and create again the Machine of each host that is gone, one at a time.'),
-    awaitOperators,
+    awaitOperators(recovery),
   ]
 }
 
@@ -63,9 +70,9 @@ function restore(recovery: Recovery): Step[] {
   return [
     keep,
     step(`On ${restorer.name}, restore the backup.`, sh`/usr/local/bin/cluster-restore.sh ${backupPath}`, ...effects),
-    guardOff,
-    awaitOperators,
-    guardOn,
+    guardOff(recovery),
+    awaitOperators(recovery),
+    guardOn(recovery),
   ]
 }
 
@@ -88,11 +95,12 @@ export const openshift: Distribution = {
     check: step('On a control plane node, as root, check that Pacemaker runs etcd on both nodes.', sh`pcs status`),
   },
   encryption: {
-    enable: step(
-      'Turn on the encryption in the APIServer resource. OpenShift then encrypts the existing Secrets too.',
-      sh`oc patch apiserver cluster --type=merge -p ${'{"spec":{"encryption":{"type":"aescbc"}}}'}`,
-      change,
-    ),
+    enable: (target) =>
+      step(
+        'Turn on the encryption in the APIServer resource. OpenShift then encrypts the existing Secrets too.',
+        sh`${oc(target)} patch apiserver cluster --type=merge -p ${'{"spec":{"encryption":{"type":"aescbc"}}}'}`,
+        change,
+      ),
     rewrites: true,
   },
   automatic: {
@@ -111,25 +119,25 @@ export const openshift: Distribution = {
       `On ${source.name}, as root, save a backup.`,
       sh`/usr/local/bin/cluster-backup.sh "/home/core/backup-${timestamp}"`,
     ),
-  replace: (member, healthy) => [
+  replace: (member, healthy, target) => [
     step(
       `On ${member.name}, stop etcd and move its data away.`,
       sh`old=${dataDirectory}".old-${timestamp}" && mkdir "$old" && mv ${manifest} "$old" && { [ ! -e ${dataDirectory}/member ] || mv ${dataDirectory}/member "$old"; }`,
       moves(onHost(member, `${dataDirectory}/member`), onHost(member, `${dataDirectory}.old/member`)),
     ),
     removeMember(member, healthy),
-    guardOff,
+    guardOff(target),
     step(
       'Delete the Secrets of the member.',
-      sh`oc -n openshift-etcd delete secret ${operands(...['peer', 'serving', 'serving-metrics'].map((use) => `etcd-${use}-${member.name}`))}`,
+      sh`${oc(target)} -n openshift-etcd delete secret ${operands(...['peer', 'serving', 'serving-metrics'].map((use) => `etcd-${use}-${member.name}`))}`,
       change,
     ),
     step(
       'Make the etcd operator deploy the members again.',
-      sh`oc patch etcd cluster --type=merge -p '{"spec":{"forceRedeploymentReason":"recovery-'"${timestamp}"'"}}'`,
+      sh`${oc(target)} patch etcd cluster --type=merge -p '{"spec":{"forceRedeploymentReason":"recovery-'"${timestamp}"'"}}'`,
       change,
     ),
-    guardOn,
+    guardOn(target),
   ],
   canRebuild: hasScripts,
   bumps: hasScripts,

@@ -1,3 +1,4 @@
+import { kubectl } from '../clusterCommands'
 import { operands, sh } from '../shellQuote'
 import { checkData, checkHosts, checkNewCluster, checkWorkstation } from './checks'
 import {
@@ -40,10 +41,11 @@ export function rancher(program: 'k3s' | 'rke2', name: string, service: string):
     bundlesEtcd: true,
     httpPort: 2382,
     encryption: {
-      enable: step(
-        `On a server, read the state of the encryption. Then turn it on as "Secrets Encryption" in the ${name} documentation describes for your release.`,
-        sh`${program} secrets-encrypt status`,
-      ),
+      enable: () =>
+        step(
+          `On a server, read the state of the encryption. Then turn it on as "Secrets Encryption" in the ${name} documentation describes for your release.`,
+          sh`${program} secrets-encrypt status`,
+        ),
     },
     automatic: {
       backup: `${name} saves snapshots on a schedule by default. Check its settings \`etcd-disable-snapshots\` and \`etcd-snapshot-schedule-cron\`.`,
@@ -59,7 +61,7 @@ export function rancher(program: 'k3s' | 'rke2', name: string, service: string):
     stop,
     backUp: (source) =>
       step(`On ${source.name}, save a snapshot. Keep the server token with it.`, sh`${program} etcd-snapshot save`),
-    replace: (member) => [
+    replace: (member, _healthy, target) => [
       requireServer([member], 'another server that runs'),
       step(
         `On ${member.name}, stop ${name} and move its database away.`,
@@ -68,7 +70,7 @@ export function rancher(program: 'k3s' | 'rke2', name: string, service: string):
       ),
       step(
         `Delete the Node. ${name} then removes its member.`,
-        sh`kubectl delete node ${operands(nodeOf(member))}`,
+        sh`${kubectl(target)} delete node ${operands(nodeOf(member))}`,
         change,
       ),
       step(`On ${member.name}, start the service.`, join, change),

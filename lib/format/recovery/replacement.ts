@@ -1,4 +1,4 @@
-import { type Addressed, etcdctlCommand } from '../etcdctl'
+import { type Addressed, etcdctlCommand, whereToRun } from '../etcdctl'
 import { requiredVariable, sh } from '../shellQuote'
 import { backupPath } from './copies'
 import { change, type Named, step, verifies, withOperator } from './step'
@@ -16,7 +16,7 @@ export const idOf = ({ id }: Named) => id ?? requiredVariable('MEMBER_ID')
 
 export const removeMember = (member: Named, healthy: readonly Addressed[]) =>
   step(
-    `Remove ${member.name} from the cluster, unless it is already gone.`,
+    `Remove ${member.name} from the cluster, unless it is already gone.${whereToRun(healthy)}`,
     etcdctlCommand(healthy, 'member', 'remove', idOf(member)),
     change,
   )

@@ -1,5 +1,6 @@
 import type { RecoveryStep } from '../../contract/plain'
 import { listText } from '../../core/text/listText'
+import { unguarded } from '../clusterCommands'
 import type { Addressed } from '../etcdctl'
 import { requiredVariable, type Shell, sh } from '../shellQuote'
 
@@ -28,11 +29,11 @@ export interface Step extends RecoveryStep {
   readonly effects: readonly Effect[]
 }
 
-export const step = (text: string, command?: Shell, ...effects: Effect[]): Step => ({
-  text,
-  ...(command && { command: command.text }),
-  effects,
-})
+export function step(text: string, shell?: Shell, ...effects: Effect[]): Step {
+  if (shell === undefined) return { text, effects }
+  const command = unguarded(shell.text)
+  return { text, command, ...(command !== shell.text && { guardedCommand: shell.text }), effects }
+}
 
 /** Leaves out the effects, which are not part of the API. */
 export const printed = (steps: readonly Step[]): RecoveryStep[] => steps.map(({ effects: _, ...rest }) => rest)

@@ -50,9 +50,10 @@ export const talos: Distribution = {
   dataDirectory,
   httpPort: 2383,
   encryption: {
-    enable: step(
-      'Set the same key in the machine configuration of every control plane node. It is `cluster.secretboxEncryptionSecret`, or in newer releases a KubeEtcdEncryptionConfig document.',
-    ),
+    enable: () =>
+      step(
+        'Set the same key in the machine configuration of every control plane node. It is `cluster.secretboxEncryptionSecret`, or in newer releases a KubeEtcdEncryptionConfig document.',
+      ),
   },
   // The API cannot start the etcd service.
   start: (member) => sh`${talosctl(member)} reboot --wait=false`,

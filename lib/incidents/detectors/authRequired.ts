@@ -1,5 +1,6 @@
 import { listText } from '../../core/text/listText'
 import { chained, hullOf, lengthOf, overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
+import { etcdctlAtMember } from '../../format/clusterCommands'
 import { type Detector, logClue, metricClue } from '../finding'
 import { episodesOfLines, episodesWhere, sustainedMs } from '../timeline/episodes'
 import { linesIn, textOf } from '../timeline/logLines'
@@ -69,7 +70,7 @@ export const authRequired: Detector = {
           ...(harmsClients && {
             impact: { level: 'degraded', members: [], summary: 'Requests without a user failed.' },
           }),
-          nextStep: `Give ${harmsClients ? 'each client' : 'etcdscope'} a user with \`etcdctl user add\` and \`etcdctl user grant-role\`.${enabled !== null && harmsClients ? ' Until then, `etcdctl --user=root auth disable` lets all clients in again.' : ''}`,
+          nextStep: `Give ${harmsClients ? 'each client' : 'etcdscope'} a user with \`${etcdctlAtMember} user add\` and \`${etcdctlAtMember} user grant-role\`.${enabled !== null && harmsClients ? ` Until then, \`${etcdctlAtMember} --user=root auth disable\` lets all clients in again.` : ''}`,
           clues: [
             enabled !== null &&
               (logClue(0.7, enabled.line) || metricClue(0.7, 'authEnabled', 'An AuthEnable call succeeded.')),

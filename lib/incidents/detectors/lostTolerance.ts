@@ -1,4 +1,5 @@
 import { listText } from '../../core/text/listText'
+import { etcdctlAtMember } from '../../format/clusterCommands'
 import { quorumSize } from '../../members/quorum'
 import { type Finder, stateClue } from '../finding'
 import { membershipOf } from '../timeline/clusterChanges'
@@ -32,8 +33,7 @@ export const lostTolerance: Finder = {
         title: `No failure is tolerated since ${member} was removed`,
         summary: `${member} was removed and has not been replaced. Only ${voters} vote, so one more failure stops all writes.`,
         rivals: null,
-        nextStep:
-          'Add a member with `etcdctl member add --learner`, and promote it. Do not restart a member until then.',
+        nextStep: `Add a member with \`${etcdctlAtMember} member add --learner\`, and promote it. Do not restart a member until then.`,
         clues: [stateClue(0.9, `${member} left the member list.`)],
       }
     }),

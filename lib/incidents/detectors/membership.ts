@@ -1,4 +1,5 @@
 import { overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
+import { etcdctlAtMember } from '../../format/clusterCommands'
 import { memberFailure } from '../explainedInputs'
 import { type Detector, logClue, metricClue, type Suspicion, stateClue } from '../finding'
 import { membershipOf } from '../timeline/clusterChanges'
@@ -69,7 +70,7 @@ function unstartedVoters(timeline: Timeline): Suspicion[] {
       title: isLost ? 'Quorum lost: an added member has not started' : 'An added member has not started',
       rivals: null,
       summary: failure ? `${added} ${failure.summary}` : added,
-      nextStep: `${start} ${isLost ? 'If that is not possible, run `etcdscope recover`.' : `While the cluster has a quorum, \`etcdctl member remove ${id}\` undoes the change.`}`,
+      nextStep: `${start} ${isLost ? 'If that is not possible, run `etcdscope recover`.' : `While the cluster has a quorum, \`${etcdctlAtMember} member remove ${id}\` undoes the change.`}`,
       clues: [stateClue(0.5, listed), isLost && stateClue(0.49, 'The cluster had no quorum.'), logClue(0, refusal)],
     }
   })

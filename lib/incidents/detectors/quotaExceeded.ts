@@ -1,6 +1,7 @@
 import { limits } from '../../core/cluster/limits'
 import { listText } from '../../core/text/listText'
 import type { TimeSpan } from '../../core/time/timeSpan'
+import { etcdctlAtMember } from '../../format/clusterCommands'
 import { formatBytes } from '../../format/units'
 import { differencesOf } from '../differences'
 import { type Detector, metricClue } from '../finding'
@@ -18,7 +19,7 @@ function withFreeSpace(timeline: Timeline, alarm: TimeSpan) {
   return {
     title: 'The NOSPACE alarm is still active',
     summary: `Space is available, but etcd rejects writes until you disarm the alarm. The database has ${formatBytes(size)}, and the quota is ${formatBytes(quota)}.`,
-    nextStep: 'Run `etcdctl alarm disarm`.',
+    nextStep: `Run \`${etcdctlAtMember} alarm disarm\`.`,
   }
 }
 
@@ -55,8 +56,8 @@ export const quotaExceeded: Detector = {
       )
       const members = lowered.length > 0 ? lowered : episode.members
       const repair = isFragmented
-        ? 'Run `etcdctl defrag` on one member at a time, and finally `etcdctl alarm disarm`.'
-        : 'Compact the history and run `etcdctl defrag` on one member at a time, or raise `--quota-backend-bytes` on all members if their disks and memory allow it. Then run `etcdctl alarm disarm`. Delete keys only if neither makes room.'
+        ? `Run \`${etcdctlAtMember} defrag\` on one member at a time, and finally \`${etcdctlAtMember} alarm disarm\`.`
+        : `Compact the history and run \`${etcdctlAtMember} defrag\` on one member at a time, or raise \`--quota-backend-bytes\` on all members if their disks and memory allow it. Then run \`${etcdctlAtMember} alarm disarm\`. Delete keys only if neither makes room.`
       return {
         ...episode,
         members,
@@ -65,7 +66,8 @@ export const quotaExceeded: Detector = {
         excess: size / 5,
         title: 'Database quota exceeded',
         summary: `The database of ${listText(members)} reached its quota, so the cluster rejects writes.${sizes ? ` ${sizes}` : ''}`,
-        nextStep: lowered.length > 0 ? 'Then run `etcdctl alarm disarm`. Delete no keys before that.' : repair,
+        nextStep:
+          lowered.length > 0 ? `Then run \`${etcdctlAtMember} alarm disarm\`. Delete no keys before that.` : repair,
         clues: [
           hasAlarm && metricClue(0.9, 'noSpaceAlarm', 'etcd raised the NOSPACE alarm.'),
           sizes !== null && metricClue(hasAlarm ? 0.08 : 0.85, 'dbSize', sizes),

@@ -1,5 +1,6 @@
 import { listText } from '../../core/text/listText'
 import { lengthOf } from '../../core/time/timeSpan'
+import { etcdctlAtMember } from '../../format/clusterCommands'
 import { formatCount } from '../../format/units'
 import { compareWithBaseline, type Detector, logClue, metricClue, quoteOf } from '../finding'
 import { type Episode, episodesWhere, severityOfLoad, sustainedMs } from '../timeline/episodes'
@@ -91,7 +92,7 @@ function peculiarity(timeline: Timeline, episode: Episode, facts: string) {
     return {
       suspectedTitle: `Clients send requests to the learner ${names}, which refuses them`,
       summary: `${names} is a learner, and a learner serves only serializable reads. ${facts}`,
-      nextStep: `Promote ${names} with \`etcdctl member promote\`, or take it out of the clients' endpoints.`,
+      nextStep: `Promote ${names} with \`${etcdctlAtMember} member promote\`, or take it out of the clients' endpoints.`,
     }
   const hasJustStarted = (member: string) =>
     timeline
@@ -135,7 +136,7 @@ function oldRevision(timeline: Timeline, episode: Episode) {
 /** An alarm outlives the member that raised it, so no member's size or alarm need explain it. */
 const noSpace = {
   suspectedTitle: 'Writes fail, probably because of a NOSPACE alarm',
-  nextStep: 'Run `etcdctl alarm list`. If the databases are below their quota, run `etcdctl alarm disarm`.',
+  nextStep: `Run \`etcdctl alarm list\`. If the databases are below their quota, run \`${etcdctlAtMember} alarm disarm\`.`,
 }
 
 export const rejectedRequests: Detector = {

@@ -1,6 +1,7 @@
 import { slowScrapeSeconds } from '../../contract'
 import { listText } from '../../core/text/listText'
 import { lengthOf, overlaps, widened } from '../../core/time/timeSpan'
+import { etcdctlAtLeader } from '../../format/clusterCommands'
 import { formatDuration } from '../../format/units'
 import { appliedLag } from '../explainedInputs'
 import { compareWithBaseline, type Detector, type Finder, logClue, metricClue, type Suspicion } from '../finding'
@@ -148,7 +149,7 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
     nextStep:
       episode.members.length === timeline.members.length
         ? 'Check the storage that the members share for exhausted IOPS limits and for other heavy users, such as backups.'
-        : `Run \`iostat -x 1\` on ${names}, and look for other heavy users of the disk and for exhausted IOPS limits.${leads ? ' Keep leadership on another member with `etcdctl move-leader`.' : ''}`,
+        : `Run \`iostat -x 1\` on ${names}, and look for other heavy users of the disk and for exhausted IOPS limits.${leads ? ` Keep leadership on another member with \`${etcdctlAtLeader} move-leader\`.` : ''}`,
     clues: [
       !isCommitOnly && fsync.clue(isHarmful ? 0.6 : 0.45),
       commit.during >= 0.025 && !(commit.during < 4 * commit.before) && commit.clue(isCommitOnly ? 0.35 : 0.05),

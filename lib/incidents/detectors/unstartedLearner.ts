@@ -1,4 +1,5 @@
 import type { TimeSpan } from '../../core/time/timeSpan'
+import { etcdctlAtMember } from '../../format/clusterCommands'
 import { formatDuration } from '../../format/units'
 import { type Finder, logClue, stateClue } from '../finding'
 import { sustainedMs } from '../timeline/episodes'
@@ -20,7 +21,7 @@ export const unstartedLearner: Finder = {
         title: 'An added learner has not started',
         summary: `Member ${id} was added as a learner, but has never joined.`,
         rivals: null,
-        nextStep: `Start it with the peer URL under which it was added and \`--initial-cluster-state=existing\`, or run \`etcdctl member remove ${id}\`. By default, etcd accepts no other learner until then.`,
+        nextStep: `Start it with the peer URL under which it was added and \`--initial-cluster-state=existing\`, or run \`${etcdctlAtMember} member remove ${id}\`. By default, etcd accepts no other learner until then.`,
         impact: { level: 'none', members: [], summary: 'A learner does not vote, and this one has no clients.' },
         clues: [stateClue(0.5, `The learner ${id} did not join for ${formatDuration(episode.activeMs)}.`)],
         ...failedJoin(timeline, episode),

@@ -1,5 +1,6 @@
 import { listText } from '../../core/text/listText'
 import { lengthOf, widened } from '../../core/time/timeSpan'
+import { etcdctlAtMember } from '../../format/clusterCommands'
 import { formatDuration, plural } from '../../format/units'
 import { type Finder, logClue, type Suspicion } from '../finding'
 import { episodesOfLines, sustainedMs } from '../timeline/episodes'
@@ -100,8 +101,7 @@ export const withoutMetrics: readonly Finder[] = [
       ...alarm,
       title: 'Database quota exceeded',
       summary: 'etcd raised the NOSPACE alarm, which rejects writes. The log does not show when it ended.',
-      nextStep:
-        'Check that all members have the same `--quota-backend-bytes`. Then compact the history, run `etcdctl defrag` on one member at a time, and run `etcdctl alarm disarm`.',
+      nextStep: `Check that all members have the same \`--quota-backend-bytes\`. Then compact the history, run \`${etcdctlAtMember} defrag\` on one member at a time, and run \`${etcdctlAtMember} alarm disarm\`.`,
     }),
     isFullnessUnmeasured,
   ),

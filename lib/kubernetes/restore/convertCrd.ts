@@ -97,7 +97,7 @@ function nonStructuralRemarks({ status }: JsonObject): string[] {
     .replace(/^\[(.*)\]$/s, '$1')
     .split(/, (?=spec\.)/)
   const left = violations.filter((violation) => violation !== '' && !fixedViolations.test(violation))
-  return left.length === 0 ? [] : [`kubectl create may reject its schema: ${left.join(', ')}`]
+  return left.length === 0 ? [] : [`the API server may reject its schema: ${left.join(', ')}`]
 }
 
 const fixedViolations = /Required value: must (not be empty|be specified)|preserveUnknownFields: Invalid value/

@@ -70,6 +70,7 @@ export async function recordedFacts(scope: Scope, row: ClusterRow): Promise<Fact
   return {
     nowMs,
     origin: row.source,
+    commandTarget: cluster.commandTarget,
     members: await withMeasurements(reader, row, members, nowMs, 'in the last hour'),
     problems: [
       ...(isCurrent && hasFailingStorage(cluster) ? ['The API server reports that it cannot read from etcd.'] : []),

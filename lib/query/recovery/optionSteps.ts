@@ -1,5 +1,6 @@
 import { AppError } from '../../core/errors'
 import { clientUrl } from '../../format/etcdctl'
+import { etcdctlSetupOf } from '../../format/procedures'
 import { askMembers } from '../../format/recovery/checks'
 import { optionally, savedFileOf, savingFrom, showDifferences, snapshotCommand } from '../../format/recovery/comparison'
 import type { Recovery, Source } from '../../format/recovery/distribution'
@@ -48,7 +49,7 @@ export function firstSteps(situation: Situation): Step[] {
       'Do not delete or empty any data directory, and do not use --force-new-cluster. Stop any automation that replaces hosts or rotates backups.',
     ),
     ...(damaged.length === 0 ? [] : [step(`Keep ${namesOf(damaged)} stopped until a step says otherwise.`)]),
-    ...(distribution.etcdctlSetup ?? []),
+    ...etcdctlSetupOf(situation),
     ...(isDoubtful && reachable.length > 0 ? [checkHealth(situation, reachable, confirm)] : []),
     ...running.map(trySnapshot),
     ...(compared.length > 0 ? [showDifferences(cluster, compared.map(savedFileOf))] : []),
@@ -152,6 +153,7 @@ function recoveryOf(situation: Situation): Recovery {
   return {
     ...situation,
     cluster: cluster.name,
+    context: cluster.commandTarget?.context ?? null,
     hasDisagreement: situation.disagreement !== undefined,
     overrulesHistory: situation.disagreement?.overrulesHistory === true,
     members: [first, ...others],

@@ -44,6 +44,8 @@ export async function connectCluster(
   const { tls: _tls, auth: _auth, endpoints: _endpoints, ...kept } = saved.find((one) => one.name === name) ?? { name }
   const entry: ConfigCluster = { ...{ name }, ...sources?.settings, ...kept, ...wanted }
   if (kubernetes) entry.kubernetes = { ...kept.kubernetes, ...wanted.kubernetes }
+  // Another context can be another cluster, and commands must not go to the previous one.
+  if (entry.kubernetes?.context !== kept.kubernetes?.context) delete entry.commandContext
   if (wanted.audit) entry.audit = { ...kept.audit, ...wanted.audit }
   if (isDirect || metricsUrls.length > 0) delete entry.metricsPods
   if (options.apiOnly) for (const key of ['metricsPods', 'logs', 'prometheus'] as const) delete entry[key]

@@ -88,7 +88,7 @@ describe('an API server with the captured cluster', () => {
     await expectOutput(kubeconfig, /^1 [^✗]*✗ Permission +No resource can be recorded/)
     await grant(['list', 'watch'])
     const { gitVersion } = JSON.parse(await plane.kubectl(['get', '--raw', '/version']))
-    const rest = `.*Not recorded: .*\\n  - Metrics .*\\n +kubectl create .*\\n  ✓ Version +Kubernetes ${gitVersion.slice(1)}`
+    const rest = `.*Not recorded: .*\\n  - Metrics .*\\n +kubectl --context \\S+ create .*\\n  ✓ Version +Kubernetes ${gitVersion.slice(1)}`
     await expectOutput(kubeconfig, new RegExp(`^0 [^✗]*✓ Permission +2 of \\d+ resources${rest}`))
   })
 

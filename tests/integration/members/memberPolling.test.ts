@@ -226,7 +226,9 @@ describe('a read-only user, to whom some versions of etcd deny Status', () => {
         )
       expect(before.alarmsKnown).toBe(!isDenied)
       if (isDenied)
-        expect(before.restrictions.map(({ remedy }) => remedy)).toContain('etcdctl user grant-role watcher root')
+        expect(before.restrictions.map(({ remedy }) => remedy)).toContainEqual(
+          expect.stringMatching(/^etcdctl --endpoints=http\S+ user grant-role watcher root$/),
+        )
     } finally {
       await own.watch.stop()
       await restricted.stop()

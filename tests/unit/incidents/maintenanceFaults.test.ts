@@ -146,7 +146,11 @@ it('after the peer CA is replaced on a majority, the member with the old one is 
 it.each([
   [20, /reached its quota/, /Compact the history/],
   [40, /reached its quota/, /Compact the history/],
-  [70, /Space is available, but etcd rejects writes until you disarm the alarm/, /^Run `etcdctl alarm disarm`\.$/],
+  [
+    70,
+    /Space is available, but etcd rejects writes until you disarm the alarm/,
+    /^Run `etcdctl --endpoints=\S+ alarm disarm`\.$/,
+  ],
 ])(
   '%i s after an alarm, during a rolling restart with a higher quota, the advice fits',
   async (seconds, summary, step) => {

@@ -52,7 +52,7 @@ it('a member with an unknown flag fails to start, and notifies before the allowa
 it('a changed peer address is named first, without its URL, and no cut link is confirmed', async () => {
   const { first, causes } = await replay('changed-address')
   expect(first.summary).toMatch(/^The peer address on m\d changed\./)
-  expect(first.nextStep).toMatch(/etcdctl member update [0-9a-f]+ --peer-urls/)
+  expect(first.nextStep).toMatch(/etcdctl --endpoints=\S+ member update [0-9a-f]+ --peer-urls/)
   expect(first.summary + first.nextStep).not.toContain('127.0.0.1')
   expect(causes.filter(({ confidence }) => confidence === 'confirmed')).toEqual([])
 })

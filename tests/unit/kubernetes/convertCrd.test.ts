@@ -164,7 +164,7 @@ describe('a definition that preserves unknown fields', () => {
       /was added to preserve fields/,
     )
     expect(messageOf('spec.a.oneOf[0].type: Forbidden: must be empty to be structural')).toMatch(
-      /^kubectl create may reject its schema: spec.a.oneOf\[0\].type: Forbidden/,
+      /^the API server may reject its schema: spec.a.oneOf\[0\].type: Forbidden/,
     )
   })
 })

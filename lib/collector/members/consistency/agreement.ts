@@ -1,3 +1,4 @@
+import type { ClusterSettings } from '../../../config/settings'
 import { type Member, quorumSize, type Restriction } from '../../../contract'
 import { listText } from '../../../core/text/listText'
 import { grantRootCommand } from '../../../format/etcdctl'
@@ -91,9 +92,9 @@ function describeRevisionDifference(
 export function comparisonRestrictions(
   hashesDenied: boolean,
   alarmsDenied: boolean,
-  user: string | undefined,
+  { endpoints, auth }: ClusterSettings,
 ): Restriction[] {
-  const remedy = user === undefined ? null : grantRootCommand(user)
+  const remedy = auth ? grantRootCommand(endpoints, auth.user) : null
   const hashes = 'Hash checks require the root role, so members are compared by revision only'
   const alarms = 'Alarms may be missing, because Status requires the root role on this cluster'
   return [...(hashesDenied ? [{ what: hashes, remedy }] : []), ...(alarmsDenied ? [{ what: alarms, remedy }] : [])]
