@@ -14,9 +14,12 @@ export interface RedactionRule {
 
 /** The built-in rules. Each one is on unless `redact.defaults` turns it off. */
 export const redactionDefaults = {
-  privateKeys: 'PEM private keys in any value, also in base64',
-  urlPasswords: 'passwords in URLs in any value',
+  privateKeys: 'private keys in any value, as PEM, JSON Web Key or base64',
+  urlPasswords: 'passwords and signatures in URLs in any value',
   openshift: 'Route keys, OAuth and webhook secrets, Template parameters and MachineConfig files of OpenShift',
+  rancher: 'API tokens, registration tokens and password hashes of Rancher',
+  dex: 'signing keys, tokens, client secrets, connector settings and password hashes of Dex',
+  metallb: 'the passwords of BGP peers in MetalLB',
   apisix: 'TLS keys and plugin credentials of APISIX',
   k3s: 'the bootstrap data of k3s and RKE2',
   vault: 'all values under `/vault/` except the lock',

@@ -1,4 +1,5 @@
 import type { RedactionDefault } from '../../core/cluster/redactionRule'
+import { privateWebKeyFields } from './keyForms'
 import { privateKeys, type TextPattern, urlPasswords } from './redactText'
 import type { RedactionSubject } from './subject'
 
@@ -32,6 +33,23 @@ function openShift(kind: string, fields: readonly string[]): DefaultRule {
   }
 }
 
+/** Returns a builder of the rules for the custom resources of one API group. */
+function customResources(name: RedactionDefault, group: string) {
+  return (kind: string, fields: readonly string[], plural = `${kind.toLowerCase()}s`): DefaultRule => {
+    const qualified = `${plural}.${group}`
+    return {
+      name,
+      applies: ({ type, resource }) =>
+        resource === qualified || (type?.kind === kind && type.apiVersion.startsWith(`${group}/`)),
+      fields,
+    }
+  }
+}
+
+const rancher = customResources('rancher', 'management.cattle.io')
+const dex = customResources('dex', 'dex.coreos.com')
+const metalLb = customResources('metallb', 'metallb.io')
+
 export const anywhere = (names: string) => names.split(/\s+/).map((name) => `**.${name}`)
 
 export const defaultRules: readonly DefaultRule[] = [
@@ -45,6 +63,26 @@ export const defaultRules: readonly DefaultRule[] = [
   openShift('BuildConfig', ['spec.triggers.**.secret']),
   openShift('MachineConfig', ['spec.config.storage.files.**.source', 'spec.config.passwd.users.passwordHash']),
   openShift('ControllerConfig', ['spec.internalRegistryPullSecret']),
+  rancher('Token', ['token', 'providerInfo.access_token']),
+  // The commands and the manifest URL in the status contain the token too.
+  rancher('ClusterRegistrationToken', ['status.*']),
+  rancher('User', ['password']),
+  dex(
+    'SigningKey',
+    privateWebKeyFields.map((field) => `signingKey.${field}`),
+    'signingkeies',
+  ),
+  // `connectorData` has the user's tokens for the upstream identity provider.
+  dex('RefreshToken', ['token', 'obsoleteToken', 'connectorData']),
+  dex('OfflineSessions', ['connectorData'], 'offlinesessionses'),
+  dex('AuthRequest', ['connectorData']),
+  dex('AuthCode', ['connectorData']),
+  dex('DeviceRequest', ['device_code', 'client_secret']),
+  dex('DeviceToken', ['token']),
+  dex('OAuth2Client', ['secret']),
+  dex('Connector', ['config']),
+  dex('Password', ['hash']),
+  metalLb('BGPPeer', ['spec.password']),
   { name: 'k3s', applies: keyMatches(/^\/bootstrap\/[0-9a-f]{12}$/), whole: true },
   {
     name: 'ticdc',

@@ -34,9 +34,14 @@ export function findProbableCredentials(key: string, value: Uint8Array): (string
 
   const { object } = recognised
   if (recognised.encoding === 'json') visit(object, '', [])
-  else if (!isCreatedFromTemplate(recognised.object)) visit({ ...recognised.object, status: null }, '', [])
+  else if (!isCreatedFromTemplate(recognised.object))
+    visit({ ...recognised.object, status: ownStatusOf(recognised.object) }, '', [])
   return [...found].map((path) => path || null)
 }
+
+/** Controllers put the tokens that they issue at the top of a status. Its nested parts often copy the spec. */
+const ownStatusOf = ({ status }: Record<string, unknown>) =>
+  isJsonObject(status) && Object.fromEntries(Object.entries(status).filter(([, part]) => typeof part === 'string'))
 
 /** These fields mirror other fields. They are skipped, because a rule for the original field also covers them. */
 const isCopy = (field: string) => field === 'managedFields' || field.endsWith('/last-applied-configuration')

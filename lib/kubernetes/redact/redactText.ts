@@ -1,3 +1,4 @@
+import { replaceDerKeys, replaceWebKeys } from './keyForms'
 import { placeholderOf } from './placeholder'
 
 /**
@@ -86,10 +87,10 @@ function replaceEncodedKeys(text: string, depth: number, replace: (run: string) 
     for (let padding = 0; padding < maxPadding && text[end] === '='; padding++) end++
     const span = text.slice(start, end)
     // Test the whole span first, and search its runs only if it encodes a key. A span with escapes is always searched.
-    if (span.includes('\\') || encodesPem(span, depth)) {
+    if (span.includes('\\') || encodesKey(span, depth)) {
       replaced += text.slice(copiedTo, start)
       replaced += span.replace(base64Run, (run) =>
-        run.length >= minBase64 && encodesPem(run, depth) ? replace(run) : run,
+        run.length >= minBase64 && encodesKey(run, depth) ? replace(run) : run,
       )
       copiedTo = end
     }
@@ -98,8 +99,8 @@ function replaceEncodedKeys(text: string, depth: number, replace: (run: string) 
   return replaced + text.slice(copiedTo)
 }
 
-/** Matches `PRIVATE KEY` in base64. It has three encodings, depending on its offset in a 3-byte group. */
-const encodedMarker = /UFJJVkFURSBLRV|BSSVZBVEUgS0VZ|QUklWQVRFIEtFW/
+/** Matches `PRIVATE KEY` or `"kty"` in base64. Each has three encodings, depending on its offset in a 3-byte group. */
+const encodedMarker = /UFJJVkFURSBLRV|BSSVZBVEUgS0VZ|QUklWQVRFIEtFW|Imt0eS|JrdHki|ia3R5I/
 /** The characters with which a 4-character base64 group starts if its first byte is ASCII. */
 const startsAscii = tableOf(/[A-Za-f]/)
 /** If the shortest base64 key is encoded in base64 again, it takes at least this many 4-character groups. */
@@ -120,7 +121,7 @@ function mayEncodeRun(compact: string): boolean {
 }
 
 /** Checks whether base64 text hides a private key, directly or in up to `depth` further layers of base64. */
-function encodesPem(encoded: string, depth: number): boolean {
+function encodesKey(encoded: string, depth: number): boolean {
   const compact = (encoded.includes('\\') ? unescaped(encoded) : encoded).replace(/\s/g, '')
   // Return early if the quick tests find no sign of a key. Text with escapes is always decoded: unescaping can leave
   // stray characters, which could hide a key from the quick tests but which the base64 decoder ignores.
@@ -128,7 +129,8 @@ function encodesPem(encoded: string, depth: number): boolean {
   // Try all four alignments, because unrelated characters may precede the base64 text.
   return [0, 1, 2, 3].some((offset) => {
     const text = Buffer.from(compact.slice(offset), 'base64').toString('latin1')
-    return text.includes('PRIVATE KEY') || (depth > 0 && replaceEncodedKeys(text, depth - 1, () => '') !== text)
+    if (text.includes('PRIVATE KEY') || replaceWebKeys(text, () => '') !== text) return true
+    return depth > 0 && replaceEncodedKeys(text, depth - 1, () => '') !== text
   })
 }
 
@@ -152,13 +154,18 @@ function hasBase64Line(bytes: Buffer): boolean {
   return false
 }
 
-const privateKey = Buffer.from('PRIVATE')
+function redactKeys(text: string, key: Uint8Array): string {
+  const placeholder = (secret: string) => inlinePlaceholder(unescaped(secret).replace(/\s/g, ''), key)
+  return replaceDerKeys(replaceWebKeys(redactPem(text, key), placeholder), placeholder)
+}
+
+const [privateKey, webKeyType] = [Buffer.from('PRIVATE'), Buffer.from('kty')]
 
 export const privateKeys: TextPattern = {
-  mayMatch: (bytes) => bytes.includes(privateKey) || hasBase64Line(bytes),
+  mayMatch: (bytes) => bytes.includes(privateKey) || bytes.includes(webKeyType) || hasBase64Line(bytes),
   // Decode up to two layers of base64: a kubeconfig contains base64 keys and can itself be base64-encoded.
   redact: (text, key) =>
-    replaceEncodedKeys(redactPem(text, key), 1, (run) => {
+    replaceEncodedKeys(redactKeys(text, key), 1, (run) => {
       const [, content = '', after = ''] = /^(.*?)((?:\s|\\+[nr]){0,200})$/s.exec(run.slice(-200)) ?? []
       return inlinePlaceholder(unescaped(run.slice(0, -200) + content).replace(/\s/g, ''), key) + after
     }),
@@ -175,7 +182,7 @@ const userInfo = new RegExp(
   'g',
 )
 const queryPassword = new RegExp(
-  String.raw`((?:[?&;]|\\u0026)(?:amp;)?(?:[\w.-]{0,40}password|passwd|secret-access-key|sig)=)(\{(?:[^"}]|\}\}){1,512}\}(?!\})|(?:[^\s"'\\&;<,]|<(?!\\*/)|,(?![\w.-]{1,40}=)|${slash}){1,512})`,
+  String.raw`((?:[?&;]|\\u0026)(?:amp;)?(?:[\w.-]{0,40}password|passwd|secret-access-key|sig|(?:x-[a-z]{1,8}-)?signature|x-amz-security-token)=)(\{(?:[^"}]|\}\}){1,512}\}(?!\})|(?:[^\s"'\\&;<,]|<(?!\\*/)|,(?![\w.-]{1,40}=)|${slash}){1,512})`,
   'gi',
 )
 

@@ -96,7 +96,40 @@ function configMap(name: string, data: object, binary?: string): Planted[] {
 const secret = { apiVersion: 'v1', kind: 'Secret', metadata, stringData: { p: canary } }
 const kubeconfig = `users:\n- name: kept\n  user:\n    client-key-data: ${base64(pemOf())}\n`
 
+function custom(plural: string, apiVersion: string, kind: string, content: object): Planted {
+  const object = { apiVersion, kind, metadata, note: 'kept', ...content }
+  return plain(`/registry/${apiVersion.split('/')[0]}/${plural}/shop/x`, object, 'kept')
+}
+
+const webKey = { kty: 'RSA', kid: 'kept', n: filler('n'), e: 'AQAB', d: canary, p: canary, qi: canary }
+
+/** The credentials that operators put into their custom resources. */
+export const plantedByOperators: readonly Planted[] = [
+  custom('tokens', 'management.cattle.io/v3', 'Token', { token: canary }),
+  custom('clusterregistrationtokens', 'management.cattle.io/v3', 'ClusterRegistrationToken', {
+    status: {
+      token: canary,
+      manifestUrl: `https://rancher.example/v3/import/${canary}_c-1.yaml`,
+      command: `kubectl apply -f https://rancher.example/v3/import/${canary}_c-1.yaml`,
+      insecureWindowsNodeCommand: `./install.ps1 -Token ${canary}`,
+    },
+  }),
+  custom('users', 'management.cattle.io/v3', 'User', { password: canary }),
+  custom('signingkeies', 'dex.coreos.com/v1', 'SigningKey', { signingKey: webKey }),
+  custom('refreshtokens', 'dex.coreos.com/v1', 'RefreshToken', { token: canary, obsoleteToken: canary }),
+  custom('offlinesessionses', 'dex.coreos.com/v1', 'OfflineSessions', { connectorData: base64(canary) }),
+  custom('oauth2clients', 'dex.coreos.com/v1', 'OAuth2Client', { secret: canary }),
+  custom('connectors', 'dex.coreos.com/v1', 'Connector', { config: base64(canary) }),
+  custom('bgppeers', 'metallb.io/v1beta2', 'BGPPeer', { spec: { password: canary } }),
+  custom('downloadrequests', 'velero.io/v1', 'DownloadRequest', {
+    status: { downloadURL: `https://s3.example/b?X-Amz-Security-Token=${canary}&X-Amz-Signature=${canary}` },
+  }),
+]
+
 export const planted: readonly Planted[] = [
+  ...plantedByOperators,
+  ...configMap('jwks', { 'jwks.json': JSON.stringify({ keys: [webKey] }, null, 2) }),
+  plain('/app/signed-by-go', String.raw`{"url":"https://a.example/b?a=kept\u0026X-Goog-Signature=${canary}"}`, 'kept'),
   ...openShift(
     'routes/shop/x',
     'route',
