@@ -16,7 +16,7 @@ import { mayQuote } from '../kubernetes/redact/credentials'
 const maxJsonBytes = 64 * 1024
 const maxLinesBytes = 16 * 1024
 const maxShownBytes = 64
-const maxDifferences = 20
+export const maxDifferences = 20
 
 export interface PlainUpdate {
   readonly summary: string
@@ -61,14 +61,16 @@ function jsonUpdate(name: string, before: Uint8Array, after: Uint8Array, noise: 
   const all = differences(old, fresh, [], maxDifferences)
   const significant = noise.length === 0 ? all : all.filter(({ path }) => !isNoisePath(dotted(path), noise))
   const isNoise = significant.length === 0 && all.length > 0 && all.length < maxDifferences
-  const phrases = (significant.length === 0 ? all : significant).map((difference) => {
-    const path = dotted(difference.path) || 'document'
-    const shown = arrowAt(`${name} ${path}`, { ...difference, before: difference.before ?? undefined })
-    return shown === null ? `${path} changed` : `${path} ${shown}`
-  })
+  const phrases = (significant.length === 0 ? all : significant).map((difference) => jsonPhrase(name, difference))
   const summary = joinPhrases(phrases, all.length >= maxDifferences) ?? 'laid out differently, same JSON'
   const marks: ChangeMark[] = all.some(({ after }) => (after ?? '') === '') ? ['value-removed'] : []
   return { summary, marks, differences: all.length < maxDifferences ? significant : null, isNoise }
+}
+
+export function jsonPhrase(name: string, difference: Difference): string {
+  const path = dotted(difference.path) || 'document'
+  const shown = arrowAt(`${name} ${path}`, { ...difference, before: difference.before ?? undefined })
+  return shown === null ? `${path} changed` : `${path} ${shown}`
 }
 
 /** Undefined unless the value is a JSON object or array of a moderate size. */

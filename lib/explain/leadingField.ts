@@ -22,7 +22,12 @@ function partsOf(difference: Difference): Difference[] {
 }
 
 /** Rewrites the summary of a blamed edit, so that it starts with the field that best fits the symptom. */
-export function leadingWithCause(summary: string, { before, after, row }: ObjectChange, symptom: string): string {
+export function leadingWithCause(
+  summary: string,
+  { before, after, row }: ObjectChange,
+  symptom: string,
+  phraseOf: (desired: Difference) => string = desiredPhrase,
+): string {
   if (before === null || after === null || /^(.*rbac.*|(cluster)?role.*)$/.test(row.resource ?? '')) return summary
   const { desired, isPartial } = changeOfObject(before.object, after.object)
   const weighed = desired
@@ -30,7 +35,7 @@ export function leadingWithCause(summary: string, { before, after, row }: Object
     .map((one) => {
       // The evidence is written for the paths within a Pod's spec, or within the data of a ConfigMap or Secret.
       const path = one.path.slice(Math.max(one.path.lastIndexOf('spec'), 0) + 1)
-      return { phrase: desiredPhrase(one), weight: weightOf(fieldReasons([{ ...one, path }], symptom)) }
+      return { phrase: phraseOf(one), weight: weightOf(fieldReasons([{ ...one, path }], symptom)) }
     })
     .sort((a, b) => b.weight - a.weight)
   const phrases = weighed.map(({ phrase }) => phrase)

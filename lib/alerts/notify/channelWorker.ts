@@ -6,6 +6,7 @@ import { Waker } from '../../core/time/scheduler'
 import type { NotificationRow, NotifyWriter, StoreReader } from '../../store'
 import type { DecryptedChannel } from './channels/decryptedChannel'
 import type { Deliver } from './deliver'
+import { withholdQueuedValues } from './message/withholdValues'
 import { notification } from './notification'
 import { opensIncidents } from './senders/incident'
 import { maxRetryDelayMs, notSent, type SendOutcome } from './sendOutcome'
@@ -19,7 +20,7 @@ import { maxRetryDelayMs, notSent, type SendOutcome } from './sendOutcome'
  * cause, the worker tries the group's next message. If the next message succeeds, the older one is dropped as outdated.
  */
 export interface WorkerOptions {
-  readonly reader: Pick<StoreReader, 'channelHealth'>
+  readonly reader: StoreReader
   readonly writer: NotifyWriter
   readonly deliver: Deliver
   readonly clock: Clock
@@ -200,11 +201,13 @@ export class ChannelWorker {
   }
 
   async #send(row: NotificationRow): Promise<SendOutcome> {
-    const { deliver, externalUrl } = this.#options
+    const { reader, deliver, externalUrl } = this.#options
     if (this.#channel.fault !== null) return notSent(this.#channel.fault)
     const parsed = notification.safeParse(row.document)
     if (!parsed.success) return notSent('The stored message cannot be read.', { refused: true })
-    return deliver(this.#channel, { key: row.key, notification: parsed.data, externalUrl })
+    const isReady = this.#channel.quoteValues || parsed.data.withholdsValues
+    const message = isReady ? parsed.data : await withholdQueuedValues(reader, parsed.data)
+    return deliver(this.#channel, { key: row.key, notification: message, externalUrl })
   }
 
   /** Exponential backoff with 50% jitter, so that retries do not synchronize. */

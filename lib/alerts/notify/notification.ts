@@ -20,6 +20,8 @@ export const notifiedAlert = z.object({
   labels,
   annotations: labels,
   summary: z.string(),
+  /** The stored summary of a change that `summary` and `annotations` can contain. Null if there is none. */
+  quotedSummary: z.string().nullish(),
   value: z.number().nullable(),
   /** When `value` was measured. */
   evaluatedMs: z.number().optional(),
@@ -76,6 +78,8 @@ export const notification = z.object({
   firingSeverities: z.array(severity).default([]),
   /** How often an incident became critical again while the receiver still had it as critical. Each time must page. */
   relapses: z.number().optional(),
+  /** True if the texts were built for a channel without `quoteValues`. */
+  withholdsValues: z.boolean().optional(),
   /** The firing alerts and those that ended since the last message. */
   alerts: z.array(notifiedAlert).min(1),
 })
@@ -97,6 +101,7 @@ export function notifiedAlertOf(alert: AcknowledgeableAlert): NotifiedAlert {
     labels: labelsOf(alert),
     annotations: { ...alert.annotations },
     summary: alert.summary,
+    quotedSummary: alert.newestChange?.summary ?? null,
     value: alert.value,
     evaluatedMs: alert.evaluatedMs,
     ...(alert.asOfMs !== undefined && alert.endsMs === null && { asOfMs: alert.asOfMs }),

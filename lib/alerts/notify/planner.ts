@@ -294,9 +294,15 @@ export class Planner {
       else groups.push({ channelId: channel.id, groupKey, dueMs, document: group })
       if (message === null) continue
       const groupLabels = groupLabelsOf(message.alerts, groupKey, channel)
-      const whole = { timeZone: channel.timeZone, alerts: message.alerts }
+      const whole = { timeZone: channel.timeZone, quoteValues: channel.quoteValues, alerts: message.alerts }
       const alerts = await Promise.all(message.alerts.map((alert) => withContext(alert, message.reason, whole)))
-      const notification: Notification = { ...message, alerts, groupKey, groupLabels }
+      const notification: Notification = {
+        ...message,
+        alerts,
+        groupKey,
+        groupLabels,
+        withholdsValues: !channel.quoteValues,
+      }
       notifications.push({
         channelId: channel.id,
         groupKey,

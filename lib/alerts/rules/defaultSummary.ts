@@ -62,8 +62,13 @@ export function changeSentence({ author, op = '', resource, namespace, name, key
     name === undefined
       ? key
       : `${kindLabelOfResource(resource ?? '')} ${namespace === undefined ? '' : `${namespace}/`}${name}`
-  const rest = summary?.replace(/^(created|deleted)(, |$)/, '')
-  return `${author} ${verb} ${object}${rest ? `: ${rest}` : ''}`
+  return `${author} ${verb} ${object}${summarySuffix(summary ?? '')}`
+}
+
+/** The end of a sentence about a change. The sentence already has the verb. */
+export function summarySuffix(summary: string): string {
+  const rest = summary.replace(/^(created|deleted)(, |$)/, '')
+  return rest && `: ${rest}`
 }
 
 function countedEvent(measure: AlertMeasure): string | null {

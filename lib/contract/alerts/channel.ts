@@ -141,6 +141,12 @@ export const channelInput = z.strictObject({
     .default(14_400_000)
     .describe('How often to repeat the notification while an alert is firing, in milliseconds.'),
   sendResolved: z.boolean().default(true).describe('Whether to send a notification when an alert resolves.'),
+  quoteValues: z
+    .boolean()
+    .optional()
+    .describe(
+      'Quotes changed values as History does, which can send a credential. By default, a message names what changed.',
+    ),
   quietHours: z
     .array(quietHours)
     .max(10)

@@ -5,6 +5,7 @@ import { isSame, labelsOf, numberIn, objectIn } from '../../kubernetes/dependenc
 import { containersOf, podSpecOf, templateOf } from '../../kubernetes/dependencies/podSpec'
 import { differences } from '../../kubernetes/describe/differences'
 import { dotted } from '../../kubernetes/describe/phrases'
+import { withoutValues } from '../../kubernetes/describe/withheldValues'
 import { type Chain, leadingTo, type ObjectFinding, problem, stateOf } from '../chain'
 import { onsetOf, readObjectChange } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
@@ -73,8 +74,9 @@ export async function runawayFinding(
     .find((one) => one !== null && controllerOf(one.object)?.name === deployment.name)
   const then = newest && (await history.at(deployment.key, newest.revision))
   if (!newest || !then || hasSameTemplate(newest.object, then.object)) return null
-  const field = differences(templateOf(then.object), templateOf(newest.object), ['template'], 5)
-    .map(({ path }) => dotted(path))
+  const versions = [then, newest].map(({ object }) => ({ template: templateOf(object) }))
+  const field = differences(versions[0], versions[1], [], 5)
+    .map((one) => dotted(withoutValues(one, versions, null).path))
     .find((path) => !path.includes('pod-template-hash'))
   const { revision } = await onsetOf(
     history,

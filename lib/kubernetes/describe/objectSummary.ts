@@ -39,6 +39,7 @@ export function updateSummary(
   change: ObjectDifferences,
   after: JsonObject,
   before: JsonObject,
+  phraseOf: (desired: Difference) => string = desiredPhrase,
 ): string | null {
   const special = kind === 'Event' ? eventText(after) : kind === 'Lease' ? leaseText(change, after) : null
   if (special !== null) return truncateSummary(special)
@@ -47,7 +48,7 @@ export function updateSummary(
   const phrases = [
     ...change.metadata.filter((d) => d.path[1] === 'deletionTimestamp').map(metadataPhrase),
     ...grants,
-    ...sortedByWeight(change.desired.filter((d) => grants.length === 0 || !isGrant(d))).map(desiredPhrase),
+    ...sortedByWeight(change.desired.filter((d) => grants.length === 0 || !isGrant(d))).map(phraseOf),
     ...change.metadata.filter((d) => !isDerived(d)).map(metadataPhrase),
     ...sortedByWeight(change.status).map(statusPhrase),
   ].filter((phrase) => phrase !== null)

@@ -1,7 +1,7 @@
 /** Formats one difference as a phrase, such as `image web: 1.4 → 1.5`, `replicas 3 → 5` or `label tier removed`. */
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { isUndecodedName } from '../decode/undecoded'
-import { mayQuote, mayQuoteArgument } from '../redact/credentials'
+import { mayQuote, mayQuoteArgument, mayQuoteChanged } from '../redact/credentials'
 import { type Difference, reorderedSegment } from './differences'
 
 const maxQuoted = 60
@@ -16,9 +16,9 @@ function quote(value: unknown): string | null {
 
 /** Formats `3 → 5`. Returns null if `quote` rejects a value, or if a value or `name` looks like a credential. */
 export function arrow(name: string, before: unknown, after: unknown): string | null {
-  if (!mayQuote(name, String(before ?? '')) || !mayQuote(name, String(after ?? ''))) return null
   const [from, to] = [quote(before), quote(after)]
-  return from === null || to === null ? null : `${from} → ${to}`
+  if (from === null || to === null) return null
+  return mayQuoteChanged(name, from) && mayQuoteChanged(name, to) ? `${from} → ${to}` : null
 }
 
 function verb({ before, after }: Difference): string {
@@ -129,19 +129,21 @@ function entryPhrase(difference: Difference): string {
   if (shown !== null) return `${name} ${shown}`
   const line = changedLine(String(before), String(after))
   if (line === null) return `key ${name} changed`
-  const quoted = arrow(`${name} ${line.before} ${line.after} line`, line.before, line.after)
+  const quoted = arrow(`${name} ${line.neighbours} ${line.before} ${line.after} line`, line.before, line.after)
   return quoted === null ? `key ${name} changed` : `key ${name}: ${quoted}`
 }
 
 /** Returns the only changed line, or null if the line counts differ or several lines changed. */
-function changedLine(before: string, after: string): { before: string; after: string } | null {
+function changedLine(before: string, after: string): { before: string; after: string; neighbours: string } | null {
   if (before.length > 65_536 || after.length > 65_536) return null
   const [old, fresh] = [before.split('\n'), after.split('\n')]
   if (old.length < 2 || old.length !== fresh.length) return null
   const changed = old.flatMap((line, i) => (line === fresh[i] ? [] : [i]))
   const [at] = changed
   if (at === undefined || changed.length > 1) return null
-  return { before: (old[at] ?? '').trim(), after: (fresh[at] ?? '').trim() }
+  // An adjacent line, such as `name: DB_PASSWORD`, says what `value` means.
+  const neighbours = /^\W*value\b/i.test(fresh[at] ?? '') ? `${fresh[at - 1] ?? ''} ${fresh[at + 1] ?? ''}` : ''
+  return { before: (old[at] ?? '').trim(), after: (fresh[at] ?? '').trim(), neighbours }
 }
 
 /** The phrase for a removed entry of these maps and lists has only the entry's name. */
@@ -233,10 +235,10 @@ const intermediateConditions = new Set(['ContainersReady', 'Initialized', 'PodRe
 function conditionPhrase({ before, after }: Difference, type: string, rest: readonly string[]): string | null {
   if (intermediateConditions.has(type)) return null
   if (rest.length === 0) {
-    const state = (condition: unknown) => String((condition as { status?: unknown } | undefined)?.status ?? '')
+    const state = (condition: unknown) => quote((condition as { status?: unknown } | undefined)?.status) ?? 'added'
     return after === undefined ? `condition ${type} removed` : `condition ${type} ${state(after)}`
   }
-  if (rest[0] === 'status') return `condition ${type} ${quote(before)} → ${quote(after)}`
+  if (rest[0] === 'status') return `condition ${type} ${arrow('', before, after) ?? 'changed'}`
   return rest[0] === 'reason' && after !== undefined ? `${type}: ${quote(after) ?? 'changed'}` : null
 }
 

@@ -30,6 +30,13 @@ export function mayQuote(name: string, value: string): boolean {
   return !credentialValue.test(value) && !mentioned.test(value) && !isRandom(value) && !hasPlaceholder(value)
 }
 
+/**
+ * Also rejects a name such as `paymentKey`, and 32 hexadecimal digits. These signs are too weak for {@link mayQuote},
+ * which also decides whether a whole ConfigMap is redacted. Commits and digests have other lengths.
+ */
+export const mayQuoteChanged = (name: string, value: string): boolean =>
+  mayQuote(name, value) && !/(?<!topology)Keys?(?![a-zA-Z])/.test(name) && !/\b[\da-f]{32}\b/i.test(value)
+
 /** Only flags may be quoted, because a bare argument can be the value of a preceding flag such as `--password`. */
 export function mayQuoteArgument(argument: string): boolean {
   const [, flag, value] = /^(--[\w.-]+|-\w(?==|$))(?:=(.*))?$/s.exec(argument) ?? []
@@ -40,6 +47,20 @@ export function mayQuoteArgument(argument: string): boolean {
 export function withoutAssignedCredentials(text: string): string {
   return text.replace(new RegExp(String.raw`(${credentialWords}=)\S+`, 'gi'), '$1…')
 }
+
+/** The places where the errors of Kubernetes repeat a field's value, a command's arguments or the query of a probe. */
+const echoedValues = [
+  /(?<=(?:Invalid|Unsupported|Duplicate) value: ")(?:[^"\\]|\\.)+/g,
+  /(?<=(?:exec:|command|timed out:) "[^\s"]{1,200} )(?:[^"\\]|\\.)+/g,
+  /(?<=": stat \S{1,200} ).+?(?=: no such file|$)/g,
+  /(?<=lifecycle hook \(\[).+?(?=\]\) for |$)/g,
+  /(?<=command '[^\s']{1,200} ).+?(?=' exited with|$)/g,
+  /(?<=Get "https?:[^\s"?]{1,500}\?)[^\s"]+/g,
+]
+
+/** Masks the values that an error message of Kubernetes repeats from an object. */
+export const withoutEchoedValues = (text: string): string =>
+  withoutAssignedCredentials(echoedValues.reduce((masked, pattern) => masked.replace(pattern, '…'), text))
 
 /** Masks the probable credentials in text that a person wrote, and keeps the words around them. */
 export function withoutCredentials(text: string): string {

@@ -1,8 +1,9 @@
 import { operationsIn } from '../../format/changeEntries'
-import type { ChangePosition, StoreReader } from '../../store/store'
+import type { StoreReader } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
 import { changeItem } from '../common/changeItem'
 import { mapInBatches } from '../common/mapInBatches'
+import { changeWithId } from './changeWithId'
 import { withGrouping } from './grouping'
 
 interface Operation {
@@ -23,12 +24,8 @@ export async function operationsOfChanges(
   const cluster = changeIds.length < 2 ? null : await reader.cluster(clusterName)
   if (cluster === null) return new Map()
   const found = await mapInBatches([...new Set(changeIds)], async (id) => {
-    const position = positionOf(id)
-    if (position === null) return []
-    const { epoch, revision, ordinal } = position
-    const page = { order: 'asc', limit: 1, after: { ...position, ordinal: ordinal - 1 } } as const
-    const [row] = await reader.changes(cluster, { epoch, fromRevision: revision, toRevision: revision }, page)
-    return row?.ordinal === ordinal ? [{ ...row, id }] : []
+    const row = await changeWithId(reader, cluster, id)
+    return row === null ? [] : [{ ...row, id }]
   })
   const rows = found
     .flat()
@@ -42,9 +39,4 @@ export async function operationsOfChanges(
       return writes.map(({ id }) => [id, operation] as const)
     }),
   )
-}
-
-function positionOf(id: string): ChangePosition | null {
-  const [, epoch, revision, ordinal = 0] = /^e(\d+)-(\d+)(?:\.(\d+))?$/.exec(id) ?? []
-  return revision === undefined ? null : { epoch: Number(epoch), revision: BigInt(revision), ordinal: Number(ordinal) }
 }

@@ -30,7 +30,7 @@ it('stores no planted credential, and purges one that a later rule covers while 
     rules: [
       { name: 'Changed', measure, comparison: '>', thresholds, annotations: { summary: '{{ labels.summary }}' } },
     ],
-    channels: [{ name: 'hook', target: { kind: 'webhook', url: receiver.url }, groupWaitMs: 0 }],
+    channels: [{ name: 'hook', target: { kind: 'webhook', url: receiver.url }, groupWaitMs: 0, quoteValues: true }],
   }
   const configure = (redact: object) =>
     writeFileSync(file, JSON.stringify({ clusters: [{ name: 'prod', endpoints: etcd.endpoints, redact }], alerts }))

@@ -15,6 +15,7 @@ import { openSituations, type RecordedSituations } from '../../support/history/r
 import { scoreExplanations } from '../../support/history/scoreExplanations'
 import { readRecording } from '../../support/history/situationRecording'
 import { runCli } from '../../support/product/runCli'
+import { alertOf } from '../alerts/notify/messageFixture'
 
 /** Replays tests/acceptance/situations/inferenceSituations.ts. The expected causes come from the log of its driver. */
 
@@ -92,6 +93,16 @@ it('announces each problem with its cause or suspect', async () => {
     const { surroundings } = await withContext({ ...notifiedAlertOf({ ...alert, acknowledged: null }), firing: true })
     expect(surroundings).toMatch(new RegExp(`${text}.*by ${questionsOf(name)[0].cause.user}`))
   }
+})
+
+it('quotes the value of a suspect only for a channel that has opted in', async () => {
+  const { reader, quietUntilMs: nowMs } = history
+  const withContext = contextAt(reader, nowMs, new FailureLog(expect.fail))
+  const alert = alertOf('a', { labels: { kind: 'Deployment', namespace: 'infer-release', name: 'web' } })
+  const textFor = async (quoteValues: boolean) =>
+    (await withContext(alert, 'firing', { alerts: [alert], quoteValues })).surroundings
+  expect(await textFor(true)).toContain('STORE s3://a → s4://a')
+  expect(await textFor(false)).toBe((await textFor(true)).replace('STORE s3://a → s4://a', 'key STORE changed'))
 })
 
 it('does not answer a notification from the search of an earlier one', async () => {

@@ -78,7 +78,7 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
   const errorOf = (field: string) => errorForField(save.error, field)
   const formError =
     remove.error ?? (save.error !== null && !inlineErrorFields.test(problem?.parameter ?? '') ? save.error : null)
-  const checkbox = (field: 'enabled' | 'sendResolved' | 'allowPrivateAddress', label: string) => (
+  const checkbox = (field: 'enabled' | 'sendResolved' | 'quoteValues' | 'allowPrivateAddress', label: string) => (
     <label className="form-check">
       <input type="checkbox" checked={draft[field]} onChange={(event) => change({ [field]: event.target.checked })} />
       {label}
@@ -175,6 +175,7 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
           />
           <AdvancedFields draft={draft} change={change} errorOf={errorOf} />
           {checkbox('sendResolved', 'Notify when an alert resolves')}
+          {checkbox('quoteValues', 'Quote changed values (can send credentials)')}
           {checkbox('enabled', 'Enabled')}
         </fieldset>
       </form>

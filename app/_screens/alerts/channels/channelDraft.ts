@@ -21,6 +21,7 @@ export interface ChannelDraft {
   readonly groupInterval: string
   readonly repeatInterval: string
   readonly sendResolved: boolean
+  readonly quoteValues: boolean
   readonly quietHours: readonly QuietHours[]
   readonly timeZone: string
   readonly title: string
@@ -42,6 +43,7 @@ export const newChannel: ChannelDraft = {
   groupInterval: '5 min',
   repeatInterval: '4 h',
   sendResolved: true,
+  quoteValues: false,
   quietHours: [],
   timeZone: '',
   title: '',
@@ -69,6 +71,7 @@ export function draftOf(channel: Channel): ChannelDraft {
     groupInterval: formatInterval(channel.groupIntervalMs),
     repeatInterval: formatInterval(channel.repeatIntervalMs),
     sendResolved: channel.sendResolved,
+    quoteValues: channel.quoteValues ?? false,
     quietHours: channel.quietHours,
     timeZone: channel.timeZone ?? '',
     title: channel.template.title ?? '',
@@ -91,6 +94,7 @@ export function bodyOf(draft: ChannelDraft): Input<'createChannel'>['body'] {
     groupIntervalMs: parseIntervalMs(draft.groupInterval) ?? draft.groupInterval,
     repeatIntervalMs: parseIntervalMs(draft.repeatInterval) ?? draft.repeatInterval,
     sendResolved: draft.sendResolved,
+    quoteValues: draft.quoteValues || undefined,
     quietHours: draft.quietHours,
     timeZone: draft.timeZone.trim() || undefined,
     template: { ...(title === '' ? {} : { title }), ...(body === '' ? {} : { body }) },

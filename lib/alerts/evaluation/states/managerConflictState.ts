@@ -5,6 +5,9 @@ import type { RecordedState } from './state'
 /** In live mode, a result up to a minute old is accurate enough. */
 const cached = cacheFor<Awaited<ReturnType<typeof contestedFieldsWithin>>>(60_000)
 
+/** The `key` that identifies a list element can be an API key, which must not reach a notification. */
+const withoutKeys = (path: string) => path.replace(/(?<!taints|tolerations|matchExpressions)\[key=[^\]]*\]/g, '[…]')
+
 /** Counts how often a field returned to an earlier value within the window. */
 export const managerConflictState: RecordedState = {
   kind: 'record',
@@ -18,7 +21,11 @@ export const managerConflictState: RecordedState = {
         if (found === null) return []
         const labels = { resource, ...(namespace === null ? {} : { namespace }), name }
         return [
-          { labels, value: found.turns, details: { field, managers: [...new Set(found.managers)].join(' and ') } },
+          {
+            labels,
+            value: found.turns,
+            details: { field: withoutKeys(field), managers: [...new Set(found.managers)].join(' and ') },
+          },
         ]
       })
   },

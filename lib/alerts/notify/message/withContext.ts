@@ -6,7 +6,7 @@ import { severityRank } from '../../../format/severity'
 import { operationsOfChanges } from '../../../query/changes/operationsOfChanges'
 import { clusterOf } from '../../../query/common/scope'
 import { clusterItem } from '../../../query/service/clusters'
-import type { StoreReader } from '../../../store'
+import type { ClusterRow, StoreReader } from '../../../store'
 import { builtInRules } from '../../builtin'
 import { quotaFullSummary } from '../../builtin/databaseRules'
 import { incidentDescription, incidentSummary } from '../../builtin/memberRules'
@@ -19,12 +19,14 @@ import { type EventTimes, eventTimes } from './eventTimes'
 import { explain } from './explain'
 import { causeLine, churnLine, incidentText } from './incidentText'
 import { problemContext } from './problemContext'
+import { describeChange, withholdValues, withKnownQuote } from './withholdValues'
 import { workloadContext } from './workloadContext'
-import { clockIn, dateTimeIn, type TimeFormat } from './zonedTime'
+import { clockIn, dateTimeIn } from './zonedTime'
 
 /** The message that an alert is part of. */
 interface Message {
   readonly timeZone?: string | undefined
+  readonly quoteValues?: boolean | undefined
   readonly alerts: readonly NotifiedAlert[]
 }
 
@@ -84,12 +86,13 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
     alert: NotifiedAlert,
     cluster: Cluster,
     isUpdate: boolean,
-    clock: TimeFormat,
+    { timeZone, quoteValues }: Message,
   ): Promise<Explanation | null> => {
+    const clock = clockIn(timeZone)
     const { problem } = alert.annotations
-    const ofProblem = problem === undefined ? null : await problemContext(scope, cluster.name, problem)
+    const ofProblem = problem === undefined ? null : await problemContext(scope, cluster.name, problem, quoteValues)
     if (ofProblem !== null) return { surroundings: ofProblem }
-    const ofWorkload = await workloadContext(scope, alert)
+    const ofWorkload = await workloadContext(scope, alert, quoteValues)
     if (ofWorkload !== null) return { surroundings: ofWorkload }
     const rule = await ruleOf(alert)
     const row = await clusterOf(scope, cluster.name)
@@ -135,8 +138,7 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
     const surroundings = incidentText(isOutdated ? withoutAdvice(incident) : incident, clock)
     return { surroundings, churn: churnLine(incident), summary, annotations: Object.fromEntries(specific), ...recovery }
   }
-  return async (alert, reason, message = { alerts: [alert] }) => {
-    const clock = clockIn(message.timeZone)
+  const withContext: WithContext = async (alert, reason, message = { alerts: [alert] }) => {
     const isUpdate = reason === 'updated'
     const cluster = await clusters(alert.cluster, async () => clusterItem(scope, await clusterOf(scope, alert.cluster)))
     if (cluster === null) return alert
@@ -150,8 +152,11 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
       subject,
       isUpdate,
       message.timeZone,
+      message.quoteValues,
     ])
-    const explanation = alert.firing ? await explanations(key, () => explained(alert, cluster, isUpdate, clock)) : null
+    const explanation = alert.firing
+      ? await explanations(key, () => explained(alert, cluster, isUpdate, message))
+      : null
     return {
       ...alert,
       health: healthLine(cluster, nowMs, explanation?.surroundings ?? '', message.timeZone),
@@ -159,6 +164,17 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
       ...explanation,
       ...(isChangeEvent(alert) ? { operation: await operationOf(alert, message) } : await timesOf(alert)),
     }
+  }
+  const rows = bestEffort<ClusterRow | null>(failureLog, 'cannot read the cluster of a notification')
+  const descriptions = bestEffort<string | null>(failureLog, 'cannot describe a change in a notification')
+  const descriptionOf = ({ cluster, annotations: { change_id: id } }: NotifiedAlert) =>
+    descriptions(`${cluster} ${id}`, async () =>
+      describeChange(reader, await rows(cluster, () => reader.cluster(cluster)), id),
+    )
+  return async (given, reason, message) => {
+    if (message?.quoteValues) return withContext(given, reason, message)
+    const alert = await withContext(await withKnownQuote(reader, given), reason, message)
+    return withholdValues(alert, alert.quotedSummary ? await descriptionOf(alert) : null)
   }
 }
 

@@ -1,0 +1,68 @@
+import { withoutEchoedValues } from '../../../kubernetes/redact/credentials'
+import { changeWithId } from '../../../query/changes/changeWithId'
+import { messageSummaryOf } from '../../../query/changes/messageSummaryOf'
+import { mapInBatches } from '../../../query/common/mapInBatches'
+import type { ClusterRow, StoreReader } from '../../../store'
+import { summarySuffix } from '../../rules/defaultSummary'
+import type { Notification, NotifiedAlert } from '../notification'
+
+/** Prepares alerts for a channel without `quoteValues` (ADR 0092). If a read fails, the text loses its details. */
+
+const noDetails = 'see History for the details'
+
+/** Describes the change with this ID without its values. Returns null if it is no longer stored. */
+export async function describeChange(reader: StoreReader, cluster: ClusterRow | null, id = ''): Promise<string | null> {
+  const row = cluster && (await changeWithId(reader, cluster, id))
+  return row && messageSummaryOf(reader, cluster, row)
+}
+
+/** An earlier release did not note which summary a copy quotes, so such a copy gets the texts of the stored alert. */
+export async function withKnownQuote(reader: StoreReader, alert: NotifiedAlert): Promise<NotifiedAlert> {
+  if (alert.quotedSummary !== undefined || alert.annotations.change_id === undefined) return alert
+  const stored = await reader.alert(alert.id).catch(() => null)
+  if (stored !== null) {
+    const { summary, annotations, newestChange } = stored
+    return { ...alert, summary, annotations, quotedSummary: newestChange?.summary ?? null }
+  }
+  return withTexts(alert, () => `${alert.cluster}: ${alert.rule}: ${noDetails}`)
+}
+
+/** Puts `description` in the place of the stored summary that the alert's templates have inserted. */
+export function withholdValues({ quotedSummary, ...alert }: NotifiedAlert, description: string | null): NotifiedAlert {
+  const suffix = summarySuffix(quotedSummary ?? '')
+  if (quotedSummary && suffix !== '') {
+    const shown = description ?? noDetails
+    const inSentence = (text: string) => text.split(suffix).join(summarySuffix(shown))
+    return withTexts(alert, (text) => text.split(quotedSummary).map(inSentence).join(shown))
+  }
+  if (!isAboutObject(alert)) return alert
+  const surroundings = alert.surroundings && withoutEchoedValues(alert.surroundings)
+  // An annotation that is only a link comes from the rule.
+  const scrub = (text: string) => (/^https?:\S+$/.test(text) ? text : withoutEchoedValues(text))
+  return { ...withTexts(alert, scrub), surroundings }
+}
+
+/** Handles a message that was queued by an earlier release, or before the channel turned `quoteValues` off. */
+export async function withholdQueuedValues(reader: StoreReader, queued: Notification): Promise<Notification> {
+  const cluster = await reader.cluster(queued.alerts[0]?.cluster ?? '')
+  const alerts = await mapInBatches(queued.alerts, async (one) => {
+    // The cause of an object's failure quotes changes that the message does not identify.
+    const alert = await withKnownQuote(reader, isAboutObject(one) ? { ...one, surroundings: undefined } : one)
+    return withholdValues(alert, await describeChange(reader, cluster, alert.annotations.change_id).catch(() => null))
+  })
+  return { ...queued, alerts }
+}
+
+const isAboutObject = ({ labels, annotations }: NotifiedAlert) =>
+  (labels.kind ?? labels.object_kind ?? annotations.problem) !== undefined
+
+/** The engine adds these annotations itself. All others come from templates. */
+const ownAnnotations = ['problem', 'change_id', 'change_at', 'change_at_source', 'change_author']
+
+function withTexts(alert: NotifiedAlert, rewrite: (text: string) => string): NotifiedAlert {
+  const annotations = Object.entries(alert.annotations).map(([name, text]) => [
+    name,
+    ownAnnotations.includes(name) ? text : rewrite(text),
+  ])
+  return { ...alert, summary: rewrite(alert.summary), annotations: Object.fromEntries(annotations) }
+}

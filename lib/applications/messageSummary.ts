@@ -1,0 +1,70 @@
+/** Describes a change for a notification. It names what changed, and quotes only harmless values (ADR 0092). */
+import { changedLines } from '../core/text/changedLines'
+import { type JsonObject, kindOf } from '../kubernetes/decode/decodeObject'
+import { plainText } from '../kubernetes/decode/plainText'
+import { type Difference, differences } from '../kubernetes/describe/differences'
+import { changeOfObject } from '../kubernetes/describe/objectChange'
+import { createSummary, joinPhrases, updateSummary } from '../kubernetes/describe/objectSummary'
+import { arrow, desiredPhrase } from '../kubernetes/describe/phrases'
+import { isHarmless, withoutValues } from '../kubernetes/describe/withheldValues'
+import { mayQuote } from '../kubernetes/redact/credentials'
+import { jsonPhrase, maxDifferences, parseJson } from './plainSummary'
+
+const maxFileLength = 65_536
+
+/** `before` is null for a new object. Returns null if no field differs. */
+export function objectMessageSummary(before: JsonObject | null, after: JsonObject): string | null {
+  // The text of an Event is free text too.
+  const { message: _message, note: _note, ...shown } = after
+  if (before === null) return createSummary(kindOf(after), shown)
+  const { desired, metadata, status, isPartial } = changeOfObject(before, after)
+  const hide = (list: readonly Difference[]) => list.map((one) => withoutValues(one, [before, after], after))
+  // The status usually follows from an edit, so it is listed only without one.
+  const change = { desired, metadata: hide(metadata), status: desired.length > 0 ? [] : hide(status), isPartial }
+  return updateSummary(kindOf(after), change, shown, before, (one) => messagePhrase(one, before, after))
+}
+
+/** Formats one difference in the desired state of an object. */
+export function messagePhrase(difference: Difference, before: JsonObject, after: JsonObject): string {
+  const [section, name = ''] = difference.path
+  const isEntry = section === 'data' && difference.path.length === 2 && !name.startsWith('[')
+  const settings = isEntry ? settingsSummary(name, difference.before, difference.after) : null
+  return settings === null
+    ? desiredPhrase(withoutValues(difference, [before, after], after))
+    : `key ${name}: ${settings}`
+}
+
+/** Describes an update of a key that is not a Kubernetes object. */
+export function plainMessageSummary(key: string, before: Uint8Array, after: Uint8Array): string | null {
+  const versions = [parseJson(before), parseJson(after)]
+  if (!versions.includes(undefined)) {
+    const found = differences(versions[0], versions[1], [], maxDifferences)
+    const phrases = found.map((one) => jsonPhrase(key, withoutValues(one, versions, null)))
+    return joinPhrases(phrases, found.length >= maxDifferences)
+  }
+  const [old, fresh] = [plainText(before), plainText(after)]
+  return harmlessArrow(key, old, fresh) ?? settingsSummary(key, old, fresh)
+}
+
+const harmlessArrow = (name: string, before: string | null, after: string | null) =>
+  before !== null && after !== null && isHarmless(before) && isHarmless(after) ? arrow(name, before, after) : null
+
+const isFile = (text: unknown): text is string =>
+  typeof text === 'string' && text.length <= maxFileLength && text.includes('\n')
+
+/** Names the changed settings of a file. A name must be in both versions, because a password can look like a setting. */
+function settingsSummary(name: string, before: unknown, after: unknown): string | null {
+  if (!isFile(before) || !isFile(after) || !mayQuote(`${name} line`, '')) return null
+  const { removed, added } = changedLines(before, after)
+  const oldValues = new Map(removed.map(({ path, value }) => [path, value]))
+  const phrases = added.flatMap(({ path, value }) => {
+    const old = oldValues.get(path)
+    if (!old || !value) return []
+    // Another line says what `value` means. Among lines with the same name, the old value is ambiguous.
+    const isClear = !/value$/i.test(path) && oldValues.size === removed.length && old !== value
+    return `${path} ${(isClear && harmlessArrow(`${path} line`, old, value)) || 'changed'}`
+  })
+  if (phrases.length === 0) return null
+  const hasOthers = Math.max(removed.length, added.length) > phrases.length
+  return joinPhrases(hasOthers ? [...phrases, 'other lines changed'] : phrases)
+}

@@ -1,0 +1,205 @@
+// @module-tag slow
+
+import { expect, it, onTestFinished } from 'vitest'
+import { ChannelWorker } from '@/lib/alerts/notify/channelWorker'
+import { contextAt } from '@/lib/alerts/notify/message/withContext'
+import { withholdQueuedValues, withholdValues } from '@/lib/alerts/notify/message/withholdValues'
+import { notifiedAlertOf } from '@/lib/alerts/notify/notification'
+import { Planner } from '@/lib/alerts/notify/planner'
+import { createDescriber } from '@/lib/applications'
+import { systemClock } from '@/lib/core/clock'
+import { FailureLog } from '@/lib/core/failureLog'
+import { openAlertStore, openNotifyStore } from '@/lib/store'
+import { startHttpReceiver } from '@/tests/support/alerts/httpReceiver'
+import { configMap, custom, deployment, places, plain, type Version } from '@/tests/support/generators/plantedEdits'
+import { seededRandom } from '@/tests/support/generators/seededRandom'
+import { eachChangeRule, feedHistory } from '@/tests/support/history/feedHistory'
+import { until } from '@/tests/support/until'
+import { alertOf, deliver, deliveryOf, externalUrl } from './messageFixture'
+import { fakeChannel } from './notifyFixture'
+
+const each = eachChangeRule('Each', {})
+const annotations = {
+  summary: '{{ labels.summary }}',
+  description: 'Now: {{ labels.summary }}',
+  own: '({{ labels.summary }})',
+}
+const counting = { ...each, name: 'Counting', measure: { ...each.measure, by: ['key'] } }
+const templated = { ...counting, name: 'Templated', annotations }
+
+/** Records the versions of each key as the collector would, and evaluates the rules. */
+async function recorded(keys: readonly (readonly Version[])[], rules = [templated]) {
+  const history = await feedHistory()
+  for (const rule of rules) history.save(rule)
+  const describer = createDescriber({ prefixes: [], fingerprintKey: Buffer.alloc(32) })
+  const changes = keys.flatMap((versions, index) => {
+    let last = { value: null, fingerprint: null }
+    return versions.map(([prefix, content], at) => {
+      const key = Buffer.from(`${prefix}/x${index}`)
+      const value = Buffer.from(typeof content === 'string' ? content : JSON.stringify(content))
+      const before = { previous: last.value, previousFingerprint: last.fingerprint }
+      last = describer.describe({ op: 'put', key, value, created: at === 0, leaseId: 0n, ...before })
+      return history.write({ ...last, key, significance: 'spec' })
+    })
+  })
+  await history.append(changes)
+  await history.evaluate()
+  return history
+}
+
+/** Queues the alerts for the channels, and returns a function that sends the messages of one. */
+async function queued({ reader, databaseUrl, nowMs }, channels, stored = (document) => document) {
+  const clock = systemClock
+  const [writer, alerts] = [await openNotifyStore({ databaseUrl, clock }), await openAlertStore({ databaseUrl, clock })]
+  onTestFinished(async () => void (await Promise.all([writer.close(), alerts.close()])))
+  const commitPlan = ({ notifications, ...plan }) =>
+    writer.commitPlan({
+      ...plan,
+      notifications: notifications.map((one) => ({ ...one, document: stored(one.document) })),
+    })
+  const planner = new Planner({
+    reader,
+    writer: { ...writer, commitPlan },
+    loadChannels: async () => channels,
+    newKey: () => crypto.randomUUID(),
+    contextAt: (atMs) => contextAt(reader, atMs, new FailureLog(expect.fail)),
+  })
+  const ownership = await alerts.acquireAlerts('test', 3_600_000)
+  for (const afterMs of [0, 30_000]) await planner.plan(nowMs + afterMs, ownership)
+  return async (channel) => {
+    const options = { reader, writer, deliver, clock, externalUrl, random: Math.random, log: expect.fail }
+    const worker = new ChannelWorker(channel, { ...options, isCoordinator: () => true })
+    onTestFinished(() => worker.stop())
+    await until('an empty outbox', async () => (await writer.waiting(channel.id, 1)).length === 0)
+  }
+}
+
+const asOldRelease = ({ withholdsValues: _, alerts, ...document }) => ({
+  ...document,
+  alerts: alerts.map(({ quotedSummary: _, ...alert }) => alert),
+})
+
+it.each([
+  [1, 'this release'],
+  [2, 'this release'],
+  [3, 'release 1.4'],
+  [4, 'a channel that has since opted out'],
+])('sends no planted value of seed %i in the messages of %s', async (seed, source) => {
+  const random = seededRandom(seed)
+  const pick = (from) => from[Math.floor(random() * from.length)]
+  const word = (letters: string) => Array.from({ length: 9 }, () => pick(letters)).join('')
+  const planted: string[] = []
+  const keys = places.map((place) => {
+    const texts = [0, 1, 2].map(() => word(pick(['123456789', 'abcdef0123', 'PearTree', 'xyzXYZ789_'])))
+    planted.push(...texts)
+    return texts.map((text, at) => place(text, at === 1 ? texts.slice(0, 2) : [text]))
+  })
+  const history = await recorded(keys, [each, counting, templated, { ...each, name: 'EachTemplated', annotations }])
+  const { url, requests } = await startHttpReceiver()
+  const channels = [
+    ...['webhook', 'alertmanager', 'slack', 'teams', 'discord'].map((kind) =>
+      fakeChannel(kind, { target: { kind, url } }),
+    ),
+    fakeChannel('body', { target: { kind: 'webhook', url, body: { text: '{{ title }} {{ text }} {{ summary }}' } } }),
+    fakeChannel('template', {
+      target: { kind: 'slack', url },
+      template: { body: '{{ summary }} {{ labels.summary }}' },
+    }),
+    fakeChannel('quoting', { target: { kind: 'webhook', url }, quoteValues: true }),
+  ]
+  const whenQueued = source === 'this release' ? channels : channels.map((one) => ({ ...one, quoteValues: true }))
+  const send = await queued(history, whenQueued, source === 'release 1.4' ? asOldRelease : undefined)
+  for (const channel of channels) {
+    await send(channel)
+    const bodies = requests.splice(0).map(({ body }) => body)
+    const leaked = planted.filter((text) => bodies.some((body) => body.includes(text)))
+    expect(bodies.length, channel.name).toBeGreaterThanOrEqual(4)
+    if (channel.quoteValues) expect(leaked.length).toBeGreaterThan(planted.length * 0.8)
+    else expect(leaked, channel.name).toEqual([])
+    if (channel.name === 'webhook') expect(bodies.join()).toContain('"own":"(env DB of web changed)"')
+  }
+})
+
+const file = (text: string) => configMap({ 'values.yaml': text })
+const password = (value: string) => file(`- name: DB_PASSWORD\n  value: ${value}\n`)
+const builtIn = (resource: string, kind: string, content: object): Version => [
+  `/registry/${resource}/shop`,
+  { apiVersion: 'v1', kind, metadata: { name: 'x' }, ...content },
+]
+
+it.each([
+  ['key values.yaml: value changed', password, 'Pear-Tree-70', 'Pear-Tree-71'],
+  ['key values.yaml: value changed', password, '70', '71'],
+  ['key paymentKey changed', (paymentKey) => configMap({ paymentKey }), '70', '71'],
+  ['key values.yaml: db.timeout 30s → 1m30s', (text) => file(`db:\n  timeout: ${text}\n`), '30s', '1m30s'],
+  ['key values.yaml: db.host changed', (text) => file(`db:\n  host: ${text}\n`), 'a', 'b'],
+  ['debug true → false', (debug) => configMap({ debug }), 'true', 'false'],
+  ['limit 5 → 999', (limit) => configMap({ limit }), '5', '999'],
+  ['key limit changed', (limit) => configMap({ limit }), '999', '1000'],
+  ['env HEAP of web: 512Mi → 1.5GB', (value) => deployment({ env: [{ name: 'HEAP', value }] }), '512Mi', '1.5GB'],
+  ['env TOKEN of web changed', (value) => deployment({ env: [{ name: 'TOKEN', value }] }), '1', '2'],
+  ['web args[--db] changed', (text) => deployment({ args: [`--db=${text}`] }), 'a', 'b'],
+  ['web args[--db] added, web args[--v=2] added', (args) => deployment({ args }), [], ['--db=a', '--v=2']],
+  ['web args[1] changed', (text) => deployment({ args: ['--pin', text] }), '123', '124'],
+  ['image web: 1.4 → 1.5', (image) => deployment({ image }), 'shop:1.4', 'shop:1.5'],
+  ['image db:15 → db:16', (image) => custom({ spec: { image } }), 'db:15', 'db:16'],
+  ['replicas 3 → 1200', (replicas) => deployment({}, { replicas }), 3, 1200],
+  [
+    'web resources.limits.cpu unset → 1500m',
+    (resources) => deployment({ resources }),
+    undefined,
+    { limits: { cpu: '1500m' } },
+  ],
+  ['label tier added', (labels) => configMap({}, { labels }), {}, { tier: 'gold' }],
+  [
+    'type ClusterIP → NodePort',
+    (type) => builtIn('services/specs', 'Service', { spec: { type } }),
+    'ClusterIP',
+    'NodePort',
+  ],
+  ['Secret key "db" changed', (db) => builtIn('secrets', 'Secret', { data: { db } }), 'MQ==', 'Mg=='],
+  ['10 → 99', plain, '10', '99'],
+  ['value changed', plain, 'a', 'b'],
+  ['clients.… changed', (clients) => plain({ clients }), {}, { ['a1'.repeat(16)]: 'ada' }],
+])('says "%s"', async (expected, place, before, after) => {
+  const { reader, nowMs, fired } = await recorded([[place(before), place(after)]])
+  const alert = await contextAt(reader, nowMs, new FailureLog(expect.fail))(notifiedAlertOf((await fired())[0]))
+  expect(alert.summary).toBe(expected)
+})
+
+it('keeps recognizable credentials out of the stored summary too', async () => {
+  const { fired } = await recorded([
+    ['Pear-Tree-70', 'Pear-Tree-71'].map(password),
+    ['a1', 'b2'].map((digits) => configMap({ payment: digits.repeat(16) })),
+  ])
+  expect((await fired()).map(({ summary }) => summary).sort()).toEqual([
+    'key payment changed',
+    'key values.yaml changed',
+  ])
+})
+
+it('leaves out the details that it cannot read', async () => {
+  const { reader, nowMs, fired } = await recorded([[plain('pear'), plain('plum')]])
+  const alert = notifiedAlertOf((await fired())[0])
+  const failing = { ...reader, valueAt: () => Promise.reject(new Error('down')), alert: async () => null }
+  const rollout = alertOf('rollout', { labels: { kind: 'Deployment' }, surroundings: 'env DB of web: pear → plum' })
+  for (const result of [
+    await contextAt(failing, nowMs, new FailureLog(() => {}))(alert),
+    await withholdQueuedValues(failing, asOldRelease(deliveryOf([alert, rollout]).notification)),
+  ]) {
+    expect(JSON.stringify(result)).toContain('see History')
+    expect(JSON.stringify(result)).not.toMatch(/pear|plum/)
+  }
+})
+
+it.each([
+  'metadata.labels: Invalid value: "pear": a valid label must be an empty string',
+  'exec: "/bin/login pear": stat /bin/login pear: no such file or directory',
+  'Readiness probe failed: Get "http://10.0.0.1/ready?pear": connection refused',
+  `Exec lifecycle hook ([pear]) for Container "web" failed - error: command 'login pear' exited with 1`,
+  'Secret shop/db-secret: deleted, and configmap "settings" not found',
+])('masks only the value in the error %s', (error) => {
+  const texts = (text: string) => ({ summary: text, surroundings: text, annotations: { description: text } })
+  const alert = alertOf('a', { labels: { kind: 'Deployment' }, ...texts(error) })
+  expect(withholdValues(alert, null)).toMatchObject(texts(error.replaceAll('pear', '…')))
+})
