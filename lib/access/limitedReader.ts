@@ -136,9 +136,9 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
       requireCluster(reader.findKeys)(cluster, terms, { ...options, ...inNamespaces }),
     treeAt: (cluster, epoch, revision, prefix, delimiter, page) =>
       requireCluster(reader.treeAt)(cluster, epoch, revision, prefix, delimiter, { ...page, ...inNamespaces }),
-    async valueAt(cluster, epoch, key, revision) {
+    async valueAt(cluster, epoch, key, ...rest) {
       if (!(await isKeyVisible(cluster, key))) return null
-      return requireCluster(reader.valueAt)(cluster, epoch, key, revision)
+      return requireCluster(reader.valueAt)(cluster, epoch, key, ...rest)
     },
     async valueWritten(cluster, change) {
       return (await isKeyVisible(cluster, change.key)) ? requireCluster(reader.valueWritten)(cluster, change) : null

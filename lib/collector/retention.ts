@@ -1,13 +1,14 @@
 import type { ClusterSettings } from '../config/settings'
-import { type RetentionClass, type RetentionPolicy, retentionPolicy } from '../contract'
+import { keepAll, retentionPolicy } from '../contract'
 import type { Clock } from '../core/clock'
 import { errorMessage } from '../core/errors'
 import { FailureLog } from '../core/failureLog'
 import type { Log } from '../core/log'
 import { nextTick } from '../core/time/scheduler'
 import { withLease } from '../core/time/withLease'
-import type { ClusterRef, Ownership, StoreWriter } from '../store'
-import { cutoffsOf, isReplacedByFile, retentionClasses } from '../store/interfaces/retention'
+import type { Ownership, StoreWriter } from '../store'
+import { cutoffsOf, isReplacedByFile } from '../store/interfaces/retention'
+import { type ClusterPolicy, enforceSizeLimit, lastRunOf, type RunOutcome } from './sizeLimit'
 
 /**
  * Runs retention in the collector, which is the only writer of history: at startup, hourly, and soon after a policy
@@ -18,10 +19,6 @@ import { cutoffsOf, isReplacedByFile, retentionClasses } from '../store/interfac
 const runIntervalMs = 3_600_000
 const policyPollMs = 4_000
 const pauseMs = 60
-/** The size limit never removes the last hour, because users are viewing it. */
-const keptForSizeMs = 3_600_000
-/** The fraction of a retention class's time range that is removed before the size is checked again. */
-const shrinkStepFraction = 1 / 8
 
 export interface RetentionOptions {
   /** The configured clusters. The property is read again for each run, because a reload changes it. */
@@ -31,11 +28,6 @@ export interface RetentionOptions {
   readonly clock: Clock
   readonly log: Log
   readonly signal: AbortSignal
-}
-
-interface ClusterPolicy {
-  readonly cluster: ClusterRef
-  readonly policy: RetentionPolicy
 }
 
 /** Resolves when the signal aborts. A failure in one cluster does not affect the others. */
@@ -56,24 +48,27 @@ export async function superviseRetention(options: RetentionOptions): Promise<voi
   }
 }
 
-/** Returns the clusters whose policy sets at least one limit. */
+/** Returns the policy of each cluster. */
 async function policiesOf({ clusters, writer }: RetentionOptions): Promise<ClusterPolicy[]> {
   const configured = new Map(clusters.map((settings) => [settings.name, settings]))
   const due: ClusterPolicy[] = []
   for (const { cluster, policy: uiPolicy, setMs } of await writer.uiPolicies()) {
     const settings = configured.get(cluster.name)
-    const policy = settings?.retention ?? retentionPolicy.safeParse(uiPolicy).data
+    const policy = settings?.retention ?? retentionPolicy.safeParse(uiPolicy).data ?? (settings && keepAll)
     if (policy === undefined) continue
     if (settings === undefined && isReplacedByFile(setMs, await writer.snapshotDocument(cluster))) continue
     due.push({ cluster, policy })
   }
-  return due.filter(({ policy }) => Object.values(policy).some((limit) => limit !== null))
+  return due
 }
 
 /** Returns false if another collector holds the cluster's lease. */
 async function runOnce(due: ClusterPolicy, options: RetentionOptions): Promise<boolean> {
   const { writer, clock, owner } = options
   const { cluster } = due
+  const hasLimit = Object.values(due.policy).some((limit) => limit !== null)
+  // After its size limit was lifted, a cluster needs one more run to end the alert.
+  if (!hasLimit && (await lastRunOf(writer, cluster))?.sizeLimit === undefined) return true
   const isWatched = () => options.clusters.some(({ name }) => name === cluster.name)
   const result = await withLease(
     {
@@ -95,7 +90,7 @@ async function applyPolicy(due: ClusterPolicy, ownership: () => Ownership, optio
   const startedMs = clock.nowMs()
   const before = await writer.usage()
   const total = { changes: 0, keys: 0 }
-  const writeState = async (endedMs: number | null, freedBytes: number, problem: string | null) =>
+  const writeState = async (endedMs: number | null, freedBytes: number, outcome: RunOutcome) =>
     writer.writeRetentionState(
       cluster,
       {
@@ -104,7 +99,7 @@ async function applyPolicy(due: ClusterPolicy, ownership: () => Ownership, optio
         removedChanges: total.changes,
         removedKeys: total.keys,
         freedBytes,
-        problem,
+        ...outcome,
       },
       clock.nowMs(),
     )
@@ -115,49 +110,22 @@ async function applyPolicy(due: ClusterPolicy, ownership: () => Ownership, optio
     total.changes += done.removedChanges
     total.keys += done.removedKeys
     if (done.removedChanges > 0 || done.hasUnsweptValues) await writer.sweepValues({ pause, signal, cluster })
-    return done
+    return signal.aborted ? { problem: 'The run was stopped.' } : done
   }
+  // An interrupted run keeps the state of the size limit, so that its alert and its deadline continue.
+  const sizeLimit = policy.maxDatabaseBytes === null ? undefined : (await lastRunOf(writer, cluster))?.sizeLimit
   try {
     const { problem } = await retain(cutoffsOf(policy, clock.nowMs()))
-    const sizeProblem = problem ?? (await shrink(due, retain, options))
+    const policies = () => policiesOf(options)
+    const outcome =
+      problem === null
+        ? await enforceSizeLimit({ ...due, policies, retain, writer, clock }, sizeLimit)
+        : { problem, sizeLimit }
     const { usedBytes } = await writer.usage()
-    await writeState(clock.nowMs(), Math.max(0, before.usedBytes - usedBytes), sizeProblem)
+    await writeState(clock.nowMs(), Math.max(0, before.usedBytes - usedBytes), outcome)
     if (total.changes > 0) log(`${cluster.name}: retention removed ${total.changes} changes`)
   } catch (error) {
-    await writeState(clock.nowMs(), 0, errorMessage(error))
+    await writeState(clock.nowMs(), 0, { problem: errorMessage(error), sizeLimit })
     throw error
   }
-}
-
-/** Removes the oldest changes, least important class first, until the size fits. Returns a message if it cannot. */
-async function shrink(
-  { cluster, policy }: ClusterPolicy,
-  retain: (cutoffs: Parameters<StoreWriter['retain']>[1]['cutoffs']) => Promise<{ problem: string | null }>,
-  { writer, clock, signal }: RetentionOptions,
-): Promise<string | null> {
-  const limit = policy.maxDatabaseBytes
-  if (limit === null) return null
-  const { usedBytes: usedBefore, tellsFreed: canEstimateFreeSpace } = await writer.usage()
-  if (usedBefore > limit && canEstimateFreeSpace === false)
-    return 'The database exceeds its size limit, but PostgreSQL statistics cannot estimate reclaimable space. Use age-based retention.'
-  const byAge = cutoffsOf(policy, clock.nowMs())
-  const cutoffs: Record<RetentionClass, number | null> = { ...byAge }
-  const untilMs = clock.nowMs() - keptForSizeMs
-  for (const name of retentionClasses) {
-    const oldestMs = (await writer.oldestOfClasses(cluster))[name]
-    let fromMs = Math.max(oldestMs ?? untilMs, cutoffs[name] ?? 0)
-    const stepMs = Math.max(60_000, Math.ceil((untilMs - fromMs) * shrinkStepFraction))
-    while (fromMs < untilMs) {
-      if (signal.aborted) return 'The run was stopped.'
-      if ((await writer.usage()).usedBytes <= limit) return null
-      fromMs = Math.min(untilMs, fromMs + stepMs)
-      cutoffs[name] = fromMs
-      const { problem } = await retain(cutoffs)
-      if (problem !== null) return problem
-    }
-  }
-  const { usedBytes } = await writer.usage()
-  if (usedBytes <= limit) return null
-  const mib = (bytes: number) => `${Math.ceil(bytes / 2 ** 20)} MiB`
-  return `The database uses ${mib(usedBytes)}, which exceeds its limit of ${mib(limit)}. The remaining data is from the last hour, is current state, or belongs to other clusters. Raise the limit or shorten the retention of other clusters.`
 }

@@ -121,6 +121,7 @@ export const classCodes = [
 /** Maps a significance code to a retention class code. Kubernetes Events bypass it: their class is always `events`. */
 export const classOfSignificance = [3, 2, 3, 0, 0] as const
 export const CLASS_EVENTS = 1
+export const CLASS_CONFIGURATION = 3
 export const eventsResource = 'events'
 
 export const OP_DELETE = 2

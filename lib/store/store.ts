@@ -316,9 +316,16 @@ export interface StoreReader
   ): Promise<({ prefix: Uint8Array; count: number; valueBytes: number } | KeyAtRow)[]>
   /**
    * The key's newest change at or below the revision with its value, or null if there is none. Rejects with NOT_COVERED
-   * if retention has pruned that state. Concurrent calls share round trips.
+   * if retention has pruned that state. With `orLastKept`, it returns the last kept version instead if only routine
+   * writes were removed since. Concurrent calls share round trips.
    */
-  valueAt(cluster: ClusterRef, epoch: number, key: Uint8Array, revision: bigint): Promise<ValueRow | null>
+  valueAt(
+    cluster: ClusterRef,
+    epoch: number,
+    key: Uint8Array,
+    revision: bigint,
+    options?: { orLastKept: boolean },
+  ): Promise<ValueRow | null>
   /** The newest commit of changes. */
   commitMark(cluster: ClusterRef): Promise<CommitMark>
   /** The newest hash of the cluster's chain, in hex and not verified. Null if nothing is recorded. */
@@ -437,8 +444,11 @@ export interface StoreReader
     firstBad: { epoch: number; revision: bigint; toRevision: bigint; key: Uint8Array | null; reason: string } | null
     /** Null if nothing was purged. */
     purged: { changes: number; lastMs: number } | null
-    /** `head` is the newest link's hash in hex. `holdsKnownHead` is null when none was given. */
-    chain: { links: number; head: string; holdsKnownHead: boolean | null }
+    /**
+     * `head` is the newest link's hash in hex. `holdsKnownHead` is null when none was given. `mayBePruned` is set if
+     * that head is missing, and an earlier release has replaced links without keeping their digests.
+     */
+    chain: { links: number; head: string; holdsKnownHead: boolean | null; mayBePruned?: boolean }
   }>
 
   /**

@@ -21,6 +21,8 @@ export function formatCounts(
     const count = items.filter((item) => item.op === op).length
     return count === 0 ? [] : [`${formatCount(count)} ${labels[op]}`]
   })
+  const unknown = items.filter(({ op }) => op === 'unknown').length
+  if (unknown > 0) parts.push(`${formatCount(unknown)} unknown`)
   if (parts.length === 0) return more ? 'No difference so far' : 'No difference'
   return `${more ? 'At least ' : ''}${parts.join(', ')}`
 }

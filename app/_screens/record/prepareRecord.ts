@@ -4,6 +4,7 @@ import type { Cluster, VerifyResponse } from '@/lib/contract'
 import { gapsWithin } from '@/lib/contract/plain'
 import { scopeText } from '@/lib/core/cluster/recordingScope'
 import { printKeyName } from '@/lib/core/text/printedKey'
+import { prunedHeadNote } from '@/lib/format/pruned'
 
 export interface StatusMessage {
   readonly tone: StatusTone
@@ -49,10 +50,10 @@ export function verifyOutcome(result: VerifyResponse, hasExpectedHead: boolean):
     return { tone: 'critical', sentence: `The audit log was modified, from its page ${audit.firstBad} on` }
   }
   if (hasExpectedHead && chain.holdsHead === false) {
+    const cause = chain.headMayBePruned ? prunedHeadNote : 'It was rebuilt after that hash was saved.'
     return {
       tone: 'critical',
-      sentence:
-        'The chain is consistent, but does not contain the previous head hash. It was rebuilt after that hash was saved.',
+      sentence: `The chain is consistent, but does not contain the previous head hash. ${cause}`,
     }
   }
   const checked = `${exactNumber(result.checkedChanges)} changes and ${exactNumber(result.checkedValues)} values`

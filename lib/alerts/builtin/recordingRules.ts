@@ -54,6 +54,18 @@ export const recordingRules: readonly BuiltInRule[] = [
     },
     { enabled: false, missingData: 'fire' },
   ),
+  rule('etcdscopeSizeLimitReached', stateMeasure('size-limit-reached'), '>', [['warning', 0, 0]], {
+    summary: "{{ cluster }}: etcdscope's size limit {{ labels.effect }}",
+    description: '{{ labels.reason }}',
+    meaning: "etcdscope's database exceeds `retention.maxDatabaseSize`, and removing routine data is not enough.",
+    impact:
+      'The oldest configuration changes are removed a day after the first alert. If that would not meet the limit, they are kept and the disk can fill.',
+    diagnosis: ['Read the result of the last retention run in Settings.'],
+    mitigation: [
+      'Raise `retention.maxDatabaseSize`, and enlarge the volume if necessary.',
+      'To keep a copy of the changes, run `etcdscope export-changes`.',
+    ],
+  }),
   rule(
     'etcdscopeRecordingBehind',
     stateMeasure('recording-lag-seconds'),

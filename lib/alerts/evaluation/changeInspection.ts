@@ -1,5 +1,6 @@
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
+import { keptValueAt } from '../../query/common/keptValue'
 import { structuralDiff } from '../../query/values/structuralDiff'
 import type { ChangeRow, ClusterRef, StoreReader } from '../../store'
 import { widensAccess } from './rbacWidening'
@@ -44,7 +45,7 @@ async function valuesBeforeAndAfter(
   change: ChangeRow,
 ): Promise<[unknown, unknown]> {
   const valueAtRevision = async (revision: bigint) => {
-    const row = await reader.valueAt(cluster, change.epoch, change.key, revision)
+    const row = (await keptValueAt(reader, cluster, change.epoch, change.key, revision)) ?? null
     if (row === null || row.value === null || row.op === 'delete') return undefined
     const shown = presentValue(row.key, row.value, row.revision)
     if (!isJsonObject(shown.object)) return shown.object

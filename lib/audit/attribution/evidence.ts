@@ -1,5 +1,6 @@
 import { hasMark } from '../../contract/history/kinds'
 import { createBoundedCache } from '../../core/boundedCache'
+import { AppError } from '../../core/errors'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import { decodeStored } from '../../kubernetes/decode/decodedObjectCache'
 import { managersOf } from '../../kubernetes/describe/managedFields'
@@ -22,7 +23,13 @@ export function createEvidenceReader(reader: Pick<StoreReader, 'valueAt'>, clust
 
   async function read({ epoch, key, revision, op, manager }: ChangeRow): Promise<Evidence> {
     if (op !== 'delete' && manager === null) return {}
-    const row = await reader.valueAt(cluster, epoch, key, op === 'delete' ? revision - 1n : revision)
+    const row = await reader
+      .valueAt(cluster, epoch, key, op === 'delete' ? revision - 1n : revision)
+      .catch((error: unknown) => {
+        // An imported log can be older than the retention of the deleted version.
+        if (error instanceof AppError && error.code === 'NOT_COVERED') return null
+        throw error
+      })
     const object = row?.value == null ? null : decodeStored(row.value).object
     if (op === 'delete')
       return { wasTerminating: hasDeletionTimestamp(object) || (row !== null && hasMark(row, 'deletion-requested')) }

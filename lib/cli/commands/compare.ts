@@ -1,5 +1,6 @@
 import type { CompareItem } from '../../contract'
 import { badRequest } from '../../core/errors'
+import { approximateDiffNote } from '../../format/pruned'
 import { clusterOption } from '../chosenCluster'
 import { formatObject } from '../objectKey'
 import { clusterWithWarning, inputsOfPrefix, warn, warningsOfClusters } from '../outdated'
@@ -62,16 +63,19 @@ export const compare = queryCommand(
     }
     const table = new Table(columns, terminal)
     let isSame = true
+    let isApproximate = false
     for await (const items of allPages((page) => source.request('compare', { ...parameters, ...page }))) {
+      isApproximate ||= items.some(({ approximate }) => approximate)
       isSame &&= items.length === 0
       await terminal.write(asJson ? items.map((item) => `${visibleJson(item)}\n`).join('') : table.lines(items))
     }
+    if (isApproximate && !asJson) terminal.note(approximateDiffNote)
     return isSame ? 0 : 1
   },
 )
 
 const opLabels = { create: 'created', delete: 'deleted', update: 'changed', unknown: 'unknown' } as const
-const tones = { create: 'good', delete: 'bad', update: null, unknown: 'dim' } as const
+const tones = { create: 'good', delete: 'bad', update: null, unknown: null } as const
 
 const columns: readonly TerminalColumn<CompareItem>[] = [
   { head: 'WAS', text: ({ op }) => opLabels[op], tone: ({ op }) => tones[op] },

@@ -1,6 +1,7 @@
 import type { ResponseOf } from '../../contract'
 import { AppError } from '../../core/errors'
 import { simplifiedDiffNote } from '../../format/diffNotes'
+import { approximateDiffNote } from '../../format/pruned'
 import type { UnifiedDiff } from '../../query/values/unifiedDiff'
 import { clusterOption } from '../chosenCluster'
 import { managedFieldsOption, printedWithoutManagedFields } from '../managedFields'
@@ -51,6 +52,7 @@ export const diff = queryCommand(
     }
     const { unified, simplified } = more['show-managed-fields'] ? response : await diffWithoutManagedFields(response)
     await terminal.write(colorizeDiff(visibleLines(unified), terminal.paint))
+    if (response.approximate) terminal.note(approximateDiffNote)
     if (simplified) terminal.note(simplifiedDiffNote)
     if (response.truncated) terminal.note('The values are too large to compare completely. Use get to read each one.')
     return isSame || unified === '' ? 0 : 1

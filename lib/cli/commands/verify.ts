@@ -3,6 +3,7 @@ import { isMissing } from '../../contract/history/gaps'
 import { scopeText } from '../../core/cluster/recordingScope'
 import { AppError } from '../../core/errors'
 import { printKeyName } from '../../core/text/printedKey'
+import { prunedHeadNote } from '../../format/pruned'
 import { chosenCluster } from '../chosenCluster'
 import { queryCommand } from '../queryCommand'
 import type { EtcdComparison, Source } from '../source/source'
@@ -54,8 +55,10 @@ export const verify = queryCommand(
     else if (found.length === 0) await terminal.write('The database is empty. No cluster has been recorded yet.\n')
     if (!asJson && log !== null) await terminal.write(logLines(log))
     if (!isKnown && !asJson) {
-      const broken = `BROKEN: no hash chain contains ${knownHead}. The history up to that hash was rewritten or deleted.`
-      await terminal.write(`${broken}\n`)
+      const cause = found.some(({ record }) => record.chain.headMayBePruned)
+        ? prunedHeadNote
+        : 'The history up to that hash was rewritten or deleted.'
+      await terminal.write(`BROKEN: no hash chain contains ${knownHead}. ${cause}\n`)
     }
     return isKnown && found.every(isIntact) && (log?.firstBad ?? null) === null ? 0 : 1
   },

@@ -127,7 +127,7 @@ export const retention = z.strictObject({
   configuration: keptFor('configuration changes'),
   maxDatabaseSize: optionalKey(
     quantity,
-    'Database size limit. Above it, the oldest heartbeats are removed first, then events, status and configuration.',
+    'Database size limit. Above it, routine changes are removed first, then old chart data, and configuration last.',
     'no limit',
   ),
 })

@@ -83,6 +83,10 @@ export const alertStateCatalogue = {
     'hours since the first change that the last good backup lacks',
     { value: 26 },
   ),
+  'size-limit-reached': count(
+    "Size limit of etcdscope's database",
+    '1 while removing routine data is not enough to meet the size limit',
+  ),
   'backup-check-failed': count(
     'Failed backup check',
     '1 while the last reported backup is bad or could not be checked',

@@ -17,7 +17,7 @@ import {
 import { changeGrouping } from './grouping'
 import { changeMarks } from './kindIds'
 import { presetNames } from './presets'
-import { removedChanges, thinned } from './retention'
+import { approximate, removedChanges, thinned } from './retention'
 
 export const changeOp = z.enum(['create', 'update', 'delete'])
 export type ChangeOp = z.infer<typeof changeOp>
@@ -172,6 +172,7 @@ export const valueQuery = z.object({
 })
 
 export const valueResponse = z.object({
+  approximate,
   meant,
   ...keyFields,
   modRevision: int64,
@@ -217,6 +218,7 @@ export const diffResponse = z.object({
   to: z.object({ revision: int64.nullable(), at: time.nullable(), exists: z.boolean() }),
   unified: z.string().describe('Unified diff of the formatted values, with three lines of context.'),
   simplified: z.boolean().optional().describe('True if `unified` may mark equal lines, because too many differ.'),
+  approximate,
   before: z.string().describe('The formatted value at `from`. Empty if the key did not exist.'),
   after: z.string(),
   language: z.enum(['yaml', 'json', 'text', 'hex', 'redacted']),
@@ -264,6 +266,10 @@ export const verifyResponse = z.object({
       .boolean()
       .nullable()
       .describe('Whether the chain contains the requested head hash. Null if none was requested.'),
+    headMayBePruned: z
+      .boolean()
+      .optional()
+      .describe('True if the requested head is missing, and retention in version 1.4 or earlier may have removed it.'),
   }),
   purged: z
     .object({ changes: z.number().int(), lastAt: time })

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { atParam, clusterName, int64, keyFields, meant, pageParams, time } from '../api/common'
 import { changeOp, significance } from './change'
-import { thinned } from './retention'
+import { approximate, thinned } from './retention'
 
 /** Schemas for comparing the keyspace at two points in time, and for exporting it at one. */
 
@@ -47,6 +47,7 @@ export const compareItem = z.object({
   namespace: z.string().nullable(),
   name: z.string().nullable(),
   significance,
+  approximate,
   redacted: z.boolean(),
   summary: z.string(),
 })

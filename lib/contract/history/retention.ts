@@ -38,7 +38,7 @@ export const retentionPolicy = z.strictObject({
     .max(Number.MAX_SAFE_INTEGER)
     .nullable()
     .describe(
-      'Limit on used database space. Above it, the oldest changes in the least important class are removed first.',
+      'Limit on used database space. Above it, routine changes are removed first, then derived data, then configuration.',
     ),
 })
 export type RetentionPolicy = z.infer<typeof retentionPolicy>
@@ -71,6 +71,11 @@ export const thinned = z
     'Retention classes that were pruned in the requested period. If any are listed, the result may be incomplete.',
   )
 
+export const approximate = z
+  .boolean()
+  .optional()
+  .describe('True if the last kept version is used, because retention removed the routine writes after it.')
+
 /** A range of one key's changes that retention removed, between two retained changes. */
 export const removedChanges = z.object({
   epoch: z.number().int(),
@@ -83,6 +88,18 @@ export const removedChanges = z.object({
 })
 export type RemovedChanges = z.infer<typeof removedChanges>
 
+const sizeLimitState = z.object({
+  bytes: z.number().describe('The limit that the run applied.'),
+  state: z
+    .enum(['met', 'waiting', 'announced', 'removed', 'unreachable'])
+    .describe(
+      'met: the database fits. waiting: another cluster may still remove routine data. announced: configuration will be ' +
+        'removed. removed: this run removed configuration. unreachable: the limit cannot be met, and configuration is kept.',
+    ),
+  removesAt: time.optional().describe('When the announced removal of configuration begins.'),
+})
+export type SizeLimitState = z.infer<typeof sizeLimitState>
+
 export const retentionRun = z.object({
   startedAt: time,
   endedAt: time.nullable().describe('Null while the run is in progress.'),
@@ -90,6 +107,7 @@ export const retentionRun = z.object({
   removedKeys: z.number().int().describe('Number of deleted keys whose entire history was removed.'),
   freedBytes: z.number().describe('Space freed for reuse inside the database file.'),
   problem: z.string().nullable().describe('Why the run stopped early or did not reach its target.'),
+  sizeLimit: sizeLimitState.optional(),
 })
 
 const tellsFreed = z.boolean().optional().describe('False if the database cannot estimate its free space.')

@@ -3,6 +3,7 @@ import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObj
 import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
 import type { AuditRequest, ClusterRef } from '../../store'
 import type { ChangeFilter, ChangeRow } from '../../store/store'
+import { keptValueAt } from '../common/keptValue'
 import type { Scope } from '../common/scope'
 import { recordedObject } from '../restore/recordedObject'
 import { deletionRequestOf } from './deletionRequestOf'
@@ -83,7 +84,7 @@ const isDeletion = (row: ChangeRow) =>
 /** Returns the object before this change or, for a creation, the created object. */
 async function objectBefore(scope: Scope, cluster: ClusterRef, row: ChangeRow): Promise<JsonObject | null> {
   const revision = row.op === 'create' ? row.revision : row.revision - 1n
-  const version = await scope.reader.valueAt(cluster, row.epoch, row.key, revision)
+  const version = (await keptValueAt(scope.reader, cluster, row.epoch, row.key, revision)) ?? null
   return version === null ? null : recordedObject(version)
 }
 

@@ -2,6 +2,7 @@ import type { InputOf, ResponseOf } from '../../contract'
 import { parseRange } from '../../core/time/instant'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { ClusterRow } from '../../store/store'
+import { derivedFromMs } from '../common/pruned'
 import { snapshotOf } from '../common/recordedSnapshot'
 import { clusterOf, type Scope } from '../common/scope'
 import { bucketsOf, type TimeGrid, timeGrid } from '../common/timeGrid'
@@ -34,6 +35,7 @@ export async function activityOf(
   const { series, labels } = await scope.reader.activity(cluster, { metric, by, top, ...grid })
   const busy = new Set(series.flatMap((one) => one.points.flatMap(([t, value]) => (value > 0 ? [t] : []))))
   const unknown = uncoveredBuckets(cluster, grid, scope.nowMs)
+  const countedFromMs = derivedFromMs(cluster)
   return {
     metric,
     unit: metric === 'bytes' ? 'bytes' : 'count',
@@ -45,7 +47,7 @@ export async function activityOf(
         labels: one.label === null ? { [by]: 'other', other: 'true' } : { [by]: one.label },
         points: [...bucketsOf(grid)].map((t): [number, number | null] => [
           t,
-          values.get(t) ?? (unknown.has(t) && !busy.has(t) ? null : 0),
+          t < countedFromMs ? null : (values.get(t) ?? (unknown.has(t) && !busy.has(t) ? null : 0)),
         ]),
       }
     }),

@@ -13,7 +13,7 @@ import { recordedIn } from '../common/recordedScope'
 import { resolveCoveredPoint } from '../common/resolvePoint'
 import { clusterOf, type Scope } from '../common/scope'
 import { isOfApp } from '../restore/recordedObject'
-import { compareClusters } from './compareClusters'
+import { compareClusters, unknownDifference } from './compareClusters'
 
 /** The cursor pins both revisions, so that the pages of a comparison with `now` stay consistent during writes. */
 const epochShape = z.number().int().min(0)
@@ -95,7 +95,8 @@ async function itemOf(scope: Scope, cluster: ClusterRow, row: DifferenceRow): Pr
   const key = named?.key ?? new Uint8Array(0)
   return {
     ...keyFieldsOf(key),
-    op: row.unknown ? 'unknown' : before === null ? 'create' : after === null ? 'delete' : 'update',
+    op: opOf(row),
+    ...(row.known && { approximate: true }),
     fromRevision: before && String(before.revision),
     toRevision: row.after && String(row.after.revision),
     resource: named?.resource ?? null,
@@ -104,6 +105,12 @@ async function itemOf(scope: Scope, cluster: ClusterRow, row: DifferenceRow): Pr
     redacted: [before, after].some((side) => side !== null && side.fingerprint !== null),
     ...(await describe(scope, cluster, row)),
   }
+}
+
+function opOf({ before, after, unknown, known }: DifferenceRow): CompareItem['op'] {
+  if (known === 'routine') return 'update'
+  if (unknown && known === undefined) return 'unknown'
+  return alive(before) === null ? 'create' : alive(after) === null ? 'delete' : 'update'
 }
 
 function alive(row: ChangeRow | null): ChangeRow | null {
@@ -116,32 +123,25 @@ async function describe(
   cluster: ClusterRow,
   row: DifferenceRow,
 ): Promise<Pick<CompareItem, 'summary' | 'significance'>> {
-  if (row.unknown) {
-    return {
-      summary: "unknown: retention removed the key's state at one of the compared times",
-      significance: significanceOf(row),
-    }
-  }
+  if (row.known === 'routine') return routineDifference(row)
+  if (row.unknown && row.known === undefined) return unknownDifference
   if (row.single && row.after !== null && row.after.summary !== null) {
     return { summary: row.after.summary, significance: row.after.significance }
   }
   const { key, resource, name } = row.after ?? row.before ?? { key: new Uint8Array(0), resource: null, name: null }
   const [before, after] = await Promise.all([sideOf(scope, cluster, row.before), sideOf(scope, cluster, row.after)])
   const leaseId = (alive(row.after) ?? row.before)?.leaseId ?? 0n
-  return describeDifference(
-    profilesOf(cluster),
-    { key: textOfBytes(key) ?? '', resource, name, leaseId },
-    before,
-    after,
-  )
+  const subject = { key: textOfBytes(key) ?? '', resource, name, leaseId }
+  const described = describeDifference(profilesOf(cluster), subject, before, after)
+  const isEdit = described.significance === 'spec' || described.significance === 'metadata'
+  return row.unknown && !isEdit && opOf(row) === 'update' ? routineDifference(row) : described
 }
 
-/**
- * Guesses the class of a pruned difference, such as `spec` or `heartbeat`, from the nearest retained version.
- * The version next to a pruned heartbeat is usually a heartbeat too.
- */
-function significanceOf({ before, after }: DifferenceRow): CompareItem['significance'] {
-  return (after ?? before)?.significance ?? 'none'
+function routineDifference({ before, after }: DifferenceRow): Pick<CompareItem, 'summary' | 'significance'> {
+  return {
+    summary: 'only routine writes may differ; retention removed them',
+    significance: (after ?? before)?.significance === 'heartbeat' ? 'heartbeat' : 'status',
+  }
 }
 
 async function sideOf(scope: Scope, cluster: ClusterRow, row: ChangeRow | null): Promise<NetSide> {

@@ -143,12 +143,12 @@ async function itemOf(
       row === undefined ? null : readRow(scope, sides[i as 0 | 1], row),
     ),
   )
-  const isUnknown = pair.from?.unknown === true || pair.to?.unknown === true
+  const isUnknown = (pair.from !== undefined && before === null) || (pair.to !== undefined && after === null)
   const known = after ?? before ?? null
   if (known === null && !isUnknown) return null
   if (app !== undefined && (known === null || !isOfApp(known, app))) return null
   const described = isUnknown
-    ? unknown
+    ? unknownDifference
     : describeBetween(
         textOfBytes(pair.key) ?? '',
         [sides[0].cluster.name, sides[1].cluster.name],
@@ -165,11 +165,13 @@ async function itemOf(
     namespace: known?.namespace ?? null,
     name: known?.name ?? null,
     redacted: [before, after].some((row) => row != null && row.fingerprint !== null),
+    ...((before?.isApproximate || after?.isApproximate) && { approximate: true }),
     ...described,
   }
 }
 
-const unknown = {
+/** It counts as configuration, so that it is never hidden as noise. */
+export const unknownDifference = {
   summary: "unknown: retention removed the key's state at one of the compared times",
   significance: 'spec',
 } as const

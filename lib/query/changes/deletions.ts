@@ -6,6 +6,7 @@ import { conditionsOf, integerAt, objectAt, textAt } from '../../kubernetes/deco
 import { timeAt } from '../../kubernetes/decode/identity'
 import { explainFinalizer } from '../../kubernetes/kinds/finalizers'
 import type { ChangeRow, ClusterRef, EpochRow, StoreReader } from '../../store/store'
+import { keptValueAt } from '../common/keptValue'
 import { mapInBatches } from '../common/mapInBatches'
 import { perReader } from '../common/readerCache'
 import { clusterOf, type Scope } from '../common/scope'
@@ -104,7 +105,7 @@ async function stuckPods(
   if (epoch === undefined || revision === null) return []
   const found: DeletionRequest[] = []
   await mapInBatches(await reader.terminatingPods(cluster, epoch, revision), async ({ key, sinceRevision }) => {
-    const version = await reader.valueAt(cluster, epoch, key, revision)
+    const version = (await keptValueAt(reader, cluster, epoch, key, revision)) ?? null
     const object = version === null || version.op === 'delete' ? null : recordedObject(version)
     if (object === null || (deletionTimestampMs(object) ?? toMs) + overdueMs > toMs) return
     const newest = { order: 'desc', limit: 1, after: null } as const

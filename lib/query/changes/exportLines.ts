@@ -23,6 +23,7 @@ export function ndjsonLine(row: ValueRow): string {
     createRevision: String(row.createRevision),
     version: String(row.version),
     leaseId: row.leaseId === 0n ? null : String(BigInt.asUintN(64, row.leaseId)),
+    ...(row.isApproximate && { approximate: true }),
     ...contentOf(row),
   }
   return `${stringifyExactJson(line)}\n`

@@ -8,6 +8,7 @@ import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { labelsIn, metadataOf } from '../../kubernetes/decode/identity'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
 import type { ChangePosition, ChangeRow, ClusterRef, StoreReader } from '../../store/store'
+import { keptValueAt } from '../common/keptValue'
 import { clusterOf, type Scope } from '../common/scope'
 import { recordedObject } from '../restore/recordedObject'
 import { structuralDiff } from '../values/structuralDiff'
@@ -134,7 +135,7 @@ async function fieldsSetBy(
   cluster: ClusterRef,
   { op, epoch, key, revision }: ChangeRow,
 ): Promise<FieldsSet> {
-  const sides = await Promise.all([revision - 1n, revision].map((at) => reader.valueAt(cluster, epoch, key, at)))
+  const sides = await Promise.all([revision - 1n, revision].map((at) => keptValueAt(reader, cluster, epoch, key, at)))
   const [before, after] = sides.map((row) => row && (recordedObject(row) ?? secretStandIn(row.fingerprint)))
   if (op !== 'update') return isHook(after ?? before) ? [] : [[existence, op]]
   if (before == null || after == null) return []

@@ -34,6 +34,10 @@ export async function prunedSince(
     .map(horizonItem)
 }
 
+/** The time from which the cluster has chart counts and workload states. The size limit removed earlier ones. */
+export const derivedFromMs = ({ epochs }: ClusterRow): number =>
+  Math.max(Number.NEGATIVE_INFINITY, ...epochs.flatMap((epoch) => epoch.derivedFromMs ?? []))
+
 export async function removedOf(scope: Scope, cluster: ClusterRow, key: Uint8Array): Promise<RemovedChanges[]> {
   const ranges = await scope.reader.prunedRanges(cluster, key, maxRemovedRanges)
   return ranges.map((range) => ({

@@ -14,6 +14,7 @@ import {
 } from '../../kubernetes/dependencies/syncs'
 import { compareFingerprints } from '../../kubernetes/redact/fingerprint'
 import type { ChangeRow, ClusterRow } from '../../store/store'
+import { keptValueAt } from '../common/keptValue'
 import { clusterOf, type Scope } from '../common/scope'
 import { recordedObject } from '../restore/recordedObject'
 import { structuralDiff } from '../values/structuralDiff'
@@ -140,7 +141,7 @@ class History {
   /** Finds the first later write that restores the edited fields, or in which the GitOps tool overwrites them. */
   async revert({ tool }: SyncSource): Promise<ChangeRow | null> {
     const { key, revision, epoch } = this.change
-    const before = await this.scope.reader.valueAt(this.cluster, epoch, key, revision - 1n)
+    const before = (await keptValueAt(this.scope.reader, this.cluster, epoch, key, revision - 1n)) ?? null
     const [old, edit] = [before && recordedObject(before), await this.#object(key, revision)]
     const edited = changedPaths(old, edit)
     for (const row of await this.#after(key, true)) {
@@ -178,7 +179,7 @@ class History {
   }
 
   async #object(key: Uint8Array, revision: bigint) {
-    const row = await this.scope.reader.valueAt(this.cluster, this.change.epoch, key, revision)
+    const row = (await keptValueAt(this.scope.reader, this.cluster, this.change.epoch, key, revision)) ?? null
     return row && recordedObject(row)
   }
 }

@@ -1,6 +1,7 @@
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import type { SyncSource } from '../../kubernetes/dependencies/syncs'
 import type { ClusterRef } from '../../store/store'
+import { keptValueAt } from '../common/keptValue'
 import type { Scope } from '../common/scope'
 import { recordedObject } from '../restore/recordedObject'
 
@@ -20,6 +21,6 @@ export async function namedObjectAt(
   }
   const [last] = await reader.changes(cluster, filter, { order: 'desc', limit: 1, after: null })
   if (last === undefined || last.op === 'delete') return null
-  const row = await reader.valueAt(cluster, epoch, last.key, revision)
+  const row = (await keptValueAt(reader, cluster, epoch, last.key, revision)) ?? null
   return { key: last.key, object: row && recordedObject(row) }
 }

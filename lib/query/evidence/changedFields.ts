@@ -1,9 +1,10 @@
 import type { DiffResponse } from '../../contract'
-import { AppError } from '../../core/errors'
+import { approximateDiffNote } from '../../format/pruned'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
 import { withoutField } from '../../kubernetes/restore/boundFields'
 import type { ChangeRow, ClusterRef, StoreReader, ValueRow } from '../../store/store'
+import { keptValueAt, withoutStatus } from '../common/keptValue'
 import { redactedEntries, redactedText } from '../values/redactedText'
 import { structuralDiff } from '../values/structuralDiff'
 import { secretMetadataOf } from '../values/value'
@@ -22,11 +23,7 @@ export async function changedFields(
   change: ChangeRow,
 ): Promise<ChangedFields> {
   const { epoch, key, revision, op, origin } = change
-  const read = (at: bigint) =>
-    reader.valueAt(cluster, epoch, key, at).catch((error: unknown) => {
-      if (error instanceof AppError && error.code === 'NOT_COVERED') return null
-      throw error
-    })
+  const read = async (at: bigint) => (await keptValueAt(reader, cluster, epoch, key, at)) ?? null
   const [previous, current] = await Promise.all([
     op === 'create' ? null : read(revision - 1n),
     op === 'delete' ? null : read(revision),
@@ -35,11 +32,13 @@ export async function changedFields(
   const [before, after] = [contentOf(previous), contentOf(current)]
   const notes = [
     op !== 'create' && before.value === undefined ? 'The previous value is unknown.' : null,
+    previous?.isApproximate ? approximateDiffNote : null,
     origin === 'resync' ? 'Found by a re-list after a gap. It can combine several writes.' : null,
     ...new Set([before.note, after.note]),
   ]
+  const [from, to] = [before, after].map(({ value }) => (previous?.isApproximate ? withoutStatus(value) : value))
   return {
-    fields: structuralDiff(before.value, after.value, Number.POSITIVE_INFINITY),
+    fields: structuralDiff(from, to, Number.POSITIVE_INFINITY),
     note: notes.filter((note) => note !== null).join(' ') || null,
   }
 }

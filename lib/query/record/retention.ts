@@ -54,7 +54,8 @@ export async function previewRetention(
   const excess = limit === null ? 0 : Math.max(0, usage.usedBytes - freed - limit)
   let left = excess
   const classes = byAge.map((each) => {
-    const { rest, takes } = removedForSize(cost[each.class], left)
+    const { rest, takes: needed } = removedForSize(cost[each.class], left)
+    const takes = each.class === 'configuration' && rest > 0 ? { changes: 0, bytes: 0 } : needed
     left = rest
     const changes = each.changes + takes.changes
     const bytes = each.bytes + takes.bytes
@@ -85,9 +86,10 @@ function sizeNote(excess: number, left: number): string | null {
   if (excess === 0) return null
   const mib = Math.ceil(excess / 2 ** 20).toLocaleString('en-US')
   const parts = [
-    `About ${mib} MiB of this is removed to meet the database size limit, starting with the oldest changes of the least important class.`,
+    `About ${mib} MiB must be removed to meet the database size limit.`,
+    'Old chart data is removed before any configuration, and this estimate does not include it.',
   ]
-  if (left > 0) parts.push('The size limit is smaller than the data that must be kept.')
+  if (left > 0) parts.push('The size limit may be smaller than the data that must be kept.')
   return parts.join(' ')
 }
 

@@ -4,6 +4,7 @@ import { dayMs } from '../../core/time/lengths'
 import type { ClusterRow } from '../../store/store'
 import { activityGrainMs } from '../changes/activity'
 import { writesRecordedFromMs } from '../common/coverage'
+import { derivedFromMs } from '../common/pruned'
 import { clusterOf, type Scope } from '../common/scope'
 import { timeGrid } from '../common/timeGrid'
 
@@ -19,7 +20,7 @@ export async function topWriters(scope: Scope, input: InputOf<'ledger'>): Promis
     bytesWritten(scope, cluster, fromMs, toMs),
   ])
   const firstMs = writesRecordedFromMs(cluster) ?? fromMs
-  const spanMs = Math.max(minSpanMs, Math.min(toMs, scope.nowMs) - Math.max(fromMs, firstMs))
+  const spanMs = Math.max(minSpanMs, Math.min(toMs, scope.nowMs) - Math.max(fromMs, firstMs, derivedFromMs(cluster)))
   const items = rows.map((row) => ({
     ...row,
     bytesPerDay: Math.round((row.bytes * dayMs) / spanMs),

@@ -24,7 +24,12 @@ export async function verify(scope: Scope, input: InputOf<'verify'>): Promise<Re
       ...(firstBad.key === null ? {} : keyFieldsOf(firstBad.key)),
       reason: firstBad.reason,
     },
-    chain: { links: chain.links, head: chain.head, holdsHead: chain.holdsKnownHead },
+    chain: {
+      links: chain.links,
+      head: chain.head,
+      holdsHead: chain.holdsKnownHead,
+      ...(chain.mayBePruned && { headMayBePruned: true }),
+    },
     coverage: changeCoverage(cluster).map(rangeItem),
     gaps: cluster.gaps.filter(isMissing).length,
     allGaps: cluster.gaps.length + (cluster.minorGaps?.length ?? 0),

@@ -6,6 +6,7 @@ import { immutableFieldsRemark } from '../../kubernetes/restore/immutableFields'
 import { restoreRank } from '../../kubernetes/restore/restoreOrder'
 import type { ChangeRow, ClusterRow, ValueRow } from '../../store/store'
 import { comment, restorePart } from '../changes/exportLines'
+import { exactValueAt } from '../common/keptValue'
 import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import type { Scope } from '../common/scope'
 import { deletionOf } from '../restore/deleteCommand'
@@ -125,7 +126,7 @@ async function* manifest(scope: Scope, point: RestorePoint, range: KeyBounds, he
   for (const { key, epoch, revision } of written.sort(
     (a, b) => restoreRank(a.key, prefixes) - restoreRank(b.key, prefixes),
   )) {
-    const row = await scope.reader.valueAt(cluster, epoch, key, revision)
+    const row = (await exactValueAt(scope.reader, cluster, epoch, key, revision)) ?? null
     if (row === null) {
       yield comment(`cannot come back: ${Buffer.from(key)}: removed by retention`)
       continue

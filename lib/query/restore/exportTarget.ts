@@ -3,6 +3,7 @@ import { prefixRange } from '../../core/text/keyBytes'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { parseKey } from '../../kubernetes/decode/parseKey'
 import type { ClusterRow, KeyAtRow, ValueRow } from '../../store/store'
+import { keptValueAt } from '../common/keptValue'
 import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import type { Scope } from '../common/scope'
 import { prefixOf } from '../workloads/events'
@@ -47,13 +48,13 @@ export async function* listKeysIn(
   }
 }
 
-/** Reads the version of a listed key. Returns null if retention removed it. */
+/** Reads the version of a listed key, which can be approximate. Returns null if retention made it unknown. */
 export async function readRow(
   scope: Scope,
   { cluster, point }: Pick<ExportTarget, 'cluster' | 'point'>,
   { key, modRevision, unknown }: KeyAtRow,
 ): Promise<ValueRow | null> {
-  if (unknown) return null
+  if (unknown) return (await keptValueAt(scope.reader, cluster, point.epoch, key, point.revision)) ?? null
   const row = await scope.reader.valueAt(cluster, point.epoch, key, modRevision)
   if (row === null)
     throw new AppError('INTERNAL', `A key modified at revision ${modRevision} has no stored version at that revision.`)

@@ -19,6 +19,8 @@ export interface RollbackPlan {
   readonly from: RevisionAt
   readonly to: RevisionAt
   readonly writes: readonly RollbackWrite[]
+  /** Whether a value is a last kept version, after which retention removed routine writes. */
+  readonly isApproximate?: boolean
   readonly leftOut: readonly { readonly key: Uint8Array; readonly reason: string }[]
 }
 
@@ -42,27 +44,30 @@ export async function planRollback(
   const writes: RollbackWrite[] = []
   const leftOut: RollbackPlan['leftOut'][number][] = []
   let bytes = 0
+  let isApproximate = false
   for (let fromKey: Uint8Array | null = null, isFirst = true; isFirst || fromKey !== null; isFirst = false) {
     scope.signal?.throwIfAborted()
     const page = await scope.reader.differences(cluster, { from: to, to: from }, range, { limit: 200, fromKey })
     for (const row of page.rows) {
       const key = (row.after ?? row.before)?.key ?? new Uint8Array(0)
-      const [earlier = null, now = null] = row.unknown
+      const isUnknown = row.unknown && row.known !== 'approximate'
+      const [earlier = null, now = null] = isUnknown
         ? []
         : await Promise.all([row.before, row.after].map((side) => versionOf(scope, cluster, side)))
-      const reason = row.unknown
+      const reason = isUnknown
         ? 'removed by retention'
         : isRecorded(key)
           ? skipReason(cluster, earlier, now, isOneKey)
           : 'outside the scope at one of the two times'
       if (reason !== null) leftOut.push({ key, reason })
       else writes.push({ key, value: earlier?.value ?? null, modRevision: now?.revision ?? 0n })
+      isApproximate ||= reason === null && row.unknown === true
       bytes += reason === null ? (earlier?.valueBytes ?? 0) : 0
       requireWithinLimits(writes.length + leftOut.length, bytes)
     }
     fromKey = page.nextKey
   }
-  return { from, to, writes, leftOut }
+  return { from, to, writes, leftOut, isApproximate }
 }
 
 export async function versionOf(

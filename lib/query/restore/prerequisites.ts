@@ -1,6 +1,7 @@
 import { prefixRange, textOfBytes } from '../../core/text/keyBytes'
 import { keyPrefixes, parseKey } from '../../kubernetes/decode/parseKey'
 import type { ValueRow } from '../../store/store'
+import { keptValueAt } from '../common/keptValue'
 import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import type { Scope } from '../common/scope'
 import { type ExportTarget, latestStateOf, listKeysIn, readRow } from './exportTarget'
@@ -33,7 +34,7 @@ export function prerequisiteKeysOf(key: Uint8Array, prefixes: readonly string[])
 export async function deletedVersionOf(scope: Scope, target: ExportTarget, keyText: string): Promise<ValueRow | null> {
   const { cluster, point } = target
   const key = Buffer.from(keyText)
-  let row = await scope.reader.valueAt(cluster, point.epoch, key, point.revision)
+  let row = (await keptValueAt(scope.reader, cluster, point.epoch, key, point.revision)) ?? null
   if (row === null) {
     // The definition may have been first recorded after the export's revision. Use that first version.
     const later = { key, epoch: point.epoch, fromRevision: point.revision }

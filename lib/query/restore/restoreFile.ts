@@ -2,11 +2,13 @@ import { commandTargetOf } from '../../contract'
 import { textOfBytes } from '../../core/text/keyBytes'
 import { timeOf } from '../../core/time/instant'
 import { type ContextTarget, contextNote, kubectl } from '../../format/clusterCommands'
+import { approximateUndoWarning } from '../../format/pruned'
 import { sh } from '../../format/shellQuote'
 import { parseKey } from '../../kubernetes/decode/parseKey'
 import { isShortLivedResource, restoreRank } from '../../kubernetes/restore/restoreOrder'
 import type { KeyAtRow, ValueRow } from '../../store/store'
 import { comment, restorePart, unknownPart, type YamlPart } from '../changes/exportLines'
+import { keptValueAt } from '../common/keptValue'
 import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import { prunedAt } from '../common/pruned'
 import { recordedIn, scopeNotice } from '../common/recordedScope'
@@ -82,7 +84,9 @@ export async function* restorePieces(
       const live = await latestStateOf(scope, target, row)
       const part = restorePart(row, live, owned, commandTarget)
       counts[part.kind] += 1
-      yield { text: part.text, source: { ...part, row, live } }
+      const caveat =
+        row.isApproximate && part.kind === 'object' ? comment(`${row.name}: ${approximateUndoWarning}`) : ''
+      yield { text: part.text + caveat, source: { ...part, row, live } }
     }
   }
   for (const { key, name } of ofApp) {
@@ -140,8 +144,9 @@ async function* laterObjects(scope: Scope, target: ExportTarget): AsyncGenerator
       // `createRevision` is 0 if the API server did not expose it.
       const isOld = isSameEpoch && key.createRevision > 0n && key.createRevision <= target.point.revision
       if (isShortLivedResource(key.key, prefixes) || isOld || !wasRecorded(key.key)) continue
-      const before = await scope.reader.valueAt(target.cluster, target.point.epoch, key.key, target.point.revision)
-      if (before !== null && before.op !== 'delete') continue
+      const before = await keptValueAt(scope.reader, target.cluster, target.point.epoch, key.key, target.point.revision)
+      // An object whose earlier state is unknown may have existed, so its deletion is not advised.
+      if (before !== null && before?.op !== 'delete') continue
       const row = await readRow(scope, present, key)
       const isInExport =
         row !== null && isSelected(row, selection, null) && (target.app === null || isOfApp(row, target.app))
@@ -159,7 +164,7 @@ async function* laterObjects(scope: Scope, target: ExportTarget): AsyncGenerator
 async function headerOf(scope: Scope, target: ExportTarget, definitions: readonly ValueRow[]): Promise<string> {
   const { cluster, point } = target
   const writtenMs = await scope.reader.timeOf(cluster, point.epoch, point.revision)
-  const thinned = await prunedAt(scope, cluster, [point])
+  const thinned = target.row === null ? await prunedAt(scope, cluster, [point]) : []
   const partial = scopeNotice(cluster, point.epoch)
   const missing = thinned.map((each) => `${each.class} up to revision ${each.revision}`).join(', ')
   const commandTarget = commandTargetOf(cluster)
@@ -210,8 +215,8 @@ async function isAllGone(scope: Scope, target: ExportTarget): Promise<boolean> {
   if (now === null) return false
   for (const selection of target.selections) {
     for await (const { key } of listKeysIn(scope, now, selection)) {
-      const before = await scope.reader.valueAt(target.cluster, target.point.epoch, key, target.point.revision)
-      if (before !== null && before.op !== 'delete') return false
+      const before = await keptValueAt(scope.reader, target.cluster, target.point.epoch, key, target.point.revision)
+      if (before !== null && before?.op !== 'delete') return false
     }
   }
   return true

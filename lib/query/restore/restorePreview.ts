@@ -78,9 +78,9 @@ export async function restorePreview(
   // A key that an earlier restore removed has no change.
   const isConfigured = (row: ChangeRow) => lastAuthors.has(byteText(row.key)) || (row.epoch < to.epoch && isSpec(row))
   const effects = groupBy(
-    rows.flatMap(({ before, after, unknown }) => {
+    rows.flatMap(({ before, after, unknown, known }) => {
       const row = after ?? before
-      return unknown || row === null || !isRecorded(row.key)
+      return (unknown && known !== 'approximate') || row === null || !isRecorded(row.key)
         ? []
         : { row, existed: exists(before), existsNow: exists(after) }
     }),
@@ -104,7 +104,9 @@ export async function restorePreview(
   )
   const hasGap = cluster.gaps.some((gap) => gap.epoch > epoch || (gap.epoch === epoch && gap.toRevision > wanted))
   const isCurrent = isCaughtUp || isFullyRecorded(cluster, scope.nowMs)
-  const isPruned = (await prunedAt(scope, cluster, [from])).some((one) => one.class === 'configuration')
+  const isPruned =
+    (await prunedAt(scope, cluster, [from])).some((one) => one.class === 'configuration') ||
+    rows.some(({ unknown, known, after }) => unknown && !known && after !== null && isConfigured(after))
   return {
     epoch,
     revision: String(revision),

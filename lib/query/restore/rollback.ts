@@ -11,6 +11,7 @@ import type { ObjectChange } from '../../explain/version'
 import { withBinaryDescribed } from '../../format/binaryData'
 import { kubectl } from '../../format/clusterCommands'
 import { latestLabel, outdatedWarnings } from '../../format/outdated'
+import { approximateUndoWarning } from '../../format/pruned'
 import { sh } from '../../format/shellQuote'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { textAt } from '../../kubernetes/decode/fields'
@@ -23,6 +24,7 @@ import type { ChangeRow, ClusterRow, ValueRow } from '../../store/store'
 import { deletionRequestOf } from '../audit/deletionRequestOf'
 import { exportSourceOf, fileStem } from '../changes/export'
 import { freshnessOf } from '../common/freshness'
+import { keptValueAt } from '../common/keptValue'
 import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import { clusterOf, type Scope } from '../common/scope'
 import { unifiedDiff } from '../values/unifiedDiff'
@@ -171,7 +173,10 @@ async function undoWrite(
   const latestUpTo = async (toRevision: bigint) =>
     (await scope.reader.changes(cluster, { key, epoch, toRevision }, { order: 'desc', limit: 1, after: null }))[0]
   // Restore the object from before its deletion was requested, because later versions are already terminating.
-  const first = (await deletionRequestOf(scope.reader, cluster, change)) ?? change
+  const request = await deletionRequestOf(scope.reader, cluster, change)
+  // The undo of an edit leaves a routine deletion alone, such as that of a Job's Pod.
+  const isRoutine = request?.significance === 'status' && change.significance !== 'status' && change.op === 'update'
+  const first = request === null || isRoutine ? change : request
   const previous = await latestUpTo(change.op === 'create' && before !== null ? before.revision : first.revision - 1n)
   if (previous === undefined || previous.op === 'delete') {
     if (first.op === 'create' && first.origin === 'watch') return undoCreation(scope, cluster, first)
@@ -183,7 +188,15 @@ async function undoWrite(
     : await contentsOf(scope, cluster, first)
   if (contents !== null) return restore(scope, cluster, { ...base, ...contents, at: String(first.revision - 1n) }, key)
 
-  const found = await restore(scope, cluster, { ...input, ...base, at: String(previous.revision) })
+  const replaced =
+    first.op === 'create' ? null : await keptValueAt(scope.reader, cluster, epoch, key, first.revision - 1n)
+  if (replaced === undefined) {
+    const warning = `Retention removed the version of ${change.name} before this change, so it is not rolled back. Its last kept version has revision ${previous.revision}.`
+    return { ...nothingToApply, advice: adviceOf('manual', warning) }
+  }
+  // Reading at the later revision makes the file say that its version is approximate.
+  const at = String(replaced?.isApproximate ? first.revision - 1n : previous.revision)
+  const found = await restore(scope, cluster, { ...input, ...base, at })
   if (found.objects.length === 0 || !(await isEditedAfter(scope, cluster, change))) return found
   const discarded = (await discardedEdits(scope, cluster, change)) ?? 'The rollback also reverts those changes.'
   const warning = `The object has changed again since then. ${discarded}`
@@ -344,6 +357,7 @@ async function restore(scope: Scope, cluster: ClusterRow, input: Input, alsoKey?
       ).slice(0, maxNotes),
       ...adviceOf(
         'manifest',
+        ...(changed.some(({ row }) => row.isApproximate) ? [approximateUndoWarning] : []),
         ...notes.slice(0, maxNotes),
         ...(notes.length > maxNotes ? [`The comments in the file have ${notes.length - maxNotes} more notes.`] : []),
         ...(wait === null ? [] : [definitionWarning]),

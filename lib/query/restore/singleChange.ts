@@ -3,6 +3,7 @@ import { stringifyExactJson } from '../../core/json/exactJson'
 import { yamlSafeJson } from '../../core/text/printYaml'
 import { authorOf } from '../../format/author'
 import { kubectl } from '../../format/clusterCommands'
+import { approximateUndoWarning } from '../../format/pruned'
 import { sh } from '../../format/shellQuote'
 import { plural } from '../../format/units'
 import { isUndecodedName } from '../../kubernetes/decode/undecoded'
@@ -10,6 +11,7 @@ import { obstaclesOf } from '../../kubernetes/restore/obstacles'
 import { undoPatch } from '../../kubernetes/restore/undoPatch'
 import type { ChangeRow, ClusterRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
+import { keptValueAt } from '../common/keptValue'
 import type { Scope } from '../common/scope'
 import { identityOf } from '../values/structuralDiff'
 import { epochHistory } from './epochHistory'
@@ -65,12 +67,11 @@ export async function patchFor(
 ): Promise<RollbackResponse['patch']> {
   const { key, epoch, revision, name, namespace } = change
   if (change.op !== 'update' || change.origin !== 'watch' || name === null) return null
-  const objectAt = async (at: bigint) => {
-    const row = await scope.reader.valueAt(cluster, epoch, key, at)
-    // A patch would write the fingerprints of redacted values to the cluster.
-    return row === null || row.fingerprint !== null ? null : recordedObject(row)
-  }
-  const [before, after] = [await objectAt(revision - 1n), await objectAt(revision)]
+  const rows = await Promise.all(
+    [revision - 1n, revision].map((at) => keptValueAt(scope.reader, cluster, epoch, key, at)),
+  )
+  // A patch would write the fingerprints of redacted values to the cluster.
+  const [before = null, after = null] = rows.map((row) => (row?.fingerprint === null ? recordedObject(row) : null))
   const { object: live } = await latestStateOf(scope, { cluster }, change)
   if (before === null || after === null || live === null) return null
   if (before.apiVersion !== live.apiVersion || after.apiVersion !== live.apiVersion) return null
@@ -83,6 +84,7 @@ export async function patchFor(
     return null
   const advice = [
     ...aboutOperation,
+    ...(rows[0]?.isApproximate ? adviceOf('manifest', approximateUndoWarning) : []),
     ...(await overwriteWarnings(scope, cluster, [live])),
     ...(isAppliedByHelm(live) ? adviceOf('helm', helmConflictWarning) : []),
     // The patch leaves later edits alone, so only the fields of this change can need a restart.

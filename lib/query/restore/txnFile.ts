@@ -1,6 +1,7 @@
 import { commandTargetOf } from '../../contract'
 import { badRequest } from '../../core/errors'
 import { txnCommand, txnScriptCommand } from '../../format/clusterCommands'
+import { approximateUndoWarning } from '../../format/pruned'
 import { sh } from '../../format/shellQuote'
 import { plural } from '../../format/units'
 import type { ClusterRow } from '../../store/store'
@@ -44,11 +45,12 @@ function batchesOf(writes: readonly RollbackWrite[]): RollbackWrite[][] {
   return batches
 }
 
-function notes({ from, to, writes, leftOut }: RollbackPlan, heading: readonly string[]): string {
+function notes({ from, to, writes, leftOut, isApproximate }: RollbackPlan, heading: readonly string[]): string {
   const deletions = writes.filter(({ value }) => value === null).length
   return [
     ...heading,
     `from epoch ${from.epoch}, revision ${from.revision} back to epoch ${to.epoch}, revision ${to.revision}`,
+    ...(isApproximate ? [approximateUndoWarning] : []),
     ...leftOut.map(({ key, reason }) => `left out: ${quoted(key)}: ${reason}`),
     `keys restored ${writes.length - deletions}, deleted ${deletions}, left out ${leftOut.length}`,
   ]

@@ -6,6 +6,7 @@ import { timeOf } from '../../core/time/instant'
 import { presentValue } from '../../kubernetes/decode/presentValue'
 import type { ValueRow } from '../../store/store'
 import { noiseOf, withoutNoise, withoutNoiseText } from '../applications/withoutNoise'
+import { withoutStatus } from '../common/keptValue'
 import { clusterOf, type Scope } from '../common/scope'
 import { withoutServerFields } from '../restore/withoutServerFields'
 import { printForComparison } from './printForComparison'
@@ -39,8 +40,10 @@ export async function diff(scope: Scope, input: InputOf<'diff'>): Promise<DiffRe
     throw new AppError('NOT_FOUND', 'The key does not exist at either revision.', { subject: 'key' })
   }
   const noise = noiseOf(cluster, [now.row, old.row])
-  const before = sideOf(old.row, other !== null, noise)
-  const after = sideOf(now.row, other !== null, noise)
+  const isApproximate = [old, now].some(({ row }) => row?.isApproximate)
+  const hidden = { serverFields: other !== null, status: isApproximate, noise }
+  const before = sideOf(old.row, hidden)
+  const after = sideOf(now.row, hidden)
   const name = printKey(key)
   const steps = stepsOf(before, after)
   const changes = withoutNoise(noise, steps)
@@ -52,12 +55,16 @@ export async function diff(scope: Scope, input: InputOf<'diff'>): Promise<DiffRe
     after: after.text,
     language: languageOf(before, after),
     changes,
+    ...(isApproximate && { approximate: true }),
     truncated: steps.length >= stepLimit || [before, after].some(({ text }) => text.length >= maxDisplayBytes),
   }
 }
 
 /** Formats one side of the diff. Server-managed fields are removed if the other side is in another cluster. */
-function sideOf(row: ValueRow | null, isCrossCluster: boolean, noise: readonly string[]): Side {
+function sideOf(
+  row: ValueRow | null,
+  hidden: { serverFields: boolean; status: boolean; noise: readonly string[] },
+): Side {
   if (!row || row.op === 'delete') {
     const end = row ? { revision: String(row.revision), at: timeOf(row.atMs), exists: false } : absent
     return { end, text: '', language: null, object: undefined, redacted: false }
@@ -69,8 +76,9 @@ function sideOf(row: ValueRow | null, isCrossCluster: boolean, noise: readonly s
     return { end, text: redactedText(row), language: 'redacted', object, redacted: true }
   }
   const presented = presentValue(row.key, row.value, row.revision)
-  const shown = isCrossCluster ? { ...presented, object: withoutServerFields(presented) } : presented
-  const printed = printForComparison(withoutNoiseText(noise, shown))
+  const object = hidden.serverFields ? withoutServerFields(presented) : presented.object
+  const shown = { ...presented, object: hidden.status ? withoutStatus(object) : object }
+  const printed = printForComparison(withoutNoiseText(hidden.noise, shown))
   const text = printed.text.length > maxDisplayBytes ? printed.text.slice(0, maxDisplayBytes) : printed.text
   return { end, text, language: printed.language, object: shown.object, redacted: false }
 }

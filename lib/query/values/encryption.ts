@@ -3,6 +3,7 @@ import { textOfBytes } from '../../core/text/keyBytes'
 import { encryptionOf } from '../../kubernetes/decode/encryptionAtRest'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
 import type { ClusterRef, ValueRow } from '../../store/store'
+import { exactValueAt } from '../common/keptValue'
 import { readInBatches } from '../common/readInBatches'
 import { resolveCoveredPoint } from '../common/resolvePoint'
 import { clusterOf, type Scope } from '../common/scope'
@@ -89,8 +90,8 @@ async function* objectsOf(
         : (batch.at(-1)?.key ?? null)
       if (isPlain && currentPrefix === '') yield* batch.map((): [string, null] => [currentPrefix, null])
       if (isPlain) continue
-      for await (const row of readInBatches(batch, ({ key }) => reader.valueAt(cluster, epoch, key, revision))) {
-        if (row !== null) yield [currentPrefix, row]
+      for await (const row of readInBatches(batch, ({ key }) => exactValueAt(reader, cluster, epoch, key, revision))) {
+        if (row) yield [currentPrefix, row]
       }
     }
   }

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import type { InputOf, PodConfigItem, ResponseOf } from '../../contract'
 import { prefixRange } from '../../core/text/keyBytes'
 import type { ClusterRow, RevisionAt } from '../../store/store'
+import { keptValueAt } from '../common/keptValue'
 import { digits, readCursor, writeCursor } from '../common/pageCursor'
 import { readInBatches } from '../common/readInBatches'
 import { resolveCoveredPoint } from '../common/resolvePoint'
@@ -31,7 +32,7 @@ export async function podConfig(scope: Scope, input: InputOf<'podConfig'>): Prom
   let lastKey = cursor && new Uint8Array(Buffer.from(cursor[2], 'base64url'))
   const versions = new ConfigVersions(scope, cluster, point)
   const examine = async (key: Uint8Array) => {
-    const pod = await scope.reader.valueAt(cluster, point.epoch, key, point.revision)
+    const pod = (await keptValueAt(scope.reader, cluster, point.epoch, key, point.revision)) ?? null
     return { key, own: pod === null ? [] : await configItemsOf(pod, prefix ?? '', versions, input) }
   }
   for await (const keys of prefix === null ? [] : podKeys(scope, cluster, point, { ...input, prefix }, lastKey)) {

@@ -2,6 +2,7 @@ import type { InputOf, ResponseOf } from '../../contract'
 import { AppError } from '../../core/errors'
 import { keyFieldsOf, keyOf, keyRange } from '../../core/text/keyBytes'
 import { timeOf } from '../../core/time/instant'
+import { approximateValueNote } from '../../format/pruned'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
 import { alwaysReady } from '../../kubernetes/kinds/objectStatus'
@@ -23,6 +24,7 @@ export async function value(scope: Scope, input: InputOf<'value'>): Promise<Resp
   if (row.op === 'delete') {
     throw new AppError('NOT_FOUND', `The key was deleted at revision ${row.revision}.`, { subject: 'key' })
   }
+  const content = contentOf(row, input.raw === 'true')
   return {
     ...keyFieldsOf(row.key),
     modRevision: String(row.revision),
@@ -31,7 +33,12 @@ export async function value(scope: Scope, input: InputOf<'value'>): Promise<Resp
     leaseId: row.leaseId === 0n ? null : String(BigInt.asUintN(64, row.leaseId)),
     at: timeOf(row.atMs),
     valueBytes: row.valueBytes,
-    ...contentOf(row, input.raw === 'true'),
+    ...content,
+    ...(row.isApproximate && {
+      approximate: true,
+      status: null,
+      note: `${approximateValueNote} ${content.note ?? ''}`.trim(),
+    }),
   }
 }
 
@@ -47,7 +54,7 @@ export async function versionAt(
   options: { parameter?: string; epoch?: number | undefined },
 ): Promise<{ row: ValueRow | null; revision: bigint; epoch: number }> {
   const point = await resolvePoint(scope, cluster, at, { ...options, range: keyRange(key) })
-  const row = await scope.reader.valueAt(cluster, point.epoch, key, point.revision)
+  const row = await scope.reader.valueAt(cluster, point.epoch, key, point.revision, { orLastKept: true })
   if (point.uncovered && row?.revision !== point.revision) throw point.uncovered
   return { row, revision: point.revision, epoch: point.epoch }
 }

@@ -8,6 +8,7 @@ import { timeAt } from '../../kubernetes/decode/identity'
 import type { ObjectRow, StoredKeyName } from '../../store/interfaces/workloads'
 import type { ClusterRow } from '../../store/store'
 import type { Descendants } from '../../workloads/descendants'
+import { keptValueAt } from '../common/keptValue'
 import type { EpochSpan, SpanSource } from './span'
 
 /** Finds the Kubernetes Events about a workload and the objects that it owns, including expired Events. */
@@ -56,7 +57,7 @@ export async function eventsAbout(
   // The API server can store Events in a separate etcd, which is recorded as another cluster.
   // That cluster is identified by Events that refer to the UIDs of these objects.
   const versions = [workload, ...owned.slice(-maxOtherNames)].map(({ key }) =>
-    reader.valueAt(cluster, span.epoch, key, span.to),
+    keptValueAt(reader, cluster, span.epoch, key, span.to),
   )
   const uids = new Set(
     (await Promise.all(versions)).map((row) => textAt(objectAt(decoded(row?.value), 'metadata'), 'uid')),

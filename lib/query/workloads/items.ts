@@ -13,6 +13,7 @@ import { rejectionCondition } from '../../kubernetes/kinds/podRejection'
 import { statusOf } from '../../kubernetes/kinds/statusOf'
 import { insightsAt, type StoredInsight, type TrackedRow, type WorkloadStepRow } from '../../store/interfaces/workloads'
 import type { ClusterRow } from '../../store/store'
+import { keptValueAt } from '../common/keptValue'
 import { readInBatches } from '../common/readInBatches'
 import type { Scope } from '../common/scope'
 import { insightItem, insightMessage } from './insightItems'
@@ -93,19 +94,23 @@ async function objectParts(
   { epoch, revision, atMs }: TimedPoint,
   row: TrackedRow,
 ): Promise<Pick<WorkloadItem, 'message' | 'healthMessage' | 'createdAt' | 'owner'>> {
-  const version = await reader.valueAt(cluster, epoch, row.key, revision)
+  const version = (await keptValueAt(reader, cluster, epoch, row.key, revision)) ?? null
   const object = version?.value ? decodeStored(version.value).object : null
   if (version === null || !isJsonObject(object))
     return { message: null, healthMessage: null, createdAt: null, owner: null }
   const owner = controllerOf(object)
+  const identity = {
+    createdAt: timeOrNull(timeAt(metadataOf(object), 'creationTimestamp')),
+    owner: owner && { kind: owner.kind, name: owner.name },
+  }
+  if (version.isApproximate) return { message: null, healthMessage: null, ...identity }
   return {
     message:
       podRejectionOf(object, row.step.insights) ??
       scheduleRemark(row, object, version.atMs) ??
       statusOf(object, version.atMs).message,
     healthMessage: healthMessageOf(row, object, version.atMs, insightsAt(row.step.insights, atMs)),
-    createdAt: timeOrNull(timeAt(metadataOf(object), 'creationTimestamp')),
-    owner: owner && { kind: owner.kind, name: owner.name },
+    ...identity,
   }
 }
 

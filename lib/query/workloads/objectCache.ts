@@ -2,6 +2,7 @@ import { bytesOfText } from '../../core/text/keyBytes'
 import { decodeStored } from '../../kubernetes/decode/decodedObjectCache'
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
 import type { ValueRow } from '../../store/store'
+import { keptValueAt, withoutStatus } from '../common/keptValue'
 import type { SpanSource } from './span'
 
 /** Reads and caches objects as they were at the end of a range. */
@@ -13,10 +14,14 @@ export function createObjectCache({ reader, cluster, span: { epoch, to } }: Span
   const cache = new Map<string, Promise<{ row: ValueRow; object: JsonObject } | null>>()
   const read = async (text: string) => {
     const key = bytesOfText(text)
-    const newest = await reader.valueAt(cluster, epoch, key, to)
+    const newest = (await keptValueAt(reader, cluster, epoch, key, to)) ?? null
     // For a deleted object, use its last version before the deletion.
-    const row = newest?.op === 'delete' ? await reader.valueAt(cluster, epoch, key, newest.revision - 1n) : newest
-    const object = row?.value ? decodeStored(row.value).object : null
+    const row =
+      newest?.op === 'delete'
+        ? ((await keptValueAt(reader, cluster, epoch, key, newest.revision - 1n)) ?? null)
+        : newest
+    const stored = row?.value ? decodeStored(row.value).object : null
+    const object = row?.isApproximate ? withoutStatus(stored) : stored
     return row !== null && isJsonObject(object) ? { row, object } : null
   }
   return {

@@ -5,6 +5,7 @@ import { decodeStored } from '../../kubernetes/decode/decodedObjectCache'
 import { statusOf } from '../../kubernetes/kinds/statusOf'
 import type { OwnedRow, PodStepRow } from '../../store/interfaces/workloads'
 import { type Descendants, endedBy, textOfKey } from '../../workloads/descendants'
+import { exactValueAt } from '../common/keptValue'
 import { kindNameOf } from './insightItems'
 import type { SpanSource } from './span'
 
@@ -72,7 +73,7 @@ function phaseIntervalsOf(steps: readonly PodStepRow[], endMs: number | null): W
 }
 
 async function messageOf({ reader, cluster, span }: SpanSource, key: Uint8Array): Promise<string | null> {
-  const version = await reader.valueAt(cluster, span.epoch, key, span.to)
+  const version = (await exactValueAt(reader, cluster, span.epoch, key, span.to)) ?? null
   const object = version?.value ? decodeStored(version.value).object : null
   return version === null || object === null ? null : statusOf(object, version.atMs).message
 }

@@ -79,7 +79,7 @@ async function describeObject(
   exists: boolean,
 ): Promise<ObjectDescription> {
   const found = objects === null ? null : await objects.read(key)
-  const status = found === null || !exists ? null : statusOf(found.object, found.row.atMs)
+  const status = found === null || found.row.isApproximate || !exists ? null : statusOf(found.object, found.row.atMs)
   return {
     kind: (found && textAt(found.object, 'kind')) ?? name?.resource ?? found?.row.resource ?? '',
     group: found === null ? '' : apiGroupOf(found.object.apiVersion),
@@ -193,7 +193,7 @@ async function volumesOf(
   const items: WorkloadResponse['volumes'] = []
   for (const [key, { claim, pods }] of mounted) {
     const found = await objects.read(key)
-    const status = found === null ? null : statusOf(found.object, found.row.atMs)
+    const status = found === null || found.row.isApproximate ? null : statusOf(found.object, found.row.atMs)
     items.push({
       claim,
       key,

@@ -6,6 +6,7 @@ import { objectAt, textAt } from '../../kubernetes/decode/fields'
 import { labelsIn, metadataOf, selects } from '../../kubernetes/decode/identity'
 import type { StoredKeyName, WorkloadStepRow } from '../../store/interfaces/workloads'
 import type { ChangeRow } from '../../store/store'
+import { exactValueAt, keptValueAt } from '../common/keptValue'
 import type { SpanSource } from './span'
 
 /** Lists the Services that select a workload's Pods, their endpoints over time, and what removed the last ready one. */
@@ -16,7 +17,7 @@ const maxSteps = 5_000
 
 export async function workloadServices(source: SpanSource, workload: StoredKeyName): Promise<ServiceItem[]> {
   const { reader, cluster, span } = source
-  const version = await reader.valueAt(cluster, span.epoch, workload.key, span.to)
+  const version = await keptValueAt(reader, cluster, span.epoch, workload.key, span.to)
   const object = version?.value ? decodeStored(version.value).object : null
   if (object === null) return []
   const template = objectAt(objectAt(object, 'spec'), 'template')
@@ -24,7 +25,7 @@ export async function workloadServices(source: SpanSource, workload: StoredKeyNa
   const namespaces = workload.namespace === null ? [] : [workload.namespace]
   const items: ServiceItem[] = []
   for (const service of await reader.trackedAt(cluster, span.epoch, span.to, 'service', { namespaces })) {
-    const stored = await reader.valueAt(cluster, span.epoch, service.key, span.to)
+    const stored = await keptValueAt(reader, cluster, span.epoch, service.key, span.to)
     const spec = objectAt((stored?.value && decodeStored(stored.value).object) || {}, 'spec')
     if (!selects(labelsIn(spec, 'selector'), labels) && !(await hasSelected(source, service, labels))) {
       continue
@@ -110,7 +111,8 @@ async function specChange(
 ): Promise<Cause | null> {
   const { reader, cluster } = source
   const { epoch } = source.span
-  const before = await reader.valueAt(cluster, epoch, slice, revision - 1n)
+  const before = await exactValueAt(reader, cluster, epoch, slice, revision - 1n)
+  if (before === undefined) return null
   for (const { key } of candidates) {
     const edits = { key, epoch, fromRevision: before?.revision ?? 0n, toRevision: revision }
     const newest = { order: 'desc', limit: maxEdits, after: null } as const
@@ -131,7 +133,7 @@ async function specAt(
   key: Uint8Array,
   revision: bigint,
 ): Promise<JsonObject | null> {
-  const row = await reader.valueAt(cluster, span.epoch, key, revision)
+  const row = await keptValueAt(reader, cluster, span.epoch, key, revision)
   const object = row?.value ? decodeStored(row.value).object : null
   return object === null ? null : objectAt(object, 'spec')
 }
@@ -154,7 +156,7 @@ async function podChange(
   slice: Uint8Array,
   revision: bigint,
 ): Promise<Cause | null> {
-  const before = await reader.valueAt(cluster, epoch, slice, revision - 1n)
+  const before = await exactValueAt(reader, cluster, epoch, slice, revision - 1n)
   const object = before?.value ? decodeStored(before.value).object : null
   const pods = readyPodsOf(object)
   const prefix = Buffer.from(slice)

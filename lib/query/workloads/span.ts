@@ -1,4 +1,5 @@
-import { parseInstant } from '../../core/time/instant'
+import { AppError } from '../../core/errors'
+import { parseInstant, timeOf } from '../../core/time/instant'
 import { keyPrefixes, parseKeyText } from '../../kubernetes/decode/parseKey'
 import { listingOf } from '../../kubernetes/kinds/kinds'
 import type { ClusterRow } from '../../store/store'
@@ -21,7 +22,15 @@ export async function resolveTimedPoint(
   const find = options.uncovered === true ? resolvePoint : resolveCoveredPoint
   const known = { ...cluster, gaps: cluster.gaps.filter(affectsWorkloads) }
   const point = await find(scope, known, at, options)
+  if (options.uncovered !== true) await requireDerived(scope, cluster, point)
   return { ...point, atMs: await timeOfPoint(scope, known, at, point) }
+}
+
+async function requireDerived({ reader }: Scope, cluster: ClusterRow, { epoch, revision }: ResolvedPoint) {
+  const fromMs = cluster.epochs.find((one) => one.epoch === epoch)?.derivedFromMs
+  if (fromMs === undefined || revision >= ((await reader.revisionAt(cluster, epoch, fromMs)) ?? 0n)) return
+  const message = `The database size limit removed the states of workloads before ${timeOf(fromMs)}.`
+  throw new AppError('NOT_COVERED', message, { subject: 'at', detail: { nearest: null } })
 }
 
 const prefixes = keyPrefixes([])

@@ -5,12 +5,16 @@ import type { ClusterRef, Ownership } from './identity'
 /**
  * Retention sorts changes into classes, such as heartbeats. It prunes each class up to a revision, called its horizon.
  * - The newest change of an existing key is never removed. The state of each class stays exact from its horizon on.
+ * - The version before an edit stays until the horizon of configuration passes that edit.
  * - The transaction that removes changes also records a pruned range for the key and a link in the hash chain.
  * - Changes that fail verification against the chain are never removed, because they are evidence.
  */
 
 /** For each class, the time in epoch milliseconds before which changes are pruned. Null keeps them all. */
-export type Cutoffs = Readonly<Record<RetentionClass, number | null>>
+export type Cutoffs = Readonly<Record<RetentionClass, number | null>> & {
+  /** The same for chart counts and workload states. Only the size limit sets it. */
+  readonly derived?: number
+}
 
 export interface RetainOptions {
   readonly ownership: () => Ownership
@@ -60,8 +64,11 @@ export interface RetentionWriter {
   usage(): Promise<StoreUsage>
   /** Every cluster with the policy that was set in the UI. `policy` and `setMs` are null if none was set. */
   uiPolicies(): Promise<{ cluster: ClusterRef; policy: unknown; setMs: number | null }[]>
-  /** For each class, the time of the oldest stored change. Null if there is none. */
-  oldestOfClasses(cluster: ClusterRef): Promise<Readonly<Record<RetentionClass, number | null>>>
+  /** For each class, the time of the oldest stored change, and the start of derived data. Null if there is none. */
+  oldestOfClasses(cluster: ClusterRef): Promise<Readonly<Record<keyof Cutoffs, number | null>>>
+  /** A low estimate of the space that pruning every class up to this time would free. */
+  removableBytes(cluster: ClusterRef, beforeMs: number): Promise<number>
+  retentionState: RetentionReader['retentionState']
   /** Stores the effective policy and the last run's result as a JSON document, which `lib/query` validates. */
   writeRetentionState(cluster: ClusterRef, state: unknown, atMs: number): Promise<void>
 }
@@ -114,8 +121,6 @@ export interface ClassCost {
 export interface RetentionOperator {
   setRetentionPolicy(cluster: ClusterRef, policy: RetentionPolicy, nowMs: number): Promise<void>
 }
-
-export const retentionClasses: readonly RetentionClass[] = ['heartbeats', 'events', 'status', 'configuration']
 
 export function cutoffsOf(policy: RetentionPolicy, nowMs: number): Cutoffs {
   const before = (keptMs: number | null) => (keptMs === null ? null : Math.max(0, nowMs - keptMs))

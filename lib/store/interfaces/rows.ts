@@ -53,6 +53,8 @@ export interface EpochRow {
   readonly storedRevision: bigint
   /** The cluster's revision when the recording of this epoch began. Releases before 1.4 did not store it. */
   readonly firstReadThrough?: bigint
+  /** The size limit has removed the chart counts and workload states before this time. */
+  readonly derivedFromMs?: number
   /** The first revision that is stored or covered by a gap. */
   readonly firstRevision: bigint | null
   readonly firstMs: number | null
@@ -168,6 +170,8 @@ export interface ValueRow extends ChangeRow {
   readonly value: Uint8Array | null
   /** Set if a newer redaction rule hides the value on reading, although the database still has it in clear text. */
   readonly isMasked?: true
+  /** Set if retention removed routine writes between this version and the requested revision. */
+  readonly isApproximate?: true
 }
 
 /** The state after a revision of an epoch. */
@@ -184,6 +188,11 @@ export interface DifferenceRow {
   readonly single: boolean
   /** Set if retention pruned the key's state at either revision, so a difference cannot be determined. */
   readonly unknown?: true
+  /**
+   * What is still known about an `unknown` row. With `approximate`, `before` and `after` lack only routine writes.
+   * With `routine`, the key existed at both revisions, and was not edited between them.
+   */
+  readonly known?: 'approximate' | 'routine'
 }
 
 export type ActivityBy = 'resource' | 'namespace' | 'manager' | 'op' | 'key' | 'significance'

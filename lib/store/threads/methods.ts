@@ -86,6 +86,7 @@ export const writerMethods = methodTable<RemoteWriter>('writer')({
   cluster: [
     'acquire', 'release', 'setEpochClusterId', 'openEpoch', 'changeScope', 'append', 'appendResync', 'finishResync', 'liveKeys',
     'lastChanged', 'newest', 'resourceCursors', 'saveResourceCursors', 'saveApiResources', 'retain', 'oldestOfClasses',
+    'removableBytes', 'retentionState',
     'writeRetentionState', 'keepRawSamples', 'importSamples', 'importMemberStates', 'finishMetricImport',
     'firstSampleMs', 'derivation', 'derivationResumeState', 'objectChanges', 'writeDerived', 'rewindDerived',
     'checkpointPage', 'addProvisional', 'beginFirstRead',

@@ -150,6 +150,11 @@ const cases: Readonly<Record<string, Case>> = {
     at: ['warning 30'],
     silent: (r) => r.backupCheck('bad', -20).backupCheck('good', -10),
   },
+  etcdscopeSizeLimitReached: {
+    fires: (r) => r.sizeLimit('announced', faultMinute),
+    at: ['warning 30'],
+    silent: (r) => r.sizeLimit('met', faultMinute),
+  },
   etcdBackupDataTooOld: {
     fires: (r) => r.backupCheck('good', -20, outdatedFrom(faultMinute - 0.5 - 26 * 60)),
     at: ['warning 40'],

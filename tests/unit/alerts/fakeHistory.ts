@@ -27,6 +27,7 @@ export class FakeHistory {
   lastAuditMs: number | null = null
   readonly #lanes: StatusLane[] = []
   readonly #rollouts: RolloutRow[] = []
+  #retentionRun: object | null = null
   readonly #backupChecks: { kind: string; atMs: number; document: object }[] = []
 
   constructor(minutes = 120) {
@@ -121,10 +122,24 @@ export class FakeHistory {
     return this
   }
 
+  sizeLimit(state: string, minute: number): this {
+    const startedAt = new Date(atMinute(minute)).toISOString()
+    const totals = { removedChanges: 0, removedKeys: 0, freedBytes: 0 }
+    this.#retentionRun = {
+      ...totals,
+      startedAt,
+      endedAt: startedAt,
+      problem: 'Too large.',
+      sizeLimit: { bytes: 1, state },
+    }
+    return this
+  }
+
   reader(): StoreReader {
     const base = fakeReader(this.record)
     return {
       ...base,
+      retentionState: async () => this.#retentionRun,
       analysisResults: async (cluster, kind, ...rest) =>
         kind.endsWith('backup')
           ? this.#backupChecks.filter((one) => one.kind === kind)

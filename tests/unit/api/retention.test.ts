@@ -191,6 +191,8 @@ describe('queries for a pruned period', () => {
     expect(removed).toMatchObject([{ fromRevision: '3', changes: 24 }])
     expect(items.at(-1).revision).toBe(removed[0].beforeRevision)
     const compared = await json('compare', { from: '10', to: '50' })
-    expect(compared.items).toMatchObject([{ key: heartbeatKey, op: 'unknown', significance: 'heartbeat' }])
+    expect(compared.items).toMatchObject([
+      { key: heartbeatKey, op: 'update', approximate: true, significance: 'heartbeat' },
+    ])
   })
 })

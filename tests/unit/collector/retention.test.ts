@@ -1,6 +1,7 @@
 // @module-tag slow
 
 import { describe, expect, it } from 'vitest'
+import { sizeLimitReached } from '@/lib/alerts/evaluation/states/sizeLimitState'
 import { type RetentionOptions, superviseRetention } from '@/lib/collector/retention'
 import { clusterDefaults } from '@/lib/config/clusters/clusterDefaults'
 import type { ClusterSettings } from '@/lib/config/settings'
@@ -50,11 +51,15 @@ const settings = (given: Partial<ClusterSettings> = {}): ClusterSettings => ({
 })
 
 /** Runs the supervisor with a frozen clock until its first long sleep. */
-async function runSupervisorOnce(record: TestDatabase, given: Partial<RetentionOptions> = {}): Promise<string[]> {
+async function runSupervisorOnce(
+  record: TestDatabase,
+  given: Partial<RetentionOptions> = {},
+  laterMs = 0,
+): Promise<string[]> {
   const abort = new AbortController()
   const lines: string[] = []
   const clock = {
-    nowMs: () => startMs,
+    nowMs: () => startMs + laterMs,
     sleep: async (ms: number) => {
       if (ms >= 4_000) abort.abort()
       // The sleep before the next lease renewal never ends.
@@ -143,25 +148,73 @@ describe('retention in the collector', () => {
     expect(left.heartbeats).toBeLessThan(110)
   })
 
-  it('removes the least important class first until the size fits, and reports if it cannot', async () => {
+  const limitTo = (record: TestDatabase, maxDatabaseBytes: number | null, hoursLater = 0, names = ['prod']) => {
+    const clusters = names.map((name) => settings({ name, retention: policy({ maxDatabaseBytes }) }))
+    return runSupervisorOnce(record, { clusters }, hoursLater * hourMs)
+  }
+  const usedBytes = async ({ reader }: TestDatabase) => (await reader.usage()).usedBytes
+  async function alertsOf({ reader, cluster }: TestDatabase) {
+    const evaluate = await sizeLimitReached.read(reader, cluster, { isNow: true })
+    return evaluate({ nowMs: startMs }).flatMap(({ value, labels }) => (value > 0 ? labels.state : []))
+  }
+
+  it('removes the oldest configuration for the size limit only a day after it has warned', async () => {
     const record = await hundredHours()
-    const { usedBytes } = await record.reader.usage()
-    const limit = Math.round(usedBytes * 0.7)
-    await runSupervisorOnce(record, { clusters: [settings({ retention: policy({ maxDatabaseBytes: limit }) })] })
+    const limit = Math.round((await usedBytes(record)) * 0.7)
+    for (const hours of [0, 23]) {
+      await limitTo(record, limit, hours)
+      expect([await counts(record), await alertsOf(record)]).toEqual([
+        { heartbeats: 1, configuration: 20 },
+        ['announced'],
+      ])
+    }
+    await limitTo(record, limit, 24)
     const left = await counts(record)
-    // Removing heartbeats is not enough. They are removed first, followed by the oldest configuration changes.
-    expect(left.heartbeats).toBeLessThan(6)
     expect(left.configuration).toBeGreaterThan(5)
     expect(left.configuration).toBeLessThan(20)
-    expect((await record.reader.usage()).usedBytes).toBeLessThanOrEqual(limit)
+    expect(await usedBytes(record)).toBeLessThanOrEqual(limit)
+    expect(await alertsOf(record)).toEqual(['removed'])
     expect((await record.reader.verify(record.cluster)).firstBad).toBeNull()
-
-    await runSupervisorOnce(record, { clusters: [settings({ retention: policy({ maxDatabaseBytes: 50_000 }) })] })
-    expect(await record.reader.retentionState(record.cluster)).toMatchObject({
-      problem: expect.stringMatching(/exceeds its limit of 1 MiB/),
-    })
     const newest = await record.reader.valueAt(record.cluster, 1, bytes('/app/config'), 10_000n)
     expect(newest?.value?.byteLength).toBe(40_000)
+  })
+
+  it.each([2 ** 30, null])('ends the warning and keeps the configuration if the limit becomes %s', async (raised) => {
+    const record = await hundredHours()
+    await limitTo(record, Math.round((await usedBytes(record)) * 0.7))
+    await limitTo(record, raised, 25)
+    expect([(await counts(record)).configuration, await alertsOf(record)]).toEqual([20, []])
+  })
+
+  it('keeps the configuration and alerts if its removal cannot meet the limit', async () => {
+    const record = await hundredHours()
+    for (const hours of [0, 25]) await limitTo(record, 50_000, hours)
+    expect([(await counts(record)).configuration, await alertsOf(record)]).toEqual([20, ['unreachable']])
+    expect((await record.reader.retentionState(record.cluster)).problem).toMatch(/exceeds its limit of 1 MiB/)
+  })
+
+  it("removes another cluster's routine changes and chart counts before any configuration", async () => {
+    const record = await hundredHours()
+    const limit = (await usedBytes(record)) + 150_000
+    const cluster = await record.writer.ensureCluster('staging', 'etcd', false)
+    const ownership = await record.writer.acquire(cluster, 'test', hourMs, startMs)
+    const changes = Array.from({ length: 4_000 }, (_, at) => {
+      const identity = { key: bytes('/lease'), op: 'update', version: BigInt(at + 1), createRevision: 2n }
+      return change({
+        ...identity,
+        revision: BigInt(at + 2),
+        significance: 'heartbeat',
+        atMs: startMs - (4_100 - at) * 60_000,
+      })
+    })
+    const { epoch } = await record.writer.cursor(cluster)
+    await record.writer.append({ cluster, epoch, ownership, changes, through: 4_001n })
+    for (const hours of [0, 25]) {
+      await limitTo(record, limit, hours, ['prod', 'staging'])
+      expect([(await counts(record)).configuration, await alertsOf(record)]).toEqual([20, []])
+    }
+    expect(await usedBytes(record)).toBeLessThanOrEqual(limit)
+    expect((await record.reader.cluster('staging')).epochs[0].derivedFromMs).toBeGreaterThan(changes[0].atMs)
   })
 
   it('removes nothing for a size limit if free space cannot be estimated, and reports that', async () => {

@@ -82,6 +82,7 @@ const known = {
   10: { ...sixth, samples: 1_540 },
   11: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
   12: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
+  13: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
 }
 
 /** A new installation enables only the first. An upgrade must not disable the others. */
@@ -330,6 +331,21 @@ describe('databases written by released versions', () => {
       const counts = series.flatMap(({ samples }) => samples.map(({ bucket }) => bucket.count))
       expect(counts.reduce((sum, count) => sum + count)).toBe(known[9].samples)
     }
+  })
+
+  it('keeps the replaced head, the merged audit pages and the start of derived data of format 13', async () => {
+    const { databaseUrl } = unpackDatabase('13', temporaryFolder())
+    await upgradeDatabase({ databaseUrl, clock: systemClock })
+    const reader = await openReader({ databaseUrl, waitMs: 0 })
+    onTestFinished(() => reader.close())
+    const cluster = await reader.cluster('trimmed')
+    const head = '481e5d597a72d501af1a760fb0b2a534a6356b2de12fecfcdffac05ec57fe761'
+    expect(await reader.verify(cluster, undefined, head)).toMatchObject({
+      firstBad: null,
+      chain: { holdsKnownHead: true },
+    })
+    expect(await reader.verifyAudit(cluster)).toMatchObject({ pages: 5, firstBad: null })
+    expect(cluster.epochs[0].derivedFromMs).toBeGreaterThan(cluster.epochs[0].lastMs)
   })
 
   it('purges a database of format 5', async () => {

@@ -3,6 +3,7 @@
 import { useMemo } from 'react'
 import { plural } from '@/app/_client/format'
 import type { DiffResponse } from '@/lib/contract'
+import { approximateDiffNote } from '@/lib/format/pruned'
 import { DiffNotes } from '../object/DiffNotes'
 import { parseUnified } from '../object/prepareLines'
 import { HighlightedWords } from './HighlightedWords'
@@ -16,6 +17,15 @@ const MAX_LINE_CHARS = 600
 
 /** Lists the changed fields with their old and new values. For a value without fields, lists the changed lines. */
 export function FieldList({ diff, moreHref }: { diff: DiffResponse; moreHref: string }) {
+  return (
+    <>
+      <Differences diff={diff} moreHref={moreHref} />
+      {diff.approximate && <p className="field-more dim">{approximateDiffNote}</p>}
+    </>
+  )
+}
+
+function Differences({ diff, moreHref }: { diff: DiffResponse; moreHref: string }) {
   if (diff.language === 'redacted') return <Redacted diff={diff} />
   if (!diff.from.exists || !diff.to.exists) return <WholeValue diff={diff} />
   if (diff.changes.length > 0) return <Fields diff={diff} moreHref={moreHref} />

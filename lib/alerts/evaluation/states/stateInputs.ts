@@ -49,6 +49,7 @@ export const stateInputs: Readonly<Record<AlertStateName, RuleInput | null>> = {
   'backup-age-hours': null,
   'backup-data-age-hours': null,
   'backup-check-failed': null,
+  'size-limit-reached': null,
   'failures-tolerated': membersInput,
   'applied-lag': membersInput,
   alarm: membersInput,

@@ -31,6 +31,7 @@ import {
   votingMembers,
 } from './sampledStates'
 import { secretAgeDays } from './secretState'
+import { sizeLimitReached } from './sizeLimitState'
 import type { StateTable } from './state'
 import { kubernetesSilentSeconds, membersUnobserved, resourceUnreadable } from './statusStates'
 import { nodeNotReady, rolloutFailed, workloadUnconvergedSeconds } from './workloadStates'
@@ -52,6 +53,7 @@ export const stateTable: StateTable = {
   'backup-age-hours': backupAgeHours,
   'backup-data-age-hours': backupDataAgeHours,
   'backup-check-failed': backupCheckFailed,
+  'size-limit-reached': sizeLimitReached,
   'failures-tolerated': failuresTolerated,
   'applied-lag': appliedLag,
   alarm,

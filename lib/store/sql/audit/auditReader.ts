@@ -8,7 +8,8 @@ import { nextTurn } from '../engine/readTurns'
 import type { Statements } from '../engine/statements'
 import { namesInWord } from './authorWords'
 import { coverageOf } from './coverage'
-import { auditGenesisHash, clientOf, createPageReader, hashOfPage, matchColumns, requestsOfMatch } from './pages'
+import { continuesChain } from './mergePages'
+import { auditGenesisHash, clientOf, createPageReader, matchColumns, requestsOfMatch } from './pages'
 import { readPeriods } from './periods'
 
 /** Only this many of the busiest clients get per-minute counts. The others get totals only. */
@@ -131,9 +132,10 @@ export function createAuditReader(statements: Statements): AuditReader {
           const { content, hash, ids, packed } = page
           const isIntact =
             ids === null || packed === null || createHash('sha256').update(ids).update(packed).digest().equals(content)
-          if (page.seq !== seq + 1 || !isIntact || !hashOfPage(head, page).equals(hash)) return result(seq + 1)
+          const isLinked = continuesChain({ seq, hash: head }, { ...page, isEmpty: packed === null })
+          if (!isIntact || !isLinked) return result(seq + 1)
           head = hash
-          seq++
+          seq = page.seq
         }
         if (rows.length < pagesPerBatch) return result(null)
         await nextTurn()

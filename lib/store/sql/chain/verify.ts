@@ -4,6 +4,7 @@ import { hasClusterSchemas } from '../citus/schemas'
 import { int64 } from '../engine/columns'
 import { openForReading } from '../engine/openDatabase'
 import { createStatements, type Statements } from '../engine/statements'
+import { containsHead } from '../retention/replacedHeads'
 import type { ChainFinding } from './findings'
 import { type EpochFacts, readHistoryHead } from './historyHead'
 import { verifyChain } from './verifyChain'
@@ -34,6 +35,7 @@ async function verifySnapshot(
   let checkedChanges = 0
   let checkedValues = 0
   let isKnown = false
+  let hasLostHeads = false
   const purged = { changes: 0, lastMs: 0 }
   const chainFinding = await verifyChain(statements, {
     cluster,
@@ -47,6 +49,11 @@ async function verifySnapshot(
     onLink: (hash) => {
       isKnown ||= hash.toString('hex') === knownHead
     },
+    onRetention: ({ hash, heads, links }, replaced) => {
+      if (knownHead === undefined) return
+      isKnown ||= hash === knownHead || containsHead(replaced, knownHead)
+      hasLostHeads ||= heads === undefined && links[0] < links[1]
+    },
   })
   const firstBad = chainFinding ?? (await checkRows(statements, cluster, head.epochs, signal))
   return {
@@ -58,6 +65,7 @@ async function verifySnapshot(
       links: head.links,
       head: head.hash?.toString('hex') ?? '',
       holdsKnownHead: knownHead === undefined ? null : isKnown,
+      ...(hasLostHeads && !isKnown ? { mayBePruned: true } : {}),
     },
   }
 }

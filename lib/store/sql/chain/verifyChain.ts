@@ -8,7 +8,8 @@ import { blob, int, int64, lazy, type RowOf, textOrNull, unchecked } from '../en
 import type { Statements } from '../engine/statements'
 import { createPurgedDigests, type PurgeEntry, readPurgeEntry } from '../purge/purgeEntry'
 import { positionAt } from '../retention/linkRuns'
-import { readThinnedLink } from '../retention/retentionEntry'
+import { readReplacedHeads } from '../retention/replacedHeads'
+import { type RetentionEntry, readRetentionEntry, readThinnedLink } from '../retention/retentionEntry'
 import { applyRetentionLink, retentionEntryFor } from '../retention/verifyPruning'
 import {
   beforeAll,
@@ -48,6 +49,7 @@ export interface ChainWalk {
   readonly signal: AbortSignal | undefined
   readonly onChange: (change: ChainedChange) => void
   readonly onLink: (hash: Buffer) => void
+  readonly onRetention: (entry: RetentionEntry, replacedHeads: Buffer) => void
   readonly onPurge: (entry: PurgeEntry) => void
 }
 
@@ -105,7 +107,7 @@ function broken(progress: EpochProgress | undefined, reason: string): ChainFindi
 type LinkWalker = ReturnType<typeof createLinkWalker>
 
 function createLinkWalker(statements: Statements, walk: ChainWalk) {
-  const { cluster, signal, onChange, onLink, onPurge } = walk
+  const { cluster, signal, onChange, onLink, onRetention, onPurge } = walk
   const purgedDigestOf = createPurgedDigests(statements, cluster.id)
   const clusterNames = namesOf(statements, cluster)
   const hasher = createLinkHasher()
@@ -139,6 +141,12 @@ function createLinkWalker(statements: Statements, walk: ChainWalk) {
     } else if (kind === 'horizon' || kind === 'retention') {
       const fault = applyRetentionLink(progress.pruning, kind, seq, body ?? '')
       if (fault !== null) return findingAt(progress, progress.through, fault)
+      const entry = kind === 'retention' ? readRetentionEntry(body) : null
+      if (entry !== null) {
+        const heads = readReplacedHeads(statements, cluster.id, seq, entry)
+        if (heads === null) return altered('does not match its row in the table "replaced_heads"')
+        onRetention(entry, heads)
+      }
     } else if (kind === 'purge') {
       const entry = readPurgeEntry(body)
       if (entry === null) return altered('contains an invalid purge entry')

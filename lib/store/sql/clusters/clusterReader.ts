@@ -15,18 +15,20 @@ const epochFields = {
   ...ofTable('e', { firstRevision: int64.orNull, firstMs: int.orNull, lastMs: int.orNull }),
   storedRevision: int64('e.cursor_revision'),
   firstReadThrough: int64.orNull('e.first_read_through'),
+  derivedFromMs: int.orNull('e.derived_from_ms'),
   kind: epochKindColumn,
   fellTo: int64.orNull('e.fell_to'),
   scope: scopeColumn('e.scope'),
 }
 const epochColumns = mapped(
   epochFields,
-  ({ scope, firstReadThrough, kind, fellTo, ...epoch }): EpochRow => ({
+  ({ scope, firstReadThrough, derivedFromMs, kind, fellTo, ...epoch }): EpochRow => ({
     ...epoch,
     ...(kind !== undefined && { kind }),
     ...(fellTo !== null && { fellTo }),
     ...(scope !== null && { scope }),
     ...(firstReadThrough !== null && { firstReadThrough }),
+    ...(derivedFromMs !== null && { derivedFromMs }),
   }),
 )
 

@@ -1,5 +1,6 @@
-import { classCodes, codeOf, NAMED_HEARTBEAT, OP_DELETE } from '../../codes'
-import { int, int64, ofTable, type RowOf } from '../engine/columns'
+import { groupBy } from '../../../core/groupBy'
+import { CLASS_CONFIGURATION, classCodes, codeOf, NAMED_HEARTBEAT, OP_DELETE } from '../../codes'
+import { flag, int, int64, ofTable, optional, type RowOf } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { classCodeOf, eventsLabel } from './horizons'
 import { type LinkRun, positionAt } from './linkRuns'
@@ -12,16 +13,25 @@ export interface PrunableChange {
   readonly keyId: number
 }
 
+const classColumns = { revision: int64, significance: int, kind: int }
+type Classified = RowOf<typeof classColumns>
+
 const columns = {
-  ...ofTable('c', { revision: int64, ordinal: int, keyId: int, op: int, significance: int, kind: int }),
+  ...ofTable('c', { ...classColumns, ordinal: int, keyId: int, op: int }),
   resourceId: int.orNull('k.resource_id'),
+  // A late change belongs to another link, so it is never pruned. It can still be the edit after a candidate.
+  isLate: flag(`EXISTS (SELECT 1 FROM late_change AS l
+    WHERE l.epoch_id = c.epoch_id AND l.revision = c.revision AND l.ordinal = c.ordinal)`),
 }
 type Candidate = RowOf<typeof columns>
+
+const isNamed = ({ kind }: Classified) => kind >= NAMED_HEARTBEAT
 
 /**
  * Chooses the changes to prune. A horizon is the revision up to which a class of changes is pruned. `horizons` has one
  * per class code, or null. A change is pruned only if the key's next change is also at or below the horizon, so the
- * state from the horizon on stays complete. A key's final delete is pruned once no other change of the key remains.
+ * state from the horizon on stays complete. The version before an edit stays until that edit expires, because its diff
+ * and its rollback need it. A key's final delete is pruned once no other change of the key remains.
  */
 export function choosePrunable(
   statements: Statements,
@@ -31,58 +41,71 @@ export function choosePrunable(
 ): PrunableChange[] {
   const events = eventsLabel(statements)
   const rows = rowsOf(statements, run)
-  const byKey = new Map<number, Candidate[]>(rows.map(({ keyId }) => [keyId, []]))
-  for (const row of rows) byKey.get(row.keyId)?.push(row)
-  const isNamed = ({ kind }: Candidate) => kind >= NAMED_HEARTBEAT
-  const confirmed = rows.some(isNamed) ? confirmedHeartbeats(statements, run, automation) : null
-  const classOf = (row: Candidate) =>
+  const confirm = (some: readonly Classified[]) => {
+    const revisions = some.filter(isNamed).map(({ revision }) => revision)
+    return confirmedHeartbeats(statements, run.epochId, revisions, automation)
+  }
+  const confirmed = confirm(rows)
+  const classOf = (row: Classified, resourceId: number | null) =>
     isNamed(row)
-      ? codeOf(classCodes, confirmed?.has(row.revision) ? 'heartbeats' : 'configuration')
-      : classCodeOf(row.significance, row.resourceId === events)
-  /** The horizon of the row's class, or null if the row must be retained regardless of later changes. */
-  const horizonOf = (row: Candidate) => {
-    const horizon = horizons[classOf(row)] ?? null
+      ? codeOf(classCodes, confirmed.has(row.revision) ? 'heartbeats' : 'configuration')
+      : classCodeOf(row.significance, resourceId === events)
+  const horizonOf: HorizonOf = (row, next) => {
+    const precedesEdit = next !== null && classOf(next, row.resourceId) === CLASS_CONFIGURATION
+    if (row.isLate || (precedesEdit && next.revision > (horizons[CLASS_CONFIGURATION] ?? -1n))) return null
+    const horizon = horizons[classOf(row, row.resourceId)] ?? null
     return horizon !== null && row.revision <= horizon ? horizon : null
   }
-  const keys = [...byKey].filter(([, own]) => own.some((row) => horizonOf(row) !== null))
-  const neighbour = `SELECT revision FROM change ${statements.dialect.indexedBy('change_key')} WHERE key_id = ? AND epoch_id = ?`
-  const select = statements
-    .select({
-      next: int64.orNull(`(${neighbour} AND revision > ? ORDER BY revision LIMIT 1)`),
-      previous: int64.orNull(`(${neighbour} AND revision < ? ORDER BY revision DESC LIMIT 1)`),
-      ...ofTable('r', { beforeRevision: int64.orNull, firstRevision: int64.orNull }),
-    })
-    .from('(SELECT 1) AS one LEFT JOIN removed AS r ON r.key_id = ? AND r.epoch_id = ? AND r.before_revision > ?')
-  const around = statements.each(keys, ([keyId, own]) => {
-    const [first, last] = [own[0]?.revision, own.at(-1)?.revision]
-    return [select, ...[last, first, first].flatMap((revision) => [keyId, run.epochId, revision])]
-  })
+  const byKey = groupBy(rows, ({ keyId }) => keyId)
+  const keys = [...byKey].filter(([, own]) => own.some((row) => horizonOf(row, null) !== null))
+  const around = readAround(statements, run.epochId, keys)
+  for (const revision of confirm(around.flatMap(([first]) => first?.next ?? []))) confirmed.add(revision)
   return keys.flatMap(([keyId, own], at) => removable(keyId, own, around[at] ?? [], horizonOf))
 }
 
+/** The horizon of the row's class, or null if the row must be retained. `next` is the key's next stored change. */
+type HorizonOf = (row: Candidate, next: Classified | null) => bigint | null
+
 /**
- * `previous` and `next` are the key's stored revisions just outside the run. The other two fields describe an already
+ * `previous` and `next` are the key's stored changes just outside the run. The other two fields describe an already
  * pruned range of the key. The query returns one row per range that ends after the key's first change in the run.
  */
-type Around = Record<'next' | 'previous' | 'beforeRevision' | 'firstRevision', bigint | null>
+type Around = Record<'previous' | 'beforeRevision' | 'firstRevision', bigint | null> & { next: Classified | null }
+
+function readAround(statements: Statements, epochId: number, keys: readonly [number, Candidate[]][]) {
+  const ofKey = `FROM change ${statements.dialect.indexedBy('change_key')} WHERE key_id = ? AND epoch_id = ?`
+  const select = statements
+    .select({
+      previous: int64.orNull(`(SELECT revision ${ofKey} AND revision < ? ORDER BY revision DESC LIMIT 1)`),
+      next: optional(ofTable('n', classColumns)),
+      ...ofTable('r', { beforeRevision: int64.orNull, firstRevision: int64.orNull }),
+    })
+    .from(`(SELECT 1) AS one
+      LEFT JOIN (SELECT revision, significance, kind ${ofKey} AND revision > ? ORDER BY revision LIMIT 1) AS n ON true
+      LEFT JOIN removed AS r ON r.key_id = ? AND r.epoch_id = ? AND r.before_revision > ?`)
+  return statements.each(keys, ([keyId, own]) => {
+    const [first, last] = [own[0]?.revision, own.at(-1)?.revision]
+    return [select, ...[first, last, first].flatMap((revision) => [keyId, epochId, revision])]
+  })
+}
 
 function removable(
   keyId: number,
   rows: readonly Candidate[],
   around: readonly Around[],
-  horizonOf: (row: Candidate) => bigint | null,
+  horizonOf: HorizonOf,
 ): PrunableChange[] {
   const { next = null, previous } = around[0] ?? {}
   const firstRemoved = new Map(around.map((row) => [row.beforeRevision, row.firstRevision]))
   const chosen: PrunableChange[] = []
   for (const [at, row] of rows.entries()) {
-    const horizon = horizonOf(row)
+    const kept = rows[at + 1] ?? next
+    const horizon = horizonOf(row, kept)
     if (horizon === null) continue
-    const kept = rows[at + 1]?.revision ?? next
     // If the key's next change was already pruned, the start of that pruned range counts as the next change.
     const isPrunable =
       kept !== null
-        ? (firstRemoved.get(kept) ?? kept) <= horizon
+        ? (firstRemoved.get(kept.revision) ?? kept.revision) <= horizon
         : row.op === OP_DELETE && chosen.length === at && previous === null
     if (isPrunable) chosen.push({ revision: row.revision, ordinal: row.ordinal, keyId })
   }
@@ -96,8 +119,6 @@ function rowsOf(statements: Statements, run: LinkRun): Candidate[] {
     .select(columns)
     .from(`change AS c ${statements.dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
        WHERE c.epoch_id = ? AND (c.revision, c.ordinal) > (?, ?) AND (c.revision, c.ordinal) <= (?, ?)
-         AND NOT EXISTS (SELECT 1 FROM late_change AS l
-                         WHERE l.epoch_id = c.epoch_id AND l.revision = c.revision AND l.ordinal = c.ordinal)
        ORDER BY c.revision, c.ordinal`)
     .all(run.epochId, from.revision, from.ordinal, to.revision, to.ordinal)
 }

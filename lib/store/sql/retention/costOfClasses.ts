@@ -1,9 +1,12 @@
 import type { RetentionClass } from '@/lib/contract'
+import { maxBigInt } from '@/lib/core/int64'
 import {
+  CLASS_CONFIGURATION,
   CLASS_EVENTS,
   classCodes,
   classOfSignificance,
   eventsResource,
+  FIRST_INSIGNIFICANT,
   NAMED_HEARTBEAT,
   OP_DELETE,
   significanceCodes,
@@ -15,7 +18,7 @@ import { createEpochReader, type EpochBounds } from '../clusters/epochReader'
 import { flag, int, int64 } from '../engine/columns'
 import { nextTurn } from '../engine/readTurns'
 import type { Statements } from '../engine/statements'
-import { classCodeOf, eventsLabel } from './horizons'
+import { classCodeOf, eventsLabel, isEditSql } from './horizons'
 import { rowBytes, sampledSizes } from './storedSizes'
 
 /**
@@ -65,6 +68,7 @@ export async function costOfClasses(
     await countChanges(scan)
     await countEvents(scan)
     if (limits.some((limit) => limit !== null)) await subtractCurrent(scan)
+    await subtractBeforeEdits(scan)
     await sampleBytes(scan)
   }
   const costs = classCodes.map((name, at) => [name, costOf(tallies[at])] as const)
@@ -182,6 +186,31 @@ async function subtractCurrent({ statements, cluster, epoch, events, limits, tal
       lastKey = last.id
       await nextTurn()
     }
+  }
+}
+
+/** Subtracts the expired routine writes that retention keeps as the version before an edit. */
+async function subtractBeforeEdits({ statements, epoch, limits, tallies, signal }: Scan): Promise<void> {
+  const select = statements
+    .select({
+      revision: int64('c.revision'),
+      before: int.orNull(`(SELECT CASE WHEN kind >= ${NAMED_HEARTBEAT} THEN ${FIRST_INSIGNIFICANT} ELSE significance END
+        FROM change ${statements.dialect.indexedBy('change_key')}
+        WHERE key_id = c.key_id AND epoch_id = c.epoch_id AND revision < c.revision ORDER BY revision DESC LIMIT 1)`),
+    })
+    .from(`change AS c WHERE c.epoch_id = ? AND c.revision > ? AND c.revision <= ? AND ${isEditSql('c')}
+      AND c.kind < ${NAMED_HEARTBEAT} ORDER BY c.revision LIMIT ${keysPerBatch}`)
+  const end = limits.map((limit) => limit ?? -1n).reduce(maxBigInt)
+  for (let after = limits[CLASS_CONFIGURATION] ?? -1n; after < end; await nextTurn()) {
+    signal?.throwIfAborted()
+    const edits = select.all(epoch.id, after, end)
+    for (const { revision, before } of edits) {
+      if (before === null) continue
+      const at = classCodeOf(before, false)
+      const tally = tallies[at]
+      if (tally !== undefined && revision <= (limits[at] ?? -1n)) tally.freed--
+    }
+    after = edits[keysPerBatch - 1]?.revision ?? end
   }
 }
 

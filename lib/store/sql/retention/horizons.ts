@@ -34,6 +34,9 @@ export function horizonBody(horizons: readonly Horizon[]): Readonly<Record<strin
   return { horizons: horizons.map((each) => [each.class, String(each.revision), each.atMs]) }
 }
 
+/** The condition that the change `alias` is an edit. It is spelled like that of the partial index `change_meant`. */
+export const isEditSql = (alias: string) => `${alias}.significance IN (0, 2)`
+
 export function classCodeOf(significance: number, isEvent: boolean): number {
   return isEvent ? CLASS_EVENTS : (classOfSignificance[significance] ?? 3)
 }

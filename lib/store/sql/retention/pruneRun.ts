@@ -8,6 +8,7 @@ import type { PrunableChange } from './choosePrunable'
 import type { LinkRun } from './linkRuns'
 import { type PrunedKey, storePrunedRanges, sumText } from './prunedRanges'
 import { pruneSummaries } from './pruneSummaries'
+import { storeReplacedHeads } from './replacedHeads'
 import { readThinnedLink } from './retentionEntry'
 import { RunMismatch, type RunRemainder } from './verifyRun'
 
@@ -78,6 +79,7 @@ export function pruneRun(
     checksums: checksumBytes(remainder.checksums),
   }
   chain.put({ clusterId, epoch, kind: 'thinned', seq: last.seq }, link)
+  const replaced = run.links.slice(0, -1).map(({ hash }) => hash)
   chain.recordAction(clusterId, epoch, 'retention', {
     links: [from, last.seq],
     before: run.before.toString('hex'),
@@ -89,6 +91,7 @@ export function pruneRun(
     firstRevision: remainder.firstRevision === null ? null : String(remainder.firstRevision),
     lastMs: remainder.lastMs,
     stretches: sumText(sum.value),
+    heads: storeReplacedHeads(statements, clusterId, by, replaced),
   })
   return { keys }
 }

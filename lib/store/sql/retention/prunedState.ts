@@ -1,9 +1,10 @@
 import { AppError } from '@/lib/core/errors'
-
+import type { ChangeRow } from '../../store'
 import { int, int64 } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { classCodeOf, eventsLabel } from './horizons'
 import { type PrunedRangeRow, prunedRangeColumns } from './prunedRanges'
+import { createRoutineRanges } from './routineRanges'
 
 export type PrunedState = ReturnType<typeof createPrunedState>
 
@@ -34,6 +35,8 @@ export function createPrunedState(statements: Statements) {
      WHERE key_id = ? AND epoch_id = ? AND revision > ? ORDER BY revision LIMIT 1`)
   const horizonOfClass = statements.select(int64('revision')).from('horizon WHERE epoch_id = ? AND class = ?')
 
+  const routine = createRoutineRanges(statements)
+
   function prunedRangeAt(keyId: number, epochId: number, revision: bigint): PrunedRangeRow | null {
     const row = nextRange.get(keyId, epochId, revision)
     return row !== undefined && row.first <= revision ? row : null
@@ -51,23 +54,33 @@ export function createPrunedState(statements: Statements) {
   }
 
   return {
+    routine,
     /** The highest revision of the epoch that may have been pruned, or -1 if there is none. */
     horizonOf: (epochId: number) => greatest.get(epochId) ?? -1n,
     /** Whether the revision is in a pruned range of the key. */
     isUnknown: (keyId: number, epochId: number, revision: bigint) => prunedRangeAt(keyId, epochId, revision) !== null,
     /**
-     * Throws NOT_COVERED if the key's state at the revision is unknown. `found` is whether the key has a change at or
-     * below the revision. Look that change up before reading the horizon, or pruning in between would go unnoticed.
+     * Throws NOT_COVERED if the key's state at the revision is unknown. `found` is the key's newest change at or below
+     * the revision. Look that change up before reading the horizon, or pruning in between would go unnoticed.
      */
-    throwIfUnknown(epoch: EpochHorizon, key: Uint8Array, revision: bigint, found: boolean): void {
+    accuracyOf(
+      epoch: EpochHorizon,
+      { key, revision, orLastKept }: { key: Uint8Array; revision: bigint; orLastKept: boolean },
+      found: ChangeRow | null,
+    ): 'exact' | 'approximate' {
       const { clusterId, epochId } = epoch
-      if (revision > epoch.horizon) return
+      if (revision > epoch.horizon) return 'exact'
       const row = keyOf.get(clusterId, key)
       if (row === undefined) throw prunedKeyError(revision, epoch.horizon)
       const range = prunedRangeAt(row.id, epochId, revision)
-      if (range !== null) throw prunedRangeError(revision, range)
+      if (range !== null) {
+        if (orLastKept && routine.isApproximatedBy({ keyId: row.id, key, epochId, revision }, found))
+          return 'approximate'
+        throw prunedRangeError(revision, range)
+      }
       const horizon = found ? -1n : lostBelow(row.id, row.resourceId, epoch, revision)
       if (revision <= horizon) throw prunedKeyError(revision, horizon)
+      return 'exact'
     },
   }
 }

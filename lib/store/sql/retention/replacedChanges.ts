@@ -1,4 +1,4 @@
-import { NAMED_HEARTBEAT } from '../../codes'
+import { CLASS_CONFIGURATION, NAMED_HEARTBEAT } from '../../codes'
 import { int, int64, ofTable } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { classCodeOf, eventsLabel } from './horizons'
@@ -18,7 +18,8 @@ const rowsPerRead = 5_000
 
 /**
  * Finds the changes of one class that precede `range` and were replaced within it. An earlier pass kept them, because
- * they were still current at its horizon. Returns a range around each.
+ * they were still current at its horizon. For configuration, it finds those of every class, because they were kept for
+ * the edit that replaced them. Returns a range around each.
  */
 export async function replacedChanges(statements: Statements, epochId: number, classCode: number, range: ScanRange) {
   const { lookupJoin, indexedBy } = statements.dialect
@@ -42,8 +43,9 @@ export async function replacedChanges(statements: Statements, epochId: number, c
     for (let from = start; from < end; await new Promise(setImmediate)) {
       const to = pageEnd.get(epochId, from) ?? end
       for (const row of page.all(epochId, from, to, range.after + 1n, range.limit, range.after)) {
+        const isOfClass = classCodeOf(row.significance, row.resourceId === events) === classCode
         // The range ends after the revision, because one revision can be split over several hash chain links.
-        if (row.kind >= NAMED_HEARTBEAT || classCodeOf(row.significance, row.resourceId === events) === classCode)
+        if (isOfClass || classCode === CLASS_CONFIGURATION || row.kind >= NAMED_HEARTBEAT)
           found.push({ after: row.revision - 1n, limit: row.revision + 1n })
       }
       from = to

@@ -29,6 +29,8 @@ const retentionEntryShape = z.strictObject({
   lastMs: z.number().nullable(),
   /** The checksum of the epoch's rows in the `removed` table after this batch (see prunedRanges.ts). */
   stretches: z.string(),
+  /** The hash of this link's row in `replaced_heads`. Version 1.4 and earlier kept no such row. */
+  heads: hex.optional(),
 })
 export type RetentionEntry = z.infer<typeof retentionEntryShape>
 

@@ -2,6 +2,7 @@ import { classCodes } from '../../codes'
 import type { RetentionWriter } from '../../interfaces/retention'
 import { int, json, text } from '../engine/columns'
 import { costOfClasses } from './costOfClasses'
+import { removableBytes } from './removableBytes'
 import type { RetainParts } from './retain'
 import { type SweepParts, sweepValues } from './sweepValues'
 
@@ -10,7 +11,15 @@ export function createRetentionWriter(parts: RetainParts & SweepParts): Omit<Ret
   const { statements, counters, write } = parts
   return {
     // The import is lazy, because pruning needs zod and most runs of the writer never prune.
-    retain: async (cluster, options) => (await import('./retain')).retain(parts, cluster, options),
+    async retain(cluster, options) {
+      const { derived } = options.cutoffs
+      const result = await (await import('./retain')).retain(parts, cluster, options)
+      if (derived !== undefined) await (await import('./pruneDerived')).pruneDerived(parts, cluster, derived, options)
+      return result
+    },
+    removableBytes: (cluster, beforeMs) => removableBytes(statements, cluster, beforeMs),
+    retentionState: async (cluster) =>
+      statements.select(json('state')).from('retention_state WHERE cluster_id = ?').get(cluster.id) ?? null,
     sweepValues: (options) => sweepValues(parts, options),
     uiPolicies: async () =>
       statements
@@ -20,7 +29,12 @@ export function createRetentionWriter(parts: RetainParts & SweepParts): Omit<Ret
     async oldestOfClasses(cluster) {
       const cost = await costOfClasses(statements, cluster, null)
       const oldest = classCodes.map((name) => [name, cost[name].oldestMs] as const)
-      return Object.fromEntries(oldest) as Record<(typeof classCodes)[number], number | null>
+      const derived = statements
+        .select(int.orNull('coalesce(max(derived_from_ms), min(first_ms))'))
+        .from('epoch WHERE cluster_id = ?')
+        .get(cluster.id)
+      const ofClasses = Object.fromEntries(oldest) as Record<(typeof classCodes)[number], number | null>
+      return { ...ofClasses, derived: derived ?? null }
     },
     writeRetentionState: async (cluster, state, atMs) =>
       write(() => {

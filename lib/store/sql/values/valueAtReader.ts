@@ -1,8 +1,8 @@
 import { AppError, errorMessage } from '@/lib/core/errors'
 import { maxInt64, minBigInt } from '@/lib/core/int64'
-import type { StoreReader, ValueRow } from '../../store'
+import type { ChangeRow, StoreReader, ValueRow } from '../../store'
 import type { ReadParts } from '../changes/changeColumns'
-import { changeColumns, changeOfRow, type StoredChange, withSummaries, withValue } from '../changes/changeColumns'
+import { changeColumns, changeOfRow, withSummaries, withValue } from '../changes/changeColumns'
 import { batchCalls } from '../engine/batchCalls'
 import { int, int64 } from '../engine/columns'
 
@@ -32,17 +32,19 @@ export function createValueAt(parts: ReadParts): StoreReader['valueAt'] {
     const rows = found.flat()
     if (epochs.size === 1) withSummaries(rows, parts)
     values.fetch(rows.flatMap(({ valueId }) => valueId ?? []))
-    return (at, cluster, epoch, key, revision) => {
+    return (at, cluster, epoch, key, revision, options) => {
       const [row, own] = [found[at]?.[0], boundsOf.get(`${cluster.id} ${epoch}`)]
       if (own === undefined) return null
-      pruned.throwIfUnknown({ clusterId: cluster.id, ...own }, key, minBigInt(revision, own.cursor), row !== undefined)
-      return row === undefined ? null : versionOf(row, epoch)
+      const change = row === undefined ? null : changeOfRow(row, epoch, parts)
+      const wanted = { key, revision: minBigInt(revision, own.cursor), orLastKept: options?.orLastKept ?? false }
+      const accuracy = pruned.accuracyOf({ clusterId: cluster.id, ...own }, wanted, change)
+      if (row === undefined || change === null) return null
+      const version = versionOf(change, row.valueId)
+      return accuracy === 'exact' ? version : { ...version, isApproximate: true as const }
     }
   })
 
-  function versionOf(row: StoredChange, epoch: number): ValueRow {
-    const change = changeOfRow(row, epoch, parts)
-    const { valueId } = row
+  function versionOf(change: ChangeRow, valueId: number | null): ValueRow {
     if (valueId === null) return withValue(change, null)
     try {
       return withValue(change, statements.readTransaction(() => values.read(valueId)).raw)

@@ -67,12 +67,13 @@ it('keeps and lists the writes of a person and of an unknown author while an aud
   await record.deliverAudit()
   const byPeople = await record.list({ people: 'true', significance: ['spec'], order: 'asc' })
   expect(byPeople.map(({ revision }) => revision)).toEqual(written.slice(1, 5))
-  expect(await expire(record, ['ci-*'])).toEqual([written[0], written[4]])
+  // The robot's first write is the version before a person's edit.
+  expect(await expire(record, ['ci-*'])).toEqual([written[4]])
 })
 
 it('keeps the write of a person whom an audit log names only afterwards', async () => {
   const record = await writtenConfigMaps({ heartbeats })
-  const written = [robot, robot, 'ada', robot].map((user, at) =>
+  const written = [robot, robot, robot, 'ada', robot].map((user, at) =>
     record.write('tide', 'state', { lastSync: `${at}` }, { user }),
   )
   await record.list()

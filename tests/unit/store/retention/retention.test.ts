@@ -112,7 +112,7 @@ describe('retention', () => {
     )
     await retain(record, { heartbeats: 1_900_000_000_000 })
     const rows = await record.reader.changes(record.cluster, {}, { order: 'asc', limit: 10, after: null })
-    expect(rows.map(({ revision }) => revision)).toEqual([2n, 5n, 6n])
+    expect(rows.map(({ revision }) => revision)).toEqual([2n, 4n, 5n, 6n])
     expect((await verified(record)).firstBad).toBeNull()
   })
 
@@ -261,7 +261,9 @@ describe('retention', () => {
       const rows = await record.reader.changes(record.cluster, {}, { order: 'asc', limit: 10_000, after: null })
       const expired = rows.filter((row) => {
         const next = model.changes.find(({ revision, key }) => revision > row.revision && text(key) === text(row.key))
-        return next !== undefined && next.atMs < cutoffsAt(1)[classOf(row)]
+        if (next === undefined) return false
+        const precedesKeptEdit = classOf(next) === 'configuration' && next.atMs >= cutoffsAt(1).configuration
+        return !precedesKeptEdit && next.atMs < cutoffsAt(1)[classOf(row)]
       })
       expect(expired.map(({ revision }) => revision)).toEqual([])
       expect((await verified(record)).firstBad).toBeNull()
@@ -353,6 +355,7 @@ describe('verification of pruned history', () => {
       'DELETE FROM removed WHERE key_id = (SELECT min(key_id) FROM removed)',
       /removed|follows version/,
     ],
+    ['an altered digest of a head', 'UPDATE replaced_heads SET digests = substr(digests, 7)', /replaced_heads/],
     ['a moved horizon', 'UPDATE horizon SET revision = revision - 1', /stored retention progress/],
     [
       'a deleted retention link',

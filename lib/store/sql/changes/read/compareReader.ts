@@ -38,6 +38,9 @@ interface KeyState {
   readonly isOnlyOne: boolean
 }
 
+/** A key at one of the compared revisions. */
+type End = Side & KeyState & { readonly isUnknown: boolean }
+
 const absent: KeyState = { change: null, valueId: null, hash: null, exists: false, isOnlyOne: false }
 
 export function createCompareReader(
@@ -92,14 +95,37 @@ export function createCompareReader(
 
   function differenceOf(keyId: number, [before, after]: readonly [KeyState, KeyState], from: Side, to: Side) {
     const isUnknown = (side: Side) => side.isPruned && pruned.isUnknown(keyId, side.epochId, side.revision)
-    if (isUnknown(from) || isUnknown(to)) {
-      return before.change === null && after.change === null
-        ? null
-        : { before: before.change, after: after.change, single: false, unknown: true as const }
+    const [isFromUnknown, isToUnknown] = [isUnknown(from), isUnknown(to)]
+    if (isFromUnknown || isToUnknown) {
+      const key = (after.change ?? before.change)?.key
+      if (key === undefined) return null
+      const known = stillKnown({ keyId, key }, [
+        { ...from, ...before, isUnknown: isFromUnknown },
+        { ...to, ...after, isUnknown: isToUnknown },
+      ])
+      return {
+        before: before.change,
+        after: after.change,
+        single: false,
+        unknown: true as const,
+        ...(known && { known }),
+      }
     }
     if (isSame(before, after)) return null
     const forward = from.epochId === to.epochId && from.revision < to.revision
     return { before: before.change, after: after.change, single: forward && after.isOnlyOne }
+  }
+
+  function stillKnown(key: { keyId: number; key: Uint8Array }, ends: readonly [End, End]): DifferenceRow['known'] {
+    const { existed, isApproximatedBy, isUneditedSince } = pruned.routine
+    const isApproximate = ends.every((end) => !end.isUnknown || isApproximatedBy({ ...key, ...end }, end.change))
+    const [older, newer] = ends[0].revision < ends[1].revision ? ends : [ends[1], ends[0]]
+    const isRoutine =
+      older.epochId === newer.epochId &&
+      ends.every((end) => (end.isUnknown && !isApproximate ? existed({ ...key, ...end }) : end.exists)) &&
+      isUneditedSince({ ...key, ...newer }, older.revision)
+    if (isRoutine) return 'routine'
+    return isApproximate ? 'approximate' : undefined
   }
 
   function differencesOf(candidates: readonly Candidate[], from: Side, to: Side): (DifferenceRow | null)[] {

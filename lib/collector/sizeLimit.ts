@@ -1,0 +1,120 @@
+import { type RetentionPolicy, retentionRun, type SizeLimitState } from '../contract'
+import type { Clock } from '../core/clock'
+import { timeOf } from '../core/time/instant'
+import { dayMs, hourMs, minuteMs } from '../core/time/lengths'
+import type { ClusterRef, StoreWriter } from '../store'
+import { type Cutoffs, cutoffsOf } from '../store/interfaces/retention'
+
+/** Enforces `maxDatabaseSize`. Configuration is removed last, after a warning, and only if that helps (ADR 0090). */
+
+/** The size limit never removes the last hour, because users are viewing it. */
+const keptForSizeMs = hourMs
+/** The time that users have to raise the limit before configuration is removed. */
+const noticeMs = dayMs
+/** A cluster whose last run is older than this has no collector that could remove its data. */
+const maxRunAgeMs = 3 * hourMs
+/** Into how many steps the time range of each kind of data is divided. The size is checked after each step. */
+const stepCounts = { heartbeats: 8, events: 8, status: 8, derived: 8, configuration: 32 }
+const beforeConfiguration = ['heartbeats', 'events', 'status', 'derived'] as const
+
+export interface ClusterPolicy {
+  readonly cluster: ClusterRef
+  readonly policy: RetentionPolicy
+}
+
+interface Shrinking extends ClusterPolicy {
+  /** The policies that this collector knows, for all clusters. */
+  readonly policies: () => Promise<readonly ClusterPolicy[]>
+  readonly retain: (cutoffs: Cutoffs) => Promise<{ problem: string | null }>
+  readonly writer: StoreWriter
+  readonly clock: Clock
+}
+
+export interface RunOutcome {
+  readonly problem: string | null
+  readonly sizeLimit?: SizeLimitState | undefined
+}
+
+export const lastRunOf = async (writer: StoreWriter, cluster: ClusterRef) =>
+  retentionRun.safeParse(await writer.retentionState(cluster)).data
+
+const mib = (bytes: number) => `${Math.ceil(bytes / 2 ** 20)} MiB`
+
+/** Removes the oldest data, least important kind first, until the size fits. `last` is from the previous run. */
+export async function enforceSizeLimit(run: Shrinking, last: SizeLimitState | undefined): Promise<RunOutcome> {
+  const { cluster, policy, writer, clock } = run
+  const bytes = policy.maxDatabaseBytes
+  if (bytes === null) return { problem: null }
+  const outcome = (state: SizeLimitState['state'], problem: string | null) => ({ problem, sizeLimit: { bytes, state } })
+  const excess = async () => (await writer.usage()).usedBytes - bytes
+  if ((await excess()) <= 0) return outcome('met', null)
+  if ((await writer.usage()).tellsFreed === false) {
+    return outcome(
+      'unreachable',
+      'The database exceeds its size limit, but PostgreSQL statistics cannot estimate reclaimable space. Use age-based retention.',
+    )
+  }
+  const untilMs = clock.nowMs() - keptForSizeMs
+  const oldest = await writer.oldestOfClasses(cluster)
+  let cutoffs = cutoffsOf(policy, clock.nowMs())
+  function* stepsOf(name: keyof Cutoffs): Generator<Cutoffs> {
+    let fromMs = Math.max(oldest[name] ?? untilMs, cutoffs[name] ?? 0)
+    const stepMs = Math.max(10 * minuteMs, Math.ceil((untilMs - fromMs) / stepCounts[name]))
+    while (fromMs < untilMs) {
+      fromMs = Math.min(untilMs, fromMs + stepMs)
+      cutoffs = { ...cutoffs, [name]: fromMs }
+      yield cutoffs
+    }
+  }
+  for (const name of beforeConfiguration) {
+    for (const step of stepsOf(name)) {
+      const { problem } = await run.retain(step)
+      if (problem !== null) return { problem, sizeLimit: last }
+      if ((await excess()) <= 0) return outcome('met', null)
+    }
+  }
+
+  const { usedBytes } = await writer.usage()
+  const exceeded = `The database uses ${mib(usedBytes)}, which exceeds its limit of ${mib(bytes)}.`
+  if (await canOthersShrink(run, usedBytes))
+    return outcome('waiting', `${exceeded} Other clusters remove their routine data next.`)
+  const isReachable = async () => (await writer.removableBytes(cluster, untilMs)) >= (await excess())
+  const unreachable = outcome(
+    'unreachable',
+    `${exceeded} Removing this cluster's configuration history would probably not be enough, so it is kept. Raise the limit, or shorten the retention of audit requests, logs or other clusters.`,
+  )
+  if (!(await isReachable())) return unreachable
+  const removesAt = (last?.bytes === bytes && last.removesAt) || timeOf(clock.nowMs() + noticeMs)
+  if (clock.nowMs() < Date.parse(removesAt)) {
+    return {
+      problem: `${exceeded} The oldest configuration changes will be removed from ${removesAt} on. Raise the limit to keep them.`,
+      sizeLimit: { bytes, state: 'announced', removesAt },
+    }
+  }
+  let result: RunOutcome = unreachable
+  for (const step of stepsOf('configuration')) {
+    const { problem } = await run.retain(step)
+    if (problem !== null) return { problem, sizeLimit: last }
+    result = outcome(
+      'removed',
+      `The size limit of ${mib(bytes)} removed the configuration changes before ${timeOf(step.configuration ?? untilMs)}. Raise the limit to keep the others.`,
+    )
+    if ((await excess()) <= 0 || !(await isReachable())) break
+  }
+  return result
+}
+
+/** All clusters share the database, so their routine data goes before the configuration of any of them. */
+async function canOthersShrink({ cluster, policies, writer, clock }: Shrinking, usedBytes: number): Promise<boolean> {
+  const known = await policies()
+  for (const { cluster: other } of await writer.uiPolicies()) {
+    if (other.id === cluster.id) continue
+    const run = await lastRunOf(writer, other)
+    const isRecent = run !== undefined && clock.nowMs() - Date.parse(run.endedAt ?? run.startedAt) < maxRunAgeMs
+    const state = isRecent ? run.sizeLimit : undefined
+    const limit = known.find((one) => one.cluster.id === other.id)?.policy.maxDatabaseBytes ?? state?.bytes
+    const isDone = isRecent && run.problem !== null
+    if (limit !== undefined && limit < usedBytes && !isDone) return true
+  }
+  return false
+}

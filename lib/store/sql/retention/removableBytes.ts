@@ -1,0 +1,50 @@
+import { OP_DELETE } from '../../codes'
+import type { ClusterRef } from '../../store'
+import { createEpochReader } from '../clusters/epochReader'
+import { int, int64, ofTable } from '../engine/columns'
+import type { Statements } from '../engine/statements'
+import { createBitset } from './bitset'
+import { rowBytes } from './storedSizes'
+
+const rowsPerRead = 2_000
+
+/**
+ * Estimates the space that pruning every class up to a time would free. It errs on the low side, because the size limit
+ * must not remove configuration in vain.
+ */
+export async function removableBytes(statements: Statements, cluster: ClusterRef, beforeMs: number): Promise<number> {
+  const sizeOf = (alias: string) => `(SELECT length(bytes) FROM value WHERE id = ${alias}.value_id)`
+  const select = statements
+    .select({
+      ...ofTable('c', { revision: int64, ordinal: int, op: int, valueId: int.orNull }),
+      bytes: int(`coalesce(${sizeOf('c')}, 0)`),
+      nextBytes: int.orNull(`(SELECT coalesce(${sizeOf('n')}, ${sizeOf('c')}, 0)
+        FROM change AS n ${statements.dialect.indexedBy('change_key')}
+        WHERE n.key_id = c.key_id AND n.epoch_id = c.epoch_id AND n.revision > c.revision AND n.revision <= ?
+        ORDER BY n.revision LIMIT 1)`),
+    })
+    .from(`change AS c WHERE c.epoch_id = ? AND (c.revision, c.ordinal) > (?, ?) AND c.revision <= ?
+      ORDER BY c.revision, c.ordinal LIMIT ${rowsPerRead}`)
+  const epochs = createEpochReader(statements)
+  // Changes share equal values. Each is counted once, and not at all if a remaining change has it.
+  const sizes = new Map<number, number>()
+  const remaining = createBitset(Number.MAX_SAFE_INTEGER)
+  let total = 0
+  for (const epoch of epochs.all(cluster.id)) {
+    const limit = epochs.revisionAt(epoch, beforeMs) ?? -1n
+    let after: { revision: bigint; ordinal: number } | undefined = { revision: -1n, ordinal: 0 }
+    for (; after !== undefined; await new Promise(setImmediate)) {
+      const rows = select.all(limit, epoch.id, after.revision, after.ordinal, limit)
+      for (const { op, valueId, bytes, nextBytes } of rows) {
+        if (nextBytes !== null || op === OP_DELETE) total += rowBytes
+        if (valueId === null) continue
+        if (nextBytes === null) remaining.set(valueId)
+        // If the next version is a small delta, it grows by the size of its removed base.
+        else sizes.set(valueId, Math.min(bytes, nextBytes))
+      }
+      after = rows[rowsPerRead - 1]
+    }
+  }
+  for (const [valueId, bytes] of sizes) if (!remaining.has(valueId)) total += bytes
+  return total
+}

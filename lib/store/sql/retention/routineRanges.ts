@@ -1,0 +1,76 @@
+import { CLASS_CONFIGURATION, opCodes } from '../../codes'
+import type { ChangeRow } from '../../store'
+import { code, flag, int64, json, mapped, ofTable, optional } from '../engine/columns'
+import type { Statements } from '../engine/statements'
+import { isEditSql } from './horizons'
+import { sweepState } from './sweepLease'
+
+/** Decides what is still known about a key inside a pruned range (ADR 0090). */
+
+export interface KeyAt {
+  readonly keyId: number
+  readonly key: Uint8Array
+  readonly epochId: number
+  readonly revision: bigint
+}
+
+export function createRoutineRanges(statements: Statements) {
+  const { indexedBy, lookupJoin } = statements.dialect
+  const ofRange = (alias: string) => `${alias}.key_id = r.key_id AND ${alias}.epoch_id = r.epoch_id`
+  const rangeAt = statements
+    .select({
+      first: int64('r.first_revision'),
+      next: { ...ofTable('n', { op: code(opCodes), createRevision: int64 }), isEdit: flag(isEditSql('n')) },
+      editHorizon: int64(
+        `coalesce((SELECT revision FROM horizon WHERE epoch_id = r.epoch_id AND class = ${CLASS_CONFIGURATION}), -1)`,
+      ),
+      startsWithEdit: flag(`(SELECT ${isEditSql('f')}
+          AND NOT EXISTS (SELECT 1 FROM removed AS o WHERE ${ofRange('o')} AND o.before_revision = f.revision)
+        FROM change AS f ${indexedBy('change_key')} WHERE ${ofRange('f')} ORDER BY f.revision LIMIT 1)`),
+      purges: sweepState.purges,
+    })
+    .from(`removed AS r ${lookupJoin('change', 'n', `${ofRange('n')} AND n.revision = r.before_revision`, 'change_key')}
+      WHERE r.key_id = ? AND r.epoch_id = ? AND r.before_revision > ? ORDER BY r.before_revision LIMIT 1`)
+  const gaps = statements
+    .select(optional(mapped(json('key_prefixes'), (prefixes) => prefixes as string[])))
+    .from('gap WHERE epoch_id = ? AND from_revision <= ? AND (from_revision > ? OR to_revision >= ?)')
+  const editsWithin = statements.select(int64('c.revision')).from(`change AS c ${indexedBy('change_key')}
+      WHERE c.key_id = ? AND c.epoch_id = ? AND c.revision > ? AND c.revision <= ? AND ${isEditSql('c')} LIMIT 1`)
+
+  /** A gap that contains `after` counts only if it reaches `first`, because a resync has read that version. */
+  function hasGap({ key, epochId, revision }: KeyAt, after: bigint, first: bigint): boolean {
+    const text = Buffer.from(key).toString()
+    return gaps.all(epochId, revision, after, first).some((some) => some?.some((one) => text.startsWith(one)) ?? true)
+  }
+
+  return {
+    /** Whether only routine updates lie between the key's last kept change and a revision in a pruned range. */
+    isApproximatedBy(at: KeyAt, kept: ChangeRow | null): boolean {
+      if (kept === null || kept.op === 'delete') return false
+      const range = rangeAt.get(at.keyId, at.epochId, at.revision)
+      if (range === undefined || range.first <= range.editHorizon || range.next.op === 'create') return false
+      // A purge may have replaced the kept value.
+      if (range.purges > 0 && kept.fingerprint !== null) return false
+      // A routine deletion and creation may have been pruned too, as for the Pods of a StatefulSet. That cannot have
+      // happened to an object whose creation or deletion is an edit.
+      const { op, createRevision, isEdit } = range.next
+      const isSameObject =
+        op === 'update' && createRevision > 0n
+          ? createRevision <= kept.revision
+          : range.startsWithEdit || (op === 'delete' && isEdit)
+      return isSameObject && !hasGap(at, kept.revision, range.first)
+    },
+    /** Whether the key is known to have existed at a revision in a pruned range. */
+    existed(at: KeyAt): boolean {
+      const next = rangeAt.get(at.keyId, at.epochId, at.revision)?.next
+      // The revision is 0 if the API server listed the object instead of reporting its creation.
+      return next?.op === 'update' && next.createRevision <= at.revision
+    },
+    /** Whether the key had no edit after `from` and up to the revision. A resync stores the edits of a gap. */
+    isUneditedSince({ keyId, epochId, revision }: KeyAt, from: bigint): boolean {
+      const horizon = statements.select(int64('revision')).from('horizon WHERE epoch_id = ? AND class = ?')
+      if (from < (horizon.get(epochId, CLASS_CONFIGURATION) ?? -1n)) return false
+      return editsWithin.get(keyId, epochId, from, revision) === undefined
+    },
+  }
+}
