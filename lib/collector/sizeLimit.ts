@@ -76,9 +76,22 @@ export async function enforceSizeLimit(run: Shrinking, last: SizeLimitState | un
 
   const { usedBytes } = await writer.usage()
   const exceeded = `The database uses ${mib(usedBytes)}, which exceeds its limit of ${mib(bytes)}.`
-  if (await canOthersShrink(run, usedBytes))
-    return outcome('waiting', `${exceeded} Other clusters remove their routine data next.`)
-  const isReachable = async () => (await writer.removableBytes(cluster, untilMs)) >= (await excess())
+  const others = await otherClusters(run, usedBytes)
+  if (others.canShrink) {
+    // An alert and its deadline outlast the wait, which follows every longer pause of the collector.
+    const isAlerting = last?.bytes === bytes && (last.state === 'announced' || last.state === 'unreachable')
+    const waiting = outcome('waiting', `${exceeded} Other clusters remove their routine data next.`)
+    return isAlerting ? { ...waiting, sizeLimit: last } : waiting
+  }
+  let routineOfOthers = 0
+  for (const other of others.unlimited) routineOfOthers += await writer.removableBytes(other, untilMs, 'routine')
+  if (routineOfOthers >= usedBytes - bytes) {
+    return outcome(
+      'unreachable',
+      `${exceeded} Clusters without this limit keep ${mib(routineOfOthers)} of routine changes, so no configuration is removed. Give them the same limit, or raise it.`,
+    )
+  }
+  const isReachable = async () => (await writer.removableBytes(cluster, untilMs, 'configuration')) >= (await excess())
   const unreachable = outcome(
     'unreachable',
     `${exceeded} Removing this cluster's configuration history would probably not be enough, so it is kept. Raise the limit, or shorten the retention of audit requests, logs or other clusters.`,
@@ -94,7 +107,7 @@ export async function enforceSizeLimit(run: Shrinking, last: SizeLimitState | un
   let result: RunOutcome = unreachable
   for (const step of stepsOf('configuration')) {
     const { problem } = await run.retain(step)
-    if (problem !== null) return { problem, sizeLimit: last }
+    if (problem !== null) return { problem, sizeLimit: result === unreachable ? last : result.sizeLimit }
     result = outcome(
       'removed',
       `The size limit of ${mib(bytes)} removed the configuration changes before ${timeOf(step.configuration ?? untilMs)}. Raise the limit to keep the others.`,
@@ -105,7 +118,8 @@ export async function enforceSizeLimit(run: Shrinking, last: SizeLimitState | un
 }
 
 /** All clusters share the database, so their routine data goes before the configuration of any of them. */
-async function canOthersShrink({ cluster, policies, writer, clock }: Shrinking, usedBytes: number): Promise<boolean> {
+async function otherClusters({ cluster, policies, writer, clock }: Shrinking, usedBytes: number) {
+  const found = { canShrink: false, unlimited: [] as ClusterRef[] }
   const known = await policies()
   for (const { cluster: other } of await writer.uiPolicies()) {
     if (other.id === cluster.id) continue
@@ -114,7 +128,8 @@ async function canOthersShrink({ cluster, policies, writer, clock }: Shrinking, 
     const state = isRecent ? run.sizeLimit : undefined
     const limit = known.find((one) => one.cluster.id === other.id)?.policy.maxDatabaseBytes ?? state?.bytes
     const isDone = isRecent && run.problem !== null
-    if (limit !== undefined && limit < usedBytes && !isDone) return true
+    if (limit === undefined || limit >= usedBytes) found.unlimited.push(other)
+    else found.canShrink ||= !isDone
   }
-  return false
+  return found
 }

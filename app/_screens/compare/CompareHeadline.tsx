@@ -4,6 +4,7 @@ import { isNotCovered } from '@/app/_client/apiProblem'
 import { useHasNoKeys } from '@/app/_client/useContents'
 import { Revision, Time } from '@/app/_ui/Figures'
 import { Headline } from '@/app/_ui/Headline'
+import { approximateDiffNote } from '../../../lib/format/pruned'
 import { clusterOpLabels, formatCounts } from './prepareCompare'
 import type { KeyComparison } from './useComparison'
 
@@ -35,7 +36,7 @@ export function CompareHeadline({ cluster, other, comparison: { query, shown, mo
         <>
           from {other !== null && `${cluster}, `}
           <State state={first.from} /> to {other !== null && `${other}, `}
-          <State state={first.to} />.
+          <State state={first.to} />.{shown.some(({ approximate }) => approximate) && ` ${approximateDiffNote}`}
           {other === null &&
             first.from.epoch !== first.to.epoch &&
             ` The cluster was restored, replaced or given another scope in between: epoch ${first.from.epoch} against ${first.to.epoch}.`}

@@ -2,6 +2,7 @@ import type { Change, InputOf, ResponseOf } from '../../contract'
 import { AppError } from '../../core/errors'
 import { keyFieldsOf, keyOf } from '../../core/text/keyBytes'
 import { timeOf } from '../../core/time/instant'
+import { approximateValueNote } from '../../format/pruned'
 import type { ClusterRow, ValueRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
 import { clusterOf, type Scope } from '../common/scope'
@@ -49,7 +50,7 @@ export async function blame(scope: Scope, input: InputOf<'blame'>): Promise<Blam
     ...originFields(textLine ? textLine.origin : (node?.origin ?? null), byOf),
   }))
   const { items, more } = itemsOf(root)
-  const notes = [newest.note ?? null, walked.note]
+  const notes = [row.isApproximate ? approximateValueNote : null, newest.note ?? null, walked.note]
   if (text.length < shownBytes.length)
     notes.push(`Only the first ${lineLimit.toLocaleString('en-US')} lines are shown.`)
   else if (text.length < fullText.length) notes.push('Only the first 2 MiB are shown.')

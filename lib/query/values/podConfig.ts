@@ -2,7 +2,7 @@ import { z } from 'zod'
 import type { InputOf, PodConfigItem, ResponseOf } from '../../contract'
 import { prefixRange } from '../../core/text/keyBytes'
 import type { ClusterRow, RevisionAt } from '../../store/store'
-import { keptValueAt } from '../common/keptValue'
+import { exactValueAt } from '../common/keptValue'
 import { digits, readCursor, writeCursor } from '../common/pageCursor'
 import { readInBatches } from '../common/readInBatches'
 import { resolveCoveredPoint } from '../common/resolvePoint'
@@ -32,11 +32,15 @@ export async function podConfig(scope: Scope, input: InputOf<'podConfig'>): Prom
   let lastKey = cursor && new Uint8Array(Buffer.from(cursor[2], 'base64url'))
   const versions = new ConfigVersions(scope, cluster, point)
   const examine = async (key: Uint8Array) => {
-    const pod = (await keptValueAt(scope.reader, cluster, point.epoch, key, point.revision)) ?? null
-    return { key, own: pod === null ? [] : await configItemsOf(pod, prefix ?? '', versions, input) }
+    const pod = (await exactValueAt(scope.reader, cluster, point.epoch, key, point.revision)) ?? null
+    return {
+      key,
+      isPruned: pod === null,
+      own: pod === null ? [] : await configItemsOf(pod, prefix ?? '', versions, input),
+    }
   }
   for await (const keys of prefix === null ? [] : podKeys(scope, cluster, point, { ...input, prefix }, lastKey)) {
-    for await (const { key, own } of readInBatches(keys, examine)) {
+    for await (const { key, own, isPruned } of readInBatches(keys, examine)) {
       if (lastKey !== null && (page.pods >= (input.limit ?? podLimit) || page.items.length >= itemLimit)) {
         const position = [point.epoch, page.revision, Buffer.from(lastKey).toString('base64url')]
         return { ...page, truncated: true, nextCursor: writeCursor('pod-config', position) }
@@ -44,7 +48,7 @@ export async function podConfig(scope: Scope, input: InputOf<'podConfig'>): Prom
       lastKey = new Uint8Array(key)
       page.pods++
       page.items.push(...own.filter(({ stale }) => input.stale === undefined || stale === true))
-      if (own.some(({ stale }) => stale === null)) page.unknownPods++
+      if (isPruned || own.some(({ stale }) => stale === null)) page.unknownPods++
     }
   }
   return { ...page, truncated: false, nextCursor: null }
@@ -70,7 +74,7 @@ async function* podKeys(
     scope.signal?.throwIfAborted()
     const rows = await scope.reader.keysAt(cluster, epoch, revision, range, { limit: podsPerRead, afterKey })
     yield rows
-      .filter(({ key, unknown }) => !unknown && (pod === undefined || Buffer.from(key).toString().endsWith(`/${pod}`)))
+      .filter(({ key }) => pod === undefined || Buffer.from(key).toString().endsWith(`/${pod}`))
       .map(({ key }) => key)
     afterKey = rows[podsPerRead - 1]?.key ?? null
     if (afterKey === null) return

@@ -3,7 +3,7 @@ import { groupBy } from '../../core/groupBy'
 import { minBigInt } from '../../core/int64'
 import { bytesOfText } from '../../core/text/keyBytes'
 import type { ClusterRow } from '../../store/store'
-import { keptValueAt } from '../common/keptValue'
+import { exactValueAt } from '../common/keptValue'
 import type { Scope } from '../common/scope'
 import { ConfigVersions, configItemsOf } from '../values/configAtStart'
 import type { EpochSpan } from './span'
@@ -24,7 +24,7 @@ export async function workloadConfig(
   const versions = new ConfigVersions(scope, cluster, { epoch: span.epoch, revision: span.to })
   const items: PodConfigItem[] = []
   for (const pod of pods.filter(({ to }) => to === null).slice(-maxPods)) {
-    const row = (await keptValueAt(scope.reader, cluster, span.epoch, bytesOfText(pod.key), span.to)) ?? null
+    const row = (await exactValueAt(scope.reader, cluster, span.epoch, bytesOfText(pod.key), span.to)) ?? null
     const prefix = pod.key.slice(0, pod.key.lastIndexOf('pods/'))
     if (row !== null && row.op !== 'delete') items.push(...(await configItemsOf(row, prefix, versions)))
   }

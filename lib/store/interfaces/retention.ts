@@ -66,8 +66,8 @@ export interface RetentionWriter {
   uiPolicies(): Promise<{ cluster: ClusterRef; policy: unknown; setMs: number | null }[]>
   /** For each class, the time of the oldest stored change, and the start of derived data. Null if there is none. */
   oldestOfClasses(cluster: ClusterRef): Promise<Readonly<Record<keyof Cutoffs, number | null>>>
-  /** A low estimate of the space that pruning every class up to this time would free. */
-  removableBytes(cluster: ClusterRef, beforeMs: number): Promise<number>
+  /** A low estimate of the space that pruning up to this time would free. `configuration` includes routine changes. */
+  removableBytes(cluster: ClusterRef, beforeMs: number, what: 'routine' | 'configuration'): Promise<number>
   retentionState: RetentionReader['retentionState']
   /** Stores the effective policy and the last run's result as a JSON document, which `lib/query` validates. */
   writeRetentionState(cluster: ClusterRef, state: unknown, atMs: number): Promise<void>

@@ -32,7 +32,7 @@ function Differences({ diff, moreHref }: { diff: DiffResponse; moreHref: string 
   return (
     <>
       <Lines diff={diff} moreHref={moreHref} />
-      <DiffNotes diff={diff} className="field-more dim" />
+      <DiffNotes diff={{ ...diff, approximate: false }} className="field-more dim" />
     </>
   )
 }

@@ -1,8 +1,9 @@
 import type { DiffResponse } from '@/lib/contract'
 import { simplifiedDiffNote } from '@/lib/format/diffNotes'
+import { approximateDiffNote } from '@/lib/format/pruned'
 import { isTruncatedValue } from './longLines'
 
-export type ComparedTexts = Pick<DiffResponse, 'before' | 'after' | 'simplified'>
+export type ComparedTexts = Pick<DiffResponse, 'before' | 'after' | 'simplified' | 'approximate'>
 
 /** Says in which ways a comparison of lines is incomplete. */
 export function DiffNotes({ diff, className }: { diff: ComparedTexts; className: string }) {
@@ -12,6 +13,7 @@ export function DiffNotes({ diff, className }: { diff: ComparedTexts; className:
         <p className={className}>Only the first 2 MiB of these values are compared.</p>
       )}
       {diff.simplified && <p className={className}>{simplifiedDiffNote}</p>}
+      {diff.approximate && <p className={className}>{approximateDiffNote}</p>}
     </>
   )
 }

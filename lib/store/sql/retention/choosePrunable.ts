@@ -2,7 +2,7 @@ import { groupBy } from '../../../core/groupBy'
 import { CLASS_CONFIGURATION, classCodes, codeOf, NAMED_HEARTBEAT, OP_DELETE } from '../../codes'
 import { flag, int, int64, ofTable, optional, type RowOf } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import { classCodeOf, eventsLabel } from './horizons'
+import { classCodeOf, eventsLabel, replacesEditSql } from './horizons'
 import { type LinkRun, positionAt } from './linkRuns'
 import { confirmedHeartbeats } from './namedHeartbeats'
 
@@ -50,9 +50,12 @@ export function choosePrunable(
     isNamed(row)
       ? codeOf(classCodes, confirmed.has(row.revision) ? 'heartbeats' : 'configuration')
       : classCodeOf(row.significance, resourceId === events)
+  const edits = rows.filter((row) => !isNamed(row) && classOf(row, row.resourceId) === CLASS_CONFIGURATION)
+  const current = currentEdits(statements, run.epochId, edits, horizons[CLASS_CONFIGURATION] ?? -1n)
   const horizonOf: HorizonOf = (row, next) => {
+    if (row.isLate || current.has(row)) return null
     const precedesEdit = next !== null && classOf(next, row.resourceId) === CLASS_CONFIGURATION
-    if (row.isLate || (precedesEdit && next.revision > (horizons[CLASS_CONFIGURATION] ?? -1n))) return null
+    if (precedesEdit && next.revision > (horizons[CLASS_CONFIGURATION] ?? -1n)) return null
     const horizon = horizons[classOf(row, row.resourceId)] ?? null
     return horizon !== null && row.revision <= horizon ? horizon : null
   }
@@ -61,6 +64,19 @@ export function choosePrunable(
   const around = readAround(statements, run.epochId, keys)
   for (const revision of confirm(around.flatMap(([first]) => first?.next ?? []))) confirmed.add(revision)
   return keys.flatMap(([keyId, own], at) => removable(keyId, own, around[at] ?? [], horizonOf))
+}
+
+/**
+ * Returns the expired edits that still define their key's configuration at the horizon. The routine writes after them
+ * expire too, so without them the configuration would be unknown above its horizon.
+ */
+function currentEdits(statements: Statements, epochId: number, edits: readonly Candidate[], horizon: bigint) {
+  const expired = edits.filter(({ revision, op }) => revision <= horizon && op !== OP_DELETE)
+  const select = statements.select(int64('n.revision')).from(`change AS n ${statements.dialect.indexedBy('change_key')}
+    WHERE n.key_id = ? AND n.epoch_id = ? AND n.revision > ? AND n.revision <= ? AND ${replacesEditSql('n')}
+    ORDER BY n.revision LIMIT 1`)
+  const replacements = statements.each(expired, ({ keyId, revision }) => [select, keyId, epochId, revision, horizon])
+  return new Set(expired.filter((_, at) => replacements[at]?.length === 0))
 }
 
 /** The horizon of the row's class, or null if the row must be retained. `next` is the key's next stored change. */

@@ -1,5 +1,13 @@
 import type { RetentionClass } from '@/lib/contract'
-import { CLASS_EVENTS, classCodes, classOfSignificance, codeOf, eventsResource } from '../../codes'
+import {
+  CLASS_EVENTS,
+  classCodes,
+  classOfSignificance,
+  codeOf,
+  eventsResource,
+  NAMED_HEARTBEAT,
+  OP_DELETE,
+} from '../../codes'
 import { int, int64, mapped } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
@@ -36,6 +44,10 @@ export function horizonBody(horizons: readonly Horizon[]): Readonly<Record<strin
 
 /** The condition that the change `alias` is an edit. It is spelled like that of the partial index `change_meant`. */
 export const isEditSql = (alias: string) => `${alias}.significance IN (0, 2)`
+
+/** The condition that the change `alias` replaces the configuration of its key. */
+export const replacesEditSql = (alias: string) =>
+  `(${alias}.op = ${OP_DELETE} OR ${isEditSql(alias)} AND ${alias}.kind < ${NAMED_HEARTBEAT})`
 
 export function classCodeOf(significance: number, isEvent: boolean): number {
   return isEvent ? CLASS_EVENTS : (classOfSignificance[significance] ?? 3)

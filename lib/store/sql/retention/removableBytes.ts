@@ -1,29 +1,40 @@
-import { OP_DELETE } from '../../codes'
+import { NAMED_HEARTBEAT } from '../../codes'
 import type { ClusterRef } from '../../store'
 import { createEpochReader } from '../clusters/epochReader'
 import { int, int64, ofTable } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { createBitset } from './bitset'
+import { isEditSql, replacesEditSql } from './horizons'
 import { rowBytes } from './storedSizes'
 
 const rowsPerRead = 2_000
 
 /**
- * Estimates the space that pruning every class up to a time would free. It errs on the low side, because the size limit
+ * Estimates the space that pruning up to a time would free. It errs on the low side, because the size limit
  * must not remove configuration in vain.
  */
-export async function removableBytes(statements: Statements, cluster: ClusterRef, beforeMs: number): Promise<number> {
+export async function removableBytes(
+  statements: Statements,
+  cluster: ClusterRef,
+  beforeMs: number,
+  what: 'routine' | 'configuration',
+): Promise<number> {
+  // An edit is freed by the next edit or deletion, and a routine write by any next change.
+  const isRoutine = `NOT (${isEditSql('c')} AND c.kind < ${NAMED_HEARTBEAT})`
+  const isReplaced = what === 'routine' ? isRoutine : `(${isRoutine} OR ${replacesEditSql('n')})`
   const sizeOf = (alias: string) => `(SELECT length(bytes) FROM value WHERE id = ${alias}.value_id)`
   const select = statements
     .select({
-      ...ofTable('c', { revision: int64, ordinal: int, op: int, valueId: int.orNull }),
+      ...ofTable('c', { revision: int64, ordinal: int, valueId: int.orNull }),
       bytes: int(`coalesce(${sizeOf('c')}, 0)`),
       nextBytes: int.orNull(`(SELECT coalesce(${sizeOf('n')}, ${sizeOf('c')}, 0)
         FROM change AS n ${statements.dialect.indexedBy('change_key')}
         WHERE n.key_id = c.key_id AND n.epoch_id = c.epoch_id AND n.revision > c.revision AND n.revision <= ?
+          AND ${isReplaced}
         ORDER BY n.revision LIMIT 1)`),
     })
-    .from(`change AS c WHERE c.epoch_id = ? AND (c.revision, c.ordinal) > (?, ?) AND c.revision <= ?
+    .from(`change AS c WHERE c.epoch_id = ? AND (c.revision, c.ordinal) > (?, ?)
+        AND NOT EXISTS (SELECT 1 FROM late_change AS l WHERE l.epoch_id = c.epoch_id AND l.revision = c.revision)
       ORDER BY c.revision, c.ordinal LIMIT ${rowsPerRead}`)
   const epochs = createEpochReader(statements)
   // Changes share equal values. Each is counted once, and not at all if a remaining change has it.
@@ -34,9 +45,9 @@ export async function removableBytes(statements: Statements, cluster: ClusterRef
     const limit = epochs.revisionAt(epoch, beforeMs) ?? -1n
     let after: { revision: bigint; ordinal: number } | undefined = { revision: -1n, ordinal: 0 }
     for (; after !== undefined; await new Promise(setImmediate)) {
-      const rows = select.all(limit, epoch.id, after.revision, after.ordinal, limit)
-      for (const { op, valueId, bytes, nextBytes } of rows) {
-        if (nextBytes !== null || op === OP_DELETE) total += rowBytes
+      const rows = select.all(limit, epoch.id, after.revision, after.ordinal)
+      for (const { valueId, bytes, nextBytes } of rows) {
+        if (nextBytes !== null) total += rowBytes
         if (valueId === null) continue
         if (nextBytes === null) remaining.set(valueId)
         // If the next version is a small delta, it grows by the size of its removed base.

@@ -1,7 +1,7 @@
 import { CLASS_CONFIGURATION, NAMED_HEARTBEAT } from '../../codes'
 import { int, int64, ofTable } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import { classCodeOf, eventsLabel } from './horizons'
+import { classCodeOf, eventsLabel, isEditSql, replacesEditSql } from './horizons'
 
 /** Excludes revision `after` and includes revision `limit`. */
 export interface ScanRange {
@@ -11,9 +11,11 @@ export interface ScanRange {
 
 /** The change that replaced an earlier one is either stored, or the first of a pruned range. */
 const successors = [
-  { table: 'change', revision: 'revision', order: 'revision' },
-  { table: 'removed', revision: 'first_revision', order: 'key_id' },
+  { table: 'change', revision: 'revision', order: 'revision', isOfEdit: false },
+  { table: 'removed', revision: 'first_revision', order: 'key_id', isOfEdit: false },
 ]
+/** An edit is replaced by the next edit or deletion, even if routine writes lie between them. */
+const editSuccessor = { table: 'change', revision: 'revision', order: 'revision', isOfEdit: true }
 const rowsPerRead = 5_000
 
 /**
@@ -25,12 +27,14 @@ export async function replacedChanges(statements: Statements, epochId: number, c
   const { lookupJoin, indexedBy } = statements.dialect
   const events = eventsLabel(statements)
   const found: ScanRange[] = []
-  for (const { table, revision, order } of successors) {
+  const searches = classCode === CLASS_CONFIGURATION ? [...successors, editSuccessor] : successors
+  for (const { table, revision, order, isOfEdit } of searches) {
     const pageEnd = statements
       .select(int64(order))
       .from(`${table} WHERE epoch_id = ? AND ${order} > ? ORDER BY ${order} LIMIT 1 OFFSET ${rowsPerRead}`)
-    const previous = `p.key_id = s.key_id AND p.epoch_id = s.epoch_id AND p.revision = (SELECT max(revision)
-      FROM change ${indexedBy('change_key')} WHERE key_id = s.key_id AND epoch_id = s.epoch_id AND revision < s.${revision})`
+    const previous = `p.key_id = s.key_id AND p.epoch_id = s.epoch_id AND p.revision = (SELECT e.revision
+      FROM change AS e ${indexedBy('change_key')} WHERE e.key_id = s.key_id AND e.epoch_id = s.epoch_id AND e.revision < s.${revision}
+        ${isOfEdit ? `AND ${isEditSql('e')} AND e.kind < ${NAMED_HEARTBEAT}` : ''} ORDER BY e.revision DESC LIMIT 1)`
     // `+ 0` keeps the planner from choosing these wider bounds for its index scans.
     const page = statements
       .select({
@@ -38,7 +42,8 @@ export async function replacedChanges(statements: Statements, epochId: number, c
         resourceId: int.orNull('k.resource_id'),
       })
       .from(`${table} AS s ${lookupJoin('change', 'p', previous, 'change_key')} ${lookupJoin('key', 'k', 'k.id = p.key_id')}
-        WHERE s.epoch_id = ? AND s.${order} > ? AND s.${order} <= ? AND s.${revision} + 0 BETWEEN ? AND ? AND p.revision + 0 <= ?`)
+        WHERE s.epoch_id = ? AND s.${order} > ? AND s.${order} <= ? AND s.${revision} + 0 BETWEEN ? AND ? AND p.revision + 0 <= ?
+          ${isOfEdit ? `AND ${replacesEditSql('s')}` : ''}`)
     const [start, end] = table === 'change' ? [range.after, range.limit] : [0n, BigInt(Number.MAX_SAFE_INTEGER)]
     for (let from = start; from < end; await new Promise(setImmediate)) {
       const to = pageEnd.get(epochId, from) ?? end

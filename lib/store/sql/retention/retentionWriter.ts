@@ -17,7 +17,7 @@ export function createRetentionWriter(parts: RetainParts & SweepParts): Omit<Ret
       if (derived !== undefined) await (await import('./pruneDerived')).pruneDerived(parts, cluster, derived, options)
       return result
     },
-    removableBytes: (cluster, beforeMs) => removableBytes(statements, cluster, beforeMs),
+    removableBytes: (...args) => removableBytes(statements, ...args),
     retentionState: async (cluster) =>
       statements.select(json('state')).from('retention_state WHERE cluster_id = ?').get(cluster.id) ?? null,
     sweepValues: (options) => sweepValues(parts, options),

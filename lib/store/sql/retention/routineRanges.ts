@@ -43,12 +43,20 @@ export function createRoutineRanges(statements: Statements) {
     return gaps.all(epochId, revision, after, first).some((some) => some?.some((one) => text.startsWith(one)) ?? true)
   }
 
+  /** Retention removes a key's edits in order, so no edit is missing after a kept one. Late changes are the exception. */
+  function isLastEdit({ epochId }: KeyAt, { revision, ordinal, significance, isNamedHeartbeat }: ChangeRow): boolean {
+    const late = statements.select(int64('seq')).from('late_change WHERE epoch_id = ? AND revision = ? AND ordinal = ?')
+    const isEdit = (significance === 'spec' || significance === 'metadata') && !isNamedHeartbeat
+    return isEdit && late.get(epochId, revision, ordinal) === undefined
+  }
+
   return {
     /** Whether only routine updates lie between the key's last kept change and a revision in a pruned range. */
     isApproximatedBy(at: KeyAt, kept: ChangeRow | null): boolean {
       if (kept === null || kept.op === 'delete') return false
       const range = rangeAt.get(at.keyId, at.epochId, at.revision)
-      if (range === undefined || range.first <= range.editHorizon || range.next.op === 'create') return false
+      if (range === undefined || range.next.op === 'create') return false
+      if (range.first <= range.editHorizon && (at.revision < range.editHorizon || !isLastEdit(at, kept))) return false
       // A purge may have replaced the kept value.
       if (range.purges > 0 && kept.fingerprint !== null) return false
       // A routine deletion and creation may have been pruned too, as for the Pods of a StatefulSet. That cannot have

@@ -51,9 +51,9 @@ describe('the version before an edit', () => {
     const { status } = await record.reader.retentionCost(record.cluster, cutoffs)
     expect((await prune(record, cutoffs)).removedChanges).toBe(status.freed.changes)
     await prune(record, { ...allRoutine, configuration: timeOf(30n) })
-    expect(await revisionsOf(record)).toEqual([30, 40, 60, 70, 90])
+    expect(await revisionsOf(record)).toEqual([10, 30, 40, 60, 70, 90])
     await prune(record, { ...allRoutine, configuration: timeOf(40n) })
-    expect(await revisionsOf(record)).toEqual([60, 70, 90])
+    expect(await revisionsOf(record)).toEqual([40, 60, 70, 90])
   })
 })
 
@@ -71,7 +71,7 @@ describe('a read in a pruned range', () => {
   it.each([
     ['a gap', 'CuguuuU', {}],
     ['a routine deletion and creation', 'cUdcuuU', {}],
-    ['a pruned edit', 'CuUuuuU', { status: null, configuration: timeOf(60n) }],
+    ['a pruned edit', 'CuUuUuU', { status: null, configuration: timeOf(60n) }],
   ])('is unknown after %s, and is not noise', async (_, letters, cutoffs) => {
     const record = await historyOf(letters)
     await prune(record, { ...allRoutine, ...cutoffs })

@@ -263,6 +263,17 @@ describe('retention', () => {
         const next = model.changes.find(({ revision, key }) => revision > row.revision && text(key) === text(row.key))
         if (next === undefined) return false
         const precedesKeptEdit = classOf(next) === 'configuration' && next.atMs >= cutoffsAt(1).configuration
+        const replacesEdit = (one) =>
+          one.revision > row.revision &&
+          text(one.key) === text(row.key) &&
+          (one.op === 'delete' || classOf(one) === 'configuration')
+        if (classOf(row) === 'configuration' && row.op !== 'delete') {
+          // A routine deletion that was pruned first no longer shows that it replaced the edit.
+          const stays = (one) =>
+            classOf(one) === 'configuration' ||
+            rows.some((kept) => kept.revision === one.revision && kept.ordinal === one.ordinal)
+          return model.changes.some((one) => replacesEdit(one) && stays(one) && one.atMs < cutoffsAt(1).configuration)
+        }
         return !precedesKeptEdit && next.atMs < cutoffsAt(1)[classOf(row)]
       })
       expect(expired.map(({ revision }) => revision)).toEqual([])

@@ -1,0 +1,89 @@
+import { createElement } from 'react'
+import { renderToStaticMarkup } from 'react-dom/server'
+import { expect, it } from 'vitest'
+import { DiffNotes } from '@/app/_screens/history/object/DiffNotes'
+import { workloadConfig } from '@/lib/query/workloads/config'
+import { objectWriter } from '../../../support/history/objectChanges'
+import { allRoutine, prune, request } from '../../../support/history/prunedHistory'
+import { testDatabase } from '../testDatabase'
+
+const minute = (n: number) => 1_700_000_000_000 + n * 60_000
+
+/** Write n gets revision n and minute n. */
+async function recorded(writes) {
+  const record = await testDatabase()
+  const write = objectWriter()
+  for (const [at, [key, object]] of writes.entries())
+    await record.append([{ ...write(key, object, minute(at + 1)), atSource: 'observed' }])
+  return record
+}
+
+const key = '/registry/deployments/shop/web'
+const deploymentHistory = () =>
+  recorded(
+    [0, 1, 2, 3, 4, 5].map((readyReplicas) => [
+      key,
+      {
+        apiVersion: 'apps/v1',
+        kind: 'Deployment',
+        metadata: { name: 'web', namespace: 'shop', uid: 'web' },
+        spec: { replicas: 5, template: { spec: { containers: [{ name: 'web', image: 'web:1' }] } } },
+        status: { readyReplicas },
+      },
+    ]),
+  )
+
+it('knows the configuration above the horizon of configuration', async () => {
+  const record = await deploymentHistory()
+  await prune(record, { ...allRoutine, configuration: minute(2) })
+  expect(await request(record, 'export', { namespace: 'shop', at: '4' })).toContain('web:1')
+  await expect(request(record, 'value', { key, at: '4' })).resolves.toMatchObject({ object: { spec: { replicas: 5 } } })
+})
+
+it('does not call a restarted container stale because of an outdated status', async () => {
+  const configMap = (level: string) => [
+    '/registry/configmaps/shop/env',
+    { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'env', namespace: 'shop' }, data: { level } },
+  ]
+  const pod = (started: number, ready: boolean) => [
+    '/registry/pods/shop/web',
+    {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name: 'web', namespace: 'shop', uid: 'pod' },
+      spec: { containers: [{ name: 'web', image: 'web:1', envFrom: [{ configMapRef: { name: 'env' } }] }] },
+      status: {
+        phase: 'Running',
+        containerStatuses: [
+          { name: 'web', ready, state: { running: { startedAt: new Date(minute(started)).toISOString() } } },
+        ],
+      },
+    },
+  ]
+  const record = await recorded([
+    configMap('a'),
+    pod(2, true),
+    configMap('b'),
+    pod(4, false),
+    pod(4, true),
+    pod(6, true),
+  ])
+  const scope = { reader: record.reader, nowMs: minute(9), version: 'test' }
+  const pods = [{ key: '/registry/pods/shop/web', to: null }]
+  const read = async () =>
+    workloadConfig(scope, await record.reader.cluster('prod'), { epoch: 1, from: 1n, to: 5n }, pods)
+  const before = await read()
+  await prune(record, allRoutine)
+  expect([before.length, await read()]).toEqual([1, []])
+  const { items, unknownPods } = await request(record, 'podConfig', { at: '5' })
+  expect(items.length + unknownPods).toBeGreaterThan(0)
+})
+
+it('says in blame and in the full diff that a version is approximate', async () => {
+  const record = await deploymentHistory()
+  await prune(record, allRoutine)
+  expect((await request(record, 'blame', { key, at: '4' })).note ?? '').toMatch(/retention/i)
+  const diff = await request(record, 'diff', { key, from: '5', to: '6' })
+  expect(diff.approximate).toBe(true)
+  expect(renderToStaticMarkup(createElement(DiffNotes, { diff, className: '' }))).toMatch(/retention/i)
+})
