@@ -54,7 +54,7 @@ export function ActivityPanel({ cluster }: { cluster: string }) {
               plot: true,
               failed: 'The activity could not be loaded',
               isEmpty: series.every((one) => one.total === 0),
-              empty: { title: 'Nothing was written in this range' },
+              empty: { title: 'No writes are stored for this range' },
             })}
           />
         </div>

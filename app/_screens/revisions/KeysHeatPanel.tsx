@@ -41,7 +41,7 @@ export function KeysHeatPanel({ cluster }: { cluster: string }) {
       {queryState(query, {
         failed: 'The keys could not be loaded',
         isEmpty: rows.length === 0,
-        empty: { title: 'Nothing was written in this range' },
+        empty: { title: 'No writes are stored for this range' },
       }) ?? (
         <HeatMap
           label="Changes of the busiest keys over time"

@@ -28,7 +28,7 @@ export function WritersPanel({ cluster }: { cluster: string }) {
       {queryState(query, {
         failed: 'The writers could not be loaded',
         isEmpty: query.data?.length === 0,
-        empty: { title: 'Nothing was written in this range' },
+        empty: { title: 'No writes are stored for this range' },
       }) ?? (
         <DataTable
           id="writers"

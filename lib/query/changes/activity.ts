@@ -1,5 +1,5 @@
 import type { InputOf, ResponseOf } from '../../contract'
-import { parseRange } from '../../core/time/instant'
+import { parseRange, timeOf } from '../../core/time/instant'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { ClusterRow } from '../../store/store'
 import { derivedFromMs } from '../common/pruned'
@@ -41,6 +41,7 @@ export async function activityOf(
     unit: metric === 'bytes' ? 'bytes' : 'count',
     stepMs: grid.stepMs,
     total: labels,
+    ...(range.fromMs < countedFromMs && { removedBefore: timeOf(countedFromMs) }),
     series: series.map((one) => {
       const values = new Map(one.points)
       return {

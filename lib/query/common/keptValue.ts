@@ -1,5 +1,6 @@
 import { AppError } from '../../core/errors'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
+import { withoutField } from '../../kubernetes/restore/boundFields'
 import type { ClusterRef, StoreReader, ValueRow } from '../../store/store'
 
 /** Reads old versions for results that one pruned object must not fail. Undefined means unknown, and null absent. */
@@ -23,6 +24,10 @@ export const exactValueAt = (reader: Reader, ...at: KeyAt): Promise<ValueRow | n
 /** The status of an approximate version is outdated, so comparing it would blame an edit for a controller's writes. */
 export function withoutStatus(object: unknown): unknown {
   if (!isJsonObject(object) || object.apiVersion === undefined) return object
-  const { status: _, ...rest } = object
-  return rest
+  // The Deployment controller writes this annotation together with the status.
+  return withoutField(withoutField(object, ['status']), [
+    'metadata',
+    'annotations',
+    'deployment.kubernetes.io/revision',
+  ])
 }

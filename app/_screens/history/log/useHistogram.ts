@@ -48,7 +48,7 @@ export function useHistogram(
     if (log.nextCursor === null) return histogramOfChanges(log.items, buckets, true)
     const page = counted.data
     if (page !== undefined && page.nextCursor === null) return histogramOfChanges(page.items, buckets, true)
-    if (isClusterWide(filters) && activity.data !== undefined)
+    if (isClusterWide(filters) && activity.data !== undefined && activity.data.removedBefore === undefined)
       return histogramOfActivity(activity.data, shownSignificances(filters), span.fromMs)
     return histogramOfChanges(page?.items ?? log.items, buckets, false)
   }, [log, counted.data, activity.data, filters, stepMs, span.fromMs])

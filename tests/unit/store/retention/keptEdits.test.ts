@@ -2,6 +2,7 @@
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { isNoise } from '@/app/_screens/compare/prepareCompare'
+import { revisionsSummary } from '../../../../app/_screens/revisions/revisionsSummary'
 import { seededRandom } from '../../../support/generators/seededRandom'
 import { diffQueryOf, prune, request, storedChanges } from '../../../support/history/prunedHistory'
 import { openWorkloadDatabase, recordedChanges } from '../../../support/history/workloadDatabase'
@@ -118,6 +119,8 @@ describe.each(shortOrLong([1], [1, 2, 3]))('a pruned copy beside a whole one (se
     const range = { from: new Date(changeAt(0).atMs).toISOString(), to: new Date(changeAt(0.8).atMs).toISOString() }
     const counts = (await both('activity', range)).map(({ series }) => series.flatMap(({ points }) => points))
     expect(counts.map((points) => points.some(([, value]) => value !== null))).toEqual([true, false])
+    const changes = await request(pruned, 'activity', range)
+    expect(revisionsSummary({ changes, bytes: changes, loops: [], spanMs: 1 }).reasons).toContain('size limit')
     await expect(request(pruned, 'workloads', { at: range.to })).rejects.toThrow('size limit')
     for (const name of ['workloadLanes', 'workloadSummary'])
       await expect(request(pruned, name, range)).resolves.toBeDefined()

@@ -26,7 +26,7 @@ it('shows the diffs of old edits again, and says where they are approximate', as
   const [pruned, whole] = [await prunedByRelease(), await testDatabase()]
   const changes = recordedChanges().filter(({ resource }) => resource === 'deployments')
   await whole.append(changes)
-  const ofSpecOrStatus = ({ changes }) => changes.filter(({ path }) => /^(spec|status)/.test(path))
+  const ofSpecOrStatus = ({ changes }) => changes.filter(({ path }) => /^(spec|status|metadata.annotations)/.test(path))
   let approximate = 0
   for (const edit of changes.filter(({ significance, op }) => significance === 'spec' && op === 'update')) {
     const query = diffQueryOf(edit)
