@@ -153,6 +153,9 @@ it('labels changes without internal names', async () => {
   await panel.getByText('1 field changed').waitFor()
   const isCut = (parts: Element[]) => parts.some((one) => one.scrollWidth > one.clientWidth)
   expect(await panel.locator('.summary, .summary > span').evaluateAll(isCut)).toBe(false)
+  const manager = page.getByRole('gridcell').filter({ hasText: 'kubectl-replace' }).first()
+  await manager.waitFor()
+  expect(await manager.locator(':scope, *').evaluateAll(isCut)).toBe(false)
 
   const [listed] = (await get('kube/changes?resource=namespaces&name=default&order=asc')).items
   expect(listed).toMatchObject({ origin: 'resync', version: '0' })
