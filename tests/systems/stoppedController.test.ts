@@ -7,6 +7,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { startHttpReceiver } from '../support/alerts/httpReceiver'
 import { startControlPlane } from '../support/kubernetes/controlPlane'
 import { documentedAccount } from '../support/kubernetes/documentedAccount'
+import { createHurriedClock } from '../support/product/hurriedClock'
 import { startProduct } from '../support/product/product'
 import { until } from '../support/until'
 
@@ -24,7 +25,8 @@ it('lists a killed controller manager as a problem and notifies, directly and th
     channels: [{ name: 'hook', target: { kind: 'webhook', url: receiver.url } }],
   }
   writeFileSync(config, JSON.stringify({ clusters, alerts }))
-  const product = await startProduct({ ETCDSCOPE_CONFIG: config })
+  const clock = createHurriedClock(plane.etcd.folder)
+  const product = await startProduct({ ...clock.env, ETCDSCOPE_CONFIG: config })
   onTestFinished(() => product.dispose())
   const get = async (route: string) => (await fetch(`${product.address}/api/v1/clusters/${route}`)).json()
   const problemOf = async (name: string) =>
@@ -36,7 +38,7 @@ it('lists a killed controller manager as a problem and notifies, directly and th
 
   await plane.killControllerManager()
   for (const { name } of clusters)
-    expect(await until('the problem', () => problemOf(name))).toMatchObject({
+    expect(await clock.hurry(() => until('the problem', () => problemOf(name)))).toMatchObject({
       severity: 'critical',
       symptom: expect.stringMatching(/^No instance renews its Lease/),
     })
@@ -47,11 +49,13 @@ it('lists a killed controller manager as a problem and notifies, directly and th
       .filter(({ labels }) => labels.alertname === 'ControlPlaneComponentStopped')
       .map(({ annotations }) => `${annotations.summary}. ${annotations.description}`)
       .sort()
-  await expect
-    .poll(sent, { timeout: 200_000 })
-    .toEqual(
-      clusters.map(({ name }) => expect.stringMatching(`^${name}: kube-controller-manager has not [^]* not scaled`)),
-    )
+  await clock.hurry(() =>
+    expect
+      .poll(sent, { timeout: 200_000 })
+      .toEqual(
+        clusters.map(({ name }) => expect.stringMatching(`^${name}: kube-controller-manager has not [^]* not scaled`)),
+      ),
+  )
 
   // Without a recording, it is unknown whether the controller manager has returned.
   await plane.stopComponents()
