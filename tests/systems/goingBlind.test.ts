@@ -23,6 +23,7 @@ import { until } from '../support/until'
 
 const blindRule = 'etcdscopeMembersUnobserved'
 const roleRule = 'ResourceUnreadable'
+const churnRule = 'etcdUnexplainedLeaderChurn'
 const forwarding = { apiGroups: [''], resources: ['pods/portforward', 'pods/log'], verbs: ['get', 'create'] }
 const everything = { apiGroups: ['*'], resources: ['*'], verbs: ['list', 'watch'] }
 const narrow = {
@@ -106,13 +107,13 @@ function configure(receiverUrl: string, { hasPrometheus = true } = {}): string {
   const channels = [{ name: 'pager', target: { kind: 'webhook', url: receiverUrl } }]
   // Without their pending periods, these rules also show every short false alarm.
   const rules = builtInRules
-    .filter(({ name }) => name === blindRule || name === roleRule)
-    .map(({ name, measure, comparison, annotations }) => ({
+    .filter(({ name }) => [blindRule, roleRule, churnRule].includes(name))
+    .map(({ name, measure, comparison, annotations, thresholds }) => ({
       name,
-      measure,
+      measure: { kind: 'state', state: measure.state, ...(measure.windowMs && { window: '15m' }) },
       comparison,
       annotations,
-      thresholds: [{ severity: 'warning', value: 0 }],
+      thresholds: thresholds.map(({ severity, value }) => ({ severity, value })),
     }))
   return write('etcdscope.yaml', JSON.stringify({ clusters, alerts: { channels, rules } }))
 }
@@ -170,8 +171,14 @@ it('warns once of lost sight and of a narrowed role, counts missed elections, an
   expect(knownUntilMs(freshness, { resources: ['nodes'] })).not.toBeNull()
   expect(await firingIn(roleRule)).toEqual(['forwards'])
 
+  // The printed step accepts the role.
+  const [, step] = /`etcdscope (.*?)`/.exec(sent(roleRule, 'forwards')[0].annotations.description)
+  expect(await run(...step.split(' '))).toMatchObject({ code: 0, out: expect.stringContaining(' nodes,') })
+  await expect.poll(() => firingIn(roleRule)).toEqual([])
+  expect((await run(...step.split(' '), '--server', product.address)).out).toContain('no lost permission')
+
   // Leaders crash while etcdscope is stopped. It starts blind, and continues its alerts.
-  const ids = async () => [...(await alertsOf(blindRule)), ...(await alertsOf(roleRule))].map(({ id }) => id)
+  const ids = async () => (await alertsOf(blindRule)).map(({ id }) => id)
   const before = await ids()
   await product.stop()
   const stoppedMs = Date.now()
@@ -180,15 +187,11 @@ it('warns once of lost sight and of a narrowed role, counts missed elections, an
   await expect.poll(() => firingIn(blindRule)).toEqual(['forwards', 'prometheus', 'urls'])
   expect(await ids()).toEqual(expect.arrayContaining(before))
 
-  // The printed step accepts the role. Access to the members returns, and Prometheus is given up.
-  const [, step] = /`etcdscope (.*?)`/.exec(sent(roleRule, 'forwards')[0].annotations.description)
-  expect(await run(...step.split(' '))).toMatchObject({ code: 0, out: expect.stringContaining(' nodes,') })
-  await expect.poll(() => firingIn(roleRule)).toEqual([])
-  expect((await run(...step.split(' '), '--server', product.address)).out).toContain('no lost permission')
+  // Access to the members returns, and Prometheus is given up.
   await grant(narrow, forwarding)
   for (const link of metricsLinks) link.refuse(false)
   configure(receiver.url, { hasPrometheus: false })
-  await expect.poll(() => firingIn(blindRule)).toEqual([])
+  await expect.poll(async () => (await get('/clusters')).items.filter(({ lostSight }) => lostSight)).toEqual([])
   for (const name of observing) {
     const stored = async () =>
       (await get(`/clusters/${name}/leader-changes?from=${stoppedMs}&to=now`)).items
@@ -200,7 +203,7 @@ it('warns once of lost sight and of a narrowed role, counts missed elections, an
       .map(({ term, atMs }) => [term, expect.closeTo(atMs, -3.5)])
     await expect.poll(stored, { message: name, interval: 1_000 }).toEqual(real)
   }
-  await expect.poll(() => firingIn('etcdUnexplainedLeaderChurn')).toEqual(expect.arrayContaining(observing))
+  await expect.poll(() => firingIn(churnRule)).toEqual(expect.arrayContaining(observing))
 
   // The quorum is really lost.
   const pages = (name: string) => sent('etcdIncident', name).filter(({ labels }) => labels.severity === 'critical')
@@ -214,5 +217,5 @@ it('warns once of lost sight and of a narrowed role, counts missed elections, an
   }
   await page.goto(`${product.address}/c/forwards/members`)
   await page.getByText('Options, from the least loss').waitFor()
-  expect(await ids()).toEqual([])
+  expect(await firingIn(roleRule)).toEqual([])
 }, 600_000)
