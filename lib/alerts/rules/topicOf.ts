@@ -7,7 +7,7 @@ const patterns: readonly (readonly [AlertRule['topic'], RegExp])[] = [
   ['keys', /application-/],
   ['leadership', /leader.changes/],
   ['database', /quota|db_total_size|storage_objects|alarm|backup/],
-  ['recording', /recording.lag|source.reachable|gap-revisions/],
+  ['recording', /recording.lag|source.reachable|gap-revisions|members.unobserved/],
   ['certificates', /certificate/],
   [
     'keys',
