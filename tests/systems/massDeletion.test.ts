@@ -2,7 +2,6 @@
 // @module-tag kubernetes
 
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { type ApiRecording, createApiRecording } from '../support/apiserver/apiRecording'
 import { type CollectorHarness, createCollectorHarness, testClusterName } from '../support/collector/collectorHarness'
 import { analyzedQueries } from '../support/history/analyzedQueries'
 import { type ControlPlane, startControlPlane } from '../support/kubernetes/controlPlane'
@@ -14,7 +13,7 @@ import { until } from '../support/until'
 
 let plane: ControlPlane
 let etcd: CollectorHarness
-let apiserver: ApiRecording
+let apiserver: CollectorHarness
 
 beforeAll(async () => {
   plane = await startControlPlane()
@@ -24,8 +23,8 @@ beforeAll(async () => {
   const { certificates, endpoints } = plane.etcd
   etcd = await createCollectorHarness(plane.etcd)
   await etcd.start({ endpoints, tls: { ca: certificates?.ca ?? null, cert: null, key: null, serverName: null } })
-  apiserver = await createApiRecording('', { kubernetes: { kubeconfig: plane.kubeconfig, context: null } })
-  apiserver.start()
+  apiserver = await createCollectorHarness({ endpoints: [] })
+  await apiserver.start({ kubernetes: { kubeconfig: plane.kubeconfig, context: null } })
 })
 afterAll(async () => {
   await apiserver?.dispose()
@@ -55,7 +54,7 @@ async function deletions() {
   const found = []
   for (const [source, reader] of [
     [etcd, await etcd.reader()],
-    [apiserver, apiserver.reader],
+    [apiserver, await apiserver.reader()],
   ] as const) {
     const range = { cluster: testClusterName, from: '-1h', to: 'now' }
     const { items } = await analyzedQueries(source).incidents({ reader, nowMs: Date.now(), version: '' }, range)
@@ -82,6 +81,8 @@ it('ignores Events, reports a deleted namespace, and its commands restore it', a
   expect(indirect).toMatchObject(expected)
   expect(indirect[0].causes[0].summary).toContain('deleted the Namespace')
 
+  expect(indirect[0].causes[0].nextStep).toContain('`kubectl --context test create')
+  expect(direct[0].causes[0].nextStep).toMatch(/`kubectl --context "\$\{CONTEXT_OF_\w+:\?\}" create/)
   const env = { DATABASE_URL: apiserver.databaseUrl, KUBECONFIG: plane.kubeconfig }
   const [exported, created] = followAdvice(indirect[0].causes[0].nextStep, [program('kubectl')], env)
   expect(exported.status, exported.stderr).toBe(0)

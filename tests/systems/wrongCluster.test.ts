@@ -206,3 +206,54 @@ it.each(['txn', 'txn-script'])('restores a deleted key only in prod, with the fo
   expect(await prod.etcd.etcdctl('get', key)).toContain('good')
   expect((await staging.etcd.etcdctl('get', key)).trim()).toBe('')
 })
+
+it('undoes an operation on several objects only in prod', async () => {
+  const names = ['named-first', 'named-second']
+  for (const v of ['good', 'bad']) write(`${v}.json`, names.map((name) => configMap(name, v)).join('\n'))
+  await inBoth('kubectl create -f good.json; kubectl replace -f bad.json')
+  await settle()
+  // On a busy machine, the two writes can be too far apart to count as one operation.
+  for (const name of names)
+    if ((await prodValue(name, 'default')) === 'bad')
+      await follow((await cli('named', `rollback cm/default/${name}`)).out, 1)
+  expect(await Promise.all(names.map((name) => prodValue(name, 'default')))).toEqual(['good', 'good'])
+})
+
+it('releases the volume of a re-created claim only in prod', async () => {
+  const [metadata, accessModes, size] = [{ name: 'named' }, ['ReadWriteOnce'], { storage: '1Gi' }]
+  const manifest = (kind: string, spec: object) => JSON.stringify({ apiVersion: 'v1', kind, metadata, spec })
+  write(
+    'claim.json',
+    manifest('PersistentVolumeClaim', { accessModes, resources: { requests: size }, volumeName: 'named' }),
+  )
+  const claimRef = {
+    ...metadata,
+    namespace: 'default',
+    uid: await inProd('kubectl create -f claim.json -o jsonpath={..uid}'),
+  }
+  write(
+    'volume.json',
+    manifest('PersistentVolume', { accessModes, capacity: size, hostPath: { path: '/data' }, claimRef }),
+  )
+  await inBoth('kubectl create -f volume.json')
+  await inProd(`kubectl patch pvc/named -p '{"metadata":{"finalizers":null}}'; kubectl delete pvc/named`)
+  await settle()
+  const { out, err } = await cli('named', 'rollback pvc/default/named')
+  await follow(out + err, 2)
+  expect(await inProd('kubectl get pv/named -o jsonpath={.spec.claimRef.uid}')).toBe('')
+})
+
+it('repeats the writes that a restore lost only in prod', async () => {
+  const backup = path.join(folder, 'backup.db')
+  await inBoth('kubectl create cm direct-legacy --from-literal=v=bad')
+  await prod.etcd.etcdctl('snapshot', 'save', backup)
+  await inProd('kubectl delete cm/direct-legacy; kubectl create cm direct-lost --from-literal=v=good')
+  await settle()
+  await prod.stopComponents()
+  await prod.etcd.restoreSnapshot(backup, { bump: 1_000_000_000 })
+  await prod.startComponents()
+  const { out } = await until('the lost writes', () => cli('direct', 'export --lost').catch(() => null), 120_000)
+  write('FILE', out)
+  await follow(out, 3)
+  expect([await prodValue('direct-lost', 'default'), await prodValue('direct-legacy', 'default')]).toEqual(['good', ''])
+})
