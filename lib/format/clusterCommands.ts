@@ -11,9 +11,12 @@ export type ContextTarget = Pick<CommandTarget, 'context'> & { readonly cluster?
 
 export const unknownContext: ContextTarget = { context: null }
 
+/** A variable's name has `_` for all punctuation, but `prod-eu`, `prod_eu` and `prod.eu` are different clusters. */
+const distinctName = (cluster: string) => cluster.replaceAll('_', '__').replaceAll('.', '_DOT_')
+
 /** Each cluster has its own variables, so a value that is left from the work on another cluster has no effect. */
-const contextVariable = ({ cluster = 'CLUSTER' }: ContextTarget) => variableName(`CONTEXT_OF_${cluster}`)
-const endpointVariable = ({ cluster }: CommandTarget) => variableName(`ENDPOINT_OF_${cluster}`)
+const contextVariable = ({ cluster = 'CLUSTER' }: ContextTarget) => variableName(`CONTEXT_OF_${distinctName(cluster)}`)
+const endpointVariable = ({ cluster }: CommandTarget) => variableName(`ENDPOINT_OF_${distinctName(cluster)}`)
 
 const contextFlag = (flag: string, target: ContextTarget): Argument =>
   target.context ? option(flag, target.context) : [flag, requiredVariable(contextVariable(target))]

@@ -113,3 +113,8 @@ it.each(['k3s', 'openshift', 'bitnami'])('names the context in the steps of %s, 
     expect(guardedStep(step).command).toMatch(/^\w+ --context "\$\{CONTEXT_OF_eu_1:\?\}" /)
   }
 })
+
+it('gives clusters whose names differ only in punctuation their own variables', () => {
+  const commands = ['prod-eu', 'prod_eu', 'prod.eu'].map((cluster) => kubectl({ cluster, context: null }).text)
+  expect(new Set(commands).size).toBe(3)
+})
