@@ -31,7 +31,10 @@ export interface Chain {
 export interface ObjectFinding {
   readonly state: 'problem' | 'progressing' | 'deleted'
   readonly reason: string
-  /** A sentence without its subject, such as "has no ready endpoints". */
+  /**
+   * A sentence without its subject, such as "has no ready endpoints". The error of another program must follow a colon,
+   * so that `symptomForMessage` keeps it out of notifications.
+   */
   readonly summary: string
   /** The revision at which the symptom began. */
   readonly since: bigint

@@ -22,6 +22,8 @@ export const notifiedAlert = z.object({
   summary: z.string(),
   /** The stored summary of a change that `summary` and `annotations` can contain. Null if there is none. */
   quotedSummary: z.string().nullish(),
+  /** The same for the error of a failing object, with its form without values. */
+  quotedError: z.object({ message: z.string(), safeMessage: z.string().optional() }).nullish(),
   value: z.number().nullable(),
   /** When `value` was measured. */
   evaluatedMs: z.number().optional(),
@@ -102,6 +104,7 @@ export function notifiedAlertOf(alert: AcknowledgeableAlert): NotifiedAlert {
     annotations: { ...alert.annotations },
     summary: alert.summary,
     quotedSummary: alert.newestChange?.summary ?? null,
+    quotedError: alert.quotedError ?? null,
     value: alert.value,
     evaluatedMs: alert.evaluatedMs,
     ...(alert.asOfMs !== undefined && alert.endsMs === null && { asOfMs: alert.asOfMs }),

@@ -27,12 +27,15 @@ const builtInVersion = /^([a-z]+\/|networking\.k8s\.io\/)?v\d\w*$/
 const restrictedField =
   /^(type|protocol|phase|effect|operator|reason|schedule|serviceAccount|\w+Policy|(serviceAccount|node|claim|\w+Class)Name)$/
 
+/** In a custom resource, a field named `image` can also be a download URL with a token. */
+const imageReference = /^(?!.*:\/\/)[\w.:/+-]+(@sha\d+:[\da-f]+)?$/
+
 /** Whether a field of a Kubernetes object is known not to be free text. */
 function isStructured({ apiVersion }: JsonObject, path: readonly string[], value: unknown): boolean {
   const [section, field = ''] = [path[0], path.at(-1)]
   if (section === 'apiVersion' || (section === 'metadata' && path[1] === 'finalizers')) return true
   if ((section !== 'spec' && section !== 'status') || path.some((name) => freeMap.test(name))) return false
-  if (field === 'image' || (field === 'tag' && path.at(-2) === 'image')) return true
+  if (field === 'image' || (field === 'tag' && path.at(-2) === 'image')) return imageReference.test(String(value))
   if (path[1] === 'conditions' && field === 'status') return value === 'Unknown'
   const isBuiltIn = builtInVersion.test(String(apiVersion))
   return typeof value === 'number' ? isBuiltIn || /replicas$/i.test(field) : isBuiltIn && restrictedField.test(field)

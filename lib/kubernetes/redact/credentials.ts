@@ -48,20 +48,6 @@ export function withoutAssignedCredentials(text: string): string {
   return text.replace(new RegExp(String.raw`(${credentialWords}=)\S+`, 'gi'), '$1…')
 }
 
-/** The places where the errors of Kubernetes repeat a field's value, a command's arguments or the query of a probe. */
-const echoedValues = [
-  /(?<=(?:Invalid|Unsupported|Duplicate) value: ")(?:[^"\\]|\\.)+/g,
-  /(?<=(?:exec:|command|timed out:) "[^\s"]{1,200} )(?:[^"\\]|\\.)+/g,
-  /(?<=": stat \S{1,200} ).+?(?=: no such file|$)/g,
-  /(?<=lifecycle hook \(\[).+?(?=\]\) for |$)/g,
-  /(?<=command '[^\s']{1,200} ).+?(?=' exited with|$)/g,
-  /(?<=Get "https?:[^\s"?]{1,500}\?)[^\s"]+/g,
-]
-
-/** Masks the values that an error message of Kubernetes repeats from an object. */
-export const withoutEchoedValues = (text: string): string =>
-  withoutAssignedCredentials(echoedValues.reduce((masked, pattern) => masked.replace(pattern, '…'), text))
-
 /** Masks the probable credentials in text that a person wrote, and keeps the words around them. */
 export function withoutCredentials(text: string): string {
   return text

@@ -2,6 +2,7 @@ import { messagePhrase, objectMessageSummary } from '../../applications/messageS
 import type { Explanation, ExplanationStep } from '../../contract'
 import { readObjectChange } from '../../explain/lastBreak'
 import { leadingWithCause } from '../../explain/leadingField'
+import { symptomForMessage } from '../../kubernetes/redact/knownErrors'
 import type { ClusterRow } from '../../store/store'
 import { messageSummaryOf } from '../changes/messageSummaryOf'
 import type { Scope } from '../common/scope'
@@ -9,13 +10,13 @@ import { historyFor } from './explain'
 
 type Steps = Pick<Explanation, 'causes' | 'evidence' | 'suspects'>
 
-/** Describes the changes of an explanation again, without the values that a notification must not quote. */
+/** Describes the steps of an explanation again, without the values that a notification must not quote. */
 export async function stepsForMessage<T extends Steps>(scope: Scope, cluster: ClusterRow, steps: T): Promise<T> {
   const states = [...steps.causes, ...steps.evidence].filter(({ change }) => change === null)
   const symptom = states.map(({ summary }) => summary).join('\n')
 
   async function summaryOf({ key, change, summary: state }: ExplanationStep): Promise<string> {
-    if (change === null) return state
+    if (change === null) return symptomForMessage(state)
     const revision = BigInt(change.revision)
     const history = historyFor(scope, cluster, { epoch: change.epoch, revision, atMs: scope.nowMs }, key)
     const row = await history.rowAt(key, revision)

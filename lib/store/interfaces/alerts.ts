@@ -59,6 +59,8 @@ export interface AcknowledgeableAlert extends AlertRow {
   readonly asOfMs?: number | undefined
   /** The newest change that counted towards the alert. The alert's texts can quote that change's summary. */
   readonly newestChange: { readonly key: string; readonly revision: bigint; readonly summary: string } | null
+  /** The error that the alert's texts can quote, and its form without values. Releases before 1.5 stored no such form. */
+  readonly quotedError?: { readonly message: string; readonly safeMessage?: string | undefined } | undefined
 }
 
 export interface AlertTransitionInput {

@@ -1,5 +1,6 @@
 import type { KubernetesProblem, ProblemSymptom } from '@/lib/contract'
 import { AppError } from '@/lib/core/errors'
+import { symptomForMessage } from '@/lib/kubernetes/redact/knownErrors'
 import { currentProblems } from '@/lib/query/problems/currentProblems'
 import { ProblemFinder } from '@/lib/query/problems/problemFinder'
 import type { ClusterRow, StoreReader } from '@/lib/store'
@@ -64,6 +65,12 @@ const readPast: Read = async (reader, cluster, { fromMs, toMs }, type) => {
   return ({ nowMs }) => measure(searches.findLast(({ atMs }) => atMs <= nowMs)?.items ?? [], type, nowMs)
 }
 
+/** The namespace at the end of a summary is removed together with the error, so it is added again. */
+function safeSummaryOf(summary: string, namespace: string | null): string {
+  const safe = symptomForMessage(summary)
+  return safe === summary || namespace === null ? safe : `${safe} (namespace ${namespace})`
+}
+
 function measure(problems: readonly KubernetesProblem[], wanted: ProblemSymptom['type'], nowMs: number): Measured[] {
   return problems.flatMap(({ id, symptoms }) =>
     symptoms
@@ -72,7 +79,12 @@ function measure(problems: readonly KubernetesProblem[], wanted: ProblemSymptom[
         // Use `object_kind`, because a `kind` label would make the alert link to a workload page.
         labels: { object_kind: kind, ...(namespace === null ? {} : { namespace }), name },
         value: Math.max(0, (nowMs - Date.parse(since)) / 1000),
-        details: { message: summary, problem: id, ...(key === null ? {} : { key }) },
+        details: {
+          message: summary,
+          safeMessage: safeSummaryOf(summary, namespace),
+          problem: id,
+          ...(key === null ? {} : { key }),
+        },
       })),
   )
 }

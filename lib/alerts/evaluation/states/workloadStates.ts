@@ -1,5 +1,7 @@
 import { needsAttention } from '@/lib/core/cluster/healthRule'
 import { AppError } from '@/lib/core/errors'
+import { shortenError } from '@/lib/core/text/shortenError'
+import { knownPartsOf, symptomForMessage } from '@/lib/kubernetes/redact/knownErrors'
 import { insightMessage } from '@/lib/query/workloads/insightItems'
 import { withPodRejections } from '@/lib/query/workloads/podRejections'
 import type {
@@ -40,7 +42,7 @@ export const workloadUnconvergedSeconds: RecordedState = {
         labels: labelsOf(lane),
         value: Math.max(0, (nowMs - step.healthSinceMs) / 1000),
         details: {
-          message: rootCauseOf(insights, nowMs) ?? formatStatus(step.health, step.healthReason),
+          ...(rootCauseOf(insights, nowMs) ?? messagesOf(formatStatus(step.health, step.healthReason))),
           ...problemOf(lane),
         },
       }))
@@ -67,8 +69,8 @@ export const rolloutFailed: RecordedState = {
         const failure = failed?.failures.at(-1)
         const reported = [failure?.reason ?? step.reason, failure?.message].filter((part) => part != null).join(': ')
         // Prefer the error of the Pods, because the missed deadline is only its consequence.
-        const message = rootCauseOf(insights, nowMs) ?? reported
-        return [{ labels: labelsOf(lane), value: 1, details: { message, ...problemOf(lane) } }]
+        const messages = rootCauseOf(insights, nowMs) ?? messagesOf(reported, symptomForMessage(reported))
+        return [{ labels: labelsOf(lane), value: 1, details: { ...messages, ...problemOf(lane) } }]
       })
   },
 }
@@ -172,11 +174,36 @@ function labelsOf({ kind, namespace, name }: StatusLane): Record<string, string>
   return { kind, ...(namespace === null ? {} : { namespace }), name }
 }
 
+/** The details of these insights have only names, images and numbers. */
+const kindsWithoutErrors: readonly StoredInsight['kind'][] = [
+  'PodsImage',
+  'PodsCrashing',
+  'PodsGated',
+  'PodsTerminating',
+  'NodeNotReady',
+  'LoadBalancerPending',
+  'EndpointsEmpty',
+  'VolumePending',
+  'CronJobMissed',
+  'JobLong',
+]
+
+/** A template truncates a much longer message, which the notifier would then fail to find and replace. */
+const maxMessageLength = 2_000
+
+/** A channel without `quoteValues` gets `safeMessage` in the place of `message`. */
+const messagesOf = (message: string, safeMessage = message) => ({
+  message: shortenError(message, maxMessageLength),
+  safeMessage,
+})
+
 /** Returns the most specific known cause, such as "Its pods cannot be created: …", or null if there is none. */
-function rootCauseOf(insights: readonly StoredInsight[], nowMs: number): string | null {
+function rootCauseOf(insights: readonly StoredInsight[], nowMs: number) {
   const known = insightsAt(insights, nowMs).filter(({ kind }) => kind !== 'Flapping' && kind !== 'StaleConfig')
   const first = known.find(({ kind }) => kind === 'PodsRefused') ?? known[0]
-  return first === undefined ? null : insightMessage(first)
+  if (first === undefined) return null
+  const detail = kindsWithoutErrors.includes(first.kind) ? first.detail : knownPartsOf(first.detail)
+  return messagesOf(insightMessage(first), insightMessage({ ...first, detail }))
 }
 
 const formatStatus = (state: string, reason: string | null) =>

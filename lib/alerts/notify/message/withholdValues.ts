@@ -1,4 +1,4 @@
-import { withoutEchoedValues } from '../../../kubernetes/redact/credentials'
+import { knownPartsOf, symptomForMessage } from '../../../kubernetes/redact/knownErrors'
 import { changeWithId } from '../../../query/changes/changeWithId'
 import { messageSummaryOf } from '../../../query/changes/messageSummaryOf'
 import { mapInBatches } from '../../../query/common/mapInBatches'
@@ -16,30 +16,37 @@ export async function describeChange(reader: StoreReader, cluster: ClusterRow | 
   return row && messageSummaryOf(reader, cluster, row)
 }
 
-/** An earlier release did not note which summary a copy quotes, so such a copy gets the texts of the stored alert. */
+/** An earlier release did not note what a copy quotes, so such a copy gets the texts of the stored alert. */
 export async function withKnownQuote(reader: StoreReader, alert: NotifiedAlert): Promise<NotifiedAlert> {
-  if (alert.quotedSummary !== undefined || alert.annotations.change_id === undefined) return alert
+  const mayQuote = alert.annotations.change_id !== undefined || isAboutObject(alert)
+  if (alert.quotedSummary !== undefined || !mayQuote) return alert
   const stored = await reader.alert(alert.id).catch(() => null)
   if (stored !== null) {
-    const { summary, annotations, newestChange } = stored
-    return { ...alert, summary, annotations, quotedSummary: newestChange?.summary ?? null }
+    const { summary, annotations, newestChange, quotedError } = stored
+    return { ...alert, summary, annotations, quotedSummary: newestChange?.summary ?? null, quotedError }
   }
   return withTexts(alert, () => `${alert.cluster}: ${alert.rule}: ${noDetails}`)
 }
 
-/** Puts `description` in the place of the stored summary that the alert's templates have inserted. */
-export function withholdValues({ quotedSummary, ...alert }: NotifiedAlert, description: string | null): NotifiedAlert {
+/** Replaces what the alert's templates have inserted: a stored summary with `description`, or an error with its safe form. */
+export function withholdValues(
+  { quotedSummary, quotedError, ...alert }: NotifiedAlert,
+  description: string | null,
+): NotifiedAlert {
   const suffix = summarySuffix(quotedSummary ?? '')
   if (quotedSummary && suffix !== '') {
     const shown = description ?? noDetails
     const inSentence = (text: string) => text.split(suffix).join(summarySuffix(shown))
     return withTexts(alert, (text) => text.split(quotedSummary).map(inSentence).join(shown))
   }
-  if (!isAboutObject(alert)) return alert
-  const surroundings = alert.surroundings && withoutEchoedValues(alert.surroundings)
-  // An annotation that is only a link comes from the rule.
-  const scrub = (text: string) => (/^https?:\S+$/.test(text) ? text : withoutEchoedValues(text))
-  return { ...withTexts(alert, scrub), surroundings }
+  if (!quotedError) return alert
+  const { message, safeMessage = isAboutObject(alert) ? olderErrorOf(alert, message) : message } = quotedError
+  return withTexts(alert, (text) => text.split(message).join(safeMessage))
+}
+
+/** Reduces an error that an earlier release stored. That of a workload can be entirely a controller's text. */
+function olderErrorOf({ labels }: NotifiedAlert, message: string): string {
+  return labels.kind === undefined ? symptomForMessage(message) : knownPartsOf(message)
 }
 
 /** Handles a message that was queued by an earlier release, or before the channel turned `quoteValues` off. */

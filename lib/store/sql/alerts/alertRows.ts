@@ -46,6 +46,7 @@ export const openAlertColumns = { ...common, state: json('alert.state') }
 export const alertColumns = {
   ...common,
   newestChange: mapped(json('alert.state'), newestChangeOf),
+  quotedError: mapped(json('alert.state'), quotedErrorOf),
   asOfMs: mapped(json('alert.state'), asOfMsOf),
   acknowledged: optional(ofTable('acked', { atMs: int, by: text, note: text })),
 }
@@ -86,6 +87,11 @@ function newestChangeOf(state: unknown): AcknowledgeableAlert['newestChange'] {
   const { key, revision, summary } = (state as { details?: Record<string, unknown> } | null)?.details ?? {}
   if (typeof key !== 'string' || typeof summary !== 'string' || !/^\d{1,18}$/.test(String(revision))) return null
   return { key, revision: BigInt(String(revision)), summary }
+}
+
+function quotedErrorOf(state: unknown): AcknowledgeableAlert['quotedError'] {
+  const { message, safeMessage } = (state as { details?: Record<string, string> } | null)?.details ?? {}
+  return message ? { message, safeMessage } : undefined
 }
 
 /** JSON cannot represent NaN or infinity. */

@@ -3,7 +3,7 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { ChannelWorker } from '@/lib/alerts/notify/channelWorker'
 import { contextAt } from '@/lib/alerts/notify/message/withContext'
-import { withholdQueuedValues, withholdValues } from '@/lib/alerts/notify/message/withholdValues'
+import { withholdQueuedValues } from '@/lib/alerts/notify/message/withholdValues'
 import { notifiedAlertOf } from '@/lib/alerts/notify/notification'
 import { Planner } from '@/lib/alerts/notify/planner'
 import { createDescriber } from '@/lib/applications'
@@ -143,6 +143,7 @@ it.each([
   ['web args[1] changed', (text) => deployment({ args: ['--pin', text] }), '123', '124'],
   ['image web: 1.4 → 1.5', (image) => deployment({ image }), 'shop:1.4', 'shop:1.5'],
   ['image db:15 → db:16', (image) => custom({ spec: { image } }), 'db:15', 'db:16'],
+  ['image changed', (token) => custom({ spec: { image: `https://h/i?t=${token}` } }), 'pear', 'plum'],
   ['replicas 3 → 1200', (replicas) => deployment({}, { replicas }), 3, 1200],
   [
     'web resources.limits.cpu unset → 1500m',
@@ -190,16 +191,4 @@ it('leaves out the details that it cannot read', async () => {
     expect(JSON.stringify(result)).toContain('see History')
     expect(JSON.stringify(result)).not.toMatch(/pear|plum/)
   }
-})
-
-it.each([
-  'metadata.labels: Invalid value: "pear": a valid label must be an empty string',
-  'exec: "/bin/login pear": stat /bin/login pear: no such file or directory',
-  'Readiness probe failed: Get "http://10.0.0.1/ready?pear": connection refused',
-  `Exec lifecycle hook ([pear]) for Container "web" failed - error: command 'login pear' exited with 1`,
-  'Secret shop/db-secret: deleted, and configmap "settings" not found',
-])('masks only the value in the error %s', (error) => {
-  const texts = (text: string) => ({ summary: text, surroundings: text, annotations: { description: text } })
-  const alert = alertOf('a', { labels: { kind: 'Deployment' }, ...texts(error) })
-  expect(withholdValues(alert, null)).toMatchObject(texts(error.replaceAll('pear', '…')))
 })
