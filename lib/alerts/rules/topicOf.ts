@@ -7,7 +7,7 @@ const patterns: readonly (readonly [AlertRule['topic'], RegExp])[] = [
   ['keys', /application-/],
   ['leadership', /leader.changes/],
   ['database', /quota|db_total_size|storage_objects|alarm|backup/],
-  ['recording', /recording.lag|source.reachable|gap-revisions|members.unobserved/],
+  ['recording', /recording.lag|source.reachable|gap-revisions|members.unobserved|size-limit/],
   ['certificates', /certificate/],
   [
     'keys',
