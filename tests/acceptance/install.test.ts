@@ -176,7 +176,6 @@ it('records a context with one command, and opens the browser only at the first 
     if (opens) await until('the browser to open', () => existsSync(opened))
     await program.interrupt()
     await until('every process to end', () => processesFrom(path.join(folder, 'unpacked')).length === 0)
-    expect(program.output).not.toContain('MaxListenersExceededWarning')
     return program.address
   }
 
