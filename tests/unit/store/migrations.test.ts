@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { chmodSync, chownSync, cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { chmodSync, chownSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
@@ -103,6 +103,11 @@ describe('errors for an unusable database', () => {
     const folder = temporaryFolder()
     chmodSync(folder, 0o500)
     onTestFinished(() => chmodSync(folder, 0o700))
+    // The clone and the run's temporary folder can be closed to other users.
+    const migrationsDir = mkdtempSync('/tmp/etcdscope-migrations-')
+    onTestFinished(() => rmSync(migrationsDir, { recursive: true }))
+    cpSync(findMigrations('sqlite'), migrationsDir, { recursive: true })
+    chmodSync(migrationsDir, 0o755)
     if (process.geteuid?.() === 0) {
       // Root ignores file permissions, so the test switches to the user `nobody`.
       chownSync(folder, 65_534, 65_534)
@@ -110,7 +115,7 @@ describe('errors for an unusable database', () => {
       onTestFinished(() => process.seteuid?.(0))
     }
     const path = join(folder, 'record.db')
-    await expect(openWriter({ databaseUrl: path, clock })).rejects.toMatchObject({
+    await expect(openWriter({ databaseUrl: path, clock, migrationsDir })).rejects.toMatchObject({
       code: 'STORE_UNWRITABLE',
       message: expect.stringContaining(path),
     })
