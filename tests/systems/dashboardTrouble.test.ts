@@ -11,6 +11,7 @@ import { launchBrowser } from '../support/browser/browser'
 import { openTab } from '../support/browser/openTab'
 import { documentedAccount } from '../support/kubernetes/documentedAccount'
 import { type ImperfectControlPlane, startImperfectControlPlane } from '../support/kubernetes/imperfectControlPlane'
+import { createHurriedClock, type HurriedClock } from '../support/product/hurriedClock'
 import { type Product, startProduct } from '../support/product/product'
 import { until } from '../support/until'
 
@@ -18,6 +19,7 @@ import { until } from '../support/until'
 
 let plane: ImperfectControlPlane
 let product: Product
+let clock: HurriedClock
 let browser: Browser
 let context: BrowserContext
 
@@ -74,7 +76,8 @@ beforeAll(async () => {
     { name: 'kube', kubernetes: { kubeconfig: await documentedAccount(plane) } },
   ]
   writeFileSync(path.join(folder, 'etcdscope.yaml'), JSON.stringify({ clusters }))
-  product = await startProduct({ ETCDSCOPE_CONFIG: path.join(folder, 'etcdscope.yaml') })
+  clock = createHurriedClock(folder)
+  product = await startProduct({ ...clock.env, ETCDSCOPE_CONFIG: path.join(folder, 'etcdscope.yaml') })
   for (const { name } of clusters)
     await until('the workloads', async () => {
       const { healthCounts, provisional } = await get(`/clusters/${name}/workloads?limit=1`)
@@ -179,12 +182,13 @@ it('says that Kubernetes has stopped writing while etcd is healthy, and no longe
     return Date.parse(items[0]?.at) - Date.parse(items.at(-1)?.at) > 25_000
   })
   await plane.stopComponents()
+  await clock.hurry(() => until('the silence', async () => (await get('/clusters/direct')).writesStopped))
   await page.getByText(/^No Kubernetes writes since/).waitFor()
   await main.getByText(/^As of /).waitFor()
   expect(await greenMarks(main)).toBe(0)
   const isRaised = async (cluster: string) =>
     (await get(`/alerts?cluster=${cluster}`)).items.some(({ rule }) => rule === 'KubernetesWritesStopped')
-  await until('the alert', () => isRaised('direct'))
+  await clock.hurry(() => until('the alert', () => isRaised('direct')))
   const members = await open('direct/members')
   await members.locator('.verdict .status-mark[data-tone="ok"]').waitFor()
 
