@@ -12,3 +12,4 @@ describe('concurrentClusters', async () => void (await import('../unit/store/con
 describe('logs', async () => void (await import('../unit/store/logs.test')))
 describe('samples', async () => void (await import('../unit/store/samples/samples.test')))
 describe('schema', async () => void (await import('../unit/store/schema.test')))
+describe('lost sight', async () => void (await import('../unit/store/lostSight.test')))
