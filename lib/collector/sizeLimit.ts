@@ -13,8 +13,8 @@ const keptForSizeMs = hourMs
 const noticeMs = dayMs
 /** A cluster whose last run is older than this has no collector that could remove its data. */
 const maxRunAgeMs = 3 * hourMs
-/** Into how many steps the time range of each kind of data is divided. The size is checked after each step. */
-const stepCounts = { heartbeats: 8, events: 8, status: 8, derived: 8, configuration: 32 }
+/** Into how many steps the time range of each kind of routine data is divided. The size is checked after each step. */
+const stepCount = 8
 const beforeConfiguration = ['heartbeats', 'events', 'status', 'derived'] as const
 
 export interface ClusterPolicy {
@@ -59,7 +59,7 @@ export async function enforceSizeLimit(run: Shrinking, last: SizeLimitState | un
   let cutoffs = cutoffsOf(policy, clock.nowMs())
   function* stepsOf(name: keyof Cutoffs): Generator<Cutoffs> {
     let fromMs = Math.max(oldest[name] ?? untilMs, cutoffs[name] ?? 0)
-    const stepMs = Math.max(10 * minuteMs, Math.ceil((untilMs - fromMs) / stepCounts[name]))
+    const stepMs = Math.max(10 * minuteMs, Math.ceil((untilMs - fromMs) / stepCount))
     while (fromMs < untilMs) {
       fromMs = Math.min(untilMs, fromMs + stepMs)
       cutoffs = { ...cutoffs, [name]: fromMs }
@@ -84,19 +84,21 @@ export async function enforceSizeLimit(run: Shrinking, last: SizeLimitState | un
     return isAlerting ? { ...waiting, sizeLimit: last } : waiting
   }
   let routineOfOthers = 0
-  for (const other of others.unlimited) routineOfOthers += await writer.removableBytes(other, untilMs, 'routine')
+  for (const other of others.unlimited)
+    routineOfOthers += (await writer.removableBytes(other, untilMs, 'routine')).bytes
   if (routineOfOthers >= usedBytes - bytes) {
     return outcome(
       'unreachable',
       `${exceeded} Clusters without this limit keep ${mib(routineOfOthers)} of routine changes, so no configuration is removed. Give them the same limit, or raise it.`,
     )
   }
-  const isReachable = async () => (await writer.removableBytes(cluster, untilMs, 'configuration')) >= (await excess())
+  const estimate = () => writer.removableBytes(cluster, untilMs, 'configuration')
+  const removable = await estimate()
   const unreachable = outcome(
     'unreachable',
     `${exceeded} Removing this cluster's configuration history would probably not be enough, so it is kept. Raise the limit, or shorten the retention of audit requests, logs or other clusters.`,
   )
-  if (!(await isReachable())) return unreachable
+  if (removable.bytes < (await excess())) return unreachable
   const removesAt = (last?.bytes === bytes && last.removesAt) || timeOf(clock.nowMs() + noticeMs)
   if (clock.nowMs() < Date.parse(removesAt)) {
     return {
@@ -105,14 +107,15 @@ export async function enforceSizeLimit(run: Shrinking, last: SizeLimitState | un
     }
   }
   let result: RunOutcome = unreachable
-  for (const step of stepsOf('configuration')) {
-    const { problem } = await run.retain(step)
+  for (const configuration of removable.cutoffsMs) {
+    const { problem } = await run.retain({ ...cutoffs, configuration })
     if (problem !== null) return { problem, sizeLimit: result === unreachable ? last : result.sizeLimit }
     result = outcome(
       'removed',
-      `The size limit of ${mib(bytes)} removed the configuration changes before ${timeOf(step.configuration ?? untilMs)}. Raise the limit to keep the others.`,
+      `The size limit of ${mib(bytes)} removed the configuration changes before ${timeOf(configuration)}. Raise the limit to keep the others.`,
     )
-    if ((await excess()) <= 0 || !(await isReachable())) break
+    const left = await excess()
+    if (left <= 0 || (await estimate()).bytes < left) break
   }
   return result
 }

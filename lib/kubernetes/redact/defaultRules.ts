@@ -67,6 +67,8 @@ export const defaultRules: readonly DefaultRule[] = [
   // The commands and the manifest URL in the status contain the token too.
   rancher('ClusterRegistrationToken', ['status.*']),
   rancher('User', ['password']),
+  rancher('Cluster', ['status.serviceAccountToken']),
+  customResources('rancher', 'cluster.cattle.io')('ClusterAuthToken', ['hash']),
   dex(
     'SigningKey',
     privateWebKeyFields.map((field) => `signingKey.${field}`),

@@ -83,7 +83,12 @@ export function restorePart(
   if (leftOut !== null && !owned) {
     return { kind: 'leftOut', text: comment(`left out: ${keyText(row.key)}, ${at}: ${leftOut}`) }
   }
-  const remarks = [...restorable.remarks, ...volumeRemarks(recorded, live.object, kubectl(target).text)]
+  const rerun = row.isApproximate && !live.isExisting && canFinish(recorded) ? [rerunRemark] : []
+  if (rerun.length > 0 && !owned) {
+    const text = comment(`left out: ${keyText(row.key)}, ${at}: ${rerunRemark}`)
+    return { kind: 'leftOut', text, remarks: [`left out, because ${rerunRemark}`] }
+  }
+  const remarks = [...rerun, ...restorable.remarks, ...volumeRemarks(recorded, live.object, kubectl(target).text)]
   const comments = [`${keyText(row.key)}, ${at}`, ...remarks, ...(leftOut === null ? [] : [leftOut])]
   const obstacles = obstaclesOf(object)
   if (obstacles.length === 0) {
@@ -99,6 +104,11 @@ export function restorePart(
   const lines = [...comments, ...obstacles, '---', ...printYaml(object).trimEnd().split('\n')]
   return { kind: 'withheld', text: lines.map(comment).join(''), needsCompletion: true, remarks: obstacles }
 }
+
+const rerunRemark = 'retention removed its status, so it may have finished and would run again if restored'
+
+const canFinish = ({ kind, spec }: JsonObject) =>
+  kind === 'Job' || (kind === 'Pod' && isJsonObject(spec) && (spec.restartPolicy ?? 'Always') !== 'Always')
 
 /** Lists a key whose version was removed by retention, so that it is not mistaken for a key that did not exist. */
 export function unknownLine(key: Uint8Array): string {

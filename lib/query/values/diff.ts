@@ -4,9 +4,9 @@ import { keyOf } from '../../core/text/keyBytes'
 import { printKey } from '../../core/text/printedKey'
 import { timeOf } from '../../core/time/instant'
 import { presentValue } from '../../kubernetes/decode/presentValue'
-import type { ValueRow } from '../../store/store'
+import type { ClusterRow, ValueRow } from '../../store/store'
 import { noiseOf, withoutNoise, withoutNoiseText } from '../applications/withoutNoise'
-import { withoutStatus } from '../common/keptValue'
+import { keptValueAt, withoutStatus } from '../common/keptValue'
 import { clusterOf, type Scope } from '../common/scope'
 import { withoutServerFields } from '../restore/withoutServerFields'
 import { printForComparison } from './printForComparison'
@@ -40,7 +40,9 @@ export async function diff(scope: Scope, input: InputOf<'diff'>): Promise<DiffRe
     throw new AppError('NOT_FOUND', 'The key does not exist at either revision.', { subject: 'key' })
   }
   const noise = noiseOf(cluster, [now.row, old.row])
-  const isApproximate = [old, now].some(({ row }) => row?.isApproximate)
+  const isApproximate =
+    [old, now].some(({ row }) => row?.isApproximate) ||
+    (other === null && (await skipsPrunedWrites(scope, cluster, old.row, now.row)))
   const hidden = { serverFields: other !== null, status: isApproximate, noise }
   const before = sideOf(old.row, hidden)
   const after = sideOf(now.row, hidden)
@@ -58,6 +60,14 @@ export async function diff(scope: Scope, input: InputOf<'diff'>): Promise<DiffRe
     ...(isApproximate && { approximate: true }),
     truncated: steps.length >= stepLimit || [before, after].some(({ text }) => text.length >= maxDisplayBytes),
   }
+}
+
+/** Whether an edit is compared with the kept version before it, although routine writes were between them. */
+async function skipsPrunedWrites({ reader }: Scope, cluster: ClusterRow, from: ValueRow | null, to: ValueRow | null) {
+  if (from === null || to?.epoch !== from.epoch || to.version === from.version + 1n) return false
+  if (to.significance !== 'spec' && to.significance !== 'metadata') return false
+  const replaced = await keptValueAt(reader, cluster, to.epoch, to.key, to.revision - 1n)
+  return replaced?.isApproximate === true && replaced.revision === from.revision
 }
 
 /** Formats one side of the diff. Server-managed fields are removed if the other side is in another cluster. */

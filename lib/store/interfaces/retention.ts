@@ -51,6 +51,12 @@ export interface StoreUsage {
   readonly usedBytes: number
 }
 
+export interface Removable {
+  readonly bytes: number
+  /** Ascending times that divide the stored changes into parts of about equal size. The last is the requested time. */
+  readonly cutoffsMs: readonly number[]
+}
+
 export interface RetentionWriter {
   /** Prunes changes older than the cutoffs, in short transactions. */
   retain(cluster: ClusterRef, options: RetainOptions): Promise<RetentionResult>
@@ -67,7 +73,7 @@ export interface RetentionWriter {
   /** For each class, the time of the oldest stored change, and the start of derived data. Null if there is none. */
   oldestOfClasses(cluster: ClusterRef): Promise<Readonly<Record<keyof Cutoffs, number | null>>>
   /** A low estimate of the space that pruning up to this time would free. `configuration` includes routine changes. */
-  removableBytes(cluster: ClusterRef, beforeMs: number, what: 'routine' | 'configuration'): Promise<number>
+  removableBytes(cluster: ClusterRef, beforeMs: number, what: 'routine' | 'configuration'): Promise<Removable>
   retentionState: RetentionReader['retentionState']
   /** Stores the effective policy and the last run's result as a JSON document, which `lib/query` validates. */
   writeRetentionState(cluster: ClusterRef, state: unknown, atMs: number): Promise<void>

@@ -106,6 +106,8 @@ const webKey = { kty: 'RSA', kid: 'kept', n: filler('n'), e: 'AQAB', d: canary, 
 /** The credentials that operators put into their custom resources. */
 export const plantedByOperators: readonly Planted[] = [
   custom('tokens', 'management.cattle.io/v3', 'Token', { token: canary }),
+  custom('clusters', 'management.cattle.io/v3', 'Cluster', { status: { serviceAccountToken: canary } }),
+  custom('clusterauthtokens', 'cluster.cattle.io/v3', 'ClusterAuthToken', { hash: canary }),
   custom('clusterregistrationtokens', 'management.cattle.io/v3', 'ClusterRegistrationToken', {
     status: {
       token: canary,

@@ -3,9 +3,9 @@ import { renderToStaticMarkup } from 'react-dom/server'
 import { expect, it } from 'vitest'
 import { DiffNotes } from '@/app/_screens/history/object/DiffNotes'
 import { workloadConfig } from '@/lib/query/workloads/config'
-import { objectWriter } from '../../../support/history/objectChanges'
+import { node, nodeLease, objectWriter } from '../../../support/history/objectChanges'
 import { allRoutine, prune, request } from '../../../support/history/prunedHistory'
-import { testDatabase } from '../testDatabase'
+import { bytes, change, testDatabase } from '../testDatabase'
 
 const minute = (n: number) => 1_700_000_000_000 + n * 60_000
 
@@ -86,4 +86,31 @@ it('says in blame and in the full diff that a version is approximate', async () 
   const diff = await request(record, 'diff', { key, from: '5', to: '6' })
   expect(diff.approximate).toBe(true)
   expect(renderToStaticMarkup(createElement(DiffNotes, { diff, className: '' }))).toMatch(/retention/i)
+})
+
+it('restores a Job whose status is unknown only on request, because it may have finished', async () => {
+  const jobKey = '/registry/jobs/shop/migrate'
+  const job = { apiVersion: 'batch/v1', kind: 'Job', metadata: { name: 'migrate', namespace: 'shop' }, spec: {} }
+  const conditions = [{ type: 'Complete', status: 'True' }]
+  const record = await recorded(
+    [{}, { conditions }, { conditions, ready: 0 }].map((status) => [jobKey, { ...job, status }]),
+  )
+  const identity = { key: bytes(jobKey), resource: 'jobs', namespace: 'shop', name: 'migrate' }
+  await record.append([change({ ...identity, revision: 4n, op: 'delete', value: null, atMs: minute(4) })])
+  await prune(record, allRoutine)
+  for (const [selection, count] of [
+    [{ namespace: 'shop' }, 0],
+    [{ key: jobKey }, 1],
+  ]) {
+    const { commands, warnings } = await request(record, 'rollback', { ...selection, at: '2' })
+    expect(commands).toHaveLength(count)
+    expect(warnings.join()).toContain('would run again')
+  }
+})
+
+it('describes an object as created if retention removed its creation', async () => {
+  const record = await recorded([node('True'), nodeLease(minute(2)), nodeLease(minute(3))])
+  await prune(record, allRoutine)
+  const { items } = await request(record, 'compare', { from: '1' })
+  expect(items).toMatchObject([{ op: 'create', summary: expect.stringContaining('created') }])
 })

@@ -33,6 +33,8 @@ it('shows the diffs of old edits again, and says where they are approximate', as
     const [found, expected] = [await request(pruned, 'diff', query), await request(whole, 'diff', query)]
     expect(ofSpecOrStatus(found)).toEqual(ofSpecOrStatus(expected))
     expect(found.approximate ?? false).toBe(found.from.revision !== expected.from.revision)
+    // The CLI and the page of an object name the kept version itself.
+    expect(await request(pruned, 'diff', { ...query, from: found.from.revision })).toEqual(found)
     if (!found.approximate) continue
     approximate++
     const { commands, warnings, file, patch } = await request(pruned, 'rollback', { key: query.key, undo: query.to })

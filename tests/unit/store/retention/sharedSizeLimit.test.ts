@@ -72,3 +72,12 @@ it('keeps the warning and its deadline when two clusters resume after a night', 
   await runRetention(record, limits, 12)
   expect(await read()).toEqual(before)
 })
+
+it('removes only a part of a burst of edits', async () => {
+  const record = await testDatabase()
+  await record.append(largeWrites('spec', 1).map((one, at) => ({ ...one, atMs: startMs - 50 * hourMs + at * 100 })))
+  const limit = (await record.reader.usage()).usedBytes - 200_000
+  for (const hours of [0, 25]) await runRetention(record, { prod: limit }, hours)
+  expect((await record.reader.usage()).usedBytes).toBeLessThanOrEqual(limit)
+  expect((await storedChanges(record)).length).toBeGreaterThan(11)
+})

@@ -113,7 +113,10 @@ export function createCompareReader(
     }
     if (isSame(before, after)) return null
     const forward = from.epochId === to.epochId && from.revision < to.revision
-    return { before: before.change, after: after.change, single: forward && after.isOnlyOne }
+    // Pruned changes can lie between the two, so the summary of the kept one may not be the whole difference.
+    const hasPruned =
+      from.isPruned && after.change !== null && pruned.isUnknown(keyId, to.epochId, after.change.revision - 1n)
+    return { before: before.change, after: after.change, single: forward && after.isOnlyOne && !hasPruned }
   }
 
   function stillKnown(key: { keyId: number; key: Uint8Array }, ends: readonly [End, End]): DifferenceRow['known'] {
