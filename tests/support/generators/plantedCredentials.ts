@@ -128,10 +128,15 @@ export const plantedByOperators: readonly Planted[] = [
   }),
 ]
 
-export const planted: readonly Planted[] = [
+/** These include web keys and URL signatures, which the reference patterns do not know. */
+export const plantedInNewerForms: readonly Planted[] = [
   ...plantedByOperators,
   ...configMap('jwks', { 'jwks.json': JSON.stringify({ keys: [webKey] }, null, 2) }),
   plain('/app/signed-by-go', String.raw`{"url":"https://a.example/b?a=kept\u0026X-Goog-Signature=${canary}"}`, 'kept'),
+]
+
+export const planted: readonly Planted[] = [
+  ...plantedInNewerForms,
   ...openShift(
     'routes/shop/x',
     'route',

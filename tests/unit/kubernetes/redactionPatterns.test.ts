@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import { containsSecret } from '@/lib/kubernetes/redact/containsSecret'
 import { privateKeys, urlPasswords } from '@/lib/kubernetes/redact/redactText'
-import { pemOf, planted, plantedByOperators } from '../../support/generators/plantedCredentials'
+import { pemOf, planted, plantedInNewerForms } from '../../support/generators/plantedCredentials'
 import { bytesOf, seededRandom } from '../../support/generators/seededRandom'
 import * as reference from './referencePatterns'
 
@@ -47,8 +47,7 @@ describe.each([
 ])('the pattern for %s', (_name, pattern, expected) => {
   it('redacts exactly what the reference pattern redacts', () => {
     const { next } = createTexts(1)
-    // The reference knows neither web keys nor URL signatures. keyForms.test.ts and purgeAfterUpgrade.test.ts cover them.
-    const samples = planted.filter((one) => !plantedByOperators.includes(one))
+    const samples = planted.filter((one) => !plantedInNewerForms.includes(one))
     const texts = [...samples.map(({ value }) => value.toString('latin1')), ...Array.from({ length: 3_000 }, next)]
     let redacted = 0
     for (const text of texts) {
