@@ -27,15 +27,18 @@ export const helm = (target: ContextTarget): Shell => sh`helm ${contextFlag('--k
 
 export const etcdctlAt = (endpoints: Argument): Shell => sh`etcdctl --endpoints=${endpoints}`
 
+/** For readers who have probably set the variable. etcdctl rejects a flag whose variable is also set. */
+export const etcdctlOnlyAt = (endpoints: Argument): Shell => sh`env -u ETCDCTL_ENDPOINTS ${etcdctlAt(endpoints)}`
+
 /** For general advice, in which the reader chooses the member. */
 export const etcdctlAtMember = etcdctlAt(requiredVariable('MEMBER_URL'))
 export const etcdctlAtLeader = etcdctlAt(requiredVariable('LEADER_URL'))
 
 const endpointOf = (target: CommandTarget) => target.endpoint ?? requiredVariable(endpointVariable(target))
 
-/** Applies a file in the format `txn`. etcdctl rejects a flag whose variable is also set. */
+/** Applies a file in the format `txn`. */
 export const txnCommand = (target: CommandTarget, file: string): Shell =>
-  sh`env -u ETCDCTL_ENDPOINTS ${etcdctlAt(endpointOf(target))} txn < ${file}`
+  sh`${etcdctlOnlyAt(endpointOf(target))} txn < ${file}`
 
 export const txnScriptCommand = (target: CommandTarget, file: string): Shell =>
   sh`sh ${file} --endpoints=${endpointOf(target)}`

@@ -1,6 +1,6 @@
 import type { Member } from '../contract/plain'
 import { isDefaultEtcdUrl, isLocalUrl } from '../core/system/loopback'
-import { etcdctlAt, etcdctlAtMember } from './clusterCommands'
+import { etcdctlAt, etcdctlAtMember, etcdctlOnlyAt } from './clusterCommands'
 import { type Argument, commaList, operands, requiredVariable, type Shell, sh } from './shellQuote'
 
 /** Builds etcdctl commands for the operator to run. etcdscope never runs them. */
@@ -64,7 +64,7 @@ export const etcdctlStep = (text: string, members: readonly Addressed[], ...args
 })
 
 export const grantRootCommand = (endpoints: readonly string[], user = 'USER'): string =>
-  sh`${etcdctlAt(endpoints.join(','))} user grant-role ${operands(user, 'root')}`.text
+  sh`${etcdctlOnlyAt(endpoints.join(','))} user grant-role ${operands(user, 'root')}`.text
 
 /** Whether the URL leads to this member only on its own host. Every member of k0s advertises the same loopback URL. */
 export function isReachedLocally(member: Addressed, members: readonly Addressed[]): boolean {

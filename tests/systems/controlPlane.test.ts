@@ -254,7 +254,7 @@ describe('a real control plane', () => {
       const file = await exported('--namespace', 'shop', '--at', savedRevision)
       expect(file).not.toContain('c4n4ry')
       expect((await plane.tryKubectl(['replace', '-f', '-'], file)).err).toBe('')
-      const removal = /#\s+kubectl (delete configmaps newcomer -n shop)\n/.exec(file)?.[1]
+      const removal = /#\s+kubectl --context \S+ (delete configmaps newcomer -n shop)\n/.exec(file)?.[1]
       await plane.kubectl(removal?.split(' ') ?? [])
       expect(await declaredObjects()).toEqual(before)
     })

@@ -3,7 +3,7 @@ import { adviceFor, withAdviceFor } from '../../config/clusters/settingNames'
 import type { ClusterSettings } from '../../config/settings'
 import { type Clock, systemClock } from '../../core/clock'
 import { AppError } from '../../core/errors'
-import { etcdctlAt } from '../../format/clusterCommands'
+import { etcdctlOnlyAt } from '../../format/clusterCommands'
 import { grantRootCommand } from '../../format/etcdctl'
 import { type Endpoint, parseEndpoint } from './endpoint'
 import { probeFailure, socketError } from './failureProbe'
@@ -151,7 +151,7 @@ export function explainErrorResponse(failure: Omit<Failure, 'deadlineMs' | 'cloc
 
 function permissionDenied({ authority, url }: Endpoint, { auth, scope }: ClusterSettings, method: string): AppError {
   const lacks = `${auth ? `User ${auth.user}` : 'This client'} lacks permission to`
-  const grant = `To grant it to one of the user's roles, run: ${etcdctlAt(url)} role grant-permission ROLE read`
+  const grant = `To grant it to one of the user's roles, run: ${etcdctlOnlyAt(url)} role grant-permission ROLE read`
   const prefixes = scope?.include ?? []
   const message = !/Range|Watch/.test(method)
     ? `${lacks} call ${method} on ${authority}. To grant it, run: ${grantRootCommand([url], auth?.user)}`

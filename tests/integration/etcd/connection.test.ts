@@ -360,7 +360,7 @@ describeNewestEtcd('authentication with etcd %s', (version) => {
       'a user with partial read permission',
       { user: 'reader', password: 'reads' },
       'PERMISSION_DENIED',
-      /^User reader lacks permission to read all keys on .* run: etcdctl --endpoints=\S+ role grant-permission ROLE read '' --from-key$/,
+      /^User reader lacks permission to read all keys on .* run: env -u ETCDCTL_ENDPOINTS etcdctl --endpoints=\S+ role grant-permission ROLE read '' --from-key$/,
     ],
   ])('ends the watch for %s with an error that omits the password', async (_, credentials, code, pattern) => {
     const watch = startWatch({ settings: clusterSettings(cluster.endpoints, credentials ? { auth: credentials } : {}) })

@@ -24,14 +24,14 @@ it.each(['ann', "Ann O'Neil", '-ann', 'a;b $HOME'])(
   'prints a command that grants the root role to %s',
   async (user) => {
     await etcd.etcdctl('user', 'add', '--no-password', '--', user)
-    const [{ remedy }] = comparisonRestrictions(true, false, user)
+    const settings = clusterSettings(etcd.endpoints, { auth: { user, password: 'secret' } })
+    const [{ remedy }] = comparisonRestrictions(true, false, settings)
     const PATH = `${path.dirname((await etcdBinary('3.5')).etcdctl)}:${process.env.PATH}`
     await promisify(execFile)('sh', ['-c', remedy], { env: { PATH, ETCDCTL_ENDPOINTS: etcd.endpoints[0] } })
     expect(await etcd.etcdctl('user', 'get', '--', user)).toContain('Roles: root')
 
     const error = { code: status.PERMISSION_DENIED, details: 'etcdserver: permission denied' }
     const endpoint = parseEndpoint(etcd.endpoints[0])
-    const settings = clusterSettings(etcd.endpoints, { auth: { user, password: 'secret' } })
     const { message } = await explainFailure({ endpoint, settings, method: 'HashKV', deadlineMs: 2_000, error })
     expect(message.split('run: ')[1]).toBe(remedy)
   },

@@ -227,7 +227,7 @@ describe('a read-only user, to whom some versions of etcd deny Status', () => {
       expect(before.alarmsKnown).toBe(!isDenied)
       if (isDenied)
         expect(before.restrictions.map(({ remedy }) => remedy)).toContainEqual(
-          expect.stringMatching(/^etcdctl --endpoints=http\S+ user grant-role watcher root$/),
+          expect.stringMatching(/^env -u ETCDCTL_ENDPOINTS etcdctl --endpoints=http\S+ user grant-role watcher root$/),
         )
     } finally {
       await own.watch.stop()

@@ -183,7 +183,10 @@ it('reports a denied member list, and stores no member count until it is granted
   world.deniesMemberList = true
   const { watch, values } = await watching(world, 'b')
   expect(watch.view()?.restrictions).toEqual([
-    { what: memberListDeniedMessage, remedy: 'etcdctl --endpoints=http://b:2379 user grant-role USER root' },
+    {
+      what: memberListDeniedMessage,
+      remedy: 'env -u ETCDCTL_ENDPOINTS etcdctl --endpoints=http://b:2379 user grant-role USER root',
+    },
   ])
   expect([...values('etcdscope_members'), ...values('etcdscope_failures_tolerated')]).toEqual([])
   world.deniesMemberList = false

@@ -325,7 +325,8 @@ describe('a read-only user', () => {
     expect(observer.member('b')).toMatchObject({ healthy: true, dbSizeBytes: 5, version: '3.5.30', error: null })
     expect(memberIds.flatMap(observer.lane)).toEqual(['leader', 'follower', 'follower'])
     expect(world.calls.filter((call) => call.startsWith('Status'))).toHaveLength(3)
-    const remedy = 'etcdctl --endpoints=http://a:2379,http://b:2379,http://c:2379 user grant-role watcher root'
+    const remedy =
+      'env -u ETCDCTL_ENDPOINTS etcdctl --endpoints=http://a:2379,http://b:2379,http://c:2379 user grant-role watcher root'
     expect(observer.view()).toMatchObject({
       alarmsKnown: false,
       restrictions: [{ what: expect.stringContaining('Alarms'), remedy }],
