@@ -92,7 +92,7 @@ export interface MemberWatch {
   hasDiverged(endpoint: string): boolean
   /** When the member's metrics were last scraped. Null if they have not been. */
   scrapedMs(memberId: string): number | null
-  /** When the poll began that `view` shows. Null before the first one. Absent if the source has no members. */
+  /** When the poll began whose responses `view` shows. Null before the first one. Absent if the source has no members. */
   polledMs?(): number | null
   /** Measures a linearizable read now. Returns null until a read has succeeded. */
   readLatency(): Promise<ReadLatency | null>
@@ -200,7 +200,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
         const withRead = isLeaving ? fastPolls >= fastPollsPerRead : fastPolls % fastPollsPerRead === 0
         const startedMs = clock.nowMs()
         const result = expired(await poller.poll(withRead))
-        polledMs = startedMs
+        polledMs = evidenceMs(result.observed.members, startedMs) ?? polledMs
         quietCheck.notePoll(result)
         // A quiet cluster needs no separate probes, because the reads of `confirmQuiet` serve as probes.
         const isProbed = quietCheck.isQuiet && !settings.fixedIntervals?.includes('status')
@@ -489,4 +489,11 @@ function restrictionsOf(
     found.push({ what, remedy: null })
   }
   return found
+}
+
+/** A poll can show late or earlier responses, which say nothing about its own time. Null if it has only earlier ones. */
+function evidenceMs(members: readonly KnownMember[], startedMs: number): number | null {
+  const requestsMs = members.flatMap(({ requestedMs }) => requestedMs ?? [])
+  if (requestsMs.length > 0) return Math.min(startedMs, Math.max(...requestsMs))
+  return members.some(({ status }) => status !== null) ? null : startedMs
 }

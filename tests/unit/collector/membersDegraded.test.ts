@@ -203,3 +203,20 @@ it.each([
 ])('derives a clock offset of $seconds s from the Date header', ({ dateMs, sentMs, receivedMs, seconds }) => {
   expect(clockOffset(dateMs, sentMs, receivedMs).series).toEqual([{ labels: {}, value: seconds }])
 })
+
+it('does not date the last known revision by a poll that no member answered', async () => {
+  const { world, watch } = await watching()
+  const [statuses, cutMs] = [[...world.statuses], world.clock.nowMs()]
+  for (const [endpoint] of statuses) world.statuses.set(endpoint, 'hangs')
+  world.metrics.clear()
+  const timesMs = []
+  for (let step = 0; step < 100; step++) {
+    await world.clock.advance(100)
+    if (watch.headRevision() !== null) timesMs.push(watch.polledMs())
+  }
+  expect(timesMs).not.toEqual([])
+  expect(Math.max(...timesMs)).toBeLessThanOrEqual(cutMs)
+  for (const [endpoint, status] of statuses) world.statuses.set(endpoint, status)
+  await world.clock.advance(30_000)
+  expect(watch.polledMs()).toBeGreaterThan(cutMs + 10_000)
+})
