@@ -23,7 +23,9 @@ export function expiryTimes(recorded: ReadonlyMap<LoggedChange, ChangeRow>) {
       const [next, keptMs] = [versions[at + 1]?.[1], keptDays(row) * dayMs]
       // A final deletion stays as long as any other change of its key.
       const finalMs = row.op === 'delete' ? Math.max(latestMs, row.atMs + keptMs) : Infinity
-      const mustMs = next ? next.atMs + keptMs : finalMs
+      // The version before an edit stays as long as that edit.
+      const precedesEdit = next !== undefined && keptDays(next) === Infinity
+      const mustMs = next ? next.atMs + (precedesEdit ? Infinity : keptMs) : finalMs
       // A deletion can expire before its key is created again.
       const mayMs = next && finalMs <= next.atMs + dayMs ? finalMs : mustMs
       expiry.set(change, { mayMs, mustMs })
