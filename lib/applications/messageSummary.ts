@@ -7,7 +7,7 @@ import { changeOfObject } from '../kubernetes/describe/objectChange'
 import { createSummary, joinPhrases, updateSummary } from '../kubernetes/describe/objectSummary'
 import { arrow, desiredPhrase } from '../kubernetes/describe/phrases'
 import { isHarmless, withoutValues } from '../kubernetes/describe/withheldValues'
-import { mayQuote } from '../kubernetes/redact/credentials'
+import { mayQuote, mayQuoteChanged } from '../kubernetes/redact/credentials'
 import { jsonPhrase, maxDifferences, parseJson } from './plainSummary'
 
 const maxFileLength = 65_536
@@ -52,6 +52,13 @@ const harmlessArrow = (name: string, before: string | null, after: string | null
 const isFile = (text: unknown): text is string =>
   typeof text === 'string' && text.length <= maxFileLength && text.includes('\n')
 
+/** Dots divide some tokens into parts that are too short for the usual check. */
+const isTokenPart = (name: string) => /[a-z\d]{16}/i.test(name) && /(\d[a-z]+){2}/i.test(name)
+
+/** A file can have tokens as its names. */
+const withoutTokens = (path: string) =>
+  path.replace(/[^.]+/g, (name) => (mayQuoteChanged('', name) && !isTokenPart(name) ? name : '…'))
+
 /** Names the changed settings of a file. A name must be in both versions, because a password can look like a setting. */
 function settingsSummary(name: string, before: unknown, after: unknown): string | null {
   if (!isFile(before) || !isFile(after) || !mayQuote(`${name} line`, '')) return null
@@ -62,7 +69,7 @@ function settingsSummary(name: string, before: unknown, after: unknown): string 
     if (!old || !value) return []
     // Another line says what `value` means. Among lines with the same name, the old value is ambiguous.
     const isClear = !/value$/i.test(path) && oldValues.size === removed.length && old !== value
-    return `${path} ${(isClear && harmlessArrow(`${path} line`, old, value)) || 'changed'}`
+    return `${withoutTokens(path)} ${(isClear && harmlessArrow(`${path} line`, old, value)) || 'changed'}`
   })
   if (phrases.length === 0) return null
   const hasOthers = Math.max(removed.length, added.length) > phrases.length

@@ -108,6 +108,7 @@ function containerPhrase(difference: Difference, container: string, rest: readon
 
 /** Formats `image web: 1.4 → 1.5`. Uses the full image names if more than the tag differs. */
 function imagePhrase({ before, after }: Difference, container: string): string {
+  if (isJsonObject(before) || isJsonObject(after)) return `image ${container} changed`
   const split = (image: unknown) => /^(.*?)(?:[:@]([^/]*))?$/.exec(typeof image === 'string' ? image : '') ?? []
   const [, repositoryBefore, tagBefore] = split(before)
   const [, repositoryAfter, tagAfter] = split(after)

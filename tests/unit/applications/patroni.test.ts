@@ -168,6 +168,7 @@ it('provides the values that application alert rules evaluate', async () => {
   expect(await values('application-no-primary-seconds')).toEqual([])
   const [{ value, details }] = await state('application-unconverged-seconds', '11:50:20')
   expect(details.message).toBe('Pending restart: alder (desired: none)')
+  expect(details.safeMessage).toBe(details.message)
   expect(value).toBeCloseTo((at('11:50:20') - Date.parse(events.find(({ revision }) => revision === 86).at)) / 1000)
 })
 

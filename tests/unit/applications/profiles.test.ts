@@ -1,5 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { replayChanges } from '@/lib/alerts/evaluation/replayChanges'
+import { applicationUnconvergedSeconds } from '@/lib/alerts/evaluation/states/applicationStates'
 import { readConfig } from '@/lib/config/file/configFile'
 import { applications } from '@/lib/query/applications/applications'
 import { compare } from '@/lib/query/changes/compare'
@@ -238,6 +239,20 @@ it('follows the profile in the manual', async () => {
       checks: [{ title: 'Workers', desired: '2', actual: '1', state: 'unmet' }],
     },
   ])
+})
+
+it.each([
+  [2, 'Workers: 0 (desired: 2)'],
+  ['Pear-Tree-70', 'Workers differs from its desired value'],
+])('describes an unmet check of the value %s to a channel as "%s"', async (workers, safeMessage) => {
+  const { scope, cluster } = await record([['/billing/settings', { workers }]], { profiles: profilesIn(example) })
+  const { nowMs } = scope
+  const read = await applicationUnconvergedSeconds.read(scope.reader, cluster, {
+    fromMs: nowMs,
+    toMs: nowMs,
+    windowMs: 0,
+  })
+  expect(read({ nowMs })).toMatchObject([{ details: { message: `Workers: 0 (desired: ${workers})`, safeMessage } }])
 })
 
 it('does not compare a redacted field', async () => {

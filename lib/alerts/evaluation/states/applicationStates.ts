@@ -1,5 +1,7 @@
-import type { HolderChange } from '@/lib/contract'
+import type { ApplicationCheck, HolderChange } from '@/lib/contract'
 import { prefixRange } from '@/lib/core/text/keyBytes'
+import { isHarmless } from '@/lib/kubernetes/describe/withheldValues'
+import { mayQuote } from '@/lib/kubernetes/redact/credentials'
 import type { EpochSource } from '@/lib/query/applications/applicationKeys'
 import { checksAt, hasChecks } from '@/lib/query/applications/checks'
 import { contentsOf } from '@/lib/query/applications/contents'
@@ -16,7 +18,7 @@ import type { RecordedState, StateEvaluator, StateRange } from './state'
 /** The result of an application's health checks. It applies from `atMs` until the next result. */
 interface CheckResult {
   readonly atMs: number
-  readonly unmet: readonly string[]
+  readonly unmet: readonly { readonly text: string; readonly safeText: string }[]
   readonly hasNoPrimary: boolean
 }
 
@@ -88,6 +90,9 @@ async function readApplicationHistories(
   return histories
 }
 
+const hasHarmlessSides = ({ title, desired, actual }: ApplicationCheck) =>
+  [desired, actual].every((side) => isHarmless(side) && mayQuote(title, side))
+
 /** Runs an application's checks at each change, newest first, until all pass at a change that precedes the range. */
 async function checkResultsOf(
   place: EpochSource,
@@ -107,7 +112,12 @@ async function checkResultsOf(
     return {
       atMs,
       hasNoPrimary,
-      unmet: unmet.map(({ title, desired, actual }) => `${title}: ${actual} (desired: ${desired})`),
+      unmet: unmet.map((check) => {
+        const text = `${check.title}: ${check.actual} (desired: ${check.desired})`
+        // A built-in profile words its results. The checks of a user's profile return stored values.
+        const isSafe = found.profile.assess !== undefined || hasHarmlessSides(check)
+        return { text, safeText: isSafe ? text : `${check.title} differs from its desired value` }
+      }),
     }
   }
   // Usually all checks pass now. Return early then, to avoid searching through the application's heartbeat writes.
@@ -164,8 +174,12 @@ function durationState(condition: (result: CheckResult) => boolean): RecordedSta
       histories.flatMap(({ labels, results, untilMs }) => {
         const past = nowMs > untilMs ? [] : results.filter(({ atMs }) => atMs <= nowMs)
         const first = past[past.findLastIndex((result) => !condition(result)) + 1]
-        const message = past.at(-1)?.unmet.join('; ') ?? ''
-        return first === undefined ? [] : [{ labels, value: (nowMs - first.atMs) / 1000, details: { message } }]
+        const unmet = past.at(-1)?.unmet ?? []
+        const details = {
+          message: unmet.map(({ text }) => text).join('; '),
+          safeMessage: unmet.map(({ safeText }) => safeText).join('; '),
+        }
+        return first === undefined ? [] : [{ labels, value: (nowMs - first.atMs) / 1000, details }]
       })
   }
 }

@@ -7,6 +7,7 @@ import { withholdQueuedValues } from '@/lib/alerts/notify/message/withholdValues
 import { notifiedAlertOf } from '@/lib/alerts/notify/notification'
 import { Planner } from '@/lib/alerts/notify/planner'
 import { createDescriber } from '@/lib/applications'
+import { objectMessageSummary } from '@/lib/applications/messageSummary'
 import { systemClock } from '@/lib/core/clock'
 import { FailureLog } from '@/lib/core/failureLog'
 import { openAlertStore, openNotifyStore } from '@/lib/store'
@@ -191,4 +192,23 @@ it('leaves out the details that it cannot read', async () => {
     expect(JSON.stringify(result)).toContain('see History')
     expect(JSON.stringify(result)).not.toMatch(/pear|plum/)
   }
+})
+
+const summaryOf = (before: Version, after: Version) => objectMessageSummary(before[1], after[1])
+
+it.each([
+  ['Xk29fPq81LmZr47TbVw03NcYdHs6', 'clients.….tier changed'],
+  ['f3a91c07be5d48e2a6c4d09b7e1f5a28', 'clients.….tier changed'],
+  ['sk_live_notARealKey0123456789', 'clients.….tier changed'],
+  ['SG.x7Kq2mPz9LbT4wYc.Vn3Rj8Hs5Df1Ga6U', 'clients.SG.….….tier changed'],
+  ['spring.datasource.maximumPoolSize', 'clients.spring.datasource.maximumPoolSize.tier changed'],
+])('names a setting below %s in a file as "%s"', (name, expected) => {
+  const [before, after] = ['free', 'pro'].map((tier) =>
+    configMap({ 'a.yaml': `clients:\n  ${name}:\n    tier: ${tier}\n` }),
+  )
+  expect(summaryOf(before, after)).toBe(`key a.yaml: ${expected}`)
+})
+
+it.each(['shop:{{ tag }}', 'shop:1.5 ', 'https://registry.example/shop:1.5'])('names the invalid image %j', (image) => {
+  expect(summaryOf(deployment({ image: 'shop:1.4' }), deployment({ image }))).toBe('image web changed')
 })
