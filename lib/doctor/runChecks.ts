@@ -1,5 +1,6 @@
 import type { CheckResult, DoctorReport } from '../contract'
 import { timeOf } from '../core/time/instant'
+import { stepsInCluster } from '../format/clusterCommands'
 import { type Check, unknown } from './check'
 import { backup } from './checks/backup'
 import { certificates } from './checks/certificates'
@@ -65,7 +66,9 @@ export function runChecks(facts: Facts): DoctorReport {
   const items = checks.flatMap(({ run, worksWithoutMembers, ...check }) => {
     const canRun = facts.members.length > 0 || worksWithoutMembers === true || worksWithoutMembers?.(facts)
     const outcome = canRun ? run(facts) : unknown(lackOfMembers[facts.origin])
-    return outcome === null ? [] : { ...check, ...outcome }
+    return outcome === null
+      ? []
+      : { ...check, ...outcome, fix: stepsInCluster(outcome.fix, facts.commandTarget?.cluster) }
   })
   return {
     at: timeOf(facts.nowMs),

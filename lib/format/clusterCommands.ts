@@ -61,11 +61,26 @@ export const endpointNote = (target: CommandTarget): string =>
 export const unguarded = (command: string): string =>
   command.replace(/ --(?:kube-)?context "\$\{CONTEXT_OF_\w+:\?\}"/g, '')
 
+/** Clusters can have members with the same names, so the variables that locate a member get the cluster's name too. */
+export const withClusterVariables = (command: string, cluster: string): string =>
+  command.replace(
+    /"\$\{(MEMBER_URL|LEADER_URL|(?:CLIENT_URL|PEER_URL|ADDRESS|NAME)_OF_\w+):\?\}"/g,
+    (_, name: string) => requiredVariable(`${name}_IN_${distinctName(cluster)}`).text,
+  )
+
+/** Existing scripts set the shared variables, so `command` keeps them. */
+export function stepsInCluster<One extends RecoveryStep>(steps: readonly One[], cluster: string | undefined): One[] {
+  return steps.map((step) => {
+    const command = step.guardedCommand ?? step.command
+    const guardedCommand = command && cluster && withClusterVariables(command, cluster)
+    return guardedCommand && guardedCommand !== command ? { ...step, guardedCommand } : step
+  })
+}
+
 /** The form of a step that is shown to a person. */
 export function guardedStep(step: RecoveryStep): RecoveryStep {
-  if (step.guardedCommand === undefined) return step
-  return {
-    text: `${step.text} Set the variable in the command to your kubeconfig context for this cluster.`,
-    command: step.guardedCommand,
-  }
+  const { text, guardedCommand: command } = step
+  if (command === undefined) return step
+  const note = ' Set the variable in the command to your kubeconfig context for this cluster.'
+  return { text: unguarded(command) === command ? text : `${text}${note}`, command }
 }

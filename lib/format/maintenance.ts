@@ -1,7 +1,8 @@
 import type { Cluster, Disagreement, Member, RecoveryPlan, RecoveryStep as Step } from '../contract/plain'
 import { limits } from '../core/cluster/limits'
+import { stepsInCluster } from './clusterCommands'
 import { hasFreeSpace, isFullOfLiveKeys, wasNeverCompacted } from './clusterHealth'
-import { etcdctl, etcdctlStep, longTimeout } from './etcdctl'
+import { etcdctl, etcdctlStep, longTimeout, whereToRun } from './etcdctl'
 import {
   backUp,
   defragment,
@@ -43,7 +44,7 @@ export function maintenanceProcedures(
     .sort((a, b) => Number(a.isLeader) - Number(b.isLeader))
   const prepared = (procedures: readonly Procedure[]) =>
     procedures
-      .map((one) => ({ ...one, steps: withEtcdctl(installed, one.steps) }))
+      .map((one) => ({ ...one, steps: stepsInCluster(withEtcdctl(installed, one.steps), cluster.name) }))
       .sort((a, b) => Number(b.isUrgent) - Number(a.isUrgent))
   const comparison = () => (disagreement ? [compareMembers(cluster, members, disagreement, installed)] : [])
   if (source === undefined) return prepared(comparison())
@@ -90,7 +91,7 @@ function compareMembers(
     showDifferences(cluster, [...voters.map(savedFileOf), ...refusing.files]),
     { text: decidedBy === 'operator' ? decideMore : decide },
     ...(hasAlarm(cluster, 'CORRUPT')
-      ? [{ ...disarm(voters), text: 'Disarm the alarm only when all members have the same data.' }]
+      ? [{ ...disarm(voters), text: `Disarm the alarm only when all members have the same data.${whereToRun(voters)}` }]
       : []),
   ]
   const lines = [...(decidedBy === null ? ['It is not known which member has the correct data.'] : []), ...facts]

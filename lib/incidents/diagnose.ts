@@ -2,6 +2,7 @@ import type { CauseKind, Incident, IncidentCause } from '../contract'
 import { listText } from '../core/text/listText'
 import { timeOf } from '../core/time/instant'
 import { contains, hullOf, lengthOf, overlaps, widened } from '../core/time/timeSpan'
+import { withClusterVariables } from '../format/clusterCommands'
 import type { ClusterRef, StoreReader } from '../store/store'
 import type { Analysis } from './analyze'
 import { assess } from './confidence'
@@ -34,7 +35,8 @@ export async function diagnose(
 ): Promise<Diagnosis> {
   const causes = await Promise.all(incident.causes.slice(0, maxCauses).map((one) => withWriter(reader, cluster, one)))
   if (causes[0] !== undefined) causes[0] = ledByDifferences(causes[0])
-  return diagnosisOf({ ...incident, causes }, analysis)
+  const named = causes.map((one) => ({ ...one, nextStep: withClusterVariables(one.nextStep, cluster.name) }))
+  return diagnosisOf({ ...incident, causes: named }, analysis)
 }
 
 function diagnosisOf(incident: IncidentGroup, analysis: Analysis): Diagnosis {

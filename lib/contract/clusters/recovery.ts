@@ -27,7 +27,9 @@ export const recoveryStep = z.object({
   guardedCommand: z
     .string()
     .optional()
-    .describe('Present if `command` names no context. This form fails until a variable names one.'),
+    .describe(
+      'Present if `command` does not identify the cluster. This form fails until the variables of this cluster are set.',
+    ),
 })
 export type RecoveryStep = z.infer<typeof recoveryStep>
 

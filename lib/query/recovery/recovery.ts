@@ -1,5 +1,6 @@
 import type { Cluster, Disagreement, InputOf, RecoveryPlan } from '../../contract'
 import { timeOf } from '../../core/time/instant'
+import { stepsInCluster } from '../../format/clusterCommands'
 import { hasFailingStorage } from '../../format/clusterHealth'
 import { distributions } from '../../format/recovery/distributions'
 import { canBump } from '../../format/recovery/plain'
@@ -34,6 +35,7 @@ export async function recovery(scope: Scope, input: InputOf<'recovery'>): Promis
   const isPlanned = quorum !== 'available' || input.all === 'true'
   const canRestore = situation.members.length === 0 || newMembersOf(situation).length > 0
   const planned = situation.members.length === 0 ? { ...situation, members: [placeholder], isAssumed: true } : situation
+  const options = isPlanned && canRestore ? await recoveryOptions(scope, planned, input) : []
   return {
     quorum,
     summary: summaryOf(scope, situation),
@@ -51,8 +53,8 @@ export async function recovery(scope: Scope, input: InputOf<'recovery'>): Promis
       ...dataNotesOf(situation, isPlanned),
       ...(isPlanned ? notesOf(scope, row, situation, canRestore) : []),
     ],
-    first: isPlanned ? printed(firstSteps(situation)) : [],
-    options: isPlanned && canRestore ? await recoveryOptions(scope, planned, input) : [],
+    first: isPlanned ? stepsInCluster(printed(firstSteps(situation)), row.name) : [],
+    options: options.map((one) => ({ ...one, steps: stepsInCluster(one.steps, row.name) })),
   }
 }
 

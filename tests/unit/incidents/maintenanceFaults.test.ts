@@ -149,7 +149,7 @@ it.each([
   [
     70,
     /Space is available, but etcd rejects writes until you disarm the alarm/,
-    /^Run `etcdctl --endpoints=\S+ alarm disarm`\.$/,
+    /^Run `etcdctl --endpoints=\S+MEMBER_URL_IN_\S+ alarm disarm`\.$/,
   ],
 ])(
   '%i s after an alarm, during a rolling restart with a higher quota, the advice fits',
