@@ -6,6 +6,7 @@ import { nextTick } from '../../core/time/scheduler'
 import type { RoleReport } from '../../members/scrapedChanges'
 import type { AsyncReader } from '../../store'
 import { type Period, queryClient } from './client'
+import { knownMembers } from './knownMembers'
 import { maxLagMs, type PeriodData, type Progress, readPeriod } from './readPeriod'
 import { type ClusterIdentity, findTargets, intervalsOf, newestScrapeMs, noTargetsMessage } from './targets'
 
@@ -31,6 +32,7 @@ const rolledUpAfterMs = 45_000
 const scrapesPerWrite = 120
 const memberMetric = 'etcd_server_has_leader'
 const quotaMetric = 'etcd_server_quota_backend_bytes'
+const unscrapedMessage = 'Prometheus has no recent samples of them, although their peers are connected to them.'
 const operation = 'failed to read from Prometheus'
 
 const isoOf = (ms: number) => new Date(ms).toISOString()
@@ -61,6 +63,7 @@ export function followPrometheus(reader: AsyncReader, context: PrometheusContext
     return atMs
   }
   const goalOf = ({ startedMs }: PrometheusCursor) => startedMs - backfillMs
+  const overdueMsAt = (atMs: number) => atMs - usualDelayMs - 2 * Math.max(...intervalsOf(targets))
 
   /** Returns undefined until the members have been polled once, because the backfill extends up to that poll. */
   async function newCursor(): Promise<PrometheusCursor | undefined> {
@@ -121,7 +124,7 @@ export function followPrometheus(reader: AsyncReader, context: PrometheusContext
   /** Throws if samples are overdue for the whole cluster, or for a member that depends on them. */
   function checkDelivery({ copiedMs = {} }: PrometheusCursor, identity: ClusterIdentity, dueMs: number): void {
     if (targets.length === 0) throw new AppError('NOT_FOUND', noTargetsMessage(identity))
-    const overdueMs = dueMs - usualDelayMs - 2 * Math.max(...intervalsOf(targets))
+    const overdueMs = overdueMsAt(dueMs)
     const late = (identity.members ?? targets).filter(({ id }) => (copiedMs[id] ?? newestScrapeMs(targets)) < overdueMs)
     if (late.length === 0) return
     const names = [...new Set(late.map(({ name }) => name))].join(', ')
@@ -170,6 +173,8 @@ export function followPrometheus(reader: AsyncReader, context: PrometheusContext
         const names = [...new Set(targets.map(({ name }) => name))]
         cursor = { ...cursor, newest: { scrapedMs, readMs: clock.nowMs(), members: names } }
       }
+      if (members === null && !isBehind)
+        cursor = { ...cursor, members: knownMembers(cursor.members ?? [], data, overdueMsAt(scrapedMs)) }
       for (const { metric, labels, value } of data.samples.flatMap((list) => list.at(-1)?.samples ?? [])) {
         if (metric === quotaMetric && value > 0) quotaBytes.set(labels.member_id ?? '', value)
       }
@@ -230,8 +235,11 @@ export function followPrometheus(reader: AsyncReader, context: PrometheusContext
     lostSight() {
       const newest = cursor?.newest
       if (members !== null || newest === undefined) return null
-      if (clock.nowMs() - newest.readMs <= usualDelayMs + Math.max(...intervalsOf(targets))) return null
-      return { members: newest.members, cause: error ?? noTargetsMessage({ match, members }) }
+      const lost = cursor?.members?.flatMap(({ name, isUnobserved }) => (isUnobserved ? name : [])) ?? []
+      if (clock.nowMs() - newest.readMs <= usualDelayMs + Math.max(...intervalsOf(targets)))
+        return lost.length === 0 ? null : { members: lost, cause: unscrapedMessage }
+      const all = [...new Set([...newest.members, ...lost])]
+      return { members: all, cause: error ?? noTargetsMessage({ match, members }) }
     },
     complete(snapshot) {
       if (cursor === undefined) return snapshot

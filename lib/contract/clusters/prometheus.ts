@@ -38,6 +38,8 @@ export const prometheusCursor = z.object({
   oldestSampleMs: z.number().nullable(),
   /** The newest successful scrape of any member, when etcdscope first read it, and the members at that time. */
   newest: z.object({ scrapedMs: z.number(), readMs: z.number(), members: z.array(z.string()) }).optional(),
+  /** The members that Prometheus has scraped, if it is the only source of members. */
+  members: z.array(z.object({ id: z.string(), name: z.string(), isUnobserved: z.boolean() })).optional(),
   /** The times of the earliest member state and member metric that were stored before the backfill. */
   firstStateMs: z.number(),
   firstMetricMs: z.number(),
