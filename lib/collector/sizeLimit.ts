@@ -15,6 +15,8 @@ const noticeMs = dayMs
 const maxRunAgeMs = 3 * hourMs
 /** Into how many steps the time range of each kind of routine data is divided. The size is checked after each step. */
 const stepCount = 8
+/** Configuration is kept while the routine data of other clusters has at least this share of the missing space. */
+const minShareOfOthers = 0.1
 const beforeConfiguration = ['heartbeats', 'events', 'status', 'derived'] as const
 
 export interface ClusterPolicy {
@@ -86,10 +88,10 @@ export async function enforceSizeLimit(run: Shrinking, last: SizeLimitState | un
   let routineOfOthers = 0
   for (const other of others.unlimited)
     routineOfOthers += (await writer.removableBytes(other, untilMs, 'routine')).bytes
-  if (routineOfOthers >= usedBytes - bytes) {
+  if (routineOfOthers >= (usedBytes - bytes) * minShareOfOthers) {
     return outcome(
       'unreachable',
-      `${exceeded} Clusters without this limit keep ${mib(routineOfOthers)} of routine changes, so no configuration is removed. Give them the same limit, or raise it.`,
+      `${exceeded} Clusters without this limit keep ${mib(routineOfOthers)} of routine data, so no configuration is removed. Give them the same limit, or raise it.`,
     )
   }
   const estimate = () => writer.removableBytes(cluster, untilMs, 'configuration')

@@ -72,7 +72,10 @@ export interface RetentionWriter {
   uiPolicies(): Promise<{ cluster: ClusterRef; policy: unknown; setMs: number | null }[]>
   /** For each class, the time of the oldest stored change, and the start of derived data. Null if there is none. */
   oldestOfClasses(cluster: ClusterRef): Promise<Readonly<Record<keyof Cutoffs, number | null>>>
-  /** A low estimate of the space that pruning up to this time would free. `configuration` includes routine changes. */
+  /**
+   * A low estimate of the space that pruning up to this time would free. `routine` includes the counts of charts, and
+   * `configuration` includes routine changes.
+   */
   removableBytes(cluster: ClusterRef, beforeMs: number, what: 'routine' | 'configuration'): Promise<Removable>
   retentionState: RetentionReader['retentionState']
   /** Stores the effective policy and the last run's result as a JSON document, which `lib/query` validates. */

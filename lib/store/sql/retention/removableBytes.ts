@@ -11,6 +11,7 @@ import { rowBytes } from './storedSizes'
 const rowsPerRead = 2_000
 const grainBytes = 16 * 1024
 const stepCount = 32
+const countRowBytes = 20
 
 /**
  * Estimates the space that pruning up to a time would free. It errs on the low side, because the size limit
@@ -43,7 +44,7 @@ export async function removableBytes(
   // Changes share equal values. Each is counted once, and not at all if a remaining change has it.
   const sizes = new Map<number, number>()
   const remaining = createBitset(Number.MAX_SAFE_INTEGER)
-  let total = 0
+  let total = what === 'routine' ? countRowBytes * countRowsBefore(statements, cluster, beforeMs) : 0
   const cutoffs = createCutoffs()
   for (const epoch of epochs.all(cluster.id)) {
     const limit = epochs.revisionAt(epoch, beforeMs) ?? -1n
@@ -64,6 +65,12 @@ export async function removableBytes(
   for (const [valueId, bytes] of sizes) if (!remaining.has(valueId)) total += bytes
   return { bytes: total, cutoffsMs: [...cutoffs.evenlySpaced(), beforeMs] }
 }
+
+const countRowsBefore = (statements: Statements, cluster: ClusterRef, beforeMs: number) =>
+  statements
+    .select(int('count(*)'))
+    .from('activity WHERE cluster_id = ? AND CAST(bucket AS BIGINT) * width < ?')
+    .get(cluster.id, Math.floor(beforeMs / 1000)) ?? 0
 
 /** Divides changes by size and not by time, so that one step does not remove a whole burst. */
 function createCutoffs() {

@@ -53,10 +53,19 @@ async function runRetention({ writer }, limits: Record<string, number | null>, h
   await superviseRetention({ clusters, writer, owner: 'test', clock, log: () => {}, signal: abort.signal })
 }
 
-it('removes no edit while the heartbeats of a cluster without a limit fill the database', async () => {
-  const record = await twoClusters(largeWrites('heartbeat', 100))
+const smallEdits = Array.from({ length: 1_500 }, (_, at) =>
+  change({ revision: BigInt(at + 2), significance: 'spec', atMs: startMs - 1_000 * hourMs + at * 600_000 }),
+)
+
+it.each([
+  ['heartbeats that fill the database', largeWrites('heartbeat', 100), true],
+  ['heartbeats that are less than the missing space', largeWrites('heartbeat', 100).slice(0, 4), true],
+  ['chart counts', smallEdits, true],
+  ['only edits', largeWrites('spec', 100), false],
+])('decides whether to keep edits while a cluster without a limit has %s', async (_, ofStaging, isKept) => {
+  const record = await twoClusters(ofStaging)
   for (const hours of [0, 25]) await runRetention(record, { prod: record.limit, staging: null }, hours)
-  expect((await storedChanges(record)).length).toBe(20)
+  expect((await storedChanges(record)).length === 20).toBe(isKept)
 })
 
 it('keeps the warning and its deadline when two clusters resume after a night', async () => {
