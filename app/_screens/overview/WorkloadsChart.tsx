@@ -10,6 +10,7 @@ import { useApi } from '@/app/_client/useApi'
 import { useSharedSearch, useUrlParam } from '@/app/_client/useUrlState'
 import { Segmented } from '@/app/_ui/Segmented'
 import { queryState } from '@/app/_ui/States'
+import { RemovedStatesNote } from '../workloads/RemovedStatesNote'
 import { useRangeEnd } from '../workloads/useRangeEnd'
 import { prepareWorkloadLanes } from './prepareWorkloadLanes'
 
@@ -66,8 +67,18 @@ function Unconverged({ cluster, onPick }: Props) {
   )
   if (lanes === undefined) return queryState(query, { failed: 'The workloads could not be loaded' })
   if (data?.derivedThrough === '0') return <p className="mid">The workloads are not computed yet.</p>
-  if (lanes.order.length === 0) return <p className="mid">No recorded workload differed from its desired state.</p>
-  return <Lanes label="Workloads that differ from their desired state" markTitle={null} onPick={onPick} {...lanes} />
+  return (
+    <>
+      <RemovedStatesNote before={data?.removedBefore} />
+      {lanes.order.length === 0 ? (
+        <p className="mid">
+          No recorded workload differed from its desired state{data?.removedBefore && ' since then'}.
+        </p>
+      ) : (
+        <Lanes label="Workloads that differ from their desired state" markTitle={null} onPick={onPick} {...lanes} />
+      )}
+    </>
+  )
 }
 
 function Replicas({ cluster, onPick }: Props) {
@@ -87,22 +98,25 @@ function Replicas({ cluster, onPick }: Props) {
     return [{ ...line('desired', 'var(--text)'), style: 'dashed' }, line('available', 'var(--chart-1)')]
   }, [replicas])
   return (
-    <Chart
-      label="Desired versus actual replicas"
-      kind="step"
-      unit="count"
-      series={series}
-      filled="available"
-      endMs={endMs}
-      heightPx={96}
-      track={{ title: 'Replicas' }}
-      onPick={onPick}
-      state={queryState(query, {
-        plot: true,
-        failed: 'The replicas could not be loaded',
-        isEmpty: series.length === 0,
-        empty: { title: 'No Deployments, StatefulSets or DaemonSets in this range' },
-      })}
-    />
+    <>
+      <RemovedStatesNote before={query.data?.removedBefore} />
+      <Chart
+        label="Desired versus actual replicas"
+        kind="step"
+        unit="count"
+        series={series}
+        filled="available"
+        endMs={endMs}
+        heightPx={96}
+        track={{ title: 'Replicas' }}
+        onPick={onPick}
+        state={queryState(query, {
+          plot: true,
+          failed: 'The replicas could not be loaded',
+          isEmpty: series.length === 0,
+          empty: { title: 'No Deployments, StatefulSets or DaemonSets in this range' },
+        })}
+      />
+    </>
   )
 }

@@ -15,6 +15,7 @@ import { StatusMark } from '@/app/_ui/StatusMark'
 import type { WorkloadGroup } from '@/lib/contract'
 import { notConverged } from '@/lib/format/clusterStatus'
 import { describeConvergeTimes, notCurrentSeries, outcomeParts } from './prepareSummary'
+import { RemovedStatesNote } from './RemovedStatesNote'
 import { useRangeEnd } from './useRangeEnd'
 import type { WorkloadFilterActions } from './useWorkloadFilters'
 import { outcomeLabels } from './workloadLabels'
@@ -42,6 +43,7 @@ export function SummaryPanel({ cluster, actions }: { cluster: string; actions: W
       flush
     >
       <div className="summary-chart">
+        <RemovedStatesNote before={query.data?.removedBefore} />
         <Chart
           kind="step"
           unit="count"

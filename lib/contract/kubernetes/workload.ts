@@ -504,6 +504,7 @@ export const workloadSummaryResponse = z.object({
   revision: int64,
   at: time,
   derivedThrough,
+  removedBefore: time.optional().describe('Set if the size limit removed the states of the range before this time.'),
   cluster: workloadGroup.omit({ label: true }),
   replicas: z
     .object({ desired: z.array(point), available: z.array(point) })

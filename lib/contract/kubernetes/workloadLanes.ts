@@ -19,6 +19,7 @@ export const workloadLanesResponse = z.object({
   derivedThrough: int64.describe(
     '0 until the workloads of the first read are computed. The lanes are then incomplete.',
   ),
+  removedBefore: time.optional().describe('Set if the size limit removed the states of the range before this time.'),
   items: z
     .array(lane.extend({ kind: z.string(), namespace: z.string().nullable(), name: z.string() }))
     .describe('The workloads that differed from their desired state. Those that still do come first.'),

@@ -4,7 +4,7 @@ import { timeOf } from '../../core/time/instant'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { StatusLane } from '../../store/interfaces/workloads'
 import { clusterOf, type Scope } from '../common/scope'
-import { spanOf } from './span'
+import { derivedSpanOf } from './span'
 
 /** Says which workloads differed from their desired state, and when. A sum of replicas hides a stuck rollout. */
 
@@ -27,7 +27,7 @@ export async function workloadLanes(
   input: InputOf<'workloadLanes'>,
 ): Promise<ResponseOf<'workloadLanes'>> {
   const cluster = await clusterOf(scope, input.cluster)
-  const range = await spanOf(scope, cluster, input)
+  const range = await derivedSpanOf(scope, cluster, input)
   const derivedThrough = String((await scope.reader.derivedThrough(cluster, range.epoch)) ?? 0n)
   const stored = await scope.reader.troubledLanes(cluster, range.epoch, 'workload', range)
   const ranked = stored
@@ -40,6 +40,7 @@ export async function workloadLanes(
   return {
     at: timeOf(range.toMs),
     derivedThrough,
+    ...(range.removedBefore && { removedBefore: range.removedBefore }),
     items: ranked.slice(0, input.limit).map((lane) => {
       const { kind, namespace, name } = lane
       return { kind, namespace, name, ...merged([lane], range) }

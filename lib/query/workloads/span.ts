@@ -2,7 +2,7 @@ import { AppError } from '../../core/errors'
 import { parseInstant, timeOf } from '../../core/time/instant'
 import { keyPrefixes, parseKeyText } from '../../kubernetes/decode/parseKey'
 import { listingOf } from '../../kubernetes/kinds/kinds'
-import type { ClusterRow } from '../../store/store'
+import type { ClusterRow, RevisionAt } from '../../store/store'
 import { stateCoverage } from '../common/coverage'
 import { snapshotOf } from '../common/recordedSnapshot'
 import { type ResolvedPoint, resolveCoveredPoint, resolvePoint } from '../common/resolvePoint'
@@ -26,7 +26,7 @@ export async function resolveTimedPoint(
   return { ...point, atMs: await timeOfPoint(scope, known, at, point) }
 }
 
-async function requireDerived({ reader }: Scope, cluster: ClusterRow, { epoch, revision }: ResolvedPoint) {
+async function requireDerived({ reader }: Scope, cluster: ClusterRow, { epoch, revision }: RevisionAt) {
   const fromMs = cluster.epochs.find((one) => one.epoch === epoch)?.derivedFromMs
   if (fromMs === undefined || revision >= ((await reader.revisionAt(cluster, epoch, fromMs)) ?? 0n)) return
   const message = `The database size limit removed the states of workloads before ${timeOf(fromMs)}.`
@@ -81,4 +81,18 @@ export async function spanOf(
   const fromMs = range.from === undefined ? firstMs : parseInstant(range.from, scope.nowMs, 'from')
   const from = fromMs <= firstMs ? 0n : ((await scope.reader.revisionAt(cluster, end.epoch, fromMs)) ?? 0n)
   return { epoch: end.epoch, from, to: end.revision, fromMs, toMs: end.atMs }
+}
+
+/** Leaves out the part of a range whose workload states the size limit removed. Rejects if that is the whole range. */
+export async function derivedSpanOf(
+  scope: Scope,
+  cluster: ClusterRow,
+  range: Parameters<typeof spanOf>[2],
+): Promise<EpochSpan & { readonly removedBefore?: string }> {
+  const span = await spanOf(scope, cluster, range)
+  const derivedMs = cluster.epochs.find((one) => one.epoch === span.epoch)?.derivedFromMs
+  if (derivedMs === undefined || span.fromMs >= derivedMs) return span
+  await requireDerived(scope, cluster, { epoch: span.epoch, revision: span.to })
+  const from = (await scope.reader.revisionAt(cluster, span.epoch, derivedMs)) ?? 0n
+  return { ...span, from, fromMs: Math.min(derivedMs, span.toMs), removedBefore: timeOf(derivedMs) }
 }

@@ -6,7 +6,7 @@ import type { RolloutRow, StateDelta } from '../../store/interfaces/workloads'
 import { clusterOf, type Scope } from '../common/scope'
 import { shownStatus } from './items'
 import { convergedBy, percentilesOf, rolloutsAsOf } from './rolloutSpans'
-import { type EpochSpan, spanOf } from './span'
+import { derivedSpanOf, type EpochSpan } from './span'
 import { steppedPoints } from './steppedPoints'
 
 /** Aggregates workload status, health and rollouts over time, for the cluster and by namespace or kind. */
@@ -16,7 +16,7 @@ export async function workloadSummary(
   input: InputOf<'workloadSummary'>,
 ): Promise<ResponseOf<'workloadSummary'>> {
   const cluster = await clusterOf(scope, input.cluster)
-  const requested = await spanOf(scope, cluster, input)
+  const requested = await derivedSpanOf(scope, cluster, input)
   // Start no earlier than the epoch's first read of all keys. Before that read, the counts are unknown, not zero.
   const listing = cluster.gaps.find((gap) => gap.epoch === requested.epoch && gap.beforeMs === null && !gap.keyPrefixes)
   const span = { ...requested, fromMs: Math.max(requested.fromMs, Math.min(listing?.atMs ?? 0, requested.toMs)) }
@@ -39,6 +39,7 @@ export async function workloadSummary(
     revision: String(to),
     at: timeOf(span.toMs),
     derivedThrough,
+    ...(span.removedBefore && { removedBefore: span.removedBefore }),
     cluster: totalsOf(states, rollouts, span),
     replicas: { desired: replicaPoints('desired', Math.max), available: replicaPoints('available', Math.min) },
     groups: [...groupBy(states, ({ label }) => label)]

@@ -1,6 +1,6 @@
 // @module-tag slow
 
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { isNoise } from '@/app/_screens/compare/prepareCompare'
 import { revisionsSummary } from '../../../../app/_screens/revisions/revisionsSummary'
 import { seededRandom } from '../../../support/generators/seededRandom'
@@ -123,6 +123,26 @@ describe.each(shortOrLong([1], [1, 2, 3]))('a pruned copy beside a whole one (se
     expect(revisionsSummary({ changes, bytes: changes, loops: [], spanMs: 1 }).reasons).toContain('size limit')
     await expect(request(pruned, 'workloads', { at: range.to })).rejects.toThrow('size limit')
     for (const name of ['workloadLanes', 'workloadSummary'])
-      await expect(request(pruned, name, range)).resolves.toBeDefined()
+      await expect(request(pruned, name, range)).rejects.toThrow('size limit')
   })
+})
+
+it('starts the charts of workloads where the size limit has left their states', async () => {
+  const recorded = recordedChanges().filter(({ revision }) => revision <= 4_000n)
+  // States are removed in steps of ten minutes, so the history is stretched.
+  const changes = recorded.map((one) => ({ ...one, atMs: one.atMs + 20 * (one.atMs - recorded[0].atMs) }))
+  const record = await openWorkloadDatabase()
+  onTestFinished(() => record.close())
+  await record.append(changes)
+  await record.derive()
+  const [fromMs, toMs] = [changes[0].atMs, changes.at(-1).atMs]
+  const cutoffMs = Math.floor((fromMs + toMs) / 2 / 600_000) * 600_000
+  const [from, removedBefore, to] = [fromMs, cutoffMs, toMs].map((atMs) => new Date(atMs).toISOString())
+  const read = (start: string) =>
+    Promise.all(['workloadLanes', 'workloadSummary'].map((name) => request(record, name, { from: start, to })))
+  const expected = await read(removedBefore)
+  expect(expected[0].items).not.toEqual([])
+  await prune(record, { derived: cutoffMs })
+  expect(await read(from)).toEqual(expected.map((one) => ({ ...one, removedBefore })))
+  expect(await read(removedBefore)).toEqual(expected)
 })

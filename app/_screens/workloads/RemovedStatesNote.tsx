@@ -1,0 +1,11 @@
+import { Time } from '@/app/_ui/Figures'
+
+/** Keeps the empty start of a chart from looking like a time without problems. */
+export function RemovedStatesNote({ before }: { before: string | undefined }) {
+  if (before === undefined) return null
+  return (
+    <p className="mid">
+      The database size limit removed the states before <Time value={before} as="moment" />.
+    </p>
+  )
+}
