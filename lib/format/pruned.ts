@@ -14,3 +14,9 @@ export const approximateUndoWarning =
 
 export const prunedHeadNote =
   'Either retention in etcdscope 1.4 or earlier removed that hash, or the history was rewritten or deleted.'
+
+/** Whether a comparison reaches into the time whose edits have expired. It then lacks some objects altogether. */
+export const hasExpiredEdits = (thinned: readonly { readonly class: string }[]): boolean =>
+  thinned.some((horizon) => horizon.class === 'configuration')
+
+export const expiredEditsNote = 'Retention removed configuration changes of that time, so differences may be missing.'

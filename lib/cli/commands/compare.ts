@@ -1,6 +1,6 @@
 import type { CompareItem } from '../../contract'
 import { badRequest } from '../../core/errors'
-import { approximateDiffNote } from '../../format/pruned'
+import { approximateDiffNote, expiredEditsNote, hasExpiredEdits } from '../../format/pruned'
 import { clusterOption } from '../chosenCluster'
 import { formatObject } from '../objectKey'
 import { clusterWithWarning, inputsOfPrefix, warn, warningsOfClusters } from '../outdated'
@@ -38,7 +38,7 @@ export const compare = queryCommand(
         description: 'list Deployments that differ between two clusters',
       },
     ],
-    exitCodes: { 0: 'no differences', 1: 'differences found', 4: 'configuration, database or server error' },
+    exitCodes: { 0: 'no differences', 1: 'differences found or unknown', 4: 'configuration, database or server error' },
     failureCode: 4,
   },
   async ({ prefix, from, to, epoch, cluster, with: other }, { source, terminal, asJson }) => {
@@ -64,13 +64,20 @@ export const compare = queryCommand(
     const table = new Table(columns, terminal)
     let isSame = true
     let isApproximate = false
-    for await (const items of allPages((page) => source.request('compare', { ...parameters, ...page }))) {
+    let isIncomplete = false
+    const pages = allPages(async (page) => {
+      const response = await source.request('compare', { ...parameters, ...page })
+      isIncomplete ||= hasExpiredEdits(response.thinned)
+      return response
+    })
+    for await (const items of pages) {
       isApproximate ||= items.some(({ approximate }) => approximate)
       isSame &&= items.length === 0
       await terminal.write(asJson ? items.map((item) => `${visibleJson(item)}\n`).join('') : table.lines(items))
     }
     if (isApproximate && !asJson) terminal.note(approximateDiffNote)
-    return isSame ? 0 : 1
+    if (isIncomplete) warn(terminal, [expiredEditsNote])
+    return isSame && !isIncomplete ? 0 : 1
   },
 )
 

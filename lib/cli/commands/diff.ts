@@ -72,7 +72,10 @@ export async function latestChangeRange(
     throw new AppError('NOT_FOUND', 'No version of this key was recorded at or before that point.')
   const { epoch, revision } = newest
   // Prefer the revision of the key's previous version. `revision - 1` cannot be read if the history has a gap there.
-  const from = before?.epoch === epoch ? before.revision : String(BigInt(revision) - 1n)
+  // After pruning, the stored version is not the previous one, and its diff would include the removed writes.
+  const { removed = [] } = await source.request('history', { ...of, limit: 1 })
+  const isPruned = removed.some((range) => range.epoch === epoch && range.beforeRevision === revision)
+  const from = before?.epoch === epoch && !isPruned ? before.revision : String(BigInt(revision) - 1n)
   return { epoch, from, to: revision }
 }
 

@@ -188,14 +188,15 @@ async function undoWrite(
     : await contentsOf(scope, cluster, first)
   if (contents !== null) return restore(scope, cluster, { ...base, ...contents, at: String(first.revision - 1n) }, key)
 
-  const replaced =
-    first.op === 'create' ? null : await keptValueAt(scope.reader, cluster, epoch, key, first.revision - 1n)
+  // For a re-creation, the deletion has replaced the version that is restored.
+  const replacing = (first.op === 'create' && (await latestUpTo(first.revision - 1n))) || first
+  const replaced = await keptValueAt(scope.reader, cluster, epoch, key, replacing.revision - 1n)
   if (replaced === undefined) {
     const warning = `Retention removed the version of ${change.name} before this change, so it is not rolled back. Its last kept version has revision ${previous.revision}.`
     return { ...nothingToApply, advice: adviceOf('manual', warning) }
   }
   // Reading at the later revision makes the file say that its version is approximate.
-  const at = String(replaced?.isApproximate ? first.revision - 1n : previous.revision)
+  const at = String(replaced?.isApproximate ? replacing.revision - 1n : previous.revision)
   const found = await restore(scope, cluster, { ...input, ...base, at })
   if (found.objects.length === 0 || !(await isEditedAfter(scope, cluster, change))) return found
   const discarded = (await discardedEdits(scope, cluster, change)) ?? 'The rollback also reverts those changes.'

@@ -1,7 +1,8 @@
-import { CLASS_CONFIGURATION, opCodes } from '../../codes'
+import { CLASS_CONFIGURATION, codeOf, linkCodes, opCodes } from '../../codes'
 import type { ChangeRow } from '../../store'
-import { code, flag, int64, json, mapped, ofTable, optional } from '../engine/columns'
+import { code, flag, int64, json, mapped, ofTable, optional, unchecked } from '../engine/columns'
 import type { Statements } from '../engine/statements'
+import { readPurgeEntry } from '../purge/purgeEntry'
 import { isEditSql } from './horizons'
 import { sweepState } from './sweepLease'
 
@@ -37,6 +38,23 @@ export function createRoutineRanges(statements: Statements) {
   const editsWithin = statements.select(int64('c.revision')).from(`change AS c ${indexedBy('change_key')}
       WHERE c.key_id = ? AND c.epoch_id = ? AND c.revision > ? AND c.revision <= ? AND ${isEditSql('c')} LIMIT 1`)
 
+  const lastPurges = new Map<number, { readonly purges: number; readonly atMs: number }>()
+
+  /** The time of the cluster's last purge. Finding it scans the chain, so it is kept until the next purge. */
+  function lastPurgeMs({ epochId }: KeyAt, purges: number): number {
+    if (purges === 0) return Number.NEGATIVE_INFINITY
+    const known = lastPurges.get(epochId)
+    if (known?.purges === purges) return known.atMs
+    const body = statements
+      .select(unchecked('body'))
+      .from(`chain_link WHERE cluster_id = (SELECT cluster_id FROM epoch WHERE id = ?)
+        AND kind = ${codeOf(linkCodes, 'purge')} ORDER BY seq DESC LIMIT 1`)
+      .get(epochId)
+    const atMs = readPurgeEntry(body)?.atMs ?? Number.NEGATIVE_INFINITY
+    lastPurges.set(epochId, { purges, atMs })
+    return atMs
+  }
+
   /** A gap that contains `after` counts only if it reaches `first`, because a resync has read that version. */
   function hasGap({ key, epochId, revision }: KeyAt, after: bigint, first: bigint): boolean {
     const text = Buffer.from(key).toString()
@@ -58,14 +76,16 @@ export function createRoutineRanges(statements: Statements) {
       if (range === undefined || range.next.op === 'create') return false
       if (range.first <= range.editHorizon && (at.revision < range.editHorizon || !isLastEdit(at, kept))) return false
       // A purge may have replaced the kept value.
-      if (range.purges > 0 && kept.fingerprint !== null) return false
+      if (kept.fingerprint !== null && kept.atMs <= lastPurgeMs(at, range.purges)) return false
       // A routine deletion and creation may have been pruned too, as for the Pods of a StatefulSet. That cannot have
       // happened to an object whose creation or deletion is an edit.
       const { op, createRevision, isEdit } = range.next
+      // The key's first row may have expired. A later creation that was watched would have a known revision.
+      const isStillListed = op === 'update' && kept.revision <= range.editHorizon && isLastEdit(at, kept)
       const isSameObject =
         op === 'update' && createRevision > 0n
           ? createRevision <= kept.revision
-          : range.startsWithEdit || (op === 'delete' && isEdit)
+          : range.startsWithEdit || isStillListed || (op === 'delete' && isEdit)
       return isSameObject && !hasGap(at, kept.revision, range.first)
     },
     /** Whether the key is known to have existed at a revision in a pruned range. */

@@ -2,6 +2,7 @@ import { createElement } from 'react'
 import { renderToStaticMarkup } from 'react-dom/server'
 import { expect, it } from 'vitest'
 import { DiffNotes } from '@/app/_screens/history/object/DiffNotes'
+import { approximateUndoWarning } from '@/lib/format/pruned'
 import { workloadConfig } from '@/lib/query/workloads/config'
 import { node, nodeLease, objectWriter } from '../../../support/history/objectChanges'
 import { allRoutine, prune, request } from '../../../support/history/prunedHistory'
@@ -38,6 +39,23 @@ it('knows the configuration above the horizon of configuration', async () => {
   await prune(record, { ...allRoutine, configuration: minute(2) })
   expect(await request(record, 'export', { namespace: 'shop', at: '4' })).toContain('web:1')
   await expect(request(record, 'value', { key, at: '4' })).resolves.toMatchObject({ object: { spec: { replicas: 5 } } })
+})
+
+it('warns if the undo of a re-creation restores an approximate version', async () => {
+  const record = await deploymentHistory()
+  const first = await record.reader.valueAt(record.cluster, 1, bytes(key), 1n)
+  const value = bytes(String(Buffer.from(first.value)).replace('web:1', 'web:2').replace('"uid":"web"', '"uid":"new"'))
+  // Retention does not keep the version before a routine deletion, as version 1.4 did not for any deletion.
+  await record.append([
+    change({ ...first, revision: 7n, op: 'delete', value: null, significance: 'status', atMs: minute(7) }),
+    change({ ...first, revision: 8n, createRevision: 8n, value, atMs: minute(7) }),
+  ])
+  const undo = () => request(record, 'rollback', { key, undo: '8' })
+  expect((await undo()).warnings).not.toContain(approximateUndoWarning)
+  await prune(record, allRoutine)
+  const { file, warnings } = await undo()
+  expect(file.text).toContain('web:1')
+  expect(warnings).toContain(approximateUndoWarning)
 })
 
 it('does not call a restarted container stale because of an outdated status', async () => {

@@ -1,8 +1,14 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { formatCounts, isNoise } from '@/app/_screens/compare/prepareCompare'
-import { approximateUndoWarning } from '@/lib/format/pruned'
+import { latestChangeRange } from '@/lib/cli/commands/diff'
+import { redactOf } from '@/lib/config/clusters/redactSettings'
+import { systemClock } from '@/lib/core/clock'
+import { approximateUndoWarning, expiredEditsNote } from '@/lib/format/pruned'
+import { keptValueAt } from '@/lib/query/common/keptValue'
+import { purgeHistory } from '@/lib/runtime/purgeHistory'
 import { openTables } from '../../../support/history/databaseTables'
 import { allRoutine, prune, request, storedChanges } from '../../../support/history/prunedHistory'
+import { runCli } from '../../../support/product/runCli'
 import { bytes, change, testDatabase } from '../testDatabase'
 
 const key = '/app/a'
@@ -87,15 +93,49 @@ describe('a read in a pruned range', () => {
     expect(await request(record, 'export', { prefix: '/app/', at })).toContain('its state at this revision is unknown')
   })
 
-  it('is unknown for a redacted value once a purge has run', async () => {
+  it.each([
+    ['after it was recorded', 1, undefined],
+    ['before it was recorded', -1, true],
+  ])('judges a redacted value by a purge that ran %s', async (_, offsetMs, isApproximate) => {
     const record = await historyOf('Cuuu', { fingerprint: Buffer.alloc(16) })
+    await record.append([change({ revision: 50n, key: bytes('/app/token'), value: bytes('pear') })])
     await prune(record, allRoutine)
-    const read = () => record.reader.valueAt(record.cluster, 1, bytes(key), 25n, { orLastKept: true })
-    expect(await read()).toMatchObject({ isApproximate: true })
-    const tables = openTables(record.path)
-    tables.run("INSERT INTO upkeep (name, value) VALUES ('purges', 1)")
-    tables.close()
-    await expect(read()).rejects.toMatchObject({ code: 'NOT_COVERED' })
+    const read = async () => (await keptValueAt(record.reader, record.cluster, 1, bytes(key), 25n))?.isApproximate
+    expect(await read()).toBe(true)
+    const redact = redactOf({ redact: { keyPrefixes: ['/app/token'] } }, String)
+    const settings = { databaseUrl: record.databaseUrl, clusters: [{ name: 'prod', kubernetesPrefixes: [], redact }] }
+    const now = vi.spyOn(systemClock, 'nowMs').mockReturnValue(timeOf(10n) + offsetMs)
+    onTestFinished(() => now.mockRestore())
+    const { signal } = new AbortController()
+    await purgeHistory({ settings, fingerprintKey: Buffer.alloc(32), apply: true, signal })
+    expect(await read()).toBe(isApproximate)
+  })
+
+  it.each([
+    ['read from etcd', 10n],
+    ['listed by an API server', 0n],
+  ])('has the configuration above its horizon for an object that was %s', async (_, createRevision) => {
+    const record = await historyOf('CUuuuu', { createRevision })
+    await prune(record, { ...allRoutine, configuration: timeOf(20n) })
+    expect(await request(record, 'value', { key, at: '45' })).toMatchObject({ modRevision: '20', approximate: true })
+  })
+
+  it('makes no claim about the time before an edit whose previous version has expired', async () => {
+    const record = await historyOf('CuUU')
+    const source = { request: (name, query) => request(record, name, query) }
+    const diff = async () => request(record, 'diff', { key, ...(await latestChangeRange(source, { key }, '40')) })
+    expect(await diff()).toMatchObject({ from: { revision: '30' } })
+    await prune(record, { configuration: timeOf(40n) })
+    await expect(diff()).rejects.toMatchObject({ code: 'NOT_COVERED' })
+  })
+
+  it('makes `compare` warn of expired edits instead of reporting no difference', async () => {
+    const record = await historyOf('CUUU')
+    await prune(record, { ...allRoutine, configuration: timeOf(30n) })
+    const compare = (from: string, to: string) =>
+      runCli(['compare', '--from', from, '--to', to], { env: { DATABASE_URL: record.databaseUrl } })
+    expect(await compare('15', '25')).toMatchObject({ code: 1, err: expect.stringContaining(expiredEditsNote) })
+    expect(await compare('32', '38')).toMatchObject({ code: 0, err: expect.not.stringContaining(expiredEditsNote) })
   })
 
   it('gives a transaction that warns of the approximate value', async () => {
