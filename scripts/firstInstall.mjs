@@ -1,6 +1,6 @@
 import { copyFileSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { buildTools, withAddresses } from './lockedPackages.mjs'
+import { buildTools, placeholderHost, withAddresses } from './lockedPackages.mjs'
 import { ownNpm } from './npmCommand.mjs'
 import { at } from './project.mjs'
 import { runStep } from './runStep.mjs'
@@ -11,7 +11,7 @@ const readJson = (/** @type {string} */ file) => JSON.parse(readFileSync(at(file
  * Creates node_modules from a copy of the lock file that has the address of each package. Without addresses, npm first
  * downloads the description of every version of every package. npm checks the locked hashes in both cases.
  *
- * @param {(folder: string) => Promise<void>} installIn
+ * @param {(folder: string, flags: string[]) => Promise<void>} installIn
  * @param {{ testTools: boolean }} options
  */
 export async function firstInstall(installIn, { testTools }) {
@@ -26,20 +26,25 @@ export async function firstInstall(installIn, { testTools }) {
     writeFileSync(join(folder, 'package.json'), JSON.stringify(manifest))
     if (existsSync(at('.npmrc'))) copyFileSync(at('.npmrc'), join(folder, '.npmrc'))
     const lock = readJson('package-lock.json')
-    lock.packages = withAddresses(lock.packages, await npmSettings(folder))
+    lock.packages = withAddresses(lock.packages, await registriesOf(folder))
     writeFileSync(join(folder, 'package-lock.json'), JSON.stringify(lock))
-    await installIn(folder)
+    await installIn(folder, [`--replace-registry-host=${placeholderHost}`])
     renameSync(join(folder, 'node_modules'), at('node_modules'))
   } finally {
     rmSync(folder, { recursive: true, force: true })
   }
 }
 
-/** @param {string} cwd */
-async function npmSettings(cwd) {
+/**
+ * Reads npm's registries by the name of their setting. npm masks an address that has a password or a token, which is
+ * null here. Its JSON output would omit that setting altogether.
+ *
+ * @param {string} cwd
+ */
+async function registriesOf(cwd) {
   const { command, args, shell } = ownNpm()
-  const flags = ['--json', '--global=false', '--loglevel=error', '--no-update-notifier']
+  const flags = ['--long', '--json=false', '--global=false', '--loglevel=error', '--no-update-notifier']
   const { output } = await runStep(command, [...args, 'config', 'list', ...flags], { cwd, shell, quiet: true })
-  // Node.js can print warnings around the settings.
-  return JSON.parse(/^\{$.*^\}$/ms.exec(output)?.[0] ?? '')
+  const settings = [...output.matchAll(/^((?:@\S+:)?registry) = (?:"(.*)")?/gm)]
+  return Object.fromEntries(settings.map(([, name, url]) => [name, url && !url.includes('***') ? url : null]))
 }

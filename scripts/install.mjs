@@ -42,8 +42,11 @@ async function install(options) {
   }
 }
 
-/** @param {string} cwd */
-async function installIn(cwd) {
+/**
+ * @param {string} cwd
+ * @param {string[]} [moreFlags]
+ */
+async function installIn(cwd, moreFlags = []) {
   const { command, args, shell } = ownNpm()
   const flags = [
     // Unlike `npm ci`, `npm install --no-save` keeps the packages that are already correct.
@@ -57,6 +60,7 @@ async function installIn(cwd) {
     '--no-audit',
     '--no-fund',
     '--loglevel=error',
+    ...moreFlags,
   ]
   const options = { cwd, env: { ...quietEnv, CI: 'true' }, shell }
   await runRequiredStep('Installing npm packages', command, [...args, 'install', ...flags], options)

@@ -42,20 +42,25 @@ export const buildTools = [
   'typescript',
 ]
 
+/** Stands for a default registry whose address npm does not print. npm replaces it before it downloads. */
+export const placeholderHost = 'registry.invalid'
+
 /**
  * Adds the usual address of each package in the registry that npm is configured to use for it.
  *
  * @param {Packages} packages
- * @param {Record<string, string>} settings The configuration of npm.
+ * @param {Record<string, string | null>} registries By the name of npm's setting. An unknown address is null.
  * @returns {Packages}
  */
-export function withAddresses(packages, settings) {
+export function withAddresses(packages, registries) {
   const entries = Object.entries(packages).map(([path, entry]) => {
     // The project itself and bundled packages have no hash, and are not downloaded.
     if (entry.integrity === undefined) return [path, entry]
     const name = entry.name ?? path.split('node_modules/').at(-1)
     const segments = name.split('/')
-    const registry = (settings[`${segments[0]}:registry`] ?? settings.registry).replace(/\/$/, '')
+    const ofScope = registries[`${segments[0]}:registry`]
+    if (ofScope === null) return [path, entry]
+    const registry = (ofScope ?? registries.registry ?? `https://${placeholderHost}`).replace(/\/$/, '')
     return [path, { resolved: `${registry}/${name}/-/${segments.at(-1)}-${entry.version}.tgz`, ...entry }]
   })
   return Object.fromEntries(entries)

@@ -13,6 +13,7 @@ import { promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
 import { pack } from 'tar-stream'
 import { expect, it, onTestFinished } from 'vitest'
+import { packagesOf } from '@/scripts/lockedPackages.mjs'
 
 /** The real npm installs a small project from a registry on loopback. */
 
@@ -108,6 +109,20 @@ it('leaves the test tools out of a start, and adds only them for the tests', asy
   await install(true)
   expect(missing()).toEqual([])
   expect(requests.filter((address) => !address.includes('vitest'))).toEqual([])
+})
+
+it('uses registries whose addresses npm does not print', async () => {
+  const { url, requests } = await startRegistry()
+  const { install, missing } = createClone(url.replace('//', '//user:sesame@'))
+  expect(await install(false)).not.toContain('failed')
+  expect(new Set(requests)).toEqual(new Set(['/scoped/@shop/library', ...addresses.slice(0, -1)]))
+  expect(missing()).toEqual(['vitest'])
+})
+
+it('has no address in the lock file of the project', () => {
+  const locked = Object.entries(packagesOf('package-lock.json'))
+  expect(locked.length).toBeGreaterThan(100)
+  expect(locked.filter(([, { resolved, integrity, inBundle }]) => resolved || !(integrity || inBundle))).toEqual([])
 })
 
 it('installs from a registry with unusual addresses', async () => {
