@@ -25,7 +25,7 @@ async function check() {
  * @param {import('./releaseResults.mjs').Checkout} checkout
  */
 async function runAndRecord(suite, checkout) {
-  const { name, command } = suite
+  const { name, command, selection } = suite
   const log = `.cache/release/${name}.log`
   printLine(`Running ${name}. Its log is ${log}.`)
   const startedMs = performance.now()
@@ -43,6 +43,7 @@ async function runAndRecord(suite, checkout) {
     failed,
     ...(failures.length > 0 && { failures }),
     command,
+    selection,
   })
   printLine(`  ${passed} passed, ${failed} failed in ${seconds(ms)}`)
   for (const failure of failures) printLine(`  ${failure}`)

@@ -3,12 +3,13 @@ import { createHash } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { at, projectDir } from './project.mjs'
 import { ScriptError } from './runStep.mjs'
-import { parts } from './testParts.mjs'
+import { listTestFiles } from './testFiles.mjs'
+import { partOf, parts } from './testParts.mjs'
 
 /**
- * @typedef {{ name: string, command: string }} Suite
+ * @typedef {{ name: string, command: string, selection?: string }} Suite `selection` is the hash of a part's list of files.
  * @typedef {{ commit: string, source: string }} Checkout `source` is the hash of the files that go into a release.
- * @typedef {Checkout & { result: 'pass' | 'fail', date: string, seconds: number, passed: number, failed: number, failures?: string[], command: string }} Result
+ * @typedef {Checkout & { result: 'pass' | 'fail', date: string, seconds: number, passed: number, failed: number, failures?: string[], command: string, selection?: string }} Result
  */
 
 export const resultsFile = '.ci/release-results.json'
@@ -20,8 +21,17 @@ const git = (/** @type {string[]} */ ...args) =>
 /** @type {{ source: string[], release: Suite[] }} `source` has git pathspecs. */
 const { source, release } = readJson('.ci/suites.json')
 
+/** @param {(typeof parts)[number]} part */
+function suiteOf(part) {
+  const paths = listTestFiles().flatMap(({ path }) => (partOf(path) === part ? path : []))
+  const selection = createHash('sha256')
+    .update(JSON.stringify([part.withChecks === true, paths.sort()]))
+    .digest('hex')
+  return { name: part.name, command: `npm test -- --part ${part.name}`, selection }
+}
+
 /** The suites that a release must pass, in the order in which they run. */
-export const releaseSuites = [...release, ...parts.map(({ name }) => ({ name, command: `npm test -- --part ${name}` }))]
+export const releaseSuites = [...release, ...parts.map(suiteOf)]
 
 /**
  * Identifies the source by its files instead of its commit, so that a result outlasts a rebase, a shallow clone and the
@@ -55,7 +65,7 @@ export function writeResult(suite, result) {
 }
 
 /**
- * A result is stale if it is for another source, or for another command.
+ * A result is stale if it is for another source, another command or another list of files.
  *
  * @param {Suite} suite
  * @param {Checkout} checkout
@@ -64,6 +74,7 @@ export function writeResult(suite, result) {
 export function statusOf(suite, checkout) {
   const last = readResults()[suite.name]
   if (last === undefined) return 'missing'
-  if (last.source !== checkout.source || last.command !== suite.command) return 'stale'
+  if (last.source !== checkout.source || last.command !== suite.command || last.selection !== suite.selection)
+    return 'stale'
   return last.result === 'pass' ? 'passed' : 'failed'
 }

@@ -5,6 +5,7 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, write
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { allSuites } from '@/scripts/testFiles.mjs'
 
 const projectDir = path.resolve(import.meta.dirname, '../../..')
 const { source } = JSON.parse(readFileSync(path.join(projectDir, '.ci/suites.json'), 'utf8'))
@@ -92,6 +93,23 @@ describe('release:check', () => {
     })
     expect(read('.cache/release/second.log')).toBe('problem\n3 passed, 0 failed\n')
     expect(status()).toMatchObject({ status: 0, ran: [] })
+  })
+
+  it('runs a part again after a file has moved into it', () => {
+    const { check, commit, write } = createRepository()
+    write('.cache/bin/npm', `#!/bin/sh\necho "$4" >>.cache/ran\n${passes}\n`, 0o755)
+    const suites = (files: string) => {
+      const parts = [
+        { name: 'early', files },
+        { name: 'late', files: 'e2e/' },
+        { name: 'unit', files: 'unit/' },
+      ]
+      return { '.ci/suites.json': JSON.stringify({ source, release: [], parts }) }
+    }
+    commit({ ...suites('e2e/[a-d]'), ...Object.fromEntries(allSuites.map((name) => [`tests/${name}/s.test.ts`, ''])) })
+    expect(check()).toMatchObject({ status: 0, ran: ['early', 'late', 'unit'] })
+    commit(suites('e2e/[a-s]'))
+    expect(check()).toMatchObject({ status: 0, ran: ['early', 'late'] })
   })
 
   it('stops at a failure, and resumes there', () => {

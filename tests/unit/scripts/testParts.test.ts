@@ -33,6 +33,6 @@ it('runs the static checks in one part', () => {
 it('requires every part for a release, under a name of its own', () => {
   for (const { name } of parts)
     expect(releaseSuites.filter((suite) => suite.name === name)).toEqual([
-      { name, command: `npm test -- --part ${name}` },
+      { name, command: `npm test -- --part ${name}`, selection: expect.any(String) },
     ])
 })
