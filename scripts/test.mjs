@@ -114,6 +114,10 @@ const scripts = {
   systems: async () => [await runSuites(['systems'], { args })],
   acceptance: async () => [await runSuites(allSuites, { args, isLong: true })],
   async test() {
+    // Without `--`, npm keeps a flag as a setting of its own, and only the quick tier would run.
+    const keptByNpm = ['gate', 'all', 'part'].find((flag) => process.env[`npm_config_${flag}`] !== undefined)
+    if (keptByNpm !== undefined)
+      throw new ScriptError(`npm did not pass on --${keptByNpm}. Put -- before it: npm test -- --${keptByNpm}`)
     if (args.length === 0) return runQuickTier()
     if (args.join() === '--gate') return runGate()
     if (args.join() === '--all') return runAll()

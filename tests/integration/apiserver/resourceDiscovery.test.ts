@@ -1,3 +1,5 @@
+// @module-tag gate
+
 import { readFile } from 'node:fs/promises'
 import { afterEach, describe, expect, it } from 'vitest'
 import { watchKinds } from '../../../lib/collector/apiserver/watchKinds'

@@ -1,3 +1,5 @@
+// @module-tag gate
+
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { createApiRecording } from '../../support/apiserver/apiRecording'
 import type { ApiserverModel } from '../../support/apiserver/apiserverModel'

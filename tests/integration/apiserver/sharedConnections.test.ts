@@ -1,3 +1,5 @@
+// @module-tag gate
+
 import { once } from 'node:events'
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { constants, createSecureServer, type Http2ServerResponse, type ServerHttp2Session } from 'node:http2'

@@ -1,3 +1,5 @@
+// @module-tag gate
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { apiLimits } from '../../../lib/apiserver'
 import { createDescriber } from '../../../lib/applications'

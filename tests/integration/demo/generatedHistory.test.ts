@@ -1,3 +1,5 @@
+// @module-tag gate
+
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { metricPanels } from '@/app/_screens/metrics/metricPanels'
