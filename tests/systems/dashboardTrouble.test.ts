@@ -182,13 +182,13 @@ it('says that Kubernetes has stopped writing while etcd is healthy, and no longe
     return Date.parse(items[0]?.at) - Date.parse(items.at(-1)?.at) > 25_000
   })
   await plane.stopComponents()
-  await clock.hurry(() => until('the silence', async () => (await get('/clusters/direct')).writesStopped))
+  await clock.hurry((ms) => until('the silence', async () => (await get('/clusters/direct')).writesStopped, ms))
   await page.getByText(/^No Kubernetes writes since/).waitFor()
   await main.getByText(/^As of /).waitFor()
   expect(await greenMarks(main)).toBe(0)
   const isRaised = async (cluster: string) =>
     (await get(`/alerts?cluster=${cluster}`)).items.some(({ rule }) => rule === 'KubernetesWritesStopped')
-  await clock.hurry(() => until('the alert', () => isRaised('direct')))
+  await clock.hurry((ms) => until('the alert', () => isRaised('direct'), ms))
   const members = await open('direct/members')
   await members.locator('.verdict .status-mark[data-tone="ok"]').waitFor()
 

@@ -204,6 +204,8 @@ it('warns once of lost sight and of a narrowed role, counts missed elections, an
     await expect.poll(stored, { message: name, interval: 1_000 }).toEqual(real)
   }
   await expect.poll(() => firingIn(churnRule)).toEqual(expect.arrayContaining(observing))
+  // The alerts are held until the keys of an idle cluster are confirmed, which takes up to two minutes.
+  await expect.poll(() => firingIn(blindRule), { timeout: 180_000 }).toEqual([])
 
   // The quorum is really lost.
   const pages = (name: string) => sent('etcdIncident', name).filter(({ labels }) => labels.severity === 'critical')

@@ -38,7 +38,7 @@ it('lists a killed controller manager as a problem and notifies, directly and th
 
   await plane.killControllerManager()
   for (const { name } of clusters)
-    expect(await clock.hurry(() => until('the problem', () => problemOf(name)))).toMatchObject({
+    expect(await clock.hurry((ms) => until('the problem', () => problemOf(name), ms))).toMatchObject({
       severity: 'critical',
       symptom: expect.stringMatching(/^No instance renews its Lease/),
     })
@@ -49,12 +49,16 @@ it('lists a killed controller manager as a problem and notifies, directly and th
       .filter(({ labels }) => labels.alertname === 'ControlPlaneComponentStopped')
       .map(({ annotations }) => `${annotations.summary}. ${annotations.description}`)
       .sort()
-  await clock.hurry(() =>
-    expect
-      .poll(sent, { timeout: 200_000 })
-      .toEqual(
-        clusters.map(({ name }) => expect.stringMatching(`^${name}: kube-controller-manager has not [^]* not scaled`)),
-      ),
+  await clock.hurry(
+    (timeout) =>
+      expect
+        .poll(sent, { timeout })
+        .toEqual(
+          clusters.map(({ name }) =>
+            expect.stringMatching(`^${name}: kube-controller-manager has not [^]* not scaled`),
+          ),
+        ),
+    200_000,
   )
 
   // Without a recording, it is unknown whether the controller manager has returned.
