@@ -12,6 +12,7 @@ import { DataTable } from '@/app/_ui/DataTable'
 import { Panel } from '@/app/_ui/Panel'
 import { WithSide } from '@/app/_ui/SidePanel'
 import { EmptyState, FailedState, LoadingState, StaleNote } from '@/app/_ui/States'
+import { hasExpiredEdits } from '@/lib/format/pruned'
 import { nearestRecordedPoint, pointInTimePhrase } from '../keys/pointInTime'
 import type { SelectedPoint } from '../keys/useSelectedPoint'
 import { PrunedNote } from '../PrunedNote'
@@ -42,6 +43,8 @@ export function DifferencesPanel(props: DifferencesPanelProps) {
   const epochs = { from: first?.from.epoch ?? newestEpoch, to: first?.to.epoch ?? newestEpoch, newest: newestEpoch }
   const hidden = items.length - shown.length
   const item = other === null ? undefined : shown.find((one) => itemId(one) === chosen)
+  const isEmpty = !query.isError && first !== undefined && shown.length === 0 && !more
+  const isIncomplete = hasExpiredEdits(first?.thinned ?? [])
   return (
     <WithSide
       side={
@@ -86,7 +89,8 @@ export function DifferencesPanel(props: DifferencesPanelProps) {
             }}
           />
         )}
-        {!query.isError && first !== undefined && shown.length === 0 && !more && (
+        {isEmpty && isIncomplete && <EmptyState title="The remaining history shows no edit" />}
+        {isEmpty && !isIncomplete && (
           <EmptyState
             title={
               hidden > 0

@@ -123,7 +123,7 @@ function Revisions({ cluster }: ClusterProps) {
         plot: true,
         failed: 'The write rate could not be loaded',
         isEmpty: isUnmeasured(series),
-        empty: { title: 'No writes were recorded in this range' },
+        empty: { title: 'No writes are stored for this range' },
       })}
     />
   )

@@ -29,7 +29,7 @@ function Busiest({ title, rows, none }: { title: string; rows: readonly LedgerRo
       {rows === undefined ? (
         <LoadingState />
       ) : rows.length === 0 ? (
-        <p className="incident-none">Nothing was written</p>
+        <p className="incident-none">No writes are stored</p>
       ) : (
         <ul className="incident-busiest">
           {rows.map(({ label, changes, bytes, share }) => (
