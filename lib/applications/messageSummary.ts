@@ -6,8 +6,8 @@ import { type Difference, differences } from '../kubernetes/describe/differences
 import { changeOfObject } from '../kubernetes/describe/objectChange'
 import { createSummary, joinPhrases, updateSummary } from '../kubernetes/describe/objectSummary'
 import { arrow, desiredPhrase } from '../kubernetes/describe/phrases'
-import { isHarmless, withoutValues } from '../kubernetes/describe/withheldValues'
-import { mayQuote, mayQuoteChanged } from '../kubernetes/redact/credentials'
+import { isHarmless, shownName, withoutValues } from '../kubernetes/describe/withheldValues'
+import { mayQuote } from '../kubernetes/redact/credentials'
 import { jsonPhrase, maxDifferences, parseJson } from './plainSummary'
 
 const maxFileLength = 65_536
@@ -31,7 +31,7 @@ export function messagePhrase(difference: Difference, before: JsonObject, after:
   const settings = isEntry ? settingsSummary(name, difference.before, difference.after) : null
   return settings === null
     ? desiredPhrase(withoutValues(difference, [before, after], after))
-    : `key ${name}: ${settings}`
+    : `key ${shownName(name)}: ${settings}`
 }
 
 /** Describes an update of a key that is not a Kubernetes object. */
@@ -52,12 +52,11 @@ const harmlessArrow = (name: string, before: string | null, after: string | null
 const isFile = (text: unknown): text is string =>
   typeof text === 'string' && text.length <= maxFileLength && text.includes('\n')
 
-/** Dots divide some tokens into parts that are too short for the usual check. */
-const isTokenPart = (name: string) => /[a-z\d]{16}/i.test(name) && /(\d[a-z]+){2}/i.test(name)
-
-/** A file can have tokens as its names. */
 const withoutTokens = (path: string) =>
-  path.replace(/[^.]+/g, (name) => (mayQuoteChanged('', name) && !isTokenPart(name) ? name : '…'))
+  path
+    .split('.')
+    .map((name, at, names) => shownName(name, names[at - 1]))
+    .join('.')
 
 /** Names the changed settings of a file. A name must be in both versions, because a password can look like a setting. */
 function settingsSummary(name: string, before: unknown, after: unknown): string | null {

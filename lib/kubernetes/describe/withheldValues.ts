@@ -71,13 +71,21 @@ function childOf(parent: unknown, segment: string, parentName = ''): unknown {
   return named ?? (/^\d{1,3}$/.test(id) ? parent[Number(id)] : undefined)
 }
 
+const uuid = /[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/i
+const credentialMap = /(keys|tokens|secrets|passwords|credentials)$/i
+/** This also finds short tokens, and the parts of one that has dots. */
+const looksRandom = (name: string) => /[a-z\d]{16}/i.test(name) && /(\d+[a-z]+){2}/i.test(name)
+
+/** A map can have tokens as its keys. */
+export const shownName = (name: string, parentName = ''): string =>
+  mayQuoteChanged('', name) && !uuid.test(name) && !looksRandom(name) && !credentialMap.test(parentName) ? name : '…'
+
 function shownPath(path: readonly string[], versions: readonly unknown[]): string[] {
   let parts = versions
   return path.map((segment, at) => {
     parts = parts.map((part) => childOf(part, segment, path[at - 1]))
     if (segment.startsWith('[')) return parts.some((part) => part !== undefined) ? segment : '[…]'
-    // A map can have tokens as its keys.
-    return mayQuoteChanged('', segment) ? segment : '…'
+    return shownName(segment, path[at - 1])
   })
 }
 

@@ -7,7 +7,7 @@ import { withholdQueuedValues } from '@/lib/alerts/notify/message/withholdValues
 import { notifiedAlertOf } from '@/lib/alerts/notify/notification'
 import { Planner } from '@/lib/alerts/notify/planner'
 import { createDescriber } from '@/lib/applications'
-import { objectMessageSummary } from '@/lib/applications/messageSummary'
+import { objectMessageSummary, plainMessageSummary } from '@/lib/applications/messageSummary'
 import { systemClock } from '@/lib/core/clock'
 import { FailureLog } from '@/lib/core/failureLog'
 import { openAlertStore, openNotifyStore } from '@/lib/store'
@@ -211,4 +211,16 @@ it.each([
 
 it.each(['shop:{{ tag }}', 'shop:1.5 ', 'https://registry.example/shop:1.5'])('names the invalid image %j', (image) => {
   expect(summaryOf(deployment({ image: 'shop:1.4' }), deployment({ image }))).toBe('image web changed')
+})
+
+it.each([
+  ['clients', 'c3f1b2a4-7d9e-4c55-8a10-2b6f0e9d7c41', '…'],
+  ['clients', 'Xk29fLq0Zp7Rw3Ty', '…'],
+  ['apiKeys', 'pear', '…'],
+  ['clients', 'billing', 'billing'],
+])('names the new key %s.%s of a map as "%s"', (map, name, shown) => {
+  const [before, after] = [{ a: 'b' }, { a: 'b', [name]: 'x' }].map((one) =>
+    Buffer.from(JSON.stringify({ [map]: one })),
+  )
+  expect(plainMessageSummary('/svc/gateway', before, after)).toBe(`${map}.${shown} changed`)
 })
