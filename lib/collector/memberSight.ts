@@ -67,7 +67,8 @@ export class MemberSight {
     const failed = members.filter((one) => healthOf(one) === 'unhealthy').length
     if (failed > this.#failed) this.#failedMs = nowMs
     this.#failed = failed
-    if (reachedMs === null || servedMs === null || members.every(({ healthy }) => healthy)) return null
+    const isObserved = members.length > 0 && members.every(({ healthy }) => healthy)
+    if (reachedMs === null || servedMs === null || isObserved) return null
     return nowMs - servedMs <= proofValidMs && servedMs > this.#failedMs + inFlightMs ? servedMs : null
   }
 }

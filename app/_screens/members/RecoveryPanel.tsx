@@ -39,7 +39,7 @@ export function RecoveryPanel({ cluster, isNeeded = mayBeDown }: { cluster: stri
     plan?.members.some((one) => one.state === 'damaged' || one.origin !== undefined || markOf(one) !== 'unmarked') ===
       true
   if (open === null && !isInDoubt && !isAsked) {
-    if (status?.quorum.servedAt !== undefined)
+    if (status?.quorum.servedAt !== undefined && status.quorum.voters > 0)
       return (
         <p className="recording-note mid">
           The cluster serves requests, so it needs no recovery.{' '}

@@ -1,4 +1,5 @@
 import type { ApiClient, ApiResource } from '../../apiserver'
+import { isDeniedOrMissing } from '../../apiserver/callFailure'
 import { readFromStorage, storageCheck } from '../../apiserver/storageProbe'
 import { storageFailureMessage } from '../../contract'
 import type { Clock } from '../../core/clock'
@@ -11,6 +12,8 @@ import type { RecordSource } from '../recording/recordSource'
 const quietMs = 10_000
 /** Before a failure is reported, this many further connections must fail too. Each may reach another API server. */
 const otherConnections = 8
+/** One broken resource must not be taken for a broken cluster. */
+const probedResources = 2
 
 const namespaces: ApiResource = {
   group: '',
@@ -34,7 +37,7 @@ export class ReadEvidence implements SourceEvidence {
   readMs: number | null = null
   doubt: string | null = null
   storageFailsSinceMs: number | null = null
-  /** Two resources, so that one broken resource is not taken for a broken cluster. */
+  /** The one that is probed comes first. */
   #resources: readonly ApiResource[] = [namespaces]
 
   constructor(private readonly options: Options) {
@@ -43,7 +46,7 @@ export class ReadEvidence implements SourceEvidence {
 
   /** Takes note of a read of the head revision, and of the resources from which it can be read. */
   readonly headWasRead = (candidates: readonly ApiResource[]): void => {
-    this.#resources = candidates.slice(0, 2)
+    this.#resources = candidates
     this.#confirm(this.options.clock.nowMs())
   }
 
@@ -87,17 +90,22 @@ export class ReadEvidence implements SourceEvidence {
     const [startMs, before] = [clock.nowMs(), this.readMs]
     const isMoot = () => signal.aborted || this.readMs !== before
     let reason = ''
-    const read = async (through: ApiClient, resource: ApiResource) => {
+    const read = async (resource: ApiResource) => {
       const atMs = clock.nowMs()
       try {
-        await readFromStorage(through, resource, context)
+        await readFromStorage(client, resource, context)
         this.#confirm(atMs)
+        return { isDenied: false }
       } catch (error) {
         reason ||= errorMessage(error)
+        return { isDenied: isDeniedOrMissing(error) }
       }
     }
-    const [reference = namespaces] = this.#resources
-    await read(client, reference)
+    // A narrowed role can forbid the first resources, while others are still recorded.
+    for (const resource of this.#resources) {
+      if (!(await read(resource)).isDenied || isMoot()) break
+      this.#resources = [...this.#resources.filter((one) => one !== resource), resource]
+    }
     if (isMoot()) return
     const first = await storageCheck(client, context)
     if (isMoot()) return
@@ -105,7 +113,7 @@ export class ReadEvidence implements SourceEvidence {
     const others = Array.from({ length: isNews ? otherConnections : 0 }, newClient)
     const [checks] = await Promise.all([
       Promise.all([client, ...others].map((one) => storageCheck(one, context))),
-      ...this.#resources.map((resource) => read(client, resource)),
+      ...this.#resources.slice(0, probedResources).map(read),
     ])
     if (isMoot()) return
     // The verdict outlasts the API server itself, which a kubelet kills soon after its checks begin to fail.

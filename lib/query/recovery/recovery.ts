@@ -47,7 +47,7 @@ export async function recovery(scope: Scope, input: InputOf<'recovery'>): Promis
     notes: [
       ...(cluster.lostSight ? [`Cannot observe the members: ${cluster.lostSight.cause}`] : []),
       ...(cluster.quorum.servedAt && !isPlanned
-        ? ['For a plan anyway, run `etcdscope recover --option rebuild`.']
+        ? [`For a plan anyway, run \`etcdscope recover --option ${members.length > 0 ? 'rebuild' : 'backup'}\`.`]
         : []),
       ...namesakeNotes(situation.members, isPlanned),
       ...dataNotesOf(situation, isPlanned),

@@ -39,7 +39,7 @@ async function recording({ hasConnected = true } = {}) {
   onTestFinished(() => stop.abort())
   void evidence.run(stop.signal)
   if (hasConnected) {
-    evidence.headWasRead(['namespaces', 'pods'].map(resource))
+    evidence.headWasRead(['namespaces', 'pods', 'deployments'].map(resource))
     status.reached(10n, 10n)
     status.connection({ kind: 'connection', state: 'open', endpoint: 'apiserver', error: null, etcdClusterId: null })
   }
@@ -65,6 +65,16 @@ it('sends no probe while changes arrive', async () => {
   const { after, network, lastSeenMs, clock } = await recording()
   expect(await after(120, { kind: 'events', catchingUp: false })).toMatchObject({ state: 'live' })
   expect([network.requests, lastSeenMs()]).toEqual([0, clock.nowMs()])
+})
+
+it.each([
+  ['one resource', 'deployments', 'live'],
+  ['nothing', 'nothing', 'reconnecting'],
+])('judges an idle cluster whose narrowed role allows %s', async (_, allowed, state) => {
+  const { after, network } = await recording()
+  network.serverOf = () => async (path) => (path === '/readyz' || path.endsWith(allowed) ? 'ok' : failWith(path, 403))
+  expect(await after(64)).toMatchObject({ state })
+  if (state === 'live') expect(network.requests).toBe(2 + 6)
 })
 
 it('keeps an idle cluster live with one read every ten seconds', async () => {
