@@ -12,6 +12,8 @@ const config = {
   experimental: {
     // Loading all routes at startup costs about two seconds of CPU. Each route loads on its first request.
     preloadEntriesOnStart: false,
+    // Writing the cache slows a build down by about a third, and a clone's first build is often its only one.
+    turbopackFileSystemCacheForBuild: process.env.UI_FIRST_BUILD !== 'true',
     // Source maps slow the build down, and the package does not include them.
     ...(process.env.NODE_ENV === 'production' && { turbopackSourceMaps: false, turbopackInputSourceMaps: false }),
   },

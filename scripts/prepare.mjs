@@ -50,11 +50,12 @@ export async function prepareWebUi({ useBasePath }) {
   const basePath = useBasePath ? await requestedBasePath() : ''
   const hash = `${inputsHash(webUiInputs)}${basePath}`
   const stamp = '.next/etcdscope-inputs'
-  if (!existsSync(at('.next/BUILD_ID'))) rmSync(at(stamp), { force: true })
+  const isFirst = !existsSync(at('.next/BUILD_ID'))
+  if (isFirst) rmSync(at(stamp), { force: true })
   await ensureBuilt({ name: 'web-ui', stamp, hash, leftovers: ['.next/cache'] }, () =>
     runRequiredStep('Building the web UI', process.execPath, [bin('next/dist/bin/next'), 'build'], {
       cwd: projectDir,
-      env: { ...quietEnv, NODE_ENV: 'production', ETCDSCOPE_BASE_PATH: basePath },
+      env: { ...quietEnv, NODE_ENV: 'production', ETCDSCOPE_BASE_PATH: basePath, UI_FIRST_BUILD: String(isFirst) },
     }),
   )
 }
