@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { problemRules } from '@/lib/alerts/builtin/problemRules'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { z } from 'zod'
 import { type ApiEndpoint, type EndpointName, endpoints, problem } from '@/lib/contract'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { createAccess } from '@/lib/access/access'
 import { systemClock } from '@/lib/core/clock'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { beforeAll, describe, expect, it } from 'vitest'
 import { attribute } from '@/lib/audit/attribution/attribute'
 import { type RecordedChange, versionsOf } from '@/lib/audit/attribution/versions'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { afterAll, expect, it } from 'vitest'
 import { createLogParser } from '@/lib/logs/parse/logParser'
 import { openAuditStore } from '@/lib/store'

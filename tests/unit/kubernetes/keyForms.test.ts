@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { createSecretKey, generateKeyPairSync, randomBytes } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { stringify } from 'yaml'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { describe, expect, it } from 'vitest'
 import { createDescriber } from '@/lib/applications'
 import type { Described } from '@/lib/kubernetes'

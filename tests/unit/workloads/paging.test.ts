@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { limitedReader } from '@/lib/access/limitedReader'
 import { endpoints } from '@/lib/contract'

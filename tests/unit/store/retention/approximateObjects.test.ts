@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { createElement } from 'react'
 import { renderToStaticMarkup } from 'react-dom/server'
 import { expect, it } from 'vitest'
