@@ -11,7 +11,6 @@ import { launchBrowser } from '../support/browser/browser'
 import { openTab } from '../support/browser/openTab'
 import { documentedAccount } from '../support/kubernetes/documentedAccount'
 import { type ImperfectControlPlane, startImperfectControlPlane } from '../support/kubernetes/imperfectControlPlane'
-import { createHurriedClock, type HurriedClock } from '../support/product/hurriedClock'
 import { type Product, startProduct } from '../support/product/product'
 import { until } from '../support/until'
 
@@ -19,7 +18,6 @@ import { until } from '../support/until'
 
 let plane: ImperfectControlPlane
 let product: Product
-let clock: HurriedClock
 let browser: Browser
 let context: BrowserContext
 
@@ -76,8 +74,7 @@ beforeAll(async () => {
     { name: 'kube', kubernetes: { kubeconfig: await documentedAccount(plane) } },
   ]
   writeFileSync(path.join(folder, 'etcdscope.yaml'), JSON.stringify({ clusters }))
-  clock = createHurriedClock(folder)
-  product = await startProduct({ ...clock.env, ETCDSCOPE_CONFIG: path.join(folder, 'etcdscope.yaml') })
+  product = await startProduct({ ETCDSCOPE_CONFIG: path.join(folder, 'etcdscope.yaml') })
   for (const { name } of clusters)
     await until('the workloads', async () => {
       const { healthCounts, provisional } = await get(`/clusters/${name}/workloads?limit=1`)
@@ -182,13 +179,12 @@ it('says that Kubernetes has stopped writing while etcd is healthy, and no longe
     return Date.parse(items[0]?.at) - Date.parse(items.at(-1)?.at) > 25_000
   })
   await plane.stopComponents()
-  await clock.hurry((ms) => until('the silence', async () => (await get('/clusters/direct')).writesStopped, ms))
   await page.getByText(/^No Kubernetes writes since/).waitFor()
   await main.getByText(/^As of /).waitFor()
   expect(await greenMarks(main)).toBe(0)
   const isRaised = async (cluster: string) =>
     (await get(`/alerts?cluster=${cluster}`)).items.some(({ rule }) => rule === 'KubernetesWritesStopped')
-  await clock.hurry((ms) => until('the alert', () => isRaised('direct'), ms))
+  await until('the alert', () => isRaised('direct'))
   const members = await open('direct/members')
   await members.locator('.verdict .status-mark[data-tone="ok"]').waitFor()
 
