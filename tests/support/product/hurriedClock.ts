@@ -6,8 +6,6 @@ import { waitLimitMs } from '../until'
 const intervalMs = 250
 const skipMs = 750
 
-export type HurriedClock = ReturnType<typeof createHurriedClock>
-
 /** A clock for a product that is started with `env`. The long version of a test keeps real time. */
 export function createHurriedClock(folder: string) {
   const clock = isLongRun ? undefined : createSkippingClock(folder, Date.now())
