@@ -124,6 +124,7 @@ const mayInKubernetes = {
   kinds: ['decode'],
   describe: ['decode', 'redact'],
   restore: ['decode', 'describe', 'redact'],
+  routine: ['decode', 'dependencies', 'describe', 'kinds'],
 }
 const kubernetesLayers = Object.entries(mayInKubernetes).map(([layer, allowed]) => ({
   name: `kubernetes-${layer}-imports-only-downward`,

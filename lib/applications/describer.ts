@@ -2,14 +2,17 @@
  * Computes the stored description of a change: its object, significance, field manager and summary. Secrets are
  * redacted here, before any other code sees the value. It does not throw on any input.
  */
+
 import { isKubernetesProtobuf } from '../kubernetes/decode/decodeObject'
 import { keyPrefixes, parseKeyText, textOfKey } from '../kubernetes/decode/parseKey'
 import { tenantNames } from '../kubernetes/decode/tenants'
 import type { ChangeToDescribe, Described } from '../kubernetes/describe/described'
 import { createObjectDescriber } from '../kubernetes/describe/describeObject'
 import { describeRedacted } from '../kubernetes/describe/describeRedacted'
+import { withClass } from '../kubernetes/describe/write'
 import { fingerprintOf, readFingerprint } from '../kubernetes/redact/fingerprint'
 import type { KeySubject } from '../kubernetes/redact/redactor'
+import { RoutineWork } from '../kubernetes/routine/routineWork'
 import { PlainDescriber } from './describePlain'
 import { profilesWith } from './profiles'
 import { createRedactor, type DescriberOptions } from './redactor'
@@ -23,7 +26,8 @@ export interface Describer {
 export function createDescriber(options: DescriberOptions): Describer {
   const { fingerprintKey } = options
   const redactor = createRedactor(options)
-  const describeObject = createObjectDescriber(options.heartbeats)
+  const routine = new RoutineWork(options)
+  const describeObject = createObjectDescriber((write) => routine.classify(write), options.heartbeats)
   const plain = new PlainDescriber(profilesWith(options.profiles))
   const withTenant = tenantNames(options.prefixes)
   const prefixes = keyPrefixes(options.prefixes)
@@ -40,7 +44,10 @@ export function createDescriber(options: DescriberOptions): Describer {
         name = null,
       } = parsed ?? { resource: isSecret ? 'secrets' : subject.resource }
       const redacted = describeRedacted(change, { resource, namespace, name }, fingerprintKey, kept === 'secret')
-      return isPlain ? plain.describe(change, printable, redacted) : redacted
+      if (isPlain) return plain.describe(change, printable, redacted)
+      const writer = redacted.manager === null ? null : { manager: redacted.manager, subresource: '' }
+      const found = routine.classify({ ...redacted, key: printable, resource: resource ?? '', writer, object: null })
+      return { ...redacted, ...withClass(redacted.marks, found) }
     }
     const shown = { ...change, previous: redactedPrevious(subject, change, kept !== null), value: kept ?? change.value }
     const described = isPlain ? plain.describe(shown, printable, null) : describeObject(shown, printable, parsed)

@@ -2,10 +2,11 @@ import type { ProfileInput } from '../contract'
 import type { HeartbeatRule } from '../contract/history/heartbeats'
 import type { DefaultRule } from '../kubernetes/redact/defaultRules'
 import { type Redactor, type RedactorOptions, redactorOf } from '../kubernetes/redact/redactor'
+import type { RoutineSettings } from '../kubernetes/routine/routineWork'
 import { builtInProfiles } from './profiles'
 import { patternOf } from './recognize'
 
-export interface DescriberOptions extends RedactorOptions {
+export interface DescriberOptions extends RedactorOptions, RoutineSettings {
   readonly heartbeats?: readonly HeartbeatRule[] | undefined
   /** The user's profiles. */
   readonly profiles?: readonly ProfileInput[] | undefined

@@ -165,6 +165,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     ...(overload.intervalFactor() > 1 && { intervalFactor: overload.intervalFactor() }),
     ...(settings.logs?.length && { readsLog: true }),
     ...(settings.automation && { automation: [...settings.automation] }),
+    ...(settings.peopleClients && { peopleClients: [...settings.peopleClients] }),
     ...(settings.profiles && { profiles: settings.profiles }),
     // These settings are stored because they still apply after the cluster is removed from the configuration.
     ...{
@@ -293,11 +294,13 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
   // `ingest` stores the changes. It has its own signal, because a stopping recorder must still store what it received.
   const ingestAbort = new AbortController()
   const { kubernetesPrefixes: prefixes, redact, profiles, heartbeats, healthRules, healthScripts } = settings
+  const { routine, automation, peopleClients } = settings
+  const { fingerprintKey } = context
   const ingesting = failureLog
     .run('the writer failed', () =>
       ingest.follow(
         { cluster, ownership, healthRules, healthScripts },
-        { prefixes, redact, profiles, heartbeats, fingerprintKey: context.fingerprintKey },
+        { prefixes, redact, profiles, heartbeats, routine, automation, peopleClients, fingerprintKey },
         async ([message, level]) => log(`${settings.name}: ${message}`, level),
         ingestAbort.signal,
       ),

@@ -116,6 +116,10 @@ export interface ClusterSettings {
   readonly audit?: AuditSettings | undefined
   /** Users that are not people, in addition to the built-in ones. */
   readonly automation?: readonly string[] | undefined
+  /** Field managers that people operate, in addition to the built-in ones. */
+  readonly peopleClients?: readonly string[] | undefined
+  /** Whether automation's writes to a resource are routine work. */
+  readonly routine?: Readonly<Record<string, boolean>> | undefined
   readonly heartbeats?: readonly HeartbeatRule[] | undefined
   /** The sources of etcd's own log. */
   readonly logs?: readonly LogSourceSettings[] | undefined

@@ -88,9 +88,9 @@ export class ObjectHistory {
     return `${prefix}${namespace ? `${namespace}/` : ''}${name}`
   }
 
-  /** Newest first, unless `order` is set. */
+  /** Newest first, unless `order` is set. Routine work counts as an edit, because it can be a cause too. */
   async changes(filter: ChangeFilter, limit: number, order: 'asc' | 'desc' = 'desc'): Promise<ChangeRow[]> {
-    const within = { epoch: this.now.epoch, toRevision: this.now.revision, ...filter }
+    const within: ChangeFilter = { epoch: this.now.epoch, toRevision: this.now.revision, routine: 'all', ...filter }
     const read = () => this.scope.reader.changes(this.cluster, within, { order, limit, after: null })
     const id = `changes ${order} ${limit} ${textOfFilter(within)}`
     return [...(await this.#shared(id, read, (rows) => rows.length * rowBytes))]

@@ -2,7 +2,7 @@ import type { Change } from '../contract'
 import { type OperationTool, operationPauseMs, splitIntoOperations } from '../core/cluster/operations'
 import { controllerOf, labelsIn, metadataOf } from '../kubernetes/decode/identity'
 import { isGone } from '../kubernetes/dependencies/paths'
-import { syncSourceOf, toolManagers } from '../kubernetes/dependencies/syncs'
+import { isSyncManager, syncSourceOf, toolManagers } from '../kubernetes/dependencies/syncs'
 import type { CausalStep } from './chain'
 import { isByPerson } from './follow'
 import { annotatedRelease, helmRunOf } from './helmRun'
@@ -37,7 +37,7 @@ export async function changeAt(
 /** Rules out the writes of controllers without reading their values. {@link writerOf} decides about the others. */
 export function mayJoinOperation({ manager, by }: Pick<Change, 'manager' | 'by'>): boolean {
   if (manager === null || (by !== undefined && !by.user.startsWith('system:'))) return true
-  return /kubectl|helm/i.test(`${manager} ${by?.tool}`) || Object.values(toolManagers).some((one) => one.test(manager))
+  return /kubectl|helm/i.test(`${manager} ${by?.tool}`) || isSyncManager(manager)
 }
 
 /** Identifies who made a write, and with what. Null if nothing ties the write to others. */

@@ -1,3 +1,4 @@
+import { typeAsEdit } from '../contract/history/routine'
 import type { JsonObject } from '../kubernetes/decode/decodeObject'
 import { isGone, isSame, labelsOf, objectIn } from '../kubernetes/dependencies/paths'
 import { type Difference, differences } from '../kubernetes/describe/differences'
@@ -150,7 +151,7 @@ export async function isReverted(
   // A Pod that is created again under the same name does not undo the loss of the first.
   if (versions[0]?.resource === 'pods' && isGone(versions[1]?.object ?? null)) return false
   // Tools keep rewriting annotations, so they count only for a change that altered nothing but metadata.
-  const isMetadata = change?.row.significance === 'metadata'
+  const isMetadata = change != null && typeAsEdit(change.row) === 'metadata'
   const annotationsOf = ({ object }: ObjectVersion) =>
     isMetadata && {
       ...objectIn(object, 'metadata.annotations'),

@@ -1,11 +1,12 @@
 import type { Change } from '../contract'
+import { candidatesOf, filterWaitMs } from '../contract/plain'
 import { operationPauseMs, splitIntoOperations } from '../core/cluster/operations'
 import { groupBy } from '../core/groupBy'
 
 /** Turns a list of changes into the entries that are displayed. Every change is in exactly one entry. */
 
 export interface ChangeEntry<T extends Change = Change> {
-  /** A `batch` changes the same fields of many objects, most of them only once. Nothing shows that it is noise. */
+  /** A `batch` changes the same fields of many objects once, or is a person's loop. Nothing shows that it is noise. */
   readonly kind: 'change' | 'operation' | 'batch' | 'rewrites'
   /** The newest of `changes`, which gives the entry its place in the list. */
   readonly change: T
@@ -15,6 +16,8 @@ export interface ChangeEntry<T extends Change = Change> {
 
 /** How often an object's fields must be rewritten to be folded. Writes that a person can have made need more. */
 const minRewrites = { automation: 3, other: 10 }
+/** Noise is a rate. Writes that are further apart are edits, however many there are. */
+const maxPauseMs = 600_000
 /** An operator with many objects fills a page before it returns to the first one. */
 const minRewrittenObjects = 20
 /** Two quick commands look like one, and two rows say more than their count. */
@@ -40,16 +43,53 @@ export function operationsIn<T extends Change>(changes: readonly T[]): T[][] {
     .map((writes) => writes.reverse())
 }
 
+/** Splits writes, newest first, wherever they paused for too long to be noise. */
+function sustained<T extends Change>(writes: readonly T[]): T[][] {
+  const bursts: T[][] = []
+  for (const [at, write] of writes.entries()) {
+    const pauseMs = Date.parse(writes[at - 1]?.at ?? '') - Date.parse(write.at)
+    if (pauseMs <= maxPauseMs) bursts.at(-1)?.push(write)
+    else bursts.push([write])
+  }
+  return bursts
+}
+
+/** The newest writes wait for their author. Until it arrives, they count for the automation that wrote before them. */
+function byAuthor<T extends Change>(similar: readonly T[]): T[][] {
+  const known = similar.findIndex(({ by }) => by !== undefined)
+  const [newest, expected] = [similar[0], similar[known]]
+  const isPending = (change: T, at: number) =>
+    at < known &&
+    !expected?.grouping?.rewrite?.isByPerson &&
+    Date.parse(newest?.at ?? '') - Date.parse(change.at) < filterWaitMs
+  const authors = new Map(similar.map((change, at) => [change, isPending(change, at) ? expected?.by : change.by]))
+  const idOf = (by: Change['by']) =>
+    JSON.stringify(by && candidatesOf(by).map(({ user, actingAs }) => [user, actingAs]))
+  return groupsOf(similar, (change) => idOf(authors.get(change)) ?? '')
+}
+
 function rewritesIn<T extends Change>(changes: readonly T[]): T[][] {
-  const isAutomation = ({ grouping, manager }: T) => grouping?.operation === undefined && manager !== null
-  return groupsOf(changes, ({ grouping }) => grouping?.rewrite?.id).map((similar) => {
+  const isAutomation = ({ grouping, manager }: T) =>
+    grouping?.operation === undefined && !grouping?.rewrite?.isByPerson && manager !== null
+  const bursts = groupsOf(changes, ({ grouping }) => grouping?.rewrite?.id)
+    .flatMap(byAuthor)
+    .flatMap(sustained)
+  return bursts.map((similar) => {
     const byObject = groupsOf(similar, keyOf)
     const writer = similar.every(isAutomation) ? 'automation' : 'other'
     if (writer === 'automation' && byObject.length >= minRewrittenObjects) return similar
-    const repeated = new Set(byObject.filter(({ length }) => length >= minRewrites[writer]).flat())
+    const repeated = new Set(
+      byObject
+        .flatMap(sustained)
+        .filter(({ length }) => length >= minRewrites[writer])
+        .flat(),
+    )
     return similar.filter((change) => repeated.has(change))
   })
 }
+
+const isNoise = (group: readonly Change[]) =>
+  group.length >= 2 * countObjects(group) && !group.some(({ grouping }) => grouping?.rewrite?.isByPerson)
 
 /** `changes` must be sorted newest first. */
 export function entriesOf<T extends Change>(changes: readonly T[]): ChangeEntry<T>[] {
@@ -60,7 +100,7 @@ export function entriesOf<T extends Change>(changes: readonly T[]): ChangeEntry<
   }
   const related = changes.filter(({ grouping }) => grouping !== undefined)
   // Rewrites come first, because each round of a script that runs kubectl is also a command.
-  for (const group of rewritesIn(related)) add(group.length >= 2 * countObjects(group) ? 'rewrites' : 'batch', group)
+  for (const group of rewritesIn(related)) add(isNoise(group) ? 'rewrites' : 'batch', group)
   for (const group of operationsIn(related.filter((change) => !groups.has(change)))) add('operation', group)
   return changes
     .filter((change) => (groups.get(change)?.change ?? change) === change)
@@ -72,7 +112,7 @@ export function mayContinue({ kind, changes }: ChangeEntry, oldest: Change | und
   const first = changes.at(-1)
   if (first === undefined || oldest === undefined) return false
   const tool = first.grouping?.operation?.tool
-  if (kind !== 'operation' || tool === undefined) return true
+  if (kind !== 'operation' || tool === undefined) return Date.parse(first.at) - Date.parse(oldest.at) <= maxPauseMs
   // A run of Helm begins with the creation of its Secret.
   if (changes.some(({ op, name }) => op === 'create' && name?.startsWith('sh.helm.release.'))) return false
   return Date.parse(first.at) - Date.parse(oldest.at) <= operationPauseMs[tool]

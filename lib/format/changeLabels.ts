@@ -1,4 +1,6 @@
 import type { Change, Significance } from '../contract'
+import type { RoutineMark } from '../contract/history/kindIds'
+import { routineMarkOf } from '../contract/plain'
 import { isKubernetesObject } from '../core/cluster/resourceLabel'
 
 /** A deletion is a type of its own, whatever its significance. */
@@ -20,9 +22,24 @@ export function typeLabel(type: ChangeType, { isPlainKey = false } = {}): string
 }
 
 export function typeLabelOf(
-  change: Pick<Change, 'resource' | 'name' | 'significance'> & { readonly op: string },
+  change: Pick<Change, 'resource' | 'name' | 'significance' | 'marks'> & { readonly op: string },
 ): string {
+  if (change.op !== 'delete' && routineMarkOf(change) !== undefined) return 'routine'
   return typeLabel(change.op === 'delete' ? 'delete' : change.significance, { isPlainKey: !isKubernetesObject(change) })
+}
+
+const routineReasons: Readonly<Record<RoutineMark, string>> = {
+  'routine-run': 'The object is a run, such as a build or a backup.',
+  'routine-dependent': 'The object lives and dies with a Pod or a run.',
+  'routine-scaling': 'Only the replicas of an autoscaled workload changed.',
+  'routine-resource': 'Automation keeps its working state in this resource.',
+  'routine-metadata': "Only a controller's labels, annotations or finalizers changed.",
+}
+
+/** Says why a change is routine work. Null if it is not. */
+export function routineReasonOf(change: Pick<Change, 'marks'>): string | null {
+  const mark = routineMarkOf(change)
+  return mark === undefined ? null : routineReasons[mark]
 }
 
 /** Describes a change with the origin `resync`. */

@@ -59,6 +59,10 @@ export function RecentChangesPanel({ clusters, isAllClusters, noise }: RecentCha
   const shared = useSharedSearch()
   const [label] = useUrlParam('label')
   const several = clusters.length > 1
+  const historyHref = (params: { noise?: '1' }) =>
+    several || first === undefined
+      ? allHistoryHref({ label, ...params }, shared)
+      : screenHref(first.name, 'history', params, shared)
   const empty = clusters.every(({ coverage }) => coverage.length === 0)
     ? { title: 'Nothing is recorded yet' }
     : items.length > 0
@@ -77,10 +81,7 @@ export function RecentChangesPanel({ clusters, isAllClusters, noise }: RecentCha
           </button>
         ) : (
           first !== undefined && (
-            <a
-              className="link text-xs"
-              href={several ? allHistoryHref({ label }, shared) : screenHref(first.name, 'history', {}, shared)}
-            >
+            <a className="link text-xs" href={historyHref({})}>
               Open history
             </a>
           )
@@ -88,7 +89,10 @@ export function RecentChangesPanel({ clusters, isAllClusters, noise }: RecentCha
       }
       foot={
         <span>
-          {noise === null ? 'Heartbeat' : `${formatCount(noise)} heartbeat`} and status writes hidden in this range
+          <a className="link" href={historyHref({ noise: '1' })}>
+            {noise === null ? 'Routine' : `${formatCount(noise)} routine`} writes
+          </a>{' '}
+          hidden in this range
           {data > 0 && `. At least ${formatCount(data)} writes of data keys and counters are listed only in History`}
           {reading.isReading && '. Loading older changes…'}
           {reading.isStopped &&

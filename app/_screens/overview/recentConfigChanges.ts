@@ -23,7 +23,6 @@ const derivedResources = [
   'endpoints',
   'endpointslices',
   'controllerrevisions',
-  'jobs',
   'masterleases',
 ]
 const derived = new Set(derivedResources)

@@ -11,6 +11,7 @@ export const auditRules: readonly BuiltInRule[] = [
         // The API server rewrites its own ConfigMaps at every start.
         notManagers: ['kube-apiserver'],
         significances: ['spec'],
+        routine: false,
       },
       by: ['resource', 'namespace', 'name'],
       windowMs: 5 * minute,

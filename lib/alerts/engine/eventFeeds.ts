@@ -127,12 +127,12 @@ const startsOf = (documents: ReadonlyMap<string, FeedDocument>) =>
   JSON.stringify([...documents].map(([id, { cursor, ...start }]) => [id, start]))
 
 async function follow(scope: FeedScope, { where }: ChangeMeasure, document: FeedDocument) {
-  const { params, accepts } = selectionOf(scope.reader, scope.cluster, where)
+  const { accepts, ...selection } = selectionOf(scope.reader, scope.cluster, where)
   const isWanted = (change: ChangeRow) => isNew(scope, document, change) && (accepts?.(change) ?? true)
   const changes: FedChange[] = []
   let { cursor, caughtUp } = document
   for (let pages = 0; pages === 0 || (cursor.page !== undefined && pages < maxPagesPerCycle); pages++) {
-    const page = await readFeed(scope, { params, accepts: isWanted, waitsFrom: 'commit' }, cursor)
+    const page = await readFeed(scope, { ...selection, accepts: isWanted, waitsFrom: 'commit' }, cursor)
     changes.push(...page.changes)
     cursor = page.cursor
   }

@@ -1,4 +1,5 @@
 import type { ChangeSelector } from '../../contract'
+import { typeAsEdit } from '../../contract/history/routine'
 import { isApplicationResource } from '../../core/cluster/resourceLabel'
 import { foldCase } from '../../core/text/foldCase'
 import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
@@ -11,7 +12,7 @@ export function selectionOf(
   reader: StoreReader,
   cluster: ClusterRef,
   where: ChangeSelector,
-): Pick<Subscription, 'params' | 'accepts'> {
+): Pick<Subscription, 'params' | 'filter' | 'accepts'> {
   const text = where.text && foldCase(where.text)
   const hasPath = where.path === undefined ? () => true : changedPath(reader, cluster, where.path)
   return {
@@ -29,6 +30,7 @@ export function selectionOf(
       op: where.ops,
       significance: where.significances,
     },
+    filter: (where.routine ?? namesObjects(where)) ? { routine: 'all' } : {},
     accepts: (change) =>
       !(change.manager !== null && where.notManagers?.includes(change.manager)) &&
       (text === undefined || foldCase(`${Buffer.from(change.key)}\n${change.summary ?? ''}`).includes(text)) &&
@@ -36,9 +38,15 @@ export function selectionOf(
   }
 }
 
+/** Whoever names objects, a field or a writer wants to hear of them, also if their changes are routine work. */
+const namesObjects = ({ resources, name, key, prefix, path, managers, authors, user, text, search }: ChangeSelector) =>
+  [...(resources ?? []), ...(authors ?? [])].some((one) => !one.startsWith('-')) ||
+  (name ?? key ?? prefix ?? path ?? managers?.[0] ?? user ?? text ?? search) !== undefined
+
 /** Returns false only for a change that the selector cannot match, such as a Lease renewal for a rule about Nodes. */
-export function mayMatch(where: ChangeSelector, { significance, namespace, resource }: ChangeRow): boolean {
-  if (where.significances?.includes(significance) === false) return false
+export function mayMatch(where: ChangeSelector, change: ChangeRow): boolean {
+  const { significance, namespace, resource } = change
+  if (where.significances?.some((one) => one === significance || one === typeAsEdit(change)) === false) return false
   if (namespace && where.namespaces?.includes(namespace) === false) return false
   if (where.resources === undefined || resource === null || isApplicationResource(resource)) return true
   return where.resources.some(

@@ -19,7 +19,8 @@ export async function replayChanges(
   const cluster = await reader.cluster(options.cluster.name)
   if (cluster === null) return []
   const waitsFrom = where.people || where.authors !== undefined ? ('change' as const) : null
-  const subscription = { ...selectionOf(reader, cluster, where), filter: { toMs }, waitsFrom, isReplay: true }
+  const selection = selectionOf(reader, cluster, where)
+  const subscription = { ...selection, filter: { ...selection.filter, toMs }, waitsFrom, isReplay: true }
   const changes: FedChange[] = []
   let cursor = startFeed(fromMs)
   do {

@@ -1,4 +1,5 @@
 import { hasMark } from '../../contract/history/kinds'
+import { typeAsEdit } from '../../contract/history/routine'
 import type { AuditedVersion } from './versions'
 import type { Write } from './writes'
 
@@ -31,7 +32,7 @@ export function weightOf(step: VersionInContext, write: Write): number {
 }
 
 function matchesEffect({ version, next, wasTerminating }: VersionInContext, { effect, request }: Write): boolean {
-  const { op, resource, significance, manager } = version.change
+  const { op, resource, manager } = version.change
   const isPlainUpdate = op === 'update' && !version.startsDeletion
   switch (effect) {
     case 'create':
@@ -47,7 +48,10 @@ function matchesEffect({ version, next, wasTerminating }: VersionInContext, { ef
     case 'update':
       // Removing the last finalizer deletes the object.
       if (op === 'delete') return wasTerminating !== false && ['', 'finalize'].includes(request.subresource)
-      return isPlainUpdate && !(request.subresource === 'status' && significance === 'spec' && manager !== null)
+      return (
+        isPlainUpdate &&
+        !(request.subresource === 'status' && typeAsEdit(version.change) === 'spec' && manager !== null)
+      )
   }
 }
 

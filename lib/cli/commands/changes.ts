@@ -59,7 +59,7 @@ export const changes = queryCommand(
     arguments: { prefix: { placeholder: 'PREFIX', help: 'filter by key prefix', optional: true, completes: 'key' } },
     options: {
       follow: { short: 'f', help: 'stream new changes until you press Ctrl+C' },
-      all: { short: 'a', help: 'include status updates and heartbeats' },
+      all: { short: 'a', help: 'include status updates, heartbeats and other routine work' },
       from: { value: 'TIME', help: 'start time, such as 1h, yesterday or 2026-01-31 14:00 (lifts the default limit)' },
       to: { value: 'TIME', help: 'end time' },
       ...changeFilterOptions,

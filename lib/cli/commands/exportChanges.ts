@@ -17,7 +17,7 @@ export const exportChanges = sourceCommand(
     options: {
       format: { value: 'FORMAT', choices: ['csv', 'ndjson'], help: 'csv (default) or ndjson' },
       preset: { value: 'NAMES', isList: true, help: `comma-separated presets: ${presetNames.join(', ')}` },
-      all: { short: 'a', help: 'include status updates and heartbeats' },
+      all: { short: 'a', help: 'include status updates, heartbeats and other routine work' },
       from: { value: 'TIME', help: 'start time, such as 7d, yesterday or 2026-01-31 14:00' },
       'from-revision': { value: 'REV', help: 'first revision' },
       ...epochOption,

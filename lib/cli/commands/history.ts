@@ -18,7 +18,7 @@ export const history = queryCommand(
     options: {
       ...clusterOption,
       ...namespaceOption,
-      all: { short: 'a', help: 'include status updates and heartbeats' },
+      all: { short: 'a', help: 'include status updates, heartbeats and other routine work' },
       limit: { ...limitOption, help: 'maximum number of versions (default: 50)' },
     },
     examples: [
@@ -38,7 +38,7 @@ export const history = queryCommand(
     if (first.meant !== undefined) terminal.note(`Showing ${first.meant} because ${key} was not found.`)
     if (nextCursor !== null) terminal.note('There are older versions. Use --limit to show more.')
     else if (first.items[0]?.revision !== items[0]?.revision)
-      terminal.note('Status updates are hidden. Use --all to show them.')
+      terminal.note('Status updates and other routine work are hidden. Use --all to show them.')
     for (const { fromRevision, toRevision, changes } of first.removed) {
       terminal.note(`Retention removed ${changes} versions between revisions ${fromRevision} and ${toRevision}.`)
     }

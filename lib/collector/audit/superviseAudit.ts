@@ -77,7 +77,8 @@ async function attributeContinuously(
       const nowMs = clock.nowMs()
       if (known === null || nowMs - droppedMs < dropEveryMs) return
       const { keepMs = clusterDefaults.auditKeepMs, keepAuthorsMs } = settings.audit ?? {}
-      await store.drop(known, nowMs - keepMs, keepAuthorsMs === undefined ? undefined : nowMs - keepAuthorsMs)
+      const authorsBeforeMs = keepAuthorsMs === undefined ? undefined : nowMs - keepAuthorsMs
+      await store.drop(known, nowMs - keepMs, authorsBeforeMs, settings.automation)
       droppedMs = nowMs
     })
     await (pauseMs === intervalMs ? nextTick(clock, pauseMs, signal) : clock.sleep(pauseMs, signal))

@@ -103,6 +103,8 @@ function configCluster(cluster: ConfigCluster, where: Where, configContext: Conf
     retention: retentionOf(cluster.retention, (name) => where('retention', name)) ?? undefined,
     audit: cluster.audit === undefined ? undefined : auditOf(cluster.audit, where, configContext),
     ...(cluster.automation && { automation: cluster.automation }),
+    ...(cluster.peopleClients && { peopleClients: cluster.peopleClients }),
+    ...(cluster.routine && { routine: cluster.routine }),
     ...(cluster.heartbeats && { heartbeats: cluster.heartbeats }),
     logs: logSourcesOf(cluster, (index) => where('logs', index), configContext.folder),
     keepLogsMs: keepMsOf(cluster.keepLogs, where('keepLogs')),

@@ -1,8 +1,10 @@
 import { z } from 'zod'
 import { logMemberName, logTimeZone } from '../../contract/clusters/etcdLog'
-import { peopleFilter } from '../../contract/history/heartbeats'
+import { kubernetesClients } from '../../contract/history/authors'
+import { isGuarded } from '../../contract/history/presets'
 import { redactionDefaultNames, redactionDefaults } from '../../core/cluster/redactionRule'
 import { parseJsonPath } from '../../core/json/jsonPath'
+import { parseResource } from '../../core/parse/selectors'
 import { clusterNamePattern, clusterNameRule, labelNamePattern, maxLabelChars } from '../clusters/clusterDefaults'
 import { addressRules } from '../settings'
 import { configPrometheus } from './prometheusSchema'
@@ -23,6 +25,20 @@ const auth = z.strictObject({
   passwordEnv: optionalKey(text, 'Environment variable that contains the password.'),
 })
 
+const routine = z.record(z.string().max(300), z.boolean()).check(({ value, issues }) => {
+  for (const [input, isRoutine] of Object.entries(value)) {
+    const name = parseResource(input)?.name
+    const plurals = name === undefined ? [] : [input, name, `${name}s`, name.replace(/y$/, 'ies')]
+    const message =
+      name === undefined
+        ? 'must be a resource, such as pipelineruns.tekton.dev'
+        : isRoutine && plurals.some(isGuarded)
+          ? 'controls access, admission or the network, so its changes cannot be routine work'
+          : null
+    if (message !== null) issues.push({ code: 'custom', path: [input], input, message })
+  }
+})
+
 const heartbeatField = z
   .string()
   .max(500)
@@ -36,7 +52,7 @@ const heartbeat = z.strictObject({
     .max(128)
     .refine((name) => !name.includes('*'), 'must be the exact name of a field manager')
     .refine(
-      (name) => !peopleFilter([]).isInteractive(name),
+      (name) => !kubernetesClients.test(name),
       'is a client that people use. Give the program its own field manager',
     )
     .describe('The field manager of the program that writes the fields.'),
@@ -123,7 +139,7 @@ const keptFor = (what: string) => optionalKey(quantity, `How long to keep ${what
 export const retention = z.strictObject({
   heartbeats: keptFor('heartbeats, such as Lease renewals and no-op writes'),
   events: keptFor('Kubernetes Events'),
-  status: keptFor('status changes, including the endpoints of Services'),
+  status: keptFor('status changes, the endpoints of Services and other routine work'),
   configuration: keptFor('configuration changes'),
   maxDatabaseSize: optionalKey(
     quantity,
@@ -222,6 +238,14 @@ export const configCluster = z.strictObject({
   automation: optionalKey(
     z.array(z.string().min(1).max(200)).max(200),
     'Users whose changes the filter for [people](../guides/auditing.md#changes-by-people) leaves out. `*` matches any text.',
+  ),
+  peopleClients: optionalKey(
+    z.array(z.string().trim().min(1).max(200)).max(200),
+    'Field managers that count as [people](../guides/auditing.md#changes-by-people) if no user is known. `*` matches any text.',
+  ),
+  routine: optionalKey(
+    routine,
+    "Resources to which automation's writes are always (`true`) or never (`false`) [routine work](../guides/operations-and-noise.md#routine-work).",
   ),
   heartbeats: optionalKey(
     z.array(heartbeat).max(200),

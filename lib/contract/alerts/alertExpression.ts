@@ -85,6 +85,12 @@ export const changeSelector = z.object({
     .max(5)
     .optional()
     .describe('Types of change to include.'),
+  routine: z
+    .boolean()
+    .optional()
+    .describe(
+      "Whether `spec` and `metadata` include automation's routine work. By default, they do if the rule names objects, a field or a writer.",
+    ),
   text: z.string().min(1).max(200).optional().describe('Substring of the key or the change summary.'),
   path: z
     .string()

@@ -67,6 +67,7 @@ export const clusterSnapshot = z.object({
   readsLog: z.boolean().optional(),
   commandContext: z.string().nullish(),
   automation: z.array(z.string()).optional(),
+  peopleClients: z.array(z.string()).optional(),
   /** The factor by which the interval between snapshots is longer than usual. Absent at the usual interval. */
   intervalFactor: z.number().optional(),
   eventsPerSecond: z.number().nullable(),

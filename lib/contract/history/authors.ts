@@ -4,13 +4,19 @@ import type { Change } from './change'
 
 /** The filter by author. History, the CLI, exports and alert rules share it. docs/guides/auditing.md describes it. */
 
-export interface AuthorFilter {
+/** The settings of a cluster that say who is a person. */
+export interface PeopleSettings {
+  /** The names that the `automation` setting adds to {@link builtInAutomation}. */
+  readonly automation?: readonly string[] | undefined
+  /** The field managers that the `peopleClients` setting adds to the built-in ones. */
+  readonly peopleClients?: readonly string[] | undefined
+}
+
+export interface AuthorFilter extends PeopleSettings {
   /** Names to include. A leading minus excludes a name, and `*` matches any text. */
   readonly names: readonly string[]
   /** Whether to leave out the changes of automation. */
   readonly people: boolean
-  /** The names that the cluster's `automation` setting adds to {@link builtInAutomation}. */
-  readonly automation: readonly string[]
   /** The times in which an audit log decides, sorted and disjoint. Field managers decide outside them. */
   readonly audited: readonly TimeSpan[]
   /** The last revision of each epoch that was written before its recording began. */
@@ -40,19 +46,29 @@ export const significancesOfPeople = ['spec', 'metadata', 'status'] as const
 
 export type Identity = Pick<NonNullable<Change['by']>, 'user' | 'actingAs'>
 
-/** Service accounts, nodes and the control plane, including that of EKS and AKS. */
+/** Service accounts, nodes and the control plane, including that of EKS, AKS, GKE, K3s and RKE2. */
 export const builtInAutomation: readonly string[] = [
   'system:*',
   'eks:*',
   'aksService',
   'hcpService',
   'kube-apiserver-kubelet-client',
+  'kubelet',
+  'kubelet-bootstrap',
+  'kubelet-nodepool-bootstrap',
+  'k3s-cloud-controller-manager',
+  'rke2-cloud-controller-manager',
 ]
 /** People use these names, although they have the prefix that Kubernetes reserves. */
 export const reservedNamesOfPeople: readonly string[] = ['system:admin', 'system:anonymous', 'system:unsecured']
 
-/** The field managers of clients that people operate. They decide only if the user is unknown. */
-export const interactiveManagers = /^(kubectl.*|oc|helm|k9s|Mozilla|headlamp.*|lens.*|node-fetch|dashboard)$/i
+/** The field managers of the clients for Kubernetes that people operate. */
+export const kubernetesClients = /^(kubectl.*|oc|helm|k9s|Mozilla|headlamp.*|lens.*|node-fetch|dashboard)$/i
+/** People operate these too. The `heartbeats` setting can name them, because scripts also use them. */
+const otherClients =
+  /^(argocd-server|flux|tkn|istioctl|(open|free)lens|curl|PostmanRuntime|HashiCorp|terraform.*|pulumi.*)$/i
+/** Rancher's agent sends the edits of its users, but other agents write their status under the same name. */
+const sharedManager = 'agent'
 
 /** Shortens `system:serviceaccount:shop:deployer` to `shop/deployer`. Other names are unchanged. */
 export function shortUser(user: string): string {
@@ -75,9 +91,19 @@ function matchesPattern(parts: readonly string[], name: string): boolean {
 }
 
 function matcherOf(patterns: readonly string[]): (name: string | null) => boolean {
+  if (patterns.length === 0) return () => false
   const split = patterns.map((pattern) => pattern.toLowerCase().split('*'))
   const matches = (name: string) => split.some((parts) => matchesPattern(parts, name.toLowerCase()))
   return (name) => name !== null && name !== '' && (matches(name) || matches(shortUser(name)))
+}
+
+/** Returns a test for the field managers of clients that people operate. They decide only if the user is unknown. */
+export function interactiveMatcher({ automation = [], peopleClients = [] }: PeopleSettings) {
+  const [isAutomation, isAdded] = [matcherOf(automation), matcherOf(peopleClients)]
+  return (manager: string | null): boolean => {
+    const program = manager?.replace(/\.exe$/i, '') ?? ''
+    return (kubernetesClients.test(program) || otherClients.test(program) || isAdded(manager)) && !isAutomation(manager)
+  }
 }
 
 export const candidatesOf = (by: NonNullable<Change['by']>): Identity[] => [by, ...(by.alternatives ?? [])]
@@ -87,7 +113,8 @@ export interface AuthoredChange extends Pick<Change, 'by' | 'manager' | 'op' | '
   readonly atMs: number
 }
 
-export function compileAuthorFilter({ names, people, automation, audited, firstReads }: AuthorFilter) {
+export function compileAuthorFilter(filter: AuthorFilter) {
+  const { names, people, automation = [], audited, firstReads } = filter
   const included = names.filter((name) => !name.startsWith('-'))
   const isIncluded = matcherOf(included)
   const isExcluded = matcherOf(names.filter((name) => name.startsWith('-')).map((name) => name.slice(1)))
@@ -99,7 +126,9 @@ export function compileAuthorFilter({ names, people, automation, audited, firstR
   /** A person who impersonates a service account is a person. So is a person for whom a proxy acts. */
   const keepsUser = ({ user, actingAs }: Identity) =>
     isNamed(user, actingAs) && !(people && isAutomation(user) && isAutomation(actingAs ?? user))
-  const isInteractive = (manager: string | null) => interactiveManagers.test(manager ?? '') && !isAdded(manager)
+  const isInteractive = interactiveMatcher(filter)
+  const editsForPeople = (manager: string | null) =>
+    isInteractive(manager) || (manager === sharedManager && !isAdded(manager))
 
   /** `authorFilterSql` states the same conditions in SQL. */
   function keepsUnknown(change: AuthoredChange): boolean {
@@ -110,13 +139,14 @@ export function compileAuthorFilter({ names, people, automation, audited, firstR
     if (significance !== 'spec' && significance !== 'metadata') return !hasAuditLog && isInteractive(manager)
     // The first list is not a write by anyone, but every difference that a later one finds is.
     const isWrite = origin === 'watch' || op === 'delete' || !isInFirstRead(firstReads, change)
-    return isInteractive(manager) || (isWrite && (hasAuditLog || manager === null))
+    return editsForPeople(manager) || (isWrite && (hasAuditLog || manager === null))
   }
 
   return {
     keepsUser,
     keepsManager: isNamed,
     isInteractive,
+    editsForPeople,
     /** A change with several candidates is kept if the filter keeps any of them. */
     keeps: (change: AuthoredChange) =>
       change.by === undefined ? keepsUnknown(change) : candidatesOf(change.by).some(keepsUser),

@@ -12,14 +12,16 @@ export const changeGrouping = z.object({
     .optional(),
   rewrite: z
     .object({
-      id: z.string().describe('Equal for updates of the same fields of one resource by one writer.'),
+      id: z.string().describe('Equal for updates of the same fields of one resource by one field manager.'),
+      isByPerson: z.literal(true).optional().describe('Set if a person can have made it, so that it is never noise.'),
       fields: z.array(z.string()),
       heartbeat: z
         .enum(['named', 'possible'])
         .optional()
         .describe('Whether the `heartbeats` setting named this write, or could name it.'),
     })
-    .optional(),
+    .optional()
+    .describe('Never set for a change of a Pod template, RBAC, admission or network policy.'),
 })
 export type ChangeGrouping = z.infer<typeof changeGrouping>
 

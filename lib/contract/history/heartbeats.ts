@@ -1,4 +1,4 @@
-import { candidatesOf, compileAuthorFilter } from './authors'
+import { candidatesOf, compileAuthorFilter, type PeopleSettings } from './authors'
 import type { Change } from './change'
 
 /** One entry of a cluster's `heartbeats` setting. */
@@ -7,11 +7,11 @@ export interface HeartbeatRule {
   readonly fields: readonly string[]
 }
 
-export const peopleFilter = (automation: readonly string[]) =>
-  compileAuthorFilter({ names: [], people: true, automation, audited: [], firstReads: [] })
+export const peopleFilter = ({ automation, peopleClients }: PeopleSettings = {}) =>
+  compileAuthorFilter({ names: [], people: true, automation, peopleClients, audited: [], firstReads: [] })
 
-/** Whether a write has a field manager that people do not use, and no person among its possible authors. */
-export function isByAutomation({ manager, by }: Pick<Change, 'manager' | 'by'>, automation: readonly string[]) {
-  if (manager === null || peopleFilter([]).isInteractive(manager)) return false
-  return by === undefined || !candidatesOf(by).some(peopleFilter(automation).keepsUser)
+/** Whether one of a write's possible authors is a person. Without an author, its client decides. */
+export function isByPerson({ manager, by }: Pick<Change, 'manager' | 'by'>, settings?: PeopleSettings): boolean {
+  const { editsForPeople, keepsUser } = peopleFilter(settings)
+  return by === undefined ? editsForPeople(manager) : candidatesOf(by).some(keepsUser)
 }

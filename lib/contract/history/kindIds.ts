@@ -21,7 +21,7 @@ export type RestoreKind = (typeof restoreKinds)[number]
 export const epochKinds = ['first', ...restoreKinds, 'scope-changed', 'demo-reset'] as const
 export type EpochKind = (typeof epochKinds)[number]
 
-/** A change can have several marks. Their positions are part of the file format, so only append. */
+/** A change can have several marks. Their positions are part of the file format. PostgreSQL's column has 15 bits. */
 export const changeMarks = [
   // The write set `deletionTimestamp`. Every write to a terminating object that is redacted has this mark too.
   'deletion-requested',
@@ -37,10 +37,22 @@ export const changeMarks = [
   'cordon-changed',
   'uncordoned',
   'target-port-changed',
+  'routine-run',
+  'routine-dependent',
+  'routine-scaling',
+  'routine-resource',
+  // Routine work that changed only metadata has this mark instead of the four above.
+  'routine-metadata',
+  // The write has the type `status`, but its client or an author that has since been removed is a person.
+  'by-person',
 ] as const
 export type ChangeMark = (typeof changeMarks)[number]
 
-/** The store indexes the changes with these marks, so a filter can select them. */
+/** Why a write that changed more than the status has the type `status` (ADR 0094). */
+export type RoutineMark = Extract<ChangeMark, `routine-${string}`>
+export const routineMarks = changeMarks.filter((mark): mark is RoutineMark => mark.startsWith('routine-'))
+
+/** The store indexes the changes with these marks and with {@link routineMarks}, so a filter can select them. */
 export const indexedMarks = ['deletion-requested', 'holder-changed', 'cordon-changed', 'target-port-changed'] as const
 export type IndexedMark = (typeof indexedMarks)[number]
 

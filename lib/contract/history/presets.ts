@@ -17,3 +17,11 @@ export const presets: Readonly<Record<PresetName, { label: string; resources: re
     ],
   },
 }
+
+const guardedResources = new Set(Object.values(presets).flatMap(({ resources }) => resources))
+/** Add-ons have their own roles, bindings and policies for admission and the network. */
+const guardedNames =
+  /^\w*(policies|roles|bindings|networksets|secrets)(\.|$)|^serviceaccounts$|^namespaces$|\.(rbac|authorization|admission\w*|gatekeeper)\./
+
+/** Whether the objects control access, admission or the network. Their changes are never routine work or noise. */
+export const isGuarded = (resource: string): boolean => guardedResources.has(resource) || guardedNames.test(resource)

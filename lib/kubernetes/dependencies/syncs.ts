@@ -17,6 +17,15 @@ export interface SyncSource {
 /** The field managers of a sync. `argocd-server` is not one: it writes the edits that users make in Argo CD's UI. */
 export const toolManagers = { 'Argo CD': /^argocd-(application-)?controller$/, Flux: /^(kustomize|helm)-controller$/ }
 
+export const isSyncManager = (manager: string | null): boolean =>
+  Object.values(toolManagers).some((pattern) => pattern.test(manager ?? ''))
+
+/** Whether the object is a hook of Helm or Argo CD. */
+export function isHook(object: JsonObject | null | undefined): boolean {
+  const annotations = objectAt(objectAt(object ?? {}, 'metadata'), 'annotations')
+  return (annotations['helm.sh/hook'] ?? annotations['argocd.argoproj.io/hook']) !== undefined
+}
+
 export function syncSourceOf(objectName: string | null, labels: Labels, annotations: Labels): SyncSource | null {
   for (const [kind, group] of [
     ['HelmRelease', 'helm'],

@@ -1,4 +1,5 @@
 /** Describes a change of a Kubernetes object. Pure except for a bounded cache of decoded objects. */
+
 import type { ChangeOp, Significance } from '../../contract/history/change'
 import type { HeartbeatRule } from '../../contract/history/heartbeats'
 import { createBoundedCache } from '../../core/boundedCache'
@@ -16,12 +17,14 @@ import { deletionRequested, hasDeletionTimestamp } from './phrases'
 import { routineSignificance, significanceOfCreateOrDelete, significanceOfUpdate } from './significance'
 import { sizeText } from './sizeText'
 import { updateMarks } from './updateMarks'
+import { type Write, type WriteClass, withClass } from './write'
 import { writeTimeOf } from './writeTime'
 
 export function createObjectDescriber(
+  classify: Memory['classify'],
   heartbeats: readonly HeartbeatRule[] = [],
 ): (change: ChangeToDescribe, key: string, parsed: ParsedKey | null) => Described {
-  const caches = { objects: new DecodedObjectCache(), recentWrites: new RecentWrites() }
+  const caches = { objects: new DecodedObjectCache(), recentWrites: new RecentWrites(), classify }
   const isNamed = heartbeatMatcher(heartbeats)
   return (change, key, parsed) => describeObject(change, key, parsed, caches, isNamed)
 }
@@ -31,13 +34,21 @@ interface ChangeDetails extends Pick<Described, 'marks' | 'holders'> {
   readonly significance: Significance
   readonly summary: string
   readonly isNamedHeartbeat?: true
+  readonly subresource?: string | undefined
+  readonly update?: Write['update']
+}
+
+interface Memory {
+  readonly objects: DecodedObjectCache
+  readonly recentWrites: RecentWrites
+  readonly classify: (write: Write) => WriteClass
 }
 
 function describeObject(
   change: ChangeToDescribe,
   text: string,
   parsed: ParsedKey | null,
-  { objects, recentWrites }: { readonly objects: DecodedObjectCache; readonly recentWrites: RecentWrites },
+  { objects, recentWrites, classify }: Memory,
   isNamed: ReturnType<typeof heartbeatMatcher>,
 ): Described {
   const op = opOf(change)
@@ -53,14 +64,31 @@ function describeObject(
     resource: parsed?.resource ?? `${kindOf(now?.object ?? before ?? {}).toLowerCase()}s`,
     name: parsed?.name ?? '',
   }
+  const details =
+    op === 'update'
+      ? updateDetails(change, ref, earlier, now, writeTiming, isNamed)
+      : createOrDeleteDetails(change, op, ref, now, before)
+  const { manager, summary, marks, holders, isNamedHeartbeat, subresource = '', update } = details
+  const found = classify({
+    key: text,
+    resource: ref.resource,
+    op,
+    significance: details.significance,
+    writer: manager === null ? null : { manager, subresource },
+    object: op === 'delete' ? before : (now?.object ?? null),
+    update,
+    isOutside: marks?.includes('outside-write') ?? false,
+  })
   return {
     op,
     resource,
     namespace: parsed?.namespace ?? null,
     name: parsed?.name ?? null,
-    ...(op === 'update'
-      ? updateDetails(change, ref, earlier, now, writeTiming, isNamed)
-      : createOrDeleteDetails(change, op, ref, now, before)),
+    manager,
+    summary,
+    holders,
+    // A named heartbeat has a shorter retention than other routine work.
+    ...(isNamedHeartbeat ? { significance: details.significance, marks, isNamedHeartbeat } : withClass(marks, found)),
     value: op === 'delete' ? null : change.value,
     fingerprint: null,
     written: now?.object && change.observedMs == null ? writeTimeOf(now.object, before, op === 'create') : null,
@@ -125,8 +153,8 @@ function updateDetails(
     return { manager, significance, summary: 'created or changed; no previous version is known' }
   }
   const difference = withUndecoded(changeOfObject(before, after), earlier, now)
-  const manager =
-    writerOf(before, after, [...difference.desired, ...difference.metadata, ...difference.status])?.manager ?? null
+  const writer = writerOf(before, after, [...difference.desired, ...difference.metadata, ...difference.status])
+  const manager = writer?.manager ?? null
   const significance = significanceOfUpdate(resource, name, difference, after, manager)
   const summary = updateSummary(kindOf(after), difference, after, before) ?? rewrittenSummary
   const { marks, holders } = updateMarks(kindOf(after), difference)
@@ -135,9 +163,10 @@ function updateDetails(
     // A backfilled write can be older than the setting, and bytes that were not decoded can hide another field.
     const mayBeNamed = change.observedMs != null && earlier?.undecoded === now?.undecoded
     const isConfiguration = significance === 'spec' || significance === 'metadata'
+    const update = { ...difference, before, isPartial: difference.isPartial || earlier?.undecoded !== now?.undecoded }
     return mayBeNamed && isConfiguration && isNamed(manager, difference)
       ? { manager, significance, summary, marks, holders, isNamedHeartbeat: true }
-      : { manager, significance, summary, marks, holders }
+      : { manager, significance, summary, marks, holders, subresource: writer?.subresource, update }
   }
   // This write bypassed the API server, so managedFields still names the manager of an earlier write.
   return {

@@ -37,6 +37,13 @@ export function isRenewal(
   return [...desired, ...metadata].every(isState)
 }
 
+/** Whether an update changed only the standard annotation of an election. It marks a lock under any name. */
+export const renewsLeaderAnnotation = ({ desired, metadata }: ObjectDifferences, manager: string | null): boolean =>
+  !/^(kubectl|helm)/.test(manager ?? '') &&
+  desired.length === 0 &&
+  metadata.length === 1 &&
+  metadata[0]?.path[2] === leaderAnnotation
+
 const stateField = /^(holder|leader)(Identity|Transitions|Name)?$|^lease(Duration|Transitions)|^(acquire|renew)Time$/i
 
 /** A date, also inside a JSON text, or Unix time in seconds or a finer unit. */

@@ -75,6 +75,12 @@ export function latestManager(object: JsonObject, setPaths: readonly (readonly s
   return others.length === 0 ? manager : null
 }
 
+export const ownsField = ({ fields }: ManagerEntry, path: readonly string[]): boolean =>
+  ownedDepth(fields, path) !== null
+
+export const ownersOfField = (object: JsonObject, path: readonly string[]): string[] =>
+  ownersOf(managersOf(object), [path]).map(({ manager }) => manager)
+
 /** The API server merges entries beyond the tenth under this name. It is not a real manager. */
 const mergedManagers = 'ancient-changes'
 

@@ -2,6 +2,7 @@ import { stringifyExactJson } from '../../core/json/exactJson'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { metadataOf } from '../decode/identity'
 import type { Difference } from './differences'
+import { managersOf, ownsField } from './managedFields'
 import type { ObjectDifferences } from './objectChange'
 
 /** The summary prefix of a write that bypassed the API server. */
@@ -32,6 +33,7 @@ export function evidenceOfOutsideWrite(
   // A storage version migration rewrites the same object in another format.
   if (before.apiVersion !== after.apiVersion) return null
   if (specChangedWithoutGeneration(old, now, change)) return `its generation stayed ${now.generation}`
+  if (isScaling(before, old, now, change)) return null
   return changedWithoutManager(old, now, change, timing)
     ? `no manager is entered for it, the newest at ${newestManagerTime(now)}`
     : null
@@ -42,7 +44,7 @@ function isManaged(metadata: JsonObject): boolean {
 }
 
 /** Kubernetes treats an absent field and an empty field as equal. */
-function isEmpty(value: unknown): boolean {
+export function isEmpty(value: unknown): boolean {
   if (value === undefined || value === null || value === '' || value === false || value === 0) return true
   return typeof value === 'object' && Object.keys(value).length === 0
 }
@@ -55,6 +57,18 @@ function isFilledIn({ path, before, after }: Difference): boolean {
 function specChangedWithoutGeneration(old: JsonObject, now: JsonObject, change: ObjectDifferences): boolean {
   if (typeof old.generation !== 'number' || old.generation !== now.generation) return false
   return change.desired.some((one) => one.path[0] === 'spec' && !isFilledIn(one))
+}
+
+/**
+ * A write to /scale adds no manager if nobody owns the replicas. That is so after scaling to zero, and after a
+ * server-side apply without replicas. The API server still increments the generation.
+ */
+function isScaling(before: JsonObject, old: JsonObject, now: JsonObject, change: ObjectDifferences): boolean {
+  const [only, ...others] = [...change.desired, ...change.metadata, ...change.status]
+  if (only?.path[0] !== 'spec' || typeof only.after !== 'number' || others.length > 0) return false
+  const hasRisen = typeof old.generation === 'number' && now.generation === old.generation + 1
+  const isOwned = managersOf(before).some((entry) => entry.subresource === '' && ownsField(entry, only.path))
+  return hasRisen && !isOwned
 }
 
 /**

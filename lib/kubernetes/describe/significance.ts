@@ -3,11 +3,19 @@
  * that controllers observe or derive. `metadata` is labels and similar fields. `heartbeat` is routine noise. `none` is
  * a rewrite without a difference.
  */
+
 import type { Significance } from '../../contract/history/change'
+import { isGuarded } from '../../contract/history/presets'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { controllerOf } from '../decode/identity'
 import type { Difference } from './differences'
-import { hasOnlyElectionState, isRenewal, leaderAnnotation, mayBeElectionRecord } from './electionRecords'
+import {
+  hasOnlyElectionState,
+  isRenewal,
+  leaderAnnotation,
+  mayBeElectionRecord,
+  renewsLeaderAnnotation,
+} from './electionRecords'
 import { managersOf } from './managedFields'
 import type { ObjectDifferences } from './objectChange'
 
@@ -23,21 +31,28 @@ const derivedResources = new Set(['controllerrevisions', 'jobs', 'pods', 'replic
 /** Resources that only the control plane writes. */
 const bookkeepingResources = new Set(['csinodes', 'ipaddresses', 'ranges', 'storageversions'])
 /** User-owned resources in which the control plane fills in fields. */
-const filledResources = new Set([
-  'configmaps',
-  'nodes',
-  'persistentvolumeclaims',
-  'persistentvolumes',
-  'pods',
-  'serviceaccounts',
+const filledResources = new Set(['nodes', 'persistentvolumeclaims', 'persistentvolumes', 'pods', 'serviceaccounts'])
+/** The ConfigMaps that the control plane maintains. Any client can write another one under the same manager name. */
+const filledConfigMaps = new Set([
+  'cluster-info',
+  'extension-apiserver-authentication',
+  'kube-apiserver-legacy-service-account-token-tracking',
+  'kube-root-ca.crt',
 ])
+const isFilled = (resource: string, name: string) =>
+  resource === 'configmaps' ? filledConfigMaps.has(name) : filledResources.has(resource)
+const longLivedWorkloads = new Set(['cronjobs', 'daemonsets', 'deployments', 'statefulsets'])
+/** The annotations that the control plane keeps on a workload. */
+const workloadCounters = new Set(['deployment.kubernetes.io/revision', 'deprecated.daemonset.template.generation'])
 /** The spec field that is set when an object is bound to a volume, claim or node. managedFields may not record it. */
 const boundFields: Readonly<Record<string, string>> = {
   persistentvolumeclaims: 'volumeName',
   persistentvolumes: 'claimRef',
   pods: 'nodeName',
 }
-const controlPlane = new Set([
+/** The spec field that says what runs. The control plane never changes it. */
+const codeFields: Readonly<Record<string, string>> = { pods: 'containers', replicasets: 'template' }
+export const controlPlane: ReadonlySet<string> = new Set([
   'kube-apiserver',
   'kube-controller-manager',
   'kube-scheduler',
@@ -106,7 +121,7 @@ export function significanceOfCreateOrDelete(
   // for Pods, because third-party controllers create Pods under any field manager name.
   const isManual = resource === 'jobs' && manager !== null && !controlPlane.has(manager)
   if (object !== null && isDerived(resource, object)) return isManual ? 'spec' : 'status'
-  return manager === 'kube-controller-manager' && filledResources.has(resource) ? 'status' : 'spec'
+  return manager === 'kube-controller-manager' && isFilled(resource, name) ? 'status' : 'spec'
 }
 
 export function significanceOfUpdate(
@@ -119,17 +134,18 @@ export function significanceOfUpdate(
   const { desired, metadata, status } = change
   const isRecord = mayBeElectionRecord(resource, name)
   if (isRecord && isRenewal(change, after, manager)) return 'heartbeat'
+  if (resource === 'configmaps' && renewsLeaderAnnotation(change, manager)) return 'heartbeat'
   const routine = isRecord ? null : routineSignificance(resource, name, after, manager)
   if (routine === 'heartbeat') return changesHolder(resource, change) ? 'metadata' : 'heartbeat'
   if (desired.length + metadata.length + status.length === 0) return 'none'
   if (routine !== null) return routine
   const deletion = metadata.some((d) => d.path[1] === 'deletionTimestamp')
   if (desired.length > 0 || deletion) {
-    return isByControlPlane(resource, after, manager, deletion, desired) ? 'status' : 'spec'
+    return isByControlPlane(resource, name, after, manager, deletion, desired) ? 'status' : 'spec'
   }
   if (metadata.length > 0) {
     // Metadata that the control plane writes, such as a Deployment's revision annotation, counts as status.
-    return manager !== null && controlPlane.has(manager) ? 'status' : 'metadata'
+    return controlPlane.has(manager ?? '') && isDerivedMetadata(resource, metadata) ? 'status' : 'metadata'
   }
   return status.every(isNodeHeartbeat) ? 'heartbeat' : 'status'
 }
@@ -137,15 +153,25 @@ export function significanceOfUpdate(
 /** Whether the control plane bound, scaled, deleted or filled in the object, as opposed to a user editing it. */
 function isByControlPlane(
   resource: string,
+  name: string,
   after: JsonObject,
   manager: string | null,
   deletion: boolean,
   desired: readonly Difference[],
 ): boolean {
+  if (desired.some(({ path }) => path[0] === 'spec' && path[1] === (codeFields[resource] ?? null))) return false
   if (isDerived(resource, after)) return deletion || manager === null || controlPlane.has(manager)
   const bound = boundFields[resource]
   if (!deletion && bound !== undefined && desired.every((d) => d.path[1] === bound)) return true
-  return manager !== null && controlPlane.has(manager) && filledResources.has(resource)
+  // K3s lists the Nodes in the ConfigMap of CoreDNS.
+  const isNodeList = resource === 'configmaps' && desired.every(({ path }) => path[1] === 'NodeHosts')
+  return controlPlane.has(manager ?? '') && (isFilled(resource, name) || isNodeList)
+}
+
+/** A label can grant access or change admission, so the name of a manager does not make it routine everywhere. */
+function isDerivedMetadata(resource: string, metadata: readonly Difference[]): boolean {
+  if (!isGuarded(resource) && !longLivedWorkloads.has(resource)) return true
+  return metadata.every(({ path }) => path[1] === 'finalizers' || workloadCounters.has(path[2] ?? ''))
 }
 
 function isNodeHeartbeat(difference: Difference): boolean {

@@ -14,7 +14,7 @@ export async function authorFilterOf(
   }: { readonly names: readonly string[] | undefined; readonly people: boolean | undefined },
 ): Promise<AuthorFilter | null> {
   if (names.length === 0 && !people) return null
-  const automation = snapshotOf(cluster, nowMs)?.document.automation ?? []
+  const { automation, peopleClients } = snapshotOf(cluster, nowMs)?.document ?? {}
   const audited = auditedTimes(await reader.auditPeriods(cluster))
-  return { names, people, automation, audited, firstReads: firstReadsOf(cluster) }
+  return { names, people, automation, peopleClients, audited, firstReads: firstReadsOf(cluster) }
 }

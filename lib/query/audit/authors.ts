@@ -1,4 +1,5 @@
-import { candidatesOf, compileAuthorFilter, type InputOf, type ResponseOf } from '../../contract'
+import { candidatesOf, type InputOf, type ResponseOf } from '../../contract'
+import { peopleFilter } from '../../contract/history/heartbeats'
 import { changeFilter } from '../changes/changes'
 import { findChanges } from '../changes/findChanges'
 import { snapshotOf } from '../common/recordedSnapshot'
@@ -16,21 +17,14 @@ export async function authors(scope: Scope, input: InputOf<'authors'>): Promise<
   const counted = rows.slice(0, maxCountedChanges)
   const byOf = await authorsOf(scope, cluster, counted)
   const hasAuditLog = (await scope.reader.lastAuditMs(cluster)) !== null
-  const automation = snapshotOf(cluster, scope.nowMs)?.document.automation ?? []
-  const { keepsUser, isInteractive } = compileAuthorFilter({
-    names: [],
-    people: true,
-    automation,
-    audited: [],
-    firstReads: [],
-  })
+  const { keepsUser, editsForPeople } = peopleFilter(snapshotOf(cluster, scope.nowMs)?.document)
   const items = new Map<string, ResponseOf<'authors'>['items'][number]>()
   for (const row of counted) {
     const by = byOf(row)
     const users = by && candidatesOf(by).flatMap(({ user, actingAs }) => [user, actingAs ?? ''])
     for (const name of new Set(users ?? [row.manager ?? ''])) {
       if (name === '') continue
-      const isPerson = users === undefined ? isInteractive(name) : keepsUser({ user: name, actingAs: null })
+      const isPerson = users === undefined ? editsForPeople(name) : keepsUser({ user: name, actingAs: null })
       const item = items.get(name) ?? { name, source: users ? 'user' : 'manager', isPerson, changes: 0 }
       items.set(name, { ...item, changes: item.changes + 1 })
     }

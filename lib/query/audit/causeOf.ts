@@ -1,4 +1,5 @@
 import { hasMark } from '../../contract/history/kinds'
+import { typeAsEdit } from '../../contract/history/routine'
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
 import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
 import type { AuditRequest, ClusterRef } from '../../store'
@@ -61,8 +62,8 @@ export async function causeOf(
       .filter((author) => !['', controller].includes(controllerOf(author.request)))
       .map(({ revision }) => revision),
   )
-  const isCause = ({ op, significance, revision }: ChangeRow) =>
-    op !== 'delete' && (significance === 'spec' || byOtherController.has(revision))
+  const isCause = (row: ChangeRow) =>
+    row.op !== 'delete' && (typeAsEdit(row) === 'spec' || byOtherController.has(row.revision))
   return changes.find(isCause) ?? null
 }
 

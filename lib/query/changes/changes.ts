@@ -46,6 +46,11 @@ export async function changeFilter(
   const names = input.author?.map((name) => name.trim().replaceAll('%2C', ',')).filter((name) => name !== '')
   const by = await authorFilterOf(scope, cluster, { names, people: input.people === 'true' })
   if (by !== null) filter.by = by
+  // A person's write is configuration, even if it looked like routine work before its author arrived.
+  if (filter.significances?.includes('status') === false) {
+    const people = by?.people ? by : await authorFilterOf(scope, cluster, { names, people: true })
+    if (people?.audited.length) filter.routine = people
+  }
   const requested = input.resource ?? []
   if (requested.length === 0) return filter
   const known = await scope.reader.resourcesOf(cluster)

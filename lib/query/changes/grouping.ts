@@ -1,14 +1,17 @@
 import { hash } from 'node:crypto'
 import type { Change } from '../../contract'
-import { candidatesOf } from '../../contract/history/authors'
+import { candidatesOf, kubernetesClients, type PeopleSettings } from '../../contract/history/authors'
 import type { ChangeGrouping } from '../../contract/history/grouping'
-import { isByAutomation } from '../../contract/history/heartbeats'
+import { isByPerson } from '../../contract/history/heartbeats'
+import { isGuarded } from '../../contract/history/presets'
+import { isEditOrRoutine } from '../../contract/history/routine'
 import { createBoundedCache } from '../../core/boundedCache'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { readObjectChange } from '../../explain/lastBreak'
 import type { ObjectHistory } from '../../explain/objectHistory'
 import { mayJoinOperation, writerOf } from '../../explain/operation'
 import { changedPaths, maxChangedPaths } from '../../kubernetes/describe/changedPaths'
+import type { Difference } from '../../kubernetes/describe/differences'
 import { changeOfObject } from '../../kubernetes/describe/objectChange'
 import type { ChangeRow, ClusterRow } from '../../store/store'
 import { mapInBatches } from '../common/mapInBatches'
@@ -32,7 +35,8 @@ const digestOf = (...parts: unknown[]) => hash('sha256', JSON.stringify(parts), 
 /** Adds `grouping` to the configuration changes among `items`, which belong to one cluster. */
 export async function withGrouping<T extends Change>(scope: Scope, cluster: ClusterRow, items: readonly T[]) {
   const known = cache(scope.reader)
-  const automation = snapshotOf(cluster, scope.nowMs)?.document.automation ?? []
+  const { automation, peopleClients } = snapshotOf(cluster, scope.nowMs)?.document ?? {}
+  const people = { automation, peopleClients }
   const writes = new Map<Change['key'], number>()
   for (const { key } of items) writes.set(key, (writes.get(key) ?? 0) + 1)
   const histories = new Map<string, ObjectHistory>()
@@ -48,7 +52,9 @@ export async function withGrouping<T extends Change>(scope: Scope, cluster: Clus
 
   return mapInBatches(items, async (item): Promise<T> => {
     const { epoch, revision, ordinal, significance, manager } = item
-    if (significance !== 'spec' && significance !== 'metadata') return item
+    // A list that has routine work shows it on request, so only a person's share of it is grouped.
+    if (significance !== 'spec' && significance !== 'metadata' && !(isEditOrRoutine(item) && isByPerson(item, people)))
+      return item
     if (!isKubernetesObject(item) && (item.op !== 'update' || (writes.get(item.key) ?? 0) < minPlainWrites)) return item
     const isSettled = scope.nowMs - Date.parse(item.at) > settleMs || !/helm/i.test(manager ?? 'helm')
     const age = isSettled || !isKubernetesObject(item) ? null : Math.floor(scope.nowMs / recheckMs)
@@ -62,48 +68,58 @@ export async function withGrouping<T extends Change>(scope: Scope, cluster: Clus
       item.by,
       item.redacted,
       item.summary,
-      automation,
+      people,
       age,
     )
     let grouping = known.get(id)
     if (grouping === undefined) {
       scope.signal?.throwIfAborted()
       grouping =
-        typeof item.key === 'string' ? await groupingOf(historyOf(epoch, item.key), item, item.key, automation) : {}
+        typeof item.key === 'string' ? await groupingOf(historyOf(epoch, item.key), item, item.key, people) : {}
       known.set(id, grouping, JSON.stringify(grouping).length)
     }
     return grouping.operation || grouping.rewrite ? { ...item, grouping } : item
   })
 }
 
-async function groupingOf(history: ObjectHistory, item: Change, key: string, automation: readonly string[]) {
+async function groupingOf(history: ObjectHistory, item: Change, key: string, people: PeopleSettings) {
   const grouping: ChangeGrouping = {}
   const isObject = isKubernetesObject(item)
   const mayJoin = isObject && mayJoinOperation(item)
   const row = mayJoin || item.op === 'update' ? await history.rowAt(key, BigInt(item.revision)) : null
   if (row === null || String(row.revision) !== item.revision || history.isRelisted(row)) return grouping
   const authors = item.by && candidatesOf(item.by).map(({ user, actingAs }) => [user, actingAs])
-  const idOf = (...parts: unknown[]) => digestOf(history.cluster.id, item.epoch, history.root, authors, parts)
+  const idOf = (...parts: unknown[]) => digestOf(history.cluster.id, item.epoch, history.root, parts)
   const writer = mayJoin ? await writerOf(history, await readObjectChange(history, row)) : null
   if (writer !== null) {
     const { tool, title, atMs } = writer
-    grouping.operation = { writer: idOf(writer.id), tool, title, atMs }
+    grouping.operation = { writer: idOf(authors, writer.id), tool, title, atMs }
   }
-  if (item.op !== 'update' || writer?.tool === 'helm') return grouping
+  if (item.op !== 'update' || writer?.tool === 'helm' || isNeverNoise(item)) return grouping
   const fields = await (isObject ? fieldsOfObject : fieldsOfPlainKey)(history, row)
   if (fields === null) return grouping
   // Without a field manager, nothing says that two keys have the same writer.
   const id = idOf(item.manager ?? [key], item.resource, fields)
   grouping.rewrite = { id, fields }
-  if (!item.redacted && isByAutomation(item, automation))
+  if (isByPerson(item, people)) grouping.rewrite.isByPerson = true
+  else if (!item.redacted && item.manager !== null && !kubernetesClients.test(item.manager))
     grouping.rewrite.heartbeat = row.isNamedHeartbeat ? 'named' : 'possible'
   return grouping
 }
 
 async function fieldsOfObject(history: ObjectHistory, row: ChangeRow): Promise<string[] | null> {
   const { before, after } = await readObjectChange(history, row)
-  return before && after && changedPaths(changeOfObject(before.object, after.object))
+  const change = before && after && changeOfObject(before.object, after.object)
+  return change && (change.desired.some(isInPodTemplate) ? null : changedPaths(change))
 }
+
+/** Operators keep timestamps in Secrets too, so those can be folded. */
+const isNeverNoise = (item: Change) =>
+  isKubernetesObject(item) && isGuarded(item.resource ?? '') && !/secrets/.test(item.resource ?? '')
+
+/** Custom resources have their own places for templates, containers and images. */
+const isInPodTemplate = ({ path }: Difference) =>
+  path[0] === 'spec' && path.some((name) => /template(Spec)?$|containers$|^image(Name|Tag)?$/i.test(name))
 
 /** A value without fields is never folded, because an edit of it looks like any other write. */
 async function fieldsOfPlainKey({ scope, cluster }: ObjectHistory, row: ChangeRow): Promise<string[] | null> {

@@ -1,11 +1,14 @@
 import type { InputOf, ManagerConflict, ResponseOf } from '../../contract'
+import { interactiveMatcher } from '../../contract/history/authors'
+import { routineMarkOf } from '../../contract/history/routine'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { stringifyExactJson } from '../../core/json/exactJson'
+import { median } from '../../core/median'
 import { textOfBytes } from '../../core/text/keyBytes'
 import { parseRange, timeOf } from '../../core/time/instant'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
-import { labelsIn, metadataOf } from '../../kubernetes/decode/identity'
+import { isHook, isSyncManager } from '../../kubernetes/dependencies/syncs'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
 import type { ChangePosition, ChangeRow, ClusterRef, StoreReader } from '../../store/store'
 import { keptValueAt } from '../common/keptValue'
@@ -13,7 +16,7 @@ import { clusterOf, type Scope } from '../common/scope'
 import { recordedObject } from '../restore/recordedObject'
 import { structuralDiff } from '../values/structuralDiff'
 
-/** Finds field manager conflicts: fields that keep returning to an earlier value, regardless of who writes them. */
+/** Finds field manager conflicts: fields that keep returning to an earlier value, other than by design. */
 
 const [pageSize, maxPages] = [2_000, 10]
 const maxWritesPerKey = 100
@@ -31,6 +34,7 @@ interface Write {
   readonly atMs: number
   readonly manager: string | null
   readonly value: string
+  readonly isAutoscaling: boolean
 }
 
 interface ContestedField extends Pick<ManagerConflict, 'field' | 'key' | 'name' | 'namespace' | 'resource'> {
@@ -53,13 +57,14 @@ export async function listManagerConflicts(scope: Scope, input: InputOf<'fights'
 
 export async function contestedFieldsWithin(reader: Reader, cluster: ClusterRef, range: TimeSpan) {
   const byKey = new Map<string, ChangeRow[]>()
-  const filter = { significances: ['spec', 'metadata'] as const, ...range }
+  const filter = { significances: ['spec', 'metadata'] as const, routine: 'all' as const, ...range }
   let after: ChangePosition | null = null
   for (let page = 0; page === 0 || (after !== null && page < maxPages); page++) {
     const rows: ChangeRow[] = await reader.changes(cluster, filter, { order: 'desc', limit: pageSize, after })
     for (const row of rows) {
       // A Lease that changes its holder is a leader election, not a conflict.
       if (row.name === null || !isKubernetesObject(row) || row.resource === 'leases') continue
+      if (row.significance === 'status' && routineMarkOf(row) !== 'routine-scaling') continue
       const id = `${row.epoch} ${Buffer.from(row.key).toString('latin1')}`
       const known = byKey.get(id) ?? []
       byKey.set(id, known)
@@ -114,21 +119,60 @@ const reversionsOf = (writes: readonly Write[]) =>
  */
 function mostRevertedField(changes: readonly ChangeRow[], steps: readonly FieldsSet[]) {
   const byField = new Map<string, Write[]>()
-  for (const [at, { atMs, manager }] of changes.entries()) {
-    for (const [field, value] of steps[at] ?? [])
-      byField.set(field, [{ atMs, manager, value }, ...(byField.get(field) ?? [])])
+  for (const [at, { atMs, manager, significance }] of changes.entries()) {
+    for (const [field, value] of steps[at] ?? []) {
+      const isAutoscaling = significance === 'status' || (field === 'spec.replicas' && scalers.test(manager ?? ''))
+      byField.set(field, [{ atMs, manager, value, isAutoscaling }, ...(byField.get(field) ?? [])])
+    }
   }
+  const isCustom = changes[0]?.resource?.includes('.') ?? false
   // On a tie, the shorter path wins, because the longer one is often a copy of the field in an annotation.
   const [most] = [...byField]
-    .filter(([field, writes]) => !isAutoscaling(field, writes))
-    .map(([field, writes]) => ({ field, writes, turns: reversionsOf(writes).length }))
+    .filter(([field, writes]) => !isBookkeeping(field, writes, isCustom) && !isRequest(field, writes))
+    .map(([field, writes]) => ({ field, writes: writes.filter(isContested) }))
+    .map(({ field, writes }) => ({ field, writes, turns: reversionsOf(writes).length }))
     .sort((a, b) => b.turns - a.turns || a.field.length - b.field.length)
   return most === undefined || most.turns === 0 ? null : { field: most.field, writes: most.writes }
 }
 
-/** An autoscaler raises and lowers the replica count by design. That is not a conflict if it is the only writer. */
-const isAutoscaling = (field: string, writes: readonly Write[]) =>
-  field === 'spec.replicas' && writes.every(({ manager }) => /^(kube-controller-manager|keda|k3s)$/.test(manager ?? ''))
+/** These managers scale by design, also if their autoscaler is not recorded. A write to /scale can have no manager. */
+const scalers = /^(kube-controller-manager|keda|k3s|)$/
+
+/** An autoscaler's write counts only if another writer's comes directly before or after it. */
+const isContested = (_write: Write, at: number, writes: readonly Write[]) =>
+  writes.slice(Math.max(0, at - 1), at + 2).some(({ isAutoscaling }) => !isAutoscaling)
+
+/** A removal names no manager. */
+const managersIn = (writes: readonly Write[]) => [...new Set(writes.flatMap(({ manager }) => manager ?? []))]
+const isInteractive = interactiveMatcher({})
+
+/**
+ * Whether one controller keeps its own state in the field. Two applications of a deployment tool have one name too, and
+ * a controller that flips a Pod template causes rollouts, so those are conflicts.
+ */
+function isBookkeeping(field: string, writes: readonly Write[], isCustom: boolean): boolean {
+  const [only, ...others] = managersIn(writes)
+  if (only === undefined || others.length > 0 || isInteractive(only) || isSyncManager(only)) return false
+  if (writes.some(({ isAutoscaling }) => isAutoscaling) || isRestoredAtOnce(writes)) return false
+  return field.startsWith('metadata.') || (isCustom && field !== existence && !/template|image/i.test(field))
+}
+
+/** Whether a client asks for something, such as a refresh, and a controller clears the request. */
+const isRequest = (field: string, writes: readonly Write[]) =>
+  /^(metadata\.annotations|operation)\b/.test(field) &&
+  writes.every(({ value }, at) => value === '' || (writes[at + 1]?.value ?? '') === '') &&
+  !managersIn(writes).some(isSyncManager) &&
+  !isRestoredAtOnce(writes)
+
+/** Whether the field is missing for much less time than it is set. Its writer then restores what another removes. */
+function isRestoredAtOnce(writes: readonly Write[]): boolean {
+  const durations = (isMissing: boolean) =>
+    writes.flatMap(({ value, atMs }, at) => {
+      const next = writes[at + 1]
+      return next !== undefined && (value === '') === isMissing ? next.atMs - atMs : []
+    })
+  return (median(durations(true)) ?? Infinity) * 2 + 1_000 < (median(durations(false)) ?? 0)
+}
 
 async function fieldsSetBy(
   reader: Reader,
@@ -137,18 +181,12 @@ async function fieldsSetBy(
 ): Promise<FieldsSet> {
   const sides = await Promise.all([revision - 1n, revision].map((at) => keptValueAt(reader, cluster, epoch, key, at)))
   const [before, after] = sides.map((row) => row && (recordedObject(row) ?? secretStandIn(row.fingerprint)))
+  // Every deployment re-creates its hooks, which is not a conflict.
   if (op !== 'update') return isHook(after ?? before) ? [] : [[existence, op]]
   if (before == null || after == null) return []
   return structuralDiff(before, after)
     .filter(({ path }) => !/^(status|metadata\.(generation|managedFields|resourceVersion))\b/.test(path))
     .map((step) => [step.path, step.after === undefined ? '' : stringifyExactJson(step.after)])
-}
-
-/** Whether the object is a Helm or Argo CD hook. Every deployment re-creates its hooks, which is not a conflict. */
-function isHook(object: JsonObject | null | undefined): boolean {
-  return Object.keys(labelsIn(metadataOf(object ?? {}), 'annotations')).some((name) =>
-    /^(helm\.sh|argocd\.argoproj\.io)\/hook$/.test(name),
-  )
 }
 
 /** Builds an object to compare in place of a redacted Secret, with fingerprints as its values. */

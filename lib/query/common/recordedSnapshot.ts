@@ -73,6 +73,7 @@ function archivedSnapshot(last: ClusterSnapshot | undefined, atMs: number): Reco
     restrictions: [],
     lastSeen: last?.lastSeen,
     automation: last?.automation,
+    peopleClients: last?.peopleClients,
   }
   return { document, atMs, fresh: true }
 }

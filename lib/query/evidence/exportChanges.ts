@@ -42,7 +42,11 @@ export async function exportChanges(scope: Scope, input: InputOf<'exportChanges'
     etcdscopeVersion: scope.version,
     filters: { ...filters, preset: filters.preset?.join(), resource },
     ...(filter.by?.people && {
-      automation: [...builtInAutomation, ...reservedNamesOfPeople.map((user) => `-${user}`), ...filter.by.automation],
+      automation: [
+        ...builtInAutomation,
+        ...reservedNamesOfPeople.map((user) => `-${user}`),
+        ...(filter.by.automation ?? []),
+      ],
     }),
     from: filter.fromMs === undefined ? null : timeOf(filter.fromMs),
     to: timeOf(filter.toMs ?? scope.nowMs),

@@ -143,7 +143,12 @@ export const portCandidates: CandidateSource = async (search) =>
   )
 
 const deletions: Tail = {
-  filter: { mark: 'deletion-requested', notResources: ['pods', 'jobs'], significances: ['spec', 'metadata'] },
+  filter: {
+    mark: 'deletion-requested',
+    notResources: ['pods', 'jobs'],
+    significances: ['spec', 'metadata'],
+    routine: 'all',
+  },
   windowMs: weekMs,
 }
 const finished = new WeakSet<object>()

@@ -1,4 +1,5 @@
 import type { PodConfigItem } from '../../contract'
+import { typeAsEdit } from '../../contract/history/routine'
 import { stringifyExactJson } from '../../core/json/exactJson'
 import { timeOf } from '../../core/time/instant'
 import { decodeStored } from '../../kubernetes/decode/decodedObjectCache'
@@ -120,7 +121,7 @@ export class ConfigVersions {
   async isOnlyRewritten(from: ChangeRow, to: ChangeRow): Promise<boolean> {
     const rows = await this.of(Buffer.from(to.key).toString())
     const since = rows.filter(({ revision }) => revision > from.revision && revision <= to.revision)
-    return since.every(({ op, significance }) => op === 'update' && significance !== 'spec')
+    return since.every((row) => row.op === 'update' && typeAsEdit(row) !== 'spec')
   }
 
   /** Returns a comparable string for the given entries, or for all if `keys` is null. Metadata is ignored. */

@@ -1,4 +1,5 @@
 import type { WorkloadCause } from '../../contract'
+import { typeAsEdit } from '../../contract/history/routine'
 import { needsAttention } from '../../core/cluster/healthRule'
 import { bytesOfText } from '../../core/text/keyBytes'
 import { keyTextOf } from '../../explain/objectHistory'
@@ -32,7 +33,7 @@ export async function workloadCauseOf(
       (one) =>
         state === 'progressing' &&
         one.key === key &&
-        one.significance === 'spec' &&
+        typeAsEdit(one) === 'spec' &&
         Date.parse(one.at) === healthSinceMs,
     )
     const change = causes.find((step) => step.key === key && step.change !== null)?.change ?? rollout ?? null

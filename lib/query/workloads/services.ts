@@ -116,7 +116,7 @@ async function specChange(
   for (const { key } of candidates) {
     const edits = { key, epoch, fromRevision: before?.revision ?? 0n, toRevision: revision }
     const newest = { order: 'desc', limit: maxEdits, after: null } as const
-    for (const change of await reader.changes(cluster, { ...edits, significances: ['spec'] }, newest)) {
+    for (const change of await reader.changes(cluster, { ...edits, significances: ['spec'], routine: 'all' }, newest)) {
       const old = await specAt(source, key, change.revision - 1n)
       const now = await specAt(source, key, change.revision)
       if (removesEndpoints(old, now)) return causeFrom(change)

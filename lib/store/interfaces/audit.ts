@@ -97,7 +97,7 @@ export interface AuditStore extends LogWriter, BackupCheckWriter {
    * Empties the pages that end before `beforeMs`, but keeps their hash chain. Returns the number of emptied pages.
    * Authors are kept, except for those from pages that end before `authorsBeforeMs`.
    */
-  drop(cluster: ClusterRef, beforeMs: number, authorsBeforeMs?: number): Promise<number>
+  drop(cluster: ClusterRef, beforeMs: number, authorsBeforeMs?: number, automation?: readonly string[]): Promise<number>
   close(): Promise<void>
 }
 

@@ -19,7 +19,7 @@ export type Cutoffs = Readonly<Record<RetentionClass, number | null>> & {
 export interface RetainOptions {
   readonly ownership: () => Ownership
   readonly cutoffs: Cutoffs
-  /** The cluster's `automation` setting. The `heartbeats` setting applies only to the writes of automation. */
+  /** The cluster's `automation` setting. The writes of other users are kept as long as configuration. */
   readonly automation?: readonly string[] | undefined
   readonly nowMs: () => number
   /** Awaited between batches. Each batch is one short transaction. */

@@ -133,6 +133,11 @@ export interface ChangeFilter {
   readonly mark?: IndexedMark
   readonly ops?: readonly ChangeOp[]
   readonly significances?: readonly Significance[]
+  /**
+   * Also matches the routine work that would have one of the `significances` as an edit. With a filter by author, its
+   * user must be known and pass that filter. `only` matches no edits.
+   */
+  readonly routine?: 'all' | 'only' | AuthorFilter | undefined
   /** Case-insensitive substring of key or summary. */
   readonly text?: string
   readonly fromMs?: number

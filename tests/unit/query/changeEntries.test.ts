@@ -36,13 +36,13 @@ it('keeps real edits in sight among 2,000 rewrites, and counts them across pages
   expect(await list({ grouping: undefined })).toEqual(changes.map(({ grouping: _, ...change }) => change))
 })
 
-it('folds an operator with many objects and a script that runs kubectl, but not a few edits', async () => {
+it('folds an operator with many objects, and gives a loop of kubectl one row among the edits', async () => {
   const { write, list } = await writtenConfigMaps()
   for (const lastSync of ['1', '2']) for (let at = 0; at < 30; at++) write('tide', `state-${at}`, { lastSync })
   for (let at = 0; at <= 12; at++) write('kubectl-patch', 'cron', { ran: `${at}` })
   for (let at = 0; at <= 3; at++) write('kubectl-edit', 'prices', { apple: `${at}` })
   const changes = await list({ op: ['update'] })
-  expect(shapeOf(changes)).toEqual(['change 1', 'change 1', 'change 1', 'rewrites 12', 'batch 30'])
+  expect(shapeOf(changes)).toEqual(['change 1', 'change 1', 'change 1', 'batch 12', 'batch 30'])
   expect(heartbeatLines(entriesOf(changes)[3].change)).toBeNull()
   for (let at = 0; at < 30; at++) write('tide', `state-${at}`, { lastSync: '3' })
   expect(shapeOf(await list({ op: ['update'] }))[0]).toBe('rewrites 60')

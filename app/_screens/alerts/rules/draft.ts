@@ -45,6 +45,7 @@ export function newRuleFrom(search: Pick<URLSearchParams, 'get'>): AlertRuleInpu
 function selectorIn(json: string | null): ChangeSelector | null {
   const isValid = ([name, value]: [string, unknown]) => {
     if (name === 'people') return value === true
+    if (name === 'routine') return value === false
     if (['name', 'prefix', 'key', 'user', 'search'].includes(name)) return typeof value === 'string'
     const isList = ['resources', 'namespaces', 'managers', 'authors', 'ops', 'significances'].includes(name)
     return isList && Array.isArray(value) && value.every((item) => typeof item === 'string')

@@ -15,7 +15,7 @@ import type { Change } from '@/lib/contract'
 import { keyParams, objectHref } from '@/lib/contract/plain'
 import { isKubernetesObject } from '@/lib/core/cluster/resourceLabel'
 import { printKeyName } from '@/lib/core/text/printedKey'
-import { foundLater, hasVersion, typeLabelOf } from '@/lib/format/changeLabels'
+import { foundLater, hasVersion, routineReasonOf, typeLabelOf } from '@/lib/format/changeLabels'
 import { EffectRows } from '../../explanation/EffectRows'
 import { type ChangeId, formatChangeId, matchesChangeId, parseChangeId } from '../changeId'
 import { objectNameParts, objectTitle } from '../objectNames'
@@ -156,7 +156,7 @@ function ChangeDetails({ cluster, change, newestEpoch, onClose }: ChangeDetailsP
         {isKubernetesObject(change) && <GitopsRows cluster={cluster} change={change} />}
         {isKubernetesObject(change) && <EffectRows cluster={cluster} change={change} label="Affected" />}
         <dt>Type</dt>
-        <dd>{typeLabelOf(change)}</dd>
+        <dd>{[typeLabelOf(change), routineReasonOf(change)].filter(Boolean).join('. ')}</dd>
         {change.op !== 'delete' && (
           <>
             <dt>Size</dt>

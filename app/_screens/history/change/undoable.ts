@@ -1,11 +1,12 @@
 import type { Change } from '@/lib/contract'
+import { isEditOrRoutine } from '@/lib/contract/plain'
 import { isKubernetesObject } from '@/lib/core/cluster/resourceLabel'
 
 /** Whether a change has something to undo. A key that was first seen in a listing has no known earlier state. */
 export function isUndoable(change: Change): boolean {
   if (change.op === 'create' && change.origin !== 'watch') return false
   if (change.redacted && !isKubernetesObject(change)) return false
-  return change.significance === 'spec' || change.significance === 'metadata'
+  return isEditOrRoutine(change)
 }
 
 /** Returns the change of a Kubernetes object that alone separates two versions, or null. `versions` is newest first. */

@@ -119,5 +119,5 @@ export function FilterBar({
 
 function noiseNote(hides: boolean, significances: readonly string[]): string {
   if (hides || significances.length > 0) return ''
-  return 'Search includes status and heartbeat writes'
+  return 'Search includes routine writes'
 }

@@ -153,6 +153,7 @@ export function ruleSelectorOf(filters: HistoryFilters): ChangeSelector | null {
     people: people && true,
     ops: copy(op),
     significances: copy(significance),
+    routine: significance?.includes('status') === false ? false : undefined,
   }
 }
 

@@ -217,7 +217,7 @@ function Foot({ cluster, read, pastNoise, histogram, onRetry, hidden, onShow }: 
       )}
       {hidden !== null && (
         <span>
-          {formatCount(hidden)} heartbeat and status writes hidden in this range{' '}
+          {formatCount(hidden)} routine writes hidden in this range{' '}
           {hidden > 0 && (
             <button type="button" className="link" onClick={onShow}>
               Show

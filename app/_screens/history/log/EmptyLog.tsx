@@ -42,7 +42,7 @@ export function EmptyLog({ cluster, actions, hidden }: EmptyLogProps) {
         <p className="mid">No recorded change matches.</p>
       )}
       {hidesNoise(filters) && hidden !== null && hidden > 0 && (
-        <p className="mid">{formatCount(hidden)} heartbeat and status writes are hidden.</p>
+        <p className="mid">{formatCount(hidden)} routine writes are hidden.</p>
       )}
       <p className="empty-actions">
         {hidesNoise(filters) && hidden !== 0 && <Button onClick={() => actions.setNoise(true)}>Show noise</Button>}

@@ -32,7 +32,7 @@ export const rbacWidened: ChangeCountState = {
   kind: 'changes',
   tally: (reader, cluster, windowMs) => ({
     params: { significance: ['spec'] },
-    filter: { resources: Object.keys(kinds) },
+    filter: { resources: Object.keys(kinds), routine: undefined },
     mayMatch: ({ resource }) => Object.hasOwn(kinds, resource ?? ''),
     // Ignores the built-in roles, which the API server reconciles at every start.
     accepts: (change) => change.manager !== 'kube-apiserver' && widenedAccess(reader, cluster)(change),

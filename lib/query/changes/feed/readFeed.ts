@@ -3,10 +3,11 @@ import {
   type Change,
   compileAuthorFilter,
   filterWaitMs,
-  interactiveManagers,
+  interactiveMatcher,
   isInFirstRead,
   isInPeriods,
 } from '../../../contract'
+import { isEditOrRoutine } from '../../../contract/history/routine'
 import { isKubernetesObject } from '../../../core/cluster/resourceLabel'
 import { groupBy } from '../../../core/groupBy'
 import { maxBigInt, minBigInt } from '../../../core/int64'
@@ -80,7 +81,10 @@ export async function readFeed(scope: FeedScope, subscription: Subscription, cur
   // These two conditions can become true when the author arrives, so they are applied last.
   const { user, text, ...byAnyone } = filter
   const isDeferred = subscription.waitsFrom !== null && (user ?? text) !== undefined
-  const candidates = isDeferred ? byAnyone : filter
+  const { routine } = filter
+  const keepsRoutine = typeof routine === 'object' ? compileAuthorFilter(routine).keeps : null
+  const mayWait = keepsRoutine !== null && subscription.waitsFrom !== null
+  const candidates: ChangeFilter = { ...(isDeferred ? byAnyone : filter), ...(mayWait && { routine: 'all' }) }
   const { rows: committed, ...position } = await readCommitted(scope, subscription, candidates, cursor)
   const rows: ChangeRow[] = []
   // A waiting change is tested again, because its rule can have been edited.
@@ -97,7 +101,9 @@ export async function readFeed(scope: FeedScope, subscription: Subscription, cur
   const changes: FedChange[] = []
   for (const row of rows) {
     const change = { ...row, by: byOf(row), hasWaited: waitedSince.has(idOf(row)) }
-    const isMatch = matching.has(idOf(row)) && keeps(change)
+    const needsPerson = keepsRoutine !== null && row.significance === 'status'
+    const isMatch =
+      matching.has(idOf(row)) && keeps(change) && (!needsPerson || (change.by !== undefined && keepsRoutine(change)))
     const sinceMs =
       waitedSince.get(idOf(row)) ?? (subscription.waitsFrom === 'commit' ? nowMs : Math.min(nowMs, row.atMs))
     const hasRoom = waiting.length < (change.hasWaited ? maxWaiting - pageLimit : maxWaiting)
@@ -110,16 +116,15 @@ export async function readFeed(scope: FeedScope, subscription: Subscription, cur
   return { changes, cursor: { ...position, waiting } }
 }
 
-function waitMsOf(
-  { by, significance, op, manager }: Omit<FedChange, 'isUncertain'>,
-  isMatch: boolean,
-  selectsAuthors: boolean,
-): number {
-  const isConfiguration = significance === 'spec' || significance === 'metadata'
+const isInteractive = interactiveMatcher({})
+
+function waitMsOf(change: Omit<FedChange, 'isUncertain'>, isMatch: boolean, selectsAuthors: boolean): number {
+  const { by, op, manager } = change
+  const isConfiguration = isEditOrRoutine(change)
   // A late event can still show that someone else made the change.
   if (by !== undefined) return !isMatch && isConfiguration && by.certainty !== 'exact' ? authorWaitMs : 0
   // Other status updates are too many to hold for the longer time.
-  const mayBeByPerson = isConfiguration || op === 'delete' || interactiveManagers.test(manager ?? '')
+  const mayBeByPerson = isConfiguration || op === 'delete' || isInteractive(manager)
   if (selectsAuthors || !isMatch) return mayBeByPerson ? filterWaitMs : authorWaitMs
   return isConfiguration ? authorWaitMs : 0
 }

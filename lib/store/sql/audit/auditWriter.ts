@@ -14,6 +14,7 @@ import type { LogWriter } from '../../interfaces/logs'
 import type { OperatorParts } from '../access/operatorParts'
 import { blob, int } from '../engine/columns'
 import type { Statements } from '../engine/statements'
+import { markWritesOfPeople } from '../retention/writesOfPeople'
 import { createAttributionWriter } from './attributionWriter'
 import { deleteUnusedAuthorWords, markWords } from './authorWords'
 import { auditGenesisHash, clientText, createPageReader, hashOfPage, type PageReader } from './pages'
@@ -128,11 +129,12 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
       return { stored, doubles: requests.length - stored }
     },
     ...createAttributionWriter({ statements, write, wordIdOf, pageOf: (id) => pageOf(id) }),
-    drop: async (cluster, beforeMs, authorsBeforeMs) =>
+    drop: async (cluster, beforeMs, authorsBeforeMs, automation = []) =>
       write(() => {
         if (!areWordsMarked) markWords(statements, pageOf)
         areWordsMarked = true
         if (authorsBeforeMs !== undefined) {
+          markWritesOfPeople(statements, cluster.id, authorsBeforeMs, automation)
           const removed = statements
             .run(`DELETE FROM audit_match WHERE epoch_id IN (SELECT id FROM epoch WHERE cluster_id = ?)
                AND (SELECT last_ms FROM audit_page AS p WHERE p.id = page_id) < ?`)

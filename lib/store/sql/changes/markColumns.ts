@@ -1,4 +1,10 @@
-import { type ChangeMark, changeMarks, type Holders, indexedMarks } from '../../../contract/history/kindIds'
+import {
+  type ChangeMark,
+  changeMarks,
+  type Holders,
+  indexedMarks,
+  routineMarks,
+} from '../../../contract/history/kindIds'
 import { codeOf } from '../../codes'
 import type { ChangeRow } from '../../store'
 
@@ -14,7 +20,7 @@ export interface StoredMarks {
 export const bitsOf = (marks: readonly ChangeMark[]): number =>
   marks.reduce((bits, mark) => bits | (1 << codeOf(changeMarks, mark)), 0)
 
-const indexedBits = bitsOf(indexedMarks)
+const indexedBits = bitsOf([...indexedMarks, ...routineMarks])
 const unmarked: Marks = { marks: [] }
 
 /** Whether the change needs a row in `marked_change`. */

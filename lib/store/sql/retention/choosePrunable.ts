@@ -1,10 +1,10 @@
 import { groupBy } from '../../../core/groupBy'
-import { CLASS_CONFIGURATION, classCodes, codeOf, NAMED_HEARTBEAT, OP_DELETE } from '../../codes'
+import { CLASS_CONFIGURATION, classCodes, codeOf, FIRST_INSIGNIFICANT, NAMED_HEARTBEAT, OP_DELETE } from '../../codes'
 import { flag, int, int64, ofTable, optional, type RowOf } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { classCodeOf, eventsLabel, replacesEditSql } from './horizons'
 import { type LinkRun, positionAt } from './linkRuns'
-import { confirmedHeartbeats } from './namedHeartbeats'
+import { arePeopleAt, BY_PERSON, STATUS } from './writesOfPeople'
 
 /** A change that can be pruned. It is chosen outside the deleting transaction, so `pruneRun` repeats some checks. */
 export interface PrunableChange {
@@ -13,7 +13,7 @@ export interface PrunableChange {
   readonly keyId: number
 }
 
-const classColumns = { revision: int64, significance: int, kind: int }
+const classColumns = { revision: int64, significance: int, kind: int, marks: int.orNull }
 type Classified = RowOf<typeof classColumns>
 
 const columns = {
@@ -26,6 +26,10 @@ const columns = {
 type Candidate = RowOf<typeof columns>
 
 const isNamed = ({ kind }: Classified) => kind >= NAMED_HEARTBEAT
+const dependsOnAuthor = (row: Classified) => isNamed(row) || row.significance === STATUS
+/** Judges a write without an author. A named write has the type `heartbeat` only if no audit log was connected. */
+const mayBeByPerson = (row: Classified) =>
+  isNamed(row) ? row.significance < FIRST_INSIGNIFICANT : ((row.marks ?? 0) & BY_PERSON) !== 0
 
 /**
  * Chooses the changes to prune. A horizon is the revision up to which a class of changes is pruned. `horizons` has one
@@ -41,16 +45,16 @@ export function choosePrunable(
 ): PrunableChange[] {
   const events = eventsLabel(statements)
   const rows = rowsOf(statements, run)
-  const confirm = (some: readonly Classified[]) => {
-    const revisions = some.filter(isNamed).map(({ revision }) => revision)
-    return confirmedHeartbeats(statements, run.epochId, revisions, automation)
+  const authorsOf = (some: readonly Classified[]) => {
+    const revisions = some.filter(dependsOnAuthor).map(({ revision }) => revision)
+    return arePeopleAt(statements, run.epochId, revisions, automation)
   }
-  const confirmed = confirm(rows)
-  const classOf = (row: Classified, resourceId: number | null) =>
-    isNamed(row)
-      ? codeOf(classCodes, confirmed.has(row.revision) ? 'heartbeats' : 'configuration')
-      : classCodeOf(row.significance, resourceId === events)
-  const edits = rows.filter((row) => !isNamed(row) && classOf(row, row.resourceId) === CLASS_CONFIGURATION)
+  const people = new Map(authorsOf(rows))
+  const classOf = (row: Classified, resourceId: number | null) => {
+    if (dependsOnAuthor(row) && (people.get(row.revision) ?? mayBeByPerson(row))) return CLASS_CONFIGURATION
+    return isNamed(row) ? codeOf(classCodes, 'heartbeats') : classCodeOf(row.significance, resourceId === events)
+  }
+  const edits = rows.filter((row) => !dependsOnAuthor(row) && classOf(row, row.resourceId) === CLASS_CONFIGURATION)
   const current = currentEdits(statements, run.epochId, edits, horizons[CLASS_CONFIGURATION] ?? -1n)
   const horizonOf: HorizonOf = (row, next) => {
     if (row.isLate || current.has(row)) return null
@@ -62,7 +66,7 @@ export function choosePrunable(
   const byKey = groupBy(rows, ({ keyId }) => keyId)
   const keys = [...byKey].filter(([, own]) => own.some((row) => horizonOf(row, null) !== null))
   const around = readAround(statements, run.epochId, keys)
-  for (const revision of confirm(around.flatMap(([first]) => first?.next ?? []))) confirmed.add(revision)
+  for (const author of authorsOf(around.flatMap(([first]) => first?.next ?? []))) people.set(...author)
   return keys.flatMap(([keyId, own], at) => removable(keyId, own, around[at] ?? [], horizonOf))
 }
 
@@ -97,7 +101,7 @@ function readAround(statements: Statements, epochId: number, keys: readonly [num
       ...ofTable('r', { beforeRevision: int64.orNull, firstRevision: int64.orNull }),
     })
     .from(`(SELECT 1) AS one
-      LEFT JOIN (SELECT revision, significance, kind ${ofKey} AND revision > ? ORDER BY revision LIMIT 1) AS n ON true
+      LEFT JOIN (SELECT revision, significance, kind, marks ${ofKey} AND revision > ? ORDER BY revision LIMIT 1) AS n ON true
       LEFT JOIN removed AS r ON r.key_id = ? AND r.epoch_id = ? AND r.before_revision > ?`)
   return statements.each(keys, ([keyId, own]) => {
     const [first, last] = [own[0]?.revision, own.at(-1)?.revision]

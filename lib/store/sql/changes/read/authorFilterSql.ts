@@ -14,7 +14,7 @@ export function authorFilterSql(
   filter: AuthorFilter,
   hasUser = false,
 ): { sql: string; user: string } {
-  const { keepsUser, keepsManager, isInteractive } = compileAuthorFilter(filter)
+  const { keepsUser, keepsManager, isInteractive, editsForPeople } = compileAuthorFilter(filter)
   const pageOf = pageReaders.get(statements) ?? createPageReader(statements)
   pageReaders.set(statements, pageOf)
 
@@ -50,7 +50,7 @@ export function authorFilterSql(
   const isWrite = `(c.origin = ${codeOf(originCodes, 'watch')} OR c.op = ${codeOf(opCodes, 'delete')}
     OR c.revision > ${firstRead || 0})`
   const mayBePerson = `CASE WHEN c.significance IN (${configuration.join(', ')})
-    THEN ${manager(isInteractive)} OR (${isWrite} AND (c.manager_id IS NULL OR ${isAudited}))
+    THEN ${manager(editsForPeople)} OR (${isWrite} AND (c.manager_id IS NULL OR ${isAudited}))
     ELSE ${manager(isInteractive)} AND NOT ${isAudited} END`
   const unknown = `${manager(keepsManager)} AND ${filter.people ? mayBePerson : 'true'}`
   return { sql: `coalesce((${known}), ${unknown})`, user }

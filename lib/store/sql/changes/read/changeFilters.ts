@@ -1,3 +1,5 @@
+import { routineMarks } from '@/lib/contract/history/kindIds'
+import { typeOfRoutineMark } from '@/lib/contract/history/routine'
 import { isApplicationResource } from '@/lib/core/cluster/resourceLabel'
 import { foldCase } from '../../../../core/text/foldCase'
 import { codeOf, opCodes, significanceCodes } from '../../../codes'
@@ -24,6 +26,8 @@ export interface FilterSql {
   readonly specOrMetadataOnly: boolean
   /** A condition on `audit_match m` that `change` implies. A scan uses it to skip the status updates of automation. */
   readonly requiredMatch: string | null
+  /** Set if every match has one of these indexed marks. */
+  readonly markBits: number | null
 }
 
 export interface SqlCondition {
@@ -131,15 +135,17 @@ export function filterSql(
     const codes = filter.ops.map((op) => codeOf(opCodes, op))
     change.in('c.op', codes)
   }
-  if (filter.significances !== undefined && filter.significances.length > 0) {
-    const codes = filter.significances.map((value) => codeOf(significanceCodes, value))
-    change.in('c.significance', codes)
-  }
-  const wanted = filter.significances ?? []
+  const isRoutine = filter.routine === 'only'
+  const routineBits = bitsOf(routineMarks.filter((mark) => filter.significances?.includes(typeOfRoutineMark(mark))))
+  if (isRoutine) change.add(`(c.marks & ${routineBits}) <> 0`)
+  const wanted = isRoutine ? [] : (filter.significances ?? [])
+  const codes = wanted.map((value) => codeOf(significanceCodes, value))
+  if (codes.length > 0) change.in('c.significance', codes)
   const specOrMetadataOnly = wanted.length > 0 && wanted.every((value) => indexedSignificances.includes(value))
   const text = filter.text === undefined || filter.text === '' ? null : foldCase(filter.text)
   const requiredMatch = by && filter.hasUser ? by.user : null
-  return { key: key.done(), change: change.done(), text, impossible, specOrMetadataOnly, requiredMatch }
+  const markBits = filter.mark !== undefined ? bitsOf([filter.mark]) : isRoutine ? routineBits : null
+  return { key: key.done(), change: change.done(), text, impossible, specOrMetadataOnly, requiredMatch, markBits }
 }
 
 type Terms = ReturnType<typeof conditions>

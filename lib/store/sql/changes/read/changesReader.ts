@@ -1,4 +1,3 @@
-import type { IndexedMark } from '@/lib/contract/history/kindIds'
 import { maxBigInt, minBigInt } from '@/lib/core/int64'
 import type { ChangeFilter, ChangePosition, ChangeRow, ClusterRef, StoreReader } from '../../../store'
 import type { EpochBounds } from '../../clusters/epochReader'
@@ -10,11 +9,11 @@ import type { ReadParts } from '../changeColumns'
 import { changeColumns, changeOfRow, type StoredChange, withSummaries } from '../changeColumns'
 import { type KeyRangeSql, keyBatches, NO_END } from '../keyRange'
 import { selectWithResources } from '../keys'
-import { bitsOf } from '../markColumns'
 import { type FilterSql, filterSql, hasText } from './changeFilters'
 import { committedRanges, type RevisionRange } from './commitOrder'
 import { searchChanges } from './textSearch'
 import { withLegacyMarks } from './withLegacyMarks'
+import { withRoutineWork } from './withRoutineWork'
 
 type Order = 'asc' | 'desc'
 
@@ -126,15 +125,15 @@ export function createChangesReader(parts: ReadParts): ChangesReader {
     const found: ChangeRow[] = []
     if (sql.impossible || limit <= 0) return found
     // The history of a single key is shorter than the list of all marked changes.
-    const mark = filter.key === undefined ? filter.mark : undefined
-    const keyIds = mark === undefined ? await fewKeys(cluster, filter, sql) : null
+    const keyIds = filter.mark === undefined || filter.key !== undefined ? await fewKeys(cluster, filter, sql) : null
+    const markBits = keyIds === null && sql.text === null && sql.requiredMatch === null ? sql.markBits : null
     const yielder = createYielder()
     for (const span of spansOf(cluster, filter, order, after)) {
       const left = limit - found.length
       const batches =
-        mark === undefined
+        markBits === null
           ? rowsOf(span, sql, keyIds, order, left)
-          : [markedChanges(statements, span, sql, mark, order, left)]
+          : [markedChanges(statements, span, sql, markBits, order, left)]
       for await (const rows of batches) {
         for (const change of withSummaries(rows, parts).map((row) => changeOfRow(row, span.epoch.epoch, parts))) {
           if (sql.text === null || hasText(change, sql.text)) found.push(change)
@@ -146,7 +145,7 @@ export function createChangesReader(parts: ReadParts): ChangesReader {
     return found
   }
 
-  return { changes: withLegacyMarks(changes, epochs) }
+  return { changes: withLegacyMarks(withRoutineWork(changes, epochs), epochs) }
 }
 
 /** The condition that skips the rows of earlier pages, which end at `span.after`, and those of other commits. */
@@ -200,7 +199,7 @@ function markedChanges(
   statements: Statements,
   span: Span,
   sql: FilterSql,
-  mark: IndexedMark,
+  markBits: number,
   order: Order,
   limit: number,
 ): StoredChange[] {
@@ -211,7 +210,7 @@ function markedChanges(
     .from(`marked_change AS i
      ${dialect.lookupJoin('change', 'c', 'c.epoch_id = i.epoch_id AND c.revision = i.revision AND c.ordinal = i.ordinal')}
      ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
-     WHERE i.epoch_id = ? AND i.revision >= ? AND i.revision <= ? AND (i.marks & ${bitsOf([mark])}) <> 0
+     WHERE i.epoch_id = ? AND i.revision >= ? AND i.revision <= ? AND (i.marks & ${markBits}) <> 0
        ${after.sql} ${sql.change.sql} ${sql.key.sql}
      ORDER BY i.revision ${order}, i.ordinal ${order} LIMIT ?`)
     .all(span.epoch.id, span.from, span.to, ...after.values, ...sql.change.values, ...sql.key.values, limit)

@@ -4,7 +4,7 @@ import { minBigInt } from '@/lib/core/int64'
 import type { ChangePosition, ChangeRow, StoreReader } from '../../../store'
 import type { EpochReader } from '../../clusters/epochReader'
 
-type ReadChanges = StoreReader['changes']
+export type ReadChanges = StoreReader['changes']
 
 const byPosition = (a: ChangePosition, b: ChangePosition) =>
   a.epoch - b.epoch || Number(a.revision - b.revision) || a.ordinal - b.ordinal
@@ -31,7 +31,11 @@ export function withLegacyMarks(read: ReadChanges, epochs: EpochReader): ReadCha
         after = rows.at(-1) ?? null
       }
     }
-    found.sort(byPosition)
-    return (page.order === 'asc' ? found : found.reverse()).slice(0, page.limit)
+    return firstPageOf(found, page)
   }
+}
+
+export function firstPageOf(rows: ChangeRow[], { order, limit }: Parameters<ReadChanges>[2]): ChangeRow[] {
+  rows.sort(byPosition)
+  return (order === 'asc' ? rows : rows.reverse()).slice(0, limit)
 }

@@ -1,0 +1,151 @@
+import { interactiveMatcher, type PeopleSettings } from '../../contract/history/authors'
+import type { ChangeOp, Significance } from '../../contract/history/change'
+import type { RoutineMark } from '../../contract/history/kindIds'
+import { isGuarded } from '../../contract/history/presets'
+import type { JsonObject } from '../decode/decodeObject'
+import { objectAt } from '../decode/fields'
+import { labelsIn, metadataOf } from '../decode/identity'
+import { resolveTypedResource } from '../decode/typedResource'
+import { isSyncManager } from '../dependencies/syncs'
+import type { Difference } from '../describe/differences'
+import { managersOf, ownersOfField } from '../describe/managedFields'
+import { isEmpty } from '../describe/outsideWrite'
+import { hasDeletionTimestamp } from '../describe/phrases'
+import { controlPlane } from '../describe/significance'
+import type { Write, WriteClass } from '../describe/write'
+import { hasFinished } from '../kinds/run'
+import { Autoscalers } from './autoscalers'
+import { Lifetimes } from './lifetimes'
+import { isWorkingState } from './workingState'
+
+/** Decides whether a write is an edit or routine work, and gives the reason. In doubt, it is an edit (ADR 0094). */
+
+export interface RoutineSettings extends PeopleSettings {
+  /** Overrides the decision for the resources that it names. */
+  readonly routine?: Readonly<Record<string, boolean>> | undefined
+}
+
+type Update = NonNullable<Write['update']>
+
+/** The order of the writes matters, because it remembers the autoscalers and runs among them. */
+export class RoutineWork {
+  readonly #autoscalers = new Autoscalers()
+  readonly #lifetimes = new Lifetimes()
+  readonly #policies = new Map<string, 'guarded' | 'edits' | 'routine' | 'structure'>()
+  readonly #isInteractive: (manager: string | null) => boolean
+
+  constructor(private readonly settings: RoutineSettings) {
+    this.#isInteractive = interactiveMatcher(settings)
+  }
+
+  classify(write: Write): WriteClass {
+    const { key, resource, op, object, significance, writer, update } = write
+    const isCustom = resource.includes('.')
+    if (isCustom || resource === 'horizontalpodautoscalers')
+      this.#autoscalers.update(key, op === 'delete' ? null : object)
+    if (isCustom && object !== null) this.#lifetimes.update(resource, object)
+    if (significance === 'heartbeat' || significance === 'none') return write
+    const manager = writer?.manager ?? null
+    const policy = this.#policyOf(resource)
+    if (significance === 'status') {
+      const type = policy === 'edits' ? typeOfFields(op, update) : significance
+      return type === 'status' && this.#isInteractive(manager)
+        ? { significance, mark: 'by-person' }
+        : { significance: type }
+    }
+    const isDeliberate = this.#isInteractive(manager) || isSyncManager(manager) || write.isOutside
+    if (isDeliberate || policy === 'guarded' || policy === 'edits') return write
+    const reason = policy === 'routine' ? 'routine-resource' : this.#reasonOf(write)
+    if (reason === null) return write
+    return { significance: 'status', mark: significance === 'metadata' ? 'routine-metadata' : reason }
+  }
+
+  #policyOf(resource: string) {
+    const known = this.#policies.get(resource)
+    if (known !== undefined) return known
+    const entries = Object.entries(this.settings.routine ?? {})
+    const named = entries.filter(([name]) => resolveTypedResource(name, [resource]).includes(resource))
+    const isRoutine = named.length === 0 ? isWorkingState(resource) || null : named.every(([, value]) => value)
+    const chosen = isRoutine === null ? 'structure' : isRoutine ? 'routine' : 'edits'
+    // The chart of controller leaders reads each new holder of a Lease.
+    const policy = isGuarded(resource) || resource === 'leases' ? 'guarded' : chosen
+    this.#policies.set(resource, policy)
+    return policy
+  }
+
+  #reasonOf(write: Write): RoutineMark | null {
+    const { resource, op, object, update } = write
+    if (object === null || update?.isPartial) return null
+    const lifetime = this.#lifetimes.of(resource, object)
+    const reason = lifetime === null ? null : lifetime === 'dependent' ? 'routine-dependent' : 'routine-run'
+    const isHandMade = () => managersOf(object).some(({ manager }) => this.#isInteractive(manager))
+    if (op === 'delete' || (update !== undefined && isDeletionRequest(update))) {
+      const hasExpired = hasFinished(resource, object) && objectAt(object, 'spec').ttlSecondsAfterFinished !== undefined
+      if (lifetime === 'run' || (hasExpired && lifetime === null)) return 'routine-run'
+      return lifetime === 'dependent' && !isHandMade() ? reason : null
+    }
+    // `kubectl create job --from` sets this annotation, and so do the dashboards that offer the same.
+    const isManual = 'cronjob.kubernetes.io/instantiate' in labelsIn(metadataOf(object), 'annotations')
+    if (update === undefined) return isManual || isHandMade() ? null : reason
+    if (this.#isAutoscaling(write, object, update)) return 'routine-scaling'
+    if (this.#changesOwnFinalizers(write, object, update)) return 'routine-metadata'
+    const manager = write.writer?.manager
+    if (manager === undefined || !update.metadata.every((one) => isOwnField(manager, update.before, one))) return null
+    const isController = () => isControllerOf(update.before, manager)
+    // A label decides which Services and policies select a Pod, so only an annotation is a note.
+    if (resource === 'pods' && lifetime === null)
+      return update.desired.length === 0 && (update.metadata.every(isIn('annotations')) || isController())
+        ? 'routine-metadata'
+        : null
+    if (update.metadata.some(isIn('ownerReferences')) && this.#lifetimes.of(resource, update.before) === null)
+      return null
+    const isSetup = update.desired.every(({ path, before, after }) =>
+      path[1] === 'suspend' ? lifetime === 'run' : before === undefined && isEmpty(after),
+    )
+    if (isSetup) return reason ?? (hasFinished(resource, object) === null ? null : 'routine-run')
+    return lifetime !== 'new' && isController() ? reason : null
+  }
+
+  #isAutoscaling({ key, writer }: Write, object: JsonObject, { desired, metadata }: Update): boolean {
+    const [only] = desired
+    if (only === undefined || desired.length + metadata.length > 1) return false
+    if (only.path.join('.') !== 'spec.replicas' && writer?.subresource !== 'scale') return false
+    const controllers = this.#autoscalers.controllersOf(key, object)
+    if (controllers === null) return false
+    // If nobody owns the field, as after scaling to zero, the API server records no manager for a write to /scale.
+    if (writer === null) return true
+    return controllers.includes(writer.manager) || (writer.subresource === 'scale' && controlPlane.has(writer.manager))
+  }
+
+  #changesOwnFinalizers({ resource, writer }: Write, object: JsonObject, { before, desired, metadata }: Update) {
+    if (desired.length > 0 || !metadata.every(isIn('finalizers'))) return false
+    const removed = metadata.flatMap((one) => (one.before === undefined ? [] : String(one.before)))
+    if (removed.length === 0) return writer !== null
+    // A removal names no manager. A controller removes its finalizer when an object is deleted or has finished.
+    const owners = managersOf(before).filter(({ fields }) => removed.some((name) => fields.includes(name)))
+    const isEnding = hasDeletionTimestamp(object) || hasFinished(resource, object) !== null
+    return isEnding && !owners.some(({ manager }) => this.#isInteractive(manager))
+  }
+}
+
+const isIn = (part: string) => (difference: Difference) => difference.path[1] === part
+
+const isDeletionRequest = ({ desired, metadata }: Update) =>
+  desired.length === 0 && metadata.some(isIn('deletionTimestamp'))
+
+function typeOfFields(op: ChangeOp, update: Update | undefined): Significance {
+  if (update === undefined) return op === 'update' ? 'status' : 'spec'
+  if (update.desired.length > 0 || isDeletionRequest(update)) return 'spec'
+  return update.metadata.length > 0 ? 'metadata' : 'status'
+}
+
+/** Whether the field is new, or belonged to no other manager. */
+function isOwnField(manager: string, before: JsonObject, difference: Difference): boolean {
+  if (difference.before === undefined) return true
+  const owners = ownersOfField(before, difference.path)
+  return owners.length === 0 || owners.includes(manager)
+}
+
+/** Whether the manager created the object for an owner, or reports its status. */
+const isControllerOf = (object: JsonObject, manager: string) =>
+  managersOf(object).some((entry) => entry.manager === manager && /"f:(ownerReferences|status)"/.test(entry.fields))

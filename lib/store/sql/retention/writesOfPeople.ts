@@ -1,0 +1,68 @@
+import { peopleFilter } from '@/lib/contract/history/heartbeats'
+import { codeOf, significanceCodes } from '../../codes'
+import { allAuthorWords, namesInWord } from '../audit/authorWords'
+import { createPageReader } from '../audit/pages'
+import { bitsOf } from '../changes/markColumns'
+import { int, int64, text } from '../engine/columns'
+import type { Statements } from '../engine/statements'
+
+/** A person's write is kept as long as configuration. Only retention can decide that, because authors arrive late. */
+
+export const STATUS = codeOf(significanceCodes, 'status')
+export const BY_PERSON = bitsOf(['by-person'])
+
+const matchColumns = { revision: int64('m.revision'), wordId: int('w.id'), word: text('w.text') }
+
+/** Returns a test for whether an author is a person. It returns null if the author has no name. */
+function personTest(statements: Statements, automation: readonly string[]) {
+  const { keepsUser } = peopleFilter({ automation })
+  const pageOf = createPageReader(statements)
+  const known = new Map<number, boolean | null>()
+  return ({ wordId, word }: { wordId: number; word: string }): boolean | null => {
+    if (!known.has(wordId)) {
+      const names = namesInWord(statements, pageOf, wordId, word)
+      const isPerson = names.some(({ user, actingAs }) => keepsUser({ user, actingAs: actingAs || null }))
+      known.set(wordId, names.length === 0 ? null : isPerson)
+    }
+    return known.get(wordId) ?? null
+  }
+}
+
+/** Says whether the audit log names a person for each revision. A revision without a known author is left out. */
+export function arePeopleAt(
+  statements: Statements,
+  epochId: number,
+  revisions: readonly bigint[],
+  automation: readonly string[],
+): [revision: bigint, isPerson: boolean][] {
+  if (revisions.length === 0) return []
+  const isPerson = personTest(statements, automation)
+  return statements
+    .select(matchColumns)
+    .from(`audit_match AS m JOIN audit_word AS w ON w.id = m.who_id
+      WHERE m.epoch_id = ? AND m.revision ${statements.dialect.inIntegers}`)
+    .all(epochId, JSON.stringify(revisions.map(String)))
+    .flatMap((row) => {
+      const found = isPerson(row)
+      return found === null ? [] : [[row.revision, found]]
+    })
+}
+
+/** Marks the status writes of people whose authors are about to be removed, so that retention still keeps them. */
+export function markWritesOfPeople(
+  statements: Statements,
+  clusterId: number,
+  beforeMs: number,
+  automation: readonly string[],
+): void {
+  const isPerson = personTest(statements, automation)
+  const people = allAuthorWords(statements).filter(({ id, text }) => isPerson({ wordId: id, word: text }))
+  if (people.length === 0) return
+  const mark = statements.run(`UPDATE change SET marks = marks | ${BY_PERSON}
+    WHERE epoch_id = ? AND significance = ${STATUS} AND revision IN (SELECT revision FROM audit_match
+      WHERE epoch_id = ? AND who_id ${statements.dialect.inIntegers}
+        AND (SELECT last_ms FROM audit_page AS p WHERE p.id = page_id) < ?)`)
+  const ids = JSON.stringify(people.map(({ id }) => id))
+  for (const epochId of statements.select(int('id')).from('epoch WHERE cluster_id = ?').all(clusterId))
+    mark.run(epochId, epochId, ids, beforeMs)
+}
