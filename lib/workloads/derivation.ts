@@ -18,12 +18,14 @@ import type {
   WorkloadStepRow,
 } from '../store'
 import type { Checkpoint } from './checkpoint'
+import { type CrashLoop, nextCrashLoop } from './crashLoops'
 import { gapAffects } from './gaps'
 import { flapWindowMs, insightsOf } from './insights'
 import { type Entry, type EntryIdentity, WorkloadModel } from './model'
 import { OwnerLinks } from './ownerLinks'
 import { readFacts } from './readFacts'
 import { type RevisionTime, RolloutTracker } from './rollouts'
+import { byStartOfRun, Series } from './series'
 import { departuresIn, emptyStep, leavesCurrent, podStepOf, sameInsights, samePodStep, sameStep, stepOf } from './steps'
 
 /**
@@ -49,12 +51,14 @@ interface Track {
   insightRevision: bigint
   departures: number[]
   runs: number[]
+  crashLoop: CrashLoop | null
 }
 
 const noInsights: readonly StoredInsight[] = []
 
 export class Derivation {
   readonly #model = new WorkloadModel()
+  readonly #series = new Series()
   readonly #tracks = new Map<number, Track>()
   readonly #links = new OwnerLinks((row) => this.#out.owned.push(row))
   /** When to re-evaluate each workload even if nothing changes. */
@@ -83,7 +87,8 @@ export class Derivation {
   restore(saved: DerivationResumeState, gaps: readonly DerivationGap[], lost: readonly string[]): void {
     for (const resource of lost) this.#model.unrecorded.add(resource)
     for (const known of saved.tracked) {
-      const resource = this.#model.entries.get(known.keyId)?.resource
+      const entry = this.#model.entries.get(known.keyId)
+      const resource = entry?.resource
       const track = this.#createTrack(known, resource === undefined || hasRollouts(resource), known)
       const relevantGaps = gaps.filter((gap) => gapAffects(gap, resource ?? ''))
       // Only status transitions after the last gap in history count towards flapping. Find that gap by its revision,
@@ -92,7 +97,10 @@ export class Derivation {
       track.last = known.recent.at(-1) ?? null
       track.insights = track.last?.insights ?? noInsights
       track.insightRevision = known.insightRevision ?? known.firstRevision
-      track.departures = departuresIn(known.recent.filter(({ revision }) => revision >= continuousFrom))
+      const continuous = known.recent.filter(({ revision }) => revision >= continuousFrom)
+      track.departures = departuresIn(continuous)
+      track.crashLoop = continuous.reduce(nextCrashLoop, null)
+      if (entry !== undefined && track.last !== null) this.#series.set(entry, track.last)
       track.runs = [...known.runs]
       const from = known.open?.fromRevision
       if (from !== undefined && relevantGaps.some((gap) => gap.fromRevision > from)) track.rollouts?.interrupt()
@@ -122,7 +130,7 @@ export class Derivation {
       if (!this.#isTracked(identity)) yield this.#end(identity.keyId, at)
     }
     for (const keyId of this.#links.keyIds()) if (!this.#model.entries.has(keyId)) yield this.#links.unlink(keyId, at)
-    for (const entry of this.#model.entries.values()) {
+    for (const entry of [...this.#model.entries.values()].sort(byStartOfRun)) {
       this.#evaluate([entry], at)
       if (this.#tracks.has(entry.keyId)) yield
     }
@@ -154,7 +162,9 @@ export class Derivation {
       const [entry, track] = [this.#model.entries.get(keyId), this.#tracks.get(keyId)]
       if (entry === undefined || track?.last == null || touched.has(entry)) continue
       const { health, healthReason } = stepOf(entry, track.identity.role, this.#model, track.insights, track.last, at)
-      if (health !== track.last.health || healthReason !== track.last.healthReason) touched.add(entry)
+      // The transitions of earlier releases do not say which workloads are runs.
+      const isNewRun = entry.facts.run !== null && track.last.run === null
+      if (isNewRun || health !== track.last.health || healthReason !== track.last.healthReason) touched.add(entry)
     }
     this.#timed.clear()
     this.#evaluate(touched, at)
@@ -217,7 +227,7 @@ export class Derivation {
     this.#out = emptyOutput()
     return {
       tracked: [...tracked.values()],
-      steps,
+      steps: [...new Map(steps.map((row) => [`${row.keyId} ${row.revision}`, row])).values()],
       insights,
       podSteps,
       // If a row was written several times, keep only its last version.
@@ -250,6 +260,7 @@ export class Derivation {
 
   #remove(entry: Entry, at: RevisionTime, touched: Set<Entry>): void {
     const workload = entry.workload
+    this.#series.delete(entry)
     this.#model.remove(entry.keyId, touched)
     if (workload !== null)
       this.#writeRollouts(this.#tracks.get(workload.keyId)?.rollouts?.podDeleted(entry.createRevision, at))
@@ -260,7 +271,7 @@ export class Derivation {
   #updateRollout(entry: Entry, track: Track, before: ObjectFacts | null, created: boolean, at: RevisionTime): void {
     const { desired, health, generation, observedGeneration } = entry.facts
     const { rollouts } = track
-    if (rollouts === null || desired === null) return
+    if (rollouts === null || desired === null || (entry.facts.run !== null && rollouts.open === null)) return
     // Without an observed generation, it is impossible to detect when a custom resource has converged.
     const measurable = !entry.resource.includes('.') || observedGeneration !== null
     if (before === null && !(created && measurable)) this.#writeRollouts(rollouts.baseline(desired, at))
@@ -306,11 +317,12 @@ export class Derivation {
   }
 
   #evaluate(touched: Iterable<Entry>, at: RevisionTime): void {
-    for (const entry of [...touched].sort((a, b) => a.keyId - b.keyId)) {
+    for (const entry of [...touched].sort((a, b) => byStartOfRun(a, b) || a.keyId - b.keyId)) {
       if (this.#model.entries.get(entry.keyId) !== entry || this.#isLost(entry)) continue
       const role = this.#roleOf(entry)
       const known = this.#tracks.get(entry.keyId)
       if (role === null) {
+        this.#series.delete(entry)
         if (known !== undefined) this.#end(entry.keyId, at)
         continue
       }
@@ -319,9 +331,29 @@ export class Derivation {
       this.#recordDeparture(entry, track, at)
       const insights = role === 'workload' ? this.#updateInsights(entry, track, track.departures, at) : noInsights
       const step = stepOf(entry, role, this.#model, insights, track.last, at)
-      if (track.last === null || !sameStep(track.last, step)) this.#out.steps.push(step)
-      track.last = step
+      this.#writeStep(track, entry.facts.run === null ? step : this.#withRun(entry, step))
     }
+  }
+
+  #writeStep(track: Track, step: WorkloadStepRow): void {
+    if (track.last === null || !sameStep(track.last, step)) {
+      this.#out.steps.push(step)
+      track.crashLoop = nextCrashLoop(track.crashLoop, step)
+    }
+    track.last = step
+  }
+
+  /** Adds the state of a run to its step, and moves the runs that it replaces to the past. */
+  #withRun(entry: Entry, step: WorkloadStepRow): WorkloadStepRow {
+    const { replaced, ...result } = this.#series.settle(entry, step)
+    this.#series.set(entry, result)
+    for (const earlier of replaced.sort((a, b) => a.keyId - b.keyId)) {
+      this.#series.replace(earlier)
+      const track = this.#tracks.get(earlier.keyId)
+      const { revision, atMs } = step
+      if (track?.last) this.#writeStep(track, { ...track.last, revision, atMs, run: this.#series.runOf(earlier) })
+    }
+    return { ...step, ...result }
   }
 
   /** Computes a workload's insights, and writes them at the revision if they have changed. */
@@ -334,6 +366,7 @@ export class Derivation {
     const { insights, nextMs } = insightsOf(entry, {
       model: this.#model,
       runs: track.runs,
+      crashLoop: track.crashLoop,
       departures,
       previous: track.insights,
       atMs: at.atMs,
@@ -420,6 +453,7 @@ export class Derivation {
       insightRevision: firstRevision,
       departures: [],
       runs: [],
+      crashLoop: null,
     }
     this.#tracks.set(keyId, track)
     return track
@@ -435,7 +469,9 @@ export class Derivation {
   }
 
   #close(keyId: number, status: 'gone' | 'unrecorded', at: RevisionTime, track: Track): void {
-    this.#out.steps.push(emptyStep(keyId, status, at))
+    // A run that is in the past stays there after a gap.
+    const run = status === 'unrecorded' ? (track.last?.run ?? null) : null
+    this.#out.steps.push({ ...emptyStep(keyId, status, at), run })
     if (track.insights.length > 0) {
       this.#out.insights.push({ keyId, revision: at.revision, insights: [] })
     }
@@ -459,6 +495,7 @@ function outcomeOf({ status, health: { health, reason }, integers }: ObjectFacts
 function resetAfterGap(track: Track): void {
   track.rollouts?.interrupt()
   track.departures = []
+  track.crashLoop = null
   track.last = null
   track.insights = noInsights
 }

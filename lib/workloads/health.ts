@@ -20,15 +20,16 @@ export function effectiveReplicaCounts({ resource, facts }: Entry, model: Worklo
 }
 
 export function healthOf(entry: Entry, counts: PodCounts | null, insights: readonly StoredInsight[]): HealthAssessment {
-  const { health: own, integers, cron, job } = entry.facts
+  const { health: own, integers, cron, job, run } = entry.facts
   if (own.health === 'Suspended' || own.health === 'Degraded' || own.reason === 'Terminating') return own
   if (own.isScripted && own.health === 'Unknown') return own
   const has = (kind: StoredInsight['kind']) => insights.some((one) => one.kind === kind)
-  // A Job has no progress deadline, so a container that cannot be created blocks it forever.
+  // A run has no progress deadline, so a container that cannot be created blocks it forever.
   const isBlocked = insights.some(
     ({ kind, detail }) => kind === 'PodsNotReady' && /^(CreateContainer|ContainerCreating)/.test(detail),
   )
-  if (isBlocked && (cron !== null || job?.outcome === 'running')) return assessment('Degraded', ['PodsNotReady'])
+  if (isBlocked && (cron !== null || (run !== null && run.phase !== 'finished')))
+    return assessment('Degraded', ['PodsNotReady'])
   if (cron !== null) {
     const stall = (['CronJobFailing', ...degradingInsights, 'CronJobMissed'] as const).find(has)
     return stall === undefined ? own : assessment('Degraded', [stall])

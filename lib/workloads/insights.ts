@@ -5,8 +5,10 @@ import { isTimeZone, nextRunMs } from '../kubernetes/kinds/cronSchedule'
 import type { CronFacts } from '../kubernetes/kinds/kind'
 import type { PodProblem } from '../kubernetes/kinds/podState'
 import type { StoredInsight } from '../store'
+import { type CrashLoop, relapseSinceMs } from './crashLoops'
 import { evictionInsights } from './evictions'
 import type { Entry, WorkloadModel } from './model'
+import { byStartOfRun } from './series'
 
 /**
  * Computes the insights of one workload at a point in time. An insight is a detected problem, such as crashing Pods.
@@ -36,6 +38,7 @@ export interface InsightContext {
   readonly runs: readonly number[]
   /** The times at which the status left Current since the last spec change. Null on a timer-driven evaluation. */
   readonly departures: readonly number[] | null
+  readonly crashLoop: CrashLoop | null
   /** The workload's previous insights. */
   readonly previous: readonly StoredInsight[]
   readonly atMs: number
@@ -50,7 +53,8 @@ export interface InsightResult {
 
 export function insightsOf(workload: Entry, context: InsightContext): InsightResult {
   const { model, atMs } = context
-  const pods = podInsights(workload, atMs)
+  const relapseMs = relapseSinceMs(workload, context.crashLoop, previousOf(context, 'PodsCrashing'), atMs)
+  const pods = podInsights(workload, relapseMs, atMs)
   const evictions = evictionInsights(workload, previousOf(context, 'PodsEvicted'), atMs)
   const found = [
     ...evictions,
@@ -102,15 +106,18 @@ const podKinds = [
   'NodeNotReady',
 ] as const
 
-function podInsights(workload: Entry, atMs: number): InsightResult {
+function podInsights(workload: Entry, relapseMs: number | null, atMs: number): InsightResult {
   let nextMs: number | null = null
   const due: [Entry, PodProblem][] = []
-  for (const [pod, problem] of workload.podProblems ?? []) {
+  for (const [pod, found] of workload.podProblems ?? []) {
+    const isRelapse = relapseMs !== null && found.kind === 'PodsCrashing'
+    const problem = isRelapse
+      ? { ...found, fromMs: relapseMs, ...(found.resetMs && { untilMs: found.resetMs }) }
+      : found
     const { fromMs, untilMs } = problem
     if (untilMs !== undefined && untilMs <= atMs) continue
     if (untilMs !== undefined) nextMs = Math.min(nextMs ?? untilMs, untilMs)
-    // A Job that completed has retried its failed Pods successfully.
-    if (problem.kind === 'PodsFailed' && pod.parent?.facts.job?.outcome === 'complete') continue
+    if (problem.kind === 'PodsFailed' && hasSucceededSince(pod.parent)) continue
     if (fromMs === null || fromMs <= atMs) due.push([pod, problem])
     else nextMs = Math.min(nextMs ?? fromMs, fromMs)
   }
@@ -132,6 +139,14 @@ function podInsights(workload: Entry, atMs: number): InsightResult {
     return [{ ...insight(kind, text, pods, fromMs), untilMs: Number.isFinite(untilMs) ? untilMs : null }]
   })
   return { insights, nextMs }
+}
+
+/** Whether a Job has retried its failed Pods successfully, or a later Job of its schedule has completed. */
+function hasSucceededSince(job: Entry | null): boolean {
+  const isComplete = ({ facts }: Entry) => facts.job?.outcome === 'complete'
+  if (job?.facts.job == null) return false
+  const isLaterRun = (other: Entry) => other.facts.run?.series === job.facts.run?.series && byStartOfRun(other, job) > 0
+  return isComplete(job) || [...(job.parent?.children ?? [])].some((other) => isComplete(other) && isLaterRun(other))
 }
 
 function joinDistinct(names: readonly string[]): string {

@@ -55,6 +55,8 @@ export class RolloutTracker {
     const cause = this.#causeOf(before, desired)
     // Other spec changes replace no Pods, so an open rollout continues. Without a template, every change counts.
     if (cause === 'other' && desired.template !== null) return []
+    // An autoscaler often scales during a release, which goes on regardless.
+    if (cause === 'scale' && this.#open !== null && this.#open.cause !== 'scale') return []
     const rows = this.end(cause === 'rollback' ? 'rolled-back' : 'superseded', at)
     if (desired.template !== null) this.#templates.add(desired.template)
     this.#interrupted = false

@@ -9,7 +9,7 @@ import type { ObjectFacts } from '../kubernetes/kinds/facts'
 const recentParts = createBoundedCache<string, unknown>(4 * 1024 * 1024)
 
 export function shareFacts(facts: ObjectFacts): ObjectFacts {
-  const { group, owner, status, health, replicaCounts, desired, pod } = facts
+  const { group, owner, status, health, replicaCounts, desired, run, pod } = facts
   return {
     ...facts,
     group: shared(group),
@@ -18,6 +18,7 @@ export function shareFacts(facts: ObjectFacts): ObjectFacts {
     health: shared(health),
     replicaCounts: shared(replicaCounts),
     desired: shared(desired),
+    run: shared(run),
     pod: pod && { node: shared(pod.node), claims: shared(pod.claims), state: shared(pod.state) },
   }
 }

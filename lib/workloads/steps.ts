@@ -1,5 +1,6 @@
 import type { WorkloadStatus } from '../contract'
 import { needsAttention } from '../core/cluster/healthRule'
+import type { Run } from '../core/cluster/runs'
 import type { ObjectFacts } from '../kubernetes/kinds/facts'
 import type { PodStepRow, StepStatus, StoredInsight, TrackedRole, WorkloadStepRow } from '../store'
 import { insightsAt } from '../store/interfaces/workloads'
@@ -21,8 +22,12 @@ export function stepOf(
 ): WorkloadStepRow {
   const { status, generation, observedGeneration } = entry.facts
   const counts = effectiveReplicaCounts(entry, model)
-  const { health, reason } = healthOf(entry, counts, insightsAt(insights, atMs))
-  const continues = last !== null && (last.health === health || (needsAttention(last.health) && needsAttention(health)))
+  const current = insightsAt(insights, atMs)
+  const { health, reason } = healthOf(entry, counts, current)
+  // Progressing is the normal state of a run, so its failure starts a new period.
+  const staysUnhealthy = entry.facts.run === null && needsAttention(last?.health ?? 'Healthy') && needsAttention(health)
+  const sinceMs = last !== null && (last.health === health || staysUnhealthy) ? last.healthSinceMs : atMs
+  const relapseMs = reason === 'PodsCrashing' ? current.find(({ kind }) => kind === reason)?.fromMs : null
   return {
     keyId: entry.keyId,
     revision,
@@ -32,7 +37,8 @@ export function stepOf(
     reason: status.reason,
     health,
     healthReason: reason,
-    healthSinceMs: continues ? last.healthSinceMs : atMs,
+    healthSinceMs: Math.min(sinceMs, relapseMs ?? sinceMs),
+    run: null,
     generation,
     observedGeneration,
     ...(role === 'service' ? endpointCounts(entry, model) : (counts ?? noCounts)),
@@ -58,6 +64,7 @@ export function emptyStep(keyId: number, status: 'gone' | 'unrecorded', at: Revi
     health: 'Unknown',
     healthReason: null,
     healthSinceMs: atMs,
+    run: null,
     ...emptyFields,
   }
 }
@@ -69,6 +76,7 @@ export function sameStep(a: WorkloadStepRow, b: WorkloadStepRow): boolean {
     a.reason === b.reason &&
     a.health === b.health &&
     a.healthReason === b.healthReason &&
+    sameRun(a.run, b.run) &&
     a.generation === b.generation &&
     a.observedGeneration === b.observedGeneration &&
     a.desired === b.desired &&
@@ -78,6 +86,9 @@ export function sameStep(a: WorkloadStepRow, b: WorkloadStepRow): boolean {
     a.available === b.available
   )
 }
+
+const sameRun = (a: Run | null, b: Run | null): boolean =>
+  a?.state === b?.state && a?.series === b?.series && a?.isPart === b?.isPart
 
 export function sameInsights(a: readonly StoredInsight[], b: readonly StoredInsight[]): boolean {
   if (a.length !== b.length) return false

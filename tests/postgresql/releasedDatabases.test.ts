@@ -58,6 +58,7 @@ it.each([
   ['11', 1_541],
   ['12', 1_541],
   ['13', 1_541],
+  ['14', 1_541],
 ])('upgrades format %s on PostgreSQL to the same content as on SQLite', async (version, sampleCount) => {
   const { databaseUrl } = unpackDatabase(version, temporaryFolder())
   const tables = openTables(databaseUrl)

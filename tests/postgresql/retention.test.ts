@@ -12,3 +12,4 @@ describe('lifecycle', async () => void (await import('../unit/store/lifecycle.te
 describe('kept edits', async () => void (await import('../unit/store/retention/keptEdits.test')))
 describe('last kept version', async () => void (await import('../unit/store/retention/lastKept.test')))
 describe('space', async () => void (await import('../unit/store/retention/freedSpace.test')))
+describe('planted edits', async () => void (await import('../unit/kubernetes/plantedEdits.test')))

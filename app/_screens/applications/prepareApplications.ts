@@ -16,9 +16,10 @@ export const isLock = ({ leadership }: Application) => leadership?.kind === 'loc
 
 /** Sorts by number of holder changes, most first. Kubernetes Leases come last in a tie. */
 export function sortByChurn(items: readonly Application[]): Application[] {
-  const churn = ({ leadership }: Application) => leadership?.changes.filter(({ from }) => from !== null).length ?? 0
   const isLease = ({ leadership }: Application) => Number(leadership?.kind === 'lease')
-  return items.toSorted((a, b) => churn(b) - churn(a) || isLease(a) - isLease(b) || a.name.localeCompare(b.name, 'en'))
+  return items.toSorted(
+    (a, b) => churnOf(b) - churnOf(a) || isLease(a) - isLease(b) || a.name.localeCompare(b.name, 'en'),
+  )
 }
 
 /** Builds a timeline lane for each application. A free lock is normal, so it is not drawn as a missing leader. */
@@ -93,3 +94,7 @@ export function convergence(items: readonly Application[]): Convergence {
     ? { tone: 'info', value, detail: `Paused: ${names(paused)}` }
     : { tone: 'ok', value, detail: names(checked) }
 }
+
+/** Counts the changes from one holder to another. */
+export const churnOf = ({ leadership }: Application): number =>
+  leadership?.changes.filter(({ from }) => from !== null).length ?? 0

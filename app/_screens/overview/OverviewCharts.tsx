@@ -17,10 +17,11 @@ import { urlStateParams } from '@/app/_client/urlState'
 import { useHasKubernetes, useIsManaged } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { queryState, UnknownState } from '@/app/_ui/States'
+import type { Application } from '@/lib/contract'
 import { leaderChangeHref, revisionsMetric, screenHref, storageLatencyMetric } from '@/lib/contract/plain'
 import type { TimeSpan } from '@/lib/core/time/timeSpan'
 import { HolderLanes } from '../applications/HolderLanes'
-import { hasLeaderElection, sortByChurn } from '../applications/prepareApplications'
+import { churnOf, hasLeaderElection, sortByChurn } from '../applications/prepareApplications'
 import { useApplications } from '../applications/useApplications'
 import { StorageChart } from '../managed/StorageChart'
 import { sortMembers } from '../members/memberNames'
@@ -176,13 +177,18 @@ function Leaders({ cluster }: ClusterProps) {
   )
 }
 
+/** Add-ons can have dozens of Leases, which say nothing while their holders stay the same. */
+const isNotable = (item: Application) => item.name.startsWith('kube-system/') || churnOf(item) > 0
+
 /** Draws the leaders of applications. Kubernetes Leases are included only if the source is the API server. */
 function ApplicationLeaders({ cluster, isManaged }: ClusterProps & { isManaged: boolean }) {
   const all = useApplications(cluster).data?.items
   const items = useMemo(
     () =>
       sortByChurn(all ?? [])
-        .filter((item) => hasLeaderElection(item) && (isManaged || item.leadership?.kind !== 'lease'))
+        .filter(
+          (item) => hasLeaderElection(item) && (item.leadership?.kind !== 'lease' || (isManaged && isNotable(item))),
+        )
         .slice(0, MAX_LEADER_LANES),
     [all, isManaged],
   )

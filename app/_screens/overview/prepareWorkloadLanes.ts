@@ -12,7 +12,7 @@ export function prepareWorkloadLanes(
 ) {
   const lanes = items.map((item) => ({
     ...item,
-    name: namespacedName(item),
+    name: namespacedName({ ...item, name: item.series ?? item.name }),
     href: workloadHref(cluster, { ...item, group: '' }, shared),
   }))
   const rest = others && {

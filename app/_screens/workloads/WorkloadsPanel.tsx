@@ -15,6 +15,7 @@ import type { WorkloadsResponse } from '@/lib/contract'
 import { workloadHref } from '@/lib/contract/plain'
 import { NotCovered } from './NotCovered'
 import { groupTitles, type ListRow, prepareListRows, rowRank } from './prepareList'
+import { useExpandedRuns } from './useExpandedRuns'
 import { workloadColumns } from './workloadColumns'
 
 interface WorkloadsPanelProps {
@@ -34,6 +35,7 @@ export function WorkloadsPanel({ cluster, query, listKey, onClear }: WorkloadsPa
   const { data } = query
   const { offset } = usePage('workloads')
   const rows = useMemo(() => (data === undefined ? [] : prepareListRows(data)), [data])
+  const withRuns = useExpandedRuns(cluster, data?.items)
   const hasMore = data !== undefined && data.items.length < data.total
   return (
     <Panel
@@ -72,6 +74,7 @@ export function WorkloadsPanel({ cluster, query, listKey, onClear }: WorkloadsPa
             columns={workloadColumns}
             rowKey={keyOf}
             rank={rowRank}
+            fold={withRuns}
             twoLines
             hasMore={hasMore}
             frozenOrderKey={query.isPlaceholderData ? `${listKey} reading` : listKey}

@@ -42,7 +42,7 @@ function KubernetesWorkloads({ cluster }: { cluster: string }) {
   const { filters } = actions
   const { from } = range.params
   const sort = serverSortOf(useUrlParam('sort-workloads')[0])
-  const params = { ...requestParams(filters), at, from, sort, ...usePage('workloads') }
+  const params = { ...requestParams(filters), at, from, sort, runs: 'grouped' as const, ...usePage('workloads') }
   const query = useWorkloads(cluster, params, known)
   const summary =
     query.data === undefined

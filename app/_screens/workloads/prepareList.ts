@@ -5,33 +5,29 @@ import { hasNoneAvailable, sectionOf, type WorkloadSection, workloadSections } f
 import { notConverged, workloadsStatus } from '@/lib/format/clusterStatus'
 import { insightSeverity } from '@/lib/format/insightSeverity'
 import type { HeadlineText } from '@/lib/format/overviewSummary'
-import {
-  healthForMs,
-  healthTone,
-  insightLabels,
-  isOverdue,
-  isUnhealthy,
-  namespacedName,
-  worstTone,
-} from './workloadLabels'
+import { healthForMs, healthTone, insightLabels, isOverdue, namespacedName, worstTone } from './workloadLabels'
 
 export const groupTitles: Readonly<Record<WorkloadSection, string>> = {
   notConverged: 'Not converged',
   other: 'Suspended or unknown',
   withInsight: 'Converged, with findings',
   converged: 'Converged',
+  runs: 'Runs, with the latest result of each schedule or pipeline',
 }
 
 export type ListRow =
   | { readonly id: string; readonly kind: 'group'; readonly group: WorkloadSection; readonly count: number }
   | { readonly id: string; readonly kind: 'workload'; readonly group: WorkloadSection; readonly item: WorkloadItem }
 
+const groupOf = ({ run, health, insights }: WorkloadItem) =>
+  run?.count && !run.isProblem ? 'runs' : sectionOf(health, insights.length > 0)
+
 /** Adds a header above each group on this page, unless the list is one group. Header counts cover all pages. */
 export function prepareListRows({ items, sectionCounts, total }: WorkloadsResponse): readonly ListRow[] {
   return workloadSections.flatMap((group): ListRow[] => {
     const count = sectionCounts[group]
     const rows = items
-      .filter(({ health, insights }) => sectionOf(health, insights.length > 0) === group)
+      .filter((item) => groupOf(item) === group)
       .map((item) => ({ id: item.key, kind: 'workload', group, item }) as const)
     return rows.length === 0 || count === total
       ? rows
@@ -93,7 +89,7 @@ function summarizeComplete({ list, endMs, when, filtered }: ListSummaryInput): H
     const reasons = withInsight === 0 ? '' : `${plural(withInsight, 'has', 'have')} findings.`
     return { tone: 'ok', sentence: `${all} converged${then}`, reasons }
   }
-  const worst = list.items.filter(isUnhealthy).sort((a, b) => byWorst(a, b, endMs))
+  const worst = list.items.filter((item) => groupOf(item) === 'notConverged').sort((a, b) => byWorst(a, b, endMs))
   // Name the worst workloads only if this page has every unconverged workload. Otherwise, give a count per health.
   const isComplete = worst.length > 0 && worst.length === list.sectionCounts.notConverged
   const named = isComplete

@@ -3,7 +3,7 @@
 import { useMemo } from 'react'
 import { useChartScope } from '@/app/_charts/ChartScope'
 import { StepSpark } from '@/app/_charts/StepSpark'
-import { formatCount, formatDuration, formatSpan } from '@/app/_client/format'
+import { formatCount, formatDuration, formatSpan, plural } from '@/app/_client/format'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Revision, Time } from '@/app/_ui/Figures'
 import { Status } from '@/app/_ui/StatusMark'
@@ -14,6 +14,7 @@ import { type WorkloadSort, worstHealthFirst } from '@/lib/core/cluster/workload
 import { itemLines } from './prepareItemSteps'
 import type { ListRow } from './prepareList'
 import { shownMessage, shownReason } from './shownReason'
+import { seriesKeyOf, useExpandedSeries } from './useExpandedRuns'
 import { useRangeEnd } from './useRangeEnd'
 import { formatReplicaProgress, healthTone, isBelowTarget, outcomeLabels, replicaProgress } from './workloadLabels'
 
@@ -207,13 +208,28 @@ function StatusCell({ item }: CellProps) {
 function NameCell({ item }: CellProps) {
   const { cluster } = useChartScope()
   const shared = useSharedSearch()
+  const [expanded, setExpanded] = useExpandedSeries()
+  const series = seriesKeyOf(item)
   return (
-    <>
+    <div className="workload-identity" data-nested={item.run !== undefined && item.run.count === undefined}>
       <a className="workload-name" href={workloadHref(cluster ?? '', item, shared)} title={item.name}>
-        {item.name}
+        {series === null ? item.name : item.run?.series}
       </a>
-      <small title={item.kind}>{item.kind}</small>
-    </>
+      {series === null ? (
+        <small title={item.kind}>{item.kind}</small>
+      ) : (
+        <small>
+          <button
+            type="button"
+            className="link"
+            aria-expanded={series === expanded}
+            onClick={() => setExpanded(series === expanded ? null : series, 'replace')}
+          >
+            {plural(item.run?.count ?? 0, item.kind)}
+          </button>
+        </small>
+      )}
+    </div>
   )
 }
 

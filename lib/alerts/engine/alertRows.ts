@@ -54,6 +54,8 @@ export function openAlert(
   // Alerts with the same `problem` share a notification. Custom rules omit it, to keep their author's grouping.
   const problem = subject.effective.source === 'builtin' ? state.details.problem : undefined
   if (problem !== undefined) annotations.problem = problem
+  for (const name of ['run', 'reminders'])
+    if (state.details[name] !== undefined) annotations[name] = state.details[name]
   if (state.details.changeId !== undefined) annotations.change_id = state.details.changeId
   if (state.details.changeAt !== undefined) {
     annotations.change_at = state.details.changeAt

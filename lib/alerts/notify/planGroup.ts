@@ -86,7 +86,8 @@ export function planGroup(stored: GroupDocument, rules: GroupRules, context: Gro
   const acknowledged = rules.sendAcknowledged && unsent.length === 0 && isNewlyAcknowledged(unmuted)
   if (acknowledged && !context.full) return planMessage(next, 'acknowledged', muted, rules, context)
   const intervalEndMs = repeatTime(next, unmuted, rules)
-  const isHeld = !rules.keepAlive && !unmuted.some((one) => needsReminder(one) && isCurrent(one, context))
+  const isHeld =
+    !rules.keepAlive && !unmuted.some((one) => needsReminder(one) && allowsReminder(one) && isCurrent(one, context))
   const repeatMs = isHeld && intervalEndMs !== null && intervalEndMs <= nowMs ? nowMs + heldCheckMs : intervalEndMs
   if (repeatMs !== null && repeatMs <= nowMs && !context.waiting && !context.full && unsent.length === 0) {
     return planMessage(next, 'repeat', muted, rules, context)
@@ -240,6 +241,8 @@ function isFading(group: GroupDocument, causes: Causes): boolean {
 }
 
 const needsReminder = ({ told, alert }: GroupMember) => told && alert.firing && alert.acknowledged === null
+/** A single failed run gets no reminder. It is still checked, because the next run can fail too. */
+const allowsReminder = ({ alert }: GroupMember) => alert.annotations.reminders !== 'false'
 
 /** After a pause, the notifier can run before the rules have found out that their alerts must be held. */
 function isCurrent({ alert: { asOfMs, evaluatedMs } }: GroupMember, { nowMs, wokeMs }: GroupContext): boolean {

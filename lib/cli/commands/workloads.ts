@@ -35,6 +35,7 @@ export const workloads = queryCommand(
         help: 'the kstatus verdict: Failed, InProgress, Terminating, Unknown, Current, or notCurrent for all except Current',
       },
       search: { short: 's', value: 'TEXT', help: 'search names, reasons and insights' },
+      runs: { help: 'list every run, instead of one per schedule or pipeline (always so with --json)' },
       limit: { ...limitOption, help: 'maximum number of rows (default: all)' },
       ...clusterOption,
     },
@@ -49,11 +50,13 @@ export const workloads = queryCommand(
       },
     ],
   },
-  async ({ at, namespace, kind, health, status, search, limit, cluster }, { source, terminal, asJson, printJson }) => {
+  async (values, { source, terminal, asJson, printJson }) => {
+    const { at, namespace, kind, health, status, search, limit, cluster } = values
+    const runs = values.runs || asJson ? undefined : 'grouped'
     const { name } = await clusterWithWarning(source, cluster, terminal, [inputOfKinds(kind)], at)
     const filter = { cluster: name, at: parseRevisionOrTime(at, 'at'), namespace, kind, health, status, q: search }
     const { items, nextCursor, first } = await firstItems(
-      (page) => source.request('workloads', { ...filter, ...page }),
+      (page) => source.request('workloads', { ...filter, runs, ...page }),
       Number(limit ?? Number.POSITIVE_INFINITY),
     )
     if (asJson) return printJson({ ...first, items, nextCursor })
@@ -87,11 +90,13 @@ function columnsAt(atMs: number): readonly TerminalColumn<WorkloadItem>[] {
   ]
 }
 
-function formatReady({ ready, available, desired }: WorkloadItem): string {
+function formatReady({ kind, ready, available, desired }: WorkloadItem): string {
+  if (kind === 'Job') return `${available ?? '?'}/${desired ?? '?'} succeeded`
   return desired === null ? '' : `${ready ?? available ?? '?'}/${desired}`
 }
 
-function formatReasons({ healthMessage, healthReason, insights }: WorkloadItem): string {
-  const parts = [healthMessage ?? healthReason, ...insights.map(({ message }) => message)]
+function formatReasons({ healthMessage, healthReason, insights, run }: WorkloadItem): string {
+  const series = run && (run.count ?? 1) > 1 ? `one of ${run.count} runs of ${run.series}` : null
+  const parts = [healthMessage ?? healthReason, ...insights.map(({ message }) => message), series]
   return [...new Set(parts)].filter((part) => part !== null).join('; ')
 }

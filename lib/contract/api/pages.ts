@@ -133,14 +133,15 @@ export function compareHref(
 /** Returns a link to the page that is likely to show an alert's cause, or null if its labels suggest none. */
 export function causeHref(
   cluster: string,
-  alert: Pick<Alert, 'labels'>,
+  alert: Pick<Alert, 'labels'> & Partial<Pick<Alert, 'annotations'>>,
 ): { readonly href: string; readonly label: string } | null {
   const { kind, namespace, name, prefix, resource, member, application, incident } = alert.labels
   if (incident !== undefined) return { href: incidentHref(cluster, incident), label: 'Incident' }
   if (application !== undefined) return { href: screenHref(cluster, 'members/leases'), label: 'Leaders' }
   if (alert.labels.object_kind !== undefined) return { href: screenHref(cluster, 'overview'), label: 'Problems' }
   if (kind !== undefined && name !== undefined) {
-    return { href: screenHref(cluster, workloadScreen({ kind, namespace: namespace ?? null, name })), label: kind }
+    const workload = { kind, namespace: namespace ?? null, name: alert.annotations?.run ?? name }
+    return { href: screenHref(cluster, workloadScreen(workload)), label: kind }
   }
   if (resource !== undefined) {
     return { href: screenHref(cluster, 'history', { resource, namespace, name }), label: 'Changes' }

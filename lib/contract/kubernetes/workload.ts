@@ -149,7 +149,19 @@ export const workloadItem = z.object({
   revision: int64.describe('The revision that produced this state.'),
   createdAt: time.nullable().describe('The creation timestamp of the object.'),
   owner: z.object({ kind: z.string(), name: z.string() }).nullable(),
-  lastRollout: z.object(rolloutSpan).nullable().describe('The latest rollout that had started at the requested time.'),
+  lastRollout: z
+    .object(rolloutSpan)
+    .nullable()
+    .describe('The latest rollout that had started at the requested time, excluding scaling.'),
+  run: z
+    .object({
+      series: z.string().describe('The name that the runs of one schedule or pipeline share.'),
+      isProblem: z.boolean().describe('True if it is stuck, or if it failed and no later run has a result.'),
+      failingSince: time.optional().describe('When the failures began, if the run before it failed too.'),
+      count: z.number().int().optional().describe('With `runs=grouped`, the number of runs in the series.'),
+    })
+    .optional()
+    .describe('Set if the workload works once and then ends, such as a Job, a build or a backup.'),
   steps: z
     .array(workloadStep)
     .nullable()
@@ -171,6 +183,11 @@ export const workloadsQuery = z.object({
   status: listOf.describe('Comma-separated statuses. notCurrent matches every status except Current.'),
   health: listOf.describe('Comma-separated health values.'),
   key: z.string().max(2000).optional().describe('Returns only the workload with this etcd key.'),
+  runs: z
+    .enum(['all', 'grouped'])
+    .optional()
+    .describe('`grouped` lists one run per schedule or pipeline, and counts it only if it is a problem.'),
+  series: z.string().max(600).optional().describe('Returns only the runs of this schedule or pipeline, newest first.'),
   insight: z.enum(['true']).optional().describe('Returns only workloads that have an insight.'),
   q: z
     .string()
@@ -210,7 +227,7 @@ export const workloadsResponse = z.object({
     .record(z.enum(workloadSections), count)
     .describe(
       'The total by section, in list order: Degraded or Progressing, Unknown or Suspended, Healthy with an insight, ' +
-        'and Healthy without one.',
+        'Healthy without one, and runs. Only `runs` and `series` put items into the last section.',
     ),
   counts: statusCounts.describe('Counts after applying the kind, namespace, key and q filters.'),
   healthCounts,
@@ -484,7 +501,9 @@ export const workloadSummaryQuery = z.object({
 
 export const workloadGroup = z.object({
   label: z.string().nullable().describe('The namespace or kind. Null for cluster-scoped objects.'),
-  counts: statusCounts.describe('Counts at the end of the range.'),
+  counts: statusCounts.describe(
+    'Counts at the end of the range. A run counts only while it is the failure of its series.',
+  ),
   healthCounts,
   unhealthy: z.array(point).describe('Like notCurrent, for workloads that were Progressing or Degraded.'),
   notCurrent: z
@@ -496,7 +515,7 @@ export const workloadGroup = z.object({
   converge: percentiles.describe('Durations of the rollouts that converged in the range, excluding scaling.'),
   outcomes: z
     .record(rolloutOutcome, z.number().int())
-    .describe('Counts of the rollouts that ended in the range or are still running.'),
+    .describe('Counts of the rollouts that ended in the range or are still running, excluding scaling.'),
 })
 export type WorkloadGroup = z.infer<typeof workloadGroup>
 

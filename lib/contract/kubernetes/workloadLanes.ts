@@ -14,6 +14,8 @@ const lane = z.object({
 })
 export type WorkloadLane = z.infer<typeof lane>
 
+const series = z.string().optional().describe('Set for the runs of a schedule or pipeline. `name` is one of them.')
+
 export const workloadLanesResponse = z.object({
   at: time,
   derivedThrough: int64.describe(
@@ -21,7 +23,7 @@ export const workloadLanesResponse = z.object({
   ),
   removedBefore: time.optional().describe('Set if the size limit removed the states of the range before this time.'),
   items: z
-    .array(lane.extend({ kind: z.string(), namespace: z.string().nullable(), name: z.string() }))
+    .array(lane.extend({ kind: z.string(), namespace: z.string().nullable(), name: z.string(), series }))
     .describe('The workloads that differed from their desired state. Those that still do come first.'),
   others: lane.extend({ count: z.number().int() }).nullable().describe('The workloads beyond the limit, in one lane.'),
 })

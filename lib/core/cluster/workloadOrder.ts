@@ -2,7 +2,7 @@ import { type HealthStatus, needsAttention } from './healthRule'
 
 /** How the workload list is grouped and sorted. The server pages by this order, and the UI shows it. */
 
-export const workloadSections = ['notConverged', 'other', 'withInsight', 'converged'] as const
+export const workloadSections = ['notConverged', 'other', 'withInsight', 'converged', 'runs'] as const
 export type WorkloadSection = (typeof workloadSections)[number]
 
 export function sectionOf(health: HealthStatus, hasInsight: boolean): WorkloadSection {

@@ -17,6 +17,7 @@ import { customHealth, customReplicaCounts, rulesFor, withScriptResult } from '.
 import { type KindFacts, noKindFacts, type ObjectParts, type PodCounts } from './kind'
 import { hasRollouts, kindOfResource, listingOf } from './kinds'
 import { rejectionCondition } from './podRejection'
+import { type RunFacts, runOf } from './run'
 import { type ObjectStatus, statusOf } from './statusOf'
 import { restHashOf, templateHashOf } from './template'
 
@@ -40,6 +41,7 @@ export interface ObjectFacts extends KindFacts {
   /** Null for kinds that are never listed as workloads. */
   readonly replicaCounts: PodCounts | null
   readonly desired: Desired | null
+  readonly run: RunFacts | null
 }
 
 /** The desired state. `template` hashes the pod template, and `rest` hashes the spec without template and replicas. */
@@ -102,6 +104,7 @@ export function factsOf(
     observedGeneration,
     replicaCounts: counts,
     desired: counts === null ? null : desiredOf(resource, object, generation, conditions, before?.desired ?? null),
+    run: runOf(resource, object),
     ...noKindFacts,
     ...kindOfResource(resource)?.facts?.(parts, atMs),
   }

@@ -23,6 +23,8 @@ export interface PodProblem {
   readonly fromMs: number | null
   /** The time at which the problem ends if nothing changes. */
   readonly untilMs?: number
+  /** When the kubelet resets the back-off of a container that crashed and is running again. */
+  readonly resetMs?: number
   /** When the kubelet evicted or rejected the Pod. */
   readonly evictedMs?: number
 }
@@ -111,7 +113,7 @@ function crashLoopOf(pod: JsonObject, containers: readonly ContainerState[], isR
     const untilMs = Math.round(startedMs + lastRunMs + recoveryMs)
     const { problem: crash } = waitingState({ ...one, waiting: 'CrashLoopBackOff' })
     if (crash === null || (one.terminated !== null && one.exitCode === 0 && !mustKeepRunning(pod, one.name))) continue
-    if (isReady) return { ...crash, untilMs }
+    if (isReady) return { ...crash, untilMs, resetMs: Math.max(untilMs, startedMs + crashLoopMs) }
     if (!one.ready && (readySinceMs(pod) ?? 0) <= untilMs) return crash
   }
   return null

@@ -1,5 +1,7 @@
 import { hasMark } from '../../contract/history/kinds'
+import { isTroubled, seriesId } from '../../core/cluster/runs'
 import { hasNoneAvailable } from '../../core/cluster/workloadOrder'
+import { groupBy } from '../../core/groupBy'
 import { dayMs } from '../../core/time/lengths'
 import { releasePrefix } from '../../explain/rules/release'
 import type { TrackedRow } from '../../store/interfaces/workloads'
@@ -29,12 +31,16 @@ export const workloadCandidates: CandidateSource = async (search) => {
     that: 'needAttention',
     newest: maxUnhealthy,
   })
-  const isSuspect = ({ step: { health, healthSinceMs } }: TrackedRow) =>
-    health === 'Degraded' || (health === 'Progressing' && atMs - healthSinceMs >= rolloutMs)
+  const isSuspect = ({ step }: TrackedRow) =>
+    isTroubled(step, atMs) && (step.health === 'Degraded' || atMs - step.healthSinceMs >= rolloutMs)
   const isDown = ({ kind, step }: TrackedRow) => hasNoneAvailable(kind, step)
   // Outages come first, because a search may not reach the end of the list.
   const suspects = rows.filter(isSuspect).sort((a, b) => Number(isDown(b)) - Number(isDown(a)) || newestFirst(a, b))
-  return suspects.map((row) => {
+  const bySeries = groupBy(suspects, (row) =>
+    row.step.run ? seriesId(row.kind, row.namespace, row.step.run.series) : row,
+  )
+  return [...bySeries.values()].flatMap(([row]) => {
+    if (row === undefined) return []
     const { health, healthSinceMs, reason, available, desired } = row.step
     const state = { unavailable: isDown(row), rolloutFailed: reason === 'ProgressDeadlineExceeded' }
     const availableShare = desired ? (available ?? 0) / desired : 1

@@ -70,7 +70,7 @@ export function insightMessage({ kind, count, detail, fromMs }: StoredInsight): 
     case 'JobLong':
       return `A run takes far longer than the usual ${secondsOf(Number(detail))}`
     case 'Flapping':
-      return `Its status left Current at least ${count} times within 30 minutes`
+      return `It lost its desired state at least ${count} times within 30 minutes`
     case 'HealthCheck':
       return detail
     case 'HealthCheckFailed':

@@ -1,4 +1,5 @@
 import type { WorkloadItem } from '../../contract'
+import { isTroubled } from '../../core/cluster/runs'
 import { groupBy } from '../../core/groupBy'
 import { timeOf, timeOrNull } from '../../core/time/instant'
 import { decodeStored } from '../../kubernetes/decode/decodedObjectCache'
@@ -17,7 +18,7 @@ import { keptValueAt } from '../common/keptValue'
 import { readInBatches } from '../common/readInBatches'
 import type { Scope } from '../common/scope'
 import { insightItem, insightMessage } from './insightItems'
-import { convergedBy, rolloutsAsOf, spanOfRollout, usualDuration } from './rolloutSpans'
+import { convergedBy, isScaling, rolloutsAsOf, spanOfRollout, usualDuration } from './rolloutSpans'
 import type { TimedPoint } from './span'
 
 const maxSteps = 200
@@ -28,6 +29,7 @@ export async function workloadItems(
   point: TimedPoint,
   rows: readonly TrackedRow[],
   stepsFrom: bigint | null,
+  runCounts?: ReadonlyMap<number, number>,
 ): Promise<WorkloadItem[]> {
   const { reader } = scope
   const { epoch, revision, atMs } = point
@@ -43,7 +45,11 @@ export async function workloadItems(
   const resumedAt = new Set(cluster.gaps.filter((gap) => gap.epoch === epoch).map((gap) => gap.atMs))
   const itemOf = async (row: TrackedRow): Promise<WorkloadItem> => {
     const ownRollouts = rolloutsAsOf(rolloutsByKey.get(row.keyId) ?? [], revision)
-    const last = ownRollouts.at(-1)
+    const last = ownRollouts.findLast((rollout) => !isScaling(rollout))
+    const { run, healthSinceMs } = row.step
+    const parts = await objectParts(scope, cluster, point, row)
+    // The stored time of a repeated failure is that of its series, which can precede the run.
+    const createdMs = run?.state === 'repeated' ? Date.parse(parts.createdAt ?? '') || 0 : 0
     return {
       ...identityOf(row),
       ...stepReplicaCounts(row.step),
@@ -53,9 +59,17 @@ export async function workloadItems(
       reason: row.step.reason,
       health: row.step.health,
       healthReason: row.step.healthReason,
-      healthSince: timeOf(row.step.healthSinceMs),
-      ...(resumedAt.has(row.step.healthSinceMs) && { healthSinceIsBound: true as const }),
-      ...(await objectParts(scope, cluster, point, row)),
+      healthSince: timeOf(Math.max(healthSinceMs, createdMs)),
+      ...(resumedAt.has(healthSinceMs) && { healthSinceIsBound: true as const }),
+      ...parts,
+      ...(run && {
+        run: {
+          series: run.series,
+          isProblem: isTroubled(row.step, atMs),
+          failingSince: run.state === 'repeated' ? timeOf(healthSinceMs) : undefined,
+          count: runCounts?.get(row.keyId),
+        },
+      }),
       insights: insightsAt(row.step.insights, atMs).map((one) => insightItem(one, names)),
       since: timeOf(row.step.sinceMs),
       usualConvergeMs: usualDuration(convergedBy(ownRollouts, revision)),

@@ -1,5 +1,7 @@
 import type { InputOf, ResponseOf, WorkloadLane } from '../../contract'
+import { seriesId, troubleFromMs } from '../../core/cluster/runs'
 import { worstHealthFirst } from '../../core/cluster/workloadOrder'
+import { groupBy } from '../../core/groupBy'
 import { timeOf } from '../../core/time/instant'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { StatusLane } from '../../store/interfaces/workloads'
@@ -12,6 +14,7 @@ type Health = WorkloadLane['spans'][number]['health']
 type Span = TimeSpan & { readonly health: Health }
 
 interface Lane extends Pick<StatusLane, 'kind' | 'namespace' | 'name'> {
+  readonly series?: string | undefined
   readonly spans: readonly Span[]
   readonly health: WorkloadLane['health']
   /** Set if the workload has not converged at the end of the range. */
@@ -30,9 +33,11 @@ export async function workloadLanes(
   const range = await derivedSpanOf(scope, cluster, input)
   const derivedThrough = String((await scope.reader.derivedThrough(cluster, range.epoch)) ?? 0n)
   const stored = await scope.reader.troubledLanes(cluster, range.epoch, 'workload', range)
-  const ranked = stored
-    .map((one) => laneOf(one, range))
-    .filter(({ spans }) => spans.length > 0)
+  const lanes = stored.map((one) => laneOf(one, range)).filter(({ spans }) => spans.length > 0)
+  const ranked = [
+    ...groupBy(lanes, (lane) => (lane.series ? seriesId(lane.kind, lane.namespace, lane.series) : lane)).values(),
+  ]
+    .flatMap(laneOfSeries)
     .map((lane) => ({ lane, rank: rankOf(lane, range) }))
     .sort((a, b) => a.rank.tier - b.rank.tier || a.rank.order - b.rank.order)
     .map(({ lane }) => lane)
@@ -42,8 +47,8 @@ export async function workloadLanes(
     derivedThrough,
     ...(range.removedBefore && { removedBefore: range.removedBefore }),
     items: ranked.slice(0, input.limit).map((lane) => {
-      const { kind, namespace, name } = lane
-      return { kind, namespace, name, ...merged([lane], range) }
+      const { kind, namespace, name, series } = lane
+      return { kind, namespace, name, ...(series && { series }), ...merged([lane], range) }
     }),
     others: rest.length === 0 ? null : { count: rest.length, ...merged(rest, range) },
   }
@@ -52,35 +57,48 @@ export async function workloadLanes(
 function laneOf({ kind, namespace, name, steps }: StatusLane, range: TimeSpan): Lane {
   let last: Lane['last'] = null
   const spans: Span[] = []
-  for (const [index, { atMs, status, health, healthSinceMs }] of steps.entries()) {
+  for (const [index, step] of steps.entries()) {
+    const { atMs, status, health, healthSinceMs } = step
     last = null
     if (status === 'gone' || status === 'unrecorded' || (health !== 'Progressing' && health !== 'Degraded')) continue
-    last = { health, sinceMs: healthSinceMs }
-    const span = { fromMs: Math.max(atMs, range.fromMs), toMs: steps[index + 1]?.atMs ?? range.toMs, health }
+    const fromMs = Math.max(atMs, range.fromMs, troubleFromMs(step) ?? Infinity)
+    const span = { fromMs, toMs: steps[index + 1]?.atMs ?? range.toMs, health }
     if (span.toMs >= span.fromMs) spans.push(span)
+    if (!step.run || span.toMs >= span.fromMs) last = { health, sinceMs: healthSinceMs }
   }
-  const { status, health = null } = steps.at(-1) ?? {}
+  const { status, health: own = null, run } = steps.at(-1) ?? {}
+  // If the run that replaced it failed too, the series has that run's health.
+  const health = run?.state === 'past' ? 'Healthy' : own
   return {
     kind,
     namespace,
     name,
+    series: steps.findLast((step) => step.run)?.run?.series,
     spans,
     last,
     health: status === 'gone' ? null : status === 'unrecorded' ? 'Unknown' : health,
   }
 }
 
+/** Joins the runs of one series under the one that is a problem, or else under the last one that was. */
+function laneOfSeries(runs: readonly Lane[]): Lane | [] {
+  const endOf = ({ spans, last }: Lane) => (last === null ? (spans.at(-1)?.toMs ?? 0) : Number.MAX_SAFE_INTEGER)
+  const newest = runs.toSorted((a, b) => endOf(a) - endOf(b)).at(-1)
+  return newest === undefined ? [] : { ...newest, spans: runs.flatMap(({ spans }) => spans) }
+}
+
 /**
  * Stuck workloads come first, and the newest of them first, so that old failures cannot hide a new one. Of the rollouts
- * that are still running, the oldest is most likely stuck. A Job follows them, because a failed one stays failed.
+ * that are still running, the oldest is most likely stuck. A run follows them, because a failed one stays failed.
  */
-function rankOf({ kind, spans, last }: Lane, { toMs }: TimeSpan): { tier: number; order: number } {
-  if (last !== null && kind !== 'Job' && kind !== 'CronJob') {
+function rankOf({ kind, series, spans, last }: Lane, { toMs }: TimeSpan): { tier: number; order: number } {
+  if (last !== null && series === undefined && kind !== 'Job' && kind !== 'CronJob') {
     const isStuck = last.health === 'Degraded' || toMs - last.sinceMs > overdueMs
     return isStuck ? { tier: 0, order: -last.sinceMs } : { tier: 1, order: last.sinceMs }
   }
   if (last?.health === 'Degraded') return { tier: 2, order: -last.sinceMs }
   const lengthMs = spans.reduce((sum, span) => sum + span.toMs - span.fromMs, 0)
+  if (series !== undefined) return { tier: 5, order: -lengthMs }
   return { tier: spans.some(({ health }) => health === 'Degraded') ? 3 : 4, order: -lengthMs }
 }
 

@@ -38,7 +38,7 @@ export async function workloads(scope: Scope, input: InputOf<'workloads'>): Prom
   const fromMs = input.from === undefined ? null : parseInstant(input.from, scope.nowMs, 'from')
   const stepsFrom = fromMs === null ? null : ((await scope.reader.revisionAt(cluster, epoch, fromMs)) ?? 0n)
   const end = offset + input.limit
-  const items = await workloadItems(scope, cluster, point, rows, stepsFrom)
+  const items = await workloadItems(scope, cluster, point, rows, stepsFrom, page.runCounts)
   return {
     revision: String(revision),
     at: timeOf(atMs),
@@ -91,14 +91,15 @@ export async function workloadCounts(scope: Scope, cluster: ClusterRow, changeCo
   const newest = cluster.epochs.at(-1)
   const derivedThrough = newest && (await scope.reader.derivedThrough(cluster, newest.epoch))
   if (newest === undefined || !derivedThrough) return null
-  const query = { atMs: scope.nowMs, offset: 0, limit: 0 }
+  const query = { atMs: scope.nowMs, groupsRuns: true, offset: 0, limit: 0 }
   const page = await cachedCounts(scope.reader, cluster, `${newest.epoch} ${changeCounter}`, scope.nowMs, () =>
     scope.reader.trackedPage(cluster, newest.epoch, derivedThrough, 'workload', query),
   )
   return { byStatus: page.counts, byHealth: page.healthCounts }
 }
 
-function filtersOf({ kind, namespace = [], key, q, status, health, insight, sort }: InputOf<'workloads'>) {
+function filtersOf(input: InputOf<'workloads'>) {
+  const { kind, namespace = [], key, q, status, health, insight, sort, runs, series } = input
   const included = namespace.filter((one) => !one.startsWith('-'))
   const by = workloadSorts.find((one) => one === sort?.replace(/^-/, ''))
   return {
@@ -110,6 +111,8 @@ function filtersOf({ kind, namespace = [], key, q, status, health, insight, sort
     statuses: statusesOf(status),
     healths: healthsOf(health),
     withInsight: insight !== undefined,
+    groupsRuns: runs === 'grouped' && series === undefined,
+    series,
     sort: by && { by, descending: by !== sort },
   } satisfies Partial<TrackedQuery>
 }

@@ -9,6 +9,7 @@ import type {
   WorkloadHealth,
   WorkloadStatus,
 } from '../../contract'
+import type { Run } from '../../core/cluster/runs'
 import type { WorkloadSection, WorkloadSort } from '../../core/cluster/workloadOrder'
 import type { ClusterRef, Ownership } from './identity'
 
@@ -55,6 +56,8 @@ export interface StepHealth {
   readonly healthReason: string | null
   /** When the object entered this health. A change between Progressing and Degraded does not reset the time. */
   readonly healthSinceMs: number
+  /** Null if the object is not a run, and in the rows of release 1.4 and earlier. */
+  readonly run: Run | null
 }
 
 export interface WorkloadStepRow extends StepReplicaCounts, StatusStepRow {
@@ -385,6 +388,10 @@ export interface TrackedQuery {
   readonly statuses?: readonly WorkloadStatus[] | undefined
   readonly healths?: readonly WorkloadHealth[] | undefined
   readonly withInsight?: boolean
+  /** Lists one run per series. Runs then count only if they are a problem. */
+  readonly groupsRuns?: boolean
+  /** Lists only the runs of this series, newest first. */
+  readonly series?: string | undefined
   readonly sort?: { readonly by: WorkloadSort; readonly descending: boolean } | undefined
   readonly offset: number
   readonly limit: number
@@ -392,6 +399,8 @@ export interface TrackedQuery {
 
 export interface TrackedPage {
   readonly rows: TrackedRow[]
+  /** With `groupsRuns`, the number of runs that each listed run stands for, by key ID. */
+  readonly runCounts: Map<number, number>
   readonly counts: StatusCounts
   readonly healthCounts: HealthCounts
   /** How many objects have any insight, and how many have each kind. */
@@ -453,7 +462,7 @@ export interface WorkloadReader {
     epoch: number,
     query: { from: bigint; to: bigint; fromMs: number; by: 'namespace' | 'kind'; namespaces?: readonly string[] },
   ): Promise<{ states: StateDelta[]; replicas: ReplicaDelta[] }>
-  /** The rollouts of all workloads that overlap the range. Omits baselines, Job runs and edits that replace no Pod. */
+  /** The rollouts of all workloads that overlap the range. Omits baselines, scaling, Job runs and edits that replace no Pod. */
   rolloutsWithin(
     cluster: ClusterRef,
     epoch: number,

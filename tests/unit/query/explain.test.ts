@@ -56,7 +56,7 @@ async function recorded(writes) {
   })
   return {
     undo: (key, revision) => rollback(scopeOf(null), { cluster: 'prod', key, undo: String(revision) }),
-    notified: (labels) => workloadContext(scopeOf(null), { cluster: 'prod', labels }),
+    notified: (labels) => workloadContext(scopeOf(null), { cluster: 'prod', labels, annotations: {} }),
     explain: async (key, namespaces = null, at = String(writes.at(-1)[0])) =>
       endpoints.explain.response.parse(await explain(scopeOf(namespaces), { cluster: 'prod', key, at })),
     effects: async (revision, namespaces = null) =>

@@ -83,6 +83,7 @@ const known = {
   11: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
   12: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
   13: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
+  14: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
 }
 
 /** A new installation enables only the first. An upgrade must not disable the others. */
@@ -331,6 +332,24 @@ describe('databases written by released versions', () => {
       const counts = series.flatMap(({ samples }) => samples.map(({ bucket }) => bucket.count))
       expect(counts.reduce((sum, count) => sum + count)).toBe(known[9].samples)
     }
+  })
+
+  it('keeps the routine work and the runs of format 14', async () => {
+    const { databaseUrl } = unpackDatabase('14', temporaryFolder())
+    await upgradeDatabase({ databaseUrl, clock: systemClock })
+    const reader = await openReader({ databaseUrl, waitMs: 0 })
+    onTestFinished(() => reader.close())
+    const cluster = await reader.cluster('velero')
+    const filter = { significances: ['spec'], routine: 'all' }
+    const created = await reader.changes(cluster, filter, { order: 'asc', limit: 10, after: null })
+    expect(created.map(({ significance, marks }) => [significance, marks])).toEqual(
+      Array(2).fill(['status', ['routine-run']]),
+    )
+    const runs = await reader.trackedAt(cluster, 1, cluster.epochs[0].storedRevision, 'workload')
+    expect(runs.map(({ step }) => [step.health, step.run])).toEqual([
+      ['Degraded', { series: 'daily', state: 'past', isPart: false }],
+      ['Healthy', { series: 'daily', state: 'latest', isPart: false }],
+    ])
   })
 
   it('keeps the replaced head, the merged audit pages and the start of derived data of format 13', async () => {

@@ -129,7 +129,7 @@ describe('derived steps', () => {
       })
       const stored = await stepsOf(history, found?.keyId ?? -1)
       const actual = stored.map(
-        ({ keyId: _k, atMs: _a, sinceMs: _s, insights: _i, health, healthReason, healthSinceMs, ...step }) =>
+        ({ keyId: _k, atMs: _a, sinceMs: _s, insights: _i, health, healthReason, healthSinceMs, run, ...step }) =>
           step.status === 'gone' ? { revision: step.revision, status: step.status } : step,
       )
       expect(actual).toEqual(model.get(name))

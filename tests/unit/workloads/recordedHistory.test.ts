@@ -61,6 +61,7 @@ describe('rollouts', () => {
     const found: ReferenceRollout[] = []
     let generation: unknown = null
     let wanted = ''
+    let isReleasing = false
     let open: ReferenceRollout | null = null
     const end = (outcome: string, revision: bigint) => {
       if (open !== null) Object.assign(open, { outcome, end: revision })
@@ -78,7 +79,10 @@ describe('rollouts', () => {
       // An annotation or a pause also increments the generation, but changes no Pod.
       const { template, replicas } = object.spec as { template?: unknown; replicas?: unknown }
       const spec = JSON.stringify([template, replicas])
-      if (generation === null || (now !== generation && spec !== wanted)) {
+      const isScaling = generation !== null && JSON.stringify(template) === JSON.stringify(JSON.parse(wanted)[0])
+      // Scaling does not interrupt a release.
+      if (generation === null || (now !== generation && spec !== wanted && !(isScaling && isReleasing && open))) {
+        isReleasing = !isScaling
         end('superseded', change.revision)
         open = { from: change.revision, outcome: 'in-progress', end: null }
         found.push(open)
@@ -132,10 +136,14 @@ describe('rollouts', () => {
     const actions = readRecordedTimeline().filter(({ action, kind }) => action in causes && resources[kind])
     expect(actions.length).toBeGreaterThan(30)
     for (const { action, kind, namespace, name, resourceVersionAfter, t } of actions) {
-      const begun = (await rolloutsOf(kind, namespace, name)).find(
-        ({ fromRevision }) => String(fromRevision) === resourceVersionAfter,
+      const [rollouts, revision] = [await rolloutsOf(kind, namespace, name), BigInt(resourceVersionAfter)]
+      const begun = rollouts.find(({ fromRevision }) => fromRevision === revision)
+      const isDuringRelease = rollouts.some(
+        (one) =>
+          one.cause !== 'scale' && one.fromRevision < revision && revision < (one.endedRevision ?? revision + 1n),
       )
-      expect(begun?.cause, `${action} ${kind} ${namespace}/${name} at ${t}`).toBe(causes[action])
+      const expected = action === 'scale' && isDuringRelease ? undefined : causes[action]
+      expect(begun?.cause, `${action} ${kind} ${namespace}/${name} at ${t}`).toBe(expected)
     }
   })
 
@@ -385,9 +393,9 @@ describe('the summary', () => {
       expect(groups.reduce((sum, group) => sum + heightOf(group.notCurrent), 0)).toBe(counts.total - counts.Current)
     }
     expect(cluster.outcomes['rolled-back']).toBe(1)
-    // Scaling counts as an outcome, but is excluded from the convergence times.
+    // Scaling is not a rollout.
     const measured = groups.reduce((sum, { converge }) => sum + converge.count, 0)
-    expect([cluster.converge.count, cluster.outcomes.converged]).toEqual([measured, 68])
-    expect(measured).toBe(40)
+    expect([cluster.converge.count, cluster.outcomes.converged]).toEqual([measured, measured])
+    expect(measured).toBe(41)
   })
 })

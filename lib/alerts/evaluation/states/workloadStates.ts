@@ -1,4 +1,5 @@
 import { needsAttention } from '@/lib/core/cluster/healthRule'
+import { isTroubled } from '@/lib/core/cluster/runs'
 import { AppError } from '@/lib/core/errors'
 import { shortenError } from '@/lib/core/text/shortenError'
 import { knownPartsOf, symptomForMessage } from '@/lib/kubernetes/redact/knownErrors'
@@ -15,7 +16,7 @@ import type {
 } from '@/lib/store'
 import { insightsAt } from '@/lib/store/interfaces/workloads'
 import { groupBy } from '../../../core/groupBy'
-import type { Measured } from '../measured'
+import { labelsKey, type Measured } from '../measured'
 import { sharedProblems } from './problemStates'
 import type { RecordedState, StateRange } from './state'
 
@@ -37,16 +38,29 @@ export const workloadUnconvergedSeconds: RecordedState = {
   async read(reader, cluster, range) {
     const epochs = await readWorkloads(reader, cluster, range)
     const problemOf = await sharedProblems(reader, cluster, range)
-    return ({ nowMs }) =>
-      unhealthyAt(epochs, nowMs).map(({ lane, step, insights }) => ({
-        labels: labelsOf(lane),
+    return ({ nowMs }) => {
+      const measured = unhealthyAt(epochs, nowMs).map(({ lane, step, rollouts, insights }) => ({
+        // The runs of one series share an alert, which therefore stays open while they keep failing.
+        labels: labelsOf({ ...lane, name: step.run?.series ?? lane.name }),
         value: Math.max(0, (nowMs - step.healthSinceMs) / 1000),
         details: {
           ...(rootCauseOf(insights, nowMs) ?? messagesOf(formatStatus(step.health, step.healthReason))),
           ...problemOf(lane),
+          ...(step.run && { run: lane.name }),
+          ...(hasFailedOnce(step, rollouts, nowMs) && { reminders: 'false' }),
         },
       }))
+      const longestLast = measured.sort((a, b) => a.value - b.value)
+      return [...new Map(longestLast.map((one) => [labelsKey(one.labels), one])).values()]
+    }
   },
+}
+
+/** Whether the only fault is one failed run. The runs of a CronJob are stored among its rollouts. */
+function hasFailedOnce({ run, healthReason }: StatusStepRow, rollouts: readonly RolloutRow[], nowMs: number): boolean {
+  if (healthReason !== 'CronJobFailing') return run?.state === 'latest'
+  const runs = rollouts.filter(({ cause, endedMs }) => cause === 'run' && (endedMs ?? Infinity) <= nowMs)
+  return runs.at(-1)?.outcome === 'failed' && runs.at(-2)?.outcome !== 'failed'
 }
 
 /** The value is 1 from the newest rollout's failure until the workload is Current again or a newer rollout starts. */
@@ -59,6 +73,7 @@ export const rolloutFailed: RecordedState = {
     const problemOf = await sharedProblems(reader, cluster, range)
     return ({ nowMs }) =>
       unhealthyAt(epochs, nowMs).flatMap(({ lane, step, rollouts, insights }) => {
+        if (step.run) return []
         const last = rollouts.findLast(
           ({ startedMs, cause }) => startedMs <= nowMs && cause !== 'baseline' && cause !== 'run',
         )
@@ -152,7 +167,7 @@ function unhealthyAt(epochs: readonly EpochStatus[], nowMs: number) {
     throw new AppError('NOT_COVERED', 'Workload history is being reprocessed. This rule continues afterwards.')
   return (epoch?.lanes ?? []).flatMap((lane) => {
     const step = lane.steps.findLast(({ atMs }) => atMs <= nowMs)
-    return step !== undefined && isUnhealthy(step)
+    return step !== undefined && (step.run ? isTroubled(step, nowMs) : isUnhealthy(step))
       ? [
           {
             lane,

@@ -10,10 +10,11 @@ import type { NotifiedAlert } from '../notification'
 /** Describes the chain of causes behind an object's failure. Returns null if the alert has no failing object. */
 export async function workloadContext(
   scope: Scope,
-  { cluster, labels }: NotifiedAlert,
+  { cluster, labels, annotations }: NotifiedAlert,
   quoteValues = false,
 ): Promise<string | null> {
-  const { object_kind: objectKind, kind = objectKind, namespace = null, name } = labels
+  const { object_kind: objectKind, kind = objectKind, namespace = null } = labels
+  const name = annotations.run ?? labels.name
   if (kind === undefined || name === undefined) return null
   const row = await clusterOf(scope, cluster)
   const point = await resolveTimedPoint(scope, row, 'now', {})

@@ -109,6 +109,20 @@ export const builtInHealthRules: readonly HealthRule[] = [
     checks: [{ condition: 'Fallback', health: 'Degraded' }],
   },
   {
+    group: 'longhorn.io',
+    kinds: ['BackupTarget'],
+    // Longhorn creates a default target, which stays unavailable until a user gives it a URL.
+    checks: [{ field: 'spec.backupTargetURL', in: [''], health: 'Suspended', reason: 'NotConfigured' }],
+  },
+  {
+    group: 'longhorn.io',
+    kinds: ['Volume'],
+    checks: [
+      { field: 'status.robustness', in: ['faulted', 'degraded'], health: 'Degraded' },
+      { field: 'status.robustness', in: ['healthy'], health: 'Healthy' },
+    ],
+  },
+  {
     group: 'velero.io',
     kinds: ['Backup', 'Restore', 'BackupStorageLocation', 'Schedule'],
     checks: [{ field: 'status.phase', in: ['Enabled'], health: 'Healthy' }],

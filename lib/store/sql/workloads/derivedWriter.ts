@@ -10,7 +10,7 @@ import { text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { sweepState } from '../retention/sweepLease'
 import { deleteProvisional } from './provisionalWorkloads'
-import { textOfFailures, textOfInsights, textOfReplaced } from './workloadColumns'
+import { codeOfRun, textOfFailures, textOfInsights, textOfReplaced } from './workloadColumns'
 
 /** The primary key of the tables that have a row per object and revision. */
 const stepKey = 'key_id, epoch_id, revision'
@@ -39,7 +39,7 @@ export function writeDerivedInTransaction(
   const step = statements.upsert(
     'workload_step',
     stepKey,
-    'at_ms, status, since, generation, observed, desired, current, updated, ready, available, reason_id, health, health_since, health_reason_id',
+    'at_ms, status, since, generation, observed, desired, current, updated, ready, available, reason_id, health, health_since, health_reason_id, run, series',
   )
   for (const one of batch.steps) {
     step.save({
@@ -52,6 +52,8 @@ export function writeDerivedInTransaction(
       health: codeOf(healthCodes, one.health),
       healthSince: one.atMs - one.healthSinceMs,
       healthReasonId: labels.idOf(one.healthReason),
+      run: codeOfRun(one.run),
+      series: one.run?.series ?? null,
     })
   }
   const insight = statements.upsert('workload_insight', stepKey, 'insights')

@@ -1,4 +1,4 @@
-import type { WorkloadHealth } from '@/lib/contract'
+import { isTroubled, type RunHealth, seriesId } from '@/lib/core/cluster/runs'
 import { hasNoneAvailable, sectionOf, workloadSections, worstHealthFirst } from '@/lib/core/cluster/workloadOrder'
 import { compareValues, type SortValue } from '@/lib/core/text/compareValues'
 import {
@@ -10,13 +10,12 @@ import {
 } from '../../interfaces/workloads'
 
 /** The fields of an object that a list filters, counts and sorts by. */
-interface Listed {
+interface Listed extends RunHealth {
   readonly keyId: number
   readonly kind: string
   readonly group: string
   readonly keyName: { readonly namespace: string | null; readonly name: string | null }
   readonly status: StepStatus
-  readonly health: WorkloadHealth
   readonly desired: number | null
   readonly available: number | null
   readonly insights: readonly StoredInsight[]
@@ -39,8 +38,11 @@ export class PageCollector {
     counts: { total: 0, Current: 0, InProgress: 0, Failed: 0, Terminating: 0, Unknown: 0 },
     healthCounts: { total: 0, Healthy: 0, Progressing: 0, Degraded: 0, Suspended: 0, Unknown: 0 },
     insightCounts: { total: 0, byKind: {} },
-    sectionCounts: { notConverged: 0, other: 0, withInsight: 0, converged: 0 },
+    sectionCounts: { notConverged: 0, other: 0, withInsight: 0, converged: 0, runs: 0 },
+    runCounts: new Map(),
   }
+  /** The run that stands for each series so far, and the number of its runs. */
+  readonly #series = new Map<string, { row: Listed; count: number }>()
   readonly #kept: Ranked[] = []
   /** The last object of the page so far. Any object that sorts after it is dropped at once. */
   #last: Ranked | undefined
@@ -48,46 +50,77 @@ export class PageCollector {
   constructor(private readonly query: TrackedQuery) {}
 
   add(rows: readonly Listed[]): void {
-    const { atMs, addedInsights, statuses, healths, withInsight, offset, limit } = this.query
-    const { counts, healthCounts, insightCounts, sectionCounts } = this.counts
+    const { groupsRuns, series, offset, limit } = this.query
     for (const row of rows) {
-      const { status, health } = row
-      const insights = insightsAt(row.insights, atMs).concat(addedInsights?.get(row.keyId) ?? [])
-      if (status === 'gone' || status === 'unrecorded' || !this.#isCounted(row, insights)) continue
-      const hasInsight = insights.length > 0
-      counts.total++
-      counts[status]++
-      healthCounts.total++
-      healthCounts[health]++
-      if (hasInsight) {
-        insightCounts.total++
-        const { byKind } = insightCounts
-        for (const kind of new Set(insights.map((one) => one.kind))) byKind[kind] = (byKind[kind] ?? 0) + 1
-      }
-      if (statuses?.includes(status) === false || healths?.includes(health) === false) continue
-      if (withInsight && !hasInsight) continue
-      const section = sectionOf(health, hasInsight)
-      sectionCounts[section]++
-      if (limit === 0) continue
-      const ranked = {
-        row,
-        section: workloadSections.indexOf(section),
-        value: this.#sortValueOf(row, insights),
-        urgency: hasNoneAvailable(row.kind, row) ? -1 : 2 * worstHealthFirst.indexOf(health) + Number(!hasInsight),
-      }
-      if (this.#last === undefined || this.#compare(ranked, this.#last) < 0) this.#kept.push(ranked)
+      const insights = this.#insightsOf(row)
+      if (!this.#isCounted(row, insights) || (series !== undefined && row.run?.series !== series)) continue
+      if (groupsRuns && row.run !== null) this.#addRun(row, row.run)
+      else this.#addRow(row, insights, series !== undefined)
     }
     if (this.#kept.length < 2 * (offset + limit)) return
     this.#kept.sort(this.#compare).length = offset + limit
     this.#last = this.#kept.at(-1)
   }
 
+  /** Returns the page. Call it once, after the last rows and before reading the counts. */
   keyIds(): number[] {
-    const { offset, limit } = this.query
-    return this.#kept
+    const { atMs, offset, limit } = this.query
+    for (const { row } of this.#series.values()) this.#addRow(row, this.#insightsOf(row), !isTroubled(row, atMs))
+    const keyIds = this.#kept
       .sort(this.#compare)
       .slice(offset, offset + limit)
       .map(({ row }) => row.keyId)
+    const listed = new Set(keyIds)
+    for (const { row, count } of this.#series.values())
+      if (listed.has(row.keyId)) this.counts.runCounts.set(row.keyId, count)
+    return keyIds
+  }
+
+  #insightsOf({ keyId, insights }: Listed): StoredInsight[] {
+    return insightsAt(insights, this.query.atMs).concat(this.query.addedInsights?.get(keyId) ?? [])
+  }
+
+  /** A problem stands for its series, or else the latest result, or else the newest run. */
+  #addRun(row: Listed, { series, isPart }: NonNullable<Listed['run']>): void {
+    const { atMs, kinds, text } = this.query
+    if (isPart && kinds === undefined && text === undefined && !isTroubled(row, atMs)) return
+    const weightOf = (one: Listed) => (isTroubled(one, atMs) ? 2 : Number(one.run?.state === 'latest'))
+    const id = seriesId(row.kind, row.keyName.namespace, series)
+    const known = this.#series.get(id) ?? { row, count: 0 }
+    const isBetter = (weightOf(row) - weightOf(known.row) || row.keyId - known.row.keyId) > 0
+    this.#series.set(id, { row: isBetter ? row : known.row, count: known.count + 1 })
+  }
+
+  #addRow(row: Listed, insights: readonly StoredInsight[], isAmongRuns: boolean): void {
+    const { statuses, healths, withInsight, groupsRuns, series, limit } = this.query
+    const { counts, healthCounts, insightCounts, sectionCounts } = this.counts
+    const { status, health } = row
+    if (status === 'gone' || status === 'unrecorded') return
+    const hasInsight = insights.length > 0
+    if (!(groupsRuns && isAmongRuns)) {
+      counts.total++
+      counts[status]++
+      healthCounts.total++
+      healthCounts[health]++
+      if (hasInsight) insightCounts.total++
+      const { byKind } = insightCounts
+      if (hasInsight)
+        for (const kind of new Set(insights.map((one) => one.kind))) byKind[kind] = (byKind[kind] ?? 0) + 1
+    }
+    if (statuses?.includes(status) === false || healths?.includes(health) === false) return
+    if (withInsight && !hasInsight) return
+    const section = isAmongRuns ? 'runs' : sectionOf(health, hasInsight)
+    sectionCounts[section]++
+    if (limit === 0) return
+    const byHealth = hasNoneAvailable(row.kind, row) ? -1 : 2 * worstHealthFirst.indexOf(health) + Number(!hasInsight)
+    const ranked = {
+      row,
+      section: workloadSections.indexOf(section),
+      value: this.#sortValueOf(row, insights),
+      urgency:
+        series !== undefined ? -row.keyId : groupsRuns && row.run !== null ? 2 * worstHealthFirst.length : byHealth,
+    }
+    if (this.#last === undefined || this.#compare(ranked, this.#last) < 0) this.#kept.push(ranked)
   }
 
   #isCounted({ kind, group, keyName, reason, healthReason }: Listed, insights: readonly StoredInsight[]): boolean {

@@ -89,6 +89,8 @@ export function createProvisionalReader(statements: Statements): WorkloadReader[
           reason,
           health,
           healthReason,
+          healthSinceMs: atMs,
+          run: null,
           desired,
           available,
           insights: [],

@@ -83,18 +83,21 @@ export function createRangeReader(
         const last = lane?.steps.at(-1)
         if (lane?.keyId !== keyId)
           lanes.push({ keyId, kind, namespace: keyName.namespace, name: keyName.name ?? '', steps: [step] })
-        else if (last?.status !== step.status || last.health !== step.health) lane.steps.push(step)
+        else if (last?.status !== step.status || last.health !== step.health || last.run?.state !== step.run?.state)
+          lane.steps.push(step)
       }
       return lanes
     },
 
     async workloadDeltas(cluster, epoch, { fromMs, by, namespaces, ...range }) {
+      const { health, run } = healthColumns(labels)
       const needsKey = by === 'namespace' || namespaces !== undefined
       const columns = {
         ...state,
         kind,
         label: by === 'kind' ? kind : namespace,
-        health: healthColumns(labels).health,
+        health,
+        run,
         desired: int('coalesce(s.desired, 0)'),
         available: int('coalesce(s.available, s.ready, 0)'),
       }
@@ -105,10 +108,12 @@ export function createRangeReader(
       const replicas = new Map<number, ReplicaDelta>()
       /** Adds a transition's state to the totals from this time on, or with -1 removes it. */
       const count = (
-        { label, status, health, kind, desired, available }: RowOf<typeof columns>,
+        { label, status, health, run, kind, desired, available }: RowOf<typeof columns>,
         atMs: number,
         sign: 1 | -1,
       ) => {
+        // A run counts only while it is the failure of its series.
+        if (run !== null && (health !== 'Degraded' || run.state === 'past')) return
         const id = `${atMs} ${status} ${health} ${label ?? ''}`
         const delta = states.get(id)
         if (delta === undefined) states.set(id, { label, atMs, status, health, count: sign })

@@ -1,7 +1,7 @@
 import type { WorkloadSort } from '@/lib/core/cluster/workloadOrder'
 import { median } from '@/lib/core/median'
 import type { SortValue } from '@/lib/core/text/compareValues'
-import { causeCodes, codeOf, FIRST_NO_STATUS, roleCodes, stepStatusCodes } from '../../codes'
+import { codeOf, FIRST_NO_STATUS, roleCodes, stepStatusCodes } from '../../codes'
 import type { TrackedFilter, TrackedRole, TrackedRow, WorkloadReader } from '../../interfaces/workloads'
 import type { ClusterRef } from '../../store'
 import type { ReadParts } from '../changes/changeColumns'
@@ -49,14 +49,11 @@ export function createTrackedReader(
   const kindColumns = { kind: labelOf('w.kind_id'), group: labelOf('w.group_id') }
   const insights = insightsAt('w.key_id', 'w.epoch_id', 'point.revision')
   const trackedColumns = { keyName: keyNameColumns(labels), ...kindColumns, step: stepColumns(labels, insights) }
-  const { health, healthReason } = healthColumns(labels)
+  const { health, healthReason, healthSinceMs, run } = healthColumns(labels)
 
   const ofRollouts = (aggregate: string, condition: string) => `(SELECT ${aggregate} FROM rollout AS r
     WHERE r.key_id = w.key_id AND r.epoch_id = w.epoch_id AND ${isRolloutSql} AND ${condition})`
-  const convergedMs = ofRollouts(
-    "string_agg(CAST(r.converged_ms AS TEXT), ',')",
-    `r.ended_revision <= point.revision AND r.cause <> ${codeOf(causeCodes, 'scale')}`,
-  )
+  const convergedMs = ofRollouts("string_agg(CAST(r.converged_ms AS TEXT), ',')", 'r.ended_revision <= point.revision')
   /** The sort value for each order that needs an extra column. `PageCollector` computes the other sort values. */
   const sortColumns: Partial<Record<WorkloadSort, SqlColumn<SortValue>>> = {
     missingReplicas: mapped({ kind: kindColumns.kind, ...replicaColumns }, ({ kind, desired, available, present }) => {
@@ -168,6 +165,8 @@ export function createTrackedReader(
         keyName: nameColumns(labels, dialect),
         status: code(stepStatusCodes)('s.status'),
         health,
+        healthSinceMs,
+        run,
         desired: replicaColumns.desired,
         available: replicaColumns.available,
         insights,

@@ -1,4 +1,5 @@
 import { needsAttention } from '@/lib/core/cluster/healthRule'
+import { type Run, runStates } from '@/lib/core/cluster/runs'
 import {
   causeCodes,
   codeOf,
@@ -44,12 +45,29 @@ export const insightsAt = (keyId: string, epochId: string, revision: string) =>
 /** Older rows have no health, so it is mapped from the status. Rows of pruned history cannot be derived again. */
 const healthSql = 'coalesce(s.health, CASE WHEN s.status = 3 THEN 1 WHEN s.status > 3 THEN 4 ELSE s.status END)'
 
-export const needsAttentionSql = `${healthSql} IN (${healthCodes.filter(needsAttention).map((one) => codeOf(healthCodes, one))})`
+/** The column `run` has the position of a run's state, plus this bit for a part of another run. */
+const partBit = 16
+const isPastRunSql = `coalesce(s.run & ${partBit - 1}, -1) = ${codeOf(runStates, 'past')}`
+
+export const codeOfRun = (run: Run | null): number | null =>
+  run ? codeOf(runStates, run.state) + (run.isPart ? partBit : 0) : null
+
+const runColumn = mapped(
+  { code: int.orNull('s.run'), series: text.orNull('s.series') },
+  ({ code, series }): Run | null =>
+    code === null
+      ? null
+      : { series: series ?? '', state: fromCode(runStates, code % partBit), isPart: code >= partBit },
+)
+
+export const needsAttentionSql = `(${healthSql} IN (${healthCodes.filter(needsAttention).map((one) => codeOf(healthCodes, one))})
+  AND NOT ${isPastRunSql})`
 
 export const healthColumns = (labels: LabelReader) => ({
   health: code(healthCodes)(healthSql),
   healthReason: labels.column('CASE WHEN s.health IS NULL THEN s.reason_id ELSE s.health_reason_id END'),
   healthSinceMs: int('s.at_ms - coalesce(s.health_since, s.since)'),
+  run: runColumn,
 })
 
 /** A transition `s`. Thousands are read at once, so the revision is read as text, which is much faster than bigint. */
@@ -113,8 +131,8 @@ export const podStepColumns = (labels: LabelReader) => ({
   reason: labels.column('reason_id'),
 })
 
-/** Whether the row `r` is a rollout, and not a baseline, a Job run or an edit that replaces no Pod. */
-export const isRolloutSql = `r.cause NOT IN (${codeOf(causeCodes, 'baseline')}, ${codeOf(causeCodes, 'run')})
+/** Whether the row `r` is a rollout, and not a baseline, scaling, a Job run or an edit that replaces no Pod. */
+export const isRolloutSql = `r.cause NOT IN (${(['baseline', 'scale', 'run'] as const).map((one) => codeOf(causeCodes, one))})
   AND NOT (r.cause = ${codeOf(causeCodes, 'other')} AND r.template IS NOT NULL)`
 
 export const rolloutColumns = {

@@ -27,6 +27,8 @@ export interface NotifyFixture {
   readonly ownership: Ownership
   /** Writes an alert and its transition. */
   alert(id: string, kind: StoredPhase, overrides?: Partial<AlertInput>): Promise<void>
+  /** Stores a firing alert again, without a transition. */
+  refresh(id: string, overrides: Partial<AlertInput>): Promise<void>
   alerts(ids: readonly string[], kind: StoredPhase, overrides?: Partial<AlertInput>): Promise<void>
   /** Records a leader change at the current time. */
   changeLeader(planned: boolean): Promise<void>
@@ -124,6 +126,8 @@ export async function notifyFixture(
     append: record.append,
     ownership,
     alert: (id, kind, overrides = {}) => write([alertOf(id, kind, overrides)]),
+    refresh: (id, overrides) =>
+      store.writeEvaluation(owned, { alerts: [alertOf(id, 'firing', overrides)], steps: [], faults: null }),
     alerts: (ids, kind, overrides) => write(ids.map((id) => alertOf(id, kind, overrides))),
     changeLeader: (planned) =>
       record.writer.recordLeaderChange(record.cluster, {

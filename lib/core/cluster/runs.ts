@@ -1,0 +1,43 @@
+import { type HealthStatus, needsAttention } from './healthRule'
+
+/** Says when a run, such as a Job or a build, is a problem (ADR 0095). */
+
+/**
+ * The positions are part of the file format, so only append.
+ * - `latest`: it has the latest result of its series.
+ * - `repeated`: the same, and it failed like the run before it. Its health counts from the first of those failures.
+ * - `past`: a later run has the result, or the run that owns it.
+ */
+export const runStates = ['pending', 'running', 'latest', 'repeated', 'past'] as const
+export type RunState = (typeof runStates)[number]
+
+export interface Run {
+  /** The name that the runs of one schedule or pipeline share. */
+  readonly series: string
+  readonly state: RunState
+  /** True if another run owns it, as a pipeline's run owns those of its tasks. */
+  readonly isPart: boolean
+}
+
+export interface RunHealth {
+  readonly health: HealthStatus
+  readonly healthSinceMs: number
+  readonly run: Run | null
+}
+
+/** Progressing is the normal state of a run until it has waited or worked for this long. */
+const overdueMs: Partial<Record<RunState, number>> = { pending: 600_000, running: 6 * 3_600_000 }
+
+/** The time from which a workload in this state needs attention, or null if it does not. */
+export function troubleFromMs({ health, healthSinceMs, run }: RunHealth): number | null {
+  if (!needsAttention(health) || run?.state === 'past') return null
+  if (!run || health === 'Degraded') return Number.NEGATIVE_INFINITY
+  const afterMs = overdueMs[run.state]
+  return afterMs === undefined ? null : healthSinceMs + afterMs
+}
+
+export const isTroubled = (step: RunHealth, atMs: number): boolean => (troubleFromMs(step) ?? Infinity) <= atMs
+
+/** Equal for the runs of one schedule or pipeline. */
+export const seriesId = (kind: string, namespace: string | null, series: string): string =>
+  `${kind} ${namespace ?? ''} ${series}`

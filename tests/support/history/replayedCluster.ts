@@ -1,0 +1,157 @@
+import { onTestFinished } from 'vitest'
+import { builtInRules } from '@/lib/alerts/builtin'
+import { ClusterRules } from '@/lib/alerts/engine/clusterRules'
+import { EventFeeds } from '@/lib/alerts/engine/eventFeeds'
+import { openClusterView } from '@/lib/alerts/evaluation/clusterView'
+import { effectiveRules } from '@/lib/alerts/rules/effectiveRules'
+import { handlers } from '@/lib/api/handlers'
+import { createDescriber } from '@/lib/applications'
+import { createAttributor } from '@/lib/audit/attribution/attributor'
+import { requestOf } from '@/lib/audit/requestOf'
+import { createChangeWriter } from '@/lib/collector/ingest/changeWriter'
+import { endpoints } from '@/lib/contract'
+import { systemClock } from '@/lib/core/clock'
+import { openAlertStore, openAuditStore } from '@/lib/store'
+import { createDeriver } from '@/lib/workloads/deriver'
+import { testDatabase } from '../../unit/store/testDatabase'
+import { liveStatus } from './liveStatus'
+
+export interface ReplayedWrite {
+  readonly atMs: number
+  /** It defaults to the next one. */
+  readonly revision?: number
+  readonly key: string
+  /** Null for a deletion. */
+  readonly value: Buffer | null
+}
+
+export interface Replay {
+  /** What exists when recording begins. */
+  readonly setup?: readonly ReplayedWrite[]
+  readonly startMs: number
+  readonly writes: readonly ReplayedWrite[]
+  /** Events as the API server logs them. Each arrives with the first step after its request. */
+  readonly audit?: readonly object[]
+  readonly settings?: object
+  /** Defaults to the built-in rules that are enabled. */
+  readonly rules?: readonly object[]
+}
+
+const enabledRules = builtInRules.filter(({ enabled }) => enabled)
+const reachable = { metric: 'etcdscope_source_reachable', labels: {}, kind: 'gauge', value: 1, spanMs: 0 } as const
+
+/** Records writes at their own times, with the collector's writer, the audit log's matcher and the alert engine. */
+export async function replayedCluster({ setup = [], startMs, writes, audit, settings, rules = enabledRules }: Replay) {
+  let nowMs = startMs
+  const clock = { ...systemClock, nowMs: () => nowMs }
+  const database = await testDatabase(clock)
+  const { reader, writer, cluster, databaseUrl } = database
+  const ownership = await writer.acquire(cluster, 'test', 400 * 86_400_000, nowMs)
+  const [auditStore, alerts] = [
+    await openAuditStore({ databaseUrl, clock }),
+    await openAlertStore({ databaseUrl, clock }),
+  ]
+  onTestFinished(async () => void (await Promise.all([auditStore.close(), alerts.close()])))
+  const shared = await alerts.shareAlerts('test', [cluster.id], 400 * 86_400_000, { evaluatedMs: null, error: null })
+  const { signal } = new AbortController()
+  const target = { cluster, epoch: 1, ownership }
+  const start = () => ({
+    changes: createChangeWriter(
+      writer,
+      createDescriber({ prefixes: ['/registry'], fingerprintKey: Buffer.alloc(32, 1), ...settings }),
+    ),
+    deriver: createDeriver({ cluster, writer, ownership: () => ownership, clock, signal, log: console.log }),
+  })
+  let collector = start()
+  const attributor = createAttributor({ reader, store: auditStore, cluster, signal })
+  const engine = new ClusterRules(
+    cluster,
+    openClusterView(reader, cluster),
+    [],
+    new EventFeeds(reader, cluster, { ...(await alerts.ruleFeeds(cluster.id)), fromMs: 0 }),
+  )
+  engine.setRules(effectiveRules(rules, []))
+
+  const live = new Map()
+  let revision = 1n
+  function eventOf({ key, value, revision: given }: ReplayedWrite) {
+    revision = given === undefined ? revision + 1n : BigInt(given)
+    const { createRevision = revision, version = 0n } = live.get(key) ?? {}
+    const common = { key: Buffer.from(key), modRevision: revision, leaseId: 0n }
+    if (value === null) live.delete(key)
+    else live.set(key, { ...common, type: 'put', value, createRevision, version: version + 1n })
+    return live.get(key) ?? { ...common, type: 'delete', value: Buffer.alloc(0), createRevision: 0n, version: 0n }
+  }
+
+  for (const write of setup) eventOf(write)
+  const kvs = [...live.values()].sort((a, b) => Buffer.compare(a.key, b.key))
+  const firstRead = { kvs, fromKey: new Uint8Array(0), nextKey: null, pinned: revision, recordedThrough: 0n }
+  await collector.changes.appendPage(target, { ...firstRead, latestMs: startMs })
+  const gap = {
+    kind: 'first-list',
+    fromRevision: 1n,
+    toRevision: revision,
+    reason: 'First read',
+    atMs: startMs,
+  } as const
+  await collector.changes.finishResync(target, { through: revision, gap })
+
+  const pending = [...writes]
+  const requests = (audit ?? []).flatMap((event) => requestOf(event) ?? []).sort((a, b) => a.atMs - b.atMs)
+  const takeDue = (list) => list.splice(0, list.findLastIndex(({ atMs }) => atMs <= nowMs) + 1)
+  let [lastAtMs, sampledMs] = [startMs, startMs]
+
+  async function step(stepMs: number) {
+    const [after, due] = [revision, takeDue(pending)]
+    const events = due.map(eventOf)
+    const revisionTimes = new Map(events.map(({ modRevision }, at) => [modRevision, due[at].atMs]))
+    const timing = { catchingUp: false, receivedAtMs: nowMs, revisionTimes, lastAtMs, hasTimestamps: true }
+    if (events.length > 0)
+      ({ lastAtMs } = await collector.changes.append(target, { events, timing, after, through: revision }))
+    await collector.deriver.catchUp()
+    const position = { revision: String(revision), storedRevision: String(revision) }
+    await writer.writeStatusDocument(cluster, liveStatus(nowMs, { ...position, ...settings }))
+    // A longer time between two samples would count as a pause of the recording.
+    for (; rules.length > 0 && sampledMs <= nowMs; sampledMs += 20_000)
+      await writer.writeSamples(cluster, sampledMs, [reachable])
+    // The rules run first, as they do when the audit log is some seconds late.
+    const cycle = await engine.evaluateCycle({ nowMs, maxStepMs: 2 * stepMs, signal }, 5_000)
+    await alerts.writeEvaluation(shared.leases[0], cycle)
+    cycle.commit()
+    const logged = takeDue(requests)
+    if (logged.length > 0) await auditStore.append(cluster, logged)
+    if (audit !== undefined) await attributor.run()
+  }
+
+  async function request(name: string, query: object = {}, caller = reader) {
+    const input = { ...query, ...endpoints[name].query?.parse(query), cluster: 'prod' }
+    const scope = { reader: caller, nowMs, version: 'test' }
+    return endpoints[name].response.parse(await (await handlers[name]())(scope, input))
+  }
+
+  await step(1_000)
+  return {
+    ...database,
+    ownership,
+    auditStore,
+    request,
+    async runUntil(endMs: number, stepMs = 20_000) {
+      while (nowMs < endMs) {
+        nowMs = Math.min(endMs, nowMs + stepMs)
+        await step(stepMs)
+      }
+    },
+    /** Replaces the collector with one that knows only what is stored. */
+    restart() {
+      collector = start()
+    },
+    /** The recorded changes that match the parameters of History, newest first. */
+    changes: async (query: object = {}) =>
+      (await request('changes', { limit: '1000', fromRevision: String(firstRead.pinned + 1n), ...query })).items,
+    transitions: () => reader.alertTransitionsAfter(0, 100_000),
+    async fired() {
+      return (await this.transitions()).filter(({ kind }) => kind === 'firing').map(({ alert }) => alert)
+    },
+    problems: async () => (await request('problems')).items.flatMap(({ symptoms }) => symptoms),
+  }
+}
