@@ -24,7 +24,7 @@ export function requestForWrite(
   return {
     by,
     verb: startsDeletion ? 'delete' : verb,
-    resource: plurals[path] ?? path,
+    resource: plurals[path] ?? path.slice(path.indexOf('/') + 1),
     group,
     ...(actor.subresource === undefined ? {} : { subresource: actor.subresource }),
     namespace,

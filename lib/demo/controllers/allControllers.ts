@@ -1,4 +1,5 @@
 import { autoscalers } from './autoscalers'
+import { builds } from './builds'
 import { daemonSets } from './daemonSets'
 import { deployments } from './deployments'
 import { endpoints } from './endpoints'
@@ -16,6 +17,7 @@ export const allControllers: readonly Controller[] = [
   statefulSets,
   daemonSets,
   jobs,
+  builds,
   replicaSets,
   scheduler,
   kubelet,

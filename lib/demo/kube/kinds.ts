@@ -40,11 +40,21 @@ export const kinds: Readonly<Record<DemoKind, KindFacts>> = {
   ClusterRole: { apiVersion: rbac, path: 'clusterroles', namespaced: false, generation: false },
   RoleBinding: { apiVersion: rbac, path: 'rolebindings', namespaced: true, generation: false },
   ClusterRoleBinding: { apiVersion: rbac, path: 'clusterrolebindings', namespaced: false, generation: false },
+  PipelineRun: { apiVersion: 'tekton.dev/v1', path: 'tekton.dev/pipelineruns', namespaced: true, generation: true },
+  CiliumEndpoint: {
+    apiVersion: 'cilium.io/v2',
+    path: 'cilium.io/ciliumendpoints',
+    namespaced: true,
+    generation: false,
+  },
 }
 
 export function isKind(kind: unknown): kind is DemoKind {
   return typeof kind === 'string' && Object.hasOwn(kinds, kind)
 }
+
+/** A custom resource is stored as JSON, below its API group. */
+export const isCustom = (kind: DemoKind): boolean => kinds[kind].path.includes('.')
 
 export function keyOf(kind: DemoKind, namespace: string | undefined, name: string): string {
   const { path, namespaced } = kinds[kind]

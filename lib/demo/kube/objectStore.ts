@@ -2,7 +2,7 @@ import { isSame } from '../../kubernetes/dependencies/paths'
 import type { Random } from '../random'
 import { encodeObject } from './encodeObject'
 import { type Actor, managedFieldsAfterWrite } from './fieldOwnership'
-import { isKind, keyOf, kinds } from './kinds'
+import { isCustom, isKind, keyOf, kinds } from './kinds'
 import type { DemoKind, KindTable, KubeObject, ObjectMeta, OwnerReference } from './objects'
 
 /** Called after etcd has committed a write. */
@@ -157,7 +157,8 @@ export class ObjectStore {
     if (managedFields.length > 0) object.metadata.managedFields = managedFields
     this.#keep(object)
     const write = { verb: before === null ? 'create' : 'update', object, kind: narrowKind(object), actor } as const
-    this.#queue.put(keyOfObject(object), encodeObject(object), undefined, (written) => this.#onWritten(write, written))
+    const value = isCustom(write.kind) ? Buffer.from(JSON.stringify(object)) : encodeObject(object)
+    this.#queue.put(keyOfObject(object), value, undefined, (written) => this.#onWritten(write, written))
   }
 
   #keep(object: KubeObject): void {

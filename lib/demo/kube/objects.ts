@@ -290,6 +290,11 @@ export interface Secret extends KubeObject {
   data: Record<string, string>
 }
 
+export interface PipelineRun extends KubeObject {
+  spec: { pipelineRef: { name: string } }
+  status?: { startTime: string; completionTime?: string; conditions: Condition[] }
+}
+
 export interface KindTable {
   Namespace: KubeObject & { spec: { finalizers: string[] }; status: { phase: string } }
   Node: Node
@@ -313,6 +318,8 @@ export interface KindTable {
   ClusterRole: Role
   RoleBinding: Binding
   ClusterRoleBinding: Binding
+  PipelineRun: PipelineRun
+  CiliumEndpoint: KubeObject
 }
 
 export type DemoKind = keyof KindTable

@@ -1,4 +1,5 @@
 import { minuteMs } from '../../core/time/lengths'
+import { startBuild } from '../controllers/builds'
 import { badTags } from '../controllers/imageBehaviour'
 import { setNodeReady } from '../controllers/nodes'
 import type { World } from '../controllers/world'
@@ -22,6 +23,7 @@ export const episodes: readonly DemoEpisode[] = [
   { firstMs: 4 * minuteMs, everyMs: 12 * minuteMs, run: scale },
   { firstMs: 45_000, everyMs: 5 * minuteMs, run: editConfig },
   { firstMs: 3 * minuteMs, everyMs: 15 * minuteMs, run: rotateSecret },
+  { firstMs: 2 * minuteMs, everyMs: 6 * minuteMs, run: (world) => startBuild(world) },
   { firstMs: 65 * minuteMs, everyMs: 90 * minuteMs, run: upgradeAgents },
 ]
 

@@ -1,4 +1,5 @@
 import { demoHistoryMs } from '../../config/clusters/demoCluster'
+import { startBuild } from '../controllers/builds'
 import type { World } from '../controllers/world'
 import { grantClusterAdmin, revokeClusterAdmin, widenDeployRole } from './access'
 import { upgradePostgresRelease } from './database'
@@ -24,6 +25,7 @@ export const historyScript: readonly Scene[] = [
   minutesAgo(55, (world) => releaseOf(world, 'checkout')),
   minutesAgo(49, widenDeployRole),
   minutesAgo(45, (world, schedule) => badRelease(world, schedule, 'missing')),
+  minutesAgo(38, (world) => startBuild(world, 'broken')),
   minutesAgo(34, disruptNode),
   minutesAgo(30, fightOverReplicas),
   minutesAgo(26, (world, schedule) => badRelease(world, schedule, 'crashing')),
