@@ -21,6 +21,8 @@ export interface Describer {
   describe(change: ChangeToDescribe): Described
   /** Whether a key lacks the Kubernetes layout. `describe` needs the previous value for the deletion of such a key. */
   isPlain(key: Uint8Array): boolean
+  /** The resource of a Kubernetes key, or null for another key. */
+  resourceOf(key: Uint8Array): string | null
 }
 
 export function createDescriber(options: DescriberOptions): Describer {
@@ -74,6 +76,7 @@ export function createDescriber(options: DescriberOptions): Describer {
 
   return {
     isPlain: (key) => parseKeyText(textOfKey(key), prefixes) === null,
+    resourceOf: (key) => parseKeyText(textOfKey(key), prefixes)?.resource ?? null,
     describe(change) {
       // A deletion has no value, so its type comes from the previous one.
       const valueForType = change.op === 'delete' ? (change.previous ?? change.value) : change.value

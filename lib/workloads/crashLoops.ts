@@ -7,6 +7,8 @@ import type { Entry } from './model'
  * again. Such a relapse continues the earlier period, and ends only when the kubelet resets its back-off.
  */
 
+const minRecoveryMs = 120_000
+
 export interface CrashLoop {
   readonly sinceMs: number
   /** When the workload became healthy again. Null if it has not. */
@@ -28,7 +30,9 @@ export function relapseSinceMs(
 ): number | null {
   if (previous !== null && (previous.untilMs ?? Infinity) > atMs) return previous.fromMs
   const recoveredMs = loop?.recoveredMs ?? previous?.untilMs ?? null
-  if (loop === null || recoveredMs === null || atMs - recoveredMs > crashLoopMs) return null
+  if (loop === null || recoveredMs === null) return null
+  // A container that was healthy for longer than it had been crashing has recovered.
+  if (atMs - recoveredMs > Math.min(crashLoopMs, Math.max(minRecoveryMs, recoveredMs - loop.sinceMs))) return null
   const hasRelapsed = [...(podProblems ?? [])].some(
     ([{ facts }, { kind, untilMs = Infinity }]) =>
       kind === 'PodsCrashing' &&

@@ -162,9 +162,7 @@ export class Derivation {
       const [entry, track] = [this.#model.entries.get(keyId), this.#tracks.get(keyId)]
       if (entry === undefined || track?.last == null || touched.has(entry)) continue
       const { health, healthReason } = stepOf(entry, track.identity.role, this.#model, track.insights, track.last, at)
-      // The transitions of earlier releases do not say which workloads are runs.
-      const isNewRun = entry.facts.run !== null && track.last.run === null
-      if (isNewRun || health !== track.last.health || healthReason !== track.last.healthReason) touched.add(entry)
+      if (health !== track.last.health || healthReason !== track.last.healthReason) touched.add(entry)
     }
     this.#timed.clear()
     this.#evaluate(touched, at)
@@ -331,7 +329,7 @@ export class Derivation {
       this.#recordDeparture(entry, track, at)
       const insights = role === 'workload' ? this.#updateInsights(entry, track, track.departures, at) : noInsights
       const step = stepOf(entry, role, this.#model, insights, track.last, at)
-      this.#writeStep(track, entry.facts.run === null ? step : this.#withRun(entry, step))
+      this.#writeStep(track, role === 'workload' ? this.#withRun(entry, step) : step)
     }
   }
 
@@ -347,6 +345,7 @@ export class Derivation {
   #withRun(entry: Entry, step: WorkloadStepRow): WorkloadStepRow {
     const { replaced, ...result } = this.#series.settle(entry, step)
     this.#series.set(entry, result)
+    if (result.run === null) return step
     for (const earlier of replaced.sort((a, b) => a.keyId - b.keyId)) {
       this.#series.replace(earlier)
       const track = this.#tracks.get(earlier.keyId)
@@ -469,9 +468,9 @@ export class Derivation {
   }
 
   #close(keyId: number, status: 'gone' | 'unrecorded', at: RevisionTime, track: Track): void {
-    // A run that is in the past stays there after a gap.
-    const run = status === 'unrecorded' ? (track.last?.run ?? null) : null
-    this.#out.steps.push({ ...emptyStep(keyId, status, at), run })
+    // A run keeps its result through a gap.
+    const { run, healthSinceMs } = (status === 'unrecorded' && track.last) || { run: null, healthSinceMs: 0 }
+    this.#out.steps.push({ ...emptyStep(keyId, status, at), ...(run && { run, healthSinceMs }) })
     if (track.insights.length > 0) {
       this.#out.insights.push({ keyId, revision: at.revision, insights: [] })
     }

@@ -64,7 +64,7 @@ export function insightsOf(workload: Entry, context: InsightContext): InsightRes
     ...serviceInsights(workload, model),
     ...claimInsights(workload, model),
     ...(workload.facts.desired?.paused ? [insight('RolloutPaused', '', [])] : []),
-    ...cronInsights(workload),
+    ...cronInsights(workload, context),
     ...jobInsights(workload, context.runs),
     ...flapInsights(context),
   ]
@@ -203,7 +203,7 @@ function claimInsights(workload: Entry, model: WorkloadModel): StoredInsight[] {
   return [insight('VolumePending', namesOf(claims), claims, Math.min(...startTimes))]
 }
 
-function cronInsights({ facts, children }: Entry): StoredInsight[] {
+function cronInsights({ facts, children }: Entry, context: InsightContext): StoredInsight[] {
   const { cron } = facts
   if (cron === null) return []
   const found: StoredInsight[] = []
@@ -211,6 +211,7 @@ function cronInsights({ facts, children }: Entry): StoredInsight[] {
     .filter((job) => job.facts.job?.endedMs != null)
     .sort((a, b) => (a.facts.job?.endedMs ?? 0) - (b.facts.job?.endedMs ?? 0) || a.keyId - b.keyId)
   const last = ended.at(-1)
+  const failure = previousOf(context, 'CronJobFailing')
   if (cron.timeZone !== null && !isTimeZone(cron.timeZone)) {
     found.push(insight('CronJobMissed', timeZoneWarning(cron) ?? '', []))
   } else if (!cron.suspended && !cron.isBlocked) {
@@ -218,9 +219,14 @@ function cronInsights({ facts, children }: Entry): StoredInsight[] {
     if (next !== null) found.push(insight('CronJobMissed', '', [], next + missedAfterMs))
   }
   if (last?.facts.job?.outcome === 'failed') {
-    found.push(insight('CronJobFailing', last.facts.status.message ?? '', [last]))
+    const endedMs = cron.prunesFailures ? Math.min(context.atMs, last.facts.job.endedMs ?? 0) : null
+    const known = failure?.keyIds[0] === last.keyId ? failure : null
+    found.push(insight('CronJobFailing', last.facts.status.message ?? '', [last], known?.fromMs ?? endedMs))
     return found
   }
+  const isUnanswered = failure?.fromMs != null && failure.fromMs > (last?.facts.job?.endedMs ?? 0)
+  if (cron.prunesFailures && isUnanswered && !context.model.entries.has(failure.keyIds[0] ?? -1))
+    return [...found, failure]
   // A Job whose Pods are rejected never fails. It stays active without a Pod.
   const [empty] = sorted(children ?? []).filter(
     ({ facts: { job, replicaCounts: counts }, children: pods }) =>

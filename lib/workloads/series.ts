@@ -1,3 +1,4 @@
+import type { HealthStatus } from '../core/cluster/healthRule'
 import { type Run, seriesId } from '../core/cluster/runs'
 import type { WorkloadStepRow } from '../store'
 import { KeyedSets } from './keyedSets'
@@ -29,7 +30,7 @@ export class Series {
     this.delete(entry)
     if (!run) return
     this.#results.set(entry, { run, health, healthSinceMs })
-    if (run.state === 'latest' || run.state === 'repeated') this.#latest.add(idOf(entry, run), entry)
+    if (isLatest(run)) this.#latest.add(idOf(entry, run), entry)
   }
 
   delete(entry: Entry): void {
@@ -38,12 +39,22 @@ export class Series {
     this.#results.delete(entry)
   }
 
-  /** Returns the result of a workload in this health, and the earlier runs whose result it replaces. */
-  settle(entry: Entry, { health, healthSinceMs }: Omit<RunResult, 'run'>): RunResult & { replaced: Entry[] } {
-    const own = { health, healthSinceMs, replaced: [] }
+  /** Returns the result of a run in this health, and the runs that it moves to the past. */
+  settle(entry: Entry, { health, healthSinceMs: ownMs }: Omit<RunResult, 'run'>): RunResult & { replaced: Entry[] } {
     const known = this.#results.get(entry)
-    const run = ownRunOf(entry, known?.run ?? null)
-    if (run?.state !== 'latest') return { ...own, run }
+    const run = ownRunOf(entry, health, known?.run ?? null)
+    if (run?.state !== 'latest') return { health, healthSinceMs: ownMs, run, replaced: [] }
+    const parts = partsOf(entry).filter((part) => ownFactsOf(part)?.phase === 'finished')
+    // The failure began with that of a part. A gap in the history does not begin it again.
+    const continued = [
+      ...this.#failuresOf(partsOf(entry)),
+      ...(isLatest(known?.run) ? [known?.healthSinceMs ?? ownMs] : []),
+    ]
+    const own = {
+      health,
+      healthSinceMs: health === 'Degraded' ? Math.min(ownMs, ...continued) : ownMs,
+      replaced: parts,
+    }
     const peers = [...this.#latest.of(idOf(entry, run))].filter((peer) => peer !== entry)
     const healthOf = (one: Entry) => (one === entry ? health : this.#results.get(one)?.health)
     // A run that was cancelled, or whose result is unknown, does not show that a failure has ended.
@@ -51,13 +62,23 @@ export class Series {
       byStartOfRun(later, earlier) > 0 &&
       (healthOf(earlier) !== 'Degraded' || healthOf(later) === 'Healthy' || healthOf(later) === 'Degraded')
     if (peers.some((peer) => replaces(peer, entry))) return { ...own, run: { ...run, state: 'past' } }
-    const replaced = peers.filter((peer) => replaces(entry, peer))
-    const failures = replaced
-      .flatMap((peer) => this.#results.get(peer) ?? [])
-      .flatMap((result) => (result.health === 'Degraded' ? result.healthSinceMs : []))
-    if (known?.run?.state === 'repeated') failures.push(healthSinceMs)
-    if (health !== 'Degraded' || failures.length === 0) return { ...own, run, replaced }
-    return { health, healthSinceMs: Math.min(healthSinceMs, ...failures), run: { ...run, state: 'repeated' }, replaced }
+    const earlier = peers.filter((peer) => replaces(entry, peer))
+    const [failures, replaced] = [this.#failuresOf(earlier), [...parts, ...earlier]]
+    if (health !== 'Degraded' || (failures.length === 0 && known?.run?.state !== 'repeated'))
+      return { ...own, run, replaced }
+    return {
+      health,
+      healthSinceMs: Math.min(own.healthSinceMs, ...failures),
+      run: { ...run, state: 'repeated' },
+      replaced,
+    }
+  }
+
+  /** Returns the times from which these runs have been Degraded. */
+  #failuresOf(runs: readonly Entry[]): number[] {
+    return runs
+      .flatMap((one) => this.#results.get(one) ?? [])
+      .flatMap((one) => (one.health === 'Degraded' ? one.healthSinceMs : []))
   }
 
   /** Moves a run to the past. */
@@ -67,17 +88,31 @@ export class Series {
   }
 }
 
-const idOf = ({ facts, namespace }: Entry, { series }: Run) => seriesId(facts.kind, namespace, series)
+const isLatest = (run: Run | null | undefined) => run?.state === 'latest' || run?.state === 'repeated'
+
+const idOf = ({ facts, namespace }: Entry, run: Run) => seriesId(facts.kind, namespace, run)
+
+const partsOf = ({ children }: Entry, hops = 0): Entry[] =>
+  [...(hops < maxOwnerHops ? (children ?? []) : [])].flatMap((child) =>
+    ownFactsOf(child) === null ? [] : [child, ...partsOf(child, hops + 1)],
+  )
+
+/** A custom resource that a run owns, such as its place in a queue, is a part even if it is no run itself. */
+const ownFactsOf = ({ facts, resource, parent }: Entry) =>
+  facts.run ?? (resource.includes('.') ? (parent?.facts.run ?? null) : null)
 
 /** The state of a run without regard to the others of its series. */
-function ownRunOf(entry: Entry, known: Run | null): Run | null {
-  const { run, owner } = entry.facts
+function ownRunOf(entry: Entry, health: HealthStatus, known: Run | null): Run | null {
+  // The garbage collector deletes the parts after their owner.
+  if (known?.partOf && entry.facts.owner !== null && entry.parent === null) return { ...known, state: 'past' }
+  const run = ownFactsOf(entry)
   if (run === null) return null
+  if (run.pod !== undefined) return { series: run.series, partOf: { kind: 'Pod', name: run.pod }, state: 'past' }
   let root = entry
   for (let hops = 0; hops < maxOwnerHops && root.parent?.facts.run; hops++) root = root.parent
-  // The garbage collector deletes the parts after their owner.
-  const orphan = known?.isPart && owner !== null && entry.parent === null ? known : null
-  const [series, isPart] = [orphan?.series ?? root.facts.run?.series ?? run.series, orphan !== null || root !== entry]
-  if (run.phase !== 'finished') return { series, isPart, state: run.phase }
-  return { series, isPart, state: isPart || known?.state === 'past' ? 'past' : 'latest' }
+  const series = root.facts.run?.series ?? run.series
+  const partOf = root === entry ? null : { kind: root.facts.kind, name: root.name }
+  if (run.phase !== 'finished') return { series, partOf, state: run.phase }
+  if (partOf === null) return { series, partOf, state: known?.state === 'past' ? 'past' : 'latest' }
+  return { series, partOf, state: health === 'Degraded' && root.facts.run?.phase !== 'finished' ? 'running' : 'past' }
 }

@@ -1,6 +1,6 @@
 import type { WorkloadStatus } from '../contract'
 import { needsAttention } from '../core/cluster/healthRule'
-import type { Run } from '../core/cluster/runs'
+import { isTroubled, type Run } from '../core/cluster/runs'
 import type { ObjectFacts } from '../kubernetes/kinds/facts'
 import type { PodStepRow, StepStatus, StoredInsight, TrackedRole, WorkloadStepRow } from '../store'
 import { insightsAt } from '../store/interfaces/workloads'
@@ -25,7 +25,7 @@ export function stepOf(
   const current = insightsAt(insights, atMs)
   const { health, reason } = healthOf(entry, counts, current)
   // Progressing is the normal state of a run, so its failure starts a new period.
-  const staysUnhealthy = entry.facts.run === null && needsAttention(last?.health ?? 'Healthy') && needsAttention(health)
+  const staysUnhealthy = last !== null && isTroubled(last, atMs) && needsAttention(health)
   const sinceMs = last !== null && (last.health === health || staysUnhealthy) ? last.healthSinceMs : atMs
   const relapseMs = reason === 'PodsCrashing' ? current.find(({ kind }) => kind === reason)?.fromMs : null
   return {
@@ -88,7 +88,7 @@ export function sameStep(a: WorkloadStepRow, b: WorkloadStepRow): boolean {
 }
 
 const sameRun = (a: Run | null, b: Run | null): boolean =>
-  a?.state === b?.state && a?.series === b?.series && a?.isPart === b?.isPart
+  a?.state === b?.state && a?.series === b?.series && a?.partOf?.name === b?.partOf?.name
 
 export function sameInsights(a: readonly StoredInsight[], b: readonly StoredInsight[]): boolean {
   if (a.length !== b.length) return false

@@ -4,6 +4,7 @@ import type { KeyEvent } from '../../etcd'
 import type { ClusterRef, GapInput, Ownership, StoreWriter } from '../../store'
 import type { Deriver } from '../../workloads/deriver'
 import { describeEvents, type EventTiming } from '../recording/describeEvents'
+import { createRecall } from './recall'
 import { nextTurn } from './slices'
 import { type PageToStore, storePage } from './storePage'
 
@@ -36,38 +37,16 @@ export interface ChangeWriter {
   finishResync(target: WriteTarget, end: { readonly through: bigint; readonly gap: GapInput | null }): Promise<void>
 }
 
-const autoscalers = {
-  resources: new Set(['horizontalpodautoscalers']),
-  custom: false,
-  withHeartbeats: new Set<string>(),
-  rules: '',
-}
-const storedVersion = {
-  op: 'put',
-  created: true,
-  leaseId: 0n,
-  previous: null,
-  previousFingerprint: null,
-  isSnapshot: true,
-} as const
-
 export function createChangeWriter(
   writer: StoreWriter,
   describer: Describer,
   wakeDeriver?: Deriver['wake'],
   listProvisionally?: Deriver['listProvisionally'],
 ): ChangeWriter {
-  let knowsAutoscalers = false
-  /** The describer learns of an autoscaler when it is written, which may not happen again before it scales. */
-  async function describeAutoscalers({ cluster, epoch }: WriteTarget, revision: bigint): Promise<void> {
-    for await (const rows of writer.objectsAt(cluster, epoch, revision, autoscalers, () => false))
-      for (const { key, value } of rows) if (value !== null) describer.describe({ ...storedVersion, key, value })
-    knowsAutoscalers = true
-  }
-
+  const recall = createRecall(writer, describer)
   return {
     async append(target, { events, timing, after, through, isRenewals }) {
-      if (!knowsAutoscalers) await describeAutoscalers(target, after)
+      await recall(target, after, events)
       const changes = await describeEvents(events, timing, { ...target, writer, describer })
       await nextTurn()
       await writer.append({ ...target, changes, after, through })

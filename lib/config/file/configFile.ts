@@ -126,6 +126,7 @@ function describeType(expected: string): string {
   const names: Readonly<Record<string, string>> = {
     array: 'a list',
     object: 'a mapping',
+    record: 'a mapping',
     string: 'a string',
     number: 'a number',
     int: 'an integer',

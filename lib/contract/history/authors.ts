@@ -67,8 +67,8 @@ export const kubernetesClients = /^(kubectl.*|oc|helm|k9s|Mozilla|headlamp.*|len
 /** People operate these too. The `heartbeats` setting can name them, because scripts also use them. */
 const otherClients =
   /^(argocd-server|flux|tkn|istioctl|(open|free)lens|curl|PostmanRuntime|HashiCorp|terraform.*|pulumi.*)$/i
-/** Rancher's agent sends the edits of its users, but other agents write their status under the same name. */
-const sharedManager = 'agent'
+/** Rancher's agent and the clients of Velero and Argo send people's edits. Servers write their status under these names too. */
+export const isSharedManager = (manager: string | null): boolean => /^(agent|velero|argo)(\.exe)?$/.test(manager ?? '')
 
 /** Shortens `system:serviceaccount:shop:deployer` to `shop/deployer`. Other names are unchanged. */
 export function shortUser(user: string): string {
@@ -128,7 +128,7 @@ export function compileAuthorFilter(filter: AuthorFilter) {
     isNamed(user, actingAs) && !(people && isAutomation(user) && isAutomation(actingAs ?? user))
   const isInteractive = interactiveMatcher(filter)
   const editsForPeople = (manager: string | null) =>
-    isInteractive(manager) || (manager === sharedManager && !isAdded(manager))
+    isInteractive(manager) || (isSharedManager(manager) && !isAdded(manager))
 
   /** `authorFilterSql` states the same conditions in SQL. */
   function keepsUnknown(change: AuthoredChange): boolean {

@@ -43,7 +43,7 @@ export const changeMarks = [
   'routine-resource',
   // Routine work that changed only metadata has this mark instead of the four above.
   'routine-metadata',
-  // The write has the type `status`, but its client or an author that has since been removed is a person.
+  // The write has the type `status`, but its client is one that people operate.
   'by-person',
 ] as const
 export type ChangeMark = (typeof changeMarks)[number]

@@ -24,4 +24,5 @@ const guardedNames =
   /^\w*(policies|roles|bindings|networksets|secrets)(\.|$)|^serviceaccounts$|^namespaces$|\.(rbac|authorization|admission\w*|gatekeeper)\./
 
 /** Whether the objects control access, admission or the network. Their changes are never routine work or noise. */
-export const isGuarded = (resource: string): boolean => guardedResources.has(resource) || guardedNames.test(resource)
+export const isGuarded = (resource: string): boolean =>
+  guardedResources.has(resource) || (guardedNames.test(resource) && !resource.endsWith('.status.gatekeeper.sh'))

@@ -4,6 +4,7 @@ import { type HealthStatus, needsAttention } from './healthRule'
 
 /**
  * The positions are part of the file format, so only append.
+ * - `running`: this includes a failed part, until the run that owns it has finished.
  * - `latest`: it has the latest result of its series.
  * - `repeated`: the same, and it failed like the run before it. Its health counts from the first of those failures.
  * - `past`: a later run has the result, or the run that owns it.
@@ -15,8 +16,8 @@ export interface Run {
   /** The name that the runs of one schedule or pipeline share. */
   readonly series: string
   readonly state: RunState
-  /** True if another run owns it, as a pipeline's run owns those of its tasks. */
-  readonly isPart: boolean
+  /** The run that owns it, as a pipeline's run owns those of its tasks. */
+  readonly partOf: { readonly kind: string; readonly name: string } | null
 }
 
 export interface RunHealth {
@@ -26,7 +27,7 @@ export interface RunHealth {
 }
 
 /** Progressing is the normal state of a run until it has waited or worked for this long. */
-const overdueMs: Partial<Record<RunState, number>> = { pending: 600_000, running: 6 * 3_600_000 }
+const overdueMs: Partial<Record<RunState, number>> = { pending: 600_000, running: 6 * 3_600_000, latest: 600_000 }
 
 /** The time from which a workload in this state needs attention, or null if it does not. */
 export function troubleFromMs({ health, healthSinceMs, run }: RunHealth): number | null {
@@ -39,5 +40,5 @@ export function troubleFromMs({ health, healthSinceMs, run }: RunHealth): number
 export const isTroubled = (step: RunHealth, atMs: number): boolean => (troubleFromMs(step) ?? Infinity) <= atMs
 
 /** Equal for the runs of one schedule or pipeline. */
-export const seriesId = (kind: string, namespace: string | null, series: string): string =>
-  `${kind} ${namespace ?? ''} ${series}`
+export const seriesId = (kind: string, namespace: string | null, { series, partOf }: Omit<Run, 'state'>): string =>
+  `${partOf?.kind ?? kind} ${namespace ?? ''} ${series}`

@@ -13,6 +13,8 @@ const recordName = /-(lock|lease|leader-election|heartbeat)$/
 export const mayBeElectionRecord = (resource: string, name: string): boolean =>
   (resource === 'configmaps' || resource.includes('.')) && recordName.test(name)
 
+export const isHandWritten = (manager: string | null): boolean => /^(kubectl|helm)/.test(manager ?? '')
+
 /** A record has nothing but its metadata, times and a holder. */
 export function hasOnlyElectionState(object: JsonObject): boolean {
   const { apiVersion: _version, kind: _kind, metadata: _metadata, status: _status, ...content } = object
@@ -29,7 +31,7 @@ export function isRenewal(
   after: JsonObject,
   manager: string | null,
 ): boolean {
-  if (/^(kubectl|helm)/.test(manager ?? '')) return false
+  if (isHandWritten(manager)) return false
   // Each library has its own annotation for the state of an election.
   if (hasOnlyElectionState(after) && desired.length === 0) return true
   const isState = ({ path, before, after }: Difference) =>
@@ -39,10 +41,7 @@ export function isRenewal(
 
 /** Whether an update changed only the standard annotation of an election. It marks a lock under any name. */
 export const renewsLeaderAnnotation = ({ desired, metadata }: ObjectDifferences, manager: string | null): boolean =>
-  !/^(kubectl|helm)/.test(manager ?? '') &&
-  desired.length === 0 &&
-  metadata.length === 1 &&
-  metadata[0]?.path[2] === leaderAnnotation
+  !isHandWritten(manager) && desired.length === 0 && metadata.length === 1 && metadata[0]?.path[2] === leaderAnnotation
 
 const stateField = /^(holder|leader)(Identity|Transitions|Name)?$|^lease(Duration|Transitions)|^(acquire|renew)Time$/i
 

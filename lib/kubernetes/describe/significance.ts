@@ -11,6 +11,7 @@ import { controllerOf } from '../decode/identity'
 import type { Difference } from './differences'
 import {
   hasOnlyElectionState,
+  isHandWritten,
   isRenewal,
   leaderAnnotation,
   mayBeElectionRecord,
@@ -23,8 +24,9 @@ const heartbeatResources = new Set(['events', 'leasecandidates', 'leases', 'mast
 /** These resources count as status if a controller writes them, and as configuration if a user does. */
 const endpointResources = new Set(['endpoints', 'endpointslices'])
 
-const isHeartbeat = (resource: string, name: string) =>
-  heartbeatResources.has(resource) || (resource === 'configmaps' && name === 'cluster-autoscaler-status')
+const isHeartbeat = (resource: string, name: string, manager: string | null) =>
+  heartbeatResources.has(resource) ||
+  (resource === 'configmaps' && name === 'cluster-autoscaler-status' && !isHandWritten(manager))
 
 /** Resources that controllers generate in bulk from an owner's configuration. */
 const derivedResources = new Set(['controllerrevisions', 'jobs', 'pods', 'replicasets'])
@@ -72,7 +74,7 @@ export function routineSignificance(
   object: JsonObject | null,
   manager: string | null,
 ): 'heartbeat' | 'status' | null {
-  if (isHeartbeat(resource, name)) return 'heartbeat'
+  if (isHeartbeat(resource, name, manager)) return 'heartbeat'
   if (mayBeElectionRecord(resource, name)) return object !== null && hasOnlyElectionState(object) ? 'heartbeat' : null
   if (!endpointResources.has(resource)) return null
   if (object === null) return 'status'

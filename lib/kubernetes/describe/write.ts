@@ -23,11 +23,11 @@ export interface Write {
 
 export interface WriteClass {
   readonly significance: Significance
-  readonly mark?: ChangeMark
+  readonly marks?: readonly ChangeMark[]
 }
 
 /** Returns the type and the marks to store for a write. */
-export const withClass = (marks: readonly ChangeMark[] | undefined, { significance, mark }: WriteClass) => ({
+export const withClass = (marks: readonly ChangeMark[] | undefined, { significance, marks: added }: WriteClass) => ({
   significance,
-  marks: mark === undefined ? marks : [...(marks ?? []), mark],
+  marks: added === undefined ? marks : [...(marks ?? []), ...added],
 })

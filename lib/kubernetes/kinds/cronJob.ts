@@ -1,5 +1,5 @@
 import type { JsonObject } from '../decode/decodeObject'
-import { integerAt, objectsAt, textAt } from '../decode/fields'
+import { integerAt, objectAt, objectsAt, textAt } from '../decode/fields'
 import { metadataOf, timeAt } from '../decode/identity'
 import { isDueAt, isTimeZone, nextRunMs } from './cronSchedule'
 import { type CronFacts, type Kind, noPodCounts } from './kind'
@@ -26,6 +26,9 @@ function cronFactsOf(object: JsonObject, spec: JsonObject, status: JsonObject): 
     suspended: spec.suspend === true,
     lastScheduledMs: timeAt(status, 'lastScheduleTime'),
     isBlocked: textAt(spec, 'concurrencyPolicy') === 'Forbid' && objectsAt(status, 'active').length > 0,
+    prunesFailures:
+      spec.failedJobsHistoryLimit === 0 ||
+      integerAt(objectAt(objectAt(spec, 'jobTemplate'), 'spec'), 'ttlSecondsAfterFinished') !== null,
     deadlineMs: deadline === null ? null : deadline * 1000,
     unblockedMs: unblockTimes.length === 0 ? null : Math.max(...unblockTimes),
   }

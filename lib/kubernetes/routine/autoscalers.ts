@@ -1,6 +1,6 @@
 import type { JsonObject } from '../decode/decodeObject'
 import { objectAt, textAt } from '../decode/fields'
-import { metadataOf } from '../decode/identity'
+import { metadataOf, type OwnerReference } from '../decode/identity'
 import { managersOf } from '../describe/managedFields'
 
 /** Tracks which workloads have an autoscaler. Any object with `spec.scaleTargetRef` counts as one. */
@@ -28,9 +28,10 @@ export class Autoscalers {
     this.#controllers.set(target, (this.#controllers.get(target) ?? new Map()).set(key, controllers))
   }
 
-  /** Returns the field managers that run the workload's autoscalers, or null if it has no autoscaler. */
-  controllersOf(key: string, workload: JsonObject): string[] | null {
-    const found = this.#controllers.get(targetId(key, workload, workload.kind, metadataOf(workload).name))
+  /** Returns the field managers that run the autoscalers of a workload or of its owner. Null if there are none. */
+  controllersOf(key: string, workload: JsonObject, owner?: OwnerReference): string[] | null {
+    const { kind, name } = owner ?? { kind: workload.kind, name: metadataOf(workload).name }
+    const found = this.#controllers.get(targetId(key, workload, kind, name))
     return found === undefined ? null : [...found.values()].flat()
   }
 }

@@ -1,10 +1,11 @@
 import { createBoundedCache } from '../../core/boundedCache'
 import type { JsonObject } from '../decode/decodeObject'
 import { objectAt, objectsAt, textAt } from '../decode/fields'
-import { controllerOf, metadataOf } from '../decode/identity'
+import { metadataOf } from '../decode/identity'
 import { isHook } from '../dependencies/syncs'
 import { kindOfResource } from '../kinds/kinds'
-import { hasFinished, hasGeneratedName, hasSerialName, isLongLived } from '../kinds/run'
+import { hasFinished, isGenerated, isLongLived } from '../kinds/run'
+import { hasSerialName } from '../kinds/runNames'
 
 /**
  * - `run`: a run that has a generated name or an owner.
@@ -24,8 +25,9 @@ export class Lifetimes {
   update(resource: string, object: JsonObject): void {
     const uid = textAt(metadataOf(object), 'uid') ?? ''
     const lifetime = this.of(resource, object)
-    if (lifetime === 'run') this.#hasRunsByResource.set(resource, true)
-    else if (isLongLived(object)) this.#hasRunsByResource.set(resource, false)
+    const hasChosenName = () => !this.#hasRunsByResource.has(resource) && lifetime === null && !isGenerated(object)
+    if (hasFinished(resource, object) !== null) this.#hasRunsByResource.set(resource, true)
+    else if (isLongLived(object) || hasChosenName()) this.#hasRunsByResource.set(resource, false)
     if (lifetime !== null || this.#isRunByUid.get(uid)) this.#isRunByUid.set(uid, lifetime !== null, uid.length)
   }
 
@@ -35,19 +37,21 @@ export class Lifetimes {
     const isService = isCustom ? isLongLived(object) : kindOfResource(resource)?.listing === 'always'
     // A hook is part of a release.
     if (isService || kindOfResource(resource)?.rollsOut || isHook(object)) return null
-    const isGenerated = () => controllerOf(object) !== null || hasGeneratedName(object)
-    if (hasFinished(resource, object) !== null && isGenerated()) return 'run'
+    if (hasFinished(resource, object) !== null && isGenerated(object)) return 'run'
     const metadata = metadataOf(object)
+    // A StatefulSet hands a claim to its Pod in order to delete the data. A temporary claim is named after its Pod.
+    const mayDependOn = (pod: unknown) =>
+      resource !== 'persistentvolumeclaims' || String(metadata.name).startsWith(`${pod}-`)
     const isOwned = objectsAt(metadata, 'ownerReferences').some(
-      ({ apiVersion, kind, uid }) =>
-        (apiVersion === 'v1' && kind === 'Pod') ||
+      ({ apiVersion, kind, name, uid }) =>
+        (apiVersion === 'v1' && kind === 'Pod' && mayDependOn(name)) ||
         (apiVersion === 'batch/v1' && kind === 'Job') ||
         this.#isRunByUid.get(String(uid)),
     )
     if (isOwned) return 'dependent'
     if (!isCustom || metadata.namespace === undefined) return null
     const hasRuns = this.#hasRunsByResource.get(resource)
-    if (hasRuns !== undefined) return hasRuns && isGenerated() ? 'new' : null
+    if (hasRuns !== undefined) return hasRuns && isGenerated(object) ? 'new' : null
     return hasSerialName(object) && !Object.values(objectAt(object, 'status')).some(Boolean) ? 'new' : null
   }
 }

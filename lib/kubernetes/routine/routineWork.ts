@@ -1,12 +1,12 @@
-import { interactiveMatcher, type PeopleSettings } from '../../contract/history/authors'
+import { interactiveMatcher, isSharedManager, type PeopleSettings } from '../../contract/history/authors'
 import type { ChangeOp, Significance } from '../../contract/history/change'
 import type { RoutineMark } from '../../contract/history/kindIds'
 import { isGuarded } from '../../contract/history/presets'
 import type { JsonObject } from '../decode/decodeObject'
 import { objectAt } from '../decode/fields'
-import { labelsIn, metadataOf } from '../decode/identity'
+import { controllerOf, labelsIn, metadataOf } from '../decode/identity'
 import { resolveTypedResource } from '../decode/typedResource'
-import { isSyncManager } from '../dependencies/syncs'
+import { isHook, isSyncManager } from '../dependencies/syncs'
 import type { Difference } from '../describe/differences'
 import { managersOf, ownersOfField } from '../describe/managedFields'
 import { isEmpty } from '../describe/outsideWrite'
@@ -14,6 +14,7 @@ import { hasDeletionTimestamp } from '../describe/phrases'
 import { controlPlane } from '../describe/significance'
 import type { Write, WriteClass } from '../describe/write'
 import { hasFinished } from '../kinds/run'
+import { hasGeneratedName, hasSerialName } from '../kinds/runNames'
 import { Autoscalers } from './autoscalers'
 import { Lifetimes } from './lifetimes'
 import { isWorkingState } from './workingState'
@@ -26,6 +27,9 @@ export interface RoutineSettings extends PeopleSettings {
 }
 
 type Update = NonNullable<Write['update']>
+
+/** A queue changes these when it starts or stops a run. They decide when and where it runs, but not what it does. */
+const admissionFields = new Set(['suspend', 'metadata', 'nodeSelector', 'tolerations', 'affinity', 'schedulingGates'])
 
 /** The order of the writes matters, because it remembers the autoscalers and runs among them. */
 export class RoutineWork {
@@ -44,20 +48,29 @@ export class RoutineWork {
     if (isCustom || resource === 'horizontalpodautoscalers')
       this.#autoscalers.update(key, op === 'delete' ? null : object)
     if (isCustom && object !== null) this.#lifetimes.update(resource, object)
-    if (significance === 'heartbeat' || significance === 'none') return write
+    if (significance === 'heartbeat' || significance === 'none') return { significance }
     const manager = writer?.manager ?? null
     const policy = this.#policyOf(resource)
     if (significance === 'status') {
       const type = policy === 'edits' ? typeOfFields(op, update) : significance
       return type === 'status' && this.#isInteractive(manager)
-        ? { significance, mark: 'by-person' }
+        ? { significance, marks: ['by-person'] }
         : { significance: type }
     }
+    // Scripts submit runs with kubectl too. If the setting says so, only People lists those without an author.
+    const isSubmitted = op === 'create' && object !== null && this.#isInteractive(manager)
+    if (
+      isSubmitted &&
+      policy === 'routine' &&
+      hasGeneratedName(object) &&
+      this.#lifetimes.of(resource, object) !== null
+    )
+      return { significance: 'status', marks: ['routine-run', 'by-person'] }
     const isDeliberate = this.#isInteractive(manager) || isSyncManager(manager) || write.isOutside
-    if (isDeliberate || policy === 'guarded' || policy === 'edits') return write
+    if (isDeliberate || policy === 'guarded' || policy === 'edits') return { significance }
     const reason = policy === 'routine' ? 'routine-resource' : this.#reasonOf(write)
-    if (reason === null) return write
-    return { significance: 'status', mark: significance === 'metadata' ? 'routine-metadata' : reason }
+    if (reason === null) return { significance }
+    return { significance: 'status', marks: [significance === 'metadata' ? 'routine-metadata' : reason] }
   }
 
   #policyOf(resource: string) {
@@ -80,13 +93,18 @@ export class RoutineWork {
     const reason = lifetime === null ? null : lifetime === 'dependent' ? 'routine-dependent' : 'routine-run'
     const isHandMade = () => managersOf(object).some(({ manager }) => this.#isInteractive(manager))
     if (op === 'delete' || (update !== undefined && isDeletionRequest(update))) {
-      const hasExpired = hasFinished(resource, object) && objectAt(object, 'spec').ttlSecondsAfterFinished !== undefined
-      if (lifetime === 'run' || (hasExpired && lifetime === null)) return 'routine-run'
-      return lifetime === 'dependent' && !isHandMade() ? reason : null
+      const hasExpired =
+        !isHook(object) &&
+        hasFinished(resource, object) &&
+        objectAt(object, 'spec').ttlSecondsAfterFinished !== undefined
+      if (hasExpired && lifetime !== 'dependent') return 'routine-run'
+      if (lifetime === 'run' && (hasSerialName(object) || controllerOf(object) !== null)) return reason
+      return lifetime === 'new' || isHandMade() ? null : reason
     }
     // `kubectl create job --from` sets this annotation, and so do the dashboards that offer the same.
     const isManual = 'cronjob.kubernetes.io/instantiate' in labelsIn(metadataOf(object), 'annotations')
-    if (update === undefined) return isManual || isHandMade() ? null : reason
+    if (update === undefined)
+      return isManual || isSharedManager(write.writer?.manager ?? null) || isHandMade() ? null : reason
     if (this.#isAutoscaling(write, object, update)) return 'routine-scaling'
     if (this.#changesOwnFinalizers(write, object, update)) return 'routine-metadata'
     const manager = write.writer?.manager
@@ -99,18 +117,25 @@ export class RoutineWork {
         : null
     if (update.metadata.some(isIn('ownerReferences')) && this.#lifetimes.of(resource, update.before) === null)
       return null
-    const isSetup = update.desired.every(({ path, before, after }) =>
-      path[1] === 'suspend' ? lifetime === 'run' : before === undefined && isEmpty(after),
+    const admits = lifetime === 'run' && update.desired.some(isIn('suspend'))
+    const isSetup = update.desired.every(
+      ({ path, before, after }) =>
+        (admits && path.some((name) => admissionFields.has(name))) || (before === undefined && isEmpty(after)),
     )
     if (isSetup) return reason ?? (hasFinished(resource, object) === null ? null : 'routine-run')
     return lifetime !== 'new' && isController() ? reason : null
   }
 
-  #isAutoscaling({ key, writer }: Write, object: JsonObject, { desired, metadata }: Update): boolean {
-    const [only] = desired
-    if (only === undefined || desired.length + metadata.length > 1) return false
+  #isAutoscaling({ key, resource, writer }: Write, object: JsonObject, { before, desired, metadata }: Update): boolean {
+    const [only, ...others] = desired
+    if (only === undefined || others.length > 0) return false
     if (only.path.join('.') !== 'spec.replicas' && writer?.subresource !== 'scale') return false
-    const controllers = this.#autoscalers.controllersOf(key, object)
+    const owner = controllerOf(object)
+    // An operator passes the scaling of its own resource on to what it has created.
+    const follows =
+      owner !== null && (resource === 'replicasets' || this.#autoscalers.controllersOf(key, object, owner))
+    if (follows && writer !== null && isControllerOf(before, writer.manager)) return metadata.every(isIn('annotations'))
+    const controllers = metadata.length > 0 ? null : this.#autoscalers.controllersOf(key, object)
     if (controllers === null) return false
     // If nobody owns the field, as after scaling to zero, the API server records no manager for a write to /scale.
     if (writer === null) return true
@@ -123,7 +148,8 @@ export class RoutineWork {
     if (removed.length === 0) return writer !== null
     // A removal names no manager. A controller removes its finalizer when an object is deleted or has finished.
     const owners = managersOf(before).filter(({ fields }) => removed.some((name) => fields.includes(name)))
-    const isEnding = hasDeletionTimestamp(object) || hasFinished(resource, object) !== null
+    const isShortLived = hasFinished(resource, object) !== null || this.#lifetimes.of(resource, object) === 'dependent'
+    const isEnding = hasDeletionTimestamp(object) || isShortLived
     return isEnding && !owners.some(({ manager }) => this.#isInteractive(manager))
   }
 }

@@ -18,3 +18,13 @@ export async function authorFilterOf(
   const audited = auditedTimes(await reader.auditPeriods(cluster))
   return { names, people, automation, peopleClients, audited, firstReads: firstReadsOf(cluster) }
 }
+
+/** The filter for the routine work that counts as an edit, because a person turned out to be its author. */
+export async function routineOfPeople(
+  scope: Parameters<typeof authorFilterOf>[0],
+  cluster: ClusterRow,
+  names?: readonly string[],
+): Promise<AuthorFilter | undefined> {
+  const people = await authorFilterOf(scope, cluster, { names, people: true })
+  return people?.audited.length ? people : undefined
+}

@@ -5,7 +5,7 @@ import { parseInstant } from '../../core/time/instant'
 import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
 import type { ChangeFilter, ChangeRow, ClusterRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
-import { authorFilterOf } from '../audit/authorFilter'
+import { authorFilterOf, routineOfPeople } from '../audit/authorFilter'
 import { changeItem } from '../common/changeItem'
 import { kindNames } from '../common/kinds'
 import { pageFrom, positionShape, readCursor, writeCursor } from '../common/pageCursor'
@@ -46,11 +46,7 @@ export async function changeFilter(
   const names = input.author?.map((name) => name.trim().replaceAll('%2C', ',')).filter((name) => name !== '')
   const by = await authorFilterOf(scope, cluster, { names, people: input.people === 'true' })
   if (by !== null) filter.by = by
-  // A person's write is configuration, even if it looked like routine work before its author arrived.
-  if (filter.significances?.includes('status') === false) {
-    const people = by?.people ? by : await authorFilterOf(scope, cluster, { names, people: true })
-    if (people?.audited.length) filter.routine = people
-  }
+  if (filter.significances?.includes('status') === false) filter.routine = await routineOfPeople(scope, cluster, names)
   const requested = input.resource ?? []
   if (requested.length === 0) return filter
   const known = await scope.reader.resourcesOf(cluster)

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { describeDifference } from '../../applications/describeDifference'
 import type { CompareItem, InputOf, ResponseOf } from '../../contract'
+import { typeAsEdit } from '../../contract/history/routine'
 import { keyFieldsOf, prefixOf, prefixRange, textOfBytes } from '../../core/text/keyBytes'
 import { timeOrNull } from '../../core/time/instant'
 import type { NetSide } from '../../kubernetes/describe/netSummary'
@@ -126,7 +127,7 @@ async function describe(
   if (row.known === 'routine') return routineDifference(row)
   if (row.unknown && row.known === undefined) return unknownDifference
   if (row.single && row.after !== null && row.after.summary !== null) {
-    return { summary: row.after.summary, significance: row.after.significance }
+    return { summary: row.after.summary, significance: typeAsEdit(row.after) }
   }
   const { key, resource, name } = row.after ?? row.before ?? { key: new Uint8Array(0), resource: null, name: null }
   const [before, after] = await Promise.all([sideOf(scope, cluster, row.before), sideOf(scope, cluster, row.after)])

@@ -91,11 +91,13 @@ export async function findChanges(
   }
 }
 
-/** Most writes are status updates, Pods and Events. Their values are searched only if the filter selects them. */
+/** Most writes are status updates, routine work, Pods and Events. Their values are searched only if the filter selects them. */
 function configurationOnly(filter: ChangeFilter): ChangeFilter {
-  const generated = (filter.resources ?? filter.key) ? [] : ['pods', 'events']
+  const isSelected = (filter.resources ?? filter.key) !== undefined
+  const generated = isSelected ? [] : ['pods', 'events']
   const notResources = [...(filter.notResources ?? []), ...generated]
-  return { significances: ['spec', 'metadata'], ...filter, notResources }
+  const routine = isSelected && filter.significances === undefined ? 'all' : undefined
+  return { significances: ['spec', 'metadata'], routine, ...filter, notResources }
 }
 
 /** The configuration changes of people and their other writes are found through different indexes. */

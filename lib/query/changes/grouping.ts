@@ -119,7 +119,8 @@ const isNeverNoise = (item: Change) =>
 
 /** Custom resources have their own places for templates, containers and images. */
 const isInPodTemplate = ({ path }: Difference) =>
-  path[0] === 'spec' && path.some((name) => /template(Spec)?$|containers$|^image(Name|Tag)?$/i.test(name))
+  path[0] === 'spec' &&
+  path.some((name) => /template(Spec)?$|containers$|^image(s|Name|Tag)?$|^(tag|version|targetRevision)$/i.test(name))
 
 /** A value without fields is never folded, because an edit of it looks like any other write. */
 async function fieldsOfPlainKey({ scope, cluster }: ObjectHistory, row: ChangeRow): Promise<string[] | null> {

@@ -1,20 +1,19 @@
 import type { InputOf, ManagerConflict, ResponseOf } from '../../contract'
-import { interactiveMatcher } from '../../contract/history/authors'
 import { routineMarkOf } from '../../contract/history/routine'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { stringifyExactJson } from '../../core/json/exactJson'
-import { median } from '../../core/median'
 import { textOfBytes } from '../../core/text/keyBytes'
 import { parseRange, timeOf } from '../../core/time/instant'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
-import { isHook, isSyncManager } from '../../kubernetes/dependencies/syncs'
+import { isHook } from '../../kubernetes/dependencies/syncs'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
 import type { ChangePosition, ChangeRow, ClusterRef, StoreReader } from '../../store/store'
 import { keptValueAt } from '../common/keptValue'
 import { clusterOf, type Scope } from '../common/scope'
 import { recordedObject } from '../restore/recordedObject'
 import { structuralDiff } from '../values/structuralDiff'
+import { existence, isBookkeeping, isContested, isRequest, scalers, type Write } from './intendedReversions'
 
 /** Finds field manager conflicts: fields that keep returning to an earlier value, other than by design. */
 
@@ -24,18 +23,12 @@ const maxWritesPerKey = 100
 const sampleSize = 12
 /** A conflict needs this many returns to an earlier value. Fewer may just be a user rolling back a deployment. */
 const minReversions = 4
-const existence = '(existence)'
+/** No request and no bookkeeping repeats this fast. Two writers that undo each other at once do. */
+const loop = { writes: 40, withinMs: 120_000 }
 
-type Reader = Pick<StoreReader, 'changes' | 'valueAt'>
+type Reader = Pick<StoreReader, 'changes' | 'valueAt' | 'authorNames'>
 
 type FieldsSet = readonly [field: string, value: string][]
-
-interface Write {
-  readonly atMs: number
-  readonly manager: string | null
-  readonly value: string
-  readonly isAutoscaling: boolean
-}
 
 interface ContestedField extends Pick<ManagerConflict, 'field' | 'key' | 'name' | 'namespace' | 'resource'> {
   /** Oldest first. */
@@ -80,8 +73,11 @@ export async function contestedFieldsWithin(reader: Reader, cluster: ClusterRef,
     if (newest === undefined || changes.length < minReversions + 2) continue
     const read = (some: readonly ChangeRow[]) => Promise.all(some.map((change) => fieldsSetBy(reader, cluster, change)))
     const sampled = await read(changes.slice(0, sampleSize))
-    const sample = mostRevertedField(changes, sampled)
-    const found = sample && mostRevertedField(changes, [...sampled, ...(await read(changes.slice(sampleSize)))])
+    const positions = changes.map(({ epoch, revision }) => ({ epoch, revision }))
+    const authors = (await reader.authorNames(cluster, positions)).filter(({ certainty }) => certainty !== 'oneOf')
+    const users = new Map(authors.map(({ revision, candidates }) => [revision, candidates[0].user]))
+    const sample = mostRevertedField(changes, users, sampled)
+    const found = sample && mostRevertedField(changes, users, [...sampled, ...(await read(changes.slice(sampleSize)))])
     truncated ||= sample === null ? changes.length > sampleSize : changes.length === maxWritesPerKey
     if (found === null) continue
     const { resource, namespace, name } = newest
@@ -117,61 +113,30 @@ const reversionsOf = (writes: readonly Write[]) =>
  * Finds the field with the most reversions, or null if there are none. `changes` must be newest first, and `steps` has
  * the fields that the first of them set.
  */
-function mostRevertedField(changes: readonly ChangeRow[], steps: readonly FieldsSet[]) {
+function mostRevertedField(
+  changes: readonly ChangeRow[],
+  users: ReadonlyMap<bigint, string>,
+  steps: readonly FieldsSet[],
+) {
   const byField = new Map<string, Write[]>()
-  for (const [at, { atMs, manager, significance }] of changes.entries()) {
+  for (const [at, { atMs, revision, manager, significance }] of changes.entries()) {
     for (const [field, value] of steps[at] ?? []) {
       const isAutoscaling = significance === 'status' || (field === 'spec.replicas' && scalers.test(manager ?? ''))
-      byField.set(field, [{ atMs, manager, value, isAutoscaling }, ...(byField.get(field) ?? [])])
+      byField.set(field, [
+        { atMs, manager, user: users.get(revision), value, isAutoscaling },
+        ...(byField.get(field) ?? []),
+      ])
     }
   }
   const isCustom = changes[0]?.resource?.includes('.') ?? false
+  const isLoop = (changes[0]?.atMs ?? 0) - (changes[loop.writes]?.atMs ?? Number.NEGATIVE_INFINITY) < loop.withinMs
   // On a tie, the shorter path wins, because the longer one is often a copy of the field in an annotation.
   const [most] = [...byField]
-    .filter(([field, writes]) => !isBookkeeping(field, writes, isCustom) && !isRequest(field, writes))
+    .filter(([field, writes]) => isLoop || !(isBookkeeping(field, writes, isCustom) || isRequest(field, writes)))
     .map(([field, writes]) => ({ field, writes: writes.filter(isContested) }))
     .map(({ field, writes }) => ({ field, writes, turns: reversionsOf(writes).length }))
     .sort((a, b) => b.turns - a.turns || a.field.length - b.field.length)
   return most === undefined || most.turns === 0 ? null : { field: most.field, writes: most.writes }
-}
-
-/** These managers scale by design, also if their autoscaler is not recorded. A write to /scale can have no manager. */
-const scalers = /^(kube-controller-manager|keda|k3s|)$/
-
-/** An autoscaler's write counts only if another writer's comes directly before or after it. */
-const isContested = (_write: Write, at: number, writes: readonly Write[]) =>
-  writes.slice(Math.max(0, at - 1), at + 2).some(({ isAutoscaling }) => !isAutoscaling)
-
-/** A removal names no manager. */
-const managersIn = (writes: readonly Write[]) => [...new Set(writes.flatMap(({ manager }) => manager ?? []))]
-const isInteractive = interactiveMatcher({})
-
-/**
- * Whether one controller keeps its own state in the field. Two applications of a deployment tool have one name too, and
- * a controller that flips a Pod template causes rollouts, so those are conflicts.
- */
-function isBookkeeping(field: string, writes: readonly Write[], isCustom: boolean): boolean {
-  const [only, ...others] = managersIn(writes)
-  if (only === undefined || others.length > 0 || isInteractive(only) || isSyncManager(only)) return false
-  if (writes.some(({ isAutoscaling }) => isAutoscaling) || isRestoredAtOnce(writes)) return false
-  return field.startsWith('metadata.') || (isCustom && field !== existence && !/template|image/i.test(field))
-}
-
-/** Whether a client asks for something, such as a refresh, and a controller clears the request. */
-const isRequest = (field: string, writes: readonly Write[]) =>
-  /^(metadata\.annotations|operation)\b/.test(field) &&
-  writes.every(({ value }, at) => value === '' || (writes[at + 1]?.value ?? '') === '') &&
-  !managersIn(writes).some(isSyncManager) &&
-  !isRestoredAtOnce(writes)
-
-/** Whether the field is missing for much less time than it is set. Its writer then restores what another removes. */
-function isRestoredAtOnce(writes: readonly Write[]): boolean {
-  const durations = (isMissing: boolean) =>
-    writes.flatMap(({ value, atMs }, at) => {
-      const next = writes[at + 1]
-      return next !== undefined && (value === '') === isMissing ? next.atMs - atMs : []
-    })
-  return (median(durations(true)) ?? Infinity) * 2 + 1_000 < (median(durations(false)) ?? 0)
 }
 
 async function fieldsSetBy(

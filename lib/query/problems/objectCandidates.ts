@@ -36,9 +36,7 @@ export const workloadCandidates: CandidateSource = async (search) => {
   const isDown = ({ kind, step }: TrackedRow) => hasNoneAvailable(kind, step)
   // Outages come first, because a search may not reach the end of the list.
   const suspects = rows.filter(isSuspect).sort((a, b) => Number(isDown(b)) - Number(isDown(a)) || newestFirst(a, b))
-  const bySeries = groupBy(suspects, (row) =>
-    row.step.run ? seriesId(row.kind, row.namespace, row.step.run.series) : row,
-  )
+  const bySeries = groupBy(suspects, (row) => (row.step.run ? seriesId(row.kind, row.namespace, row.step.run) : row))
   return [...bySeries.values()].flatMap(([row]) => {
     if (row === undefined) return []
     const { health, healthSinceMs, reason, available, desired } = row.step

@@ -21,6 +21,7 @@ import { objectIn } from '../../kubernetes/dependencies/paths'
 import { restorableObject } from '../../kubernetes/restore/restorableObject'
 import { restoreRank } from '../../kubernetes/restore/restoreOrder'
 import type { ChangeRow, ClusterRow, ValueRow } from '../../store/store'
+import { routineOfPeople } from '../audit/authorFilter'
 import { deletionRequestOf } from '../audit/deletionRequestOf'
 import { exportSourceOf, fileStem } from '../changes/export'
 import { freshnessOf } from '../common/freshness'
@@ -206,6 +207,7 @@ async function undoWrite(
 
 async function isEditedAfter(scope: Scope, cluster: ClusterRow, change: ChangeRow): Promise<boolean> {
   const { key, epoch, revision } = change
+  const routine = await routineOfPeople(scope, cluster)
   const hasLater = async (significance: 'spec' | 'metadata') => {
     const filter = {
       key,
@@ -213,6 +215,7 @@ async function isEditedAfter(scope: Scope, cluster: ClusterRow, change: ChangeRo
       fromRevision: revision + 1n,
       ops: ['create', 'update'],
       significances: [significance],
+      routine,
     } as const
     return (await scope.reader.changes(cluster, filter, { order: 'asc', limit: 1, after: null })).length > 0
   }

@@ -11,6 +11,7 @@ import { obstaclesOf } from '../../kubernetes/restore/obstacles'
 import { undoPatch } from '../../kubernetes/restore/undoPatch'
 import type { ChangeRow, ClusterRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
+import { routineOfPeople } from '../audit/authorFilter'
 import { keptValueAt } from '../common/keptValue'
 import type { Scope } from '../common/scope'
 import { identityOf } from '../values/structuralDiff'
@@ -29,11 +30,12 @@ const helmConflictWarning =
 
 /** The first edits of a key after a revision. Metadata that the control plane maintains does not count. */
 export async function editsAfter(
-  { reader }: Scope,
+  { reader, nowMs }: Scope,
   cluster: ClusterRow,
   { key, epoch, revision }: Pick<ChangeRow, 'key' | 'epoch' | 'revision'>,
 ): Promise<ChangeRow[]> {
-  const filter = { key, epoch, fromRevision: revision + 1n, ops: ['create', 'update'] } as const
+  const routine = await routineOfPeople({ reader, nowMs }, cluster)
+  const filter = { key, epoch, routine, fromRevision: revision + 1n, ops: ['create', 'update'] } as const
   const page = { order: 'asc', limit: maxCountedEdits, after: null } as const
   const [spec, metadata] = [
     await reader.changes(cluster, { ...filter, significances: ['spec'] }, page),

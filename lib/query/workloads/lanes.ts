@@ -1,5 +1,5 @@
 import type { InputOf, ResponseOf, WorkloadLane } from '../../contract'
-import { seriesId, troubleFromMs } from '../../core/cluster/runs'
+import { type Run, seriesId, troubleFromMs } from '../../core/cluster/runs'
 import { worstHealthFirst } from '../../core/cluster/workloadOrder'
 import { groupBy } from '../../core/groupBy'
 import { timeOf } from '../../core/time/instant'
@@ -14,7 +14,7 @@ type Health = WorkloadLane['spans'][number]['health']
 type Span = TimeSpan & { readonly health: Health }
 
 interface Lane extends Pick<StatusLane, 'kind' | 'namespace' | 'name'> {
-  readonly series?: string | undefined
+  readonly run?: Run | null | undefined
   readonly spans: readonly Span[]
   readonly health: WorkloadLane['health']
   /** Set if the workload has not converged at the end of the range. */
@@ -35,7 +35,7 @@ export async function workloadLanes(
   const stored = await scope.reader.troubledLanes(cluster, range.epoch, 'workload', range)
   const lanes = stored.map((one) => laneOf(one, range)).filter(({ spans }) => spans.length > 0)
   const ranked = [
-    ...groupBy(lanes, (lane) => (lane.series ? seriesId(lane.kind, lane.namespace, lane.series) : lane)).values(),
+    ...groupBy(lanes, (lane) => (lane.run ? seriesId(lane.kind, lane.namespace, lane.run) : lane)).values(),
   ]
     .flatMap(laneOfSeries)
     .map((lane) => ({ lane, rank: rankOf(lane, range) }))
@@ -47,8 +47,8 @@ export async function workloadLanes(
     derivedThrough,
     ...(range.removedBefore && { removedBefore: range.removedBefore }),
     items: ranked.slice(0, input.limit).map((lane) => {
-      const { kind, namespace, name, series } = lane
-      return { kind, namespace, name, ...(series && { series }), ...merged([lane], range) }
+      const { kind, namespace, name, run } = lane
+      return { kind, namespace, name, ...(run && { ...run.partOf, series: run.series }), ...merged([lane], range) }
     }),
     others: rest.length === 0 ? null : { count: rest.length, ...merged(rest, range) },
   }
@@ -73,7 +73,7 @@ function laneOf({ kind, namespace, name, steps }: StatusLane, range: TimeSpan): 
     kind,
     namespace,
     name,
-    series: steps.findLast((step) => step.run)?.run?.series,
+    run: steps.findLast((step) => step.run)?.run,
     spans,
     last,
     health: status === 'gone' ? null : status === 'unrecorded' ? 'Unknown' : health,
@@ -91,14 +91,14 @@ function laneOfSeries(runs: readonly Lane[]): Lane | [] {
  * Stuck workloads come first, and the newest of them first, so that old failures cannot hide a new one. Of the rollouts
  * that are still running, the oldest is most likely stuck. A run follows them, because a failed one stays failed.
  */
-function rankOf({ kind, series, spans, last }: Lane, { toMs }: TimeSpan): { tier: number; order: number } {
-  if (last !== null && series === undefined && kind !== 'Job' && kind !== 'CronJob') {
+function rankOf({ kind, run, spans, last }: Lane, { toMs }: TimeSpan): { tier: number; order: number } {
+  if (last !== null && !run && kind !== 'Job' && kind !== 'CronJob') {
     const isStuck = last.health === 'Degraded' || toMs - last.sinceMs > overdueMs
     return isStuck ? { tier: 0, order: -last.sinceMs } : { tier: 1, order: last.sinceMs }
   }
   if (last?.health === 'Degraded') return { tier: 2, order: -last.sinceMs }
   const lengthMs = spans.reduce((sum, span) => sum + span.toMs - span.fromMs, 0)
-  if (series !== undefined) return { tier: 5, order: -lengthMs }
+  if (run) return { tier: 5, order: -lengthMs }
   return { tier: spans.some(({ health }) => health === 'Degraded') ? 3 : 4, order: -lengthMs }
 }
 

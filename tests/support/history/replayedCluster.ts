@@ -141,6 +141,19 @@ export async function replayedCluster({ setup = [], startMs, writes, audit, sett
         await step(stepMs)
       }
     },
+    nowMs: () => nowMs,
+    /** Records a gap in which no recorded object changed. */
+    async skipRevisions(count: number) {
+      const lost = {
+        ...gap,
+        kind: 'lost',
+        fromRevision: revision + 1n,
+        toRevision: revision + BigInt(count),
+        atMs: nowMs,
+      }
+      revision = lost.toRevision
+      await collector.changes.finishResync(target, { through: revision, gap: lost })
+    },
     /** Replaces the collector with one that knows only what is stored. */
     restart() {
       collector = start()
@@ -150,7 +163,9 @@ export async function replayedCluster({ setup = [], startMs, writes, audit, sett
       (await request('changes', { limit: '1000', fromRevision: String(firstRead.pinned + 1n), ...query })).items,
     transitions: () => reader.alertTransitionsAfter(0, 100_000),
     async fired() {
-      return (await this.transitions()).filter(({ kind }) => kind === 'firing').map(({ alert }) => alert)
+      return (await reader.alertTransitionsAfter(0, 100_000))
+        .filter(({ kind }) => kind === 'firing')
+        .map(({ alert }) => alert)
     },
     problems: async () => (await request('problems')).items.flatMap(({ symptoms }) => symptoms),
   }

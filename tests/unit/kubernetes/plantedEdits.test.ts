@@ -164,7 +164,8 @@ it.each([
     await prune(cluster, allRoutine)
     const kept = await cluster.changes({ resource: '-events' })
     expect(missingFrom(kept, [...edits, ...byPeople])).toEqual([])
-    if (seed !== 3) expect(missingFrom(await people(), byPeople)).toEqual([])
+    expect(missingFrom(await people(), byPeople)).toEqual([])
+    expect(kept.some(({ by }) => by?.user === person)).toBe(seed === 2)
     for (const { key, revision, op } of kept.filter((one) =>
       byPeople.some(({ revision }) => revision === one.revision),
     ))

@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { recentConfigChanges } from '@/app/_screens/overview/recentConfigChanges'
+import { builtInRules } from '@/lib/alerts/builtin'
 import { configCluster } from '@/lib/config/schema/clusterSchema'
 import { entriesOf } from '@/lib/format/changeEntries'
 import { replayedCluster } from '../../support/history/replayedCluster'
@@ -246,6 +247,7 @@ describe('folding', () => {
 })
 
 describe('the built-in rules', () => {
+  const rules = builtInRules.filter(({ name }) => name === 'WritersFight' || name === 'WriteOutsideApiserver')
   const app = '/registry/example.com/apps/shop/app'
   /** Twelve rounds in an hour. The second write of a round follows the first after two seconds. */
   const rounds = (first, second) => (script) => {
@@ -302,8 +304,7 @@ describe('the built-in rules', () => {
       ['WritersFight'],
     ],
   ])('on %s', async (_name, first, second, expected) => {
-    const cluster = await recorded(rounds(first, second), { rules: undefined })
-    const fired = (await cluster.fired()).filter(({ rule }) => rule !== 'WorkloadNotConverged')
-    expect(fired.map(({ rule }) => rule)).toEqual(expected)
+    const cluster = await recorded(rounds(first, second), { rules })
+    expect((await cluster.fired()).map(({ rule }) => rule)).toEqual(expected)
   })
 })

@@ -347,8 +347,8 @@ describe('databases written by released versions', () => {
     )
     const runs = await reader.trackedAt(cluster, 1, cluster.epochs[0].storedRevision, 'workload')
     expect(runs.map(({ step }) => [step.health, step.run])).toEqual([
-      ['Degraded', { series: 'daily', state: 'past', isPart: false }],
-      ['Healthy', { series: 'daily', state: 'latest', isPart: false }],
+      ['Degraded', { series: 'daily', state: 'past', partOf: null }],
+      ['Healthy', { series: 'daily', state: 'latest', partOf: null }],
     ])
   })
 

@@ -2,45 +2,8 @@
 
 import { describe, expect, it } from 'vitest'
 import { causeHref } from '@/lib/contract/plain'
-import { replayedCluster } from '../../support/history/replayedCluster'
-import { scriptedWrites } from '../../support/history/scriptedWrites'
+import { backup, hourMs, minuteMs, played, server, startMs, status } from '../../support/history/playedRuns'
 import { fakeChannel, notifyFixture } from '../alerts/notify/notifyFixture'
-
-const startMs = Date.parse('2027-01-01T00:00:00Z')
-const [minuteMs, hourMs] = [60_000, 3_600_000]
-const server = { manager: 'backup-server' }
-const status = { manager: 'backup-server', subresource: 'status' }
-
-/** Runs a backup as Velero does: it has no owner, and its name ends in the time. Returns its key. */
-function backup(script, phase: string, { schedule = 'daily', tookMs = 20_000 } = {}) {
-  const key = `/registry/example.com/backups/ops/${schedule}-${script.time().replace(/\D/g, '')}`
-  script.create(key, { apiVersion: 'example.com/v1', kind: 'Backup', spec: {} }, server)
-  script.patch(key, { status: { phase: 'InProgress', startTimestamp: script.time() } }, status)
-  script.atMs += tookMs
-  script.patch(key, { status: { phase, completionTimestamp: script.time() } }, status)
-  script.atMs += 5 * minuteMs
-  return key
-}
-
-async function played(
-  play,
-  { forMs = 30 * minuteMs, setup = (_script) => {}, stepMs = minuteMs, restarts = false } = {},
-) {
-  const script = scriptedWrites(startMs - 21 * 24 * hourMs)
-  const namespace = { apiVersion: 'v1', kind: 'Namespace', spec: {} }
-  script.create('/registry/namespaces/ops', namespace, { manager: 'helm' }, false)
-  setup(script)
-  const before = script.writes.splice(0)
-  script.atMs = startMs + 1_000
-  play(script)
-  const cluster = await replayedCluster({ setup: before, startMs, writes: script.writes })
-  for (let atMs = startMs; atMs < script.atMs + forMs; atMs += stepMs) {
-    await cluster.runUntil(atMs, stepMs)
-    if (restarts) cluster.restart()
-  }
-  const transitions = (await cluster.transitions()).filter(({ kind }) => kind === 'firing' || kind === 'resolved')
-  return { ...cluster, transitions, shape: transitions.map(({ kind, alert }) => `${kind} ${alert.labels.name}`) }
-}
 
 describe('a failed run', () => {
   it('is one problem, and fires once after 16 minutes', async () => {
@@ -134,27 +97,49 @@ it("follows Longhorn's conventions", async () => {
 describe('a CronJob', () => {
   const cron = '/registry/cronjobs/ops/report'
   const controller = { manager: 'kube-controller-manager' }
-  const runs = (results: string[]) => (script) => {
-    script.create(cron, { apiVersion: 'batch/v1', kind: 'CronJob', spec: { schedule: '0 0 1 6 *' } }, server)
-    for (const [at, type] of results.entries()) {
-      const name = `report-2997953${at}`
-      const conditions = [{ type, status: 'True', lastTransitionTime: script.time() }]
-      const job = { apiVersion: 'batch/v1', kind: 'Job', metadata: script.ownedBy(cron), spec: {} }
-      script.create(
-        `/registry/jobs/ops/${name}`,
-        { ...job, status: { startTime: script.time(), conditions } },
-        controller,
-      )
-      const pod = { apiVersion: 'v1', kind: 'Pod', metadata: script.ownedBy(`/registry/jobs/ops/${name}`) }
-      const phase = type === 'Failed' ? 'Failed' : 'Succeeded'
-      script.create(
-        `/registry/pods/ops/${name}-x7k2p`,
-        { ...pod, spec: { restartPolicy: 'Never' }, status: { phase } },
-        controller,
-      )
-      script.atMs += minuteMs
+  const runs =
+    (results: string[], spec = {}) =>
+    (script) => {
+      script.create(cron, { apiVersion: 'batch/v1', kind: 'CronJob', spec: { schedule: '0 0 1 6 *', ...spec } }, server)
+      for (const [at, type] of results.entries()) {
+        const name = `report-2997953${at}`
+        const conditions = [{ type, status: 'True', lastTransitionTime: script.time() }]
+        const job = { apiVersion: 'batch/v1', kind: 'Job', metadata: script.ownedBy(cron), spec: {} }
+        script.create(
+          `/registry/jobs/ops/${name}`,
+          { ...job, status: { startTime: script.time(), conditions } },
+          controller,
+        )
+        const pod = { apiVersion: 'v1', kind: 'Pod', metadata: script.ownedBy(`/registry/jobs/ops/${name}`) }
+        const phase = type === 'Failed' ? 'Failed' : 'Succeeded'
+        script.create(
+          `/registry/pods/ops/${name}-x7k2p`,
+          { ...pod, spec: { restartPolicy: 'Never' }, status: { phase } },
+          controller,
+        )
+        script.atMs += minuteMs
+      }
     }
-  }
+
+  it.each([
+    [
+      'its time to live',
+      { jobTemplate: { spec: { ttlSecondsAfterFinished: 60 } } },
+      ['firing report', 'resolved report'],
+    ],
+    ['a user', {}, []],
+  ])('whose failed Job is deleted by %s', async (_name, spec, expected) => {
+    const play = (script) => {
+      runs(['Failed'], spec)(script)
+      const [job, pod] = ['/registry/jobs/ops/report-29979530', '/registry/pods/ops/report-29979530-x7k2p']
+      const failed = script.get(job)
+      for (const key of [job, pod]) script.remove(key)
+      script.atMs += 30 * minuteMs
+      const conditions = [{ type: 'Complete', status: 'True', lastTransitionTime: script.time() }]
+      script.create('/registry/jobs/ops/report-29979560', { ...failed, status: { conditions } }, controller)
+    }
+    expect((await played(play, { forMs: 3 * minuteMs, restarts: true })).shape).toEqual(expected)
+  })
 
   it('loses the finding of a failed run when a later one completes', async () => {
     const kindsOf = async (results) =>
@@ -224,6 +209,10 @@ describe('a container without a readiness probe', () => {
       expect(transitions[0].atMs - startMs).toBeLessThanOrEqual(20 * minuteMs)
     },
   )
+
+  it('does not alert after two restarts at its start and one more eight minutes later', async () => {
+    expect((await played(crashing([5, 5, 480], 3), { forMs: 0 })).shape).toEqual([])
+  })
 
   it('does not alert if it only crashes for some minutes at its start', async () => {
     expect((await played(crashing([5], 6), { forMs: 0 })).shape).toEqual([])

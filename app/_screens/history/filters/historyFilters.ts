@@ -186,7 +186,10 @@ function withPresetLabels(chosen: readonly string[]): string[] {
 export function describeSearch(filters: HistoryFilters): string {
   const { resource, significance } = filters.lists
   const chips = activeFilters(filters).map(({ label, value }) => `${label} ${value}`)
-  const skipped = [significance.length === 0 && 'status updates', resource.length === 0 && 'Pods and Events']
+  const skipped = [
+    significance.length === 0 && 'status updates',
+    resource.length === 0 && 'routine work, Pods and Events',
+  ]
     .filter(Boolean)
     .join(', ')
   return [

@@ -41,26 +41,36 @@ export const workloadUnconvergedSeconds: RecordedState = {
     return ({ nowMs }) => {
       const measured = unhealthyAt(epochs, nowMs).map(({ lane, step, rollouts, insights }) => ({
         // The runs of one series share an alert, which therefore stays open while they keep failing.
-        labels: labelsOf({ ...lane, name: step.run?.series ?? lane.name }),
+        labels: labelsOf({ ...lane, ...(step.run && { ...step.run.partOf, name: step.run.series }) }),
         value: Math.max(0, (nowMs - step.healthSinceMs) / 1000),
         details: {
           ...(rootCauseOf(insights, nowMs) ?? messagesOf(formatStatus(step.health, step.healthReason))),
           ...problemOf(lane),
-          ...(step.run && { run: lane.name }),
-          ...(hasFailedOnce(step, rollouts, nowMs) && { reminders: 'false' }),
+          ...(step.run && { run: step.run.partOf?.name ?? lane.name }),
+          ...(hasFailedOnce(step, rollouts, insights, nowMs) && { reminders: 'false' }),
         },
       }))
-      const longestLast = measured.sort((a, b) => a.value - b.value)
-      return [...new Map(longestLast.map((one) => [labelsKey(one.labels), one])).values()]
+      const longestFirst = measured.sort((a, b) => b.value - a.value)
+      return [...groupBy(longestFirst, ({ labels }) => labelsKey(labels)).values()].flatMap(([first, ...others]) => {
+        if (first === undefined || others.length === 0) return first ?? []
+        const { reminders: _, ...details } = first.details
+        return { ...first, details }
+      })
     }
   },
 }
 
 /** Whether the only fault is one failed run. The runs of a CronJob are stored among its rollouts. */
-function hasFailedOnce({ run, healthReason }: StatusStepRow, rollouts: readonly RolloutRow[], nowMs: number): boolean {
+function hasFailedOnce(
+  { run, healthReason, healthSinceMs }: StatusStepRow,
+  rollouts: readonly RolloutRow[],
+  insights: readonly StoredInsight[],
+  nowMs: number,
+): boolean {
   if (healthReason !== 'CronJobFailing') return run?.state === 'latest'
-  const runs = rollouts.filter(({ cause, endedMs }) => cause === 'run' && (endedMs ?? Infinity) <= nowMs)
-  return runs.at(-1)?.outcome === 'failed' && runs.at(-2)?.outcome !== 'failed'
+  if (insightsAt(insights, nowMs).some(({ kind }) => kind !== 'CronJobFailing' && kind !== 'PodsFailed')) return false
+  const last = rollouts.findLast(({ cause, endedMs }) => cause === 'run' && (endedMs ?? Infinity) <= nowMs)
+  return last?.outcome === 'failed' && last.startedMs <= healthSinceMs
 }
 
 /** The value is 1 from the newest rollout's failure until the workload is Current again or a newer rollout starts. */

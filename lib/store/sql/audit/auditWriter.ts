@@ -14,7 +14,7 @@ import type { LogWriter } from '../../interfaces/logs'
 import type { OperatorParts } from '../access/operatorParts'
 import { blob, int } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import { markWritesOfPeople } from '../retention/writesOfPeople'
+import { anonymizePeople } from '../retention/writesOfPeople'
 import { createAttributionWriter } from './attributionWriter'
 import { deleteUnusedAuthorWords, markWords } from './authorWords'
 import { auditGenesisHash, clientText, createPageReader, hashOfPage, type PageReader } from './pages'
@@ -134,12 +134,13 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
         if (!areWordsMarked) markWords(statements, pageOf)
         areWordsMarked = true
         if (authorsBeforeMs !== undefined) {
-          markWritesOfPeople(statements, cluster.id, authorsBeforeMs, automation)
+          const expired = { clusterId: cluster.id, beforeMs: authorsBeforeMs, automation }
+          const unnamedId = anonymizePeople(statements, wordIdOf, expired)
           const removed = statements
             .run(`DELETE FROM audit_match WHERE epoch_id IN (SELECT id FROM epoch WHERE cluster_id = ?)
-               AND (SELECT last_ms FROM audit_page AS p WHERE p.id = page_id) < ?`)
-            .run(cluster.id, authorsBeforeMs)
-          if (removed.changes > 0) deleteUnusedAuthorWords(statements)
+               AND (SELECT last_ms FROM audit_page AS p WHERE p.id = page_id) < ? AND who_id <> ?`)
+            .run(cluster.id, authorsBeforeMs, unnamedId ?? -1)
+          if (removed.changes > 0 || unnamedId !== null) deleteUnusedAuthorWords(statements)
         }
         const old = 'audit_page WHERE cluster_id = ? AND last_ms < ? AND packed IS NOT NULL'
         const pages = statements.select(int('id')).from(old).all(cluster.id, beforeMs)

@@ -11,8 +11,10 @@ import { matchColumns, type PageReader, requestsOfMatch } from './pages'
 
 const candidateMark = '\x1e'
 
-export function authorWord(candidates: readonly AuditRequest[]): string {
-  const fieldsOf = ({ actingAs, user, agent, from }: AuditRequest) =>
+type Sender = Pick<AuditRequest, 'actingAs' | 'user' | 'agent' | 'from'>
+
+export function authorWord(candidates: readonly Sender[]): string {
+  const fieldsOf = ({ actingAs, user, agent, from }: Sender) =>
     [actingAs, user, agent, ...from].map((field) => field.replace(/\p{Cc}/gu, '\ufffd')).join('\t')
   return candidates.map((request) => candidateMark + fieldsOf(request)).join('')
 }

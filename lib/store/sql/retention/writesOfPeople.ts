@@ -1,6 +1,6 @@
 import { peopleFilter } from '@/lib/contract/history/heartbeats'
 import { codeOf, significanceCodes } from '../../codes'
-import { allAuthorWords, namesInWord } from '../audit/authorWords'
+import { allAuthorWords, authorWord, namesInWord } from '../audit/authorWords'
 import { createPageReader } from '../audit/pages'
 import { bitsOf } from '../changes/markColumns'
 import { int, int64, text } from '../engine/columns'
@@ -48,21 +48,27 @@ export function arePeopleAt(
     })
 }
 
-/** Marks the status writes of people whose authors are about to be removed, so that retention still keeps them. */
-export function markWritesOfPeople(
+const unnamedPerson = authorWord([{ user: 'a person', actingAs: '', agent: '', from: [] }])
+
+/**
+ * Replaces the authors of people's status writes with one that has no name, so that those writes are still listed and
+ * kept. Returns the ID of that author, or null if no person is known.
+ */
+export function anonymizePeople(
   statements: Statements,
-  clusterId: number,
-  beforeMs: number,
-  automation: readonly string[],
-): void {
+  wordIdOf: (word: string) => number,
+  { clusterId, beforeMs, automation }: { clusterId: number; beforeMs: number; automation: readonly string[] },
+): number | null {
   const isPerson = personTest(statements, automation)
   const people = allAuthorWords(statements).filter(({ id, text }) => isPerson({ wordId: id, word: text }))
-  if (people.length === 0) return
-  const mark = statements.run(`UPDATE change SET marks = marks | ${BY_PERSON}
-    WHERE epoch_id = ? AND significance = ${STATUS} AND revision IN (SELECT revision FROM audit_match
-      WHERE epoch_id = ? AND who_id ${statements.dialect.inIntegers}
-        AND (SELECT last_ms FROM audit_page AS p WHERE p.id = page_id) < ?)`)
-  const ids = JSON.stringify(people.map(({ id }) => id))
-  for (const epochId of statements.select(int('id')).from('epoch WHERE cluster_id = ?').all(clusterId))
-    mark.run(epochId, epochId, ids, beforeMs)
+  if (people.length === 0) return null
+  const unnamedId = wordIdOf(unnamedPerson)
+  statements
+    .run(`UPDATE audit_match SET who_id = ?, alternatives = NULL
+      WHERE epoch_id IN (SELECT id FROM epoch WHERE cluster_id = ?) AND who_id ${statements.dialect.inIntegers}
+        AND (SELECT last_ms FROM audit_page AS p WHERE p.id = page_id) < ?
+        AND EXISTS (SELECT 1 FROM change AS c
+          WHERE c.epoch_id = audit_match.epoch_id AND c.revision = audit_match.revision AND c.significance = ${STATUS})`)
+    .run(unnamedId, clusterId, JSON.stringify(people.flatMap(({ id }) => (id === unnamedId ? [] : id))), beforeMs)
+  return unnamedId
 }

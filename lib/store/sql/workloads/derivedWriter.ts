@@ -10,7 +10,7 @@ import { text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { sweepState } from '../retention/sweepLease'
 import { deleteProvisional } from './provisionalWorkloads'
-import { codeOfRun, textOfFailures, textOfInsights, textOfReplaced } from './workloadColumns'
+import { columnsOfRun, textOfFailures, textOfInsights, textOfReplaced } from './workloadColumns'
 
 /** The primary key of the tables that have a row per object and revision. */
 const stepKey = 'key_id, epoch_id, revision'
@@ -52,8 +52,7 @@ export function writeDerivedInTransaction(
       health: codeOf(healthCodes, one.health),
       healthSince: one.atMs - one.healthSinceMs,
       healthReasonId: labels.idOf(one.healthReason),
-      run: codeOfRun(one.run),
-      series: one.run?.series ?? null,
+      ...columnsOfRun(one.run),
     })
   }
   const insight = statements.upsert('workload_insight', stepKey, 'insights')

@@ -81,11 +81,11 @@ export class PageCollector {
   }
 
   /** A problem stands for its series, or else the latest result, or else the newest run. */
-  #addRun(row: Listed, { series, isPart }: NonNullable<Listed['run']>): void {
+  #addRun(row: Listed, { series, partOf }: NonNullable<Listed['run']>): void {
     const { atMs, kinds, text } = this.query
-    if (isPart && kinds === undefined && text === undefined && !isTroubled(row, atMs)) return
+    if (partOf !== null && kinds === undefined && text === undefined && !isTroubled(row, atMs)) return
     const weightOf = (one: Listed) => (isTroubled(one, atMs) ? 2 : Number(one.run?.state === 'latest'))
-    const id = seriesId(row.kind, row.keyName.namespace, series)
+    const id = seriesId(row.kind, row.keyName.namespace, { series, partOf: null })
     const known = this.#series.get(id) ?? { row, count: 0 }
     const isBetter = (weightOf(row) - weightOf(known.row) || row.keyId - known.row.keyId) > 0
     this.#series.set(id, { row: isBetter ? row : known.row, count: known.count + 1 })

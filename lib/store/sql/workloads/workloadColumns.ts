@@ -45,20 +45,19 @@ export const insightsAt = (keyId: string, epochId: string, revision: string) =>
 /** Older rows have no health, so it is mapped from the status. Rows of pruned history cannot be derived again. */
 const healthSql = 'coalesce(s.health, CASE WHEN s.status = 3 THEN 1 WHEN s.status > 3 THEN 4 ELSE s.status END)'
 
-/** The column `run` has the position of a run's state, plus this bit for a part of another run. */
-const partBit = 16
-const isPastRunSql = `coalesce(s.run & ${partBit - 1}, -1) = ${codeOf(runStates, 'past')}`
+const isPastRunSql = `coalesce(s.run, -1) = ${codeOf(runStates, 'past')}`
 
-export const codeOfRun = (run: Run | null): number | null =>
-  run ? codeOf(runStates, run.state) + (run.isPart ? partBit : 0) : null
+/** For a part of another run, the column `series` has the form `SERIES/KIND/NAME`. */
+export const columnsOfRun = (run: Run | null) => ({
+  run: run ? codeOf(runStates, run.state) : null,
+  series: run ? [run.series, ...(run.partOf ? [run.partOf.kind, run.partOf.name] : [])].join('/') : null,
+})
 
-const runColumn = mapped(
-  { code: int.orNull('s.run'), series: text.orNull('s.series') },
-  ({ code, series }): Run | null =>
-    code === null
-      ? null
-      : { series: series ?? '', state: fromCode(runStates, code % partBit), isPart: code >= partBit },
-)
+const runColumn = mapped({ code: int.orNull('s.run'), text: text.orNull('s.series') }, ({ code, text }): Run | null => {
+  if (code === null) return null
+  const [series = '', kind, name = ''] = text?.split('/') ?? []
+  return { series, state: fromCode(runStates, code), partOf: kind === undefined ? null : { kind, name } }
+})
 
 export const needsAttentionSql = `(${healthSql} IN (${healthCodes.filter(needsAttention).map((one) => codeOf(healthCodes, one))})
   AND NOT ${isPastRunSql})`

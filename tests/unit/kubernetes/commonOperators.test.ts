@@ -1,0 +1,287 @@
+// @module-tag slow
+
+import { describe, expect, it } from 'vitest'
+import { isNoise } from '@/app/_screens/compare/prepareCompare'
+import { builtInRules } from '@/lib/alerts/builtin'
+import { entriesOf } from '@/lib/format/changeEntries'
+import { farFutureMs } from '../../support/history/prunedHistory'
+import { replayedCluster } from '../../support/history/replayedCluster'
+import { scriptedWrites } from '../../support/history/scriptedWrites'
+
+/** The writes imitate common operators and schedulers. */
+
+const startMs = Date.parse('2027-01-01T00:00:00Z')
+const [minuteMs, dayMs] = [60_000, 86_400_000]
+const by = (manager: string | null, more = {}) => ({ manager, ...more })
+const autoscaler = by('kube-controller-manager', { subresource: 'scale' })
+const fightRule = builtInRules.filter(({ name }) => name === 'WritersFight')
+const web = '/registry/deployments/shop/web'
+const template = (image: string) => ({ template: { spec: { containers: [{ name: 'web', image }] } } })
+
+/** `prepare` writes what exists before the recording. `restarts` replaces the collector before `play` is recorded. */
+async function recorded(play, { prepare = (_script) => {}, restarts = false, hasAuditLog = false, ...options } = {}) {
+  const script = scriptedWrites(startMs - dayMs)
+  script.create(
+    web,
+    { apiVersion: 'apps/v1', kind: 'Deployment', spec: { replicas: 1, ...template('web:1') } },
+    by('helm'),
+  )
+  prepare(script)
+  const setup = script.writes.splice(0)
+  script.atMs = startMs + 1_000
+  play(script)
+  const audit = hasAuditLog ? script.audit : undefined
+  const cluster = await replayedCluster({ setup, startMs, writes: script.writes, audit, rules: [], ...options })
+  if (restarts) cluster.restart()
+  await cluster.runUntil(script.atMs + 3 * minuteMs, minuteMs)
+  return cluster
+}
+
+const autoscale = (script, kind = 'Deployment', name = 'web') =>
+  script.create(
+    `/registry/horizontalpodautoscalers/shop/${name}`,
+    { apiVersion: 'autoscaling/v2', kind: 'HorizontalPodAutoscaler', spec: { scaleTargetRef: { kind, name } } },
+    by('helm'),
+  )
+const named = (changes) => changes.map(({ op, name }) => `${op} ${name}`)
+const edits = async (cluster) => named(await cluster.changes({ significance: 'spec,metadata' }))
+const people = async (cluster) => named(await cluster.changes({ significance: 'spec,metadata,status', people: 'true' }))
+const fights = async (cluster) =>
+  (await cluster.fired()).filter(({ rule }) => rule === 'WritersFight').map(({ summary }) => summary)
+
+describe('a name alone does not make a creation routine', () => {
+  it('lists `velero restore create --from-backup nightly`', async () => {
+    const restore = { apiVersion: 'velero.io/v1', kind: 'Restore', spec: { backupName: 'nightly' }, status: {} }
+    const cluster = await recorded((script) =>
+      script.create('/registry/velero.io/restores/velero/nightly-20270101000001', restore, by('velero')),
+    )
+    expect(await edits(cluster)).toEqual(['create nightly-20270101000001'])
+    expect(await people(cluster)).toEqual(['create nightly-20270101000001'])
+  })
+
+  it("lists a pipeline's route that is named after the pipeline's number", async () => {
+    const spec = { hosts: ['shop.example'], http: [{ route: [{ destination: { host: 'web-canary' } }] }] }
+    const route = { apiVersion: 'networking.istio.io/v1', kind: 'VirtualService', spec }
+    const keyOf = (name: string) => `/registry/networking.istio.io/virtualservices/shop/${name}`
+    const cluster = await recorded((script) => script.create(keyOf('web-1589034417'), route, by('deploy-bot')), {
+      prepare: (script) => script.create(keyOf('web'), route, by('deploy-bot')),
+    })
+    expect(await edits(cluster)).toEqual(['create web-1589034417'])
+  })
+
+  it('lists a new Crossplane database after a restart of etcdscope', async () => {
+    const keyOf = (name: string) => `/registry/rds.aws.m.upbound.io/instances/shop/${name}`
+    const database = (generateName: string) => ({
+      apiVersion: 'rds.aws.m.upbound.io/v1beta1',
+      kind: 'Instance',
+      metadata: { generateName },
+      spec: { forProvider: { engine: 'postgres' } },
+    })
+    const prepare = (script) => {
+      script.create(keyOf('orders-x7k2p'), database('orders-'), by('crossplane'))
+      const status = { conditions: [{ type: 'Ready', status: 'True' }] }
+      script.patch(keyOf('orders-x7k2p'), { status }, by('provider', { subresource: 'status' }))
+    }
+    const play = (script) => script.create(keyOf('billing-b5n8q'), database('billing-'), by('crossplane'))
+    expect(await edits(await recorded(play, { prepare, restarts: true }))).toEqual(['create billing-b5n8q'])
+  })
+})
+
+describe('an autoscaler on an Argo Rollout', () => {
+  const [rollout, set] = ['/registry/argoproj.io/rollouts/shop/api', '/registry/replicasets/shop/api-6d4f7c9b58']
+  const prepare = (script) => {
+    const spec = { replicas: 2, ...template('api:1') }
+    script.create(rollout, { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout', spec }, by('helm'))
+    const metadata = script.ownedBy(rollout)
+    script.create(set, { apiVersion: 'apps/v1', kind: 'ReplicaSet', metadata, spec }, by('rollouts-controller'))
+    autoscale(script, 'Rollout', 'api')
+  }
+  const play = (script) => {
+    for (let at = 0; at < 14; at++) {
+      script.atMs += 4 * minuteMs
+      const spec = { replicas: at % 2 ? 2 : 4 }
+      script.patch(rollout, { spec }, autoscaler)
+      script.patch(set, { spec }, by('rollouts-controller'))
+    }
+  }
+
+  it('is no fight', async () => {
+    expect(await fights(await recorded(play, { prepare, rules: fightRule }))).toEqual([])
+  })
+
+  it('is no configuration', async () => {
+    expect(await edits(await recorded(play, { prepare }))).toEqual([])
+  })
+})
+
+describe('a true fight still alerts', () => {
+  it.each(['labels', 'annotations'])(
+    'if one controller adds to the %s and another removes it at once',
+    async (part) => {
+      const play = (script) => {
+        for (let at = 0; at < 150; at++) {
+          script.patch(web, { metadata: { [part]: { team: 'a' } } }, by('injector'))
+          script.atMs += 300
+          script.patch(web, { metadata: { [part]: { team: null } } }, by(null))
+          script.atMs += 300
+        }
+      }
+      expect(await fights(await recorded(play, { rules: fightRule }))).toHaveLength(1)
+    },
+  )
+
+  it("if both operators have Kubebuilder's name `manager`, and the audit log tells them apart", async () => {
+    const app = '/registry/example.com/apps/shop/app'
+    const prepare = (script) =>
+      script.create(app, { apiVersion: 'example.com/v1', kind: 'App', spec: { size: 1 } }, by('helm'))
+    const play = (script) => {
+      for (let at = 0; at < 24; at++) {
+        script.atMs += 30_000
+        const user = `system:serviceaccount:ops:${at % 2 ? 'one' : 'other'}`
+        script.patch(app, { spec: { size: at % 2 ? 1 : 2 } }, by('manager', { user }))
+      }
+    }
+    expect(await fights(await recorded(play, { prepare, hasAuditLog: true, rules: fightRule }))).toHaveLength(1)
+  })
+})
+
+describe("4. a scheduler's Pod without an owner is routine work", () => {
+  it.each([
+    ['Airflow', 'etl-load-mzqoahxe', 'OpenAPI-Generator'],
+    ['Airflow', 'etl-load-kdyuwpa7', 'OpenAPI-Generator'],
+    ['GitLab', 'runner-t1zx9abcd-project-7-concurrent-0-ubqlaeof', 'gitlab-runner'],
+    ['spark-submit', 'etl-3f9a1c8e5b7d2a40-driver', 'fabric8-kubernetes-client'],
+  ])('%s: %s', async (_tool, name, manager) => {
+    const key = `/registry/pods/jobs/${name}`
+    const cluster = await recorded((script) => {
+      const spec = { restartPolicy: 'Never', containers: [{ name: 'base', image: 'task:1' }] }
+      script.create(key, { apiVersion: 'v1', kind: 'Pod', spec }, by(manager))
+      script.atMs += minuteMs
+      script.patch(key, { status: { phase: 'Succeeded' } }, by('kubelet', { subresource: 'status' }))
+      script.remove(key)
+    })
+    expect([await edits(cluster), await people(cluster)]).toEqual([[], []])
+  })
+})
+
+describe("5. a person's write that was stored as routine work is an edit everywhere", () => {
+  const scale = (script) => {
+    script.atMs += 5 * minuteMs
+    script.patch(web, { spec: { replicas: 9 } }, by(null, { subresource: 'scale', user: 'ada' }))
+  }
+  /** As after `helm install` of an autoscaled Deployment, nobody owns the replicas. */
+  const prepare = (script) => {
+    script.remove(web)
+    script.create(web, { apiVersion: 'apps/v1', kind: 'Deployment', spec: template('web:1') }, by('helm'))
+    script.patch(web, { spec: { replicas: 1 } }, by(null))
+    autoscale(script)
+  }
+  const options = { prepare, hasAuditLog: true }
+
+  it('in Compare', async () => {
+    const cluster = await recorded(scale, options)
+    const [{ revision }] = await cluster.changes({ significance: 'spec,metadata' })
+    const { items } = await cluster.request('compare', { from: String(BigInt(revision) - 1n), to: revision })
+    expect(items.filter((item) => !isNoise(item)).map(({ name }) => name)).toEqual(['web'])
+  })
+
+  it('in the warning of a rollback that discards it', async () => {
+    const cluster = await recorded((script) => {
+      script.patch(web, { spec: template('web:2') }, by('deploy-bot'))
+      scale(script)
+    }, options)
+    const [release] = await cluster.changes({ manager: 'deploy-bot' })
+    const plan = await cluster.request('rollback', { key: web, undo: release.revision })
+    expect(JSON.stringify(plan)).toContain('The object has changed again')
+  })
+
+  it('after its author has expired', async () => {
+    const cluster = await recorded(scale, options)
+    expect(await people(cluster)).toEqual(['update web'])
+    await cluster.auditStore.drop(cluster.cluster, farFutureMs, farFutureMs)
+    expect([await edits(cluster), await people(cluster)]).toEqual([['update web'], ['update web']])
+  })
+})
+
+describe('what only resembles routine work', () => {
+  it("lists the deletion of a StatefulSet's claim with `whenScaled: Delete`", async () => {
+    const [pod, claim] = ['/registry/pods/shop/db-2', '/registry/persistentvolumeclaims/shop/data-db-2']
+    const controlPlane = by('kube-controller-manager')
+    const prepare = (script) => {
+      script.create(pod, { apiVersion: 'v1', kind: 'Pod', ...template('db:1').template }, controlPlane)
+      script.create(claim, { apiVersion: 'v1', kind: 'PersistentVolumeClaim', spec: { volumeName: 'a' } }, controlPlane)
+    }
+    const play = (script) => [
+      script.patch(claim, { metadata: script.ownedBy(pod) }, controlPlane),
+      script.remove(claim),
+    ]
+    expect(await edits(await recorded(play, { prepare }))).toContain('delete data-db-2')
+  })
+
+  it("does not fold the releases of Argo CD's Image Updater as noise", async () => {
+    const app = '/registry/argoproj.io/applications/argocd/web'
+    const spec = (tag: number) => ({ source: { kustomize: { images: [`web:${tag}.0`] } } })
+    const prepare = (script) =>
+      script.create(app, { apiVersion: 'argoproj.io/v1alpha1', kind: 'Application', spec: spec(0) }, by('helm'))
+    const play = (script) => {
+      for (const tag of [1, 2, 3]) {
+        script.atMs += 8 * minuteMs
+        script.patch(app, { spec: spec(tag) }, by('argocd-image-updater'))
+      }
+    }
+    const changes = await (await recorded(play, { prepare })).changes({ grouping: 'true' })
+    expect(entriesOf(changes).map(({ kind }) => kind)).toEqual(['change', 'change', 'change'])
+  })
+
+  it('finds a parameter of a build by search', async () => {
+    const spec = { params: [{ name: 'branch', value: 'hotfix-payments' }] }
+    const run = { apiVersion: 'tekton.dev/v1', kind: 'PipelineRun', metadata: { generateName: 'build-' }, spec }
+    const cluster = await recorded((script) =>
+      script.create('/registry/tekton.dev/pipelineruns/ci/build-x7k2p', run, by('eventlistenersink')),
+    )
+    expect(named(await cluster.changes({ q: 'hotfix-payments', resource: 'pipelineruns' }))).toEqual([
+      'create build-x7k2p',
+    ])
+  })
+})
+
+describe('a queue for Jobs', () => {
+  const [job, ticket] = ['/registry/jobs/shop/train-x7k2p', '/registry/example.com/tickets/shop/train']
+  const submit = (script, writer = by('kubectl-create')) => {
+    const spec = { suspend: true, ...template('train:1') }
+    script.create(job, { apiVersion: 'batch/v1', kind: 'Job', metadata: { generateName: 'train-' }, spec }, writer)
+    script.atMs += 2_000
+  }
+
+  it('admits a Job and releases its ticket as routine work, but cannot change its image', async () => {
+    const cluster = await recorded((script) => {
+      submit(script)
+      const metadata = { ...script.ownedBy(job), finalizers: ['example.com/in-use'] }
+      script.create(ticket, { apiVersion: 'example.com/v1', kind: 'Ticket', metadata, spec: {} }, by('queue'))
+      script.patch(job, { spec: { suspend: false, template: { metadata: { labels: { queue: 'a' } } } } }, by('queue'))
+      script.patch(ticket, { metadata: { finalizers: null } }, by(null))
+      script.atMs += 2_000
+      script.patch(job, { spec: { suspend: true, ...template('other:1') } }, by('queue'))
+    })
+    const changes = await cluster.changes({ significance: 'spec,metadata' })
+    expect(changes.map(({ summary }) => summary.slice(0, 7))).toEqual(['image w', 'created'])
+  })
+
+  it.each([
+    ['system:serviceaccount:ci:submitter', []],
+    ['ada', ['create train-x7k2p']],
+  ])('follows the setting for what %s submits with kubectl', async (user, expected) => {
+    const options = { hasAuditLog: true, settings: { routine: { jobs: true } } }
+    const cluster = await recorded((script) => submit(script, by('kubectl-create', { user })), options)
+    expect([await edits(cluster), await people(cluster)]).toEqual([expected, expected])
+  })
+})
+
+it("lists a person's edit of the cluster autoscaler's status", async () => {
+  const key = '/registry/configmaps/kube-system/cluster-autoscaler-status'
+  const cluster = await recorded((script) => {
+    script.create(key, { apiVersion: 'v1', kind: 'ConfigMap', data: { status: '1' } }, by('cluster-autoscaler'))
+    script.patch(key, { data: { status: 'by hand' } }, by('kubectl-patch'))
+  })
+  expect(await people(cluster)).toEqual(['update cluster-autoscaler-status'])
+})
