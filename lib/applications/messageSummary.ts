@@ -5,10 +5,10 @@ import { plainText } from '../kubernetes/decode/plainText'
 import { type Difference, differences } from '../kubernetes/describe/differences'
 import { changeOfObject } from '../kubernetes/describe/objectChange'
 import { createSummary, joinPhrases, updateSummary } from '../kubernetes/describe/objectSummary'
-import { arrow, desiredPhrase } from '../kubernetes/describe/phrases'
+import { arrow, desiredPhrase, jsonPhrase, oneLineJsonChange } from '../kubernetes/describe/phrases'
 import { isHarmless, shownName, withoutValues } from '../kubernetes/describe/withheldValues'
 import { mayQuote } from '../kubernetes/redact/credentials'
-import { jsonPhrase, maxDifferences, parseJson } from './plainSummary'
+import { maxDifferences, parseJson } from './plainSummary'
 
 const maxFileLength = 65_536
 
@@ -60,7 +60,10 @@ const withoutTokens = (path: string) =>
 
 /** Names the changed settings of a file. A name must be in both versions, because a password can look like a setting. */
 function settingsSummary(name: string, before: unknown, after: unknown): string | null {
-  if (!isFile(before) || !isFile(after) || !mayQuote(`${name} line`, '')) return null
+  if (!mayQuote(`${name} line`, '')) return null
+  const { versions, found } = oneLineJsonChange(before, after)
+  if (found.length > 0) return joinPhrases(found.map((one) => jsonPhrase(name, withoutValues(one, versions, null))))
+  if (!isFile(before) || !isFile(after)) return null
   const { removed, added } = changedLines(before, after)
   const oldValues = new Map(removed.map(({ path, value }) => [path, value]))
   const phrases = added.flatMap(({ path, value }) => {

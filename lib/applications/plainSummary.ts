@@ -8,7 +8,7 @@ import { plainText } from '../kubernetes/decode/plainText'
 import { parseContainer } from '../kubernetes/decode/recogniseValue'
 import { type Difference, differences } from '../kubernetes/describe/differences'
 import { joinPhrases, truncateSummary } from '../kubernetes/describe/objectSummary'
-import { arrow, arrowAt, dotted } from '../kubernetes/describe/phrases'
+import { arrow, dotted, jsonPhrase } from '../kubernetes/describe/phrases'
 import { sizeText } from '../kubernetes/describe/sizeText'
 import { mayQuote } from '../kubernetes/redact/credentials'
 
@@ -65,12 +65,6 @@ function jsonUpdate(name: string, before: Uint8Array, after: Uint8Array, noise: 
   const summary = joinPhrases(phrases, all.length >= maxDifferences) ?? 'laid out differently, same JSON'
   const marks: ChangeMark[] = all.some(({ after }) => (after ?? '') === '') ? ['value-removed'] : []
   return { summary, marks, differences: all.length < maxDifferences ? significant : null, isNoise }
-}
-
-export function jsonPhrase(name: string, difference: Difference): string {
-  const path = dotted(difference.path) || 'document'
-  const shown = arrowAt(`${name} ${path}`, { ...difference, before: difference.before ?? undefined })
-  return shown === null ? `${path} changed` : `${path} ${shown}`
 }
 
 /** Undefined unless the value is a JSON object or array of a moderate size. */

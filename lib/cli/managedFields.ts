@@ -17,6 +17,14 @@ export function printedWithoutManagedFields(yaml: string): string {
   return yaml.replace(/^(metadata:\n(?: {2}.*\n)*?) {2}managedFields:\n(?: {4}.*\n)*/m, '$1')
 }
 
+/** Removes kubectl's copy of the object from such YAML, and the map of annotations if nothing else is in it. */
+export function printedWithoutLastApplied(yaml: string): string {
+  const annotation = /^ {4}"?kubectl\.kubernetes\.io\/last-applied-configuration"?:.*\n(?: {6}.*\n)*/m
+  return yaml.replace(/^metadata:\n(?: {2}.*\n)*/m, (metadata) =>
+    metadata.replace(annotation, '').replace(/^ {2}annotations:\n(?! {4})/m, ''),
+  )
+}
+
 export function isManagedField(path: string | null): boolean {
   return path?.startsWith('metadata.managedFields') ?? false
 }

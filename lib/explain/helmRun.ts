@@ -31,6 +31,9 @@ export function annotatedRelease({ before, after }: ObjectChange): Omit<Release,
   return typeof name === 'string' && typeof namespace === 'string' ? { name, namespace } : null
 }
 
+export const isHelmHook = ({ before, after }: ObjectChange): boolean =>
+  objectIn((after ?? before)?.object, 'metadata.annotations')['helm.sh/hook'] !== undefined
+
 async function runIn(history: ObjectHistory, row: ChangeRow): Promise<HelmRun | null> {
   const release = releaseIn(row)
   const secret = release && (await history.at(keyTextOf(row), row.revision))
@@ -43,7 +46,7 @@ export async function helmRunOf(history: ObjectHistory, change: ObjectChange, cl
   const { row, revision, atMs } = change
   const own = releaseIn(row)
   const release = own ?? annotatedRelease(change)
-  if (client === '' ? release === null : !/helm/i.test(client)) return null
+  if (client === '' ? release === null && !isHelmHook(change) : !/helm/i.test(client)) return null
   const namespace = release?.namespace ?? (row.resource === 'namespaces' ? row.name : row.namespace)
   const prefix = namespace === null ? '' : `${releasePrefix}${release === null ? '' : `${release.name}.v`}`
   const keyRange = prefixRange(history.keyOf('secrets', namespace, prefix))

@@ -24,7 +24,8 @@ export const derivedResources = [
   'endpointslices',
 ]
 /** The limits on each side of a change. More are scanned than read, because other writers can be in between. */
-const [maxWrites, maxScanned] = [100, 500]
+const maxWrites = 100
+export const maxScanned = 500
 
 export async function changeAt(
   history: ObjectHistory,
@@ -91,9 +92,13 @@ async function undoneWrite(history: ObjectHistory, change: ObjectChange) {
   return { change, writer, tool, atMs, key: change.key, isCreation: false }
 }
 
-/** Returns the writes in a change's namespace that belong to its operation, oldest first. They include the change. */
-export function operationOf(history: ObjectHistory, change: ObjectChange): Promise<ObjectChange[]> {
-  return history.cached(`operation ${change.revision}`, async () => {
+/** Returns the writes that belong to a change's operation, oldest first. They include the change. */
+export function operationOf(
+  history: ObjectHistory,
+  change: ObjectChange,
+  within: 'namespace' | 'cluster' = 'namespace',
+): Promise<ObjectChange[]> {
+  return history.cached(`operation ${change.revision} ${within}`, async () => {
     const { revision, atMs, row } = change
     const own = await undoneWrite(history, change)
     if (own === null) return [change]
@@ -103,15 +108,14 @@ export function operationOf(history: ObjectHistory, change: ObjectChange): Promi
       significances: ['spec', 'metadata'] as const,
       fromMs: atMs - spanMs,
       toMs: atMs + spanMs,
-      ...(row.namespace !== null && { namespaces: [row.namespace] }),
+      ...(within === 'namespace' && row.namespace !== null && { namespaces: [row.namespace] }),
     }
     const writesOn = async (order: 'asc' | 'desc') => {
       const side = order === 'asc' ? { fromRevision: revision + 1n } : { toRevision: revision - 1n }
       const similar = (await history.changes({ ...filter, ...side }, maxScanned, order))
-        .filter(
-          (one) => one.namespace === row.namespace && (one.manager ?? row.manager) === (row.manager ?? one.manager),
-        )
-        .slice(0, maxWrites)
+        .filter((one) => within === 'cluster' || one.namespace === row.namespace)
+        .filter((one) => (one.manager ?? row.manager) === (row.manager ?? one.manager))
+        .slice(0, within === 'cluster' ? maxScanned : maxWrites)
       return Promise.all(similar.map(async (one) => undoneWrite(history, await readObjectChange(history, one))))
     }
     const writes = [...(await writesOn('desc')).reverse(), own, ...(await writesOn('asc'))]

@@ -129,13 +129,16 @@ export async function soleCause(history: ObjectHistory, changes: readonly (Objec
   )
 }
 
-const isIndex = (part: string) => /^\[\d+\]$/.test(part)
-
-/** Whether one field path is a prefix of the other. A list index matches any name, as both may mean one element. */
+/** Whether one path is a prefix of the other. Both differences must start from the same version. */
 const overlap = (a: Difference, b: Difference) =>
-  a.path.every((part, index) => {
-    const other = b.path[index] ?? part
-    return part === other || isIndex(part) !== isIndex(other)
+  (a.steps ?? []).every((step, at) => {
+    const other = b.steps?.[at] ?? step
+    if (typeof step === 'string' || typeof other === 'string')
+      // A new order concerns every element.
+      return step === other || typeof step !== typeof other
+    if (step.oldIndex !== -1 || other.oldIndex !== -1) return step.oldIndex === other.oldIndex
+    // An added element that has no key can have been edited since.
+    return a.path[at] === b.path[at] || (typeof step.item === 'object' && !step.isKeyed)
   })
 
 /** Whether every field that a change altered has its earlier value again at revision `by`. */

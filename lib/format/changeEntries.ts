@@ -37,7 +37,8 @@ function groupsOf<T>(items: readonly T[], idOf: (item: T) => string | undefined)
 export function operationsIn<T extends Change>(changes: readonly T[]): T[][] {
   return splitIntoOperations(changes.toReversed(), (change) => {
     const operation = change.grouping?.operation
-    return operation === undefined ? null : { ...operation, key: keyOf(change), isCreation: change.op === 'create' }
+    const isCreation = change.op === 'create' && !operation?.isHook
+    return operation === undefined ? null : { ...operation, key: keyOf(change), isCreation }
   })
     .filter((writes) => writes.length >= minWrites[writes[0]?.grouping?.operation?.tool ?? 'command'])
     .map((writes) => writes.reverse())

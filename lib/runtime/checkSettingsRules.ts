@@ -1,3 +1,4 @@
+import { pathWarning } from '../alerts/rules/checkPaths'
 import { unknownTemplateLabels } from '../alerts/rules/checkPromql'
 import { checkRule } from '../alerts/rules/checkRule'
 import type { Settings } from '../config/settings'
@@ -19,6 +20,9 @@ export function checkSettingsRules<T extends RuleSettings>(settings: T): T {
       checkRule(rule, new Set(), demo ? [] : clusters)
       for (const name of unknownTemplateLabels(rule, clusters))
         notes.push(`$labels.${name} is empty unless the cluster has that label.`)
+      // A file that an earlier release accepted must not stop the start.
+      const warning = pathWarning(rule)
+      if (warning !== undefined) notes.push(`In ${rule.name}, ${warning}`)
       return true
     } catch (error) {
       if (!(error instanceof AppError)) throw error

@@ -1,7 +1,7 @@
+import { differsAt, readingsOf } from '../../core/json/matchPath'
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
 import { keptValueAt } from '../../query/common/keptValue'
-import { structuralDiff } from '../../query/values/structuralDiff'
 import type { ChangeRow, ClusterRef, StoreReader } from '../../store'
 import { widensAccess } from './rbacWidening'
 
@@ -10,24 +10,22 @@ import { widensAccess } from './rbacWidening'
 type Reader = Pick<StoreReader, 'valueAt'>
 
 /**
- * Tests whether a change affects `path`, which uses the notation of `structuralDiff`. For example, `spec.template`
- * matches a change to `spec.template.spec`, and also a change that replaces all of `spec`.
+ * Tests whether a change affects a field, or anything below it. A creation or deletion affects the fields that the
+ * object has. A field inside a list counts only if the rule leaves out updates, or every new Pod would change an image.
  */
 export function changedPath(
   reader: Reader,
   cluster: ClusterRef,
   path: string,
+  ops: readonly string[] = [],
 ): (change: ChangeRow) => Promise<boolean> {
-  const bare = path.replace(/^\.+/, '')
+  const readings = readingsOf(path)
+  const outsideLists = readings.filter((steps) => steps.slice(0, -1).every((step) => typeof step === 'string'))
   return async (change) => {
+    const paths = change.op === 'update' || (ops.length > 0 && !ops.includes('update')) ? readings : outsideLists
+    if (paths.length === 0) return false
     const [before, after] = await valuesBeforeAndAfter(reader, cluster, change)
-    return structuralDiff(before, after).some((difference) => {
-      // The whole object was created or deleted, so the change matches if the object contains the path.
-      if (difference.path === '') return containsPath(difference.before ?? difference.after, bare)
-      if (!difference.path.startsWith(bare))
-        return bare.startsWith(difference.path) && /^[.[]/.test(bare.slice(difference.path.length))
-      return difference.path.length === bare.length || /^[.[]/.test(difference.path.slice(bare.length))
-    })
+    return paths.some((steps) => differsAt(before, after, steps))
   }
 }
 
@@ -56,14 +54,4 @@ async function valuesBeforeAndAfter(
     return { ...shown.object, metadata }
   }
   return await Promise.all([valueAtRevision(change.revision - 1n), valueAtRevision(change.revision)])
-}
-
-function containsPath(object: unknown, path: string): boolean {
-  let current: unknown = object
-  for (const name of path.split('.')) {
-    const field = name.replace(/\[.*$/, '')
-    if (!isJsonObject(current) || !Object.hasOwn(current, field)) return false
-    current = current[field]
-  }
-  return true
 }

@@ -14,7 +14,7 @@ export function selectionOf(
   where: ChangeSelector,
 ): Pick<Subscription, 'params' | 'filter' | 'accepts'> {
   const text = where.text && foldCase(where.text)
-  const hasPath = where.path === undefined ? () => true : changedPath(reader, cluster, where.path)
+  const hasPath = where.path === undefined ? () => true : changedPath(reader, cluster, where.path, where.ops)
   return {
     params: {
       resource: where.resources,

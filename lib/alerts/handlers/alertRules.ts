@@ -7,6 +7,7 @@ import { clusterOf, type Scope, type WriteScope } from '../../query/common/scope
 import { builtInGroupOf, builtInRules, runbookOf } from '../builtin'
 import { appliesTo } from '../engine/ruleCache'
 import type { LabelledCluster } from '../evaluation/scrapeTarget'
+import { checkPaths, pathWarning } from '../rules/checkPaths'
 import { unmatchedMatchers } from '../rules/checkPromql'
 import { checkRule } from '../rules/checkRule'
 import { type EffectiveRule, effectiveRules } from '../rules/effectiveRules'
@@ -48,7 +49,7 @@ export async function changeAlertRule(scope: WriteScope, input: InputOf<'changeA
   if (rule.source === 'builtin' && input.body.name !== rule.rule.name) {
     throw badRequest('name', 'A built-in rule cannot be renamed. Create a new rule instead.')
   }
-  await validateRule(scope, input.body)
+  await validateRule(scope, input.body, rule.rule)
   const { id } = rule
   const source = rule.source === 'builtin' ? 'builtin' : 'database'
   await scope.operator.saveAlertRule({ id, name: input.body.name, source, document: input.body })
@@ -108,11 +109,12 @@ function rejectDuplicateName(rule: AlertRuleInput, rules: readonly EffectiveRule
 }
 
 /** Rejects a rule that is invalid or refers to an unknown cluster or metric. The error names the field. */
-async function validateRule(scope: Scope, rule: AlertRuleInput): Promise<void> {
+async function validateRule(scope: Scope, rule: AlertRuleInput, saved?: AlertRuleInput): Promise<void> {
   const watched = new Set((await scope.reader.clusters()).map((cluster) => cluster.name))
   const unknown = rule.clusters.findIndex((name) => !watched.has(name))
   if (unknown >= 0) throw badRequest(`clusters.${unknown}`, 'clusters contains an unknown cluster.')
   checkRule(rule, await recordedMetrics(scope), await labelledClusters(scope))
+  checkPaths(rule, saved)
 }
 
 async function itemOf(scope: Scope, rule: EffectiveRule): Promise<AlertRule> {
@@ -152,7 +154,8 @@ async function itemsOf(scope: Scope, rules: readonly EffectiveRule[], clusterId:
       state: !used ? 'disabled' : sum('firing') > 0 ? 'firing' : sum('pending') > 0 ? 'pending' : 'inactive',
       firing: sum('firing'),
       evaluatedAt: used && engine.evaluatedMs !== null ? timeOf(engine.evaluatedMs) : null,
-      error: effective.unused ?? (used ? (engine.error ?? fault?.error ?? mismatch ?? null) : null),
+      error:
+        effective.unused ?? (used ? (engine.error ?? fault?.error ?? mismatch ?? pathWarning(rule) ?? null) : null),
       updatedAt: timeOrNull(effective.updatedMs),
     }
   })

@@ -5,6 +5,7 @@ import { snapshotOf } from '../../query/common/recordedSnapshot'
 import { clusterOf, type Scope } from '../../query/common/scope'
 import { backtest } from '../evaluation/backtest'
 import { ruleDependencies } from '../evaluation/dependencies'
+import { checkPaths } from '../rules/checkPaths'
 import { checkRule } from '../rules/checkRule'
 import { expressionOf } from '../rules/expressionOf'
 import { ruleFileOf } from '../rules/ruleFile'
@@ -20,6 +21,7 @@ export async function backtestAlertRule(
   const cluster = await clusterOf(scope, name)
   const rule = typeof requested === 'string' ? (await ruleOf(scope, requested, 'rule')).rule : requested
   checkRule(rule, await recordedMetrics(scope), await labelledClusters(scope))
+  if (typeof requested !== 'string') checkPaths(rule)
   // The evaluator loads the members' `up` for most rules. A rule about keys also works for a caller who is denied that.
   const isAboutKeys =
     topicOf(rule.measure) === 'keys' && ruleDependencies([expressionOf(rule.measure)]).metrics.size === 0

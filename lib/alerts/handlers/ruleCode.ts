@@ -11,6 +11,7 @@ import { convertRules, type ReadRules, withUniqueNames } from '../../promql/rule
 import type { Scope, WriteScope } from '../../query/common/scope'
 import { builtInRules } from '../builtin'
 import type { LabelledCluster } from '../evaluation/scrapeTarget'
+import { checkPaths } from '../rules/checkPaths'
 import { unknownTemplateLabels, unmatchedMatchers } from '../rules/checkPromql'
 import { checkRule } from '../rules/checkRule'
 import { builtinId, type EffectiveRule } from '../rules/effectiveRules'
@@ -71,6 +72,7 @@ export async function importAlertRules(
     const existing = existingByName.get(rule.name)
     checkImportable(rule, existing, clusters)
     checkRule(rule, metrics, labelled)
+    checkPaths(rule, existing?.rule)
     if (existing !== undefined && isDeepStrictEqual(existing.rule, rule)) {
       result.unchanged.push(rule.name)
       continue

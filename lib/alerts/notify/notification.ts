@@ -48,7 +48,9 @@ export const notifiedAlert = z.object({
   /** The line of `surroundings` that reports an incident's leader churn. A shortened message keeps it. */
   churn: z.string().optional(),
   /** The operation that a change belongs to, such as a Helm upgrade. */
-  operation: z.object({ id: z.string(), title: z.string() }).optional(),
+  operation: z
+    .object({ id: z.string(), title: z.string(), rank: z.number().optional(), lead: z.string().optional() })
+    .optional(),
   /** In a correction, the title of the cause that the previous message gave. */
   earlierCause: z.string().optional(),
   /** True if `earlierCause` is still a cause, and the message reports another one. */

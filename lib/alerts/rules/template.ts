@@ -11,6 +11,8 @@ const placeholder = /\{\{\s*\$?([A-Za-z_][A-Za-z0-9_]*)(?:\.([A-Za-z_][A-Za-z0-9
 /** `{{ value }} member(s)` becomes "1 member" or "2 members". */
 const countedNoun = /(\{\{\s*value\s*\}\} [A-Za-z]+)\(s\)/g
 
+const namespaceOfName = / \{\{ labels\.namespace \}\}\/(?=\{\{ labels\.name \}\})/g
+
 /** The output is truncated, because many placeholders for one long value could otherwise produce any size. */
 const maxOutputLength = 32_000
 
@@ -23,7 +25,9 @@ export interface TemplateValues {
 /** Substitutes the placeholders. An unknown one is left unchanged, so that the mistake is visible. */
 export function fillTemplate(text: string, { plain, labels }: TemplateValues): string {
   const inflected = text.replace(countedNoun, plain.value === '1' ? '$1' : '$1s')
-  const filled = inflected.replace(placeholder, (match, name: string, part: string | undefined) => {
+  // An object without a namespace is written without the slash.
+  const named = labels.namespace ? inflected : inflected.replace(namespaceOfName, ' ')
+  const filled = named.replace(placeholder, (match, name: string, part: string | undefined) => {
     if (part === undefined) return own(plain, name) ?? match
     return name === 'labels' ? (own(labels, part) ?? '') : match
   })

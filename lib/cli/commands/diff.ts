@@ -4,7 +4,7 @@ import { simplifiedDiffNote } from '../../format/diffNotes'
 import { approximateDiffNote } from '../../format/pruned'
 import type { UnifiedDiff } from '../../query/values/unifiedDiff'
 import { clusterOption } from '../chosenCluster'
-import { managedFieldsOption, printedWithoutManagedFields } from '../managedFields'
+import { managedFieldsOption, printedWithoutLastApplied, printedWithoutManagedFields } from '../managedFields'
 import { type KeyArgument, keyArgument, namespaceOption } from '../objectKey'
 import { keyWithWarning } from '../outdated'
 import { queryCommand } from '../queryCommand'
@@ -17,7 +17,8 @@ export const diff = queryCommand(
   {
     name: 'diff',
     summary: 'compare the value of a key at two points in time',
-    about: 'Without --from, shows the latest change at or before --to.',
+    about:
+      "Without --from, shows the latest change at or before --to. It leaves out kubectl's last-applied-configuration, unless nothing else changed or --show-managed-fields is set.",
     arguments: { key: keyArgument },
     options: {
       from: { value: 'REV|TIME', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
@@ -52,6 +53,14 @@ export const diff = queryCommand(
     }
     const { unified, simplified } = more['show-managed-fields'] ? response : await diffWithoutManagedFields(response)
     await terminal.write(colorizeDiff(visibleLines(unified), terminal.paint))
+    const isStatus = response.changes.every(({ path }) =>
+      /^(status|metadata\.(resourceVersion|managedFields))\b/.test(path),
+    )
+    if (from === undefined && to === undefined && isStatus && response.language === 'yaml') {
+      const query = { ...keyName, cluster: name, epoch, significance: 'spec', limit: 1 }
+      const [edit] = (await source.request('changes', query)).items
+      if (edit !== undefined) terminal.note(`This is a status update. For the latest edit, add --to ${edit.revision}.`)
+    }
     if (response.approximate) terminal.note(approximateDiffNote)
     if (simplified) terminal.note(simplifiedDiffNote)
     if (response.truncated) terminal.note('The values are too large to compare completely. Use get to read each one.')
@@ -79,12 +88,20 @@ export async function latestChangeRange(
   return { epoch, from, to: revision }
 }
 
+function isBesideLastApplied({ path, before, after }: ResponseOf<'diff'>['changes'][number]): boolean {
+  const names = path === 'metadata.annotations' ? Object.keys(before ?? after ?? {}) : [path]
+  return names.some(
+    (name) => !/^metadata\.(resourceVersion|managedFields|generation)\b|\/last-applied-configuration/.test(name),
+  )
+}
+
 export async function diffWithoutManagedFields({
   language,
   before,
   after,
   unified,
   simplified,
+  changes,
 }: ResponseOf<'diff'>): Promise<UnifiedDiff> {
   if (language !== 'yaml') return { unified, simplified }
   const { unifiedDiff } = await import('../../query/values/unifiedDiff')
@@ -94,7 +111,9 @@ export async function diffWithoutManagedFields({
   })
   if (old === undefined || now === undefined) return { unified: '' }
   const sides = { before: old, after: now }
-  return unifiedDiff(printedWithoutManagedFields(before), printedWithoutManagedFields(after), sides)
+  const print = (yaml: string) =>
+    printedWithoutManagedFields(changes.some(isBesideLastApplied) ? printedWithoutLastApplied(yaml) : yaml)
+  return unifiedDiff(print(before), print(after), sides)
 }
 
 const tones: readonly (readonly [string, Tone])[] = [

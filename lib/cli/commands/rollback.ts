@@ -2,12 +2,13 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { AppError, badRequest } from '../../core/errors'
-import { contextNote } from '../../format/clusterCommands'
+import { contextNote, endpointNote } from '../../format/clusterCommands'
 import { simplifiedDiffNote } from '../../format/diffNotes'
 import { guardedRollback } from '../../format/guardedRollback'
 import { patchConflictText } from '../../format/patchConflict'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { type KeyArgument, keyArgument, resolveKey } from '../objectKey'
+import { plainRollback } from '../plainRollback'
 import { queryCommand } from '../queryCommand'
 import type { Source } from '../source/source'
 import { visibleLines } from '../terminal/visibleText'
@@ -23,6 +24,7 @@ export const rollback = queryCommand(
     summary: 'prepare the rollback of a change, an object or a namespace',
     about:
       'Saves a manifest in the current directory, and prints its diff and the kubectl commands that apply it. ' +
+      'For a key that is not a Kubernetes object, saves a transaction for etcdctl. ' +
       "Without --undo or --at, rolls back the object's latest configuration change. etcdscope never writes to a cluster.",
     arguments: { key: { ...keyArgument, optional: true } },
     options: {
@@ -52,18 +54,22 @@ export const rollback = queryCommand(
     if (key !== undefined && app !== undefined) throw badRequest('--app', 'Specify either KEY or --app, not both.')
     if (more.patch && (key === undefined || at !== undefined))
       throw badRequest('--patch', '--patch needs KEY, and cannot be used with --at.')
-    const { name } = await chosenCluster(source, cluster)
+    const chosen = await chosenCluster(source, cluster)
+    const { name } = chosen
     const keyName = key === undefined ? null : await resolveKey(source, name, key, namespace)
     const point =
       keyName !== null && undo === undefined && at === undefined
         ? await latestEdit(source, name, keyName)
         : { undo, at: parseRevisionOrTime(at, 'at') }
-    const response = await source.request('rollback', { cluster: name, ...(keyName ?? { namespace, app }), ...point })
+    const plain = keyName && (await plainRollback(source, chosen, keyName, point))
+    const response =
+      plain ?? (await source.request('rollback', { cluster: name, ...(keyName ?? { namespace, app }), ...point }))
     if (asJson) return printJson(response)
 
-    const { file, commands, objects, warnings, advice, truncated, patch, commandTarget } = guardedRollback(response)
+    const { file, commands, objects, warnings, advice, truncated, patch, commandTarget } =
+      plain ?? guardedRollback(response)
     const printCommands = (lines: string) => {
-      if (commandTarget) terminal.note(visibleLines(contextNote(commandTarget)))
+      if (commandTarget) terminal.note(visibleLines((plain ? endpointNote : contextNote)(commandTarget)))
       return terminal.write(visibleLines(`\n${lines}\n`))
     }
     if (more.patch) {
@@ -78,6 +84,7 @@ export const rollback = queryCommand(
       return printCommands(patch.command)
     }
     await terminal.write(colorizeDiff(visibleLines(objects.map(({ unified }) => unified).join('')), terminal.paint))
+    for (const note of plain?.notes ?? []) await terminal.write(visibleLines(`${note}\n`))
     if (objects.some(({ simplified }) => simplified)) terminal.note(simplifiedDiffNote)
     if (truncated) terminal.note('The diff is incomplete. Read the file for the other objects.')
     for (const warning of warnings) terminal.note(visibleLines(`Warning: ${warning}`))

@@ -97,7 +97,7 @@ export const changeSelector = z.object({
     .min(1)
     .max(300)
     .optional()
-    .describe('Path of a changed field as shown in diffs, such as spec.replicas.'),
+    .describe('Path of a changed field, such as spec.replicas or spec.template.spec.containers[*].image.'),
 })
 export type ChangeSelector = z.infer<typeof changeSelector>
 

@@ -7,6 +7,15 @@ export const changeGrouping = z.object({
       writer: z.string().describe('Equal for writes by one author with one client, for one release or application.'),
       tool: z.enum(['helm', 'sync', 'command']),
       title: z.string(),
+      isHook: z.literal(true).optional().describe('Set for a hook of Helm, which one run can create twice.'),
+      rank: z
+        .number()
+        .int()
+        .optional()
+        .describe('The importance of the change in its operation. The lowest comes first.'),
+      lead: z.string().optional().describe('The most important difference, without free-text values.'),
+      chart: z.string().optional().describe('The chart that `versions` are of.'),
+      versions: z.string().optional().describe("The old and the new version in the object's chart label."),
       atMs: z.number().describe('The time of the request if it is known, or else of the change.'),
     })
     .optional(),

@@ -21,7 +21,7 @@ export function splitIntoOperations<T>(items: readonly T[], writeOf: (item: T) =
     const write = writeOf(item)
     if (write === null) continue
     const { writer, tool, atMs, key } = write
-    // A command or a sync writes each object once. Helm can write one again, but creates it once.
+    // A command or a sync writes each object once. Helm can write one again, but creates it once, unless it is a hook.
     const isOnce = tool !== 'helm' || write.isCreation
     let operation = open.get(writer)
     if (

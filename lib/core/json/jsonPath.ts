@@ -3,12 +3,18 @@
  * - kubectl JSONPath: `{.spec.password}`, `$.data['db.url']`, `data.tls\.crt`
  * - JSON Pointer: `/spec/password`, with `~1` for a slash
  * - jq and kustomize: `.spec.users[].password`, `spec/password`
- * The only filter selects a list element by name: `env[name=X]` or `env[?(@.name=="X")]`. There is no recursive
- * descent.
+ * The only filter selects a list element by a field: `env[name=X]` or `conditions[?(@.type=="Ready")]`. `[order]` is the
+ * order of a list. There is no recursive descent.
  */
 
-/** A path segment: a field name, an index, a wildcard or the name of a list element. */
-export type PathStep = string | number | { readonly every: true } | { readonly name: string }
+/** Selects the list element that has `name` in the field `by`, which defaults to `name`. Commas separate several fields. */
+export interface ElementSelector {
+  readonly name: string
+  readonly by?: string
+}
+
+/** A path segment: a field name, an index, a wildcard, a list element or the order of a list. */
+export type PathStep = string | number | { readonly every: true } | ElementSelector | { readonly order: true }
 
 const quoted = String.raw`'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"`
 const step = new RegExp(
@@ -16,6 +22,9 @@ const step = new RegExp(
   'y',
 )
 const byName = /\.?\[(?:name=['"]?([^\]'"]+)['"]?|\?\(@\.name ?== ?['"]([^'"]+)['"]\))\]/y
+const filter = new RegExp(String.raw`\.?\[\?\(@\.(\w+) ?== ?(?:${quoted}|(\d+))\)\]`, 'y')
+/** Diffs print a value without quotes, unless it could be taken for the end of the segment. */
+const byField = new RegExp(String.raw`\.?\[(?:order|(\w+(?:,\w+)*)=(?:${quoted}|(.*?)))\](?=[.[/]|$)`, 'ys')
 const maxSteps = 32
 
 /** Returns null if the text is not a path in a supported syntax. */
@@ -27,11 +36,10 @@ export function parseJsonPath(text: string): readonly PathStep[] | null {
   const steps: PathStep[] = []
   step.lastIndex = 0
   while (step.lastIndex < end) {
-    byName.lastIndex = step.lastIndex
-    const element = byName.exec(path)
+    const element = elementAt(path, step.lastIndex)
     if (element !== null) {
-      steps.push({ name: element[1] ?? element[2] ?? '' })
-      step.lastIndex = byName.lastIndex
+      steps.push(element.step)
+      step.lastIndex += element.length
       continue
     }
     const match = step.exec(path)
@@ -47,12 +55,25 @@ export function parseJsonPath(text: string): readonly PathStep[] | null {
   return steps.length === 0 ? null : steps
 }
 
+function elementAt(path: string, at: number): { step: PathStep; length: number } | null {
+  for (const pattern of [byField, filter, byName]) {
+    pattern.lastIndex = at
+    const [text, ...groups] = pattern.exec(path) ?? []
+    if (text === undefined) continue
+    const [by, single, double, bare] = pattern === byName ? ['name', undefined, undefined, groups.join('')] : groups
+    const name = bare ?? unescapeName(single ?? double ?? '')
+    return { step: by === undefined ? { order: true } : by === 'name' ? { name } : { name, by }, length: text.length }
+  }
+  return null
+}
+
 const unescapeName = (name: string): string => name.replace(/\\(.)/g, '$1')
 
 /** Formats a path, such as `spec.users[*].password` or `data['db.url']`. */
 export function pathText(steps: readonly PathStep[]): string {
   const text = steps.map((each) => {
-    if (typeof each === 'object') return 'name' in each ? `[name=${each.name}]` : '[*]'
+    if (typeof each === 'object')
+      return 'name' in each ? `[${each.by ?? 'name'}=${each.name}]` : 'order' in each ? '[order]' : '[*]'
     if (typeof each === 'number') return `[${each}]`
     return /^[\w-]+$/.test(each) ? `.${each}` : `['${each.replace(/['\\]/g, String.raw`\$&`)}']`
   })

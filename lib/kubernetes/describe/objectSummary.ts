@@ -3,7 +3,7 @@
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { controllerOf } from '../decode/identity'
 import { withoutAssignedCredentials } from '../redact/credentials'
-import type { Difference } from './differences'
+import { type Difference, differences } from './differences'
 import type { ObjectDifferences } from './objectChange'
 import { desiredPhrase, metadataPhrase, statusPhrase } from './phrases'
 import { isGrant, rbacPhrases } from './rbacSummary'
@@ -48,7 +48,7 @@ export function updateSummary(
   const phrases = [
     ...change.metadata.filter((d) => d.path[1] === 'deletionTimestamp').map(metadataPhrase),
     ...grants,
-    ...sortedByWeight(change.desired.filter((d) => grants.length === 0 || !isGrant(d))).map(phraseOf),
+    ...inReadingOrder(change.desired.filter((d) => grants.length === 0 || !isGrant(d))).map(phraseOf),
     ...change.metadata.filter((d) => !isDerived(d)).map(metadataPhrase),
     ...sortedByWeight(change.status).map(statusPhrase),
   ].filter((phrase) => phrase !== null)
@@ -56,6 +56,17 @@ export function updateSummary(
   const fallbackPhrases = change.metadata.map(metadataPhrase).filter((phrase) => phrase !== null)
   if (fallbackPhrases.length > 0) return joinPhrases(fallbackPhrases, change.isPartial)
   return change.status.length > 0 ? statusFallback(change) : null
+}
+
+/** Sorts differences of the desired state, and names the elements of a list that was added or removed as a whole. */
+export const inReadingOrder = (desired: readonly Difference[]): readonly Difference[] =>
+  sortedByWeight(desired.flatMap(byElement))
+
+function byElement(difference: Difference): Difference[] {
+  const { path, before, after } = difference
+  const list = before === undefined ? after : after === undefined ? before : null
+  const isNamed = Array.isArray(list) && list.length > 0 && list.every((one) => isJsonObject(one) && 'name' in one)
+  return isNamed ? differences(before ?? [], after ?? [], path, list.length) : [difference]
 }
 
 /** The fields to list first, in order of priority. */

@@ -1,8 +1,9 @@
 /** Formats one difference as a phrase, such as `image web: 1.4 → 1.5`, `replicas 3 → 5` or `label tier removed`. */
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
+import { parseContainer } from '../decode/recogniseValue'
 import { isUndecodedName } from '../decode/undecoded'
 import { mayQuote, mayQuoteArgument, mayQuoteChanged } from '../redact/credentials'
-import { type Difference, reorderedSegment } from './differences'
+import { type Difference, differences, reorderedSegment } from './differences'
 
 const maxQuoted = 60
 
@@ -68,6 +69,35 @@ function labelledPhrase(label: string, difference: Difference, separator = ' '):
   return shown === null ? `${label} ${verb(difference)}` : `${label}${separator}${shown}`
 }
 
+/** Formats a difference between two JSON documents. `name` determines whether its values may be quoted. */
+export function jsonPhrase(name: string, difference: Difference): string {
+  const { before, after } = difference
+  const isContent = (part: string) => /^\[(?!\d+\]$)/.test(part)
+  const path = mayQuote(name, '') ? difference.path : difference.path.map((part) => (isContent(part) ? '[…]' : part))
+  if (path.at(-1) === reorderedSegment) return `${dotted(path.slice(0, -1)) || 'document'} reordered`
+  const label = dotted(path) || 'document'
+  const isWhole = typeof (before ?? after) === 'object' || isContent(path.at(-1) ?? '')
+  if (isWhole && path.at(-1)?.startsWith('[') && (before === undefined || after === undefined))
+    return `${label} ${verb(difference)}`
+  const shown = arrowAt(`${name} ${label}`, { ...difference, before: before ?? undefined })
+  return shown === null ? `${label} changed` : `${label} ${shown}`
+}
+
+const maxFileLength = 65_536
+const maxJsonPhrases = 3
+
+/** Compares two versions of a JSON document on one line. The list is empty for other text. */
+export function oneLineJsonChange(before: unknown, after: unknown) {
+  const isCandidate = (text: unknown) =>
+    typeof text === 'string' && text.length <= maxFileLength && /^[{[].*[\]}]\s*$/.test(text)
+  const versions =
+    isCandidate(before) && isCandidate(after)
+      ? [before, after].map((text) => parseContainer(String(text)))
+      : [undefined]
+  const found = versions.includes(undefined) ? [] : differences(versions[0], versions[1], [], maxJsonPhrases + 1)
+  return { versions, found: found.length > maxJsonPhrases ? [] : found }
+}
+
 const containerLists = new Set(['containers', 'initContainers', 'ephemeralContainers'])
 const restartAnnotation = 'kubectl.kubernetes.io/restartedAt'
 const restarted = 'rollout restarted'
@@ -110,14 +140,22 @@ function containerPhrase(difference: Difference, container: string, rest: readon
 function imagePhrase({ before, after }: Difference, container: string): string {
   if (isJsonObject(before) || isJsonObject(after)) return `image ${container} changed`
   const split = (image: unknown) => /^(.*?)(?:[:@]([^/]*))?$/.exec(typeof image === 'string' ? image : '') ?? []
-  const [, repositoryBefore, tagBefore] = split(before)
-  const [, repositoryAfter, tagAfter] = split(after)
+  // A digest is shown only if nothing else differs.
+  const withoutDigest = (image: unknown) => (typeof image === 'string' ? image.replace(/(?<=:[^/@]+)@.*/, '') : image)
+  const [old, fresh] =
+    withoutDigest(before) === withoutDigest(after) ? [before, after] : [before, after].map(withoutDigest)
+  const [, repositoryBefore, tagBefore] = split(old)
+  const [, repositoryAfter, tagAfter] = split(fresh)
   if (repositoryBefore === repositoryAfter && tagBefore !== undefined && tagAfter !== undefined) {
     return `image ${container}: ${tagBefore.slice(0, maxQuoted)} → ${tagAfter.slice(0, maxQuoted)}`
   }
   const fullName = (image: unknown) => String(image ?? 'unset').slice(0, 100)
-  return `image ${container}: ${fullName(before)} → ${fullName(after)}`
+  return `image ${container}: ${fullName(old)} → ${fullName(fresh)}`
 }
+
+/** Another field says what `value` means. No phrase quotes an object. */
+const withoutBareValue = (one: Difference): Difference =>
+  /value$/i.test(one.path.at(-1) ?? '') ? { ...one, before: {}, after: {} } : one
 
 /** Describes a changed ConfigMap entry. If only one line of a file changed, the phrase quotes that line. */
 function entryPhrase(difference: Difference): string {
@@ -126,6 +164,9 @@ function entryPhrase(difference: Difference): string {
   const { before, after } = difference
   if (before === undefined || after === undefined) return `key ${name} ${verb(difference)}`
   if (difference.path[0] === 'binaryData') return `key ${name} changed`
+  const { found } = oneLineJsonChange(before, after)
+  if (found.length > 0 && mayQuoteChanged(name, '') && [before, after].every((text) => mayQuote('', String(text))))
+    return `key ${name}: ${found.map((one) => jsonPhrase(name, withoutBareValue(one))).join(', ')}`
   const shown = arrow(name, before, after)
   if (shown !== null) return `${name} ${shown}`
   const line = changedLine(String(before), String(after))
@@ -136,7 +177,7 @@ function entryPhrase(difference: Difference): string {
 
 /** Returns the only changed line, or null if the line counts differ or several lines changed. */
 function changedLine(before: string, after: string): { before: string; after: string; neighbours: string } | null {
-  if (before.length > 65_536 || after.length > 65_536) return null
+  if (before.length > maxFileLength || after.length > maxFileLength) return null
   const [old, fresh] = [before.split('\n'), after.split('\n')]
   if (old.length < 2 || old.length !== fresh.length) return null
   const changed = old.flatMap((line, i) => (line === fresh[i] ? [] : [i]))
@@ -165,9 +206,12 @@ export function mayQuoteRemoved({ path, before, after }: Difference): boolean {
   if (before === undefined) return false
   if (after === undefined || after === null || after === '') {
     const isPlainField = typeof before !== 'object' && !['metadata', 'data', 'binaryData'].includes(path[0] ?? '')
+    // The phrases for a removed list name its elements.
+    if (Array.isArray(before) && before.length > 0) return !namedOnly.has(path.at(-1) ?? '')
     if (after === undefined && !isPlainField && namedOnly.has(path.at(-2) ?? '')) return false
     return path.at(-1)?.startsWith('[') === true || quote(before) !== null
   }
+  if (path[0] === 'data' && oneLineJsonChange(before, after).found.some((one) => (one.after ?? '') === '')) return true
   const isShorterFile =
     path[0] === 'data' && typeof before === 'string' && typeof after === 'string' && after.length < before.length
   return isShorterFile && changedLine(before, after)?.after === ''

@@ -1,5 +1,8 @@
+import { groupBy } from '../../core/groupBy'
+import { isEqualJson } from '../../core/json/isEqualJson'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import type { Difference } from './differences'
+import { comparePermissions, type Permission } from './permissions'
 
 /** Summaries of RBAC objects name who gets which role, and what a role allows. */
 
@@ -23,11 +26,45 @@ const rulesOf = (role: JsonObject) =>
     return `${list(verbs)} on ${list(resources ?? nonResourceURLs)}${groups === '' ? '' : ` (${groups})`}${names === '' ? '' : ` named ${names}`}`
   })
 
+const mergedFields = ['verbs', 'resourceNames', 'resources'] as const
+
+/** Writes single permissions as few rules. */
+function rulesFor(permissions: readonly Permission[]): string[] {
+  const single = permissions.map(({ verb, group, target, name }) => ({
+    verbs: [verb],
+    apiGroups: group === null ? [] : [group],
+    resources: [target],
+    resourceNames: name === null ? [] : [name],
+  }))
+  const merged = mergedFields.reduce((rules, field) => {
+    const alike = groupBy(rules, (rule) => JSON.stringify({ ...rule, [field]: rule[field].length === 0 }))
+    return [...alike.values()].flatMap((some) =>
+      some.slice(0, 1).map((rule) => ({ ...rule, [field]: some.flatMap((one) => one[field]) })),
+    )
+  }, single)
+  return rulesOf({ rules: merged })
+}
+
+/** Returns null if the roles are too large to compare by their effect. */
+function effectPhrases(before: JsonObject, after: JsonObject): string[] | null {
+  if (isEqualJson(before.rules ?? [], after.rules ?? [])) return []
+  const effect = comparePermissions(before, after)
+  if (effect === null) return null
+  const phrases = [
+    ...rulesFor(effect.gained).map((one) => `allows ${one}`),
+    ...rulesFor(effect.lost).map((one) => `no longer allows ${one}`),
+    ...rulesFor(effect.kept).map((one) => `still allows ${one}`),
+  ]
+  return phrases.length > 0 ? phrases : ['rules rewritten with the same permissions']
+}
+
 /** Lists the permissions that a role or binding change grants and revokes. Null stands for an absent object. */
 export function rbacPhrases(before: JsonObject | null, after: JsonObject | null): string[] {
   const object = after ?? before
   if (object === null || !isRbac(object)) return []
   const role = roleOf(object)
+  const effect = role === null && before !== null && after !== null ? effectPhrases(before, after) : null
+  if (effect !== null) return effect
   const grantsOf = (version: JsonObject | null) =>
     version === null ? [] : role === null ? rulesOf(version) : subjectsOf(version)
   const [old, current] = [grantsOf(before), grantsOf(after)]

@@ -66,7 +66,14 @@ const keyedLists = ['taints', 'tolerations', 'matchExpressions']
 function childOf(parent: unknown, segment: string, parentName = ''): unknown {
   if (!Array.isArray(parent)) return isJsonObject(parent) ? parent[segment] : undefined
   const id = segment.slice(1, -1)
-  const fields = ['name', 'type', 'mountPath', 'containerPort', ...(keyedLists.includes(parentName) ? ['key'] : [])]
+  const fields = [
+    'name',
+    'type',
+    'mountPath',
+    'containerPort',
+    'port',
+    ...(keyedLists.includes(parentName) ? ['key'] : []),
+  ]
   const named = parent.find((one) => isJsonObject(one) && fields.some((field) => String(one[field]) === id))
   return named ?? (/^\d{1,3}$/.test(id) ? parent[Number(id)] : undefined)
 }

@@ -15,7 +15,8 @@ export type PathSegments = readonly string[]
 export function segmentsOf(path: readonly PathStep[]): PathSegments {
   return path.flatMap((step) => {
     if (typeof step !== 'object') return segmentsOfName(String(step))
-    return 'name' in step ? `=${step.name.toLowerCase()}` : '*'
+    // An element that another field selects is redacted together with all others.
+    return 'name' in step && step.by === undefined ? `=${step.name.toLowerCase()}` : '*'
   })
 }
 

@@ -1,5 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
-import { stringifyExactJson } from '../../core/json/exactJson'
+import { alignLists } from '../../core/json/alignLists'
+import { labelOf, valueOfKey } from '../../core/json/elementNames'
+import { ownField } from '../../core/json/isEqualJson'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { metadataOf } from '../decode/identity'
 import { userMetadata } from './restorableObject'
@@ -11,12 +13,6 @@ export interface PatchOperation {
   readonly path: string
   readonly value?: unknown
 }
-
-/** Finds the merge key of a list's elements. Null if they have none. */
-type IdentityOf = (
-  before: readonly unknown[],
-  after: readonly unknown[],
-) => { readonly name: string; of(item: unknown): string | null } | null
 
 interface Versions<T = unknown> {
   readonly before: T
@@ -34,11 +30,7 @@ const alternatives = [
   ['minAvailable', 'maxUnavailable'],
   ['subPath', 'subPathExpr'],
 ]
-/** Elements without a merge key, such as the rules of a Role, are matched by their whole value. */
-const byValue = { name: '', of: (item: unknown) => stringifyExactJson(item) }
 
-const ownField = (fields: unknown, name: string) =>
-  isJsonObject(fields) && Object.hasOwn(fields, name) ? fields[name] : undefined
 const pointer = (path: string, name: string | number) =>
   `${path}/${String(name).replaceAll('~', '~0').replaceAll('/', '~1')}`
 
@@ -62,8 +54,18 @@ function isDisplaced({ before, after, live }: Versions): boolean {
   )
 }
 
+/** Whether single elements of a list without a key can be undone. `liveIds` are their indexes in `after`, or -1. */
+function mayMergeWithoutKey(after: readonly unknown[], live: readonly unknown[], liveIds: readonly number[]): boolean {
+  // A list that was removed and written again, such as a `command`, is a new value.
+  if (after.length === 0) return false
+  // The place of a scalar can matter, as in `args`.
+  if (!after.every(isJsonObject)) return isDeepStrictEqual(live.slice(0, after.length), after)
+  // An element that has gone may have been edited beyond recognition.
+  return !liveIds.includes(-1) || after.every((_item, id) => liveIds.includes(id))
+}
+
 /** `conflicts` has the paths of the fields that were changed again. The patch is incomplete if there are any. */
-export function undoPatch({ before, after, live }: Versions<JsonObject>, identityOf: IdentityOf) {
+export function undoPatch({ before, after, live }: Versions<JsonObject>) {
   const tests: PatchOperation[] = []
   const edits: PatchOperation[] = []
   const conflicts: string[] = []
@@ -94,41 +96,57 @@ export function undoPatch({ before, after, live }: Versions<JsonObject>, identit
     else edits.push({ op: after === undefined ? 'add' : 'replace', path, value: before })
   }
 
-  /** Matches elements by their merge key. Returns false if the list must be treated as one value. */
+  /** Returns false if the list must be treated as one value. An element's ID is its index in `after`. */
   function undoList(path: string, { before = [], after = [], live }: Versions): boolean {
     if (!Array.isArray(before) || !Array.isArray(after) || !Array.isArray(live)) return false
-    const identity = identityOf(before, after) ?? byValue
-    const [was, is, now] = [before.map(identity.of), after.map(identity.of), live.map(identity.of)]
-    const keptOf = (ids: typeof was) => ids.filter((id) => was.includes(id) && is.includes(id))
-    const hasDuplicates = [was, is, now].some((ids) => new Set(ids).size < ids.length)
-    if (hasDuplicates || !isDeepStrictEqual(keptOf(was), keptOf(is))) return false
-    // A value that has gone may have been edited again, and the place of a value can matter, as in `args`.
-    if (identity === byValue && !isDeepStrictEqual(now.slice(0, is.length), is)) return false
-    // A list that was removed and written again, such as a `command`, is a new value.
-    if (identity === byValue && after.length === 0) return false
-    for (const id of keptOf(was)) {
-      const [old, edited, at] = [before[was.indexOf(id)], after[is.indexOf(id)], now.indexOf(id)]
-      if (isDeepStrictEqual(old, edited)) continue
-      if (at === -1) {
-        conflicts.push(path)
-        continue
+    const { key, ...aligned } = alignLists(before, after)
+    const liveIds = alignLists(after, live).oldIndexes
+    const nameOf = (item: unknown) => (key === null ? labelOf(item) : valueOfKey(item, key.fields))
+    /** Finds an old element that a later edit has added again. */
+    const findAgain = (old: unknown) =>
+      live.findIndex(
+        (item, at) => liveIds[at] === -1 && (isDeepStrictEqual(item, old) || (nameOf(item) ?? 0) === nameOf(old)),
+      )
+    // If the old version of an element is back beside the new one, the new one is an addition.
+    const oldIndexes = aligned.oldIndexes.map((old, id) =>
+      old === -1 || isDeepStrictEqual(before[old], after[id]) || findAgain(before[old]) === -1 ? old : -1,
+    )
+    const kept = oldIndexes.filter((at) => at !== -1)
+    if (kept.some((at, position) => at < (kept[position - 1] ?? -1))) return false
+    if (key === null && !mayMergeWithoutKey(after, live, liveIds)) return false
+    // A patch cannot test that a list lacks an element, so it tests the whole list.
+    const testList = () => tests.some((test) => test.path === path) || tests.push({ op: 'test', path, value: live })
+    for (const [id, old] of oldIndexes.entries()) {
+      if (old === -1 || isDeepStrictEqual(before[old], after[id])) continue
+      const at = liveIds.indexOf(id)
+      const versions = { before: before[old], after: after[id], live: live[at] }
+      if (at === -1) conflicts.push(path)
+      // The fields of such an element work together. Merging two edits of a Role's rule could grant something new.
+      else if (key === null) isDeepStrictEqual(before[old], live[at]) || undoValue(pointer(path, at), versions)
+      else {
+        // An index names another element if the list changes before the patch is applied.
+        for (const name of key.fields)
+          tests.push({ op: 'test', path: pointer(pointer(path, at), name), value: ownField(live[at], name) ?? null })
+        undo(pointer(path, at), versions)
       }
-      // An index names another element if the list changes before the patch is applied.
-      for (const name of identity.name.split(','))
-        tests.push({ op: 'test', path: pointer(pointer(path, at), name), value: ownField(live[at], name) ?? null })
-      undo(pointer(path, at), { before: old, after: edited, live: live[at] })
     }
     // Elements are removed from the end, so that the other indexes stay valid.
-    const added = now.flatMap((id, at) => (is.includes(id) && !was.includes(id) ? at : [])).reverse()
-    for (const at of added)
-      undoValue(pointer(path, at), { before: undefined, after: after[is.indexOf(now[at] ?? null)], live: live[at] })
-    let length = live.length - added.length
-    for (const [at, id] of was.entries()) {
-      if (is.includes(id) || isDeepStrictEqual(before[at], live[now.indexOf(id)])) continue
-      if (now.includes(id)) conflicts.push(pointer(path, now.indexOf(id)))
-      // A patch cannot test that a list lacks an element, so it tests the whole list.
-      if (!tests.some((test) => test.path === path)) tests.push({ op: 'test', path, value: live })
-      edits.push({ op: 'add', path: pointer(path, Math.min(at, length++)), value: before[at] })
+    const isAdded = (id: number) => oldIndexes[id] === -1
+    for (const [at, id] of [...liveIds.entries()].reverse())
+      if (isAdded(id)) undoValue(pointer(path, at), { before: undefined, after: after[id], live: live[at] })
+    /** The old index of each element of the patched list, or -1. */
+    const patched = liveIds.flatMap((id) => (isAdded(id) ? [] : (oldIndexes[id] ?? -1)))
+    for (const [old, value] of before.entries()) {
+      if (oldIndexes.includes(old)) continue
+      const again = findAgain(value)
+      if (again !== -1) {
+        if (!isDeepStrictEqual(value, live[again])) conflicts.push(pointer(path, again))
+        continue
+      }
+      const at = patched.findLastIndex((one) => one !== -1 && one < old) + 1
+      patched.splice(at, 0, old)
+      testList()
+      edits.push({ op: 'add', path: pointer(path, at), value })
     }
     return true
   }

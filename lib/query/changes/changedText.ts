@@ -6,6 +6,7 @@ import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import type { ChangeRow, ClusterRef, StoreReader } from '../../store/store'
 import { perReader } from '../common/readerCache'
 import { changedFields } from '../evidence/changedFields'
+import { orderSuffix } from '../values/structuralDiff'
 
 /** Marks a parsed number, whose notation is lost. `1.50` must find the number 1.5, but not the version `1.5`. */
 const endOfNumber = '\0'
@@ -14,6 +15,8 @@ const endOfNumber = '\0'
 function listLines(path: string, before: unknown, after: unknown): string[] {
   // `base64` holds a binary value. kubectl's annotation repeats the whole object, including what did not change.
   if (path === 'base64' || path.includes('last-applied-configuration')) return []
+  // A new order lists elements that were not edited.
+  if (path.endsWith(orderSuffix)) return [path]
   if (typeof before === 'string' && typeof after === 'string') {
     const { removed, added } = changedLines(before, after)
     return [path, ...[...removed, ...added].flatMap((line) => [line.path, `${path}: ${line.text}`])]

@@ -17,6 +17,7 @@ import {
 } from '../restore/exportTarget'
 import { planRollback } from '../restore/plainRollback'
 import { restoreFile } from '../restore/restoreFile'
+import { discardedEdits, editsAfter } from '../restore/singleChange'
 import { txnFile, txnScript } from '../restore/txnFile'
 import { versionAt } from '../values/value'
 import { ndjsonLine, unknownLine } from './exportLines'
@@ -63,9 +64,11 @@ async function exportTransaction(scope: Scope, cluster: ClusterRow, input: Input
   // The current state must be fully recorded too. Otherwise, keys that are not recorded yet would count as absent.
   await resolveCoveredPoint(scope, cluster, 'now', { range })
   const plan = await planRollback(scope, cluster, { range, to: point, isOneKey: key !== null })
+  const [undone] = key === null || plan.writes.length === 0 ? [] : await editsAfter(scope, cluster, { key, ...point })
+  const discarded = undone && (await discardedEdits(scope, cluster, undone))
   const heading = [
     `etcdscope ${scope.version} rollback of cluster ${cluster.name}: review it before use`,
-    ...[scopeNotice(cluster, point.epoch) ?? []].flat(),
+    ...[scopeNotice(cluster, point.epoch) ?? [], discarded ?? []].flat(),
   ]
   const isScript = input.format === 'txn-script'
   const text = (isScript ? txnScript : txnFile)(cluster, plan, heading)

@@ -20,6 +20,7 @@ import { snapshotOf } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
 import { changedFields } from '../evidence/changedFields'
 import { historyFor } from '../explain/explain'
+import { importanceOf } from './importance'
 
 /** Open lists ask again after every commit, and decoding two versions of each change is the main cost. */
 const cache = perReader(() => createBoundedCache<string, ChangeGrouping>(16 * 1024 * 1024))
@@ -90,10 +91,17 @@ async function groupingOf(history: ObjectHistory, item: Change, key: string, peo
   if (row === null || String(row.revision) !== item.revision || history.isRelisted(row)) return grouping
   const authors = item.by && candidatesOf(item.by).map(({ user, actingAs }) => [user, actingAs])
   const idOf = (...parts: unknown[]) => digestOf(history.cluster.id, item.epoch, history.root, parts)
-  const writer = mayJoin ? await writerOf(history, await readObjectChange(history, row)) : null
-  if (writer !== null) {
+  const change = mayJoin ? await readObjectChange(history, row) : null
+  const writer = change && (await writerOf(history, change))
+  if (change !== null && writer !== null) {
     const { tool, title, atMs } = writer
-    grouping.operation = { writer: idOf(authors, writer.id), tool, title, atMs }
+    grouping.operation = {
+      writer: idOf(authors, writer.id),
+      tool,
+      title,
+      atMs,
+      ...importanceOf(change, tool !== 'command'),
+    }
   }
   if (item.op !== 'update' || writer?.tool === 'helm' || isNeverNoise(item)) return grouping
   const fields = await (isObject ? fieldsOfObject : fieldsOfPlainKey)(history, row)

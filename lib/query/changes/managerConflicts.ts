@@ -149,9 +149,11 @@ async function fieldsSetBy(
   // Every deployment re-creates its hooks, which is not a conflict.
   if (op !== 'update') return isHook(after ?? before) ? [] : [[existence, op]]
   if (before == null || after == null) return []
-  return structuralDiff(before, after)
+  const fields = structuralDiff(before, after)
     .filter(({ path }) => !/^(status|metadata\.(generation|managedFields|resourceVersion))\b/.test(path))
-    .map((step) => [step.path, step.after === undefined ? '' : stringifyExactJson(step.after)])
+    .map((step) => [step.path, step.after === undefined ? '' : stringifyExactJson(step.after)] as const)
+  // An added element can have the index of a removed one.
+  return [...new Map(fields)]
 }
 
 /** Builds an object to compare in place of a redacted Secret, with fingerprints as its values. */

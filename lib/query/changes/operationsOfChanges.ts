@@ -1,4 +1,5 @@
 import { operationsIn } from '../../format/changeEntries'
+import { versionsOfOperation } from '../../format/operationOrder'
 import type { StoreReader } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
 import { changeItem } from '../common/changeItem'
@@ -10,6 +11,9 @@ interface Operation {
   /** The ID of the operation's oldest change among those that were asked for. */
   readonly id: string
   readonly title: string
+  /** These describe the one change, as in `grouping`. */
+  readonly rank?: number | undefined
+  readonly lead?: string | undefined
 }
 
 /**
@@ -35,8 +39,12 @@ export async function operationsOfChanges(
   const operations = operationsIn(await withGrouping({ reader, nowMs, version: '' }, cluster, items))
   return new Map(
     operations.flatMap((writes) => {
-      const operation = { id: writes.at(-1)?.id ?? '', title: writes[0]?.grouping?.operation?.title ?? '' }
-      return writes.map(({ id }) => [id, operation] as const)
+      const versions = versionsOfOperation(writes.map(({ grouping }) => grouping?.operation))
+      const title = [writes[0]?.grouping?.operation?.title, versions].filter(Boolean).join(', ')
+      return writes.map(({ id, grouping }) => {
+        const { rank, lead } = grouping?.operation ?? {}
+        return [id, { id: writes.at(-1)?.id ?? '', title, rank, lead }] as const
+      })
     }),
   )
 }

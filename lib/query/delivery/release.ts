@@ -5,6 +5,7 @@ import { objectAt, textAt } from '../../kubernetes/decode/fields'
 import { syncSourceOf } from '../../kubernetes/dependencies/syncs'
 import type { ChangeRow, ClusterRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
+import { withGrouping } from '../changes/grouping'
 import { changeItem } from '../common/changeItem'
 import { clusterOf, type Scope } from '../common/scope'
 import { workloadItems } from '../workloads/items'
@@ -76,7 +77,11 @@ export async function release(scope: Scope, input: InputOf<'release'>): Promise<
   const convergedMs = Math.max(...ends) - span.fromMs
   return {
     ...found,
-    changes: changes.map((row) => changeItem(row, undefined, byOf(row))),
+    changes: await withGrouping(
+      scope,
+      cluster,
+      changes.map((row) => changeItem(row, undefined, byOf(row))),
+    ),
     truncated: rows.length === maxChanges,
     workloads,
     convergedMs: Number.isFinite(convergedMs) ? convergedMs : null,
@@ -114,6 +119,7 @@ async function ownChanges(
     annotations['helm.sh/hook'] === undefined
       ? annotations['meta.helm.sh/release-name'] === name &&
         targets.has(annotations['meta.helm.sh/release-namespace'] ?? '')
-      : targets.has(row.namespace ?? '') && (labels['app.kubernetes.io/instance'] ?? name) === name
+      : (row.namespace === null || targets.has(row.namespace)) &&
+        (labels['app.kubernetes.io/instance'] ?? name) === name
   return candidates.filter(isOwn).map(({ row }) => row)
 }

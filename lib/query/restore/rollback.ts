@@ -42,9 +42,11 @@ import {
   helmCommandOf,
   helmTargetOf,
   isAppliedByHelm,
+  leftOutAdvice,
   operationAdvice,
   type Rewrite,
   restartWarnings,
+  titleOf,
 } from './undoAdvice'
 import { withScriptForms } from './withScriptForms'
 
@@ -118,7 +120,8 @@ async function undo(scope: Scope, cluster: ClusterRow, input: Input, revision: b
       const selection = write.key === change.key ? input : { cluster: input.cluster, at: input.at, key: write.key }
       parts.push(await undoWrite(scope, cluster, selection, write))
     }
-    found = combined(parts, `rollback-r${revision}.yaml`)
+    const plan = combined(parts, `rollback-r${revision}.yaml`)
+    found = { ...plan, advice: [...(await leftOutAdvice(history, change, writes)), ...plan.advice] }
   }
   if (found.commands.length === 0) return { ...found, file: null }
   const present = epochHistory(scope, cluster, key)
@@ -158,7 +161,7 @@ function combined(parts: readonly Plan[], name: string): Plan {
     unchanged: commands.length === 0 ? parts.reduce((sum, one) => sum + one.unchanged, 0) : 0,
     truncated: objects.length > maxObjects || parts.some(({ truncated }) => truncated),
     advice: [
-      ...adviceOf('operation', `One operation wrote ${parts.length} objects, so the rollback covers them all.`),
+      ...adviceOf('operation', `The rollback covers ${parts.length} objects that one operation wrote.`),
       ...new Map(advice.map((one) => [one.text, one])).values(),
     ],
   }
@@ -201,7 +204,7 @@ async function undoWrite(
   const found = await restore(scope, cluster, { ...input, ...base, at })
   if (found.objects.length === 0 || !(await isEditedAfter(scope, cluster, change))) return found
   const discarded = (await discardedEdits(scope, cluster, change)) ?? 'The rollback also reverts those changes.'
-  const warning = `The object has changed again since then. ${discarded}`
+  const warning = `${titleOf(change)} has changed again since then. ${discarded}`
   return { ...found, advice: [...found.advice, ...adviceOf('later-changes', warning)] }
 }
 

@@ -1,4 +1,6 @@
 import { commandTargetOf, type RollbackAdvice, type RollbackResponse } from '../../contract'
+import { isByPerson } from '../../contract/history/heartbeats'
+import { groupBy } from '../../core/groupBy'
 import { stringifyExactJson } from '../../core/json/exactJson'
 import { yamlSafeJson } from '../../core/text/printYaml'
 import { authorOf } from '../../format/author'
@@ -13,8 +15,8 @@ import type { ChangeRow, ClusterRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
 import { routineOfPeople } from '../audit/authorFilter'
 import { keptValueAt } from '../common/keptValue'
+import { snapshotOf } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
-import { identityOf } from '../values/structuralDiff'
 import { epochHistory } from './epochHistory'
 import { latestStateOf } from './exportTarget'
 import { overwriteWarnings } from './overwriteWarnings'
@@ -24,7 +26,7 @@ import { adviceOf, isAppliedByHelm, restartWarnings } from './undoAdvice'
 /** Separates one change of an object from the edits that followed it. */
 
 const maxListedEdits = 5
-const maxCountedEdits = 100
+const maxCountedEdits = 1_000
 const helmConflictWarning =
   'kubectl becomes the owner of the patched fields. A Helm upgrade that changes them needs --force-conflicts.'
 
@@ -50,14 +52,27 @@ export async function editsAfter(
 export async function discardedEdits(scope: Scope, cluster: ClusterRow, change: ChangeRow): Promise<string | null> {
   const later = await editsAfter(scope, cluster, change)
   if (later.length === 0) return null
-  const listed = later.slice(0, maxListedEdits)
-  const byOf = await authorsOf(scope, cluster, listed)
-  const edits = listed.map((row) => {
+  const byOf = await authorsOf(scope, cluster, later)
+  const writerOf = (row: ChangeRow) => {
     const by = byOf(row)
-    return `revision ${row.revision} by ${by ? authorOf(by) : (row.manager ?? 'an unknown author')}${row.summary ? ` (${row.summary})` : ''}`
-  })
+    return by ? authorOf(by) : (row.manager ?? 'an unknown author')
+  }
+  const settings = snapshotOf(cluster, scope.nowMs)?.document
+  const ofPeople = later.filter((row) => isByPerson({ manager: row.manager, by: byOf(row) }, settings))
+  const firstOfEach = (rows: readonly ChangeRow[]) =>
+    [...groupBy(rows, writerOf).values()].flatMap((own) => own.slice(0, 1))
+  // The rewrites of an operator must not displace a person's edit, so a long list has only the first of them.
+  const ordered = [
+    ...firstOfEach(ofPeople),
+    ...ofPeople,
+    ...(later.length > maxListedEdits ? firstOfEach(later) : later),
+  ]
+  const listed = [...new Set(ordered)].slice(0, maxListedEdits)
+  const edits = listed.map(
+    (row) => `revision ${row.revision} by ${writerOf(row)}${row.summary ? ` (${row.summary})` : ''}`,
+  )
   const count = `${later.length === maxCountedEdits ? 'at least ' : ''}${plural(later.length, 'later change')}`
-  return `The rollback also reverts ${count}${later.length > listed.length ? ', starting with' : ''}: ${edits.join('; ')}.`
+  return `The rollback also reverts ${count}${later.length > listed.length ? ', among them' : ''}: ${edits.join('; ')}.`
 }
 
 /** Returns a patch that undoes only this change. Returns null if the change is not an edit of a readable object. */
@@ -77,7 +92,7 @@ export async function patchFor(
   const { object: live } = await latestStateOf(scope, { cluster }, change)
   if (before === null || after === null || live === null) return null
   if (before.apiVersion !== live.apiVersion || after.apiVersion !== live.apiVersion) return null
-  const { operations, conflicts } = undoPatch({ before, after, live }, identityOf)
+  const { operations, conflicts } = undoPatch({ before, after, live })
   const subject = { revision: String(revision), summary: change.summary ?? '', conflicts }
   if (conflicts.length > 0) return { ...subject, file: null, command: null, advice: [...aboutOperation] }
   if (operations.length === 0) return null

@@ -1,11 +1,12 @@
 import { commandTargetOf, type RollbackAdvice } from '../../contract'
 import { keyTextOf, type ObjectHistory } from '../../explain/objectHistory'
-import { operationOf } from '../../explain/operation'
+import { maxScanned, operationOf } from '../../explain/operation'
 import { workloadResources } from '../../explain/ownership'
 import { lastDeployed, releaseIn, releaseOf } from '../../explain/rules/release'
 import { isReverted } from '../../explain/suspects'
 import type { ObjectChange } from '../../explain/version'
 import { helm, kubectl } from '../../format/clusterCommands'
+import { kindLabelOfResource } from '../../format/kindLabel'
 import { sh } from '../../format/shellQuote'
 import { plural } from '../../format/units'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
@@ -59,9 +60,25 @@ export async function operationAdvice(history: ObjectHistory, change: ObjectChan
   const command = await helmCommandOf(history, change, writes)
   if (command !== null)
     return adviceOf('helm', `Helm made this change. To undo it for the whole release instead, run: ${command}`)
-  const others = new Set(writes.map(({ key }) => key)).size - 1
-  if (others === 0) return []
-  return adviceOf('operation', `The same operation wrote ${plural(others, 'other object')}, which this does not undo.`)
+  return leftOutAdvice(history, change, [change])
+}
+
+const maxNamedObjects = 5
+
+export const titleOf = ({ resource, namespace, name }: Pick<ChangeRow, 'resource' | 'namespace' | 'name'>): string =>
+  name === null
+    ? 'the key'
+    : `${kindLabelOfResource(resource ?? '')} ${namespace === null ? '' : `${namespace}/`}${name}`
+
+/** Names the objects of a change's operation that an undo of only the `undone` writes leaves as they are. */
+export async function leftOutAdvice(history: ObjectHistory, change: ObjectChange, undone: readonly ObjectChange[]) {
+  const writes = await operationOf(history, change, 'cluster')
+  const keys = new Set(undone.map(({ key }) => key))
+  const others = [...new Map(writes.flatMap(({ key, row }) => (keys.has(key) ? [] : [[key, titleOf(row)]]))).values()]
+  if (others.length === 0) return []
+  const count = `${writes.length > maxScanned ? 'at least ' : ''}${plural(others.length, 'other object')}`
+  const names = `${others.length > maxNamedObjects ? 'Among them' : 'Left out'}: ${others.slice(0, maxNamedObjects).join(', ')}`
+  return adviceOf('operation', `The same operation wrote ${count}, which this does not undo. ${names}.`)
 }
 
 export async function canRollBack(history: ObjectHistory, change: ObjectChange): Promise<boolean> {

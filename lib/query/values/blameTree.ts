@@ -1,8 +1,11 @@
+import { alignLists } from '../../core/json/alignLists'
+import { keyOfLists, namesOfElements } from '../../core/json/elementNames'
+import { ownField } from '../../core/json/isEqualJson'
 import { splitLines } from '../../core/text/splitLines'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { lineLimit } from './blameText'
 import { matchLines } from './matchLines'
-import { element, identityOf, join, ownField } from './structuralDiff'
+import { element, join } from './structuralDiff'
 
 /**
  * Tracks which version last changed each part of a value. That version is the part's `origin`. The newest version is
@@ -58,11 +61,8 @@ function kindOf(value: unknown): BlameNode<unknown>['kind'] {
 
 function childrenOf<Origin>(value: unknown, path: string): [string | number, BlameNode<Origin>][] {
   if (Array.isArray(value)) {
-    const identity = identityOf(value, value)
-    return value.map((item, i) => [
-      i,
-      blameTree(item, element(path, identity === null ? i : `${identity.name}=${identity.of(item)}`), i),
-    ])
+    const names = namesOfElements(value, keyOfLists(value, value))
+    return value.map((item, i) => [i, blameTree(item, element(path, names[i] ?? null, i), i)])
   }
   const fields = isJsonObject(value) ? Object.entries(value).filter(([, field]) => field !== undefined) : []
   return fields.map(([name, field]) => [name, blameTree(field, join(path, name))])
@@ -110,14 +110,12 @@ function compareList<Origin>(
   older: readonly unknown[],
   origin: Origin,
 ): void {
-  const identity = identityOf(older, newer)
-  const olderIndexes = identity === null ? null : new Map(older.map((item, i) => [identity.of(item), i]))
+  const { oldIndexes } = alignLists(older, newer)
   for (const child of node.children.values()) {
     if (!child.open) continue
-    const item = newer[child.index]
-    const index = olderIndexes === null || identity === null ? child.index : olderIndexes.get(identity.of(item))
-    compareWithOlder(child, item, index === undefined ? undefined : older[index], origin)
-    if (index !== undefined) child.index = index
+    const index = oldIndexes[child.index] ?? -1
+    compareWithOlder(child, newer[child.index], older[index], origin)
+    child.index = index
   }
 }
 

@@ -110,10 +110,7 @@ function stepsOf(before: Side, after: Side): DiffResult['changes'] {
   const comparable = (side: Side) => !side.end.exists || side.object !== undefined
   const redacted = before.redacted || after.redacted
   const bothKinds = before.end.exists && after.end.exists && before.redacted !== after.redacted
-  const steps =
-    comparable(before) && comparable(after) && !bothKinds
-      ? structuralDiff(before.object, after.object, stepLimit, true)
-      : []
+  const steps = comparable(before) && comparable(after) && !bothKinds ? structuralDiff(before.object, after.object) : []
   return redacted && steps.length === 0 ? structuralDiff(wholeValueText(before), wholeValueText(after)) : steps
 }
 

@@ -21,6 +21,7 @@ const nowMs = Date.now()
 const cleanups: (() => Promise<void> | void)[] = []
 let store: AlertStore
 let writer: StoreWriter
+let operator: Awaited<ReturnType<typeof openOperatorWriter>>
 let prod: ClusterRef
 
 const alertOf = (id: string, overrides: Partial<AlertInput> = {}): AlertInput => ({
@@ -57,7 +58,7 @@ beforeAll(async () => {
   writer = record.writer
   prod = await record.writer.ensureCluster('prod', 'etcd', false)
   store = await openAlertStore({ databaseUrl, clock: systemClock })
-  const operator = await openOperatorWriter({ databaseUrl, clock: systemClock })
+  operator = await openOperatorWriter({ databaseUrl, clock: systemClock })
   const ownership = await store.acquireAlerts('test', 600_000)
   if (ownership === null) throw new Error('the free lease was refused')
   const alerts = [
@@ -234,6 +235,20 @@ describe('the alert rule endpoints', () => {
     const body = ruleOf({ name: 'Wrong', ...overrides })
     expect(await requestError('createAlertRule', { body })).toEqual([400, 'BAD_REQUEST', field])
     expect(await requestError('alertRule', { params: { id: 'Wrong' } })).toEqual([404, 'NOT_FOUND', 'id'])
+  })
+
+  it('refuse an invalid field path, but keep and warn of one that is already saved', async () => {
+    const withPath = (path: string, more = {}) =>
+      ruleOf({ name: 'Old', measure: { kind: 'changes', where: { path }, by: [], windowMs: 60_000 }, ...more })
+    const refused = [400, 'BAD_REQUEST', 'measure.where.path']
+    expect(await requestError('createAlertRule', { body: withPath('args[') })).toEqual(refused)
+    await operator.saveAlertRule({ id: 'rule-old', name: 'Old', source: 'database', document: withPath('args[') })
+    const params = { id: 'rule-old' }
+    expect((await requestOk<AlertRule>('alertRule', {}, { params })).error).toContain('is not a field path')
+    expect(await requestError('changeAlertRule', { params, body: withPath('env[') })).toEqual(refused)
+    await requestOk('changeAlertRule', {}, { params, body: withPath('args[', { enabled: false }) })
+    expect((await requestOk<AlertRule>('changeAlertRule', {}, { params, body: withPath('args[0]') })).error).toBeNull()
+    await requestOk('deleteAlertRule', {}, { params })
   })
 
   it('reject a body that contains NaN', async () => {

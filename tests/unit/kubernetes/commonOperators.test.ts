@@ -192,7 +192,7 @@ describe("5. a person's write that was stored as routine work is an edit everywh
     }, options)
     const [release] = await cluster.changes({ manager: 'deploy-bot' })
     const plan = await cluster.request('rollback', { key: web, undo: release.revision })
-    expect(JSON.stringify(plan)).toContain('The object has changed again')
+    expect(JSON.stringify(plan)).toContain('Deployment shop/web has changed again')
   })
 
   it('after its author has expired', async () => {

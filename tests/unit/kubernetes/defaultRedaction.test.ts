@@ -180,7 +180,7 @@ describe('handling of probable credentials', () => {
       'env STRIPE_KEY of till changed',
     ],
     ['/app/x', { csrf: { key: 'crumb1' } }, { csrf: { key: 'crumb2' } }, 'csrf.key changed'],
-    ['/app/x', { tokens: ['crumb1'] }, { tokens: ['crumb1', 'crumb2'] }, 'tokens[…] changed'],
+    ['/app/x', { tokens: ['crumb1'] }, { tokens: ['crumb1', 'crumb2'] }, 'tokens[…] added'],
   ])('does not quote them in the summary of %s, case %#', (at, before, after, summary) => {
     expect(record(at, [before, after]).summary).toBe(summary)
   })

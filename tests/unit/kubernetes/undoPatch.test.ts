@@ -1,11 +1,10 @@
 import { expect, it } from 'vitest'
 import { undoPatch } from '@/lib/kubernetes/restore/undoPatch'
-import { identityOf } from '@/lib/query/values/structuralDiff'
 
 /** tests/systems/changesByPeople.test.ts applies such patches to a real API server. */
 
 const patchOf = (before: object, after: object, live: object) =>
-  undoPatch({ before: { ...before }, after: { ...after }, live: { ...live } }, identityOf)
+  undoPatch({ before: { ...before }, after: { ...after }, live: { ...live } })
 
 it('removes a first label by its name, so that a later label does not make the patch fail', () => {
   const labelled = { metadata: { labels: { team: 'x' } } }

@@ -122,6 +122,16 @@ describe('blame', () => {
       ['2', '20'],
     ])
   })
+  it('keeps the author of an element that an insertion or a removal shifted', async () => {
+    const lists = [
+      ['a', 'b', 'c'],
+      ['b', 'c'],
+      ['x', 'y', 'b', 'c'],
+      ['x', 'y', 'B', 'c'],
+    ]
+    const result = await blameAt(versionsOf(lists.map((args) => ({ args, rules: args.map((host) => ({ host })) }))))
+    expect(result.items.map(({ revision }) => revision)).toEqual(['30', '30', '40', '10', '30', '30', '40', '10'])
+  })
   it('ignores reordering in a list with merge keys', async () => {
     const pod = (...names: string[]) => ({ spec: { containers: names.map((name) => ({ name, image: `i-${name}` })) } })
     const result = await blameAt(versionsOf([pod('a', 'b'), pod('b', 'a'), pod('c', 'b', 'a')]))
@@ -344,9 +354,9 @@ function randomHistory(random: () => number): (Json | null)[] {
 function edited(random: () => number, value: unknown): unknown {
   if (random() < 0.03) return randomValue(random, 2)
   if (Array.isArray(value)) {
-    const kept = value.filter(() => random() > 0.03)
-    if (!value.every(isNamed)) return kept.map((item) => edited(random, item))
-    const items = kept.map((item) => editedFields(random, item))
+    // The model knows an element without a name only by its index, so such a list keeps its length.
+    if (!value.every(isNamed)) return value.map((item) => edited(random, item))
+    const items = value.filter(() => random() > 0.03).map((item) => editedFields(random, item))
     return random() < 0.3 ? shuffled(random, items) : items
   }
   return typeof value === 'object' && value !== null ? editedFields(random, value) : value

@@ -74,7 +74,7 @@ it('separates two authors in an open list and in a message, once the audit log n
   const ids = known.map(({ revision }) => `e1-${revision}`)
   const operations = await operationsOfChanges({ reader, nowMs: 0 }, 'prod', [...ids, 'e1-999', 'other'])
   expect([...operations.keys()].sort()).toEqual(ids.toSorted())
-  expect(ids.map((id) => operations.get(id))).toEqual(
+  expect(ids.map((id) => operations.get(id))).toMatchObject(
     known.map(({ by }) => ({ id: by.user === 'ben' ? 'e1-2' : 'e1-3', title: 'kubectl apply' })),
   )
 })

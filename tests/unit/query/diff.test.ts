@@ -20,7 +20,10 @@ describe('structuralDiff', () => {
       'a moved and changed list element with a name',
       { c: [{ name: 'x', image: '1' }, { name: 'y' }] },
       { c: [{ name: 'y' }, { name: 'x', image: '2' }] },
-      [{ path: 'c[name=x].image', op: 'replace', before: '1', after: '2' }],
+      [
+        { path: 'c[order]', op: 'replace', before: 'x, y', after: 'y, x' },
+        { path: 'c[name=x].image', op: 'replace', before: '1', after: '2' },
+      ],
     ],
     [
       'an added named element',
@@ -42,7 +45,10 @@ describe('structuralDiff', () => {
           { port: 53, protocol: 'TCP' },
         ],
       },
-      [{ path: 'p[port,protocol=53,UDP].nodePort', op: 'replace', before: 1, after: 2 }],
+      [
+        { path: 'p[order]', op: 'replace', before: '53,TCP, 53,UDP', after: '53,UDP, 53,TCP' },
+        { path: 'p[port,protocol=53,UDP].nodePort', op: 'replace', before: 1, after: 2 },
+      ],
     ],
     [
       'a list with repeated names, by index',

@@ -102,6 +102,17 @@ export const templates = [
     condition: kindConditions.changes,
   },
   {
+    id: 'image',
+    title: 'Image changed',
+    hint: 'A Deployment, StatefulSet or DaemonSet has a new image.',
+    condition: eachChangeCondition({
+      resources: ['deployments', 'statefulsets', 'daemonsets'],
+      ops: ['update'],
+      significances: ['spec'],
+      path: 'spec.template.spec.*[*].image',
+    }),
+  },
+  {
     id: 'people',
     title: 'Changed by a person',
     hint: 'Someone created, edited, scaled or deleted an object.',
@@ -142,7 +153,8 @@ export function needsKubernetes(node: AlertMeasure | AlertExpression): boolean {
   if ('of' in node) return needsKubernetes(node.of)
   if ('left' in node) return needsKubernetes(node.left)
   if ('where' in node && 'people' in node.where) return node.where.people === true
-  return 'where' in node && 'resources' in node.where && (node.where.resources?.includes('configmaps') ?? false)
+  const resources = 'where' in node && 'resources' in node.where ? node.where.resources : []
+  return resources?.some((one) => one === 'configmaps' || one === 'deployments') ?? false
 }
 
 function subjectOf(measure: AlertMeasure): string | undefined {

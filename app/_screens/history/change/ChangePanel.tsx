@@ -36,7 +36,7 @@ interface ChangePanelProps {
   readonly onClose: () => void
 }
 
-/** Shows the details of one change: the previous version, the changed fields and the author. */
+/** Shows the details of one change: the changed fields, the author and the previous version. */
 export function ChangePanel({ cluster, at, newestEpoch, known, onClose }: ChangePanelProps) {
   const id = parseChangeId(at)
   const loaded = id === null ? undefined : known.find((change) => matchesChangeId(change, id, newestEpoch))
@@ -98,6 +98,15 @@ function ChangeDetails({ cluster, change, newestEpoch, onClose }: ChangeDetailsP
     },
     shared,
   )
+  // The whole value of a creation or deletion comes last, or it would push the author out of sight.
+  const content =
+    result !== undefined ? (
+      <FieldList diff={result} moreHref={openDiff} />
+    ) : diff.isError ? (
+      renderDiffError(diff.error, () => void diff.refetch())
+    ) : (
+      <LoadingState />
+    )
   return (
     <SidePanel
       label={`Selected change: ${objectTitle(change)}`}
@@ -127,7 +136,17 @@ function ChangeDetails({ cluster, change, newestEpoch, onClose }: ChangeDetailsP
       <p className="change-what">
         <OpMark op={change.op} /> <ChangeSummary change={change} />
       </p>
+      {change.op === 'update' && content}
       <dl className="kv">
+        <AuthorRows cluster={cluster} change={change} />
+        <dt>Manager</dt>
+        <dd>
+          {change.manager === null ? (
+            <span className="dim">{unknownManagerReason(change)}</span>
+          ) : (
+            <Manager change={change} />
+          )}
+        </dd>
         <dt>Revision</dt>
         <dd>
           <Revision value={change.revision} />
@@ -144,15 +163,6 @@ function ChangeDetails({ cluster, change, newestEpoch, onClose }: ChangeDetailsP
             ', observed'
           )}
         </dd>
-        <dt>Manager</dt>
-        <dd>
-          {change.manager === null ? (
-            <span className="dim">{unknownManagerReason(change)}</span>
-          ) : (
-            <Manager change={change} />
-          )}
-        </dd>
-        <AuthorRows cluster={cluster} change={change} />
         {isKubernetesObject(change) && <GitopsRows cluster={cluster} change={change} />}
         {isKubernetesObject(change) && <EffectRows cluster={cluster} change={change} label="Affected" />}
         <dt>Type</dt>
@@ -179,13 +189,7 @@ function ChangeDetails({ cluster, change, newestEpoch, onClose }: ChangeDetailsP
           )}
         </dd>
       </dl>
-      {result !== undefined ? (
-        <FieldList diff={result} moreHref={openDiff} />
-      ) : diff.isError ? (
-        renderDiffError(diff.error, () => void diff.refetch())
-      ) : (
-        <LoadingState />
-      )}
+      {change.op !== 'update' && content}
     </SidePanel>
   )
 }

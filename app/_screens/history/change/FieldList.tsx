@@ -52,8 +52,8 @@ function Fields({ diff: { changes, language, truncated }, moreHref }: { diff: Di
       </h3>
       {fields.length > 0 && (
         <div className="field-diff">
-          {fields.map(({ path, before, after }) => (
-            <div key={path}>
+          {fields.map(({ path, before, after }, index) => (
+            <div key={index}>
               <p title={path}>{path}</p>
               {before !== null && <Removed parts={before} />}
               {after !== null && <Added parts={after} />}
@@ -69,7 +69,9 @@ function Fields({ diff: { changes, language, truncated }, moreHref }: { diff: Di
           </a>
         </p>
       )}
-      {unimportant > 0 && <p className="field-more dim">and {plural(unimportant, 'field')} managed by the server</p>}
+      {unimportant > 0 && (
+        <p className="field-more dim">and {plural(unimportant, 'field')} managed by the server or kubectl</p>
+      )}
     </section>
   )
 }

@@ -1,6 +1,7 @@
 import { diffArrays } from 'diff'
 import type { DiffResponse } from '@/lib/contract'
 import { stringifyExactJson } from '@/lib/core/json/exactJson'
+import { isJsonObject } from '@/lib/core/json/jsonObject'
 import { withBinaryDescribed } from '@/lib/format/binaryData'
 import { commonPrefixLength, type WordPart, wordDiff } from './wordDiff'
 
@@ -30,7 +31,9 @@ const LEADING_CONTEXT_CHARS = 120
 const serverManagedPath = /^metadata\.(resourceVersion|managedFields|generation)\b/
 
 export function prepareFields(changes: DiffResponse['changes']): FieldChanges {
-  const important = changes.filter(({ path }) => !serverManagedPath.test(path))
+  const own = changes.filter(({ path }) => !serverManagedPath.test(path))
+  const edits = own.flatMap(withoutLastApplied)
+  const important = edits.length > 0 ? edits : own
   // If only server-managed fields changed, list them anyway, except for `managedFields`.
   const listed = important.length === 0 ? changes.filter(({ path }) => !path.includes('managedFields')) : important
   return {
@@ -46,6 +49,19 @@ export function prepareFields(changes: DiffResponse['changes']): FieldChanges {
     unimportant: changes.length - listed.length,
     more: Math.max(0, listed.length - MAX_FIELDS),
   }
+}
+
+const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration'
+
+/** kubectl's annotation repeats the whole object. A first apply adds it together with the map of annotations. */
+function withoutLastApplied(change: DiffResponse['changes'][number]): DiffResponse['changes'] {
+  const { path, op } = change
+  if (path === `metadata.annotations["${lastApplied}"]`) return []
+  const side = op === 'add' ? 'after' : 'before'
+  const annotations = change[side]
+  if (path !== 'metadata.annotations' || !isJsonObject(annotations)) return [change]
+  const { [lastApplied]: _copy, ...others } = annotations
+  return Object.keys(others).length === 0 ? [] : [{ ...change, [side]: others }]
 }
 
 /** Replaces the binary data in a change of a Kubernetes object by its description. */

@@ -1,15 +1,19 @@
-import { formatCount } from '@/app/_client/format'
+import { formatCount, plural } from '@/app/_client/format'
 import { showLine } from '@/app/_client/keyName'
 import { CopyButton } from '@/app/_ui/CopyButton'
 import { Time } from '@/app/_ui/Figures'
 import type { Change } from '@/lib/contract'
+import { groupBy } from '@/lib/core/groupBy'
 import { type ChangeEntry, countObjects, heartbeatLines } from '@/lib/format/changeEntries'
+import { isMinor, mostImportantFirst, versionsOfOperation } from '@/lib/format/operationOrder'
 import { objectNameParts } from '../objectNames'
 import type { useReadPastNoise } from './useReadPastNoise'
 
 const MAX_NAMED = 3
 
 const isHelmRecord = ({ resource, name }: Change) => resource === 'secrets' && name?.startsWith('sh.helm.release.')
+
+const operationOf = ({ grouping }: Change) => grouping?.operation
 
 /** Names an operation, or the objects of repeated rewrites. */
 export function groupNameParts({ kind, change, changes }: ChangeEntry): ReturnType<typeof objectNameParts> {
@@ -20,23 +24,44 @@ export function groupNameParts({ kind, change, changes }: ChangeEntry): ReturnTy
   return others === 0 ? parts : { ...parts, name: `${parts.name} and ${formatCount(others)} more`, where }
 }
 
-function detailOf({ kind, change, changes }: ChangeEntry): string {
-  if (kind !== 'operation') return `, newest: ${change.summary}`
-  const objects = changes.filter((one) => !isHelmRecord(one)).reverse()
-  const names = [...new Set(objects.map(objectNameParts).map(({ kind, name }) => `${kind} ${name}`))]
-  if (names.length === 0) return ' to Helm’s own records'
-  if (objects.length === 1) return `: ${names[0]}, ${objects[0]?.summary}`
-  const deleted = objects.filter(({ op }) => op === 'delete').length
-  const more = names.length > MAX_NAMED ? ` and ${formatCount(names.length - MAX_NAMED)} more` : ''
-  return `${deleted > 0 ? ` (${formatCount(deleted)} deleted)` : ''}: ${names.slice(0, MAX_NAMED).join(', ')}${more}`
+/** An upgrade starts with its versions, because a narrow column shows only the first words. */
+export function groupText({ kind, change, changes }: ChangeEntry, isMinimum = false): { head: string; detail: string } {
+  const count = `${isMinimum ? 'At least ' : ''}${formatCount(changes.length)} ${kind === 'rewrites' ? 'rewrites' : 'changes'}`
+  if (kind !== 'operation') return { head: count, detail: `, newest: ${change.summary}` }
+  const writes = mostImportantFirst(
+    changes.filter((one) => !isHelmRecord(one)).reverse(),
+    operationOf,
+    (one) => one.resource,
+  )
+  const objects = [...groupBy(writes, (one) => one.key).values()].flatMap((own) => own.slice(0, 1))
+  const titleOf = (one: Change) => `${objectNameParts(one).kind} ${objectNameParts(one).name}`
+  const [first] = objects
+  if (first === undefined) return { head: count, detail: ' to Helm’s own records' }
+  const versions = versionsOfOperation(writes.map(operationOf))
+  if (writes.length === 1 && versions === undefined)
+    return { head: count, detail: `: ${titleOf(first)}, ${first.summary}` }
+  const major = objects.filter((one) => !isMinor(operationOf(one)))
+  if (major.length === 0 && versions !== undefined && !isMinimum)
+    return { head: versions, detail: `: only labels, annotations and hooks` }
+  const named = (major.length > 0 ? major : objects).slice(0, MAX_NAMED).map((one) => {
+    const lead = one === first && one.op === 'update' ? operationOf(one)?.lead : undefined
+    if (lead === undefined) return titleOf(one)
+    return versions === undefined ? `${titleOf(one)} (${lead})` : `${lead} (${titleOf(one)})`
+  })
+  const more = objects.length > named.length ? ` and ${plural(objects.length - named.length, 'other object')}` : ''
+  const deletions = writes.filter((one) => one.op === 'delete' && !operationOf(one)?.isHook).length
+  const deleted = deletions > 0 ? ` (${formatCount(deletions)} deleted)` : ''
+  return {
+    head: versions === undefined ? count : isMinimum ? `${count}, ${versions}` : versions,
+    detail: `${deleted}: ${named.join(', ')}${more}`,
+  }
 }
 
 export function GroupSummary({ entry, isMinimum }: { entry: ChangeEntry; isMinimum: boolean }) {
-  const count = `${isMinimum ? 'At least ' : ''}${formatCount(entry.changes.length)} ${entry.kind === 'rewrites' ? 'rewrites' : 'changes'}`
-  const detail = detailOf(entry)
+  const { head, detail } = groupText(entry, isMinimum)
   return (
-    <span title={count + detail}>
-      <b>{count}</b>
+    <span title={head + detail}>
+      <b>{head}</b>
       <span className="mid">{detail}</span>
     </span>
   )

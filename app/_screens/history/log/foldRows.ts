@@ -1,4 +1,5 @@
 import { entriesOf, mayContinue } from '@/lib/format/changeEntries'
+import { mostImportantFirst } from '@/lib/format/operationOrder'
 import { rowIdOf } from '../changeId'
 import type { LogRow } from './prepareRows'
 
@@ -21,9 +22,11 @@ export function foldRows(rows: readonly LogRow[], opened: ReadonlySet<string>, i
     const group: LogRow = { kind: 'group', id, entry, isOpen, isMinimum }
     if (!isOpen) return group
     const note: LogRow[] = entry.kind === 'rewrites' ? [{ kind: 'note', id: `note-${id}`, entry }] : []
-    const members = entry.changes.map(
-      (change): LogRow => ({ kind: 'change', id: rowIdOf(change), change, isMember: true }),
-    )
+    const ordered =
+      entry.kind === 'operation'
+        ? mostImportantFirst(entry.changes, ({ grouping }) => grouping?.operation)
+        : entry.changes
+    const members = ordered.map((change): LogRow => ({ kind: 'change', id: rowIdOf(change), change, isMember: true }))
     return [group, ...note, ...members]
   })
 }

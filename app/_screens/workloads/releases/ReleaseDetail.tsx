@@ -10,6 +10,7 @@ import { queryState } from '@/app/_ui/States'
 import { StatusMark, type StatusTone } from '@/app/_ui/StatusMark'
 import type { ReleaseResponse, ReleaseRevision } from '@/lib/contract'
 import { objectHref, workloadHref } from '@/lib/contract/plain'
+import { mostImportantFirst, versionsOfOperation } from '@/lib/format/operationOrder'
 import { objectTitle } from '../../history/objectNames'
 import { authorOf, healthTone, isUnhealthy, namespacedName, outcomeLabels } from '../workloadLabels'
 import '../workload/workload.css'
@@ -86,10 +87,20 @@ export function ReleaseDetail({ cluster, revision }: { cluster: string; revision
         </Panel>
       )}
       {data.complete && (
-        <Panel title="Changes" note={`by ${authorOf(data)}${data.truncated ? ', only the first ones' : ''}`} flush>
+        <Panel
+          title="Changes"
+          note={[
+            versionsOfOperation(data.changes.map(({ grouping }) => grouping?.operation)),
+            `by ${authorOf(data)}`,
+            data.truncated && 'only the first ones',
+          ]
+            .filter(Boolean)
+            .join(', ')}
+          flush
+        >
           <ul className="note-list">
             {data.changes.length === 0 && <li className="note-none">Nothing changed in the cluster.</li>}
-            {data.changes.map((change) => (
+            {mostImportantFirst(data.changes, ({ grouping }) => grouping?.operation).map((change) => (
               <li key={`${change.revision} ${change.ordinal}`}>
                 <StatusMark tone="info" />
                 <div>
@@ -98,7 +109,10 @@ export function ReleaseDetail({ cluster, revision }: { cluster: string; revision
                       {objectTitle(change)}
                     </a>
                   </b>
-                  <small>{change.summary}</small>
+                  <small>
+                    {change.grouping?.operation?.isHook && 'Hook: '}
+                    {change.summary}
+                  </small>
                 </div>
                 <span className="note-time">
                   <Time value={change.at} nowMs={nowMs} />

@@ -1,6 +1,7 @@
 import { isChangeEvent } from '../../../contract'
 import { groupBy } from '../../../core/groupBy'
 import { kindLabelOfResource } from '../../../format/kindLabel'
+import { mostImportantFirst } from '../../../format/operationOrder'
 import { plural } from '../../../format/units'
 import type { NotifiedAlert } from '../notification'
 
@@ -42,7 +43,12 @@ export function entriesOf(alerts: readonly NotifiedAlert[]): Entry[] {
       ? Symbol()
       : JSON.stringify([one.cluster, one.rule, one.severity, one.firing, one.operation.id, authorOf(one)]),
   )
-  return [...groups.values()].flatMap((group) => {
+  return [...groups.values()].flatMap((newest) => {
+    const group = mostImportantFirst(
+      newest,
+      (one) => one.operation,
+      ({ labels }) => labels.resource,
+    )
     const [alert] = group
     if (alert === undefined) return []
     const { cluster, rule, operation } = alert

@@ -1,5 +1,6 @@
 import type { channelPlaceholders } from '../../../contract'
 import { isChangeEvent } from '../../../contract'
+import { groupBy } from '../../../core/groupBy'
 import { escapeBidi } from '../../../core/text/escapeBidi'
 import { fillTemplate, type TemplateValues, valueText } from '../../rules/template'
 import {
@@ -86,7 +87,9 @@ function withinRoom(details: readonly string[], room: number): string[] {
 
 function changeLines({ alerts }: Entry): string[] {
   if (alerts.length === 1) return []
-  const objects = [...new Set(alerts.map((alert) => oneLine(objectOf(alert) || alert.summary)))]
+  const objects = [...groupBy(alerts, (alert) => oneLine(objectOf(alert) || alert.summary))].map(([name, [first]]) =>
+    first?.operation?.lead === undefined ? name : `${name} (${oneLine(first.operation.lead)})`,
+  )
   return [`${objects.length > listedChanges ? 'Among them' : 'Changed'}: ${objects.slice(0, listedChanges).join(', ')}`]
 }
 

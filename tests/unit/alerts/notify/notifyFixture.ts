@@ -147,6 +147,7 @@ export async function notifyFixture(
       // Changing a silence makes the planner reload the channels.
       await operator.deleteSilence('none')
       await operator.saveSilence({ ...silenceRow('touch', clock.nowMs()), endsMs: clock.nowMs() })
+      await record.reader.silences(0)
     },
     async silence({ id = 's1', forMs, label = ['cluster', 'prod'] }) {
       const matchers = [{ name: label[0], op: '=' as const, value: label[1] }]
