@@ -89,7 +89,7 @@ export function RecentChangesPanel({ clusters, isAllClusters, noise }: RecentCha
       }
       foot={
         <span>
-          <a className="link" href={historyHref({ noise: '1' })}>
+          <a className="link link-in-text" href={historyHref({ noise: '1' })}>
             {noise === null ? 'Routine' : `${formatCount(noise)} routine`} writes
           </a>{' '}
           hidden in this range

@@ -59,7 +59,7 @@ const appVersion = /^v?\d+\.\d[\w.-]*$/
 function versionsOf(
   before: JsonObject | null,
   after: JsonObject | null,
-): { chart?: string; versions: string } | undefined {
+): { chart?: string | undefined; versions: string } | undefined {
   const labels = [before, after].map(labelsOf)
   const [old, fresh] = labels.map((one) => chartLabel.exec(String(one['helm.sh/chart'] ?? one.chart)))
   if (old && fresh) return old[2] === fresh[2] ? undefined : { chart: fresh[1], versions: `${old[2]} → ${fresh[2]}` }

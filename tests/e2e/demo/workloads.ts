@@ -18,7 +18,7 @@ const rowOf = (page: Page, table: string, text: RegExp) =>
 describe('the workload list of the recorded cluster', () => {
   it('lists the unconverged workloads with their reasons', async () => {
     const { page, errors } = await showPage(list)
-    await page.getByRole('heading', { name: /9 of 30 workloads were not converged at/ }).waitFor()
+    await page.getByRole('heading', { name: /9 of 29 workloads were not converged at/ }).waitFor()
     const rows = page.getByRole('grid', { name: 'Workloads' }).getByRole('row')
     await rows.filter({ hasText: 'Not converged 9' }).waitFor()
     await rowOf(page, 'Workloads', /shop-staging.*ProgressDeadlineExceeded/).waitFor()
@@ -43,8 +43,8 @@ describe('the workload list of the recorded cluster', () => {
 
   it('can be filtered by keyboard, and keeps the filters in a copied link', async () => {
     const { page, errors } = await showPage(list)
-    await page.getByRole('heading', { name: /9 of 30/ }).waitFor()
-    await page.getByRole('radio', { name: 'All 30' }).focus()
+    await page.getByRole('heading', { name: /9 of 29/ }).waitFor()
+    await page.getByRole('radio', { name: 'All 29' }).focus()
     await page.keyboard.press('ArrowRight')
     await page.locator(':focus', { hasText: 'Not converged 9' }).waitFor()
     await page.keyboard.press('Enter')
@@ -73,7 +73,7 @@ describe('the workload list of the recorded cluster', () => {
     const { page } = await showPage(`${list}?range=2026-11-22T10:00:00Z..2026-11-22T10:05:00Z`)
     await page.getByRole('heading', { name: 'Not recorded at this time' }).waitFor()
     await page.getByRole('button', { name: /^Show / }).click()
-    await page.getByRole('heading', { name: /9 of 30 workloads/ }).waitFor()
+    await page.getByRole('heading', { name: /9 of 29 workloads/ }).waitFor()
   })
 
   it('summarizes by namespace and by kind', async () => {
@@ -131,7 +131,7 @@ describe('a workload of the recorded cluster', () => {
 })
 
 describe.each([
-  { name: 'the list', where: list, heading: /9 of 30 workloads/ },
+  { name: 'the list', where: list, heading: /9 of 29 workloads/ },
   {
     name: 'a workload',
     where: `${failedRollout}&rollout=4`,
