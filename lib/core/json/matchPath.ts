@@ -18,8 +18,14 @@ export function readingsOf(text: string): Path[] {
 export function stepsTakenBy(field: string, [first, ...rest]: Path): number {
   if (typeof first === 'object') return 'every' in first ? 1 : 0
   if (String(first) === field) return 1
-  const parts = field.split(/[./]/)
-  return parts.length > 1 && parts.every((part, at) => part === [first, ...rest][at]) ? parts.length : 0
+  const plain = (name: string) => name.replaceAll('/', '.')
+  let joined = String(first)
+  for (const [at, step] of rest.entries()) {
+    if (typeof step !== 'string' || joined.length >= field.length) break
+    joined += `.${step}`
+    if (plain(joined) === plain(field)) return at + 2
+  }
+  return 0
 }
 
 export const isSelected = (item: unknown, { name, by = 'name' }: ElementSelector): boolean =>

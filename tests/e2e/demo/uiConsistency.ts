@@ -101,12 +101,14 @@ describe('a list', () => {
     await rows.nth(4).hover()
     const newRows = page.getByRole('button', { name: /^\d+ new, show$/ })
     const firstCount = await newRows.innerText()
-    const before = await rows.nth(2).innerText()
+    // The time and the revision identify a row. Its author can still arrive.
+    const shown = async () => (await rows.nth(2).innerText()).split('\n', 2).join()
+    const before = await shown()
     await until('more new rows', async () => (await newRows.innerText()) !== firstCount)
-    expect(await rows.nth(2).innerText()).toBe(before)
+    expect(await shown()).toBe(before)
     // The new rows appear when the pointer leaves the list.
     await page.mouse.move(5, 5)
-    await until('the new rows', async () => (await rows.nth(2).innerText()) !== before)
+    await until('the new rows', async () => (await shown()) !== before)
   })
 })
 

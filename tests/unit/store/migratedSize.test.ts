@@ -72,8 +72,9 @@ describe('a database from before spliced values and summary pages', () => {
         events.findLastIndex(({ key }, i) => i < at && Buffer.compare(key, events[at].key) === 0) < stored
       return summary?.startsWith('Helm release') && followsOld() ? 'Secret key "release" changed' : summary
     })
-    // Old RBAC summaries are skipped. The fixture predates their current wording, and stored summaries never change.
-    const isCurrent = (_: unknown, at: number) => at >= stored || !/role/.test(rows[at]?.resource ?? '')
+    // Stored summaries never change. The fixture predates the wording for RBAC, and compared taints by their index.
+    const isCurrent = (_: unknown, at: number) =>
+      at >= stored || !(/role/.test(rows[at].resource) || rows[at].summary?.startsWith('taints[0].effect'))
     expect(rows.map((row) => row.summary).filter(isCurrent)).toEqual(described.filter(isCurrent))
     expect((await reader.verify(cluster)).firstBad).toBeNull()
   })
