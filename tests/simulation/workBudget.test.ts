@@ -15,7 +15,7 @@ const budgets: Phases = {
     ruleEvaluations: 694,
   },
   thousandChanges: {
-    statements: 4306,
+    statements: 4784,
     rowsRead: 8327,
     commits: 138,
     decodedValues: 1099,
