@@ -83,6 +83,7 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     sizeBytes: reader.sizeBytes,
     writeError: reader.writeError,
     usage: reader.usage,
+    usedSpace: reader.usedSpace,
     onCommit: reader.onCommit,
     close: reader.close,
 
@@ -182,6 +183,7 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     isRebuilding: requireCluster(reader.isRebuilding),
     trackedStep: requireCluster(reader.trackedStep),
     workloadSteps: requireCluster(reader.workloadSteps),
+    latestRollouts: requireCluster(reader.latestRollouts),
     rollouts: requireCluster(reader.rollouts),
     ownedBy: requireCluster(reader.ownedBy),
     podSteps: requireCluster(reader.podSteps),

@@ -7,7 +7,8 @@ import type { Log } from '../core/log'
 import { nextTick } from '../core/time/scheduler'
 import { withLease } from '../core/time/withLease'
 import type { Ownership, StoreWriter } from '../store'
-import { cutoffsOf, isReplacedByFile } from '../store/interfaces/retention'
+import { type Cutoffs, cutoffsOf, isReplacedByFile } from '../store/interfaces/retention'
+import { cleanupAt, cleanupCutoffs, isCleanupDue, lastCleanupIn } from './cleanup'
 import { type ClusterPolicy, enforceSizeLimit, lastRunOf, type RunOutcome } from './sizeLimit'
 
 /**
@@ -68,8 +69,9 @@ async function runOnce(due: ClusterPolicy, options: RetentionOptions): Promise<b
   const { cluster } = due
   const hasLimit = Object.values(due.policy).some((limit) => limit !== null)
   // After its size limit was lifted, a cluster needs one more run to end the alert.
-  if (!hasLimit && (await lastRunOf(writer, cluster))?.sizeLimit === undefined) return true
+  const isPruned = hasLimit || (await lastRunOf(writer, cluster))?.sizeLimit !== undefined
   const isWatched = () => options.clusters.some(({ name }) => name === cluster.name)
+  if (!isPruned && !isWatched()) return true
   const result = await withLease(
     {
       clock,
@@ -78,7 +80,17 @@ async function runOnce(due: ClusterPolicy, options: RetentionOptions): Promise<b
       // Keep the lease of a watched cluster, because this collector's recording holds the same lease.
       release: async (held) => isWatched() || writer.release(cluster, held),
     },
-    (ownership, signal) => applyPolicy(due, ownership, { ...options, signal }),
+    async (ownership, signal) => {
+      if (isPruned) await applyPolicy(due, ownership, { ...options, signal })
+      // The census needs space, so it comes last. Its failure on a full disk must not stop the next cluster's run.
+      await writer
+        .takeCensus(cluster, ownership(), () => clock.sleep(pauseMs, signal), signal)
+        .catch(
+          (error) =>
+            signal.aborted ||
+            options.log(`${cluster.name}: failed to count the stored changes: ${errorMessage(error)}`, 'warn'),
+        )
+    },
   )
   return result !== null
 }
@@ -90,6 +102,7 @@ async function applyPolicy(due: ClusterPolicy, ownership: () => Ownership, optio
   const startedMs = clock.nowMs()
   const before = await writer.usage()
   const total = { changes: 0, keys: 0 }
+  let cleanup = lastCleanupIn(await writer.retentionState(cluster))
   const writeState = async (endedMs: number | null, freedBytes: number, outcome: RunOutcome) =>
     writer.writeRetentionState(
       cluster,
@@ -99,23 +112,30 @@ async function applyPolicy(due: ClusterPolicy, ownership: () => Ownership, optio
         removedChanges: total.changes,
         removedKeys: total.keys,
         freedBytes,
+        cleanup,
         ...outcome,
       },
       clock.nowMs(),
     )
-  const retain = async (cutoffs: Parameters<StoreWriter['retain']>[1]['cutoffs']) => {
+  const retain = async (cutoffs: Cutoffs, isSweepDue = () => true) => {
     const automation = options.clusters.find(({ name }) => name === cluster.name)?.automation
     const run = { ownership, cutoffs, automation, nowMs: clock.nowMs, pause, signal }
     const done = await writer.retain(cluster, run)
     total.changes += done.removedChanges
     total.keys += done.removedKeys
-    if (done.removedChanges > 0 || done.hasUnsweptValues) await writer.sweepValues({ pause, signal, cluster })
+    if ((done.removedChanges > 0 || done.hasUnsweptValues) && isSweepDue())
+      await writer.sweepValues({ pause, signal, cluster })
     return signal.aborted ? { problem: 'The run was stopped.' } : done
   }
   // An interrupted run keeps the state of the size limit, so that its alert and its deadline continue.
   const sizeLimit = policy.maxDatabaseBytes === null ? undefined : (await lastRunOf(writer, cluster))?.sizeLimit
   try {
-    const { problem } = await retain(cutoffsOf(policy, clock.nowMs()))
+    const isDue = () => isCleanupDue(cleanup, { ...before, policy, nowMs: startedMs, removedChanges: total.changes })
+    let { problem } = await retain(cutoffsOf(policy, startedMs), isDue)
+    if (problem === null && isDue()) {
+      ;({ problem } = await retain(cleanupCutoffs(policy, startedMs)))
+      cleanup = problem === null ? cleanupAt(startedMs, policy) : undefined
+    }
     const policies = () => policiesOf(options)
     const outcome =
       problem === null

@@ -59,7 +59,7 @@ export async function enforceSizeLimit(run: Shrinking, last: SizeLimitState | un
   const untilMs = clock.nowMs() - keptForSizeMs
   const oldest = await writer.oldestOfClasses(cluster)
   let cutoffs = cutoffsOf(policy, clock.nowMs())
-  function* stepsOf(name: keyof Cutoffs): Generator<Cutoffs> {
+  function* stepsOf(name: keyof typeof oldest): Generator<Cutoffs> {
     let fromMs = Math.max(oldest[name] ?? untilMs, cutoffs[name] ?? 0)
     const stepMs = Math.max(10 * minuteMs, Math.ceil((untilMs - fromMs) / stepCount))
     while (fromMs < untilMs) {

@@ -13,3 +13,5 @@ describe('kept edits', async () => void (await import('../unit/store/retention/k
 describe('last kept version', async () => void (await import('../unit/store/retention/lastKept.test')))
 describe('space', async () => void (await import('../unit/store/retention/freedSpace.test')))
 describe('planted edits', async () => void (await import('../unit/kubernetes/plantedEdits.test')))
+describe('census', async () => void (await import('../unit/store/retention/census.test')))
+describe('aged history', async () => void (await import('../unit/store/retention/agedHistory.test')))

@@ -40,7 +40,7 @@ export function revisionsSummary(input: {
   const { changes, bytes, loops, spanMs } = input
   if (changes === undefined || bytes === undefined) return null
   if (changes.removedBefore !== undefined)
-    return { sentence: 'This range is incomplete', reasons: 'The database size limit removed its older counts.' }
+    return { sentence: 'This range is incomplete', reasons: 'Retention or the size limit removed its older counts.' }
   const total = sum(changes, () => true)
   const seconds = spanMs / 1000
   if (total === 0) return { sentence: 'Nothing was written in this range', reasons: '' }

@@ -12,6 +12,7 @@ import { ProbableCredentialsPanel } from './ProbableCredentialsPanel'
 import { retentionHeadline } from './prepareRetention'
 import { RedactionPanel } from './RedactionPanel'
 import { RetentionPanel } from './RetentionPanel'
+import { UsedSpacePanel } from './UsedSpacePanel'
 import './settings.css'
 
 export function SettingsScreen({ cluster: name }: { cluster: string }) {
@@ -37,6 +38,7 @@ export function SettingsScreen({ cluster: name }: { cluster: string }) {
       {/* The key resets the draft when the saved policy is changed elsewhere. */}
       <RetentionPanel key={JSON.stringify(status.policy)} cluster={name} retention={status} />
       <LastRunPanel retention={status} />
+      <UsedSpacePanel retention={status} />
       <CostPanel cluster={name} />
       <RedactionPanel cluster={name} />
       <ProbableCredentialsPanel cluster={name} />

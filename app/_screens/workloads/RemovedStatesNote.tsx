@@ -5,7 +5,7 @@ export function RemovedStatesNote({ before }: { before: string | undefined }) {
   if (before === undefined) return null
   return (
     <p className="mid">
-      The database size limit removed the states before <Time value={before} as="moment" />.
+      Retention or the size limit removed the states before <Time value={before} as="moment" />.
     </p>
   )
 }

@@ -20,7 +20,7 @@ export const seriesResponse = z.object({
   stepMs: z.number().int(),
   series: z.array(z.object({ labels: z.record(z.string(), z.string()), points: z.array(point) })),
   total: z.number().int().optional().describe('Total number of labels, if only the top ones are listed.'),
-  removedBefore: time.optional().describe('Set if the size limit removed the counts of the range before this time.'),
+  removedBefore: time.optional().describe('Set if retention removed the counts of the range before this time.'),
 })
 export type SeriesResponse = z.infer<typeof seriesResponse>
 

@@ -112,6 +112,9 @@ export const retentionRun = z.object({
 
 const tellsFreed = z.boolean().optional().describe('False if the database cannot estimate its free space.')
 
+const spaceUse = z.enum(['changes', 'chain', 'audit', 'counts', 'workloads', 'metrics', 'logs', 'alerts', 'other'])
+export type SpaceUse = z.infer<typeof spaceUse>
+
 export const retentionResponse = z.object({
   policy: retentionPolicy,
   source: z
@@ -126,6 +129,9 @@ export const retentionResponse = z.object({
   databaseBytes: z.number().describe('Size of the database, including all clusters.'),
   usedBytes: z.number().describe('Space in use. The remainder is reused for new data.'),
   tellsFreed,
+  usedBy: z
+    .array(z.object({ use: spaceUse, bytes: z.number() }))
+    .describe('The parts of `usedBytes`. Empty if the database cannot measure its tables.'),
   lastRun: retentionRun.nullable(),
 })
 export type RetentionResponse = z.infer<typeof retentionResponse>

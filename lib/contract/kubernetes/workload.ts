@@ -145,7 +145,7 @@ export const workloadItem = z.object({
     .number()
     .int()
     .nullable()
-    .describe('Median duration of earlier converged rollouts, excluding scaling.'),
+    .describe('Median duration of the last ten converged rollouts, excluding scaling.'),
   revision: int64.describe('The revision that produced this state.'),
   createdAt: time.nullable().describe('The creation timestamp of the object.'),
   owner: z.object({ kind: z.string(), name: z.string() }).nullable(),
@@ -290,7 +290,9 @@ export const rollout = z.object({
     .number()
     .int()
     .nullable()
-    .describe('Median duration of earlier converged rollouts. Scaling is measured separately from other rollouts.'),
+    .describe(
+      'Median duration of the ten converged rollouts before it. Scaling is measured separately from other rollouts.',
+    ),
   ratio: z
     .number()
     .nullable()
@@ -523,7 +525,7 @@ export const workloadSummaryResponse = z.object({
   revision: int64,
   at: time,
   derivedThrough,
-  removedBefore: time.optional().describe('Set if the size limit removed the states of the range before this time.'),
+  removedBefore: time.optional().describe('Set if retention removed the states of the range before this time.'),
   cluster: workloadGroup.omit({ label: true }),
   replicas: z
     .object({ desired: z.array(point), available: z.array(point) })

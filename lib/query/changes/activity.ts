@@ -14,6 +14,32 @@ const defaultBucketCount = 120
  */
 export const activityGrainMs = 10_000
 const maxFineSpanMs = 60_000
+const coarseGrainMs = 600_000
+
+/** Whether retention has left only the totals per ten minutes at this time. */
+const isCoarseAt = ({ epochs }: ClusterRow, atMs: number) =>
+  epochs.some(({ fineFromMs }) => fineFromMs !== undefined && atMs < fineFromMs)
+
+/** A grid whose step the stored totals can fill. */
+export function activityGrid(
+  cluster: ClusterRow,
+  range: TimeSpan,
+  wanted: { step?: string | undefined; points: number; grainMs: number },
+): TimeGrid {
+  const gridOf = (grainMs: number) =>
+    timeGrid(range, wanted.step, { points: wanted.points, minStepMs: grainMs, grainMs })
+  const fine = gridOf(wanted.grainMs)
+  return isCoarseAt(cluster, fine.fromMs) ? gridOf(coarseGrainMs) : fine
+}
+
+/** Widens a range that has only coarse totals to whole buckets, so that a rate divides them by the right duration. */
+export function countedRange(cluster: ClusterRow, { fromMs, toMs }: TimeSpan): TimeSpan {
+  if (!isCoarseAt(cluster, fromMs)) return { fromMs, toMs }
+  return {
+    fromMs: Math.floor(fromMs / coarseGrainMs) * coarseGrainMs,
+    toMs: Math.ceil(toMs / coarseGrainMs) * coarseGrainMs,
+  }
+}
 
 /**
  * Returns changes or value bytes per bucket for the busiest labels, and sums the remainder as `other`. A bucket without
@@ -30,7 +56,7 @@ export async function activityOf(
 ): Promise<ResponseOf<'activity'>> {
   const range = parseRange(input, scope.nowMs)
   const grainMs = range.toMs - range.fromMs > maxFineSpanMs ? activityGrainMs : 1_000
-  const grid = timeGrid(range, input.step, { points: defaultBucketCount, minStepMs: grainMs, grainMs })
+  const grid = activityGrid(cluster, range, { step: input.step, points: defaultBucketCount, grainMs })
   const { metric, by, top } = input
   const { series, labels } = await scope.reader.activity(cluster, { metric, by, top, ...grid })
   const busy = new Set(series.flatMap((one) => one.points.flatMap(([t, value]) => (value > 0 ? [t] : []))))

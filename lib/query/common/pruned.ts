@@ -34,7 +34,7 @@ export async function prunedSince(
     .map(horizonItem)
 }
 
-/** The time from which the cluster has chart counts and workload states. The size limit removed earlier ones. */
+/** The time from which the cluster has chart counts and workload states. Retention removed earlier ones. */
 export const derivedFromMs = ({ epochs }: ClusterRow): number =>
   Math.max(Number.NEGATIVE_INFINITY, ...epochs.flatMap((epoch) => epoch.derivedFromMs ?? []))
 

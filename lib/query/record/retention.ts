@@ -103,12 +103,13 @@ function oldestKept(
 }
 
 async function describeRetention(scope: Scope, cluster: ClusterRow): Promise<ResponseOf<'retention'>> {
-  const [cost, usage, horizons, uiPolicy, state] = await Promise.all([
+  const [cost, usage, horizons, uiPolicy, state, usedBy] = await Promise.all([
     scope.reader.retentionCost(cluster, noCutoffs, scope.signal),
     scope.reader.usage(),
     scope.reader.horizons(cluster),
     scope.reader.uiPolicy(cluster),
     scope.reader.retentionState(cluster),
+    scope.reader.usedSpace(),
   ])
   const fromFile = scope.filePolicies?.[cluster.name]
   const isLapsed = uiPolicy === null || isReplacedByFile(uiPolicy.setMs, cluster.snapshot?.document)
@@ -126,6 +127,7 @@ async function describeRetention(scope: Scope, cluster: ClusterRow): Promise<Res
     })),
     horizons: horizons.map(horizonItem),
     ...usage,
+    usedBy,
     lastRun: retentionRun.safeParse(state).data ?? null,
   }
 }

@@ -2,11 +2,10 @@ import type { InputOf, ResponseOf } from '../../contract'
 import { parseRange } from '../../core/time/instant'
 import { dayMs } from '../../core/time/lengths'
 import type { ClusterRow } from '../../store/store'
-import { activityGrainMs } from '../changes/activity'
+import { activityGrainMs, activityGrid, countedRange } from '../changes/activity'
 import { writesRecordedFromMs } from '../common/coverage'
 import { derivedFromMs } from '../common/pruned'
 import { clusterOf, type Scope } from '../common/scope'
-import { timeGrid } from '../common/timeGrid'
 
 /** A daily rate cannot be extrapolated from a shorter interval. */
 const minSpanMs = 60_000
@@ -14,7 +13,7 @@ const minSpanMs = 60_000
 /** Lists the top writers by bytes, with the number of their writes that were heartbeats or no-ops. */
 export async function topWriters(scope: Scope, input: InputOf<'ledger'>): Promise<ResponseOf<'ledger'>> {
   const cluster = await clusterOf(scope, input.cluster)
-  const { fromMs, toMs } = parseRange(input, scope.nowMs)
+  const { fromMs, toMs } = countedRange(cluster, parseRange(input, scope.nowMs))
   const [rows, totalBytes] = await Promise.all([
     scope.reader.topWriters(cluster, { by: input.by, fromMs, toMs, limit: input.limit }),
     bytesWritten(scope, cluster, fromMs, toMs),
@@ -31,11 +30,7 @@ export async function topWriters(scope: Scope, input: InputOf<'ledger'>): Promis
 
 /** Returns the total bytes written. Writes are grouped by create, update and delete, so `top: 3` includes them all. */
 async function bytesWritten(scope: Scope, cluster: ClusterRow, fromMs: number, toMs: number): Promise<number> {
-  const grid = timeGrid({ fromMs, toMs }, undefined, {
-    points: 10,
-    minStepMs: activityGrainMs,
-    grainMs: activityGrainMs,
-  })
+  const grid = activityGrid(cluster, { fromMs, toMs }, { points: 10, grainMs: activityGrainMs })
   const { series } = await scope.reader.activity(cluster, { metric: 'bytes', by: 'op', top: 3, ...grid })
   return series.flatMap((one) => one.points).reduce((sum, [, bytes]) => sum + bytes, 0)
 }

@@ -35,7 +35,7 @@ export async function workloadItems(
   const { epoch, revision, atMs } = point
   const relatedKeyIds = rows.flatMap(({ step }) => insightsAt(step.insights, atMs).flatMap(({ keyIds }) => keyIds))
   const names = await reader.keyNames(cluster, relatedKeyIds)
-  const rollouts = await reader.rollouts(
+  const rollouts = await reader.latestRollouts(
     cluster,
     epoch,
     rows.map(({ keyId }) => keyId),

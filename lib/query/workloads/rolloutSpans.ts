@@ -1,7 +1,7 @@
 import type { RolloutCause, RolloutOutcome } from '../../contract'
 import { median } from '../../core/median'
 import { timeOf, timeOrNull } from '../../core/time/instant'
-import type { RolloutRow } from '../../store/interfaces/workloads'
+import { type RolloutRow, usualRollouts } from '../../store/interfaces/workloads'
 
 /** Reconstructs rollouts as of a revision. A rollout that ended later is still in progress. */
 
@@ -67,7 +67,7 @@ export function spanOfRollout(row: RolloutRow): RolloutSpan {
 }
 
 export function usualDuration(convergedMs: readonly number[]): number | null {
-  return median(convergedMs)
+  return median(convergedMs.slice(-usualRollouts))
 }
 
 /** Returns the nearest-rank quantile, or null if there are no values. */
@@ -79,7 +79,7 @@ function quantileOf(values: readonly number[], q: number): number | null {
 export function percentilesOf(values: readonly number[]) {
   return {
     count: values.length,
-    p50Ms: usualDuration(values),
+    p50Ms: median(values),
     p90Ms: quantileOf(values, 0.9),
     p99Ms: quantileOf(values, 0.99),
   }

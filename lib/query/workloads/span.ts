@@ -29,7 +29,7 @@ export async function resolveTimedPoint(
 async function requireDerived({ reader }: Scope, cluster: ClusterRow, { epoch, revision }: RevisionAt) {
   const fromMs = cluster.epochs.find((one) => one.epoch === epoch)?.derivedFromMs
   if (fromMs === undefined || revision >= ((await reader.revisionAt(cluster, epoch, fromMs)) ?? 0n)) return
-  const message = `The database size limit removed the states of workloads before ${timeOf(fromMs)}.`
+  const message = `Retention or the size limit removed the states of workloads before ${timeOf(fromMs)}.`
   throw new AppError('NOT_COVERED', message, { subject: 'at', detail: { nearest: null } })
 }
 
@@ -83,7 +83,7 @@ export async function spanOf(
   return { epoch: end.epoch, from, to: end.revision, fromMs, toMs: end.atMs }
 }
 
-/** Leaves out the part of a range whose workload states the size limit removed. Rejects if that is the whole range. */
+/** Leaves out the part of a range whose workload states retention removed. Rejects if that is the whole range. */
 export async function derivedSpanOf(
   scope: Scope,
   cluster: ClusterRow,

@@ -1,4 +1,4 @@
-import type { RetentionClass, RetentionPolicy } from '../../contract'
+import type { RetentionClass, RetentionPolicy, SpaceUse } from '../../contract'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { ClusterRef, Ownership } from './identity'
 
@@ -12,8 +12,10 @@ import type { ClusterRef, Ownership } from './identity'
 
 /** For each class, the time in epoch milliseconds before which changes are pruned. Null keeps them all. */
 export type Cutoffs = Readonly<Record<RetentionClass, number | null>> & {
-  /** The same for chart counts and workload states. Only the size limit sets it. */
+  /** The same for chart counts and workload states. */
   readonly derived?: number
+  /** The same for ten-second counts, and for the derived rows of pruned keys. Both merge empty audit pages. */
+  readonly details?: number
 }
 
 export interface RetainOptions {
@@ -60,6 +62,8 @@ export interface Removable {
 export interface RetentionWriter {
   /** Prunes changes older than the cutoffs, in short transactions. */
   retain(cluster: ClusterRef, options: RetainOptions): Promise<RetentionResult>
+  /** Brings the counts, sizes and marks of deleted keys up to date. They make reads faster, and change no answer. */
+  takeCensus(cluster: ClusterRef, ownership: Ownership, pause: () => Promise<void>, signal: AbortSignal): Promise<void>
   /** Deletes values that no change in any cluster refers to, and returns their size. */
   sweepValues(
     options: Pick<RetainOptions, 'pause' | 'signal'> & {
@@ -71,7 +75,7 @@ export interface RetentionWriter {
   /** Every cluster with the policy that was set in the UI. `policy` and `setMs` are null if none was set. */
   uiPolicies(): Promise<{ cluster: ClusterRef; policy: unknown; setMs: number | null }[]>
   /** For each class, the time of the oldest stored change, and the start of derived data. Null if there is none. */
-  oldestOfClasses(cluster: ClusterRef): Promise<Readonly<Record<keyof Cutoffs, number | null>>>
+  oldestOfClasses(cluster: ClusterRef): Promise<Readonly<Record<RetentionClass | 'derived', number | null>>>
   /**
    * A low estimate of the space that pruning up to this time would free. `routine` includes the counts of charts, and
    * `configuration` includes routine changes.
@@ -96,7 +100,7 @@ export interface RetentionReader {
   horizons(cluster: ClusterRef): Promise<HorizonRow[]>
   /** The key's pruned ranges, newest first. */
   prunedRanges(cluster: ClusterRef, key: Uint8Array, limit: number): Promise<PrunedRange[]>
-  /** Scans the history in short batches for the size of each class and the space that the cutoffs would free. */
+  /** The size of each class, and the space that the cutoffs would free. It scans the history up to the cutoffs. */
   retentionCost(
     cluster: ClusterRef,
     cutoffs: Cutoffs,
@@ -105,6 +109,8 @@ export interface RetentionReader {
   /** The average stored size of a change of each resource in the range, estimated from a sample. */
   storedSizes(cluster: ClusterRef, range: TimeSpan): Promise<ResourceSize[]>
   usage(): Promise<StoreUsage>
+  /** Divides the used space of the whole database. Empty if the database cannot measure its tables. */
+  usedSpace(): Promise<{ use: SpaceUse; bytes: number }[]>
   /** The policy that was set in the UI, not validated. */
   uiPolicy(cluster: ClusterRef): Promise<{ policy: unknown; setMs: number } | null>
   /** The document from `writeRetentionState`, not validated. */

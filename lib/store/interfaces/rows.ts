@@ -53,8 +53,10 @@ export interface EpochRow {
   readonly storedRevision: bigint
   /** The cluster's revision when the recording of this epoch began. Releases before 1.4 did not store it. */
   readonly firstReadThrough?: bigint
-  /** The size limit has removed the chart counts and workload states before this time. */
+  /** Retention has removed the chart counts and workload states before this time. */
   readonly derivedFromMs?: number
+  /** Before this time, writes are counted only per ten minutes. */
+  readonly fineFromMs?: number
   /** The first revision that is stored or covered by a gap. */
   readonly firstRevision: bigint | null
   readonly firstMs: number | null

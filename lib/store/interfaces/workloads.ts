@@ -470,6 +470,8 @@ export interface WorkloadReader {
   ): Promise<(RolloutRow & Pick<TrackedRow, 'kind' | 'namespace'>)[]>
   /** The rollouts of these keys that started at or before `through`, sorted by key and start. */
   rollouts(cluster: ClusterRef, epoch: number, keyIds: readonly number[], through: bigint): Promise<RolloutRow[]>
+  /** Like `rollouts`, but only each key's last one and the {@link usualRollouts}. It omits what `rolloutsWithin` omits. */
+  latestRollouts: WorkloadReader['rollouts']
   /** The objects that these owners had during the range, in order of acquisition. `limit` drops the oldest ones. */
   ownedBy(
     cluster: ClusterRef,
@@ -497,3 +499,6 @@ export interface WorkloadReader {
   ): Promise<{ key: Uint8Array; namespace: string | null; sinceRevision: bigint }[]>
   keyNames(cluster: ClusterRef, keyIds: readonly number[]): Promise<Map<number, StoredKeyName>>
 }
+
+/** The usual duration of a workload's rollouts is the median of this many, the last that converged. */
+export const usualRollouts = 10

@@ -172,6 +172,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
     counters,
     values,
     write: writeEssential,
+    writeWithoutReserve: write,
     nowMs: () => toServerTime(clock.nowMs()),
   })
 

@@ -66,7 +66,7 @@ export const readerMethods = methodTable<AsyncReader>('reader')({
     'logEntries', 'logCounts', 'logSources', 'outboxCounts', 'notifiedOf', 'notifyState', 'derivedThrough',
     'notifyGroups', 'memberStates', 'incidents', 'incident', 'incidentNotes', 'analysisResults', 'analysisProgress',
     'isRebuilding', 'trackedAt', 'trackedStep', 'findTracked', 'workloadSteps', 'troubledLanes', 'rolloutsWithin',
-    'trackedPage', 'provisionalPage', 'workloadDeltas', 'terminatingPods',
+    'trackedPage', 'provisionalPage', 'workloadDeltas', 'terminatingPods', 'usedSpace', 'latestRollouts',
     'rollouts', 'ownedBy', 'lastVersions', 'podSteps', 'keyNames', 'apiResources', 'changeCounters', 'writeError', 'verify',
   ],
 })
@@ -86,7 +86,7 @@ export const writerMethods = methodTable<RemoteWriter>('writer')({
   cluster: [
     'acquire', 'release', 'setEpochClusterId', 'openEpoch', 'changeScope', 'append', 'appendResync', 'finishResync', 'liveKeys',
     'lastChanged', 'newest', 'resourceCursors', 'saveResourceCursors', 'saveApiResources', 'retain', 'oldestOfClasses',
-    'removableBytes', 'retentionState',
+    'removableBytes', 'retentionState', 'takeCensus',
     'writeRetentionState', 'keepRawSamples', 'importSamples', 'importMemberStates', 'finishMetricImport',
     'firstSampleMs', 'derivation', 'derivationResumeState', 'objectChanges', 'writeDerived', 'rewindDerived',
     'checkpointPage', 'addProvisional', 'beginFirstRead',

@@ -84,6 +84,7 @@ const known = {
   12: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
   13: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
   14: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
+  15: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
 }
 
 /** A new installation enables only the first. An upgrade must not disable the others. */

@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto'
 import { maxAuditSilenceMs } from '../../interfaces/audit'
 import type { ClusterRef } from '../../interfaces/identity'
-import { blob, flag, int, type RowOf } from '../engine/columns'
+import { blob, flag, int, int64, type RowOf } from '../engine/columns'
 import type { Statements } from '../engine/statements'
+import { type Bitset, createBitset } from '../retention/bitset'
 import { auditGenesisHash, hashOfPage } from './pages'
 
 /**
@@ -11,6 +12,7 @@ import { auditGenesisHash, hashOfPage } from './pages'
  */
 
 const pagesPerStep = 2_000
+const matchesPerStep = 10_000
 
 const linkColumns = { seq: int, firstMs: int, lastMs: int, content: blob, hash: blob, isEmpty: flag('packed IS NULL') }
 type Link = RowOf<typeof linkColumns>
@@ -30,15 +32,15 @@ export function continuesChain(previous: Previous, page: Link): boolean {
     : page.isEmpty && sealOf(previous, page).equals(page.content)
 }
 
-/** Yields one write for each batch of pages. It stops at a page that fails verification, because that is evidence. */
-export function* mergeEmptyPages(statements: Statements, cluster: ClusterRef): Generator<() => void> {
+/**
+ * Yields a write, or null, for each batch that it has read. It stops at a page that fails verification, because that is
+ * evidence.
+ */
+export function* mergeEmptyPages(statements: Statements, cluster: ClusterRef): Generator<(() => void) | null> {
+  const oldest = statements.select(linkColumns.isEmpty).from('audit_page WHERE cluster_id = ? ORDER BY last_ms LIMIT 1')
+  if (!oldest.get(cluster.id)) return
   // An author expires by the time of its page, so that page stays.
-  const withAuthors = new Set(
-    statements
-      .select(int('DISTINCT page_id'))
-      .from('audit_match WHERE epoch_id IN (SELECT id FROM epoch WHERE cluster_id = ?)')
-      .all(cluster.id),
-  )
+  const withAuthors = yield* pagesWithAuthors(statements, cluster)
   const select = statements
     .select({ id: int, ...linkColumns })
     .from(`audit_page WHERE cluster_id = ? AND seq > ? ORDER BY seq LIMIT ${pagesPerStep}`)
@@ -57,10 +59,24 @@ export function* mergeEmptyPages(statements: Statements, cluster: ClusterRef): G
       previous = page
     }
     const merged = spans.filter(({ isMerged }) => isMerged)
-    yield () => store(statements, cluster, merged)
+    yield merged.length === 0 ? null : () => store(statements, cluster, merged)
     // Pages expire in order, so the rest still has its requests.
     if (!pages.some(({ isEmpty }) => isEmpty)) return
   }
+}
+
+function* pagesWithAuthors(statements: Statements, cluster: ClusterRef): Generator<null, Bitset> {
+  const pages = createBitset(Number.MAX_SAFE_INTEGER)
+  const select = statements
+    .select({ revision: int64, pageId: int })
+    .from(`audit_match WHERE epoch_id = ? AND revision > ? ORDER BY revision LIMIT ${matchesPerStep}`)
+  for (const epochId of statements.select(int('id')).from('epoch WHERE cluster_id = ?').all(cluster.id)) {
+    for (let rows = select.all(epochId, -1); rows.length > 0; rows = select.all(epochId, rows.at(-1)?.revision)) {
+      for (const { pageId } of rows) pages.set(pageId)
+      yield null
+    }
+  }
+  return pages
 }
 
 interface Span {

@@ -40,14 +40,20 @@ const keysPerBatch = 4_000
 export const keysPerPage = 2_000
 
 /** Splits a range into batches of a few thousand keys, and yields to the event loop between them. */
-export async function* keyBatches(statements: Statements, clusterId: number, from: Uint8Array, to: Uint8Array) {
+export async function* keyBatches(
+  statements: Statements,
+  clusterId: number,
+  from: Uint8Array,
+  to: Uint8Array,
+  table = 'key',
+) {
   for (let start = from; ; await nextTurn()) {
     // The search for `end` must exclude `start`, or it could return `start` and the loop would never advance.
     // That can happen because PostgreSQL's index does not order long keys that have the same beginning.
     const { sql, values } = keysWithin(statements, clusterId, justAfter(start), to)
     const end = statements
       .select(blob('key'))
-      .from(`key WHERE ${sql} ORDER BY ${statements.dialect.keyIndexOrder} LIMIT 1 OFFSET ${keysPerBatch - 1}`)
+      .from(`${table} WHERE ${sql} ORDER BY ${statements.dialect.keyIndexOrder} LIMIT 1 OFFSET ${keysPerBatch - 1}`)
       .get(...values)
     yield { ...keysWithin(statements, clusterId, start, end ?? to), isLast: end === undefined }
     if (end === undefined) return

@@ -1,7 +1,7 @@
 import { byteText } from '@/lib/core/text/byteText'
 import type { ChangeInput } from '../../store'
 import type { LabelReader, LabelWriter } from '../clusters/labels'
-import { blob, int, ofTable, type RowOf, text } from '../engine/columns'
+import { blob, flag, int, ofTable, type RowOf, text } from '../engine/columns'
 import type { Dialect } from '../engine/dialect'
 import { createIdAllocator } from '../engine/idAllocator'
 import type { Insert, Statements } from '../engine/statements'
@@ -22,6 +22,8 @@ export interface KeyRow {
   namespaceId: number | null
   nameTail: number | null
   name: string | null
+  /** Whether the census has marked the key as deleted. Any write removes that mark. */
+  isEnded: boolean
 }
 
 type KeyDescription = Pick<ChangeInput, 'key' | 'resource' | 'namespace' | 'name'>
@@ -47,10 +49,13 @@ export function createKeyWriter(
   const insert = statements.inserter(keyRows)
   const idOfWanted = `k.id = (SELECT id FROM key WHERE cluster_id = ? AND ${dialect.keyLookup('unhex(wanted.value)')})`
   const among = statements
-    .select({ id: int('k.id'), ...keyColumns })
+    .select({ id: int('k.id'), isEnded: flag('k.ended_epoch_id IS NOT NULL'), ...keyColumns })
     .from(`${dialect.jsonItems} AS wanted ${dialect.lookupJoin('key', 'k', idOfWanted)}`)
   const describe = statements.run(
     'UPDATE key SET resource_id = ?, namespace_id = ?, name_tail = ?, name = ? WHERE id = ?',
+  )
+  const revive = statements.run(
+    'UPDATE key SET ended_epoch_id = NULL, ended_revision = NULL, began_revision = NULL WHERE id = ?',
   )
   const ids = createIdAllocator(statements, 'key')
 
@@ -58,7 +63,7 @@ export function createKeyWriter(
     const name = cacheKey(clusterId, text)
     const known = cache.get(name)
     if (known !== undefined) return known
-    const row = { text, id: null, resourceId: null, namespaceId: null, nameTail: null, name: null }
+    const row = { text, id: null, resourceId: null, namespaceId: null, nameTail: null, name: null, isEnded: false }
     cache.set(name, row, 2 * text.length)
     return row
   }
@@ -104,6 +109,8 @@ export function createKeyWriter(
         keepDescription(clusterId, row.id)
         describe.run(resourceId, namespaceId, nameTail, name, row.id)
       }
+      if (row.isEnded) revive.run(row.id)
+      row.isEnded = false
       row.resourceId = resourceId
       row.namespaceId = namespaceId
       row.nameTail = nameTail

@@ -60,7 +60,13 @@ export function writeAcrossClusters(
 
 export function readAcrossClusters({ db }: ClusterStores<unknown>): Partial<StoreReader> {
   const { clusters, cluster } = createClusterReader(createStatements(db), (id) => createStatements(db.ofCluster(id)))
-  return { clusters, cluster, usage: async () => usageOf(db), sizeBytes: async () => usageOf(db).databaseBytes }
+  return {
+    clusters,
+    cluster,
+    usedSpace: async () => [],
+    usage: async () => usageOf(db),
+    sizeBytes: async () => usageOf(db).databaseBytes,
+  }
 }
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, one) => total + one, 0)

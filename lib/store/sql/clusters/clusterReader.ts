@@ -16,19 +16,21 @@ const epochFields = {
   storedRevision: int64('e.cursor_revision'),
   firstReadThrough: int64.orNull('e.first_read_through'),
   derivedFromMs: int.orNull('e.derived_from_ms'),
+  fineFromMs: int.orNull('e.fine_from_ms'),
   kind: epochKindColumn,
   fellTo: int64.orNull('e.fell_to'),
   scope: scopeColumn('e.scope'),
 }
 const epochColumns = mapped(
   epochFields,
-  ({ scope, firstReadThrough, derivedFromMs, kind, fellTo, ...epoch }): EpochRow => ({
+  ({ scope, firstReadThrough, derivedFromMs, fineFromMs, kind, fellTo, ...epoch }): EpochRow => ({
     ...epoch,
     ...(kind !== undefined && { kind }),
     ...(fellTo !== null && { fellTo }),
     ...(scope !== null && { scope }),
     ...(firstReadThrough !== null && { firstReadThrough }),
     ...(derivedFromMs !== null && { derivedFromMs }),
+    ...(fineFromMs !== null && { fineFromMs }),
   }),
 )
 

@@ -87,6 +87,8 @@ export interface Database {
    */
   onFailover(callback: () => void): void
   usage(): StoreUsage
+  /** The used size of each table with its indexes. It is incomplete if the signal aborts. */
+  tableBytes(signal?: AbortSignal): Promise<Map<string, number>>
   /** The server's clock, which is the same for all its clients. Null for SQLite. */
   serverMs(): number | null
   /** Can be called more than once. */

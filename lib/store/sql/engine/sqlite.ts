@@ -2,7 +2,7 @@ import { DatabaseSync, type DatabaseSyncInstance, type StatementSyncInstance } f
 import { nativeCall } from '@/lib/core/system/nativeCalls'
 import { traced } from '@/lib/core/tracing'
 import type { Cell, Database, Insert, OpenOptions, Row, Statement } from './database'
-import { throwIfCancelled } from './readTurns'
+import { nextTurn, throwIfCancelled } from './readTurns'
 import { createRowBuffer } from './rowBuffer'
 
 /** Implements `Database` on SQLite. No other file imports the driver (see docs/adr/0015-postgresql.md). */
@@ -86,8 +86,30 @@ export function openSqlite(path: string, { readOnly = false, busyTimeoutMs }: Op
       const bytes = number('PRAGMA page_size')
       return { databaseBytes: pages * bytes, usedBytes: (pages - free) * bytes }
     },
+    tableBytes: (signal) => tableBytes(openSqlite(path, { readOnly: true, busyTimeoutMs }), signal),
     serverMs: () => null,
     close: () => nativeCall(() => void (db.isOpen && db.close())),
+  }
+}
+
+const pagesPerTurn = 1_000
+
+/** Reads every page, and closes `db`. It needs its own connection, because it keeps a snapshot between its turns. */
+async function tableBytes(db: Database, signal?: AbortSignal): Promise<Map<string, number>> {
+  const sizes = new Map<string, number>()
+  let pages = 0
+  try {
+    const select = db.prepare(
+      'SELECT m.tbl_name, s.pgsize FROM sqlite_master AS m CROSS JOIN dbstat AS s ON s.name = m.name',
+    )
+    for (const [table, bytes] of select.iterate()) {
+      if (signal?.aborted) break
+      sizes.set(String(table), (sizes.get(String(table)) ?? 0) + Number(bytes))
+      if (++pages % pagesPerTurn === 0) await nextTurn()
+    }
+    return sizes
+  } finally {
+    db.close()
   }
 }
 

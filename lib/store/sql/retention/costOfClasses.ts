@@ -2,14 +2,11 @@ import type { RetentionClass } from '@/lib/contract'
 import { maxBigInt } from '@/lib/core/int64'
 import {
   CLASS_CONFIGURATION,
-  CLASS_EVENTS,
   classCodes,
-  classOfSignificance,
   eventsResource,
   FIRST_INSIGNIFICANT,
   NAMED_HEARTBEAT,
   OP_DELETE,
-  significanceCodes,
 } from '../../codes'
 import type { ClassCost, Cutoffs } from '../../interfaces/retention'
 import type { ClusterRef } from '../../store'
@@ -18,15 +15,15 @@ import { createEpochReader, type EpochBounds } from '../clusters/epochReader'
 import { flag, int, int64 } from '../engine/columns'
 import { nextTurn } from '../engine/readTurns'
 import type { Statements } from '../engine/statements'
+import { type ClassCount, createClassCounts, noCounts } from './classCounts'
 import { classCodeOf, eventsLabel, isEditSql } from './horizons'
 import { rowBytes, sampledSizes } from './storedSizes'
 
 /**
- * Computes the size of each retention class and what the cutoffs would free, in one pass that yields between batches.
+ * Computes the size of each retention class and what the cutoffs would free. It yields between batches.
  * Counts are exact, and bytes are extrapolated from a sample. Changes that are still current at a cutoff are not freed.
  */
 
-const revisionsPerBatch = 20_000n
 const keysPerBatch = 2_000
 
 interface Tally {
@@ -66,7 +63,7 @@ export async function costOfClasses(
     })
     const scan: Scan = { statements, cluster, epoch, events, limits, tallies, signal }
     await countChanges(scan)
-    await countEvents(scan)
+    await countExpired(scan)
     if (limits.some((limit) => limit !== null)) await subtractCurrent(scan)
     await subtractBeforeEdits(scan)
     await sampleBytes(scan)
@@ -87,73 +84,44 @@ function costOf(tally: Tally | undefined): ClassCost {
   }
 }
 
-/** Counts changes by significance. Only the key identifies a Kubernetes Event, so `countEvents` moves those later. */
-async function countChanges({ statements, epoch, limits, tallies, signal }: Scan): Promise<void> {
-  // The estimate does not look up authors, so it counts every write that the `heartbeats` setting named.
-  const type = `CASE WHEN kind >= ${NAMED_HEARTBEAT} THEN ${significanceCodes.indexOf('heartbeat')} ELSE significance END`
-  const counts = significanceCodes.map((_, code) => ({
-    changes: int(`count(CASE WHEN ${type} = ${code} THEN 1 END)`),
-    freed: int(`count(CASE WHEN ${type} = ${code} AND revision <= ? THEN 1 END)`),
-  }))
-  const select = statements
-    .select(Object.fromEntries(counts.entries()))
-    .from('change WHERE epoch_id = ? AND revision >= ? AND revision < ?')
-  const oldest = statements
-    .select(int('at_ms'))
-    .from(`change WHERE epoch_id = ? AND revision >= ? AND ${type} = ? ORDER BY revision LIMIT 1`)
-  const bounds = significanceCodes.map((_, code) => limits[classOfSignificance[code] ?? 3] ?? -1n)
-  const first = firstRevision(statements, epoch) ?? epoch.cursor + 1n
-  const found = new Set<number>()
-  for (let from = first; from <= epoch.cursor; from += revisionsPerBatch) {
-    signal?.throwIfAborted()
-    const end = from + revisionsPerBatch <= epoch.cursor ? from + revisionsPerBatch : epoch.cursor + 1n
-    const row = select.get(...bounds, epoch.id, from, end)
-    for (const code of significanceCodes.keys()) {
-      const tally = tallies[classOfSignificance[code] ?? 3]
-      const { changes = 0, freed = 0 } = row?.[code] ?? {}
-      if (tally === undefined || changes === 0) continue
-      tally.changes += changes
-      // Several significances can share a class, so the class takes the oldest time among them.
-      const oldestMs = found.has(code) ? undefined : oldest.get(epoch.id, from, code)
-      if (oldestMs !== undefined) tally.oldestMs = Math.min(oldestMs, tally.oldestMs ?? oldestMs)
-      found.add(code)
-      tally.freed += freed
-    }
-    await nextTurn()
+/** Adds the changes since the last census to its counts. */
+async function countChanges(scan: Scan): Promise<void> {
+  const counter = createClassCounts(scan.statements, scan.epoch.id, scan.events)
+  const { counts, through, late } = counter.stored()
+  for (const count of await addRange(scan, counter.add(counts, late), through, scan.epoch.cursor)) {
+    const [tally, oldest] = [scan.tallies[count.class], counter.oldest(count)]
+    if (tally === undefined || oldest === undefined) continue
+    tally.changes += count.changes
+    tally.oldestMs = Math.min(oldest.atMs, tally.oldestMs ?? oldest.atMs)
   }
 }
 
-/** Moves Kubernetes Events out of the heartbeats tally, where `countChanges` put them. Reads only the index. */
-async function countEvents({ statements, cluster, epoch, events, limits, tallies, signal }: Scan): Promise<void> {
-  const [heartbeats, own] = [tallies[0], tallies[CLASS_EVENTS]]
-  if (heartbeats === undefined || own === undefined) return
-  const select = statements
-    .select({
-      lastKey: int.orNull('max(k.id)'),
-      changes: int('count(c.revision)'),
-      freedAsHeartbeats: int('count(CASE WHEN c.revision <= ? THEN 1 END)'),
-      freedAsEvents: int('count(CASE WHEN c.revision <= ? THEN 1 END)'),
-      first: int.orNull('min(c.revision)'),
-    })
-    .from(`(SELECT id FROM key WHERE cluster_id = ? AND resource_id = ? AND id > ? ORDER BY id LIMIT ${keysPerBatch}) AS k
-     LEFT JOIN change AS c ${statements.dialect.indexedBy('change_key')} ON c.key_id = k.id AND c.epoch_id = ? AND c.revision <= ?`)
-  const [asHeartbeats, asEvents] = [limits[0] ?? -1n, limits[CLASS_EVENTS] ?? -1n]
-  let oldest: number | null = null
-  for (let lastKey = 0; ; ) {
-    signal?.throwIfAborted()
-    const row = select.get(asHeartbeats, asEvents, cluster.id, events, lastKey, epoch.id, epoch.cursor)
-    if (row === undefined || row.lastKey === null) break
-    heartbeats.changes -= row.changes
-    heartbeats.freed -= row.freedAsHeartbeats
-    own.changes += row.changes
-    own.freed += row.freedAsEvents
-    if (row.first !== null) oldest = Math.min(oldest ?? row.first, row.first)
-    lastKey = row.lastKey
-    await nextTurn()
+async function countExpired(scan: Scan): Promise<void> {
+  let [counts, after] = [noCounts, -1n]
+  for (const limit of scan.limits.filter((one) => one !== null).sort((a, b) => Number(a - b))) {
+    if (limit === after) continue
+    counts = await addRange(scan, counts, after, limit)
+    for (const [at, tally] of scan.tallies.entries())
+      if (scan.limits[at] === limit) tally.freed += counts[at]?.changes ?? 0
+    after = limit
   }
-  const timeOf = statements.select(int('at_ms')).from('change WHERE epoch_id = ? AND revision = ? LIMIT 1')
-  const at = timeOf.get(epoch.id, oldest)
-  own.oldestMs ??= at ?? null
+}
+
+async function addRange(
+  { statements, epoch, events, signal }: Scan,
+  start: ClassCount[],
+  after: bigint,
+  limit: bigint,
+) {
+  const counter = createClassCounts(statements, epoch.id, events)
+  let counts = start
+  for (let from = after; from < limit; await nextTurn()) {
+    signal?.throwIfAborted()
+    const { changes, through } = counter.step(from, limit)
+    counts = counter.add(counts, changes)
+    from = through
+  }
+  return counts
 }
 
 /** Subtracts each key's newest change at or below its class's cutoff, because retention keeps that change. */

@@ -7,12 +7,16 @@ import { activityWidths } from '../changes/write/activityWriter'
 import { createEpochReader } from '../clusters/epochReader'
 import { int, int64 } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import { isEditSql } from './horizons'
 import type { RetainParts } from './retain'
 
 /** Removes old chart counts and workload states, and merges empty audit pages. It keeps the rollout of a kept edit. */
 
 const rowsPerStep = 2_000
+const widestMs = Math.max(...activityWidths) * 1000
+const levels = [
+  { cutoff: 'details', column: 'fine_from_ms', widths: activityWidths.slice(0, -1) },
+  { cutoff: 'derived', column: 'derived_from_ms', widths: activityWidths },
+] as const
 
 /** Statements that run on the rows of a table, in batches of `column`. Each ends in a condition. */
 interface Cleanup {
@@ -23,39 +27,42 @@ interface Cleanup {
   readonly statements: readonly string[]
 }
 
-export async function pruneDerived(parts: RetainParts, cluster: ClusterRef, cutoffMs: number, options: RetainOptions) {
+export async function pruneDerived(parts: RetainParts, cluster: ClusterRef, options: RetainOptions) {
   const { statements, owners, counters } = parts
   const write = (work: () => unknown) =>
     parts.write(() => {
       owners.check(cluster.id, options.ownership())
       work()
     })
-  async function run(steps: Iterable<() => unknown>): Promise<void> {
+  async function run(steps: Iterable<(() => unknown) | null>): Promise<void> {
     for (const step of steps) {
       if (options.signal.aborted) return
-      write(step)
+      if (step !== null) write(step)
       await options.pause()
     }
   }
-  const widestMs = Math.max(...activityWidths) * 1000
-  const beforeMs = Math.floor(cutoffMs / widestMs) * widestMs
-  // Readers learn of the removal first, so that they never take a missing count for zero.
-  write(() => {
-    statements
-      .run('UPDATE epoch SET derived_from_ms = ? WHERE cluster_id = ? AND coalesce(derived_from_ms, 0) < ?')
-      .run(beforeMs, cluster.id, beforeMs)
-    counters.bump(cluster.id, 'state')
-  })
-  await run(mergeEmptyPages(statements, cluster))
-  await run(stepsOf(statements, activityCleanups(cluster, beforeMs)))
   const epochs = createEpochReader(statements)
-  for (const epoch of epochs.all(cluster.id)) {
-    const through = statements.select(int64('through')).from('derivation WHERE epoch_id = ?').get(epoch.id)
-    const revision = epochs.revisionAt(epoch, beforeMs)
-    if (through === undefined || revision === null) continue
-    await run(stepsOf(statements, workloadCleanups(epoch.id, minBigInt(revision, through))))
-    // This invalidates the rows that readers have cached.
-    write(() => statements.run('UPDATE derivation SET rewinds = rewinds + 1 WHERE epoch_id = ?').run(epoch.id))
+  await run(mergeEmptyPages(statements, cluster))
+  for (const { cutoff, column, widths } of levels) {
+    const beforeMs = Math.floor((options.cutoffs[cutoff] ?? 0) / widestMs) * widestMs
+    const isReached = statements.select(int('1')).from('epoch WHERE cluster_id = ? AND first_ms < ?')
+    if (isReached.get(cluster.id, beforeMs) === undefined) continue
+    // Readers learn of the removal first, so that they never take a missing count for zero.
+    write(() => {
+      statements
+        .run(`UPDATE epoch SET ${column} = ? WHERE cluster_id = ? AND coalesce(${column}, 0) < ?`)
+        .run(beforeMs, cluster.id, beforeMs)
+      counters.bump(cluster.id, 'state')
+    })
+    await run(stepsOf(statements, activityCleanups(cluster, widths, beforeMs)))
+    for (const epoch of epochs.all(cluster.id)) {
+      const through = statements.select(int64('through')).from('derivation WHERE epoch_id = ?').get(epoch.id)
+      const revision = epochs.revisionAt(epoch, beforeMs)
+      if (through === undefined || revision === null) continue
+      await run(stepsOf(statements, workloadCleanups(epoch.id, minBigInt(revision, through))[cutoff]))
+      // This invalidates the rows that readers have cached.
+      write(() => statements.run('UPDATE derivation SET rewinds = rewinds + 1 WHERE epoch_id = ?').run(epoch.id))
+    }
   }
 }
 
@@ -74,8 +81,8 @@ function* stepsOf(statements: Statements, cleanups: readonly Cleanup[]) {
   }
 }
 
-function activityCleanups(cluster: ClusterRef, beforeMs: number) {
-  return activityWidths.flatMap((width) =>
+function activityCleanups(cluster: ClusterRef, widths: readonly number[], beforeMs: number) {
+  return widths.flatMap((width) =>
     dimensionCodes.map((_, dimension) => ({
       table: 'activity',
       column: 'bucket',
@@ -108,8 +115,14 @@ function workloadCleanups(epoch: number, horizon: bigint) {
       health = ${codeOf(healthCodes, 'Unknown')}, health_since = 0, health_reason_id = NULL, generation = NULL,
       observed = NULL, desired = NULL, current = NULL, updated = NULL, ready = NULL, available = NULL
     WHERE status <> ${unrecorded} AND ${isReplaced('workload_step')}`
-  const isOfEdit = `EXISTS (SELECT 1 FROM ${ofObject('change')} AND o.revision = t.from_revision AND ${isEditSql('o')})`
-  return [
+  // Once status has expired, a change that remains is an edit, a person's write or a version that one of them needs.
+  const isOfEdit = `EXISTS (SELECT 1 FROM ${ofObject('change')} AND o.revision = t.from_revision)`
+  const details = [
+    ...['workload', 'rollout'].map((table) => cleanup(table, 'ended_revision', isForgotten)),
+    ...['workload_step', 'workload_insight', 'pod_step'].map((table) => cleanup(table, 'revision', isOver(table))),
+    cleanup('owned_object', 'from_revision', isForgotten),
+  ]
+  const derived = [
     cleanup('workload', 'ended_revision', isForgotten),
     cleanup(
       'workload_step',
@@ -127,4 +140,5 @@ function workloadCleanups(epoch: number, horizon: bigint) {
     ),
     cleanup('owned_object', 'to_revision', 'true'),
   ]
+  return { details, derived }
 }

@@ -5,6 +5,8 @@ import { newestSeq } from '../chain/historyHead'
 import { blob, int, int64, unchecked } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import type { PrunableChange } from './choosePrunable'
+import { createClassCounts } from './classCounts'
+import { eventsLabel } from './horizons'
 import type { LinkRun } from './linkRuns'
 import { type PrunedKey, storePrunedRanges, sumText } from './prunedRanges'
 import { pruneSummaries } from './pruneSummaries'
@@ -44,8 +46,10 @@ export function pruneRun(
     int.orNull('summary_id'),
     'DELETE FROM change WHERE epoch_id = ? AND revision = ? AND ordinal = ?',
   )
-  const deleted = statements.each(removed, ({ revision, ordinal }) => [remove, run.epochId, revision, ordinal])
   const revisions = JSON.stringify(removed.map(({ revision }) => String(revision)))
+  const deleted = createClassCounts(statements, run.epochId, eventsLabel(statements)).removing(revisions, () =>
+    statements.each(removed, ({ revision, ordinal }) => [remove, run.epochId, revision, ordinal]),
+  )
   const deleteOrphans = (table: string) =>
     statements
       .run(`DELETE FROM ${table} WHERE epoch_id = ? AND revision ${statements.dialect.inIntegers} AND NOT EXISTS

@@ -11,11 +11,11 @@ export interface ScanRange {
 
 /** The change that replaced an earlier one is either stored, or the first of a pruned range. */
 const successors = [
-  { table: 'change', revision: 'revision', order: 'revision', isOfEdit: false },
-  { table: 'removed', revision: 'first_revision', order: 'key_id', isOfEdit: false },
+  { table: 'change', revision: 'revision', isOfEdit: false },
+  { table: 'removed', revision: 'first_revision', isOfEdit: false },
 ]
 /** An edit is replaced by the next edit or deletion, even if routine writes lie between them. */
-const editSuccessor = { table: 'change', revision: 'revision', order: 'revision', isOfEdit: true }
+const editSuccessor = { table: 'change', revision: 'revision', isOfEdit: true }
 const rowsPerRead = 5_000
 
 /**
@@ -28,26 +28,27 @@ export async function replacedChanges(statements: Statements, epochId: number, c
   const events = eventsLabel(statements)
   const found: ScanRange[] = []
   const searches = classCode === CLASS_CONFIGURATION ? [...successors, editSuccessor] : successors
-  for (const { table, revision, order, isOfEdit } of searches) {
+  for (const { table, revision, isOfEdit } of searches) {
+    // The condition on `key_id` is that of the partial index `removed_first`.
     const pageEnd = statements
-      .select(int64(order))
-      .from(`${table} WHERE epoch_id = ? AND ${order} > ? ORDER BY ${order} LIMIT 1 OFFSET ${rowsPerRead}`)
+      .select(int64(revision))
+      .from(`${table} WHERE key_id + 0 > 0 AND epoch_id = ? AND ${revision} > ? AND ${revision} <= ?
+        ORDER BY ${revision} LIMIT 1 OFFSET ${rowsPerRead}`)
     const previous = `p.key_id = s.key_id AND p.epoch_id = s.epoch_id AND p.revision = (SELECT e.revision
       FROM change AS e ${indexedBy('change_key')} WHERE e.key_id = s.key_id AND e.epoch_id = s.epoch_id AND e.revision < s.${revision}
         ${isOfEdit ? `AND ${isEditSql('e')} AND e.kind < ${NAMED_HEARTBEAT}` : ''} ORDER BY e.revision DESC LIMIT 1)`
-    // `+ 0` keeps the planner from choosing these wider bounds for its index scans.
+    // `+ 0` keeps the planner from choosing this wider bound for its index scans.
     const page = statements
       .select({
         ...ofTable('p', { revision: int64, significance: int, kind: int }),
         resourceId: int.orNull('k.resource_id'),
       })
       .from(`${table} AS s ${lookupJoin('change', 'p', previous, 'change_key')} ${lookupJoin('key', 'k', 'k.id = p.key_id')}
-        WHERE s.epoch_id = ? AND s.${order} > ? AND s.${order} <= ? AND s.${revision} + 0 BETWEEN ? AND ? AND p.revision + 0 <= ?
+        WHERE s.key_id + 0 > 0 AND s.epoch_id = ? AND s.${revision} > ? AND s.${revision} <= ? AND p.revision + 0 <= ?
           ${isOfEdit ? `AND ${replacesEditSql('s')}` : ''}`)
-    const [start, end] = table === 'change' ? [range.after, range.limit] : [0n, BigInt(Number.MAX_SAFE_INTEGER)]
-    for (let from = start; from < end; await new Promise(setImmediate)) {
-      const to = pageEnd.get(epochId, from) ?? end
-      for (const row of page.all(epochId, from, to, range.after + 1n, range.limit, range.after)) {
+    for (let from = range.after; from < range.limit; await new Promise(setImmediate)) {
+      const to = pageEnd.get(epochId, from, range.limit) ?? range.limit
+      for (const row of page.all(epochId, from, to, range.after)) {
         const isOfClass = classCodeOf(row.significance, row.resourceId === events) === classCode
         // The range ends after the revision, because one revision can be split over several hash chain links.
         if (isOfClass || classCode === CLASS_CONFIGURATION || row.kind >= NAMED_HEARTBEAT)

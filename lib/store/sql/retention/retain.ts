@@ -120,7 +120,7 @@ async function pruneEpoch(
   // If a class no longer has a cutoff, its remaining changes are retained, even below its horizon.
   const pruned = horizons.filter((each) => options.cutoffs[each.class] !== null)
   const limits = classCodes.map((name) => pruned.find((each) => each.class === name)?.revision ?? null)
-  const sum = { value: newestSum(statements, cluster.id, target.epoch) }
+  let sum: { value: bigint } | undefined
   let [seq, reached] = [0, -1n]
   for (const { after, limit } of await scanRangesOf(statements, cluster.id, epoch.id, pruned)) {
     if (after > reached) seq = Math.max(seq, runs.lastSeq(cluster.id, epoch.id, after))
@@ -135,22 +135,18 @@ async function pruneEpoch(
       if (removed.length === 0) continue
       const isPruned = membership(removed)
       const remainder = await verifyRun({ statements, rows }, target, run, isPruned)
-      const before = sum.value
-      try {
-        const { keys } = write(() => {
-          owners.check(cluster.id, options.ownership())
-          if (total.changes === 0) statements.upsert('upkeep', 'name', 'value').run(unsweptMark, 1)
-          const forgetKey = parts.keys.forget
-          const step = pruneRun({ statements, chain, forgetKey }, target, run, removed, remainder, sum)
-          counters.bump(cluster.id, 'state')
-          return step
-        })
-        total.keys += keys
-        total.changes += removed.length
-      } catch (error) {
-        sum.value = before
-        throw error
-      }
+      sum ??= { value: newestSum(statements, cluster.id, target.epoch) }
+      const rangesSum = sum
+      const { keys } = write(() => {
+        owners.check(cluster.id, options.ownership())
+        if (total.changes === 0) statements.upsert('upkeep', 'name', 'value').run(unsweptMark, 1)
+        const forgetKey = parts.keys.forget
+        const step = pruneRun({ statements, chain, forgetKey }, target, run, removed, remainder, rangesSum)
+        counters.bump(cluster.id, 'state')
+        return step
+      })
+      total.keys += keys
+      total.changes += removed.length
     }
   }
   // Progress is saved last, so that the next pass repeats an interrupted one.

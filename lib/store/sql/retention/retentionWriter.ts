@@ -1,21 +1,31 @@
 import { classCodes } from '../../codes'
 import type { RetentionWriter } from '../../interfaces/retention'
 import { int, json, text } from '../engine/columns'
+import { takeCensus } from './census'
 import { costOfClasses } from './costOfClasses'
 import { removableBytes } from './removableBytes'
 import type { RetainParts } from './retain'
 import { type SweepParts, sweepValues } from './sweepValues'
+import { storeUsedSpace } from './usedSpace'
 
 /** The writer's retention methods. Each batch is one short transaction on the connection that records history. */
-export function createRetentionWriter(parts: RetainParts & SweepParts): Omit<RetentionWriter, 'usage'> {
+export function createRetentionWriter(
+  parts: RetainParts & SweepParts & { readonly writeWithoutReserve: RetainParts['write'] },
+): Omit<RetentionWriter, 'usage'> {
   const { statements, counters, write } = parts
   return {
     // The import is lazy, because pruning needs zod and most runs of the writer never prune.
     async retain(cluster, options) {
-      const { derived } = options.cutoffs
+      const { derived, details } = options.cutoffs
       const result = await (await import('./retain')).retain(parts, cluster, options)
-      if (derived !== undefined) await (await import('./pruneDerived')).pruneDerived(parts, cluster, derived, options)
+      if (derived !== undefined || details !== undefined)
+        await (await import('./pruneDerived')).pruneDerived(parts, cluster, options)
       return result
+    },
+    async takeCensus(cluster, ownership, pause, signal) {
+      const own = { ...parts, write: parts.writeWithoutReserve }
+      await takeCensus(own, cluster, ownership, { pause, signal })
+      await storeUsedSpace(own, signal)
     },
     removableBytes: (...args) => removableBytes(statements, ...args),
     retentionState: async (cluster) =>

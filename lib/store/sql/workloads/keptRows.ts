@@ -3,6 +3,7 @@ import { int, int64 } from '../engine/columns'
 import { turnAfter } from '../engine/readTurns'
 import type { Statements } from '../engine/statements'
 import { sweepState } from '../retention/sweepLease'
+import type { ExistingWorkloads } from './existingWorkloads'
 
 /** Keeps the rows of a list in the reader, so that the next request reads only the changed objects (ADR 0044). */
 
@@ -29,14 +30,19 @@ interface List {
 
 const keyOf = ({ epochId, role, name }: List) => `${epochId} ${role} ${name}`
 
-export function createKeptRows(statements: Statements) {
+export function createKeptRows(statements: Statements, existing: ExistingWorkloads) {
   const cache = statements.createCache<string, Kept>(cacheBytes)
   const progress = statements
     .select({ through: int64, rewinds: int, purges: sweepState.purges })
     .from('derivation WHERE epoch_id = ?')
-  const changedSince = statements
-    .select(int('key_id'))
-    .from(`workload WHERE epoch_id = ? AND role = ? AND changed_revision >= ? LIMIT ${maxChanged}`)
+  function changedSince({ epochId, role }: List, revision: bigint): number[] {
+    const ids = existing(epochId, role, revision)
+    const select = statements
+      .select(int('key_id'))
+      .from(`workload WHERE epoch_id = ? AND role = ? AND changed_revision >= ?
+      ${ids ? `AND key_id ${statements.dialect.inIntegers}` : ''} LIMIT ${maxChanged}`)
+    return select.all(epochId, role, revision, ...(ids ? [JSON.stringify(ids)] : []))
+  }
 
   /**
    * Returns what `scan` would yield for all objects, in any order. The rows are shared and must not be modified.
@@ -46,17 +52,12 @@ export function createKeptRows(statements: Statements) {
     list: List,
     scan: (keyIds?: readonly number[]) => AsyncIterable<Row[]>,
   ): Promise<readonly Row[]> => {
-    const { epochId, role, revision } = list
+    const { epochId, revision } = list
     const key = keyOf(list)
     const known = cache.get(key)
     // The progress is read first, so that a commit during the scan is read again by the next request.
-    const [[state], changed = []] =
-      known === undefined
-        ? [progress.all(epochId)]
-        : statements.batch([
-            [progress, epochId],
-            [changedSince, epochId, role, minBigInt(known.revision, revision)],
-          ])
+    const state = progress.get(epochId)
+    const changed = known === undefined ? [] : changedSince(list, minBigInt(known.revision, revision))
     const generation = `${state?.rewinds} ${state?.purges}`
     const isUsable = known?.generation === generation && changed.length < maxChanged
     const outdated = new Set(changed)

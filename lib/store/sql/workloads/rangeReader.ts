@@ -11,7 +11,15 @@ import type { ClusterRef } from '../../store'
 import type { ReadParts } from '../changes/changeColumns'
 import { code, int, mapped, ofTable, type RowOf, type RowShape } from '../engine/columns'
 import { nextTurn } from '../engine/readTurns'
-import { healthColumns, isRolloutSql, nameColumns, needsAttentionSql, rolloutColumns } from './workloadColumns'
+import { createExistingWorkloads } from './existingWorkloads'
+import {
+  healthColumns,
+  isRolloutSql,
+  latestRolloutsSql,
+  nameColumns,
+  needsAttentionSql,
+  rolloutColumns,
+} from './workloadColumns'
 
 /** Reads what happened to all tracked objects during a range of revisions (ADR 0044). */
 
@@ -31,6 +39,7 @@ export function createRangeReader(
   epochIdOf: (cluster: ClusterRef, epoch: number) => number,
 ): Pick<WorkloadReader, 'rolloutsWithin' | 'troubledLanes' | 'workloadDeltas'> {
   const { dialect } = statements
+  const existing = createExistingWorkloads(statements)
   const kind = mapped(labels.column('w.kind_id'), (label) => label ?? '')
   const namespace = labels.column('k.namespace_id')
   const state = { keyId: int('w.key_id'), atMs: int('s.at_ms'), status: code(stepStatusCodes)('s.status') }
@@ -43,16 +52,24 @@ export function createRangeReader(
     columns: S,
     { joins, rest }: { joins: string; rest: string },
   ): AsyncGenerator<RowOf<S>> {
-    const objects = 'w.epoch_id = ? AND w.role = ? AND w.key_id > ?'
+    const scope = [epochId, codeOf(roleCodes, role)] as const
+    const ids = existing(...scope, from)
+    const objects = `w.epoch_id = ? AND w.role = ? AND w.key_id ${ids ? dialect.inIntegers : '> ? AND w.key_id <= ?'}`
     const endOfBatch = statements
       .select(int('w.key_id'))
-      .from(`workload AS w WHERE ${objects} ORDER BY w.key_id LIMIT 1 OFFSET ${objectsPerBatch - 1}`)
+      .from(`workload AS w WHERE w.epoch_id = ? AND w.role = ? AND w.key_id > ?
+        ORDER BY w.key_id LIMIT 1 OFFSET ${objectsPerBatch - 1}`)
     const select = statements
       .select(columns)
       .from(`(SELECT CAST(? AS BIGINT) AS first, CAST(? AS BIGINT) AS last) AS span CROSS JOIN workload AS w ${joins}
-         WHERE ${objects} AND w.key_id <= ? AND (w.ended_revision IS NULL OR w.ended_revision >= span.first) ${rest}`)
+         WHERE ${objects} AND (w.ended_revision IS NULL OR w.ended_revision >= span.first) ${rest}`)
+    for (let at = 0; ids !== undefined; await nextTurn()) {
+      yield* select.all(from, to, ...scope, JSON.stringify(ids.slice(at, at + objectsPerBatch)))
+      at += objectsPerBatch
+      if (at >= ids.length) return
+    }
     for (let after = 0; ; await nextTurn()) {
-      const batch = [epochId, codeOf(roleCodes, role), after]
+      const batch = [...scope, after]
       const end = endOfBatch.get(...batch)
       yield* select.all(from, to, ...batch, end ?? Number.MAX_SAFE_INTEGER)
       if (end === undefined) return
@@ -137,11 +154,15 @@ export function createRangeReader(
     },
 
     async rolloutsWithin(cluster, epoch, range) {
+      // The rollouts of one workload do not overlap, so those before the last one that precedes the range have ended.
+      const { last } = latestRolloutsSql(dialect, 'w.key_id', 'w.epoch_id', 'span.first - 1')
       const rollouts = dialect.lookupJoin(
         'rollout',
         'r',
         `r.key_id = w.key_id AND r.epoch_id = w.epoch_id AND r.from_revision <= span.last
-           AND (r.ended_revision IS NULL OR r.ended_revision >= span.first) AND ${isRolloutSql}`,
+           AND (r.ended_revision IS NULL OR r.ended_revision >= span.first) AND ${isRolloutSql}
+           AND r.from_revision >= coalesce((SELECT from_revision FROM (${last}) AS previous), 0)`,
+        'rollout_release',
       )
       const columns = { rollout: ofTable('r', rolloutColumns), kind, namespace }
       const found = []

@@ -7,13 +7,14 @@ import type { ClusterRef } from '../../store'
 import type { ReadParts } from '../changes/changeColumns'
 import { code, columnOf, int, mapped, type RowOf, type RowShape, type SqlColumn, text } from '../engine/columns'
 import { nextTurn } from '../engine/readTurns'
+import { createExistingWorkloads } from './existingWorkloads'
 import { createKeptRows } from './keptRows'
 import { PageCollector } from './pageCollector'
 import {
   healthColumns,
   insightsAt,
-  isRolloutSql,
   keyNameColumns,
+  latestRolloutsSql,
   nameColumns,
   needsAttentionSql,
   stepColumns,
@@ -45,15 +46,15 @@ export function createTrackedReader(
   epochIdOf: (cluster: ClusterRef, epoch: number) => number,
 ): Pick<WorkloadReader, 'trackedAt' | 'trackedPage'> {
   const { dialect } = statements
+  const existing = createExistingWorkloads(statements)
   const labelOf = (sql: string) => mapped(labels.column(sql), (label) => label ?? '')
   const kindColumns = { kind: labelOf('w.kind_id'), group: labelOf('w.group_id') }
   const insights = insightsAt('w.key_id', 'w.epoch_id', 'point.revision')
   const trackedColumns = { keyName: keyNameColumns(labels), ...kindColumns, step: stepColumns(labels, insights) }
   const { health, healthReason, healthSinceMs, run } = healthColumns(labels)
 
-  const ofRollouts = (aggregate: string, condition: string) => `(SELECT ${aggregate} FROM rollout AS r
-    WHERE r.key_id = w.key_id AND r.epoch_id = w.epoch_id AND ${isRolloutSql} AND ${condition})`
-  const convergedMs = ofRollouts("string_agg(CAST(r.converged_ms AS TEXT), ',')", 'r.ended_revision <= point.revision')
+  const rollouts = latestRolloutsSql(dialect, 'w.key_id', 'w.epoch_id', 'point.revision')
+  const convergedMs = `(SELECT string_agg(CAST(converged_ms AS TEXT), ',') FROM (${rollouts.converged}) AS r)`
   /** The sort value for each order that needs an extra column. `PageCollector` computes the other sort values. */
   const sortColumns: Partial<Record<WorkloadSort, SqlColumn<SortValue>>> = {
     missingReplicas: mapped({ kind: kindColumns.kind, ...replicaColumns }, ({ kind, desired, available, present }) => {
@@ -63,7 +64,7 @@ export function createTrackedReader(
     reason: healthReason,
     healthAge: int('coalesce(s.health_since, s.since) - s.at_ms'),
     usualDuration: mapped(text.orNull(convergedMs), (list) => median(list?.split(',').map(Number) ?? [])),
-    rolloutAge: int.orNull(ofRollouts('-max(r.started_ms)', 'r.from_revision <= point.revision')),
+    rolloutAge: int.orNull(`(SELECT -started_ms FROM (${rollouts.last}) AS r)`),
     revision: mapped(text('CAST(s.revision AS TEXT)'), BigInt),
   }
 
@@ -82,10 +83,12 @@ export function createTrackedReader(
     const needsKey = namespaces !== undefined || columnOf(columns).expressions.includes('k.namespace_id')
     const key = needsKey ? dialect.lookupJoin('key', 'k', 'k.id = w.key_id') : ''
     const idOfKey = statements.select(int('id')).from(`key WHERE cluster_id = ? AND ${dialect.keyEquals}`)
+    const [epochId, roleCode] = [epochIdOf(cluster, epoch), codeOf(roleCodes, role)]
+    const wanted = keys ? statements.each(keys, (one) => [idOfKey, cluster.id, one]).flat() : keyIds
     const where = [
       ['AND k.namespace_id', namespaces && labels.idsOf(namespaces)],
       ['AND w.kind_id', kinds && labels.idsOf(kinds)],
-      ['AND w.key_id', keys ? statements.each(keys, (one) => [idOfKey, cluster.id, one]).flat() : keyIds],
+      ['AND w.key_id', wanted ?? existing(epochId, roleCode, revision)],
     ].filter(([, ids]) => ids !== undefined)
     // With a namespace filter, `key` is joined first, so that rows are rejected before their transition is looked up.
     // `w` must be the outer table. Otherwise, SQLite reads and sorts all remaining objects for each batch.
@@ -100,7 +103,7 @@ export function createTrackedReader(
          ORDER BY w.key_id LIMIT ${batchSize}`)
     const lists = where.map(([, ids]) => JSON.stringify(ids))
     for (let after = 0; ; await nextTurn()) {
-      const rows = select.all(revision, epochIdOf(cluster, epoch), codeOf(roleCodes, role), after, ...lists)
+      const rows = select.all(revision, epochId, roleCode, after, ...lists)
       yield rows.map(({ row }) => row)
       const last = rows[batchSize - 1]
       if (last === undefined) return
@@ -108,7 +111,7 @@ export function createTrackedReader(
     }
   }
 
-  const keptRows = createKeptRows(statements)
+  const keptRows = createKeptRows(statements, existing)
 
   /** Like `scan`, in any order. The rows of a whole cluster are kept, and only its changed objects are read again. */
   async function* listed<S extends { keyId: SqlColumn<number> } & RowShape>(

@@ -11,6 +11,7 @@ import {
   stepStatusCodes,
 } from '../../codes'
 import type { RolloutFailure, StoredInsight, StoredKeyName } from '../../interfaces/workloads'
+import { usualRollouts } from '../../interfaces/workloads'
 import { describeKey, keyColumns, nameSql } from '../changes/keys'
 import type { LabelReader } from '../clusters/labels'
 import { code, int, int64, mapped, ofTable, type SqlColumn, text } from '../engine/columns'
@@ -133,6 +134,17 @@ export const podStepColumns = (labels: LabelReader) => ({
 /** Whether the row `r` is a rollout, and not a baseline, scaling, a Job run or an edit that replaces no Pod. */
 export const isRolloutSql = `r.cause NOT IN (${(['baseline', 'scale', 'run'] as const).map((one) => codeOf(causeCodes, one))})
   AND NOT (r.cause = ${codeOf(causeCodes, 'other')} AND r.template IS NOT NULL)`
+
+/** Selects a workload's last rollout as of a revision, and the converged ones that make up its usual duration. */
+export function latestRolloutsSql({ indexedBy }: Dialect, keyId: string, epochId: string, revision: string) {
+  const newest = (condition: string, count: number) => `SELECT * FROM rollout AS r ${indexedBy('rollout_release')}
+    WHERE r.key_id = ${keyId} AND r.epoch_id = ${epochId} AND r.from_revision <= ${revision} AND ${isRolloutSql} ${condition}
+    ORDER BY r.from_revision DESC LIMIT ${count}`
+  return {
+    last: newest('', 1),
+    converged: newest(`AND r.converged_ms IS NOT NULL AND r.ended_revision <= ${revision}`, usualRollouts),
+  }
+}
 
 export const rolloutColumns = {
   keyId: int,

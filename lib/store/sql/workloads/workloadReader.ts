@@ -3,6 +3,7 @@ import { codeOf, OP_DELETE, opCodes, stepStatusCodes } from '../../codes'
 import type { ObjectRow, OwnedRow, WorkloadIdentity, WorkloadReader } from '../../interfaces/workloads'
 import type { ClusterRef } from '../../store'
 import type { ReadParts } from '../changes/changeColumns'
+import { existingKeys } from '../changes/existingKeys'
 import { keyPages, keysPerPage } from '../changes/keyRange'
 import { findEpochId } from '../clusters/epochReader'
 import { batchCalls } from '../engine/batchCalls'
@@ -15,6 +16,7 @@ import { createTrackedReader } from './trackedReader'
 import {
   insightsAt,
   keyNameColumns,
+  latestRolloutsSql,
   ownedColumns,
   podStepColumns,
   rolloutColumns,
@@ -127,6 +129,14 @@ export function createWorkloadReader(parts: ReadParts): WorkloadReader {
       return keyIds.length === 0 ? [] : select.all(JSON.stringify(keyIds), epochId, through)
     },
 
+    async latestRollouts(cluster, epoch, keyIds, through) {
+      const { last, converged } = latestRolloutsSql(dialect, '@keyId', '@epochId', '@through')
+      const select = statements
+        .select(rolloutColumns)
+        .from(`(SELECT * FROM (${last}) AS a UNION SELECT * FROM (${converged}) AS b) AS r ORDER BY from_revision`)
+      return forEachKey(keyIds, (keyId) => [select, { keyId, epochId: epochIdOf(cluster, epoch), through }])
+    },
+
     async ownedBy(cluster, epoch, ownerIds, { from, to, limit }) {
       const epochId = epochIdOf(cluster, epoch)
       const select = statements
@@ -171,18 +181,22 @@ export function createWorkloadReader(parts: ReadParts): WorkloadReader {
 
     async terminatingPods(cluster, epoch, revision) {
       const epochId = epochIdOf(cluster, epoch)
-      const ofPod = 'key_id = k.id AND epoch_id = @epochId AND revision <= @revision'
+      const ofPod = 'key_id = k.id AND epoch_id = point.epoch AND revision <= point.last'
+      const keys = existingKeys(statements, cluster.id, [{ epochId, revision }])
       const terminating = codeOf(stepStatusCodes, 'Terminating')
       const since = `(SELECT min(revision) FROM pod_step WHERE ${ofPod} AND revision > coalesce(
         (SELECT max(revision) FROM pod_step WHERE ${ofPod} AND status <> ${terminating}), 0))`
+      // `+ 0` keeps the planner from choosing the index of resources, which includes deleted keys.
+      const resource = keys.table === 'key' ? 'k.resource_id' : 'k.resource_id + 0'
       // CASE fixes the order of the two lookups, so that only terminating Pods need the second one.
       return statements
         .select({ key: blob('k.key'), namespace: labels.column('k.namespace_id'), sinceRevision: int64(since) })
-        .from(`key AS k WHERE k.cluster_id = @clusterId AND k.resource_id ${dialect.inLiterals(labels.idsOf(['pods']))}
+        .from(`(SELECT CAST(? AS BIGINT) AS epoch, CAST(? AS BIGINT) AS last) AS point CROSS JOIN ${keys.table} AS k
+         WHERE k.cluster_id = ? AND ${resource} ${dialect.inLiterals(labels.idsOf(['pods']))}
            AND CASE WHEN (SELECT status FROM pod_step WHERE ${ofPod} ORDER BY revision DESC LIMIT 1) = ${terminating}
              THEN (SELECT op FROM change ${dialect.indexedBy('change_key')} WHERE ${ofPod} ORDER BY revision DESC LIMIT 1)
            END <> ${OP_DELETE}`)
-        .all({ clusterId: cluster.id, epochId, revision })
+        .all(epochId, revision, ...keys.values, cluster.id)
     },
 
     async keyNames(_cluster, keyIds) {

@@ -138,7 +138,8 @@ export function createActivityReader({ statements, epochs, labels }: ReadParts):
 
     async topWriters(cluster, { by, fromMs, toMs, limit }) {
       const range = { fromMs, toMs }
-      const width = toMs - fromMs > maxFineRangeMs ? 600 : 10
+      const isAligned = fromMs % 600_000 === 0 && toMs % 600_000 === 0
+      const width = isAligned || toMs - fromMs > maxFineRangeMs ? 600 : 10
       const sums = new Map<number, { changes: number; bytes: number; meaningless: number }>()
       // Only the totals are needed, so a single bucket covers the range.
       const tallies =

@@ -5,7 +5,8 @@ import { nextTurn } from '../../engine/readTurns'
 import { unknownSql } from '../../retention/prunedState'
 import type { ReadParts } from '../changeColumns'
 import { changeColumns, changeOfKeyAt, changeOfRow, revisionOfKeyAt, withSummaries } from '../changeColumns'
-import { type KeyRangeSql, keyBatches, keysWithin } from '../keyRange'
+import { type ExistingKeys, existingKeys } from '../existingKeys'
+import { type KeyRangeSql, keysWithin } from '../keyRange'
 
 /**
  * Compares the keyspace at two revisions. Keys that may differ (candidates) are found by scanning either the keys in
@@ -162,7 +163,7 @@ export function createCompareReader(
   }
 
   /** Finds the keys of one batch whose newest change differs between the two revisions. */
-  function candidatesByKey(range: KeyRangeSql, from: Side, to: Side): Candidate[] {
+  function candidatesByKey(keys: ExistingKeys, range: KeyRangeSql, from: Side, to: Side): Candidate[] {
     const newestAt = revisionOfKeyAt(dialect)
     // Revision numbers of different epochs cannot be compared.
     const changed =
@@ -175,8 +176,8 @@ export function createCompareReader(
     const prunedValues = prunedSides.flatMap((side) => [side.epochId, side.revision, side.revision])
     return statements
       .select(candidateColumns)
-      .from(`key AS k WHERE ${range.sql} AND (${changed} ${unknown}) ORDER BY ${dialect.keyOrder}`)
-      .all(...range.values, ...sides, ...prunedValues)
+      .from(`${keys.table} AS k WHERE ${range.sql} AND (${changed} ${unknown}) ORDER BY ${dialect.keyOrder}`)
+      .all(...keys.values, ...range.values, ...sides, ...prunedValues)
   }
 
   const differences: StoreReader['differences'] = async (
@@ -206,8 +207,9 @@ export function createCompareReader(
     const gathered = candidatesByChange(range, from, to)
     if (gathered !== null) return { rows, nextKey: await takeAll(gathered) }
     let steps = 0
-    for await (const step of keyBatches(statements, cluster.id, range.from, range.to)) {
-      const nextKey = await takeAll(candidatesByKey(step, from, to))
+    const existing = existingKeys(statements, cluster.id, [from, to])
+    for await (const step of existing.batches(range.from, range.to)) {
+      const nextKey = await takeAll(candidatesByKey(existing, step, from, to))
       if (nextKey !== null) return { rows, nextKey }
       if (++steps >= maxBatchesPerPage && !step.isLast) return { rows, nextKey: step.to }
     }

@@ -6,6 +6,7 @@ import { blob, columnOf, flag, int, int64, mapped, ofTable, type SqlColumn } fro
 import { unknownSql } from '../../retention/prunedState'
 import type { ReadParts } from '../changeColumns'
 import { changeOfKeyAt, leaseColumn } from '../changeColumns'
+import { type ExistingKeys, existingKeys } from '../existingKeys'
 import { byKey, justAfter, type KeyRangeSql, keyBatches, keysWithin, NO_END, prefixEnd } from '../keyRange'
 import { describeKey, keyColumns } from '../keys'
 import { NO_LABEL } from '../write/activityWriter'
@@ -31,9 +32,6 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
   const sizeSql = `(SELECT CASE WHEN op <> ${OP_DELETE} THEN value_bytes END FROM change ${dialect.indexedBy('change_key')}
   WHERE key_id = id AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1)`
 
-  const newestPerKey = `key AS k ${dialect.indexedBy('key_cluster_id_key_key')}
-    ${dialect.lookupJoin('change', 'c', changeOfKeyAt(dialect))}`
-
   const ofNamespaces = (names: readonly string[] | undefined): string =>
     names === undefined ? '' : `AND namespace_id ${dialect.inLiterals(labels.idsOf(names))}`
 
@@ -42,12 +40,20 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
     return bounds === null ? null : { bounds, revision: minBigInt(revision, bounds.cursor) }
   }
 
+  const keysOf = (cluster: ClusterRef, { id: epochId }: EpochBounds, ...revisions: bigint[]) =>
+    existingKeys(
+      statements,
+      cluster.id,
+      revisions.map((revision) => ({ epochId, revision })),
+    )
+
   /** Returns up to `limit` live keys from the start of each range. Either all ranges have an end, or none has. */
   function liveRows(
     { bounds, revision }: { bounds: EpochBounds; revision: bigint },
     ranges: readonly KeyRangeSql[],
     limit: number,
     namespaceSql: string,
+    keys: Omit<ExistingKeys, 'batches'> = { table: 'key', values: [] },
   ): KeyAtRow[][] {
     const [first] = ranges
     if (first === undefined) return []
@@ -60,18 +66,26 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
     const flagged = mapped({ row: columns, unknown: flag(unknownSql) }, ({ row, unknown }) =>
       unknown ? { ...row, unknown } : row,
     )
+    const newestPerKey = `${keys.table} AS k ${keys.table === 'key' ? dialect.indexedBy('key_cluster_id_key_key') : ''}
+      ${dialect.lookupJoin('change', 'c', changeOfKeyAt(dialect))}`
     const select = statements
       .select<SqlColumn<KeyAtRow>>(isPruned ? flagged : columnOf(columns))
       .from(`${newestPerKey} WHERE ${first.sql} AND c.op <> ${OP_DELETE} ${namespaceSql} ${dialect.firstKeys('?')}`)
-    const values = [...(isPruned ? [bounds.id, revision, revision] : []), bounds.id, bounds.id, revision]
+    const values = [
+      ...(isPruned ? [bounds.id, revision, revision] : []),
+      ...keys.values,
+      bounds.id,
+      bounds.id,
+      revision,
+    ]
     const found = statements.each(ranges, (range) => [select, ...values, ...range.values, limit])
     return found.map((rows) => rows.sort(byKey).slice(0, limit))
   }
 
   /** Groups the live keys of one batch by their prefix up to the next delimiter. Each leaf is its own group. */
   function groupedRows(
-    epochId: number,
-    revision: bigint,
+    { bounds, revision }: { bounds: EpochBounds; revision: bigint },
+    keys: ExistingKeys,
     batch: KeyRangeSql,
     skipped: number,
     delimiter: number,
@@ -87,10 +101,10 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
       })
       .from(`(SELECT CASE WHEN cut = 0 THEN key ELSE substr(key, 1, ${skipped} + cut) END AS branch, cut,
               ${sizeSql} AS size
-            FROM (SELECT id, key, instr(substr(key, ${skipped + 1}), ?) AS cut FROM key
+            FROM (SELECT id, key, instr(substr(key, ${skipped + 1}), ?) AS cut FROM ${keys.table} AS k
                   WHERE ${batch.sql} ${namespaceSql}) AS cuts ${evaluatedOnce}) AS sized
          GROUP BY branch HAVING count(size) > 0 ORDER BY branch`)
-      .all(epochId, revision, Buffer.of(delimiter), ...batch.values)
+      .all(bounds.id, revision, Buffer.of(delimiter), ...keys.values, ...batch.values)
   }
 
   return {
@@ -100,8 +114,9 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
       const at = boundsOf(cluster, epoch, atRevision)
       if (at === null || limit <= 0) return found
       const from = afterKey === null ? range.from : justAfter(afterKey)
-      for await (const batch of keyBatches(statements, cluster.id, from, range.to)) {
-        found.push(...liveRows(at, [batch], limit - found.length, namespaceSql).flat())
+      const keys = keysOf(cluster, at.bounds, at.revision)
+      for await (const batch of keys.batches(from, range.to)) {
+        found.push(...liveRows(at, [batch], limit - found.length, namespaceSql, keys).flat())
         if (found.length >= limit) break
       }
       return found
@@ -158,7 +173,8 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
       if (at === null) return []
       const sums = new Map<number, { keys: number; bytes: number; keysBefore: number; bytesBefore: number }>()
       const label = by === 'resource' ? 'resource_id' : 'namespace_id'
-      for await (const batch of keyBatches(statements, cluster.id, NO_END, NO_END)) {
+      const keys = keysOf(cluster, at.bounds, from, at.revision)
+      for await (const batch of keys.batches(NO_END, NO_END)) {
         const rows = statements
           .select({
             id: int('label'),
@@ -167,10 +183,10 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
             keysBefore: int('count(before)'),
             bytesBefore: int('coalesce(sum(before), 0)'),
           })
-          .from(`(SELECT coalesce(${label}, ${NO_LABEL}) AS label, ${sizeSql} AS size, ${sizeSql} AS before FROM key
-                WHERE ${batch.sql} ${evaluatedOnce}) AS sized
+          .from(`(SELECT coalesce(${label}, ${NO_LABEL}) AS label, ${sizeSql} AS size, ${sizeSql} AS before
+                FROM ${keys.table} AS k WHERE ${batch.sql} ${evaluatedOnce}) AS sized
              GROUP BY label`)
-          .all(at.bounds.id, at.revision, at.bounds.id, from, ...batch.values)
+          .all(at.bounds.id, at.revision, at.bounds.id, from, ...keys.values, ...batch.values)
         for (const { id, ...totals } of rows) {
           const sum = sums.get(id)
           if (sum === undefined) sums.set(id, totals)
@@ -190,8 +206,9 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
       let open: Branch | null = null
       const from = afterKey === null ? prefix : nextPageStart(afterKey, prefix, delimiter)
       if (from.byteLength === 0 && afterKey !== null) return items
-      for await (const batch of keyBatches(statements, cluster.id, from, prefixEnd(prefix))) {
-        const groups = groupedRows(at.bounds.id, at.revision, batch, prefix.byteLength, delimiter, namespaceSql)
+      const keys = keysOf(cluster, at.bounds, at.revision)
+      for await (const batch of keys.batches(from, prefixEnd(prefix))) {
+        const groups = groupedRows(at, keys, batch, prefix.byteLength, delimiter, namespaceSql)
         const leaves = groups.filter(({ isLeaf }) => isLeaf).slice(0, limit - items.length)
         const ranges = leaves.map(({ prefix: key }) => keysWithin(statements, cluster.id, key, justAfter(key)))
         const leafRows = liveRows(at, ranges, 1, namespaceSql)

@@ -20,7 +20,7 @@ import {
 } from './messages'
 import { type Translated, translate } from './placeholders'
 import { PostgresError, workerUnavailable } from './postgresError'
-import { usageOf } from './usage'
+import { tableBytesOf, usageOf } from './usage'
 import { avoidFailedWorkers, WorkerError } from './workerOutages'
 
 /**
@@ -311,6 +311,7 @@ export function openPostgres(
       }
     },
     onFailover: (forget) => void failoverListeners.push(forget),
+    tableBytes: async () => tableBytesOf(rows),
     usage: () => usageOf({ readOnly, rows, exec }),
     serverMs: () => Number(rows('SELECT (extract(epoch FROM clock_timestamp()) * 1000)::BIGINT')[0]?.[0]),
     close() {

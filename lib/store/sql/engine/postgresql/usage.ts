@@ -20,14 +20,20 @@ const usageColumns = columnOf({
   freeBytes: int('coalesce(sum(free), 0)::BIGINT'),
   analyzed: int(`count(free) FILTER (WHERE relname IN ('${largest.join("', '")}'))`),
 })
-const usageSql = `SELECT ${sqlOf(usageColumns)}
-  FROM (SELECT s.relname, pg_total_relation_size(s.relid) * greatest(0, 1 - s.n_live_tup * (${rowHeaderBytes} + w.bytes) /
+const freeSpace = `
+  (SELECT s.relname, pg_total_relation_size(s.relid) * greatest(0, 1 - s.n_live_tup * (${rowHeaderBytes} + w.bytes) /
           ${fullShare} / nullif(pg_relation_size(s.relid), 0)) AS free
         FROM pg_stat_user_tables AS s
         JOIN (SELECT tablename, sum(avg_width * (1 - null_frac)) AS bytes FROM pg_stats
               WHERE schemaname = current_schema() GROUP BY tablename) AS w ON w.tablename = s.relname
         -- A crash resets the row counts.
         WHERE s.schemaname = current_schema() AND coalesce(s.last_autoanalyze, s.last_analyze) IS NOT NULL) AS sized`
+const usageSql = `SELECT ${sqlOf(usageColumns)} FROM ${freeSpace}`
+const tablesSql = `SELECT relname::TEXT, (pg_total_relation_size(relid) - coalesce(free, 0))::BIGINT
+  FROM pg_stat_user_tables LEFT JOIN ${freeSpace} USING (relname) WHERE schemaname = current_schema()`
+
+/** Some PostgreSQL-compatible databases do not have these statistics. */
+const isUnsupported = (error: unknown) => error instanceof PostgresError && error.code.startsWith('42')
 
 interface Server {
   readonly readOnly: boolean
@@ -53,9 +59,17 @@ export function usageOf({ readOnly, rows, exec }: Server): StoreUsage {
     exec(`ANALYZE ${largest.map((table) => `"${table}"`).join(', ')}`)
     return estimate()
   } catch (error) {
-    // Some PostgreSQL-compatible databases do not have these statistics.
-    if (!(error instanceof PostgresError) || !error.code.startsWith('42')) throw error
+    if (!isUnsupported(error)) throw error
     const databaseBytes = Number(rows('SELECT pg_database_size(current_database())')[0]?.[0])
     return { databaseBytes, usedBytes: databaseBytes, tellsFreed: false }
+  }
+}
+
+export function tableBytesOf(rows: Server['rows']): Map<string, number> {
+  try {
+    return new Map(rows(tablesSql).map(([table, bytes]) => [String(table), Number(bytes)]))
+  } catch (error) {
+    if (!isUnsupported(error)) throw error
+    return new Map()
   }
 }
