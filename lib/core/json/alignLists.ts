@@ -15,15 +15,23 @@ export interface Alignment {
 const maxEditLength = 200
 /** Comparing every removed element with every added one takes quadratic time. */
 const maxComparisons = 2_500
+const maxDirectComparisons = 16
 
 export function alignLists(before: readonly unknown[], after: readonly unknown[]): Alignment {
   const key = keyOfLists(before, after)
+  const isInPlace = (item: unknown, at: number) =>
+    key !== null && valueOfKey(item, key.fields) === valueOfKey(before[at], key.fields)
+  if (after.every(isInPlace)) return { key, oldIndexes: after.map((_, at) => at) }
   const matching = new Matching(before, after)
   if (key === null) matching.matchEqual()
   else matching.matchBy((item) => valueOfKey(item, key.fields))
   if (!key?.isIdentity) matching.matchEdited()
   return { key, oldIndexes: matching.oldIndexes }
 }
+
+/** Whether the elements that both lists have are in a new order. */
+export const hasNewOrder = (oldIndexes: Alignment['oldIndexes']): boolean =>
+  oldIndexes.filter((at) => at !== -1).some((at, position, kept) => at < (kept[position - 1] ?? -1))
 
 class Matching {
   readonly oldIndexes: number[]
@@ -76,9 +84,10 @@ class Matching {
 
   /** Matches what is left as edits or moves. Elements that share nothing but their place must have the same neighbour. */
   matchEdited(): void {
+    if (!this.oldIndexes.includes(-1) || !this.#newIndexes.includes(-1)) return
     const oldPlaces = placesOf(this.#newIndexes, (_old, fresh) => fresh)
     const newPlaces = placesOf(this.oldIndexes, (fresh) => fresh)
-    this.matchBy(contentOf)
+    this.#matchMoved()
     const [old, fresh] = [open(this.#newIndexes), open(this.oldIndexes)]
     const hasOneLabel = (list: readonly unknown[], indexes: number[]) =>
       [...groupBy(indexes, (at) => labelOf(list[at])).values()].filter(({ length }) => length === 1).flat()
@@ -86,6 +95,13 @@ class Matching {
     const added = groupBy(open(this.oldIndexes), (at) => newPlaces[at])
     for (const [place, removed] of groupBy(open(this.#newIndexes), (at) => oldPlaces[at]))
       this.#matchInPlace(removed, added.get(place) ?? [])
+  }
+
+  /** Comparing a few elements with each other costs less than printing them. */
+  #matchMoved(): void {
+    const [old, fresh] = [open(this.#newIndexes), open(this.oldIndexes)]
+    const isEqual = (from: number) => fresh.some((to) => isEqualJson(this.before[from], this.after[to]))
+    if (old.length * fresh.length > maxDirectComparisons || old.some(isEqual)) this.matchBy(contentOf, old, fresh)
   }
 
   #matchInPlace(old: readonly number[], fresh: readonly number[]): void {

@@ -1,5 +1,5 @@
 /** The structural diff behind summaries, the change panel, search, exports and rules (ADR 0096). */
-import { alignLists } from './alignLists'
+import { alignLists, hasNewOrder } from './alignLists'
 import { type ElementName, namesOfElements } from './elementNames'
 import { isEqualJson, maxComparedDepth, ownField } from './isEqualJson'
 import { isJsonObject, type JsonObject } from './jsonObject'
@@ -75,7 +75,7 @@ class Search {
     const [oldNames, newNames] = [namesOfElements(before, key), namesOfElements(after, key)]
     const isKeyed = key !== null
     const order = oldIndexes.filter((at) => at !== -1)
-    if (order.some((at, position) => at < (order[position - 1] ?? -1))) {
+    if (hasNewOrder(order)) {
       const oldOrder = order.toSorted((a, b) => a - b)
       const isMoved = (at: number, position: number) => at !== oldOrder[position]
       const nameAt = (at: number) =>
@@ -91,6 +91,7 @@ class Search {
     }
     for (const [newIndex, item] of after.entries()) {
       const oldIndex = oldIndexes[newIndex] ?? -1
+      if (item === before[oldIndex]) continue
       const [was = null, is = null] = [oldNames[oldIndex], newNames[newIndex]]
       // The path of a renamed element would name only one of its versions.
       const name = oldIndex === -1 || was?.name === is?.name ? is : null

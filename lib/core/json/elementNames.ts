@@ -38,6 +38,8 @@ export function valueOfKey(item: unknown, fields: readonly string[]): string | n
 }
 
 function isUnique(list: readonly unknown[], fields: readonly string[]): boolean {
+  if (list.length > 0 && valueOfKey(list[0], fields) === null) return false
+  if (list.length <= 1) return true
   const seen = new Set<string | null>([null])
   return list.every((item) => seen.size < seen.add(valueOfKey(item, fields)).size)
 }

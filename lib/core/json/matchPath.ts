@@ -1,5 +1,5 @@
 /** Applies a field path to JSON values. Rules and heartbeats match exactly, and redaction has its own wider matching. */
-import { alignLists } from './alignLists'
+import { alignLists, hasNewOrder } from './alignLists'
 import { keyOfLists, valueOfKey } from './elementNames'
 import { isEqualJson, maxComparedDepth, ownField } from './isEqualJson'
 import { isJsonObject } from './jsonObject'
@@ -61,12 +61,11 @@ function listsDifferAt(before: readonly unknown[], after: readonly unknown[], pa
     const isRemoved = !oldIndexes.includes(at) && differsAt(before[at], undefined, rest, depth)
     return isRemoved || olds.some((old) => differsAt(old, after[at], rest, depth))
   }
-  const kept = oldIndexes.filter((at) => at !== -1)
-  const isReordered = kept.some((at, position) => at < (kept[position - 1] ?? -1))
+  const isReordered = hasNewOrder(oldIndexes)
   if (typeof first === 'object' && 'order' in first) return isReordered
   // A field name continues in every element, so `containers.image` is `containers[*].image`.
   const inner = typeof first === 'object' ? rest : path
-  const isKept = new Set(kept)
+  const isKept = new Set(oldIndexes)
   return (
     (isReordered && inner.length === 0) ||
     after.some((item, at) => differsAt(before[oldIndexes[at] ?? -1], item, inner, depth)) ||

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { alignLists } from '../../core/json/alignLists'
+import { alignLists, hasNewOrder } from '../../core/json/alignLists'
 import { labelOf, valueOfKey } from '../../core/json/elementNames'
 import { ownField } from '../../core/json/isEqualJson'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
@@ -111,8 +111,7 @@ export function undoPatch({ before, after, live }: Versions<JsonObject>) {
     const oldIndexes = aligned.oldIndexes.map((old, id) =>
       old === -1 || isDeepStrictEqual(before[old], after[id]) || findAgain(before[old]) === -1 ? old : -1,
     )
-    const kept = oldIndexes.filter((at) => at !== -1)
-    if (kept.some((at, position) => at < (kept[position - 1] ?? -1))) return false
+    if (hasNewOrder(oldIndexes)) return false
     if (key === null && !mayMergeWithoutKey(after, live, liveIds)) return false
     // A patch cannot test that a list lacks an element, so it tests the whole list.
     const testList = () => tests.some((test) => test.path === path) || tests.push({ op: 'test', path, value: live })

@@ -160,6 +160,15 @@ describe('get, diff and blame', () => {
     expect((await run('diff deploy/media/none')).code).toBe(3)
   })
 
+  it('names the option that shows the latest edit behind a status update', async () => {
+    const status = await run('diff deploy/media/mid-rollout')
+    expect(status.out).not.toMatch(/^[-+] .*image: /m)
+    const [, option] = /For the latest edit, add (.+)\.$/m.exec(status.err) ?? []
+    const edit = await run(`diff deploy/media/mid-rollout ${option}`)
+    expect(edit.out).toMatch(/^- .*image: .*:1\n\+ .*image: .*:2$/m)
+    expect(edit.err).not.toContain('status update')
+  })
+
   it('attributes each line', async () => {
     const { out } = await run('blame deploy/media/thumbnailer')
     expect(out).toMatch(/^ +10786 .* kubectl-set +image: media\/thumb:2$/m)

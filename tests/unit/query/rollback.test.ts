@@ -81,6 +81,30 @@ describe('the rollback of a change', () => {
     expect([file.name, commands, warnings]).toEqual(['web-r1.yaml', ['kubectl replace -f web-r1.yaml'], []])
   })
 
+  it('names and counts only the left-out objects in the namespaces of the viewer', async () => {
+    const applied = { manager: 'kubectl-client-side-apply', atMs: timeOf(2) }
+    const map = (revision: number, namespace: string, name: string) =>
+      change(revision, 'configmaps', object('v1', 'ConfigMap', name, {}, { namespace }), name, {
+        ...created,
+        ...applied,
+        namespace,
+        key: Buffer.from(`/registry/configmaps/${namespace}/${name}`),
+      })
+    const changes = [
+      web(1, 'a', {}, created),
+      web(2, 'b', {}, applied),
+      map(3, 'payroll', 'salaries'),
+      map(4, 'shop', 'prices'),
+      crd(5, crdObject, { ...created, ...applied }),
+    ]
+    const responseFor = async (namespaces: string[] | null) =>
+      JSON.stringify(await (await recorded(changes, namespaces)).prepare({ key: webKey, undo: '2' }))
+    expect(await responseFor(null)).toMatch(/3 other objects.*Left out: ConfigMap payroll\/salaries.*widgets/)
+    const limited = await responseFor(['shop'])
+    expect(limited).toContain('wrote 1 other object, which this does not undo. Left out: ConfigMap shop/prices.')
+    expect(limited).not.toMatch(/payroll|salaries|widgets|other objects/)
+  })
+
   it('warns that later changes are reverted too, and has nothing to apply once the change is reverted', async () => {
     const { prepare } = await recorded([web(1, 'a', {}, created), web(2, 'b'), web(3, 'c'), web(4, 'b')])
     expect((await prepare({ key: webKey, undo: '2' })).warnings).toEqual([expect.stringContaining('changed again')])
