@@ -1,3 +1,4 @@
+import { createBoundedCache } from '../../core/boundedCache'
 import { goDurationMs } from '../../core/parse/goText'
 import { dayMs, hourMs, minuteMs } from '../../core/time/lengths'
 
@@ -31,8 +32,20 @@ const weekdays = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat']
 const lateHour = 22
 const horizonDays = 400
 
+/** Every write of a CronJob's Jobs and Pods asks for the same run. */
+const nextRuns = createBoundedCache<string, number | null>(256 * 1024)
+
 /** Returns the first due time after `afterMs` in epoch milliseconds, or null if it cannot be determined. */
 export function nextRunMs(schedule: string, timeZone: string | null, afterMs: number): number | null {
+  const id = JSON.stringify([schedule, timeZone, afterMs])
+  const known = nextRuns.get(id)
+  if (known !== undefined) return known
+  const found = findNextRunMs(schedule, timeZone, afterMs)
+  nextRuns.set(id, found, id.length)
+  return found
+}
+
+function findNextRunMs(schedule: string, timeZone: string | null, afterMs: number): number | null {
   const every = goDurationMs(/^@every (.*)/.exec(schedule.trim())?.[1])
   // Kubernetes rounds the interval down to whole seconds, with a minimum of one.
   if (every !== undefined) return afterMs + Math.max(1_000, every - (every % 1_000))

@@ -1,15 +1,18 @@
 import type { InputOf, ManagerConflict, ResponseOf } from '../../contract'
 import { routineMarkOf } from '../../contract/history/routine'
+import { createBoundedCache } from '../../core/boundedCache'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { stringifyExactJson } from '../../core/json/exactJson'
 import { textOfBytes } from '../../core/text/keyBytes'
 import { parseRange, timeOf } from '../../core/time/instant'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
+import { metadataOf } from '../../kubernetes/decode/identity'
 import { isHook } from '../../kubernetes/dependencies/syncs'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
 import type { ChangePosition, ChangeRow, ClusterRef, StoreReader } from '../../store/store'
 import { keptValueAt } from '../common/keptValue'
+import { perReader } from '../common/readerCache'
 import { clusterOf, type Scope } from '../common/scope'
 import { recordedObject } from '../restore/recordedObject'
 import { structuralDiff } from '../values/structuralDiff'
@@ -27,6 +30,9 @@ const minReversions = 4
 const loop = { writes: 40, withinMs: 120_000 }
 
 type Reader = Pick<StoreReader, 'changes' | 'valueAt' | 'authorNames'>
+
+/** A rule examines the same changes every minute. These samples set no field to one value twice. */
+const harmlessSamples = perReader(() => createBoundedCache<string, true>(1024 * 1024))
 
 type FieldsSet = readonly [field: string, value: string][]
 
@@ -72,7 +78,14 @@ export async function contestedFieldsWithin(reader: Reader, cluster: ClusterRef,
     const [newest] = changes
     if (newest === undefined || changes.length < minReversions + 2) continue
     const read = (some: readonly ChangeRow[]) => Promise.all(some.map((change) => fieldsSetBy(reader, cluster, change)))
-    const sampled = await read(changes.slice(0, sampleSize))
+    const newestChanges = changes.slice(0, sampleSize)
+    const id = `${cluster.id} ${newest.epoch} ${newest.ordinal} ${newestChanges.map(({ revision }) => revision)}`
+    const sampled = harmlessSamples(reader).get(id) ? [] : await read(newestChanges)
+    if (!repeatsValue(sampled)) {
+      harmlessSamples(reader).set(id, true, id.length)
+      truncated ||= changes.length > sampleSize
+      continue
+    }
     const positions = changes.map(({ epoch, revision }) => ({ epoch, revision }))
     const authors = (await reader.authorNames(cluster, positions)).filter(({ certainty }) => certainty !== 'oneOf')
     const users = new Map(authors.map(({ revision, candidates }) => [revision, candidates[0].user]))
@@ -90,6 +103,11 @@ export async function contestedFieldsWithin(reader: Reader, cluster: ClusterRef,
     })
   }
   return { fields, truncated }
+}
+
+function repeatsValue(steps: readonly FieldsSet[]): boolean {
+  const assignments = steps.flat().map(([field, value]) => `${field}=${value}`)
+  return new Set(assignments).size < assignments.length
 }
 
 /** Counts the reversions within the span. Returns null if there are too few for a conflict. */
@@ -149,11 +167,21 @@ async function fieldsSetBy(
   // Every deployment re-creates its hooks, which is not a conflict.
   if (op !== 'update') return isHook(after ?? before) ? [] : [[existence, op]]
   if (before == null || after == null) return []
-  const fields = structuralDiff(before, after)
-    .filter(({ path }) => !/^(status|metadata\.(generation|managedFields|resourceVersion))\b/.test(path))
-    .map((step) => [step.path, step.after === undefined ? '' : stringifyExactJson(step.after)] as const)
+  const fields = structuralDiff(writableFields(before), writableFields(after)).map(
+    (step) => [step.path, step.after === undefined ? '' : stringifyExactJson(step.after)] as const,
+  )
   // An added element can have the index of a removed one.
   return [...new Map(fields)]
+}
+
+function writableFields({ status: _status, ...object }: JsonObject): JsonObject {
+  const {
+    generation: _generation,
+    managedFields: _managers,
+    resourceVersion: _version,
+    ...metadata
+  } = metadataOf(object)
+  return { ...object, metadata }
 }
 
 /** Builds an object to compare in place of a redacted Secret, with fingerprints as its values. */

@@ -137,9 +137,9 @@ export interface ChangeFilter {
   readonly significances?: readonly Significance[]
   /**
    * Also matches the routine work that would have one of the `significances` as an edit. With a filter by author, its
-   * user must be known and pass that filter. `only` matches no edits.
+   * user must be known and pass that filter.
    */
-  readonly routine?: 'all' | 'only' | AuthorFilter | undefined
+  readonly routine?: 'all' | AuthorFilter | undefined
   /** Case-insensitive substring of key or summary. */
   readonly text?: string
   readonly fromMs?: number

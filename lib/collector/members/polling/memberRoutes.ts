@@ -91,7 +91,9 @@ export class MemberRoutes {
 
   /** Returns the ID of the member at an endpoint, or null unless there is exactly one. */
   soleMemberAt(endpoint: string): string | null {
-    const route = this.#all().find((r) => r.endpoint === normalUrl(endpoint))
+    const routeAt = (url: string) => this.#all().find((r) => r.endpoint === url)
+    // This runs for every renewal, and most endpoints need no parsing.
+    const route = routeAt(endpoint) ?? routeAt(normalUrl(endpoint))
     return route?.respondedMs.size === 1 && !route.isForeign ? route.memberId : null
   }
 

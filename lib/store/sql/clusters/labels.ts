@@ -55,8 +55,9 @@ export function createLabelWriter(statements: Statements) {
 export function createLabelReader(statements: Statements): LabelReader {
   const texts = new Map<number, string>()
   const select = statements.select({ id: int, text }).from('label WHERE id >= ? AND id < ?')
-  const byText = statements.select(int('id')).from('label WHERE text = ?')
-  const among = statements.select(int('id')).from(`label WHERE text ${statements.dialect.inTexts} ORDER BY id`)
+  const ids = new Map<string, number>()
+  const byText = statements.select({ id: int, text }).from('label WHERE text = ?')
+  const among = statements.select({ id: int, text }).from(`label WHERE text ${statements.dialect.inTexts}`)
   const reader: LabelReader = {
     column: columnType((cell) => reader.textOf(numberOrNull(cell))),
     textOf(id) {
@@ -68,10 +69,16 @@ export function createLabelReader(statements: Statements): LabelReader {
       for (const row of select.all(from, from + labelsPerBlock)) texts.set(row.id, row.text)
       return texts.get(id) ?? null
     },
-    idsOf: (wanted) =>
-      wanted.length > 1 && wanted.every(isPlain)
-        ? among.all(JSON.stringify(wanted))
-        : statements.each(wanted, (text) => [byText, text]).flat(),
+    idsOf(wanted) {
+      if (ids.size >= maxCachedLabels) ids.clear()
+      const missing = wanted.filter((text) => !ids.has(text))
+      const found =
+        missing.length > 1 && missing.every(isPlain)
+          ? among.all(JSON.stringify(missing))
+          : statements.each(missing, (text) => [byText, text]).flat()
+      for (const row of found) ids.set(row.text, row.id)
+      return wanted.flatMap((text) => ids.get(text) ?? [])
+    },
   }
   return reader
 }

@@ -118,7 +118,10 @@ export function createStatements(db: Database): Statements {
     returning: (shape, sql) => typed(shape, `${sql} RETURNING ${sqlOf(shape)}`),
     batch: (queries) => [...stream(queries)] as Results<typeof queries>,
     stream,
-    each: (items, queryOf) => db.readTransaction(() => [...stream(items.map(queryOf))]),
+    each(items, queryOf) {
+      const run = () => [...stream(items.map(queryOf))]
+      return items.length > 1 ? db.readTransaction(run) : run()
+    },
     together: batchCalls((queries: readonly [...BoundSelect<unknown>][]) => {
       const found = [...stream(queries)]
       return (at) => found[at] as never

@@ -53,6 +53,7 @@ function withPaths(
   resources: readonly string[],
   labels: LabelReader,
 ): SqlCondition | null {
+  if (resources.length === 0) return null
   const range = `${statements.dialect.keyAtLeast} AND ${statements.dialect.keyBelow}`
   const anyKey = statements.select(int('k.id')).from(`key AS k WHERE k.cluster_id = ? AND ${range} LIMIT 1`)
   const paths = resources
@@ -66,6 +67,7 @@ function withPaths(
   return { sql: `(${[named, ...below].join(' OR ')})`, values: bounds.flat() }
 }
 
+/** The result selects every significance. {@link withSignificances} completes it. */
 export function filterSql(
   statements: Statements,
   clusterId: number,
@@ -135,17 +137,31 @@ export function filterSql(
     const codes = filter.ops.map((op) => codeOf(opCodes, op))
     change.in('c.op', codes)
   }
-  const isRoutine = filter.routine === 'only'
-  const routineBits = bitsOf(routineMarks.filter((mark) => filter.significances?.includes(typeOfRoutineMark(mark))))
-  if (isRoutine) change.add(`(c.marks & ${routineBits}) <> 0`)
-  const wanted = isRoutine ? [] : (filter.significances ?? [])
-  const codes = wanted.map((value) => codeOf(significanceCodes, value))
-  if (codes.length > 0) change.in('c.significance', codes)
-  const specOrMetadataOnly = wanted.length > 0 && wanted.every((value) => indexedSignificances.includes(value))
   const text = filter.text === undefined || filter.text === '' ? null : foldCase(filter.text)
   const requiredMatch = by && filter.hasUser ? by.user : null
-  const markBits = filter.mark !== undefined ? bitsOf([filter.mark]) : isRoutine ? routineBits : null
+  const markBits = filter.mark === undefined ? null : bitsOf([filter.mark])
+  const specOrMetadataOnly = false
   return { key: key.done(), change: change.done(), text, impossible, specOrMetadataOnly, requiredMatch, markBits }
+}
+
+/** Selects the changes that are stored with these significances, the routine work of those types, or both. */
+export function withSignificances(
+  sql: FilterSql,
+  dialect: Dialect,
+  { significances: wanted = [] }: ChangeFilter,
+  part: 'stored' | 'routine' | 'both',
+): FilterSql {
+  if (wanted.length === 0) return sql
+  const routineBits = bitsOf(routineMarks.filter((mark) => wanted.includes(typeOfRoutineMark(mark))))
+  const routine = `(c.marks & ${routineBits}) <> 0`
+  const stored = `c.significance ${dialect.inLiterals(wanted.map((value) => codeOf(significanceCodes, value)))}`
+  const term = { stored, routine, both: `(${stored} OR ${routine})` }[part]
+  return {
+    ...sql,
+    change: { sql: `${sql.change.sql} AND ${term}`, values: sql.change.values },
+    specOrMetadataOnly: part === 'stored' && wanted.every((value) => indexedSignificances.includes(value)),
+    markBits: sql.markBits ?? (part === 'routine' ? routineBits : null),
+  }
 }
 
 type Terms = ReturnType<typeof conditions>

@@ -9,13 +9,13 @@ import type { ReadParts } from '../changeColumns'
 import { changeColumns, changeOfRow, type StoredChange, withSummaries } from '../changeColumns'
 import { type KeyRangeSql, keyBatches, NO_END } from '../keyRange'
 import { selectWithResources } from '../keys'
-import { type FilterSql, filterSql, hasText } from './changeFilters'
+import { type FilterSql, filterSql, hasText, withSignificances } from './changeFilters'
 import { committedRanges, type RevisionRange } from './commitOrder'
 import { searchChanges } from './textSearch'
-import { withLegacyMarks } from './withLegacyMarks'
-import { withRoutineWork } from './withRoutineWork'
+import { firstPageOf, withLegacyMarks } from './withLegacyMarks'
 
 type Order = 'asc' | 'desc'
+type Page = Parameters<StoreReader['changes']>[2]
 
 /**
  * Reads filtered changes. It first finds the revision range, converting times by binary search. It then merges the
@@ -120,15 +120,11 @@ export function createChangesReader(parts: ReadParts): ChangesReader {
     return searchChanges(statements, { epochId: epoch.id, from, to }, { ...sql, text }, conditions, order)
   }
 
-  const changes: StoreReader['changes'] = async (cluster, filter, { order, limit, after }) => {
-    const sql = filterSql(statements, cluster.id, filter, parts.labels)
+  async function read(sql: FilterSql, keyIds: number[] | null, spans: readonly Span[], { order, limit }: Page) {
     const found: ChangeRow[] = []
-    if (sql.impossible || limit <= 0) return found
-    // The history of a single key is shorter than the list of all marked changes.
-    const keyIds = filter.mark === undefined || filter.key !== undefined ? await fewKeys(cluster, filter, sql) : null
     const markBits = keyIds === null && sql.text === null && sql.requiredMatch === null ? sql.markBits : null
     const yielder = createYielder()
-    for (const span of spansOf(cluster, filter, order, after)) {
+    for (const span of spans) {
       const left = limit - found.length
       const batches =
         markBits === null
@@ -145,7 +141,40 @@ export function createChangesReader(parts: ReadParts): ChangesReader {
     return found
   }
 
-  return { changes: withLegacyMarks(withRoutineWork(changes, epochs), epochs) }
+  const changes: StoreReader['changes'] = async (cluster, filter, page) => {
+    const sql = filterSql(statements, cluster.id, filter, parts.labels)
+    if (sql.impossible || page.limit <= 0) return []
+    // The history of a single key is shorter than the list of all marked changes.
+    const keyIds = filter.mark === undefined || filter.key !== undefined ? await fewKeys(cluster, filter, sql) : null
+    if (keyIds?.length === 0) return []
+    const spans = spansOf(cluster, filter, page.order, page.after)
+    const readPart = (part: 'stored' | 'routine' | 'both', of = sql, within = spans) =>
+      read(withSignificances(of, statements.dialect, filter, part), keyIds, within, page)
+    const { routine, significances = [] } = filter
+    const hasEdits = significances.includes('spec') || significances.includes('metadata')
+    if (routine === undefined || !hasEdits || significances.includes('status')) return readPart('stored')
+    if (routine === 'all' && keyIds !== null) return readPart('both')
+    // A scan finds edits and routine work through different indexes.
+    const edits = await readPart('stored')
+    const ofAuthors =
+      routine === 'all'
+        ? sql
+        : filterSql(statements, cluster.id, { ...filter, by: routine, hasUser: true }, parts.labels)
+    const work = await readPart('routine', ofAuthors, spansUpTo(edits[page.limit - 1], spans, page.order))
+    return firstPageOf([...edits, ...work], page)
+  }
+
+  return { changes: withLegacyMarks(changes, epochs) }
+}
+
+/** Once a page is full, changes beyond its last row cannot be part of it. */
+function spansUpTo(last: ChangeRow | undefined, spans: readonly Span[], order: Order): Span[] {
+  return spans.map((span) => {
+    if (span.epoch.epoch !== last?.epoch) return span
+    return order === 'desc'
+      ? { ...span, from: maxBigInt(span.from, last.revision) }
+      : { ...span, to: minBigInt(span.to, last.revision) }
+  })
 }
 
 /** The condition that skips the rows of earlier pages, which end at `span.after`, and those of other commits. */

@@ -4,7 +4,7 @@ import { minBigInt } from '@/lib/core/int64'
 import type { ChangePosition, ChangeRow, StoreReader } from '../../../store'
 import type { EpochReader } from '../../clusters/epochReader'
 
-export type ReadChanges = StoreReader['changes']
+type ReadChanges = StoreReader['changes']
 
 const byPosition = (a: ChangePosition, b: ChangePosition) =>
   a.epoch - b.epoch || Number(a.revision - b.revision) || a.ordinal - b.ordinal
