@@ -1,3 +1,4 @@
+import { Pauses } from '../core/time/pauses'
 /** Decides when a failing credential plugin runs again. Each run can open a browser tab (ADR 0083). */
 
 /** What a client can tell about its connection while it has no credential. */
@@ -11,8 +12,6 @@ export interface RetrySigns {
 const longestDesktopPauseMs = 3 * 3_600_000
 const longestServerPauseMs = 4 * 60_000
 const wakeCheckMs = 2_000
-/** A timer that is this late shows that the machine has slept. */
-const sleptAfterMs = 60_000
 /** A flapping VPN, or a tool that keeps writing the kubeconfig, causes only this many runs until a user is back. */
 const unattendedRuns = { reachable: 3, kubeconfig: 3 }
 
@@ -77,11 +76,9 @@ export class PluginBackoff {
 
   /** It uses the system's time and timer, which show every kind of sleep at once and keep no command from exiting. */
   #watchForWaking(): NodeJS.Timeout {
-    let lastMs = Date.now()
+    const pauses = new Pauses(Date.now())
     return setInterval(() => {
-      const hasSlept = Date.now() - lastMs > sleptAfterMs
-      lastMs = Date.now()
-      if (!hasSlept) return
+      if (!pauses.note(Date.now())) return
       this.request()
       // That run can come before the network is back, and the next regular probe only afterwards.
       for (const server of this.#servers.values()) {

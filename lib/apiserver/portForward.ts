@@ -31,8 +31,11 @@ export async function openPortForward(server: string, options: RequestOptions, t
   const stream = Duplex.from({ readable: output, writable: input })
   // An idle connection has no request that could receive its error. The next request opens a new connection.
   stream.on('error', () => undefined).once('close', () => socket.terminate())
-  const fail = (reason: string) => stream.destroy(new AppError('UNREACHABLE', `Port ${port} of ${pod} ${reason}.`))
-  void once(errors, 'data').then(([text]) => fail(`is not reachable: ${String(text).slice(-200).trim()}`))
+  const fail = (reason: string, isRefused = false) =>
+    stream.destroy(new AppError('UNREACHABLE', `Port ${port} of ${pod} ${reason}.`, { detail: { isRefused } }))
+  void once(errors, 'data').then(([text]) =>
+    fail(`is not reachable: ${String(text).slice(-200).trim()}`, String(text).includes('connection refused')),
+  )
   socket.once('close', () => fail('closed the connection'))
   return stream
 }

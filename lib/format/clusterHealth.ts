@@ -18,9 +18,6 @@ export interface HealthProblem extends HealthLabel {
   readonly predicate: string
 }
 
-/** The start of a cluster's `error` if its collector has stopped reporting. */
-export const staleCollectorPrefix = 'No collector has reported for'
-
 export const overloadNotice = 'etcdscope is overloaded, so its data may be delayed'
 
 /** A collector starts in the state `reconnecting`. That state counts as a problem after this time or after an error. */
@@ -209,13 +206,13 @@ export const hasNeverConnected = ({ state, coverage, storedRevision, demo }: Clu
 
 export const sourceName = ({ source }: Pick<Cluster, 'source'>) => (source === 'etcd' ? 'etcd' : 'the API server')
 
-/** Says when the collector last sent data. Returns null unless `error` says that the collector stopped reporting. */
+/** Says when the collector last sent data. Returns null unless the collector stopped reporting. */
 export function noDataSince(
-  { error, since }: Pick<Cluster, 'error' | 'since'>,
+  { isCollectorSilent, since }: Pick<Cluster, 'isCollectorSilent' | 'since'>,
   nowMs: number,
   formatTime = formatTimestamp,
 ): string | null {
-  return error?.startsWith(staleCollectorPrefix) ? `No data since ${formatTime(Date.parse(since), nowMs)}` : null
+  return isCollectorSilent ? `No data since ${formatTime(Date.parse(since), nowMs)}` : null
 }
 
 function recordingProblems(cluster: Cluster, nowMs: number, formatTime = formatTimestamp): HealthProblem[] {

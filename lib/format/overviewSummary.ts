@@ -88,7 +88,9 @@ export function overviewSummary(
   const clusters = all.filter((cluster) => cluster.state !== 'archived')
   const summary = healthSummary(clusters, factsOf, nowMs)
   // The headline of a single healthy cluster already contains the overload notice.
-  const isOverloaded = clusters.some(({ overloaded }) => overloaded) && !summary.sentence.includes(overloadNotice)
+  const isHealthHeadline =
+    clusters.length === 1 && clusters.every((one) => attentionReasons(one, factsOf(one.name), nowMs).length === 0)
+  const isOverloaded = clusters.some(({ overloaded }) => overloaded) && !isHealthHeadline
   const sentences = [summary.reasons, backlogSentence(clusters), isOverloaded ? `${overloadNotice}.` : '']
   return { ...summary, reasons: sentences.filter(Boolean).join(' ') }
 }

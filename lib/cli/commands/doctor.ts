@@ -83,7 +83,7 @@ async function examineRecorded(given: Given, context: CommandContext): Promise<E
   const { openSource } = await import('../source/openSource')
   const { discoverEndpoints, readSettings } = await import('../../runtime/readSettings')
   const source = await openSource(given, context).catch((error: unknown) =>
-    error instanceof AppError && error.subject === 'DATABASE_URL' && error.message.startsWith('No database')
+    error instanceof AppError && error.subject === 'DATABASE_URL' && error.detail?.isMissing
       ? null
       : Promise.reject(error),
   )

@@ -8,5 +8,5 @@ export function requireExistingDatabase(databaseUrl: string): string {
   const path = databaseUrl.slice('file:'.length)
   if (existsSync(path)) return path
   const message = `No database exists at ${path}. Set DATABASE_URL, or use --server URL to query a running etcdscope.`
-  throw new AppError('BAD_SETTING', message, { subject: 'DATABASE_URL' })
+  throw new AppError('BAD_SETTING', message, { subject: 'DATABASE_URL', detail: { isMissing: true } })
 }

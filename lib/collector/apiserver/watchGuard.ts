@@ -5,6 +5,7 @@ import type { WatchReport } from '../../apiserver/watchProgress'
 import type { Clock } from '../../core/clock'
 import { AppError } from '../../core/errors'
 import type { Log } from '../../core/log'
+import { Pauses } from '../../core/time/pauses'
 import { every } from '../../core/time/scheduler'
 import type { RecordSource } from '../recording/recordSource'
 
@@ -35,12 +36,11 @@ export class WatchGuard {
   readonly #watches = new Set<Watch>()
   /** By path. An entry outlasts its watch, because a balancer can send the next one to the same server. */
   readonly #stalledSinceMs = new Map<string, number>()
-  #awakeMs: number
-  #pauses = 0
+  readonly #pauses: Pauses
 
   constructor(private readonly options: Options) {
     const { client, clock } = options
-    this.#awakeMs = clock.nowMs()
+    this.#pauses = new Pauses(clock.nowMs(), pauseMs)
     this.client = {
       ...client,
       open: async (path, query, ...rest) => {
@@ -55,18 +55,18 @@ export class WatchGuard {
 
   /** Passes on the reports of a source's watches, and ends their session after a pause of this process. */
   observe(source: RecordSource): RecordSource {
-    const countPauses = () => this.#countPauses()
+    const wokeMs = () => this.#wokeMs()
     const onReport = (report: WatchReport) => this.options.onReport(report, this.#stalledSinceMs)
     const endpoint = () => this.client.server() ?? 'apiserver'
     return {
       async contact(signal) {
-        const pauses = countPauses()
+        const startWokeMs = wokeMs()
         const contact = await source.contact(signal)
         return {
           ...contact,
           async *watch(cursor, until) {
             for await (const item of contact.watch(cursor, until)) {
-              if (countPauses() > pauses) {
+              if (wokeMs() !== startWokeMs) {
                 const error = new AppError('UNREACHABLE', 'etcdscope was paused, and is connecting again.')
                 yield { kind: 'connection', state: 'lost', endpoint: endpoint(), etcdClusterId: null, error }
                 return
@@ -83,7 +83,7 @@ export class WatchGuard {
   async run(signal: AbortSignal): Promise<void> {
     const { clock } = this.options
     await Promise.all([
-      every(clock, tickMs, signal, () => void this.#countPauses()),
+      every(clock, tickMs, signal, () => void this.#wokeMs()),
       every(clock, tickMs, signal, () => this.#check(signal)),
     ])
   }
@@ -94,11 +94,9 @@ export class WatchGuard {
       response.destroy(new AppError('UNREACHABLE', 'The watches were silent, and are being opened again.'))
   }
 
-  #countPauses(): number {
-    const nowMs = this.options.clock.nowMs()
-    if (nowMs - this.#awakeMs > pauseMs) this.#pauses++
-    this.#awakeMs = nowMs
-    return this.#pauses
+  #wokeMs(): number {
+    this.#pauses.note(this.options.clock.nowMs())
+    return this.#pauses.wokeMs
   }
 
   async #check(signal: AbortSignal): Promise<void> {

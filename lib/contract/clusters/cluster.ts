@@ -140,6 +140,7 @@ export const cluster = z.object({
     .describe('Age of the oldest revision that is not stored yet. 0 if recording is up to date.'),
   backfill: backfill.optional().describe('Present only while the state is backfilling.'),
   overloaded,
+  isCollectorSilent: z.boolean().optional().describe('Present if the collector has stopped reporting.'),
   lastObserved,
   lostSight: lostSight.optional().describe('Present while members that were observed no longer are.'),
   readsLog: z.boolean().optional().describe("Present if the collector is configured to read etcd's log."),

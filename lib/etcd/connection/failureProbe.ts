@@ -53,18 +53,24 @@ export async function securityFailure(
 export function socketError(endpoint: Endpoint, error: Error): AppError | null {
   const at = endpoint.authority
   const text = `${codeOf(error)} ${error.message}`
-  const message = /ECONNREFUSED/.test(text)
-    ? `Connection refused at ${at}.`
-    : /ENOTFOUND|EAI_AGAIN|Name resolution failed/.test(text)
-      ? `The host name of ${at} cannot be resolved.`
-      : /EHOSTUNREACH|ENETUNREACH/.test(text)
-        ? `There is no route to ${at}.`
-        : /ETIMEDOUT/.test(text)
-          ? `No response from ${at}: the connection timed out.`
-          : /ECONNRESET|EPIPE|socket hang up/.test(text)
-            ? `The connection to ${at} was reset.`
-            : null
-  return message === null ? null : new AppError('UNREACHABLE', message, { cause: error })
+  const reason = /ECONNREFUSED/.test(text)
+    ? 'refused'
+    : /ENOTFOUND|EAI_AGAIN|Name resolution failed/.test(text) && 'dns'
+  const message =
+    reason === 'refused'
+      ? `Connection refused at ${at}.`
+      : reason === 'dns'
+        ? `The host name of ${at} cannot be resolved.`
+        : /EHOSTUNREACH|ENETUNREACH/.test(text)
+          ? `There is no route to ${at}.`
+          : /ETIMEDOUT/.test(text)
+            ? `No response from ${at}: the connection timed out.`
+            : /ECONNRESET|EPIPE|socket hang up/.test(text)
+              ? `The connection to ${at} was reset.`
+              : null
+  return message === null
+    ? null
+    : new AppError('UNREACHABLE', message, { cause: error, ...(reason && { detail: { reason } }) })
 }
 
 function tcpFailure(endpoint: Endpoint, clock: Clock): Promise<Error | null> {

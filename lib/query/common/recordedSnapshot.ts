@@ -1,6 +1,5 @@
 import { type ClusterSnapshot, clusterSnapshot } from '../../contract'
 import { timeOf } from '../../core/time/instant'
-import { staleCollectorPrefix } from '../../format/clusterHealth'
 import { awaitingCollector } from '../../format/overviewSummary'
 import type { ClusterRow } from '../../store/store'
 
@@ -87,7 +86,7 @@ export function stalenessMessage(row: ClusterRow, snapshot: RecordedSnapshot | n
   if (snapshot?.fresh) return null
   if (snapshot) {
     const seconds = Math.round((nowMs - snapshot.atMs) / 1000)
-    return `${staleCollectorPrefix} ${ageOf(seconds)}. Showing the last recorded state.`
+    return `No collector has reported for ${ageOf(seconds)}. Showing the last recorded state.`
   }
   if (!row.snapshot) return awaitingCollector
   const where = clusterSnapshot.safeParse(row.snapshot.document).error?.issues[0]?.path.join('.') ?? ''

@@ -40,7 +40,15 @@ export async function cluster(scope: Scope, input: InputOf<'cluster'>): Promise<
 
 export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluster> {
   const snapshot = snapshotOf(row, scope.nowMs)
-  const staleness = await preferWriteError(scope, stalenessMessage(row, snapshot, scope.nowMs))
+  const silence = stalenessMessage(row, snapshot, scope.nowMs)
+  const staleness = await preferWriteError(scope, silence)
+  const isCollectorSilent =
+    snapshot !== null &&
+    !row.archivedMs &&
+    !row.storageError &&
+    !row.renamedFrom &&
+    silence !== null &&
+    staleness === silence
   const lastSnapshot = snapshot?.document ?? null
   const members = membersOf(snapshot, staleness)
   const epoch = row.epochs.at(-1)
@@ -67,6 +75,7 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
   const quorum = quorumOf(members, lastSnapshot?.healthy ?? null, isPartial)
   const { lostSight, servedAt } = staleness === null && collector.state !== 'archived' ? (lastSnapshot ?? {}) : {}
   return {
+    ...(isCollectorSilent && { isCollectorSilent }),
     name: row.name,
     clusterId: lastSnapshot?.clusterId ?? epoch?.etcdClusterId ?? null,
     epoch: epoch?.epoch ?? 1,

@@ -5,12 +5,6 @@ import type { KnownMember } from '../polling/knownMembers'
 import { sortedLabels } from './scrape'
 
 const promptStatusMs = 30
-/** The status document has only the current error, so its class is stored for the diagnosis of past incidents. */
-const connectErrors = [
-  ['refused', /Connection refused|ECONNREFUSED/],
-  ['dns', /cannot be resolved/],
-  ['tls', / certificate | TLS/],
-] as const
 
 /**
  * Returns the samples that come from Status and not from `/metrics`. `up` follows the Prometheus convention. The others
@@ -32,7 +26,8 @@ export function statusSamples(members: readonly KnownMember[], isOverloaded = fa
     })
     if (member.isLockedOut) return [gauge('up', 1), connectError({ reason: 'auth' })]
     if (liveness === 'silent') {
-      const [reason] = connectErrors.find(([, pattern]) => pattern.test(member.error ?? '')) ?? []
+      // The status document has only the current error, so its class is stored for the diagnosis of past incidents.
+      const reason = member.connectError
       const error = reason ? [connectError({ reason, ...(member.failsAtOwnAddress && { address: 'advertised' }) })] : []
       return member.name === '' ? [] : [gauge('up', 0), ...error]
     }

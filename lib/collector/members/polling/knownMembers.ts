@@ -22,6 +22,8 @@ export interface KnownMember extends ListedMember {
   readonly evidenceMs?: number
   /** The endpoint that failed is one that the member advertises, so it is no tunnel or proxy of etcdscope's own. */
   readonly failsAtOwnAddress?: boolean
+  /** Why the last connection failed: `refused`, `dns` or `tls`. */
+  readonly connectError?: string | undefined
   /** The member responds, but rejects etcdscope's credentials or their absence. */
   readonly isLockedOut?: boolean
   /** Another cluster responds at its address. */

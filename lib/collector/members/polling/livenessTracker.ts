@@ -145,6 +145,7 @@ export class LivenessTracker {
       isDefragmenting: this.#vitals.of(id)?.isDefragmenting ?? false,
       isForeign: matched.silent?.silence === 'foreign',
       failsAtOwnAddress: listed.clientUrls.some((url) => normalUrl(url) === matched.silent?.endpoint),
+      connectError: matched.silent?.connectError,
       isLockedOut: matched.silent?.isLockedOut === true,
       ...(liveness === 'awaited' && matched.silent !== null && last !== null
         ? { evidenceMs: Math.max(last.respondedMs, this.#lastActivityMs(id)) }

@@ -30,6 +30,8 @@ export interface MemberRoute {
   readonly respondedMs: Map<string, number>
   /** The last error message. Null while the endpoint responds. */
   lastError: string | null
+  /** The class of `lastError`. */
+  connectError?: string | undefined
   /** The latest request. It can outlive its poll, so that a late response still counts. */
   request: StatusRequest | null
   /** Recent latencies, newest last. They predict the next one. */

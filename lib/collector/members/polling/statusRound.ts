@@ -21,6 +21,7 @@ export interface RouteResult {
   readonly requestedMs: number
   readonly latencyMs: number | null
   readonly error: string | null
+  readonly connectError?: string | undefined
   /** Status is denied to this user, so `status` contains only the fields of a response header. */
   readonly refused: boolean
   /** etcd responded, but rejected the credentials or their absence. */
@@ -160,11 +161,13 @@ function startRequest(route: MemberRoute, timeoutMs: number, timing: Timing, clu
         route.respondedMs.set(status.memberId, timing.nowMs())
       }
       route.lastError = null
+      route.connectError = undefined
       route.failures = 0
       request.outcome = { status, latencyMs }
     },
     (error: unknown) => {
       route.lastError = errorMessage(error)
+      route.connectError = connectErrorOf(error)
       route.failures++
       if (!route.configured && route.memberId === null && route.failures >= unreachableAfterFailures) {
         route.skipUntilMs = timing.awakeMs() + unreachableRetryMs
@@ -235,6 +238,7 @@ function resultOf(route: MemberRoute, timeoutMs: number, timing: Timing): RouteR
     status: null,
     latencyMs: null,
     error: route.lastError ?? timeoutMessage,
+    connectError: route.connectError,
     isLockedOut: outcome !== null && 'error' in outcome && isUnauthenticated(outcome.error),
     silence: outcome !== null && !spansStall ? 'failed' : waitedMs >= timeoutMs ? 'overdue' : 'awaited',
   }
@@ -279,4 +283,9 @@ function readWithRetry(route: MemberRoute, deadlineMs: number, timing: Timing, d
     .sleep(delayMs, done)
     .then(() => (done.aborted ? first : route.source.linearizableRead(deadlineMs).catch(() => first)))
   return Promise.race([first, second])
+}
+
+function connectErrorOf(error: unknown): string | undefined {
+  if (!(error instanceof AppError)) return undefined
+  return error.code === 'TLS' ? 'tls' : ['refused', 'dns'].find((reason) => error.detail?.reason === reason)
 }

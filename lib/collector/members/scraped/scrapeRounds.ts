@@ -69,7 +69,7 @@ export class ScrapeRounds {
           ...failed(name, startedMs, late.signal.aborted ? overdue(name) : errorMessage(error)),
           atMs: nowMs(),
           // Only the kubelet's report counts, because a tunnel or a proxy can refuse a direct connection.
-          isRefused: error instanceof AppError && /is not reachable: .*connection refused/.test(error.message),
+          isRefused: error instanceof AppError && error.detail?.isRefused === true,
         }),
       )
       .then((result) => {

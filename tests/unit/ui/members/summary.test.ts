@@ -216,7 +216,11 @@ describe('members summary', () => {
 
   it('does not report members as unhealthy while no collector is running', () => {
     const last = threeMembers().map((one) => ({ ...one, healthy: false, isLeader: false, latencyMs: null }))
-    const found = summarize(last, { state: 'stopped', error: 'No collector has reported for 40 s.' })
+    const found = summarize(last, {
+      state: 'stopped',
+      isCollectorSilent: true,
+      error: 'No collector has reported for 40 s.',
+    })
     expect(found).toMatchObject({
       tone: 'critical',
       sentence: expect.stringMatching(/^No data since .*\d\d:\d\d, the collector is not reporting$/),

@@ -84,7 +84,7 @@ it.each([
 })
 
 it('says since when a stopped collector has sent no data, in the headline, the sidebar and charts', () => {
-  const stopped = cluster({ state: 'stopped', since: iso(now - 5000), error: 'No collector has reported for 5 s.' })
+  const stopped = cluster({ state: 'stopped', since: iso(now - 5000), isCollectorSilent: true })
   expect(clusterHealth(stopped, now)).toMatchObject({ tone: 'critical', label: 'No data since 11:59:55' })
   expect(recordingStatus([stopped], null).detail).toMatch(/^No data since .*11:59/)
   expect(historyGaps(stopped, { fromMs: now - 60_000, toMs: now }).at(-1)?.reason).toMatch(/^No data since .*11:59/)
