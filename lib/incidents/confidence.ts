@@ -48,7 +48,7 @@ const endedBy =
 
 const statedBy: Partial<Record<CauseKind, Statement>> = {
   'failed-start': endedBy('fatal-line'),
-  'member-crash': endedBy('fatal-line'),
+  'member-crash': (facts, cause) => endedBy(cause.podExit ? 'pod-exit' : 'fatal-line')(facts, cause),
   'member-stopped': endedBy('signal'),
   'quota-exceeded': anywhere('nospace-alarm'),
   corruption: withoutBlame('corrupt-alarm'),
@@ -79,13 +79,17 @@ export const rivalsOf = ({ kind, rivals = detectorOf[kind].rivals }: DetectorFin
 const uncapitalized = ({ title, members }: DetectorFinding) =>
   members.some((name) => title.startsWith(name)) ? title : title.charAt(0).toLowerCase() + title.slice(1)
 
+/** The title of an exit that a Pod reported is an observation, even if it does not explain the whole incident. */
+const hedgedTitleOf = (cause: DetectorFinding) =>
+  cause.suspectedTitle ?? (cause.podExit ? cause.title : `Suspected: ${uncapitalized(cause)}`)
+
 /** Returns a cause's confidence, with a title and a summary that claim no more than that, and the known damage. */
 export function assess(
   cause: DetectorFinding,
   incident: IncidentGroup,
   facts: readonly Fact[],
 ): Pick<IncidentCause, 'confidence' | 'check' | 'fact' | 'unexplained' | 'title' | 'summary' | 'damagedMemberIds'> {
-  const { kind, members, title, summary, suspectedTitle, damagedMemberIds = [] } = cause
+  const { kind, members, title, summary, damagedMemberIds = [] } = cause
   const near = facts.filter((one) => overlaps(one, cause, lagMs))
   const stated = isDoubted(cause) ? undefined : statedBy[kind]?.(near, cause)
   const [fact] = listFacts(stated ? [stated] : []).facts
@@ -94,14 +98,14 @@ export function assess(
   const damage = damagedMemberIds.length > 0 && { damagedMemberIds: [...damagedMemberIds] }
   const common = { ...(fact && { fact }), unexplained, ...damage }
   if (fact && unexplained.length === 0) {
-    const statedTitle = statedTitles[kind]?.(listText(members)) ?? title
+    const statedTitle = (fact.kind !== 'pod-exit' && statedTitles[kind]?.(listText(members))) || title
     return { confidence: 'confirmed', check: null, title: statedTitle, summary, ...common }
   }
   const [alternatives, check = null] = (fact ? null : rivalsOf(cause)) ?? []
   return {
     confidence: 'possible',
     check,
-    title: suspectedTitle ?? `Suspected: ${uncapitalized(cause)}`,
+    title: hedgedTitleOf(cause),
     summary: alternatives ? `${summary} The evidence also fits ${alternatives}.` : summary,
     ...common,
   }
@@ -128,7 +132,7 @@ function unexplainedBy(cause: DetectorFinding, { causes, effects, symptoms }: In
     ...symptoms.filter((one) => !explains(one)),
     ...causes
       .filter((one) => one !== cause && one.opens !== null && !covers(one, false))
-      .map((one) => ({ ...one, text: `${one.suspectedTitle ?? `Suspected: ${uncapitalized(one)}`}.` })),
+      .map((one) => ({ ...one, text: `${hedgedTitleOf(one)}.` })),
   ].map(({ kind, members, text }) => ({ kind, members: [...members], text }))
 }
 

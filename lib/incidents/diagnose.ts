@@ -10,7 +10,7 @@ import { ledByDifferences } from './differences'
 import { leaderChangeItem } from './elections/leaderChangeItem'
 import type { Fact } from './facts/factsOf'
 import { factsAround, listFacts } from './facts/listFacts'
-import { convincingScore, type DetectorFinding } from './finding'
+import { convincingScore, type DetectorFinding, partsOf } from './finding'
 import type { IncidentGroup } from './groupIncidents'
 import { isExplainedBy } from './rankCauses'
 import type { Symptom } from './symptoms'
@@ -35,7 +35,10 @@ export async function diagnose(
 ): Promise<Diagnosis> {
   const causes = await Promise.all(incident.causes.slice(0, maxCauses).map((one) => withWriter(reader, cluster, one)))
   if (causes[0] !== undefined) causes[0] = ledByDifferences(causes[0])
-  const named = causes.map((one) => ({ ...one, nextStep: withClusterVariables(one.nextStep, cluster.name) }))
+  const named = causes.map((one) => {
+    const [first = '', later = ''] = partsOf(one.nextStep).map((text) => withClusterVariables(text, cluster.name))
+    return { ...one, nextStep: [first, later] as const }
+  })
   return diagnosisOf({ ...incident, causes: named }, analysis)
 }
 
@@ -90,9 +93,16 @@ function strongest(symptoms: readonly Symptom[]): Symptom[] {
 }
 
 function causeOf(finding: DetectorFinding, incident: IncidentGroup, facts: readonly Fact[]): IncidentCause {
-  const { kind, score, members, prefix, client, evidence, nextStep } = finding
-  const names = { members: [...members], prefix: prefix ?? null, client: client ?? null }
-  return { kind, score, ...assess(finding, incident, facts), ...names, evidence: [...evidence], nextStep }
+  const { kind, score, members, prefix, namespace, client, evidence, stepKind } = finding
+  const [firstStep, later] = partsOf(finding.nextStep)
+  const steps = { nextStep: `${firstStep} ${later}`.trim(), ...(later && { firstStep }), ...(stepKind && { stepKind }) }
+  const names = {
+    members: [...members],
+    prefix: prefix ?? null,
+    client: client ?? null,
+    ...(namespace && { namespace }),
+  }
+  return { kind, score, ...assess(finding, incident, facts), ...names, evidence: [...evidence], ...steps }
 }
 
 const shownMs = ({ fromMs, knownMs = fromMs }: { readonly fromMs: number; readonly knownMs?: number }) => knownMs

@@ -3,7 +3,7 @@ import { compareVersions, minorVersion } from '../core/cluster/serverVersion'
 import { listText } from '../core/text/listText'
 import { comparedSetting } from '../doctor/settings'
 import { etcdctlAtMember } from '../format/clusterCommands'
-import { convincingScore, type DetectorFinding, type Difference } from './finding'
+import { convincingScore, type DetectorFinding, type Difference, partsOf } from './finding'
 import { linesIn, textOf } from './timeline/logLines'
 import { changeText, isAddress, labelOf, type Reading, settingsOf } from './timeline/memberSettings'
 import { stepMs } from './timeline/sampleGrid'
@@ -117,6 +117,14 @@ export function withDifferences(timeline: Timeline, finding: DetectorFinding): D
 }
 
 const maxNamed = 3
+/** The advice for these causes has nothing that makes another step safe, so a message can leave it out. */
+const withoutWarnings: readonly CauseKind[] = [
+  'link-cut',
+  'member-down',
+  'member-stopped',
+  'failed-start',
+  'fd-exhaustion',
+]
 
 /** Puts the differences at the start of a cause's summary and next step. */
 export function ledByDifferences(finding: DetectorFinding): DetectorFinding {
@@ -124,5 +132,11 @@ export function ledByDifferences(finding: DetectorFinding): DetectorFinding {
   const advice = named.flatMap((one) => (one.name === named[0]?.name && one.advice) || []).join(' ')
   const facts = named.map(({ text }) => text)
   if (!advice) return { ...finding, summary: [finding.summary, ...facts].join(' ') }
-  return { ...finding, summary: [...facts, finding.summary].join(' '), nextStep: `${advice} ${finding.nextStep}` }
+  const [first, later] = partsOf(finding.nextStep)
+  return {
+    ...finding,
+    summary: [...facts, finding.summary].join(' '),
+    nextStep: withoutWarnings.includes(finding.kind) ? [advice, `${first} ${later}`] : [`${advice} ${first}`, later],
+    stepKind: `${named[0]?.name} ${finding.stepKind ?? ''}`.trim(),
+  }
 }

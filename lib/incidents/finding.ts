@@ -6,6 +6,7 @@ import { formatDuration, formatMetric } from '../format/units'
 import type { MassDeletion } from './deletions/deletionTracker'
 import type { ExplainedInputs } from './explainedInputs'
 import { type TimelineLogLine, textOf } from './timeline/logLines'
+import type { PodExit } from './timeline/podExits'
 import type { QuietLimits } from './timeline/quietLimits'
 import { type Signal, signals } from './timeline/signals'
 import { meanOf, middle, sumOf, type Timeline } from './timeline/timeline'
@@ -25,13 +26,22 @@ export interface Clue extends Omit<CauseEvidence, 'supports'> {
 /** The other causes that produce the same evidence, and the check that tells them apart. */
 export type Rivals = readonly [alternatives: string, check: string]
 
+/** Advice of more than about 30 words has two parts. A message has only the first, so it needs every warning about it. */
+export type Step = string | readonly [first: string, later: string]
+
+export const partsOf = (step: Step): readonly [string, string] => (typeof step === 'string' ? [step, ''] : step)
+
 export interface Suspicion extends TimeSpan {
   readonly members: readonly string[]
   /** The severity of the incident that this finding opens. If null, it opens none, but can explain an existing one. */
   readonly opens: Incident['severity'] | null
   readonly title: string
   readonly summary: string
-  readonly nextStep: string
+  readonly nextStep: Step
+  /** Set it if one cause can need different steps. A change of it corrects the messages that were sent. */
+  readonly stepKind?: string | undefined
+  /** Set if the title states only what the member's Pod reported. */
+  readonly podExit?: PodExit | undefined
   /** Clues that do not apply are false. */
   readonly clues: readonly (Clue | false)[]
   /** Replaces `title` if that would say too much even as a suspicion. No fact confirms such a finding. */
@@ -43,6 +53,7 @@ export interface Suspicion extends TimeSpan {
   /** The number of writes or bytes that the finding claims. A prefix is named only if it accounts for half of them. */
   readonly excess?: number
   readonly prefix?: string | undefined
+  readonly namespace?: string | undefined
   readonly client?: string | undefined
   /** Replaces the impact that the symptoms imply, if there are none. */
   readonly impact?: Incident['impact']

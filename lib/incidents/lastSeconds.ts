@@ -11,6 +11,8 @@ const lastMs = 15_000
 const suspectBytes = 30_000_000
 const outOfMemory = /out of memory|oom.kill|Killed process|cannot allocate memory/i
 
+export const memoryStepFor = (names: string) => `Check the memory limit of ${names} and the free memory of the host.`
+
 const bytesOf = ({ fields }: TimelineLogLine) => Math.max(fields.responseBytes ?? 0, fields.requestBytes ?? 0)
 
 /**
@@ -34,7 +36,8 @@ export function withLastSeconds(timeline: Timeline, exits: readonly MemberOutage
   const [largest] = requests.filter((line) => bytesOf(line) >= 100_000).sort((a, b) => bytesOf(b) - bytesOf(a))
   const peak = highest(spans.map((span) => timeline.peak('memory', member, span)))
   const usual = timeline.usual('memory', member, spans[0]?.fromMs ?? 0)
-  const kill = logged('process-exited', 'panic', 'fatal').find((line) => outOfMemory.test(textOf(line)))
+  const oomExits = exits.flatMap(({ podExit }) => (podExit?.isOutOfMemory ? podExit : []))
+  const kill = oomExits[0] ?? logged('process-exited', 'panic', 'fatal').find((line) => outOfMemory.test(textOf(line)))
   const clues: (Clue | false)[] = [
     ...suspicion.clues,
     largest !== undefined && {
@@ -55,6 +58,7 @@ export function withLastSeconds(timeline: Timeline, exits: readonly MemberOutage
   if (hasOtherReason) return { ...suspicion, clues }
   const memory = kill === undefined ? 'It may have run out of memory' : 'It ran out of memory'
   if (readBytes < suspectBytes * exits.length) {
+    if (oomExits.length > 0) return { ...suspicion, clues, nextStep: memoryStepFor(member), stepKind: 'memory' }
     return { ...suspicion, clues, ...((kill || peak >= 1.5 * usual) && { summary: `${suspicion.summary} ${memory}.` }) }
   }
   const client = heaviest(own, remoteHostOf)
@@ -63,6 +67,7 @@ export function withLastSeconds(timeline: Timeline, exits: readonly MemberOutage
     ...suspicion,
     kind: 'expensive-reads',
     shared: undefined,
+    podExit: undefined,
     prefix,
     client,
     title: `Large reads exhaust the memory of ${member}`,

@@ -2,6 +2,7 @@
 export const factKinds = [
   'fatal-line',
   'exit-line',
+  'pod-exit',
   'nospace-alarm',
   'corrupt-alarm',
   'signal',

@@ -74,6 +74,7 @@ const incidentCause = z.object({
     .optional()
     .describe('IDs of the members whose data is known to be damaged, missing or different from that of the majority.'),
   prefix: z.string().nullable().describe('The key prefix involved, if it is known.'),
+  namespace: z.string().optional().describe('The namespace involved, if there is one.'),
   client: z.string().nullable().describe('The address or user of the client involved, if it is known.'),
   summary: z.string(),
   evidence: z.array(evidence),
@@ -82,6 +83,8 @@ const incidentCause = z.object({
     .optional()
     .describe('The symptoms and other causes of the incident that are outside the time or the members of this cause.'),
   nextStep: z.string(),
+  firstStep: z.string().optional().describe('Present if `nextStep` is long. It is the first step with its warnings.'),
+  stepKind: z.string().optional().describe('Changes when the same cause needs another next step.'),
 })
 export type IncidentCause = z.infer<typeof incidentCause>
 

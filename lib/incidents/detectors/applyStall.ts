@@ -58,7 +58,10 @@ export const applyStall: Detector = {
             opens: 'warning' as const,
             title: `${member} is running but applies nothing`,
             summary: `${member} applied no entries for ${formatDuration(lengthOf(episode))}, although it kept receiving Raft messages. Its writes and linearizable reads time out, and its watches are stale.`,
-            nextStep: `Keep clients away from ${member}. Check whether its log still grows, because etcd blocks if nothing reads its log pipe, and whether its disk responds. Otherwise send it SIGQUIT, which prints what it waits for, and start it again.`,
+            nextStep: [
+              `Keep clients away from ${member}. Check whether its log still grows, because etcd blocks if nothing reads its log pipe, and whether its disk responds.`,
+              `Otherwise send it SIGQUIT, which prints what it waits for, and start it again.`,
+            ],
             ...(committed === 0 && withoutCommits(member)),
             clues: [
               committed === 0 && logClue(-0.4, networkErrorOf(timeline, episode, [member])),

@@ -26,6 +26,7 @@ export const diskFull: Detector = {
           title: `Disk full on ${names}`,
           summary:
             `The file system of ${names} has no space left, so etcd cannot write its data. ${lines[0] ? quoteOf(lines[0]) : ''}`.trim(),
+          stepKind: outages.length > 0 ? 'start' : undefined,
           nextStep: `Free space on ${names} or enlarge the volume${outages.length > 0 ? ', and then start etcd' : ''}. Do not delete WAL files.`,
           clues: [logClue(0.9, lines[0]), outages.length > 0 && stateClue(0.07, `${names} stopped responding.`)],
         }

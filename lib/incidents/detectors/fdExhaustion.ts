@@ -74,6 +74,7 @@ export const fdExhaustion: Detector = {
         nextStep: `Find the client with the most connections to ${names} with \`ss -tn\`, and raise the limit with \`LimitNOFILE\`.`,
         ...(exit && {
           summary: `${exit.member} exited because it ran out of file descriptors.${usage ? ` ${usage}` : ''}`,
+          stepKind: 'start',
           nextStep: `Raise the limit with \`LimitNOFILE\`, and start etcd on ${exit.member}. Then find the client with the most connections with \`ss -tn\`.`,
         }),
         clues: [

@@ -56,7 +56,10 @@ export function forcedClustersOf(timeline: Timeline): Suspicion[] {
       holdMs: replacedWithinMs,
       title: `${member} formed a cluster of its own`,
       summary: `${member} restarted${hasFlag ? ' with `--force-new-cluster`' : ''}, and ${names} left the member list while running. ${member} is the only voter.`,
-      nextStep: `Remove \`--force-new-cluster\` from ${member} first, or its next start drops all members again. Keep the data of ${names}, which can hold writes that ${member} lacks. Then add one member at a time with an empty data directory.`,
+      nextStep: [
+        `Remove \`--force-new-cluster\` from ${member} first, or its next start drops all members again. Keep the data of ${names}, which can hold writes that ${member} lacks.`,
+        `Then add one member at a time with an empty data directory.`,
+      ],
       clues: [
         stateClue(0.95, `${names} left the member list when ${member} restarted.`),
         hasFlag && stateClue(0.04, `${member} logged \`force-new-cluster\` at its start.`),

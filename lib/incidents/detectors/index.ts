@@ -32,7 +32,7 @@ import { peerLatency } from './peerLatency'
 import { quorumLost } from './quorumLost'
 import { quotaExceeded } from './quotaExceeded'
 import { rejectedRequests } from './rejectedRequests'
-import { restartLoop } from './restartLoop'
+import { restartLoop, unverifiedTurns } from './restartLoop'
 import { restore } from './restore'
 import { hungDisk, slowDisk } from './slowDisk'
 import { slowScrapes } from './slowScrapes'
@@ -100,6 +100,7 @@ export const detectorOf: Readonly<Record<Exclude<CauseKind, 'unknown'>, Detector
 export const detectors: readonly Finder[] = [
   ...Object.values(detectorOf),
   downAfterRestart,
+  unverifiedTurns,
   rejectedClients,
   hungDisk,
   forcedCluster,

@@ -47,8 +47,9 @@ function suspicionOf(deletion: MassDeletion): Suspicion {
     opens,
     title: `Deletion of ${what}`,
     summary: `${summary} ${extent}`,
-    nextStep: `If this was not intended, ${isKubernetes ? undoObjects(deletion) : undoKeys(deletion)}`,
+    nextStep: isKubernetes ? undoObjects(deletion) : `If this was not intended, ${undoKeys(deletion)}`,
     prefix: prefix || undefined,
+    namespace: deletion.namespace ?? undefined,
     client: author ?? undefined,
     impact: { level: 'unknown', members: [], summary: `Clients no longer find the deleted ${noun}.` },
     clues: [
@@ -90,7 +91,10 @@ function undoKeys(deletion: MassDeletion): string {
   return `run \`${exportCommand(deletion, 'txn-script')} > undo.sh\` and read the file. Then run \`${txnScriptCommand(deletion.target, 'undo.sh')}\`. It also reverts later changes ${deletion.prefix === '' ? 'of all other keys' : 'under that prefix'}, and lists the keys that it cannot restore.${parts}`
 }
 
-function undoObjects(deletion: MassDeletion): string {
+function undoObjects(deletion: MassDeletion): [string, string] {
   const wait = deletion.isWholeNamespace ? 'wait until the Namespace is gone. Then ' : ''
-  return `${wait}run \`${exportCommand(deletion)} > undo.yaml\` and read the file's notes. Run \`${kubectl(deletion.target)} create -f undo.yaml\` to re-create the objects. Those that still exist are not changed. The values of Secrets and the data in volumes are not recorded.`
+  return [
+    `If this was not intended, ${wait}run \`${exportCommand(deletion)} > undo.yaml\` and read the file's notes.`,
+    `Run \`${kubectl(deletion.target)} create -f undo.yaml\` to re-create the objects. Those that still exist are not changed. The values of Secrets and the data in volumes are not recorded.`,
+  ]
 }

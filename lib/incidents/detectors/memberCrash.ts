@@ -3,13 +3,14 @@ import { listText } from '../../core/text/listText'
 import { shortenError } from '../../core/text/shortenError'
 import { memberFailure } from '../explainedInputs'
 import { type Detector, logClue, stateClue } from '../finding'
-import { withLastSeconds } from '../lastSeconds'
+import { memoryStepFor, withLastSeconds } from '../lastSeconds'
 import { textOf } from '../timeline/logLines'
 import { campaignsDuring, outagesOf } from '../timeline/outages'
+import { podExitText } from '../timeline/podExits'
 import { exitOf } from '../timeline/rollingRestarts'
 
 const nextStepFor = (member: string) =>
-  `Read the last lines of the log of ${member}. If they show no error, look for an out-of-memory kill with \`journalctl -k\`.`
+  `Read the last log lines of ${member}, and look for an out-of-memory kill with \`journalctl -k\`.`
 
 const failingDisk = /input\/output error|read-only file system/
 
@@ -34,7 +35,7 @@ export const memberCrash: Detector = {
   ],
   detect: (timeline) =>
     outagesOf(timeline).flatMap((outage) => {
-      const { member, transition } = outage
+      const { member, transition, podExit } = outage
       if (outage.end === 'resumed' || campaignsDuring(timeline, member, outage).length > 0) return []
       const { fatalLine, isUnannounced, isAbrupt } = exitOf(timeline, outage)
       if (!isAbrupt) return []
@@ -45,8 +46,8 @@ export const memberCrash: Detector = {
       return withLastSeconds(timeline, [outage], {
         ...outage,
         opens: 'warning' as const,
-        title: fatalLine ? `${member} crashed` : seen,
-        suspectedTitle: fatalLine ? undefined : seen,
+        title: `${member} crashed`,
+        suspectedTitle: fatalLine ? undefined : `${member} possibly crashed`,
         summary: fatalLine
           ? `The etcd process on ${member} ended without shutting down. It logged: ${shortenError(textOf(fatalLine)).replace(/\.$/, '')}.`
           : `${seen}. ${isUnannounced ? 'It may have been killed, or its host may have failed.' : 'Its log would show whether it exited with an error or was killed.'}`,
@@ -61,7 +62,21 @@ export const memberCrash: Detector = {
           fatalLine && failingDisk.test(textOf(fatalLine))
             ? `Check the disk of ${member}, for example with \`dmesg\`, before you start etcd on it again.`
             : nextStepFor(member),
+        ...(podExit &&
+          !fatalLine && {
+            podExit,
+            title: podExitText(podExit),
+            suspectedTitle: undefined,
+            summary: `${podExitText(podExit)}, as its Pod reports.`,
+            rivals: null,
+          }),
         clues: [
+          podExit !== undefined && {
+            // From 0.95, a crash would outrank what it led to.
+            weight: fatalLine || isUnannounced || transition === 'crash' ? 0 : 0.85,
+            source: 'history' as const,
+            text: `The kubelet reported that ${podExitText(podExit)}.`,
+          },
           logClue(0.85, fatalLine),
           isUnannounced && {
             weight: 0.8,
@@ -85,18 +100,27 @@ export const memberCrash: Detector = {
     const [only] = byMember.size === 1 ? byMember.keys() : []
     const total = times(crashes.length)
     const areLogged = crashes.every(({ suspectedTitle }) => suspectedTitle === undefined)
+    const members = [...byMember.keys()].sort()
+    const evidence = [...new Map(crashes.flatMap(({ evidence }) => evidence).map((one) => [one.text, one])).values()]
+    const [podExit] = crashes.map((one) => one.podExit)
+    if (podExit && crashes.every((one) => one.podExit?.isOutOfMemory)) {
+      const title = only ? podExitText(podExit, ` ${total}`) : `${crashes.length} kills for lack of memory: ${counts}`
+      return { members, title, summary: `${title}.`, nextStep: memoryStepFor(listText(members)), evidence }
+    }
     const title = only
-      ? `${only} ${areLogged ? `crashed ${total}` : `exited ${total} without a known shutdown`}`
-      : `${crashes.length} ${areLogged ? 'crashes' : 'exits without a known shutdown'}: ${counts}`
+      ? `${only} ${areLogged ? '' : 'possibly '}crashed ${total}`
+      : `${crashes.length} ${areLogged ? '' : 'possible '}crashes: ${counts}`
     return {
-      members: [...byMember.keys()].sort(),
+      members,
+      podExit: undefined,
+      stepKind: undefined,
       title,
       suspectedTitle: areLogged ? undefined : title,
       summary: only
         ? `The etcd process on ${only} ended ${total}, and no shutdown was seen.`
         : `An etcd process ended ${crashes.length} times, and no shutdown was seen: ${counts}.`,
       nextStep: nextStepFor(only ?? 'each member'),
-      evidence: [...new Map(crashes.flatMap(({ evidence }) => evidence).map((one) => [one.text, one])).values()],
+      evidence,
     }
   },
 }

@@ -168,6 +168,7 @@ function suspicionOf(timeline: Timeline, outage: MemberOutage): Suspicion {
       receivers.length > 0
         ? `Check the firewall, the server certificate and the open connections on the client port of ${member}.`
         : `Check that the host of ${member} is up and that etcd is running. Read the last lines of its log.`,
+    stepKind: receivers.length > 0 ? 'client port' : undefined,
     shared: receivers.length > 0 ? sharedBlockage : sharedSilence(hasEnded),
     clues: [
       lengthOf(outage) > 0 && stateClue(0.6, `${member} did not respond for ${duration}.`),

@@ -79,8 +79,12 @@ export const memberIsolated: Detector = {
           suspectedTitle: isCutOff ? undefined : `${member} has no leader, possibly because of its peer network`,
           title: `${member} is cut off from its peers`,
           summary: `${member} is running but ${receivers.length === 0 ? 'cannot reach' : 'receives nothing from'} the other members. It fails writes and linearizable reads, and serves stale watches. The others keep the quorum.`,
+          stepKind: mismatch ? 'other cluster' : undefined,
           nextStep: mismatch
-            ? `${member} belongs to another cluster. Check that it uses the right data directory and peer URLs. Only if its own data is gone, run \`etcdscope recover\` for the steps to replace it.`
+            ? [
+                `${member} belongs to another cluster. Check that it uses the right data directory and peer URLs.`,
+                `Only if its own data is gone, run \`etcdscope recover\` for the steps to replace it.`,
+              ]
             : `Check the firewall, routes, DNS and peer certificates between ${member} and the peer port of the other members.`,
           ...(mismatch && { rivals: null }),
           shared: mismatch ? undefined : sharedIsolation,

@@ -12,7 +12,10 @@ const sharedStop: SharedFault = {
     title: `${names} were stopped`,
     suspectedTitle: `${names} were stopped, and possibly fail to start`,
     summary: `${names} were stopped from outside and shut down cleanly.`,
-    nextStep: `If this was not planned, find out what stopped ${names}: systemd, the kubelet after a failed liveness probe, or a drain. If they should be running again, read their exit status and their standard error.`,
+    nextStep: [
+      `If this was not planned, find out what stopped ${names}: systemd, the kubelet after a failed liveness probe, or a drain.`,
+      `If they should be running again, read their exit status and their standard error.`,
+    ],
   }),
 }
 
@@ -54,7 +57,10 @@ export const memberStopped: Detector = {
           suspectedTitle: !mayFailToStart ? undefined : `${member} was stopped, and possibly fails to start`,
           title: `${member} was stopped`,
           summary: `${member} was stopped from outside and shut down cleanly.${lengthOf(outage) > 0 ? ` It did not respond for ${duration}.` : ''}`,
-          nextStep: `If this was not planned, find out what stopped ${member}: systemd, the kubelet after a failed liveness probe, or a drain. If it should be running again, read its exit status and its standard error.`,
+          nextStep: [
+            `If this was not planned, find out what stopped ${member}: systemd, the kubelet after a failed liveness probe, or a drain.`,
+            `If it should be running again, read its exit status and its standard error.`,
+          ],
           shared: sharedStop,
           clues: [
             stateClue(

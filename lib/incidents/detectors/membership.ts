@@ -70,7 +70,13 @@ function unstartedVoters(timeline: Timeline): Suspicion[] {
       title: isLost ? 'Quorum lost: an added member has not started' : 'An added member has not started',
       rivals: null,
       summary: failure ? `${added} ${failure.summary}` : added,
-      nextStep: `${start} ${isLost ? 'If that is not possible, run `etcdscope recover`.' : `While the cluster has a quorum, \`${etcdctlAtMember} member remove ${id}\` undoes the change.`}`,
+      stepKind: refusal && 'old data',
+      nextStep: [
+        start,
+        isLost
+          ? 'If that is not possible, run `etcdscope recover`.'
+          : `While the cluster has a quorum, \`${etcdctlAtMember} member remove ${id}\` undoes the change.`,
+      ],
       clues: [stateClue(0.5, listed), isLost && stateClue(0.49, 'The cluster had no quorum.'), logClue(0, refusal)],
     }
   })
@@ -137,8 +143,10 @@ export const clusterMismatch: Detector = {
           opens: episode.activeMs >= sustainedMs ? 'critical' : null,
           title: `${owner === undefined ? 'An endpoint' : `The endpoint of ${owner}`} belongs to another cluster`,
           summary: `${endpoint} responds with another cluster ID. Its clients read and write different data.`,
-          nextStep:
-            'Keep clients away from this endpoint. Check that its address is right, and that the member uses its own data directory. Only if it was restored alone or started as a new cluster, save a snapshot of it, and run `etcdscope recover` for the steps to replace it.',
+          nextStep: [
+            'Keep clients away from this endpoint. Check that its address is right, and that the member uses its own data directory.',
+            'Only if it was restored alone or started as a new cluster, save a snapshot of it, and run `etcdscope recover` for the steps to replace it.',
+          ],
           clues: [metricClue(0.97, 'foreignEndpoint', `${endpoint} reported another cluster ID.`)],
         }
       }),

@@ -108,7 +108,10 @@ export const neverFormed: Detector = {
         title: `The cluster never formed${unreached}`,
         suspectedTitle: `The cluster probably never formed${unreached}`,
         summary: [waited, ...peers.map(({ text }) => text)].join(' '),
-        nextStep: `${[...steps].join(' ') || 'Check the peer URLs in `--initial-cluster`.'} A new cluster starts only when a majority of its members can reach each other.`,
+        nextStep: [
+          `${[...steps].join(' ') || 'Check the peer URLs in `--initial-cluster`.'}`,
+          `A new cluster starts only when a majority of its members can reach each other.`,
+        ],
         impact: { level: 'unavailable', members, summary: `No client was served by ${listText(members)}.` },
         clues: [{ weight: 0.97, source: 'log', text: waited }, ...peers.map(({ line }) => logClue(0, line))],
         ...(linesIn(timeline, widened(span, 0, campaignGapMs), 'leader-elected').length > 0 && formedLate),

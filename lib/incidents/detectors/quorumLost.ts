@@ -3,7 +3,7 @@ import { shortenError } from '../../core/text/shortenError'
 import { chained, hullOf, intersect, lengthOf, overlaps, type TimeSpan } from '../../core/time/timeSpan'
 import { quorumSize } from '../../members/quorum'
 import { memberFailure } from '../explainedInputs'
-import { compareWithBaseline, type Detector, stateClue } from '../finding'
+import { compareWithBaseline, type Detector, type Step, stateClue } from '../finding'
 import { refusing } from '../timeline/blindness'
 import { linesIn, textOf } from '../timeline/logLines'
 import { bridgedMs, type MemberHistory } from '../timeline/memberHistory'
@@ -70,9 +70,15 @@ export const quorumLost: Detector = {
         opens: 'critical' as const,
         title: 'Quorum lost',
         summary: `${isMajorityDown ? `${listText(down)} did not respond` : `${listText(leaderless)} ${leaderless.length === 1 ? 'is' : 'are'} running but cannot elect a leader`}. A quorum needs ${needed} of ${size} voting members${absent.length > 0 ? `, and ${absent.length} of them ${absent.length === 1 ? 'was' : 'were'} never observed` : ''}.${reasons.map((one) => ` ${one}`).join('')}`,
+        stepKind: isMajorityDown
+          ? obstacles.map((one) => `${one.isDataFault ? 'data' : 'start'} ${one.members}`).join()
+          : 'network',
         nextStep: isMajorityDown
           ? (stepAround(obstacles, down, voters.length - needed) ?? stepFor(timeline, down, span))
-          : `${peerErrorOf(timeline, leaderless, span)}Check the peer network and the peer certificates between all members. Do not remove members.`,
+          : [
+              'Check the peer network and the peer certificates between all members. Do not remove members.',
+              peerErrorOf(timeline, leaderless, span),
+            ],
         clues: [
           down.length > 0 && stateClue(isMajorityDown ? 0.45 : 0.05, `${listText(down)} did not respond.`),
           leaderless.length > 0 &&
@@ -96,11 +102,14 @@ const capitalized = (text: string) => text.replace(/^the /, 'The ')
 const titleWith = ([first]: readonly Obstacle[]) => `Quorum lost: ${first?.fact}`
 
 /** Returns the step if some members cannot simply be started. `spare` is how many voters the quorum can do without. */
-function stepAround(obstacles: readonly Obstacle[], down: readonly string[], spare: number): string | null {
+function stepAround(obstacles: readonly Obstacle[], down: readonly string[], spare: number): Step | null {
   if (obstacles.length === 0) return null
   const unusable = obstacles.flatMap(({ members, isDataFault }) => (isDataFault ? members : []))
   if (unusable.length > spare)
-    return `Restarting ${listText(unusable)} does not help. Keep the data directories of all members as they are, and check that the volumes are mounted. Then run ${recover}`
+    return [
+      `Restarting ${listText(unusable)} does not help. Keep the data directories of all members as they are, and check that the volumes are mounted.`,
+      `Then run ${recover}`,
+    ]
   const failing = obstacles.flatMap(({ members, isDataFault }) => (isDataFault ? [] : members))
   const startable = down.filter((member) => !unusable.includes(member))
   return `${failing.length > 0 ? `Fix the logged error on ${listText(failing)}. ` : ''}Start ${listText(startable)}, and remove no member. If that fails, run ${recover}`
@@ -112,7 +121,7 @@ function peerErrorOf(timeline: Timeline, members: readonly string[], span: TimeS
 }
 
 /** A member that has started serves no client until it has joined a quorum, so it only appears to be down. */
-function stepFor(timeline: Timeline, down: readonly string[], { fromMs, toMs }: TimeSpan): string {
+function stepFor(timeline: Timeline, down: readonly string[], { fromMs, toMs }: TimeSpan): Step {
   const waiting = down.filter((member) => {
     const where = { fromMs: 0, toMs, members: [member] }
     const last = linesIn(timeline, where, 'starting', 'ready', 'signal', 'fatal', 'panic').at(-1)
@@ -123,7 +132,10 @@ function stepFor(timeline: Timeline, down: readonly string[], { fromMs, toMs }: 
   // A peer that refuses the connection is not running, so the network is not at fault.
   if (error === '' || (stopped.length > 0 && error.includes('connection refused')))
     return `Start ${listText(error === '' ? down : stopped)} again, and remove no member. If that fails, run ${recover}`
-  return `${listText(waiting)} started, but could not join the others. ${error}Check DNS, the firewall and the peer certificates.${stopped.length > 0 ? ` Check that etcd runs on ${listText(stopped)}.` : ''} Do not remove members. If a majority cannot be brought back, run ${recover}`
+  return [
+    `${listText(waiting)} started, but could not join the others. ${error}Check DNS, the firewall and the peer certificates.${stopped.length > 0 ? ` Check that etcd runs on ${listText(stopped)}.` : ''} Do not remove members.`,
+    `If a majority cannot be brought back, run ${recover}`,
+  ]
 }
 
 /** Returns the middle of a loss, or a time at which more members were observed. A silence takes a while to judge. */
@@ -137,7 +149,10 @@ function clearestMs(timeline: Timeline, span: TimeSpan): number {
 const withUnknown = (down: string[], leaderless: string[], unknown: string[], isCertain: boolean) => ({
   members: [...down, ...unknown].sort(),
   summary: `${listText(leaderless)} had no leader${down.length > 0 ? `, and ${listText(down)} did not respond` : ''}. The state of ${listText(unknown)} is unknown.`,
-  nextStep: `Check that ${listText([...down, ...unknown].sort())} ${down.length + unknown.length > 1 ? 'are' : 'is'} running and reachable from ${listText(leaderless)}. Do not remove members. If a majority cannot be brought back, run ${recover}`,
+  nextStep: [
+    `Check that ${listText([...down, ...unknown].sort())} ${down.length + unknown.length > 1 ? 'are' : 'is'} running and reachable from ${listText(leaderless)}. Do not remove members.`,
+    `If a majority cannot be brought back, run ${recover}`,
+  ] as const,
   ...(!isCertain && {
     rivals: [
       `a network fault that cuts off only ${listText(leaderless)}`,

@@ -20,6 +20,7 @@ function withFreeSpace(timeline: Timeline, alarm: TimeSpan) {
     title: 'The NOSPACE alarm is still active',
     summary: `Space is available, but etcd rejects writes until you disarm the alarm. The database has ${formatBytes(size)}, and the quota is ${formatBytes(quota)}.`,
     nextStep: `Run \`${etcdctlAtMember} alarm disarm\`.`,
+    stepKind: 'disarm',
   }
 }
 
@@ -57,7 +58,10 @@ export const quotaExceeded: Detector = {
       const members = lowered.length > 0 ? lowered : episode.members
       const repair = isFragmented
         ? `Run \`${etcdctlAtMember} defrag\` on one member at a time, and finally \`${etcdctlAtMember} alarm disarm\`.`
-        : `Compact the history and run \`${etcdctlAtMember} defrag\` on one member at a time, or raise \`--quota-backend-bytes\` on all members if their disks and memory allow it. Then run \`${etcdctlAtMember} alarm disarm\`. Delete keys only if neither makes room.`
+        : ([
+            `Compact the history and run \`${etcdctlAtMember} defrag\` on one member at a time. Then run \`${etcdctlAtMember} alarm disarm\`. Delete no keys yet.`,
+            'You can also raise `--quota-backend-bytes` on all members if their disks and memory allow it. Delete keys only if neither makes room.',
+          ] as const)
       return {
         ...episode,
         members,
@@ -68,6 +72,7 @@ export const quotaExceeded: Detector = {
         summary: `The database of ${listText(members)} reached its quota, so the cluster rejects writes.${sizes ? ` ${sizes}` : ''}`,
         nextStep:
           lowered.length > 0 ? `Then run \`${etcdctlAtMember} alarm disarm\`. Delete no keys before that.` : repair,
+        stepKind: isFragmented ? 'defragment' : 'compact',
         clues: [
           hasAlarm && metricClue(0.9, 'noSpaceAlarm', 'etcd raised the NOSPACE alarm.'),
           sizes !== null && metricClue(hasAlarm ? 0.08 : 0.85, 'dbSize', sizes),

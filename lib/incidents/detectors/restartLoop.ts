@@ -1,10 +1,11 @@
 import { chained, hullOf, lengthOf, widened } from '../../core/time/timeSpan'
 import { formatDuration } from '../../format/units'
 import { memberFailure } from '../explainedInputs'
-import { type Detector, logClue, metricClue } from '../finding'
+import { type Detector, type Finder, logClue, metricClue, stateClue } from '../finding'
 import { withLastSeconds } from '../lastSeconds'
 import { linesIn } from '../timeline/logLines'
 import { type MemberOutage, outagesOf } from '../timeline/outages'
+import { podExitText } from '../timeline/podExits'
 import { always } from '../timeline/quietLimits'
 import { areTurns, exitOf, illHealthIn, minRestarts } from '../timeline/rollingRestarts'
 import type { Timeline } from '../timeline/timeline'
@@ -76,6 +77,8 @@ export const restartLoop: Detector = {
         const fatalLine = linesIn(timeline, widened(span, 10_000), 'panic', 'fatal', 'process-exited').findLast(
           (line) => line.member === member,
         )
+        const podExit = outages.findLast((one) => one.podExit && !one.isClean)?.podExit
+        const reported = podExit && `The kubelet reported that ${podExitText(podExit)}.`
         return withLastSeconds(timeline, outages, {
           ...span,
           opens: 'warning' as const,
@@ -83,13 +86,16 @@ export const restartLoop: Detector = {
           shared: { fault: 'restarts', describe: describeLoop(isStopped, signs) },
           title: `${member} keeps restarting`,
           suspectedTitle:
-            isStopped || fatalLine ? undefined : `${member} keeps restarting, possibly because it is killed`,
-          summary: `${member} went down ${outages.length} times, about every ${formatDuration(Math.round(intervalMs / 1000) * 1000)}.${isStopped ? ' It shut down cleanly, so something outside etcd stops it.' : fatalLine ? '' : ' It may have been killed.'}${signs}`,
+            isStopped || fatalLine || podExit ? undefined : `${member} keeps restarting, possibly because it is killed`,
+          summary: `${member} went down ${outages.length} times, about every ${formatDuration(Math.round(intervalMs / 1000) * 1000)}.${isStopped ? ' It shut down cleanly, so something outside etcd stops it.' : fatalLine ? '' : ` ${reported ?? 'It may have been killed.'}`}${signs}`,
           nextStep: stepFor(member, isStopped),
+          stepKind: isStopped ? 'stopped' : undefined,
+          ...(podExit && { podExit, rivals: null }),
           ...(isStopped && {
             rivals: ['planned restarts', "The unit's journal or the Pod's events show what stopped it."] as const,
           }),
           clues: [
+            reported !== undefined && { weight: 0, source: 'history', text: reported },
             metricClue(
               // The alarm is the better first cause.
               hasAlarm ? 0.8 : 0.9,
@@ -101,4 +107,38 @@ export const restartLoop: Detector = {
         })
       })
     }),
+}
+
+/** Without a log, the crash of a follower looks like its turn in a rolling restart. That is listed, but pages nobody. */
+export const unverifiedTurns: Finder = {
+  kind: 'member-down',
+  quietWhen: {},
+  isSeparate: true,
+  detect(timeline) {
+    const all = outagesOf(timeline)
+    const restarts = all.filter(({ end }) => end === 'restarted')
+    return chained(restarts, maxIntervalMs).flatMap((chain) => {
+      const unknown = chain.filter(({ isClean }) => !isClean)
+      const members = [...new Set(unknown.map(({ member }) => member))].sort()
+      const turns = members.map((name) => chain.filter(({ member }) => member === name))
+      if (
+        unknown.length < minRestarts ||
+        !turns.some((own) => own.length >= minRestarts && areTurns(timeline, own, all))
+      )
+        return []
+      const title = `Members restarted ${chain.length} times, possibly in rolling restarts`
+      const summary = `For ${unknown.length} of the restarts, nothing shows whether the member shut down or crashed.`
+      const nextStep = "If the restarts were not planned, read the members' logs."
+      return {
+        ...hullOf(chain),
+        members,
+        opens: 'info' as const,
+        title,
+        suspectedTitle: title,
+        summary,
+        nextStep,
+        clues: [stateClue(0.5, summary)],
+      }
+    })
+  },
 }

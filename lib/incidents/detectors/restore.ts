@@ -1,6 +1,6 @@
 import { hullOf, overlaps, widened } from '../../core/time/timeSpan'
 import { memberFailure } from '../explainedInputs'
-import type { Detector, Suspicion } from '../finding'
+import { type Detector, partsOf, type Step, type Suspicion } from '../finding'
 import { forcedClustersOf } from './forcedCluster'
 
 /** A restore takes no time, but its incident must stay open for long enough to notify and to be seen. */
@@ -28,12 +28,12 @@ const otherEtcd = (fromRevision: number, toRevision: number) => ({
 })
 
 /** A follower that drops its peers can lack their newest writes. That loses history without any backup. */
-const forcedRollback = ({ title, summary, nextStep, rivals }: Suspicion, loss: string, next: string) => ({
+const forcedRollback = ({ title, summary, nextStep, rivals }: Suspicion, loss: string, next: Step) => ({
   ...(rivals && { rivals }),
   title: `${title}, and writes were lost`,
   suspectedTitle: `Writes were lost, possibly because ${title}`,
   summary: `${summary} ${loss}`,
-  nextStep: `${nextStep} ${next}`,
+  nextStep: [partsOf(nextStep)[0], [partsOf(nextStep)[1], ...partsOf(next)].join(' ')] as const,
 })
 
 export const restore: Detector = {
@@ -60,7 +60,14 @@ export const restore: Detector = {
         .flatMap((one) => one.outages)
         .filter((one) => overlaps(one, { fromMs: atMs - verifiedWithinMs, toMs: atMs }))
       const isDiverged = how === 'diverged'
-      const nextStep = `${isDiverged ? 'Find the member with `etcdctl endpoint hashkv --cluster`, and keep clients away from it. ' : ''}${how === 'replaced' ? 'If the cluster was re-created empty on purpose, nothing needs to be done. If nobody restored or replaced etcd, check that its clients did not move to another one, and stop here. ' : ''}Restart every client that watches or caches keys, such as the Kubernetes API servers and controllers. Then run \`etcdscope export --lost\`, and review and apply the file that it prints. That brings back the lost writes up to revision ${fromRevision}, which the incident's page lists.`
+      const restart =
+        'Restart every client that watches or caches keys, such as the Kubernetes API servers and controllers.'
+      const recover = `Then run \`etcdscope export --lost\`, and review and apply the file that it prints. That brings back the lost writes up to revision ${fromRevision}, which the incident's page lists.`
+      const check = isDiverged
+        ? 'Find the member with `etcdctl endpoint hashkv --cluster`, and keep clients away from it.'
+        : how === 'replaced' &&
+          'If the cluster was re-created empty on purpose, nothing needs to be done. If nobody restored or replaced etcd, check that its clients did not move to another one, and stop here.'
+      const nextStep: Step = check ? [check, `${restart} ${recover}`] : [restart, recover]
       const forced = forcedClustersOf(timeline).find(
         (one) => how === 'restored' && overlaps(one, widened({ fromMs: atMs, toMs: atMs }, verifiedWithinMs)),
       )
@@ -72,7 +79,7 @@ export const restore: Detector = {
         title,
         suspectedTitle: isDiverged
           ? undefined
-          : `${title}, possibly because the cluster was ${how === 'replaced' ? 'restored or replaced' : 'restored from a backup'}`,
+          : `${title}, possibly ${how === 'replaced' ? 'restored or replaced' : 'restored from a backup'}`,
         summary: `${fact} ${isDiverged ? 'Writes that only that member applied are not in the cluster.' : loss}`,
         nextStep,
         clues: [

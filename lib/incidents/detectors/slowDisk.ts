@@ -110,6 +110,7 @@ function hangOf(timeline: Timeline, episode: Episode, hungMs: number): Suspicion
           'a log pipe that nothing reads',
           'A disk that hangs has requests in `iostat -x 1`, but completes none. If the log pipe is full, `grep pipe_write /proc/PID/task/*/wchan` finds a thread of etcd.',
         ],
+    stepKind: 'hung',
     nextStep: `Keep clients away from ${names}. Check the volume and its storage backend, and look for I/O errors with \`journalctl -k\`.`,
     clues: [
       metricClue(0.75, 'fsyncRate', stall),
@@ -149,7 +150,10 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
     nextStep:
       episode.members.length === timeline.members.length
         ? 'Check the storage that the members share for exhausted IOPS limits and for other heavy users, such as backups.'
-        : `Run \`iostat -x 1\` on ${names}, and look for other heavy users of the disk and for exhausted IOPS limits.${leads ? ` Keep leadership on another member with \`${etcdctlAtLeader} move-leader\`.` : ''}`,
+        : ([
+            `Run \`iostat -x 1\` on ${names}, and look for other heavy users of the disk and for exhausted IOPS limits.`,
+            leads ? `Keep leadership on another member with \`${etcdctlAtLeader} move-leader\`.` : '',
+          ] as const),
     clues: [
       !isCommitOnly && fsync.clue(isHarmful ? 0.6 : 0.45),
       commit.during >= 0.025 && !(commit.during < 4 * commit.before) && commit.clue(isCommitOnly ? 0.35 : 0.05),

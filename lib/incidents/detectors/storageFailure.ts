@@ -6,8 +6,10 @@ import { type Detector, metricClue, stateClue } from '../finding'
 import { stepMs } from '../timeline/sampleGrid'
 import type { Timeline } from '../timeline/timeline'
 
-const unobserved =
-  "Check that etcd runs and has a quorum, with `etcdctl endpoint health` on a member's host. If it does, check the network and the certificates between the API server and etcd. If its members cannot be started, run `etcdscope recover`. For a managed cluster, contact the provider."
+const unobserved = [
+  "Check that etcd runs and has a quorum, with `etcdctl endpoint health` on a member's host.",
+  'If it does, check the network and the certificates between the API server and etcd. If its members cannot be started, run `etcdscope recover`. For a managed cluster, contact the provider.',
+] as const
 const misconnected =
   "Check the network and the certificates between the API server and etcd, and read the API server's log. Do not restore etcd."
 
@@ -30,6 +32,7 @@ export const storageFailure: Detector = {
         opens: 'critical',
         title: storageFailureTitle,
         summary: `The API server reported that its check of etcd fails, and no read succeeded for ${formatDuration(lengthOf(span))}. ${leader === undefined ? 'Either etcd is down or has no quorum, or the API server cannot reach it.' : `${leader} still reported itself as the leader.`}`,
+        stepKind: leader === undefined ? 'unobserved' : 'connection',
         nextStep: leader === undefined ? unobserved : misconnected,
         impact: {
           level: 'unavailable',

@@ -121,7 +121,10 @@ export const peerTls: Detector = {
         members,
         title: `Peer TLS fails for ${listText(members)}`,
         summary: `Peer connections of ${listText(members)} fail in the TLS handshake: ${error}.`,
-        nextStep: `${tlsAdvice(error, line?.member ?? listText(members))} Do not restart another member before the peer connections of ${listText(members)} work. Open connections outlive an invalid certificate, so a restart can cost the quorum.`,
+        nextStep: [
+          `${tlsAdvice(error, line?.member ?? listText(members))} Do not restart another member before the peer connections of ${listText(members)} work.`,
+          `Open connections outlive an invalid certificate, so a restart can cost the quorum.`,
+        ],
         clues: [logClue(weight, line), excluded.length > 0 && stateClue(0.11, `${listText(excluded)} had no leader.`)],
       }
     }),

@@ -23,7 +23,10 @@ const describing =
     nextStep:
       kind === 'damaged'
         ? `Keep a copy of the data directory of ${names}. Then run \`etcdscope recover\`, which prints the steps for the cluster's present state.`
-        : `Check whether the data volume of ${names} is mounted, and what deleted or replaced the directory. If the data is gone, run \`etcdscope recover\`, which prints the steps for the cluster's present state.`,
+        : ([
+            `Check whether the data volume of ${names} is mounted, and what deleted or replaced the directory.`,
+            `If the data is gone, run \`etcdscope recover\`, which prints the steps for the cluster's present state.`,
+          ] as const),
   })
 
 const rivals = [

@@ -10,7 +10,8 @@ import { datedChangesOf, datedMembershipOf } from '../timeline/datedChanges'
 import { episodesOf } from '../timeline/episodes'
 import { foreignOwnersOf } from '../timeline/foreignOwners'
 import { linesIn, textOf } from '../timeline/logLines'
-import { leaderlessSpans } from '../timeline/outages'
+import { leaderlessSpans, outagesOf } from '../timeline/outages'
+import { podExitText } from '../timeline/podExits'
 import { stepMs } from '../timeline/sampleGrid'
 import type { Signal } from '../timeline/signals'
 import type { Timeline } from '../timeline/timeline'
@@ -28,7 +29,7 @@ export interface Fact extends TimeSpan, Pick<IncidentFact, 'kind' | 'text'> {
 const minStateMs = 2_000
 
 export function factsOf(timeline: Timeline, deletions: readonly MassDeletion[]): Fact[] {
-  const sources = [logged, states, starts, reported, expiries, changes, rollbacks]
+  const sources = [logged, states, exits, starts, reported, expiries, changes, rollbacks]
   return [...sources.flatMap((source) => source(timeline)), ...deletions.map(deleted)]
 }
 
@@ -89,6 +90,12 @@ function states(timeline: Timeline): Fact[] {
         .map((span) => fact('no-leader', [name], span, `${name} followed no current leader.`)),
     ]
   })
+}
+
+function exits(timeline: Timeline): Fact[] {
+  return outagesOf(timeline).flatMap(({ podExit, members }) =>
+    podExit ? fact('pod-exit', members, at(podExit.atMs), `The kubelet reported that ${podExitText(podExit)}.`) : [],
+  )
 }
 
 function starts(timeline: Timeline): Fact[] {

@@ -14,6 +14,7 @@ import { votersAmong } from '../../members/voters'
 import { episodesOf } from './episodes'
 import { linesIn, type TimelineLogLine } from './logLines'
 import type { Outage } from './memberHistory'
+import { isCleanExit, type PodExit } from './podExits'
 import { stepMs } from './sampleGrid'
 import type { Timeline } from './timeline'
 import { silentAdditions } from './unstarted'
@@ -28,6 +29,8 @@ export interface MemberOutage extends Outage {
   readonly transition: string | undefined
   /** The line with which the member began a clean shutdown. */
   readonly stopLine: TimelineLogLine | undefined
+  /** The exit that its Pod reported for the start of this outage. */
+  readonly podExit: PodExit | undefined
   readonly isClean: boolean
 }
 
@@ -46,8 +49,17 @@ export function outagesOf(timeline: Timeline): MemberOutage[] {
       const { transition } =
         timeline.leaderChanges.find(({ fromName, atMs }) => fromName === member && contains(onset, atMs)) ?? {}
       const stopLine = linesIn(timeline, onset, 'signal')[0]
-      const isClean = stopLine !== undefined || transition === 'shutdown' || transition === 'stopped'
-      return { ...outage, member, members: onset.members, transition, stopLine, isClean }
+      // A scrape finds an exit up to one interval late, and a kubelet reports whole seconds.
+      const exitFromMs = Math.max(outage.fromMs - lagMs - timeline.intervalMs, (outages[index - 1]?.toMs ?? 0) - 1_000)
+      const [podExit] = timeline.podExits
+        .filter(
+          (one) =>
+            one.member === member && outage.end !== 'resumed' && contains({ ...onset, fromMs: exitFromMs }, one.atMs),
+        )
+        .sort((a, b) => a.atMs - b.atMs)
+      const hasStopped = stopLine !== undefined || transition === 'shutdown' || transition === 'stopped'
+      const isClean = podExit ? isCleanExit(podExit) || (hasStopped && !podExit.isOutOfMemory) : hasStopped
+      return { ...outage, member, members: onset.members, transition, stopLine, podExit, isClean }
     }),
   )
 }

@@ -21,8 +21,13 @@ export function exitOf(timeline: Timeline, outage: MemberOutage) {
   const [start] = linesIn(timeline, { ...around, fromMs: outage.fromMs - stepMs }, 'starting')
   const before = timeline.logLines.filter((line) => line.member === member && line.atMs < (start?.atMs ?? 0))
   const last = before.findLast(({ kind }) => lifecycle.includes(kind)) ?? before.at(-1)
-  const isUnannounced = last !== undefined && last.kind !== 'signal' && last.kind !== 'stopped'
-  const isAbrupt = !outage.isClean && (fatalLine !== undefined || isUnannounced || outage.transition === 'crash')
+  // etcd logs its shutdown at the level info, so a process that logged only warnings would not have shown one.
+  const { lifetimes = [] } = timeline.historyOf(member) ?? {}
+  const process = lifetimes.findLast(({ firstSeenMs }) => firstSeenMs < outage.fromMs - stepMs)
+  const logsInfo = before.some(({ level, atMs }) => level === 'info' && atMs >= (process?.startMs ?? 0) - 2 * stepMs)
+  const isUnannounced = logsInfo && last !== undefined && last.kind !== 'signal' && last.kind !== 'stopped'
+  const isAbrupt =
+    !outage.isClean && ((fatalLine ?? outage.podExit) !== undefined || isUnannounced || outage.transition === 'crash')
   return { fatalLine, isUnannounced, isAbrupt }
 }
 

@@ -10,6 +10,7 @@ import { type Blindness, blindnessOf } from './blindness'
 import { distinctNames, type Listing, type Rename, renamesIn } from './listings'
 import { readLogLines, type TimelineLogLine, underMemberNames } from './logLines'
 import { type MemberHistory, memberHistory, sameStartMs } from './memberHistory'
+import { type PodExit, readPodExits } from './podExits'
 import { type Restore, readRestores } from './restores'
 import { type SampleGrid, stepMs } from './sampleGrid'
 import type { Signal } from './signals'
@@ -33,6 +34,7 @@ export interface Recorded {
   readonly leaderChanges: readonly LeaderChangeInput[]
   readonly logLines: readonly TimelineLogLine[]
   readonly restores: readonly Restore[]
+  readonly podExits?: readonly PodExit[]
 }
 
 export async function readTimeline(reader: StoreReader, cluster: ClusterRef, grid: SampleGrid, nowMs: number) {
@@ -46,7 +48,12 @@ export async function readTimeline(reader: StoreReader, cluster: ClusterRef, gri
   const hasOutage = states.some(({ state }) => state === 'down')
   const logLines = await readLogLines(reader, cluster, { fromMs, toMs }, hasOutage)
   const restores = await readRestores(reader, cluster, { fromMs, toMs })
-  return new Timeline(grid, toMs, { states, leaderChanges, logLines, restores })
+  const timeline = new Timeline(grid, toMs, { states, leaderChanges, logLines, restores })
+  if (timeline.histories.every(({ outages }) => outages.length === 0)) return timeline
+  const podExits = await readPodExits(reader, cluster, { fromMs, toMs }, timeline.members)
+  return podExits.length === 0
+    ? timeline
+    : new Timeline(grid, toMs, { states, leaderChanges, logLines, restores, podExits })
 }
 
 export class Timeline {
@@ -62,6 +69,7 @@ export class Timeline {
   readonly leaderChanges: readonly LeaderChangeInput[]
   readonly logLines: readonly TimelineLogLine[]
   readonly restores: readonly Restore[]
+  readonly podExits: readonly PodExit[]
   /** The changes of the member list that the logs show. */
   readonly seatChanges: readonly SeatChange[]
   /** The periods in which etcdscope may have been cut off. The members' states in them are unknown. */
@@ -107,6 +115,7 @@ export class Timeline {
     )
     this.leaderChanges = leaderChanges
     this.restores = restores
+    this.podExits = recorded.podExits ?? []
     const seatLines = logLines.filter(({ kind }) => membershipKinds.includes(kind) || /^(starting|ready)$/.test(kind))
     const logs = [...groupBy(seatLines, ({ member }) => member).values()]
     this.seatChanges = seatChanges(logs.map((lines) => ({ lines: lines.map(readLine) })))

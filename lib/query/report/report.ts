@@ -67,8 +67,10 @@ export async function reportData(
         ],
         address: current.flatMap((one) => [...one.clientUrls, ...one.peerUrls]).flatMap(hostOf),
         client: [...causes.flatMap(({ client }) => client ?? []), ...groups.flatMap(({ clients }) => clients)],
+        // An incident that release 1.4 or earlier stored has its namespace only in the title.
         namespace: causes.flatMap(
-          ({ kind, title }) => (kind === 'mass-deletion' && / in namespace (\S+)$/.exec(title)?.[1]) || [],
+          ({ kind, title, namespace }) =>
+            namespace || (kind === 'mass-deletion' && / in namespace (\S+)$/.exec(title)?.[1]) || [],
         ),
         user: described.flatMap(({ notes }) => notes.flatMap(({ by }) => by ?? [])),
         prefix: [...causes.flatMap(({ prefix }) => prefix ?? []), ...groups.flatMap(({ prefixes }) => prefixes)],

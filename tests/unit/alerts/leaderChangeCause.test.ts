@@ -13,7 +13,7 @@ const db = await openIncidentDatabase()
 afterAll(() => db.close())
 
 it.each([
-  ['killed-leaders-1', /^\. Likely cause: 3 exits without a known shutdown/],
+  ['killed-leaders-1', /^\. Likely cause: 3 crashes/],
   // Without the log, a pause is only suspected.
   ['flapping-network-1', /^\. Likely cause: m4 was unreachable: possibly/],
 ])('the alert on the elections of %s names their likely cause', async (name, cause) => {
@@ -67,6 +67,6 @@ it('the overview names the incident beside the rule that calls its elections une
   const scope = { reader: db.reader, caller: { role: 'viewer', clusters: null, namespaces: null }, nowMs, version: '' }
   const { items } = await triage(scope, { cluster: cluster.name, ...endpoints.triage.query.parse({}) })
   expect(items.flatMap(({ related }) => related.map(({ text }) => text))).toContain(
-    'etcdUnexplainedLeaderChurn (incident: 3 exits without a known shutdown: m0 twice and m1 once)',
+    'etcdUnexplainedLeaderChurn (incident: 3 possible crashes: m0 twice and m1 once)',
   )
 })

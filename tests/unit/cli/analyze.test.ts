@@ -67,7 +67,7 @@ it('joins rotated logs, and splits the output of kubectl logs --prefix', async (
   for (const files of [Object.fromEntries(rotated), { merged }]) {
     const data = await analyze(saved(files))
     expect([titlesOf(data), data.members.map(({ name }) => name)]).toEqual([
-      ['m2 restarted, and no shutdown was logged'],
+      ['m2 possibly crashed'],
       ['m0', 'm1', 'm2'],
     ])
   }

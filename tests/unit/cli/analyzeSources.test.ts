@@ -44,7 +44,7 @@ describe('support bundles', () => {
   it('counts a voter that never started, and does not report a replacement as a restart', async () => {
     const data = await analyze(bundle('replaced-in-place'))
     expect(titlesOf(data)).toEqual([
-      'm3 restarted, and no shutdown was logged',
+      'm3 possibly crashed',
       'Suspected: quorum lost',
       expect.stringMatching(/^m1 has no leader/),
     ])
@@ -83,7 +83,7 @@ describe('support bundles', () => {
     const data = await analyze(bundle('must-gather'))
     expect([namesOf(data), titlesOf(data)]).toEqual([
       ['m1', 'm2', 'm3'],
-      ['m2 restarted, and no shutdown was logged', 'Suspected: slow disk on m2'],
+      ['m2 possibly crashed', 'Suspected: slow disk on m2'],
     ])
     expect(reportPage(data)).toMatch(/<b>WAL fsync.*estimated from the buckets/s)
   })

@@ -36,7 +36,7 @@ async function replay(name: string) {
 it('a restore is named with its lost revisions, instead of the lost quorum', async () => {
   const { severity, title, first, causes } = await replay('restored-snapshot')
   expect(severity).toBe('critical')
-  expect(title).toBe('The revision fell from 662 to 132, possibly because the cluster was restored from a backup')
+  expect(title).toBe('The revision fell from 662 to 132, possibly restored from a backup')
   expect(first.nextStep).toContain('Restart every client that watches')
   expect(causes.map(({ kind }) => kind)).not.toContain('quorum-lost')
 })

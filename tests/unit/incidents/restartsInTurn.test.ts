@@ -8,6 +8,7 @@ import { openClusterView } from '@/lib/alerts/evaluation/clusterView'
 import { effectiveRules } from '@/lib/alerts/rules/effectiveRules'
 import { createLogParser } from '@/lib/logs/parse/logParser'
 import { openAuditStore } from '@/lib/store'
+import { change } from '../store/testDatabase'
 import { at, type Model, openIncidentDatabase } from './modelCluster'
 
 const db = await openIncidentDatabase()
@@ -36,6 +37,10 @@ const thrice = (order: string[]) => [...order, ...order, ...order]
 interface Options {
   members?: string[]
   hasLogs?: boolean
+  /** If true, the first process of each member logs only warnings. */
+  startsQuiet?: boolean
+  /** Fields of the exit that the Pod reports for each restart. */
+  exit?: { exitCode: number; reason: string; secondsEarlier?: number; namespace?: string; container?: string }
   /** Without polls, a member is known only from scrapes every 15 s, as through a kubeconfig. */
   isPolled?: boolean
   /** How polls see the leader leave. */
@@ -99,19 +104,40 @@ async function store(restarts: Restart[], options: Options = {}) {
     ]
     const own = restarts.filter((one) => one.member === member)
     const lines = [
-      ...started(-600),
+      ...(options.startsQuiet ? [[20, 'slow fdatasync', 'warn']] : started(-600)),
       ...own.flatMap((one) => [
-        ...(one.isKilled ? [] : [[one.from, 'received signal; shutting down']]),
+        ...(one.isKilled || (options.startsQuiet && one === own[0])
+          ? []
+          : [[one.from, 'received signal; shutting down']]),
         ...started(one.start ?? one.to - 1),
       ]),
     ]
       .filter(([seconds]) => seconds < to)
-      .map(([seconds, msg]) =>
-        JSON.stringify({ level: 'info', ts: new Date(at(seconds)), caller: 'embed/etcd.go:1', msg }),
+      .map(([seconds, msg, level = 'info']) =>
+        JSON.stringify({ level, ts: new Date(at(seconds)), caller: 'embed/etcd.go:1', msg }),
       )
     await logStore.appendLog(cluster, createLogParser({ member }).parse(lines, at(to)).entries)
   }
+  if (options.exit) await storePods(cluster, restarts, options.exit)
   return { cluster, to }
+}
+
+async function storePods(
+  cluster,
+  restarts: Restart[],
+  { secondsEarlier = 0, namespace = 'kube-system', container = 'etcd', ...exit },
+) {
+  const changes = restarts.map(({ member, from, to }, index) => {
+    const name = `etcd-${member}`
+    const terminated = { ...exit, finishedAt: new Date(at(from - secondsEarlier)) }
+    const status = { containerStatuses: [{ name: container, state: { running: {} }, lastState: { terminated } }] }
+    const spec = { containers: [{ name: 'etcd' }, { name: 'metrics' }] }
+    const value = Buffer.from(JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec, status }))
+    const key = Buffer.from(`/registry/pods/${namespace}/${name}`)
+    return change({ revision: BigInt(index + 2), atMs: at(to), key, value, resource: 'pods', namespace, name })
+  })
+  const ownership = await db.writer.acquire(cluster, 'test', 60_000, Date.now())
+  await db.writer.append({ cluster, epoch: 1, ownership, changes, through: changes.at(-1).revision })
 }
 
 /** Returns the first cause of each incident that notifies. */
@@ -242,7 +268,7 @@ it('clean restarts of a majority at once are a loop', async () => {
 it('a follower that is killed notifies, even among rolling restarts, and no crash is claimed', async () => {
   const restarts = inTurn(['m0', 'm1', 'm2'])
   restarts[2].isKilled = true
-  expect(await pages(restarts)).toMatchObject([{ title: 'm2 restarted, and no shutdown was logged' }])
+  expect(await pages(restarts)).toMatchObject([{ title: 'm2 possibly crashed' }])
 })
 
 it.each<[string, Restart[], Options]>([
@@ -283,4 +309,50 @@ it.each([
     for (const alert of cycle.alerts) if (alert.phase === 'firing') fired.add(alert.rule)
   }
   expect([...fired].sort()).toEqual(expected)
+})
+
+it('a missing shutdown line counts only for a process that logged at the level info', async () => {
+  expect(await pages(inTurn(['m1', 'm2']), { startsQuiet: true })).toEqual([])
+  const [first, second] = inTurn(['m2', 'm2'], { apart: 120 })
+  expect(await pages([first, { ...second, isKilled: true }], { startsQuiet: true })).toMatchObject([
+    { title: 'm2 possibly crashed' },
+  ])
+})
+
+it.each([
+  [true, []],
+  [false, ['info']],
+])('restarts in turn, with logs: %s, leave the incidents %j', async (hasLogs, expected) => {
+  const { cluster, to } = await store(inTurn(thrice(three.toReversed())), { hasLogs })
+  const { items } = await db.incidents(
+    { reader: db.reader, nowMs: at(to), version: '' },
+    { cluster: cluster.name, from: '-1h', to: 'now' },
+  )
+  expect(items.map(({ severity }) => severity)).toEqual(expected)
+})
+
+describe('the exit that a Pod reports', () => {
+  const killed = (...members: string[]) => inTurn(members).map((one) => ({ ...one, isKilled: true }))
+  const exit = { exitCode: 137, reason: 'OOMKilled' }
+
+  it.each([{}, { hasLogs: false }, { isPolled: false }])('is an observation with %j', async (options) => {
+    expect(await pages(killed('m2', 'm2'), { ...options, exit })).toMatchObject([
+      {
+        title: 'm2 was killed twice for lack of memory (exit code 137)',
+        fact: { kind: 'pod-exit' },
+        check: null,
+        nextStep: expect.stringContaining('memory limit of m2'),
+      },
+    ])
+  })
+
+  it.each([
+    [{ reason: 'Error' }, ['m2 exited with code 137']],
+    [{ reason: 'Completed', exitCode: 0 }, []],
+    [{ secondsEarlier: 50 }, ['m2 possibly crashed']],
+    [{ namespace: 'shop' }, ['m2 possibly crashed']],
+    [{ container: 'metrics' }, ['m2 possibly crashed']],
+  ])('with %j gives %j', async (fields, titles) => {
+    expect((await pages(killed('m2'), { exit: { ...exit, ...fields } })).map(({ title }) => title)).toEqual(titles)
+  })
 })
