@@ -55,8 +55,11 @@ export function problemText(problem: KubernetesProblem): string {
   // A client's denied request is a symptom that `problem.causes` does not contain, so it is prepended here.
   const [first] = problem.symptoms
   const symptom = first?.type === 'client' ? `${first.summary} → ` : ''
-  const names = problem.symptoms.slice(0, maxNamedObjects).map(objectName)
-  const omitted = problem.symptoms.length - names.length
-  const affected = names.length > 1 ? ` Affected: ${names.join(', ')}${omitted > 0 ? ` and ${omitted} more` : ''}.` : ''
-  return `${chain === null ? suspectsText(problem.suspects) : `Cause: ${symptom}${chain}`}${affected}`
+  return `${chain === null ? suspectsText(problem.suspects) : `Cause: ${symptom}${chain}`} ${affectedText(problem)}`.trim()
+}
+
+export function affectedText({ symptoms }: KubernetesProblem): string {
+  const names = symptoms.slice(0, maxNamedObjects).map(objectName)
+  const omitted = symptoms.length - names.length
+  return names.length > 1 ? `Affected: ${names.join(', ')}${omitted > 0 ? ` and ${omitted} more` : ''}.` : ''
 }

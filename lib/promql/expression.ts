@@ -6,9 +6,7 @@ import type { ArithmeticOperator, ValueFunction } from './operators'
  * produces. It is never stored, because a PromQL rule is stored as text.
  */
 export type Expression =
-  | Extract<AlertExpression, { op: 'number' | 'latest' | 'window' | 'quantile' }>
-  /** With `countsLate`, a change that is found after its window counts from when it is found. */
-  | (Extract<AlertExpression, { op: 'changes' | 'state' }> & { countsLate?: boolean })
+  | Extract<AlertExpression, { op: 'number' | 'latest' | 'window' | 'quantile' | 'changes' | 'state' }>
   | Aggregation
   | BinaryOperation
   | Selector

@@ -69,7 +69,7 @@ it("sends one entry for a kubectl apply and one for another person's edit", { ti
     expect(title).toBe(`[FIRING:31] ${cluster}: People: 31 changes by ${ada} and ${ben}`)
     expect(text.split('\n\n')).toEqual([
       expect.stringContaining(`${ada} made 30 changes: kubectl apply`),
-      expect.stringMatching(`default/flags[^]*Changed by ${ben} at .* GMT\\+8$`),
+      expect.stringMatching(`^${ben} created ConfigMap default/flags.*\\n.* GMT\\+8. Diff: \\S+$`),
     ])
     expect(text).not.toContain('UTC')
     expect(alerts).toHaveLength(31)

@@ -51,6 +51,7 @@ export const apiServerRules: readonly BuiltInRule[] = [
     description: 'etcd is unavailable, overloaded or full.',
     meaning: "Many of the API server's requests to etcd end with an error or a timeout.",
     impact: 'Requests to the API server fail, and controllers cannot make changes.',
+    checksFirst: true,
     diagnosis: [
       'Open Metrics. If only `create` and `update` fail, compare the database size with the quota.',
       'Run `kubectl get --raw /readyz/etcd`.',
@@ -64,6 +65,7 @@ export const apiServerRules: readonly BuiltInRule[] = [
       'The API server serves other resources, but fails to list or watch this one. Resources that were recorded and have become forbidden share one alert.',
     impact:
       "Controllers, backups and garbage collection can stall. The history has a gap for this resource's keys only.",
+    checksFirst: true,
     diagnosis: [
       'Run `etcdscope doctor` to see the cause and its fix.',
       'List the resource with kubectl to see the complete error.',

@@ -75,7 +75,8 @@ export const auditRules: readonly BuiltInRule[] = [
     mitigation: ['Restore the delivery. If the API server wrote a log file meanwhile, import it to add the authors.'],
   }),
   rule('RBACWidened', { kind: 'state', state: 'rbac-widened', windowMs: 10 * minute }, '>', [['warning', 0, 0]], {
-    summary: '{{ cluster }}: {{ labels.kind }} {{ labels.namespace }}/{{ labels.name }} grants more permissions',
+    summary:
+      '{{ cluster }}: {{ labels.kind }} {{ labels.namespace }}/{{ labels.name }} grants more permissions: {{ labels.summary }}',
     description: 'Changed by {{ labels.author }} at revision {{ labels.revision }}: {{ labels.summary }}',
     meaning: 'A role gained permissions, or a binding gained subjects.',
     impact: 'A user, group or service account has more access than before.',

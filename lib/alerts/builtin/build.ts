@@ -52,11 +52,14 @@ type Threshold = readonly [severity: Severity, value: number, forMs: number]
 interface Texts extends Runbook {
   readonly summary: string
   readonly description: string
+  /** Set if the first mitigation is right only after a diagnosis. A message then advises the first diagnosis. */
+  readonly checksFirst?: true
 }
 
 export interface BuiltInRule {
   readonly rule: AlertRuleInput
   readonly runbook: Runbook
+  readonly nextStep: string | undefined
 }
 
 export function rule(
@@ -64,7 +67,7 @@ export function rule(
   measure: AlertMeasure,
   comparison: AlertRuleInput['comparison'],
   thresholds: readonly Threshold[],
-  { summary, description, ...runbook }: Texts,
+  { summary, description, checksFirst, ...runbook }: Texts,
   overrides: Partial<Pick<AlertRuleInput, 'enabled' | 'missingData' | 'groupBy'>> = {},
 ): BuiltInRule {
   const input: AlertRuleInput = {
@@ -82,5 +85,5 @@ export function rule(
     runbookUrl: null,
     ...overrides,
   }
-  return { rule: input, runbook }
+  return { rule: input, runbook, nextStep: (checksFirst ? runbook.diagnosis : runbook.mitigation)[0] }
 }

@@ -34,6 +34,7 @@ export const databaseRules: readonly BuiltInRule[] = [
     meaning:
       'etcd has raised an alarm. NOSPACE means that a database reached its quota. CORRUPT means that the members do not store the same data.',
     impact: 'The whole cluster rejects writes. With NOSPACE, reads and deletions still work.',
+    checksFirst: true,
     diagnosis: [
       'Run `etcdctl alarm list`.',
       'For NOSPACE, compare the database size with the quota on Members. For CORRUPT, check there which member differs from the majority.',

@@ -39,6 +39,6 @@ export function builtInGroupOf(ruleName: string): string {
 }
 
 /** Looks up by name, so that an edited or replaced built-in rule keeps its runbook. */
-export function runbookOf(ruleName: string): Runbook | null {
-  return definitions.find(({ rule }) => rule.name === ruleName)?.runbook ?? null
-}
+export const builtInNamed = (ruleName: string) => definitions.find(({ rule }) => rule.name === ruleName)
+
+export const runbookOf = (ruleName: string): Runbook | null => builtInNamed(ruleName)?.runbook ?? null

@@ -54,9 +54,9 @@ export const leaderRules: readonly BuiltInRule[] = [
     churn.comparison,
     churn.thresholds.map(({ severity, value, forMs }) => [severity, value, forMs]),
     {
-      summary:
-        '{{ cluster }}: {{ labels.changes }} in the last {{ window }} (threshold {{ threshold }}){{ labels.cause }}',
-      description: 'Handovers that were seen to be planned are not counted. Changes of unknown type are.',
+      summary: '{{ cluster }}: {{ labels.changes }} in the last {{ window }} (threshold {{ threshold }})',
+      description:
+        'Handovers that were seen to be planned are not counted. Changes of unknown type are{{ labels.cause }}.',
       meaning:
         'The cluster keeps electing new leaders, and maintenance does not explain it. Crashes of the leader count, and so do changes of unknown type, unless etcdscope was stopped or overloaded at the time.',
       impact:

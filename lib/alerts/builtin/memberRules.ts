@@ -92,6 +92,7 @@ export const memberRules: readonly BuiltInRule[] = [
       'An endpoint responds with a different cluster ID. Usually a member lost its data directory and started a new cluster.',
     impact:
       'Clients of this endpoint see empty or different data, and their writes do not reach the original cluster. etcdscope does not record from it.',
+    checksFirst: true,
     diagnosis: [
       'Run `etcdctl endpoint status --write-out=fields` against each endpoint and compare the cluster IDs. etcdctl prints them in decimal.',
       'Check the data directory and the `--initial-cluster` flags of that member.',

@@ -4,7 +4,12 @@ import { type BuiltInRule, rule, stateMeasure } from './build'
 
 /** Rules for the problems of Kubernetes objects other than workloads. */
 
-const problemRule = (name: string, state: AlertStateName, seconds: number, runbook: Runbook): BuiltInRule =>
+const problemRule = (
+  name: string,
+  state: AlertStateName,
+  seconds: number,
+  runbook: Runbook & { checksFirst?: true },
+): BuiltInRule =>
   rule(name, stateMeasure(state), '>', [['warning', seconds, 0]], {
     summary: '{{ cluster }}: {{ labels.message }}',
     description: runbook.impact,
@@ -53,6 +58,7 @@ export const problemRules: readonly BuiltInRule[] = [
   problemRule('HelmOperationAbandoned', 'problem-release-seconds', 900, {
     meaning: 'A Helm release has stayed in a pending status, usually because the Helm process was killed.',
     impact: 'Helm rejects further upgrades of the release.',
+    checksFirst: true,
     diagnosis: ['Open Helm releases to see what the operation changed. Check that it is no longer running.'],
     mitigation: [
       `Run \`${helm(unknownContext)} rollback\` to the last deployed revision. After a first installation, run \`${helm(unknownContext)} uninstall\`.`,

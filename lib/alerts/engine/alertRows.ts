@@ -61,6 +61,8 @@ export function openAlert(
     annotations.change_at = state.details.changeAt
     annotations.change_at_source = state.details.changeAtSource ?? ''
     annotations.change_author = state.details.author ?? ''
+    if (state.details.changeIds !== undefined) annotations.change_ids = state.details.changeIds
+    if (state.details.changeCount !== undefined) annotations.change_count = state.details.changeCount
     // A custom summary describes one change, and would hide that others are left out.
     if (state.labels.omitted !== undefined) annotations.summary = defaultSummary(rule, cluster.name, state, unit)
   }

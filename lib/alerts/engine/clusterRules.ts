@@ -1,9 +1,10 @@
 import { isDeepStrictEqual } from 'node:util'
-import { eventMeasureOf, isChangeEvent } from '../../contract'
+import { hasAlertPerChange, isChangeEvent } from '../../contract'
 import { errorMessage } from '../../core/errors'
 import { groupBy } from '../../core/groupBy'
 import type { AlertInput, AlertTransitionInput, ClusterRef, RuleError, RuleFeed } from '../../store'
-import { eventSeries, withChangeTimes } from '../evaluation/eventSeries'
+import { eventSourceOf } from '../evaluation/changeSource'
+import { countedSeries, eventSeries, withChangeTimes } from '../evaluation/eventSeries'
 import { evaluateWithHolds, lacksSamples, type PreparedRule, prepareRule } from '../evaluation/preparedRule'
 import type { AlertTransition, RuleState } from '../evaluation/ruleState'
 import { advanceRuleState, nextFiringMs } from '../evaluation/stateMachine'
@@ -39,6 +40,8 @@ export interface CycleOptions {
 interface RuleEntry {
   readonly effective: EffectiveRule
   readonly prepared: PreparedRule
+  /** True if one change fires the rule. Its changes then come from a feed instead of the view. */
+  readonly isFed: boolean
   state: RuleState | null
   /** When this process first evaluated the rule's current measure. */
   firstCycleMs: number | null
@@ -53,7 +56,7 @@ const firstSamplesMs = 60_000
 export class ClusterRules {
   readonly cluster: ClusterRef
   readonly #view: ClusterView
-  readonly #feeds: EventFeeds | undefined
+  readonly #feeds: Pick<EventFeeds, 'read'> | undefined
   #entries: readonly RuleEntry[] = []
   /** The stored open alerts by rule ID. Alerts of removed rules stay here until the next cycle ends them. */
   #open: Map<string, readonly AlertInput[]>
@@ -61,7 +64,7 @@ export class ClusterRules {
   /** When unchanged open alerts were last rewritten. */
   #refreshedMs = Number.NEGATIVE_INFINITY
 
-  constructor(cluster: ClusterRef, view: ClusterView, open: readonly AlertInput[], feeds?: EventFeeds) {
+  constructor(cluster: ClusterRef, view: ClusterView, open: readonly AlertInput[], feeds?: Pick<EventFeeds, 'read'>) {
     this.#feeds = feeds
     this.cluster = cluster
     this.#view = view
@@ -76,14 +79,17 @@ export class ClusterRules {
       const isSameMeasure = isDeepStrictEqual(last?.effective.rule.measure, effective.rule.measure)
       const prepared = preparedRules.get(effective) ?? prepareRule(effective.rule)
       preparedRules.set(effective, prepared)
+      const isFed = eventSourceOf(effective.rule) !== null
+      const state = last?.state ?? restoreRuleState(this.#open.get(effective.id) ?? [])
       return {
         effective,
         prepared,
-        state: last?.state ?? withChangeTimes(effective.rule, restoreRuleState(this.#open.get(effective.id) ?? [])),
+        isFed,
+        state: isFed ? withChangeTimes(state) : state,
         firstCycleMs: isSameMeasure ? (last?.firstCycleMs ?? null) : null,
       }
     })
-    const measured = this.#entries.filter(({ effective }) => eventMeasureOf(effective.rule) === null)
+    const measured = this.#entries.filter(({ isFed }) => !isFed)
     this.#view.setDependencies(measured.map((entry) => entry.prepared.dependencies))
   }
 
@@ -94,7 +100,7 @@ export class ClusterRules {
     // The state machine ignores an evaluation unless the time has advanced, and that would lose its changes.
     const hasAdvanced = this.#entries.every(({ state }) => state === null || nowMs > state.evaluatedMs)
     const rules = this.#entries.map(({ effective }) => effective)
-    const events = hasAdvanced ? await this.#feeds?.read(rules, nowMs, signal) : null
+    const events = await this.#feeds?.read(rules, options, hasAdvanced)
     const refresh = nowMs - this.#refreshedMs >= refreshAfterMs || nowMs < this.#refreshedMs
     const open = new Map<string, readonly AlertInput[]>()
     const states: RuleState[] = []
@@ -113,8 +119,9 @@ export class ClusterRules {
       }
       try {
         if (events?.errors.has(effective.id)) throw events.errors.get(effective.id)
-        const measure = eventMeasureOf(effective.rule)
-        const series = measure && eventSeries(measure, current.state, events?.changes.get(effective.id) ?? [], nowMs)
+        const { source, changes = [] } = events?.rules.get(effective.id) ?? {}
+        const seriesOf = hasAlertPerChange(effective.rule) ? eventSeries : countedSeries
+        const series = current.isFed && (source ? seriesOf(source, current.state, changes, nowMs) : [])
         const result = series
           ? advanceRuleState(effective.rule, series, current.state, nowMs, { maxStepMs })
           : await evaluateWithHolds(prepared, view, current.state, { maxStepMs })
@@ -123,8 +130,10 @@ export class ClusterRules {
         const found = this.#rowsOf(current, result.state, result.steps, nowMs)
         if (found.open.length > 0) open.set(effective.id, found.open)
         // The alert of a single change stays as it was first written.
-        const isWritten = (alert: AlertInput) => isChangeEvent(alert) && alert.value === 1 && alert.activeMs !== nowMs
-        if (found.steps.length > 0 || refresh) alerts.push(...found.open.filter((alert) => !isWritten(alert)))
+        const isWritten = (alert: AlertInput) =>
+          isChangeEvent(alert) && seriesOf === eventSeries && alert.value === 1 && alert.activeMs !== nowMs
+        if (found.steps.length + changes.length > 0 || refresh)
+          alerts.push(...found.open.filter((alert) => !isWritten(alert)))
         alerts.push(...found.ended)
         steps.push(...found.steps)
       } catch (error) {

@@ -1,29 +1,40 @@
+import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
-import { type ChangeMeasure, eventMeasureOf } from '../../contract'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { dayMs, minuteMs } from '../../core/time/lengths'
-import { commitMark, feedCursor, startFeed } from '../../query/changes/feed/feedCursor'
+import { Pauses } from '../../core/time/pauses'
+import { commitMark, feedCursor, hasReached, startFeed } from '../../query/changes/feed/feedCursor'
 import { type FedChange, type FeedScope, readFeed } from '../../query/changes/feed/readFeed'
 import { snapshotOf } from '../../query/common/recordedSnapshot'
-import type { AlertWriter, ChangeRow, ClusterRef, RuleFeed, StoreReader } from '../../store'
-import { selectionOf } from '../evaluation/changeSelection'
+import type { AlertWriter, ChangeRow, ClusterRef, CommitMark, RuleFeed, StoreReader } from '../../store'
+import { type ChangeSource, eventSourceOf } from '../evaluation/changeSource'
+import { skipperOf } from '../evaluation/tallyFeeds'
+import type { ChangeCounters } from '../evaluation/view'
 import type { EffectiveRule } from '../rules/effectiveRules'
+import { expressionOf } from '../rules/expressionOf'
 
-/** Follows one cluster for the rules that report each change. Their cursors are stored with their alerts (ADR 0076). */
+/** Follows one cluster for the rules that one change fires. Their cursors are stored with their alerts (ADR 0076). */
 
 const feedDocument = z.object({
   sinceMs: z.number(),
   /** True if an earlier release followed the rule until `sinceMs`. A backfill then has nothing from before the rule. */
   isContinued: z.boolean(),
+  /** Release 1.4 moved a cursor only with a match, but it had examined what was recorded live until this time. */
+  examinedMs: z.number().optional(),
   /** The first commit after `sinceMs` at which the recording was live. Later revisions are new, whatever their time. */
   caughtUp: commitMark.optional(),
   cursor: feedCursor,
 })
 type FeedDocument = z.infer<typeof feedDocument>
 
+type Source = ReturnType<ChangeSource>
+
+/** Release 1.4 stored the cursors of rules that count in shared rows, by their measure. */
+const bookmarks = z.record(z.string(), feedDocument.extend({ isContinued: z.boolean().default(true) })).catch({})
+
 export interface EventCycle {
   /** The new changes by rule ID. */
-  readonly changes: ReadonlyMap<string, readonly FedChange[]>
+  readonly rules: ReadonlyMap<string, { readonly source: Source; readonly changes: readonly FedChange[] }>
   /** Why a feed could not be read, by rule ID. */
   readonly errors: ReadonlyMap<string, unknown>
   /** Set if the feeds must be stored with this cycle. */
@@ -39,8 +50,6 @@ const authorPollMs = 1_000
 const storeEveryMs = minuteMs
 /** A backfill is awaited for this long, so that its changes share a message. */
 const backfillWaitMs = 20_000
-/** After a longer pause, the audit log has to catch up too, so the waits for authors start again. */
-const maxPauseMs = minuteMs
 
 export class EventFeeds {
   readonly #reader: StoreReader
@@ -48,7 +57,9 @@ export class EventFeeds {
   readonly #fromMs: number
   #documents = new Map<string, FeedDocument>()
   #stored = { atMs: 0, json: '' }
-  #readMs = 0
+  readonly #bookmarks: [string, FeedDocument][] = []
+  readonly #pauses = new Pauses()
+  #read: { atMs: number; head?: CommitMark; counter?: number | undefined } = { atMs: 0 }
   #backfillSinceMs: number | null = null
 
   constructor(reader: StoreReader, cluster: ClusterRef, stored: Awaited<ReturnType<AlertWriter['ruleFeeds']>>) {
@@ -58,43 +69,59 @@ export class EventFeeds {
     for (const { ruleId, document } of stored.feeds) {
       const parsed = feedDocument.safeParse(document)
       if (parsed.success) this.#documents.set(ruleId, parsed.data)
+      else this.#bookmarks.push(...Object.entries(bookmarks.parse(document)))
     }
   }
 
   /** Returns null if there is nothing to follow. The feeds advance only in `commit`. */
-  async read(rules: readonly EffectiveRule[], nowMs: number, signal: AbortSignal): Promise<EventCycle | null> {
-    if (this.#documents.size === 0 && rules.every(({ rule }) => eventMeasureOf(rule) === null)) return null
-    const head = await this.#reader.commitMark(this.#cluster)
-    const cluster = await this.#reader.cluster(this.#cluster.name)
-    if (cluster === null) return null
-    const scope = { reader: this.#reader, nowMs, signal, head, cluster }
-    const isHeld = this.#awaitsBackfill(scope)
+  async read(
+    all: readonly EffectiveRule[],
+    { nowMs, signal, counters }: { nowMs: number; signal: AbortSignal; counters?: ChangeCounters },
+    mayAdvance: boolean,
+  ): Promise<EventCycle | null> {
+    const [reader, last, counter] = [this.#reader, this.#read, counters?.changes]
+    if (this.#documents.size === 0 && all.every(({ rule }) => eventSourceOf(rule) === null)) return null
+    const head =
+      (counter !== undefined && counter === last.counter && last.head) || (await reader.commitMark(this.#cluster))
+    const skip = await skipperOf(reader, this.#cluster, last.head, head)
+    this.#pauses.note(nowMs)
     const documents = new Map<string, FeedDocument>()
-    const changes = new Map<string, FedChange[]>()
+    const rules = new Map<string, { source: Source; changes: FedChange[] }>()
     const errors = new Map<string, unknown>()
-    for (const effective of rules) {
-      const measure = eventMeasureOf(effective.rule)
-      if (measure === null) continue
-      const document = this.#resume(effective, nowMs)
-      const read = isHeld
-        ? null
-        : await follow(scope, measure, document).catch((error) => void errors.set(effective.id, error))
+    let cluster: FeedScope['cluster'] | null = null
+    let isHeld = !mayAdvance
+    for (const effective of all) {
+      const source = eventSourceOf(effective.rule)?.(reader, this.#cluster)
+      if (source === undefined) continue
+      const { cursor: stored, ...start } = this.#resume(effective, source, nowMs)
+      const document = { ...start, cursor: skip(stored, source) }
+      const isDue = !start.caughtUp || stored.waiting.length > 0 || !hasReached(document.cursor, head)
+      if (isDue) cluster ??= await reader.cluster(this.#cluster.name)
+      const scope = isDue && cluster && { reader, nowMs, signal, head, cluster }
+      if (scope) isHeld ||= this.#awaitsBackfill(scope)
+      const read =
+        !scope || isHeld
+          ? null
+          : await follow(scope, source, document).catch((error) => void errors.set(effective.id, error))
       documents.set(effective.id, read?.document ?? document)
-      if (read?.changes.length) changes.set(effective.id, read.changes)
+      rules.set(effective.id, { source, changes: read?.changes ?? [] })
     }
+    if (cluster === null) this.#backfillSinceMs = null
     signal.throwIfAborted()
     const feeds = [...documents].map(([ruleId, document]) => ({ ruleId, document }))
     const isStale = Math.abs(nowMs - this.#stored.atMs) >= storeEveryMs && JSON.stringify(feeds) !== this.#stored.json
-    const mustStore = changes.size > 0 || isStale || startsOf(documents) !== startsOf(this.#documents)
+    const hasChanges = [...rules.values()].some(({ changes }) => changes.length > 0)
+    const mustStore = hasChanges || isStale || startsOf(documents) !== startsOf(this.#documents)
     const isUnfinished = isHeld || feeds.some(({ document: { cursor } }) => cursor.page || cursor.waiting.length > 0)
     return {
-      changes,
+      rules,
       errors,
       feeds: mustStore ? feeds : undefined,
       dueMs: isUnfinished ? nowMs + authorPollMs : Number.POSITIVE_INFINITY,
       commit: () => {
         this.#documents = documents
-        this.#readMs = nowMs
+        this.#bookmarks.length = 0
+        this.#read = { atMs: nowMs, head, counter }
         if (mustStore) this.#stored = { atMs: nowMs, json: JSON.stringify(feeds) }
       },
     }
@@ -107,32 +134,43 @@ export class EventFeeds {
     return this.#backfillSinceMs !== null && nowMs - this.#backfillSinceMs < backfillWaitMs
   }
 
-  #resume({ id, updatedMs }: EffectiveRule, nowMs: number): FeedDocument {
-    const known = this.#documents.get(id)
+  #resume({ id, rule, updatedMs }: EffectiveRule, { windowMs }: Source, nowMs: number): FeedDocument {
+    const [, bookmark] = this.#bookmarks.find(([key]) => isBookmarkOf(key, rule, windowMs)) ?? []
+    // The newest changes may still have waited for their authors.
+    const known = this.#documents.get(id) ?? (bookmark && { ...bookmark, examinedMs: this.#fromMs - 5 * minuteMs })
     if (known === undefined) {
       // A rule can come into use long after it was saved, as when another of the same name is removed.
       const sinceMs = Math.min(
         nowMs,
-        Math.max(updatedMs ?? nowMs, this.#fromMs, this.#readMs - maxPauseMs, nowMs - dayMs),
+        Math.max(updatedMs ?? nowMs - windowMs, this.#fromMs, this.#read.atMs - minuteMs, nowMs - dayMs),
       )
       return { sinceMs, isContinued: sinceMs === this.#fromMs, cursor: startFeed(sinceMs) }
     }
-    if (nowMs - this.#readMs <= maxPauseMs) return known
+    if (this.#pauses.wokeMs !== nowMs) return known
+    // After a pause, the audit log has to catch up too, so the waits for authors start again.
     const waiting = known.cursor.waiting.map((one) => ({ ...one, sinceMs: nowMs }))
     return { ...known, cursor: { ...known.cursor, waiting } }
   }
 }
 
+function isBookmarkOf(key: string, { measure }: EffectiveRule['rule'], windowMs: number): boolean {
+  const node = expressionOf(measure)
+  if (node.op === 'state') return key === `${node.state} ${windowMs} late`
+  if (node.op !== 'changes' || !key.startsWith('[')) return false
+  // `ConfigurationChanged` has gained the filter `routine` since then.
+  const [where] = JSON.parse(key.replace(/ late$/, ''))
+  return isDeepStrictEqual({ ...where, routine: null }, { ...node.where, routine: null })
+}
+
 const startsOf = (documents: ReadonlyMap<string, FeedDocument>) =>
   JSON.stringify([...documents].map(([id, { cursor, ...start }]) => [id, start]))
 
-async function follow(scope: FeedScope, { where }: ChangeMeasure, document: FeedDocument) {
-  const { accepts, ...selection } = selectionOf(scope.reader, scope.cluster, where)
+async function follow(scope: FeedScope, { accepts, waitsFrom, ...selection }: Source, document: FeedDocument) {
   const isWanted = (change: ChangeRow) => isNew(scope, document, change) && (accepts?.(change) ?? true)
   const changes: FedChange[] = []
   let { cursor, caughtUp } = document
   for (let pages = 0; pages === 0 || (cursor.page !== undefined && pages < maxPagesPerCycle); pages++) {
-    const page = await readFeed(scope, { ...selection, accepts: isWanted, waitsFrom: 'commit' }, cursor)
+    const page = await readFeed(scope, { ...selection, accepts: isWanted, waitsFrom: waitsFrom && 'commit' }, cursor)
     changes.push(...page.changes)
     cursor = page.cursor
   }
@@ -144,10 +182,11 @@ async function follow(scope: FeedScope, { where }: ChangeMeasure, document: Feed
 /** Whether a change was made after the rule was saved. */
 function isNew(
   { cluster, nowMs }: FeedScope,
-  { sinceMs, isContinued, caughtUp }: FeedDocument,
+  { sinceMs, isContinued, caughtUp, examinedMs = 0 }: FeedDocument,
   change: ChangeRow,
 ): boolean {
   if (change.epoch === caughtUp?.epoch && change.revision > BigInt(caughtUp.revision)) return true
+  if (change.atSource === 'observed' && change.atMs < examinedMs) return false
   // The feed leaves out the first read, so the rest of an epoch was written after its start.
   if (cluster.epochs.some(({ epoch, startedMs }) => epoch === change.epoch && startedMs >= sinceMs)) return true
   // A backfilled key without timestamps has the time of the backfill, and a wrong clock can date a change in the future.

@@ -1,5 +1,6 @@
 import type { AlertRuleInput } from '../../contract'
 import type { AlertReader, ClusterRef } from '../../store'
+import { eventSourceOf } from '../evaluation/changeSource'
 import { ruleDependencies } from '../evaluation/dependencies'
 import { type EffectiveRule, effectiveRules } from '../rules/effectiveRules'
 import { expressionOf } from '../rules/expressionOf'
@@ -45,6 +46,7 @@ export function appliesTo({ rule, unused }: EffectiveRule, cluster: string): boo
 }
 
 export function groupOf(rule: AlertRuleInput): RuleGroup {
+  if (eventSourceOf(rule) !== null) return 'events'
   const { metrics, states, changes } = ruleDependencies([expressionOf(rule.measure)])
   return changes.length > 0 && metrics.size === 0 && states.length === 0 ? 'events' : 'measures'
 }

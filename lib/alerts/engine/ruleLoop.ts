@@ -1,8 +1,6 @@
 import type { StreamTopic } from '../../contract'
 import { AppError, errorMessage } from '../../core/errors'
 import type { FailureLog } from '../../core/failureLog'
-import { bookmarksPrefix } from '../../store/interfaces/alerts'
-import type { Bookmarks } from '../evaluation/bookmarks'
 import { maxStepOf } from '../evaluation/stateMachine'
 import type { EffectiveRule } from '../rules/effectiveRules'
 import type { LeasedCluster } from './clusterLeases'
@@ -45,7 +43,6 @@ const maxEvaluationMs = 2_000
 
 interface ClusterEntry {
   readonly rules: ClusterRules
-  readonly bookmarks: Bookmarks | undefined
   /** The rule list that was last passed to `setRules`. */
   appliedRules: readonly EffectiveRule[] | null
   /** The start of the last successful evaluation, the change counters that it covered, and when the next one is due. */
@@ -133,13 +130,10 @@ async function resume(options: LoopOptions, { cluster }: LeasedCluster): Promise
   const { store, ruleCache, group, openView } = options
   const events = new Set(ruleCache.rules('events', cluster).map(({ id }) => id))
   const open = (await store.openAlerts(cluster.id)).filter(({ ruleId }) => events.has(ruleId) === (group === 'events'))
-  const stored = await store.ruleFeeds(cluster.id)
-  const feeds = group === 'events' ? new EventFeeds(options.reader, cluster, stored) : undefined
-  const view = openView(cluster)
-  view.bookmarks?.restore(stored.feeds.find(({ ruleId }) => ruleId === bookmarksPrefix + group)?.document)
+  const feeds =
+    group === 'events' ? new EventFeeds(options.reader, cluster, await store.ruleFeeds(cluster.id)) : undefined
   return {
-    rules: new ClusterRules(cluster, view, open, feeds),
-    bookmarks: view.bookmarks,
+    rules: new ClusterRules(cluster, openView(cluster), open, feeds),
     appliedRules: null,
     evaluated: null,
     tookMs: 0,
@@ -161,12 +155,9 @@ async function evaluate(
   const cycle = await entry.rules.evaluateCycle({ nowMs: clock.nowMs(), signal, ...cycleOptions }, refreshAfterMs)
   const { alerts, steps, feeds } = cycle
   const changed = faults.changed(group, cycle.faults)
-  const moved = entry.bookmarks?.unstored()
-  const bookmarks = moved ? { ruleId: bookmarksPrefix + group, document: moved.document } : undefined
-  if (alerts.length > 0 || changed !== null || feeds !== undefined || moved) {
-    await store.writeEvaluation(lease, { alerts, steps, feeds, bookmarks, faults: changed?.faults ?? null })
+  if (alerts.length > 0 || changed !== null || feeds !== undefined) {
+    await store.writeEvaluation(lease, { alerts, steps, feeds, faults: changed?.faults ?? null })
     changed?.stored()
-    moved?.stored()
   }
   cycle.commit()
   return cycle.firingMs

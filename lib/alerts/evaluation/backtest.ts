@@ -1,9 +1,10 @@
 import type { AlertRuleInput, BacktestResponse, Severity } from '../../contract'
-import { backtestPointsLimit, eventMeasureOf } from '../../contract'
+import { backtestPointsLimit, hasAlertPerChange } from '../../contract'
 import { badRequest } from '../../core/errors'
 import { firstIndex } from '../../core/firstIndex'
 import { dayMs } from '../../core/time/lengths'
 import type { ClusterRef, StoreReader } from '../../store'
+import { eventSourceOf } from './changeSource'
 import { openClusterView } from './clusterView'
 import { evaluate } from './evaluate'
 import { eventSeries } from './eventSeries'
@@ -58,8 +59,8 @@ export async function backtest(options: BacktestOptions): Promise<BacktestRespon
   }
   const prepared = prepareRule(rule)
   const view = openClusterView(reader, cluster, { aheadMs: Math.min(maxPrefetchMs, intervalMs * prefetchEvaluations) })
-  const events = eventMeasureOf(rule)
-  const changes = events === null ? [] : await replayChanges(options, events.where)
+  const events = (hasAlertPerChange(rule) && eventSourceOf(rule)?.(reader, cluster)) || null
+  const changes = events === null ? [] : await replayChanges(options, events)
   /** The last evaluation also takes the changes between it and the end of the range. */
   const takeChanges = (nowMs: number) =>
     changes.splice(

@@ -27,6 +27,10 @@ interface Entry {
 /** The `author` label of the series that counts the changes without a single known author. */
 export const unknownAuthor = 'unknown'
 
+/** All uncertain changes share one series, so that a stopped audit log cannot cause an alert for each change. */
+export const seriesOf = ({ groupOf, zeroIfEmpty }: TallyOptions, change: FedChange, { author = '' }: Labels): Labels =>
+  change.isUncertain && !zeroIfEmpty ? { author: unknownAuthor } : groupOf(change, author)
+
 export class ChangeTally {
   readonly #options: TallyOptions
   readonly #entries: Entry[] = []
@@ -43,15 +47,13 @@ export class ChangeTally {
 
   /** A late change is put at the place of its own time. */
   add(change: FedChange): void {
-    const { atMs, isUncertain } = change
+    const { atMs } = change
     if (this.#entries.length - this.#first >= tallyLimit) {
       this.#droppedMs = Math.max(this.#droppedMs, atMs)
       return
     }
     const details = detailsOf(change)
-    // All uncertain changes share one series, so that a stopped audit log cannot cause a message for each change.
-    const isOwnSeries = isUncertain && !this.#options.zeroIfEmpty
-    const labels = isOwnSeries ? { author: unknownAuthor } : this.#options.groupOf(change, details.author ?? '')
+    const labels = seriesOf(this.#options, change, details)
     const entry = { atMs, group: labelsKey(labels), labels, details }
     const place = firstIndex(this.#first, this.#entries.length, (at) => (this.#entries[at]?.atMs ?? 0) > atMs)
     this.#entries.splice(place, 0, entry)

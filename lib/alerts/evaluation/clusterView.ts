@@ -2,10 +2,8 @@ import type { AlertStateName, ChangeSelector } from '../../contract'
 import { AppError } from '../../core/errors'
 import { contentsOf } from '../../query/applications/contents'
 import type { ClusterRef, StoreReader } from '../../store'
-import { Bookmarks } from './bookmarks'
-import { groupingBy } from './changeLabels'
-import { mayMatch, selectionOf } from './changeSelection'
-import { ChangeTally, type TallyOptions } from './changeTally'
+import { type ChangeSource, changeSourceOf } from './changeSource'
+import { ChangeTally } from './changeTally'
 import { membershipMetrics } from './currentMembers'
 import { type Dependencies, lookbackMs } from './dependencies'
 import type { Measured } from './measured'
@@ -15,7 +13,7 @@ import { SampleStore } from './sampleStore'
 import type { StateEvaluator, StateView } from './states/state'
 import { stateInputs } from './states/stateInputs'
 import { stateTable } from './states/stateTable'
-import { type CountedChanges, type FedTally, TallyFeeds } from './tallyFeeds'
+import { type FedTally, TallyFeeds } from './tallyFeeds'
 import { TargetReader } from './targetReader'
 import type { ChangeCounters, ClusterView, MetricView } from './view'
 
@@ -74,7 +72,6 @@ export function openClusterView(
     (rebuilding[epoch] ??= reader.isRebuilding(cluster, epoch))
   const stateSource: StoreReader =
     aheadMs > 0 ? reader : Object.assign(Object.create(reader), { cluster: readRow, isRebuilding })
-  const bookmarks = new Bookmarks()
   const pauses = new RecordingPauses(stateSource, cluster)
   const freshness = new RuleFreshness()
 
@@ -124,13 +121,10 @@ export function openClusterView(
   }
 
   return {
-    bookmarks,
-
     setDependencies(dependencies) {
       needs = collect(dependencies)
       readsTarget = dependencies.some((one) => one.readsTarget)
       samples.setRequiredMetrics(needs.metrics)
-      bookmarks.keepOnly([...needs.tallies.keys()])
       // Rules rarely change, so all tallies are rebuilt if the set of required tallies has changed.
       if (sameKeys(tallies, needs.tallies)) return
       const fed: FedTally[] = []
@@ -139,9 +133,9 @@ export function openClusterView(
         const options = create(reader, cluster)
         const tally = new ChangeTally(options)
         tallies.set(id, tally)
-        fed.push({ tally, counted: options, bookmarkId: id.endsWith(lateSuffix) ? id : undefined })
+        fed.push({ tally, counted: options })
       }
-      feeds = new TallyFeeds(reader, cluster, fed, bookmarks)
+      feeds = new TallyFeeds(reader, cluster, fed)
     },
 
     async at(nowMs, signal, counters) {
@@ -154,13 +148,13 @@ export function openClusterView(
         target: targets.current,
         memo: new Map<string, readonly Measured[]>(),
         series: (metric) => samples.of(metric),
-        changes: (where, by, windowMs, countsLate) => tallyOf(changesId(where, by, windowMs, countsLate)).at(nowMs),
+        changes: (where, by, windowMs) => tallyOf(changesId(where, by, windowMs)).at(nowMs),
         lastPause: (input, labels) => pauses.of(input, labels, nowMs).at(-1),
         freshness: async () => (aheadMs > 0 ? null : freshness.at(await readRow(cluster.name), nowMs)),
-        state(state, windowMs, countsLate) {
+        state(state, windowMs) {
           const source = stateTable[state]
           if (source.kind === 'samples') return source.at(view, windowMs)
-          if (source.kind === 'changes') return tallyOf(stateId(state, windowMs, countsLate)).at(nowMs)
+          if (source.kind === 'changes') return tallyOf(stateId(state, windowMs)).at(nowMs)
           const known = stateReaders.get(stateId(state, windowMs))
           if (known === undefined) throw notCovered(state)
           const measured = known.read(view)
@@ -187,43 +181,30 @@ function notCovered(what: string): AppError {
   return new AppError('INTERNAL', `A rule reads ${what}, which was not loaded for this evaluation.`)
 }
 
-const lateSuffix = ' late'
-const changesId = (where: ChangeSelector, by: readonly string[], windowMs: number, countsLate = false) =>
-  JSON.stringify([where, by, windowMs]) + (countsLate ? lateSuffix : '')
-const stateId = (state: AlertStateName, windowMs: number, countsLate = false) =>
-  `${state} ${windowMs}${countsLate ? lateSuffix : ''}`
-
-type TallyFactory = (reader: StoreReader, cluster: ClusterRef) => TallyOptions & CountedChanges
+const changesId = (where: ChangeSelector, by: readonly string[], windowMs: number) =>
+  JSON.stringify([where, by, windowMs])
+const stateId = (state: AlertStateName, windowMs: number) => `${state} ${windowMs}`
 
 interface Collected {
   readonly metrics: Map<string, number>
   readonly states: Map<string, Dependencies['states'][number]>
-  readonly tallies: Map<string, TallyFactory>
+  readonly tallies: Map<string, ChangeSource>
 }
 
 function collect(dependencies: readonly Dependencies[]): Collected {
   const metrics = new Map<string, number>()
   const states = new Map<string, Dependencies['states'][number]>()
-  const tallies = new Map<string, TallyFactory>()
+  const tallies = new Map<string, ChangeSource>()
   const metric = (name: string, windowMs: number) => metrics.set(name, Math.max(windowMs, metrics.get(name) ?? 0))
   for (const needs of dependencies) {
     for (const [name, windowMs] of needs.metrics) metric(name, windowMs)
-    for (const { where, by, windowMs, countsLate } of needs.changes) {
-      tallies.set(changesId(where, by, windowMs, countsLate), (reader, cluster) => ({
-        ...selectionOf(reader, cluster, where),
-        mayMatch: (change) => mayMatch(where, change),
-        waitsFrom: 'change',
-        groupOf: groupingBy(by),
-        windowMs,
-        zeroIfEmpty: by.length === 0,
-      }))
-    }
+    for (const one of needs.changes) tallies.set(changesId(one.where, one.by, one.windowMs), changeSourceOf(one))
     for (const state of needs.states) {
       const source = stateTable[state.state]
       states.set(stateId(state.state, state.windowMs), state)
       if (stateInputs[state.state]?.isAge) for (const name of pauseMetrics) metric(name, lookbackMs)
       if (source.kind === 'changes') {
-        tallies.set(stateId(state.state, state.windowMs, state.countsLate), (reader, cluster) =>
+        tallies.set(stateId(state.state, state.windowMs), (reader, cluster) =>
           source.tally(reader, cluster, state.windowMs),
         )
       } else {

@@ -4,7 +4,6 @@ import { metricEquivalents } from '../rules/metricEquivalents'
 
 interface Window {
   readonly windowMs: number
-  readonly countsLate?: boolean | undefined
 }
 
 /** The data that an expression reads. It is loaded in bulk before evaluation. */
@@ -42,19 +41,10 @@ function add(dependencies: Dependencies, node: Expression, earlierMs = 0): void 
       metric(node.metric, node.windowMs)
       return
     case 'changes':
-      dependencies.changes.push({
-        where: node.where,
-        by: node.by,
-        windowMs: node.windowMs,
-        countsLate: node.countsLate,
-      })
+      dependencies.changes.push({ where: node.where, by: node.by, windowMs: node.windowMs })
       return
     case 'state': {
-      dependencies.states.push({
-        state: node.state,
-        windowMs: node.windowMs ?? defaultStateWindowMs,
-        countsLate: node.countsLate,
-      })
+      dependencies.states.push({ state: node.state, windowMs: node.windowMs ?? defaultStateWindowMs })
       const equivalent = metricEquivalents[node.state]
       if (equivalent !== undefined) add(dependencies, equivalent)
       return

@@ -132,11 +132,11 @@ function readLeaf(leaf: Leaf, view: MetricView): readonly Measured[] {
       })
     }
     case 'changes':
-      return view.changes(leaf.where, leaf.by, leaf.windowMs, leaf.countsLate)
+      return view.changes(leaf.where, leaf.by, leaf.windowMs)
     case 'state': {
       const equivalent = metricEquivalents[leaf.state]
       if (equivalent !== undefined && latestPollMs(view) === null) return vectorOf(equivalent, view)
-      return view.state(leaf.state, leaf.windowMs ?? defaultStateWindowMs, leaf.countsLate)
+      return view.state(leaf.state, leaf.windowMs ?? defaultStateWindowMs)
     }
   }
 }

@@ -1,4 +1,4 @@
-import { type AlertRuleInput, firesAtFirstChange, quotaGuessedMetric } from '../../contract'
+import { type AlertRuleInput, quotaGuessedMetric } from '../../contract'
 import { median } from '../../core/median'
 import type { Expression } from '../../promql/expression'
 import { expressionOf } from '../rules/expressionOf'
@@ -12,7 +12,6 @@ import { type RuleInputs, ruleInputsOf } from './ruleInputs'
 import type { RuleState, RuleUpdate } from './ruleState'
 import { advanceRuleState, type TransitionOptions } from './stateMachine'
 import { stateInputs } from './states/stateInputs'
-import { stateTable } from './states/stateTable'
 import type { MetricView, SampleSeries } from './view'
 
 /** A rule that is compiled once and evaluated many times. */
@@ -27,19 +26,13 @@ export interface PreparedRule {
 }
 
 export function prepareRule(rule: AlertRuleInput): PreparedRule {
-  const expression = withLateChanges(rule, expressionOf(rule.measure))
+  const expression = expressionOf(rule.measure)
   const dependencies = ruleDependencies([expression])
   if (readsQuota(dependencies)) dependencies.metrics.set(quotaGuessedMetric, lookbackMs)
   const reportsMissing =
     rule.missingData === 'fire' || (rule.measure.kind === 'promql' && /\babsent/i.test(rule.measure.expr))
   const inputs = reportsMissing ? null : ruleInputsOf(rule, dependencies)
   return { rule, expression, dependencies, inputs, unit: unitOf(expression) }
-}
-
-/** A rule with a higher threshold measures a rate, and would take the changes of a whole night for a burst. */
-function withLateChanges(rule: AlertRuleInput, node: Expression): Expression {
-  if (node.op !== 'changes' && !(node.op === 'state' && stateTable[node.state].kind === 'changes')) return node
-  return firesAtFirstChange(rule) ? { ...node, countsLate: true } : node
 }
 
 /** Returns the rule with the thresholds that apply to the cluster at the time of the view. */

@@ -1,10 +1,8 @@
-import type { ChangeSelector } from '../../contract'
 import { badRequest } from '../../core/errors'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import { startFeed } from '../../query/changes/feed/feedCursor'
-import { type FedChange, type FeedScope, readFeed } from '../../query/changes/feed/readFeed'
+import { type FedChange, type FeedScope, readFeed, type Subscription } from '../../query/changes/feed/readFeed'
 import type { ClusterRef } from '../../store'
-import { selectionOf } from './changeSelection'
 import { tallyLimit } from './changeTally'
 
 type Options = Pick<FeedScope, 'reader' | 'signal'> &
@@ -13,13 +11,12 @@ type Options = Pick<FeedScope, 'reader' | 'signal'> &
 /** Returns the changes that a rule would have reported in a time range, oldest first. */
 export async function replayChanges(
   { reader, signal, fromMs, toMs, nowMs = Infinity, ...options }: Options,
-  where: ChangeSelector,
+  selection: Pick<Subscription, 'params' | 'filter' | 'accepts'>,
 ): Promise<FedChange[]> {
   const head = await reader.commitMark(options.cluster)
   const cluster = await reader.cluster(options.cluster.name)
   if (cluster === null) return []
-  const waitsFrom = where.people || where.authors !== undefined ? ('change' as const) : null
-  const selection = selectionOf(reader, cluster, where)
+  const waitsFrom = selection.params.people || selection.params.author !== undefined ? ('change' as const) : null
   const subscription = { ...selection, filter: { ...selection.filter, toMs }, waitsFrom, isReplay: true }
   const changes: FedChange[] = []
   let cursor = startFeed(fromMs)

@@ -2,7 +2,6 @@ import type { AlertStateName, ChangeSelector, Freshness, StreamTopic } from '../
 import { firstIndex } from '../../core/firstIndex'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { StoredSample } from '../../store'
-import type { Bookmarks } from './bookmarks'
 import type { Dependencies } from './dependencies'
 import type { Labels, Measured } from './measured'
 import type { TargetLabels } from './scrapeTarget'
@@ -17,8 +16,8 @@ export interface MetricView {
   /** All series of the metric. They can contain samples from before the window and, in a backtest, after `nowMs`. */
   series(metric: string): readonly SampleSeries[]
   /** Counts the changes in (nowMs - windowMs, nowMs] per `by` group. If `by` is empty, an empty window gives 0. */
-  changes(where: ChangeSelector, by: readonly string[], windowMs: number, countsLate?: boolean): readonly Measured[]
-  state(state: AlertStateName, windowMs: number, countsLate?: boolean): readonly Measured[]
+  changes(where: ChangeSelector, by: readonly string[], windowMs: number): readonly Measured[]
+  state(state: AlertStateName, windowMs: number): readonly Measured[]
   /** Until when the cluster is known. Only a live view has it, and it can cost a read. */
   freshness?(): Promise<Freshness | null>
   /** The last pause of an input, if a problem is older than that. */
@@ -86,6 +85,4 @@ export interface ClusterView {
    * data that has not changed is not queried.
    */
   at(nowMs: number, signal?: AbortSignal, counters?: ChangeCounters): Promise<MetricView>
-  /** Where the counts of changes continue after a restart. */
-  readonly bookmarks?: Bookmarks
 }

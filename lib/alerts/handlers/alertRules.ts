@@ -7,10 +7,11 @@ import { clusterOf, type Scope, type WriteScope } from '../../query/common/scope
 import { builtInGroupOf, builtInRules, runbookOf } from '../builtin'
 import { appliesTo } from '../engine/ruleCache'
 import type { LabelledCluster } from '../evaluation/scrapeTarget'
+import { editOf } from '../rules/builtInEdits'
 import { checkPaths, pathWarning } from '../rules/checkPaths'
 import { unmatchedMatchers } from '../rules/checkPromql'
 import { checkRule } from '../rules/checkRule'
-import { type EffectiveRule, effectiveRules } from '../rules/effectiveRules'
+import { builtinId, type EffectiveRule, effectiveRules } from '../rules/effectiveRules'
 import { expressionOf } from '../rules/expressionOf'
 import { printMeasure } from '../rules/promql'
 import { windowMsOf } from '../rules/ruleWindow'
@@ -38,7 +39,7 @@ export async function createAlertRule(scope: WriteScope, input: InputOf<'createA
   rejectDuplicateName(input.body, rules, null)
   await validateRule(scope, input.body)
   const id = `rule-${randomUUID()}`
-  await scope.operator.saveAlertRule({ id, name: input.body.name, source: 'database', document: input.body })
+  await saveRule(scope, id, input.body)
   return itemOf(scope, await ruleOf(scope, id))
 }
 
@@ -50,10 +51,14 @@ export async function changeAlertRule(scope: WriteScope, input: InputOf<'changeA
     throw badRequest('name', 'A built-in rule cannot be renamed. Create a new rule instead.')
   }
   await validateRule(scope, input.body, rule.rule)
-  const { id } = rule
-  const source = rule.source === 'builtin' ? 'builtin' : 'database'
-  await scope.operator.saveAlertRule({ id, name: input.body.name, source, document: input.body })
-  return itemOf(scope, await ruleOf(scope, id))
+  await saveRule(scope, rule.id, input.body)
+  return itemOf(scope, await ruleOf(scope, rule.id))
+}
+
+export function saveRule({ operator }: WriteScope, id: string, rule: AlertRuleInput): Promise<void> {
+  const original = builtInRules.find(({ name }) => builtinId(name) === id)
+  const document = original ? editOf(rule, original) : rule
+  return operator.saveAlertRule({ id, name: rule.name, source: original ? 'builtin' : 'database', document })
 }
 
 /** Resets a built-in rule to its default, or deletes a custom one. Rejects a rule from the configuration file. */

@@ -13,7 +13,7 @@ import { AppError, badRequest } from '../../core/errors'
 import { timeOf, timeOrNull } from '../../core/time/instant'
 import type { WriteScope } from '../../query/common/scope'
 import type { ChannelHealthRow } from '../../store'
-import { isSecretSet, keepSecrets, splitTarget } from '../notify/channels/channelSecrets'
+import { keepSecrets, secretStatus, splitTarget } from '../notify/channels/channelSecrets'
 import type { DecryptedChannel } from '../notify/channels/decryptedChannel'
 import { decryptChannel, loadChannels } from '../notify/channels/loadChannels'
 import { sealSecrets } from '../notify/channels/sealedSecrets'
@@ -133,7 +133,7 @@ function validateChannel({ target, template }: ChannelInput): void {
     if (username !== '' || password !== '') {
       throw badRequest(
         'target.url',
-        'target.url must not contain a username or password, because the URL is visible to other users.',
+        'target.url must not contain a username or password, because the URL is visible to other users. Use the fields for credentials.',
       )
     }
   }
@@ -176,7 +176,7 @@ async function itemsOf(scope: WriteScope, open: readonly DecryptedChannel[]): Pr
       target: shown,
       source: row === undefined ? 'settings' : 'database',
       readOnly: row === undefined,
-      secretSet: isSecretSet(one.target.kind, secrets),
+      ...secretStatus(one.target.kind, secrets),
       health: healthOf(attempts, fault ?? blocked, count?.waiting ?? 0, count?.failed ?? 0),
       createdAt: row === undefined ? null : timeOf(row.createdMs),
       updatedAt: row === undefined ? null : timeOf(row.updatedMs),

@@ -9,13 +9,12 @@ import { isJsonObject } from '../../core/json/jsonObject'
 import { printYaml } from '../../core/text/printYaml'
 import { convertRules, type ReadRules, withUniqueNames } from '../../promql/ruleGroups'
 import type { Scope, WriteScope } from '../../query/common/scope'
-import { builtInRules } from '../builtin'
 import type { LabelledCluster } from '../evaluation/scrapeTarget'
 import { checkPaths } from '../rules/checkPaths'
 import { unknownTemplateLabels, unmatchedMatchers } from '../rules/checkPromql'
 import { checkRule } from '../rules/checkRule'
-import { builtinId, type EffectiveRule } from '../rules/effectiveRules'
-import { labelledClusters, loadEffectiveRules, recordedMetrics } from './alertRules'
+import type { EffectiveRule } from '../rules/effectiveRules'
+import { labelledClusters, loadEffectiveRules, recordedMetrics, saveRule } from './alertRules'
 
 /** Exports the rules that users created or edited, in the format of the configuration file. */
 
@@ -65,7 +64,6 @@ export async function importAlertRules(
     if (body.replace)
       throw invalidYaml(`${problems}\nreplace cannot skip rules, because it would delete their saved versions.`)
   }
-  const originals = new Map(builtInRules.map((rule) => [rule.name, rule]))
   const result: Record<Outcome, string[]> = { created: [], changed: [], unchanged: [], removed: [] }
   const saves: (() => Promise<unknown>)[] = []
   for (const rule of imported) {
@@ -78,9 +76,7 @@ export async function importAlertRules(
       continue
     }
     result[existing === undefined ? 'created' : 'changed'].push(rule.name)
-    const source = originals.has(rule.name) ? ('builtin' as const) : ('database' as const)
-    const id = existing?.id ?? (source === 'builtin' ? builtinId(rule.name) : `rule-${randomUUID()}`)
-    saves.push(() => scope.operator.saveAlertRule({ id, name: rule.name, source, document: rule }))
+    saves.push(() => saveRule(scope, existing?.id ?? `rule-${randomUUID()}`, rule))
   }
   const names = new Set(imported.map(({ name }) => name))
   for (const one of body.replace ? existingByName.values() : []) {

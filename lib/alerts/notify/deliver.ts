@@ -25,10 +25,12 @@ export type Deliver = (channel: DecryptedChannel, delivery: Delivery) => Promise
 export function createDeliver(network: Network): Deliver {
   return (channel, delivery) =>
     traced(`notify ${channel.target.kind}`, { kind: 'client' }, async (span) => {
-      const outcome = await send(channel, withoutBidi(delivery), network)
-      span.add({ 'etcdscope.sent': outcome.ok })
       // A receiver may echo the request in its response.
-      return { ...outcome, detail: redact(secretsIn(channel.target), outcome.detail) }
+      const redact = (text: string) =>
+        secretsIn(channel.target).reduce((rest, secret) => rest.replaceAll(secret, '…'), text)
+      const outcome = await send(channel, withoutBidi(delivery), { ...network, redact })
+      span.add({ 'etcdscope.sent': outcome.ok })
+      return { ...outcome, detail: redact(outcome.detail) }
     })
 }
 
@@ -67,8 +69,4 @@ function withoutBidi({ notification, ...delivery }: Delivery): Delivery {
     ...(earlierCause !== undefined && { earlierCause: escapeBidi(earlierCause) }),
   }))
   return { ...delivery, notification: { ...notification, alerts } }
-}
-
-function redact(secrets: readonly string[], text: string): string {
-  return secrets.reduce((redacted, secret) => redacted.replaceAll(secret, '…'), text)
 }

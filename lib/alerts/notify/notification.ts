@@ -9,6 +9,22 @@ import { runbookOf } from '../builtin'
  */
 const labels = z.record(z.string(), z.string())
 
+/** What a reader needs first. `surroundings` and `health` have the details for programs and templates. */
+const brief = z.object({
+  impact: z.string().optional(),
+  health: z.string().optional(),
+  cause: z.string().optional(),
+  /** Replaces `cause` if the summary already names the cause. */
+  evidence: z.string().optional(),
+  next: z.string().optional(),
+  /** True if the summary says that the incident is over. */
+  saysOver: z.boolean().optional(),
+  /** A shortened message keeps the leader churn, and the other faults at the same time. */
+  churn: z.string().optional(),
+  also: z.array(z.string()).optional(),
+})
+export type Brief = z.infer<typeof brief>
+
 export const notifiedAlert = z.object({
   id: z.string(),
   fingerprint: z.string(),
@@ -45,12 +61,15 @@ export const notifiedAlert = z.object({
   surroundings: z.string().optional(),
   /** When the incident or the elections began and ended. An alert fires and resolves later than that. */
   event: z.object({ fromMs: z.number(), toMs: z.number().nullable() }).optional(),
-  /** The line of `surroundings` that reports an incident's leader churn. A shortened message keeps it. */
-  churn: z.string().optional(),
+  brief: brief.optional(),
   /** The operation that a change belongs to, such as a Helm upgrade. */
   operation: z
     .object({ id: z.string(), title: z.string(), rank: z.number().optional(), lead: z.string().optional() })
     .optional(),
+  /** Set if an alert that counts has more than one change that the channel has not received. */
+  newChanges: z.number().optional(),
+  /** Those changes, without the newest. */
+  earlierChanges: z.array(z.object({ summary: z.string(), labels, annotations: labels })).optional(),
   /** In a correction, the title of the cause that the previous message gave. */
   earlierCause: z.string().optional(),
   /** True if `earlierCause` is still a cause, and the message reports another one. */
@@ -60,6 +79,10 @@ export const notifiedAlert = z.object({
   acknowledged: z.object({ by: z.string(), note: z.string(), atMs: z.number() }).nullable(),
 })
 export type NotifiedAlert = z.infer<typeof notifiedAlert>
+/** The fields of an alert that are set or replaced once its likely cause is known. */
+export type Context = Partial<
+  Pick<NotifiedAlert, 'surroundings' | 'brief' | 'summary' | 'annotations' | 'needsRecovery'>
+>
 
 /**
  * - `firing`: at least one alert is new. Others may have ended.
@@ -121,20 +144,24 @@ export function notifiedAlertOf(alert: AcknowledgeableAlert): NotifiedAlert {
   }
 }
 
+export const withSummary = (alert: NotifiedAlert, summary: string): NotifiedAlert => ({
+  ...alert,
+  summary,
+  annotations: { ...alert.annotations, summary },
+})
+
 /** Current health, likely cause and the rule's description, in the order in which a reader needs them. */
-export function detailLines(alert: NotifiedAlert): string[] {
-  const { health, surroundings, earlierCause, isAddition, annotations, firing, rule, labels } = alert
+function detailLines(alert: NotifiedAlert): string[] {
+  const { health, surroundings, annotations, firing, rule, labels } = alert
   // A resolved alert omits a built-in description, because that describes the problem as ongoing.
   const description = firing || runbookOf(rule) === null ? annotations.description : undefined
   // For a Kubernetes object, its cause matters more than the health of etcd.
   const context = labels.kind === undefined ? [health, surroundings] : [surroundings, health]
-  const correction =
-    earlierCause &&
-    (isAddition
-      ? `This adds to an earlier message, which said “${earlierCause}”. That is still a likely cause.`
-      : `This corrects an earlier message, which said “${earlierCause}”.`)
-  return [correction, ...context, description].flatMap((line) => (line ? [line] : []))
+  return [correctionOf(alert), ...context, description].flatMap((line) => (line ? [line] : []))
 }
+
+export const correctionOf = ({ earlierCause, isAddition }: NotifiedAlert) =>
+  earlierCause && `This ${isAddition ? 'adds to' : 'corrects'} “${earlierCause}”.`
 
 export const heldLine = (time: string) => `This is the state as of ${time}. Newer data is not available.`
 

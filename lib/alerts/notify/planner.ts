@@ -1,19 +1,20 @@
 import { createHash } from 'node:crypto'
 import { isChangeEvent } from '../../contract'
-import { dayMs } from '../../core/time/lengths'
+import { dayMs, minuteMs } from '../../core/time/lengths'
+import { Pauses } from '../../core/time/pauses'
 import type { AcknowledgeableAlert, NotifyGroupRow, NotifyWriter, Ownership, StoreReader } from '../../store'
 import { incidentRule } from '../builtin/memberRules'
 import { firingAlerts } from '../handlers/firingAlerts'
 import type { DecryptedChannel } from './channels/decryptedChannel'
 import { allowancesAt } from './events/allowance'
-import { eventRuleOf, planEvents, usesAllowance } from './events/planEvents'
+import { eventRuleOf, planEvents } from './events/planEvents'
 import type { GroupDocument, GroupMember, Mute } from './groupDocument'
 import type { CurrentCause } from './incidents/corrections'
 import { type IncidentAlerts, incidentAlertsAt, type recentIncidents } from './incidents/incidentAlerts'
 import { changeMsOf } from './message/entries'
 import type { WithContext } from './message/withContext'
 import { commonLabels, labelsOf, type Notification, notifiedAlertOf } from './notification'
-import { planGroup } from './planGroup'
+import { changeCountOf, planGroup, untoldChangesOf } from './planGroup'
 import { isQuiet, quietStepMs } from './quietHours'
 import { type ChannelRoute, documentOf, emptyGroup, routesOf } from './routes'
 import { compileSilences, endedSilencesMs, type Silencing } from './silencing'
@@ -49,8 +50,6 @@ export const outboxLimit = 500
 /** How often an alert that a more severe one inhibits is checked again. No transition marks the end of inhibition. */
 const inhibitionCheckMs = 15_000
 const incidentCheckMs = 1_000
-/** Even an idle notifier plans several times within this time. */
-const pausedAfterMs = 60_000
 
 interface TouchedGroup {
   readonly route: ChannelRoute
@@ -64,8 +63,7 @@ interface TouchedGroup {
 
 export class Planner {
   readonly #options: PlannerOptions
-  #plannedMs = Number.NEGATIVE_INFINITY
-  #wokeMs = 0
+  readonly #pauses = new Pauses()
   #revision: number | null = null
   #routes: readonly ChannelRoute[] = []
   #silencing: Silencing = compileSilences([])
@@ -84,8 +82,7 @@ export class Planner {
   /** Rejects with NOT_OWNER if another process has taken over sending notifications. */
   async plan(nowMs: number, ownership: Ownership): Promise<PlanResult> {
     const { reader, writer } = this.#options
-    if (Math.abs(nowMs - this.#plannedMs) > pausedAfterMs) this.#wokeMs = nowMs
-    this.#plannedMs = nowMs
+    this.#pauses.note(nowMs)
     const { cursor, revision: before } = await reader.notifyState()
     const transitions = await reader.alertTransitionsAfter(cursor, transitionsPerCycle)
     if (transitions.length === 0 && before === this.#revision && this.#routes.length === 0) {
@@ -279,23 +276,28 @@ export class Planner {
         muteOf: (member: GroupMember) =>
           one.incidentMutes?.get(member.alert.id) ?? this.#muteOf(member, channel, nowMs),
         causes: one.causes,
-        wokeMs: this.#wokeMs,
+        wokeMs: this.#pauses.wokeMs,
         waiting: outbox.groups.has(groupKey),
         full: outbox.notifications >= outboxLimit,
       }
       const eventRule = eventRuleOf(document, rules)
-      const allowance = eventRule === undefined ? null : await allowances.of(channel.id, eventRule)
+      const allowance =
+        eventRule === undefined ? null : await allowances.of(channel.id, eventRule, rules.groupIntervalMs)
       const { group, dueMs, message } = allowance
-        ? planEvents(document, rules, { ...context, isBehind, availableMs: allowance.availableMs })
+        ? planEvents(this.#withoutSilencedChanges(document, nowMs), rules, {
+            ...context,
+            isBehind,
+            availableMs: allowance.availableMs,
+          })
         : planGroup(document, rules, context)
-      if (message?.reason === 'firing' && usesAllowance(rules)) allowance?.spend()
+      if (message?.reason === 'firing') allowance?.spend()
       plans.set(one, group)
+      const whole = { timeZone: channel.timeZone, quoteValues: channel.quoteValues, alerts: message?.alerts ?? [] }
+      const alerts = await Promise.all(whole.alerts.map((alert) => withContext(alert, message?.reason, whole)))
       if (group === null) removedGroups.push({ channelId: channel.id, groupKey })
-      else groups.push({ channelId: channel.id, groupKey, dueMs, document: group })
+      else groups.push({ channelId: channel.id, groupKey, dueMs, document: withSubjects(group, alerts) })
       if (message === null) continue
       const groupLabels = groupLabelsOf(message.alerts, groupKey, channel)
-      const whole = { timeZone: channel.timeZone, quoteValues: channel.quoteValues, alerts: message.alerts }
-      const alerts = await Promise.all(message.alerts.map((alert) => withContext(alert, message.reason, whole)))
       const notification: Notification = {
         ...message,
         alerts,
@@ -326,10 +328,22 @@ export class Planner {
     }
   }
 
+  /** A further change that an alert has counted during a silence is never sent, unless another one waits with it. */
+  #withoutSilencedChanges(group: GroupDocument, nowMs: number): GroupDocument {
+    const members = group.members.map((one) => {
+      const { alert, told } = one
+      if (!told || !untoldChangesOf(one) || one.outdatedSinceMs !== undefined) return one
+      if (!this.#silencing.covers(alert.labels, changeMsOf(alert))) return { ...one, outdatedSinceMs: nowMs }
+      return { ...one, told: { ...told, changes: changeCountOf(alert) } }
+    })
+    return { ...group, members }
+  }
+
   #muteOf({ alert, told, supersededBy }: GroupMember, channel: DecryptedChannel, nowMs: number): Mute | null {
     // What is already over is silenced by its own time, and stays muted until its group drops it.
     const overMs = told ? null : isChangeEvent(alert) ? changeMsOf(alert) : alert.endsMs
-    if (overMs !== null && this.#silencing.covers(alert.labels, overMs))
+    const isSilencedAt = (ms: number) => this.#silencing.covers(alert.labels, ms)
+    if (overMs !== null && isSilencedAt(overMs) && (changeCountOf(alert) === 1 || isSilencedAt(alert.startsMs)))
       return { by: 'silence', untilMs: nowMs + dayMs }
     const silence = this.#silencing.of(alert.labels, nowMs)
     if (silence !== null) return { by: overMs === null ? 'silence' : 'later silence', untilMs: silence.endsMs }
@@ -341,9 +355,22 @@ export class Planner {
   }
 }
 
+/** Notes each summary as it was sent. One that can quote a value is left out, because the channel may stop quoting. */
+function withSubjects(group: GroupDocument, sent: Notification['alerts']): GroupDocument {
+  const byId = new Map(sent.map((alert) => [alert.id, alert]))
+  const members = group.members.map((one): GroupMember => {
+    const [{ told, alert }, { summary, brief } = {}] = [one, byId.get(one.alert.id)]
+    if (!told || !summary || alert.quotedSummary || alert.quotedError) return one
+    // A user's own summary does not say that an incident is over, so the resolution is still needed.
+    const state = told.state === 'over' && brief && !brief.saysOver ? 'firing' : told.state
+    return { ...one, told: { ...told, summary, state } }
+  })
+  return { ...group, members }
+}
+
 /** A message also lists the other alerts of its group, whose holds begin and end without a transition. */
 function isOutdatedCopy(alert: GroupMember['alert'], nowMs: number): boolean {
-  const isOld = nowMs - (alert.evaluatedMs ?? nowMs) > pausedAfterMs
+  const isOld = nowMs - (alert.evaluatedMs ?? nowMs) > minuteMs
   return alert.firing && !isChangeEvent(alert) && (isOld || alert.asOfMs !== undefined)
 }
 
@@ -352,7 +379,7 @@ function merge(group: TouchedGroup, alert: GroupMember['alert'], supersededBy: s
   const { members } = group.document
   const known = members.find((one) => one.alert.id === alert.id)
   const next: GroupMember = {
-    ...(known ?? { told: false, toldAcknowledged: false, endTold: false }),
+    ...(known ?? { told: null }),
     ...(supersededBy !== null && { wasSuperseded: true }),
     alert: known !== undefined && !known.alert.firing ? known.alert : alert,
     supersededBy: alert.firing ? supersededBy : (supersededBy ?? known?.supersededBy ?? null),

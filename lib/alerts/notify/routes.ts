@@ -2,7 +2,7 @@ import type { Severity } from '../../contract'
 import { severityRank } from '../../format/severity'
 import type { NotifyGroupRow } from '../../store'
 import { compileMatchers } from '../rules/labelMatch'
-import type { DecryptedChannel } from './channels/decryptedChannel'
+import { type DecryptedChannel, isChat } from './channels/decryptedChannel'
 import { type GroupDocument, type GroupRules, groupDocument } from './groupDocument'
 import { resendMs } from './senders/alertmanager'
 import { hasStateField } from './senders/customBody'
@@ -31,31 +31,23 @@ export function routesOf(channels: readonly DecryptedChannel[]): ChannelRoute[] 
 /** Alertmanager does its own grouping and repeating, so it gets every change immediately and is refreshed regularly. */
 function rulesOf(channel: DecryptedChannel): GroupRules {
   const { groupWaitMs, groupIntervalMs, repeatIntervalMs, sendResolved, target } = channel
-  if (target.kind === 'alertmanager') {
-    const immediate = { groupWaitMs: 0, groupIntervalMs: 0, repeatIntervalMs: resendMs }
-    return {
-      ...immediate,
-      sendResolved,
-      keepAlive: true,
-      sendAcknowledged: false,
-      resolvesGroups: false,
-      tracksAlerts: true,
-    }
-  }
-  const sendAcknowledged = opensIncidents(target)
-  const tracksAlerts = sendAcknowledged || (target.kind === 'webhook' && hasStateField(target.body))
-  const timing = { groupWaitMs, groupIntervalMs, repeatIntervalMs }
+  const keepAlive = target.kind === 'alertmanager'
+  const isPager = opensIncidents(target)
+  const tracksAlerts = keepAlive || isPager || (target.kind === 'webhook' && hasStateField(target.body))
+  const timing = keepAlive
+    ? { groupWaitMs: 0, groupIntervalMs: 0, repeatIntervalMs: resendMs }
+    : { groupWaitMs, groupIntervalMs, repeatIntervalMs }
   return {
     ...timing,
     sendResolved,
-    keepAlive: false,
-    sendAcknowledged,
-    resolvesGroups: opensIncidents(target),
+    keepAlive,
+    isPager,
+    isChat: isChat(channel) && !channel.template.title && !channel.template.body,
     tracksAlerts,
   }
 }
 
-export const emptyGroup: GroupDocument = { members: [], newsSinceMs: null, lastMs: null }
+export const emptyGroup: GroupDocument = { members: [], statements: [], newsSinceMs: null, lastMs: null }
 
 /** Treats an unreadable group from another release as empty. A duplicate notification is better than a lost one. */
 export function documentOf(row: NotifyGroupRow): GroupDocument {

@@ -12,6 +12,8 @@ export type SendOutcome =
       readonly refused: boolean
       /** The delay that the receiver requested before the next attempt. */
       readonly retryAfterMs: number | null
+      /** The chat that has replaced the requested one. */
+      readonly newChat?: string
     }
 
 /** Caps the retry delay that a receiver can request. */

@@ -1,6 +1,6 @@
-import { isDeepStrictEqual } from 'node:util'
 import { type AlertRuleInput, alertRuleInput } from '../../contract'
 import type { AlertRuleRow } from '../../store/interfaces/alerts'
+import { editOf, withEdit } from './builtInEdits'
 
 /**
  * A rule after merging the built-in, configured and user-created rules. Only one rule of each name is used. The
@@ -23,12 +23,8 @@ export interface EffectiveRule {
 /** Whether a user has written or edited the rule. Its first alert is then never left to another rule's notification. */
 export const isUsersRule = ({ isAsBuiltIn }: EffectiveRule) => !isAsBuiltIn
 
-/** The original is converted as if it had been stored, which fills in defaults and drops undefined fields. */
-function isOnlySwitched(rule: AlertRuleInput, original: AlertRuleInput | undefined): boolean {
-  if (original === undefined) return false
-  const stored: unknown = JSON.parse(JSON.stringify({ ...original, enabled: rule.enabled }))
-  return isDeepStrictEqual(rule, alertRuleInput.safeParse(stored).data)
-}
+const isUnedited = (rule: AlertRuleInput, original: AlertRuleInput | undefined) =>
+  original !== undefined && Object.keys(editOf(rule, original, true)).every((field) => field === 'enabled')
 
 export const builtinId = (name: string) => `builtin-${name}`
 export const settingsId = (name: string) => `settings-${name}`
@@ -43,24 +39,21 @@ export function effectiveRules(builtins: readonly AlertRuleInput[], rows: readon
     return parsed.success ? [{ row, rule: parsed.data }] : []
   })
   const inSettings = new Set(parsedRows.filter(({ row }) => row.source === 'settings').map(({ rule }) => rule.name))
-  const edits = new Map(
-    parsedRows.flatMap(({ row, rule }) => (row.source === 'builtin' ? [[row.id, { row, rule }]] : [])),
-  )
   const keptEnabled = rows.some(({ id }) => id === upgraded.rowId) ? upgraded.rules : []
   const found: EffectiveRule[] = builtins
     .filter((rule) => !inSettings.has(rule.name))
     .map((rule) => (keptEnabled.includes(rule.name) ? { ...rule, enabled: true } : rule))
     .map((original) => {
       const id = builtinId(original.name)
-      const edit = edits.get(id)
+      const row = rows.find((one) => one.source === 'builtin' && one.id === id)
+      const edited = row && withEdit(original, row.document)
       return {
         id,
         source: 'builtin',
-        modified: edit !== undefined,
-        isAsBuiltIn: edit === undefined || isOnlySwitched(edit.rule, original),
-        // The original name is kept, because a built-in rule is identified by its name.
-        rule: edit === undefined ? original : { ...edit.rule, name: original.name },
-        updatedMs: edit?.row.updatedMs ?? null,
+        modified: edited !== undefined,
+        isAsBuiltIn: edited === undefined || isUnedited(edited, original),
+        rule: edited ?? original,
+        updatedMs: (edited && row?.updatedMs) ?? null,
         unused: null,
       }
     })
@@ -71,7 +64,7 @@ export function effectiveRules(builtins: readonly AlertRuleInput[], rows: readon
       id: row.id,
       source: row.source,
       modified: false,
-      isAsBuiltIn: isOnlySwitched(
+      isAsBuiltIn: isUnedited(
         rule,
         builtins.find(({ name }) => name === rule.name),
       ),

@@ -8,13 +8,14 @@ export function isChangeEvent({ annotations }: { readonly annotations: Readonly<
   return annotations.change_at !== undefined
 }
 
-export type ChangeMeasure = Extract<AlertRuleInput['measure'], { kind: 'changes' }>
+/** A user's rule with the same measure keeps one alert per object, because its labels must not change. */
+const builtInEventRules = ['ConfigurationChanged', 'RBACWidened', 'WriteOutsideApiserver']
 
-/** Returns the measure of a rule that reports each change. Returns null for any other rule, such as one that counts. */
-export function eventMeasureOf(rule: AlertRuleInput): ChangeMeasure | null {
-  const { measure, missingData } = rule
-  if (measure.kind !== 'changes' || !measure.by.includes('revision') || missingData !== 'resolve') return null
-  return firesAtFirstChange(rule) ? measure : null
+/** Whether each change is an alert of its own, with the label `revision`. */
+export function hasAlertPerChange(rule: AlertRuleInput): boolean {
+  const { name, measure, missingData } = rule
+  if (missingData !== 'resolve' || !firesAtFirstChange(rule)) return false
+  return builtInEventRules.includes(name) || (measure.kind === 'changes' && measure.by.includes('revision'))
 }
 
 /** Whether a single change is enough for a rule that counts changes. */

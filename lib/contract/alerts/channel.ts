@@ -41,7 +41,11 @@ const fieldSchemas: Readonly<Record<ChannelField['type'], z.ZodType>> = {
         if (message !== null) context.addIssue({ code: 'custom', message })
       }),
   ),
-  host: z.string('a mail server host name is required').min(1, 'a mail server host name is required').max(253),
+  host: z
+    .string('a mail server host name is required')
+    .min(1, 'a mail server host name is required')
+    .max(253)
+    .regex(/^[^\r\n]*$/, 'a host name'),
   port: z.number().int().min(1).max(65_535).default(587),
   encryption: z.enum(['starttls', 'implicit', 'none']).default('starttls'),
   address: z.email('an email address is required'),
@@ -176,6 +180,7 @@ export const channel = z.object({
   readOnly: z.boolean(),
   target: z.looseObject({ kind: z.enum(channelKindNames) }),
   secretSet: z.boolean(),
+  storedSecrets: z.array(z.string()).describe('Names of the secret fields that have a value.'),
   health: z.object({
     state: z.enum(['unknown', 'ok', 'failing']),
     lastSentAt: time.nullable(),

@@ -43,6 +43,34 @@ interface Kind {
 
 const incomingWebhook = { name: 'url', label: 'Incoming webhook', type: 'url', secret: 'kept' } as const
 
+const credentialFields = [
+  {
+    name: 'bearerToken',
+    label: 'Bearer token',
+    type: 'text',
+    secret: 'sent',
+    optional: true,
+    description: 'Token for bearer authentication.',
+  },
+  { name: 'user', label: 'User', type: 'text', hint: 'User for basic authentication.', optional: true },
+  {
+    name: 'password',
+    label: 'Password',
+    type: 'text',
+    secret: 'sent',
+    optional: true,
+    description: 'Password for basic authentication.',
+  },
+  {
+    name: 'authorization',
+    label: 'Authorization header',
+    type: 'text',
+    hint: 'The whole value, for any other scheme, such as "Token abc".',
+    secret: 'sent',
+    optional: true,
+  },
+] as const
+
 export const channelKinds = {
   webhook: {
     label: 'Webhook',
@@ -70,6 +98,14 @@ export const channelKinds = {
         hint: 'Replaces the Alertmanager format, for services such as Google Chat, DingTalk and Feishu. Inserted values are escaped.',
         optional: true,
       },
+      {
+        name: 'maxBodyBytes',
+        label: 'Size limit of the body',
+        type: 'numericId',
+        hint: 'In bytes. Defaults to 20000. Use 4096 for WeCom.',
+        optional: true,
+      },
+      ...credentialFields,
     ],
   },
   alertmanager: {
@@ -83,23 +119,7 @@ export const channelKinds = {
         hint: 'Alertmanager applies its own routing and grouping.',
         description: 'Base URL of Alertmanager, which applies its own routing and grouping.',
       },
-      {
-        name: 'bearerToken',
-        label: 'Bearer token',
-        type: 'text',
-        secret: 'sent',
-        optional: true,
-        description: 'Token for bearer authentication.',
-      },
-      { name: 'user', label: 'User', type: 'text', hint: 'A user listed in basic_auth_users.', optional: true },
-      {
-        name: 'password',
-        label: 'Password',
-        type: 'text',
-        secret: 'sent',
-        optional: true,
-        description: 'Password for basic authentication.',
-      },
+      ...credentialFields,
     ],
   },
   slack: {
@@ -185,7 +205,7 @@ export const channelKinds = {
     ],
   },
   opsgenie: {
-    label: 'Opsgenie',
+    label: 'Opsgenie or Jira Service Management',
     destinationField: 'url',
     fields: [
       { name: 'apiKey', label: 'API key', type: 'text', hint: 'Key of an API integration.', secret: 'sent' },
@@ -193,7 +213,7 @@ export const channelKinds = {
         name: 'url',
         label: 'Other API URL',
         type: 'url',
-        hint: 'Use https://api.eu.opsgenie.com for EU accounts.',
+        hint: 'Opsgenie ends on 5 April 2027. Use https://api.atlassian.com/jsm/ops/integration for its successor, Jira Service Management, or https://api.eu.opsgenie.com for Opsgenie in the EU.',
         optional: true,
       },
     ],
@@ -227,6 +247,13 @@ export const channelKinds = {
         secret: 'sent',
         optional: true,
         description: 'SMTP password.',
+      },
+      {
+        name: 'hello',
+        label: 'Greeting name',
+        type: 'host',
+        hint: "The name in EHLO. Defaults to this host's full name, or else the sender's domain.",
+        optional: true,
       },
     ],
   },

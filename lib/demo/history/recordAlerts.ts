@@ -1,11 +1,14 @@
 import { openClusterView } from '../../alerts'
 import { builtInRules } from '../../alerts/builtin'
 import { ClusterRules } from '../../alerts/engine/clusterRules'
+import type { EventFeeds } from '../../alerts/engine/eventFeeds'
 import { appliesTo } from '../../alerts/engine/ruleCache'
+import { eventSourceOf } from '../../alerts/evaluation/changeSource'
+import { replayChanges } from '../../alerts/evaluation/replayChanges'
 import { maxStepOf } from '../../alerts/evaluation/stateMachine'
 import { effectiveRules } from '../../alerts/rules/effectiveRules'
 import { ownerName } from '../../core/system/ownerName'
-import type { AlertStore, StoreReader } from '../../store'
+import type { AlertStore, ClusterRef, StoreReader } from '../../store'
 import type { HistoryContext } from './past'
 
 const cycleMs = 60_000
@@ -27,6 +30,7 @@ export async function recordAlerts(past: HistoryContext, reader: StoreReader, st
       cluster,
       openClusterView(reader, cluster, { aheadMs: evaluatedMs }),
       await store.openAlerts(cluster.id),
+      replayedFeeds(reader, cluster),
     )
     rules.setRules(
       effectiveRules(builtInRules, await reader.alertRules()).filter((one) => appliesTo(one, cluster.name)),
@@ -42,5 +46,23 @@ export async function recordAlerts(past: HistoryContext, reader: StoreReader, st
     }
   } finally {
     await share([], 0)
+  }
+}
+
+/** The whole history is already stored, so each cycle gets the changes of its own minute. */
+function replayedFeeds(reader: StoreReader, cluster: ClusterRef): Pick<EventFeeds, 'read'> {
+  let readMs: number | undefined
+  return {
+    async read(all, { nowMs, signal }) {
+      const rules = new Map()
+      for (const { id, rule } of all) {
+        const source = eventSourceOf(rule)?.(reader, cluster)
+        if (source === undefined) continue
+        const range = { fromMs: readMs ?? nowMs - source.windowMs, toMs: nowMs }
+        rules.set(id, { source, changes: await replayChanges({ reader, cluster, signal, ...range }, source) })
+      }
+      readMs = nowMs
+      return { rules, errors: new Map(), feeds: undefined, dueMs: Number.POSITIVE_INFINITY, commit() {} }
+    },
   }
 }

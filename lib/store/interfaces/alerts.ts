@@ -190,8 +190,6 @@ export interface AlertWriter {
       faults: readonly RuleError[] | null
       /** Replaces the feeds of the lease's cluster. They commit with the alerts, so each change is reported once. */
       feeds?: readonly RuleFeed[] | undefined
-      /** Replaces one feed whose ID starts with `bookmarksPrefix`. `feeds` leaves those alone. */
-      bookmarks?: RuleFeed | undefined
     },
   ): Promise<void>
   /** Stores the engine status that the UI shows. Also renews the lease if `ttlMs` is given. */
@@ -223,6 +221,3 @@ export interface RuleFeed {
   readonly ruleId: string
   readonly document: unknown
 }
-
-/** The rules that count changes share one feed for each group of rules. Its ID starts with this. */
-export const bookmarksPrefix = 'bookmarks:'

@@ -23,7 +23,7 @@ async function alertOnLeaderChurn(page: Page): Promise<void> {
     await form.getByRole('button', { name: 'Send a test' }).click()
     await form.getByText('returned HTTP 200').waitFor()
     const { body } = await until('the notification', async () =>
-      receiver.requests.find((request) => request.body.includes('Rule: etcdUnexplainedLeaderChurn')),
+      receiver.requests.find((request) => request.body.includes('"alertname":"etcdUnexplainedLeaderChurn"')),
     )
     await page.goto(new URL(new URL(JSON.parse(body).alerts[0].generatorURL).pathname, page.url()).href)
     await page.getByRole('button', { name: 'Acknowledge' }).waitFor()

@@ -32,6 +32,9 @@ export async function feedHistory() {
   let revision = 0n
   const history = {
     ...database,
+    clock,
+    alerts,
+    lease,
     nowMs: clock.nowMs() + 60_000,
     scope: () => ({ reader, nowMs: history.nowMs, version: 'test' }),
     /** Makes a write to an object of its own, without storing it. */

@@ -199,6 +199,9 @@ it('leaves a change out of the preview of People only while it waits for its aut
   await history.audit([{ user: 'ada', atMs: history.nowMs }])
   await edit('state', { manager: 'operator' })
   const previewAfter = (ms: number) =>
-    replayChanges({ ...history, fromMs: 0, toMs: history.nowMs + ms, nowMs: history.nowMs + ms }, { people: true })
+    replayChanges(
+      { ...history, fromMs: 0, toMs: history.nowMs + ms, nowMs: history.nowMs + ms },
+      { params: { people: 'true' } },
+    )
   expect([(await previewAfter(5_000)).length, (await previewAfter(90_000)).length]).toEqual([0, 1])
 })

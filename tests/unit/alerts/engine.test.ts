@@ -208,13 +208,13 @@ describe('the engine', () => {
       name: 'Changed',
       measure: { kind: 'changes', where: { prefix: '/app' } },
       comparison: '>',
-      thresholds: [{ severity: 'info', value: 0 }],
+      thresholds: [{ severity: 'info', value: 1 }],
     })
     h.start({ builtins: [rule(), onChange] })
     await expect.poll(() => h.evaluations.events).toBeGreaterThan(0)
     await h.clock.advance(1_000)
     const measuredBefore = h.evaluations.measures
-    h.changed = [{ labels: {}, value: 1 }]
+    h.changed = [{ labels: {}, value: 2 }]
     await h.record.append([change({ revision: 5n })])
     await h.clock.advance(50)
     expect(await h.transitions()).toEqual(['firing'])

@@ -3,6 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { ClusterRules } from '@/lib/alerts/engine/clusterRules'
+import { EventFeeds } from '@/lib/alerts/engine/eventFeeds'
 import { openClusterView } from '@/lib/alerts/evaluation/clusterView'
 import { effectiveRules } from '@/lib/alerts/rules/effectiveRules'
 import { unreadableResourceMetric } from '@/lib/contract'
@@ -31,7 +32,7 @@ async function live(name: string, history: FakeHistory, statusAt = overnight, { 
   const [row] = history.record.clusters
   const changes = history.record.rows.splice(0)
   const log = new Set<string>()
-  let [engine, view, bookmarks, open] = [null, null, undefined, []]
+  let [engine, view, feeds, open] = [null, null, [], []]
   const reader = history.reader()
   const troubledLanes = async (...query) =>
     (await reader.troubledLanes(...query)).map((lane) => {
@@ -47,15 +48,16 @@ async function live(name: string, history: FakeHistory, statusAt = overnight, { 
     row.epochs[0].lastMs = history.record.rows.at(-1)?.atMs ?? start
     if (engine === null) {
       view = openClusterView({ ...reader, troubledLanes }, cluster)
-      view.bookmarks.restore(bookmarks)
-      engine = new ClusterRules(cluster, view, open)
+      engine = new ClusterRules(cluster, view, open, new EventFeeds(reader, cluster, { fromMs: 0, feeds }))
       engine.setRules(rules)
     }
     const cycle = await engine.evaluateCycle({ nowMs, maxStepMs: 30_000, signal: AbortSignal.any([]) }, 0)
     expect(cycle.faults).toEqual([])
     cycle.commit()
-    bookmarks = view.bookmarks.unstored()?.document ?? bookmarks
-    open = cycle.alerts.filter(({ endsMs }) => endsMs === null)
+    feeds = cycle.feeds ?? feeds
+    open = [...new Map([...open, ...cycle.alerts].map((one) => [one.id, one])).values()].filter(
+      ({ endsMs }) => endsMs === null,
+    )
     for (const { kind } of cycle.steps)
       if (kind === 'firing' || kind === 'resolved') log.add(`${kind} ${Math.floor(at)}`)
     for (const { state, phase } of open)

@@ -1,4 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest'
+import { selectionOf } from '@/lib/alerts/evaluation/changeSelection'
 import { replayChanges } from '@/lib/alerts/evaluation/replayChanges'
 import { applicationUnconvergedSeconds } from '@/lib/alerts/evaluation/states/applicationStates'
 import { readConfig } from '@/lib/config/file/configFile'
@@ -68,7 +69,9 @@ it.each([
   expect(await read({ resources: [resource] })).toEqual(expected)
   expect(await read({ notResources: [resource] })).toEqual(rows.filter((row) => !expected.includes(row)))
   const range = { ...scope, cluster, fromMs: 0, toMs: 4e12 }
-  expect(await replayChanges(range, { resources: [resource] })).toMatchObject(expected)
+  expect(await replayChanges(range, selectionOf(range.reader, range.cluster, { resources: [resource] }))).toMatchObject(
+    expected,
+  )
 })
 
 it('ignores update_time of APISIX in summaries, diffs and comparisons', async () => {

@@ -78,14 +78,12 @@ it('a second incident is sent without waiting for the group interval, and is res
   ])
   const [first, second, resolved] = received
   expect(second.seconds - first.seconds).toBeLessThan(300)
-  expect(second.text).toContain('The disk of m1 is slow')
+  expect(second.text).toContain('WAL fsync on m1: 300 ms')
   expect(resolved.groupKey).toBe(first.groupKey)
   const times = [60, 120].map((seconds) => new Date(at(seconds)).toISOString())
   expect(resolved.alerts[0].annotations).toMatchObject({ began_at: times[0], ended_at: times[1] })
-  expect(resolved.text).toMatch(
-    new RegExp(`Began at .*${times[0].slice(11, 19)} UTC, ended at .*${times[1].slice(11, 19)} UTC`),
-  )
-  expect(second.text).toMatch(/^Began at [^,]* UTC$/m)
+  expect(resolved.text).toContain(`${times[0].slice(11, 16)} to ${times[1].slice(11, 16)} UTC`)
+  expect(second.text).toContain('Since 2027-01-05 12:04 UTC.')
   // A receiver of Alertmanager's format tells groups apart by their labels.
   const incidents = received.map(({ alerts }) => alerts[0].labels.incident)
   expect(received.map(({ groupLabels }) => groupLabels.incident)).toEqual(incidents)

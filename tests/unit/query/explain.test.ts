@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { limitedReader } from '@/lib/access/limitedReader'
-import { workloadContext } from '@/lib/alerts/notify/message/workloadContext'
+import { workloadContext } from '@/lib/alerts/notify/message/objectContext'
 import { endpoints } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import { chainText } from '@/lib/format/explanation'
@@ -56,7 +56,10 @@ async function recorded(writes) {
   })
   return {
     undo: (key, revision) => rollback(scopeOf(null), { cluster: 'prod', key, undo: String(revision) }),
-    notified: (labels) => workloadContext(scopeOf(null), { cluster: 'prod', labels, annotations: {} }),
+    notified: (labels) =>
+      workloadContext(scopeOf(null), { cluster: 'prod', labels, annotations: {} }).then(
+        (found) => found?.surroundings ?? null,
+      ),
     explain: async (key, namespaces = null, at = String(writes.at(-1)[0])) =>
       endpoints.explain.response.parse(await explain(scopeOf(namespaces), { cluster: 'prod', key, at })),
     effects: async (revision, namespaces = null) =>

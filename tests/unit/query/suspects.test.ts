@@ -5,7 +5,7 @@ import { limitedReader } from '@/lib/access/limitedReader'
 import { openClusterView } from '@/lib/alerts'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { ClusterRules } from '@/lib/alerts/engine/clusterRules'
-import { problemContext } from '@/lib/alerts/notify/message/problemContext'
+import { problemContext } from '@/lib/alerts/notify/message/objectContext'
 import { contextAt } from '@/lib/alerts/notify/message/withContext'
 import { notifiedAlertOf } from '@/lib/alerts/notify/notification'
 import { effectiveRules } from '@/lib/alerts/rules/effectiveRules'
@@ -108,7 +108,8 @@ it('quotes the value of a suspect only for a channel that has opted in', async (
 it('does not answer a notification from the search of an earlier one', async () => {
   const reader = { ...history.reader, trackedAt: async () => [] }
   const id = `suspect/change/1/${questionsOf('egress')[0].cause.changes[0].revision}`
-  const contextOf = (nowMs: number) => problemContext({ reader, nowMs, version: '' }, 'prod', id)
+  const contextOf = (nowMs: number) =>
+    problemContext({ reader, nowMs, version: '' }, 'prod', id).then((found) => found?.surroundings ?? null)
   expect(await contextOf(history.quietUntilMs - 600_000)).toBeNull()
   reader.trackedAt = history.reader.trackedAt
   expect(await contextOf(history.quietUntilMs)).toContain('NetworkPolicy')

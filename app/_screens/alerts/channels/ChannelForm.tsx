@@ -135,7 +135,7 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
           <TargetFields
             draft={draft}
             change={change}
-            stored={channel?.secretSet === true ? channel.target.kind : null}
+            stored={channel?.target.kind === draft.kind ? channel.storedSecrets : []}
             errorOf={errorOf}
           />
           {checkbox('allowPrivateAddress', 'Allow a private address (admins only)')}

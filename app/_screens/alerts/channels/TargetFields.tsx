@@ -1,7 +1,7 @@
 import { FormField, FormGroup } from '@/app/_ui/FormParts'
 import { Select } from '@/app/_ui/Select'
 import { TextField } from '@/app/_ui/TextField'
-import type { ChannelField, ChannelKind } from '@/lib/contract'
+import type { ChannelField } from '@/lib/contract'
 import { channelKindNames, fieldsOf } from '@/lib/contract/plain'
 import { type ChannelDraft, channelKindLabel } from './channelDraft'
 
@@ -14,8 +14,8 @@ const encryptions = [
 export interface TargetFieldsProps {
   readonly draft: ChannelDraft
   readonly change: (part: Partial<ChannelDraft>) => void
-  /** The channel kind whose secret is already stored. For that kind, the secret field may be left empty. */
-  readonly stored: ChannelKind | null
+  /** The names of the secrets that are already stored. Their fields may be left empty. */
+  readonly stored: readonly string[]
   readonly errorOf: (field: string) => string | null
 }
 
@@ -37,7 +37,7 @@ export function TargetFields({ draft, change, stored, errorOf }: TargetFieldsPro
           key={`${kind} ${field.name}`}
           field={field}
           value={target[field.name] ?? ''}
-          isStored={field.secret !== undefined && stored === kind}
+          isStored={stored.includes(field.name)}
           error={errorOf(`target.${field.name}`)}
           onChange={(text) => change({ target: { ...target, [field.name]: text } })}
         />

@@ -4,7 +4,7 @@ import { roundFigure } from '@/app/_charts/roundFigure'
 import { formatDuration, formatTimestamp, plural } from '@/app/_client/format'
 import { durationMs } from '@/app/_client/urlState'
 import type { AlertRuleInput, BacktestInput, BacktestResponse, LeaderChange } from '@/lib/contract'
-import { eventMeasureOf } from '@/lib/contract/plain'
+import { hasAlertPerChange } from '@/lib/contract/plain'
 import type { TimeSpan } from '@/lib/core/time/timeSpan'
 import { kindLabelOfResource } from '@/lib/format/kindLabel'
 
@@ -45,7 +45,7 @@ export function backtestRequest(rule: AlertRuleInput, cluster: string, span: Tim
     cluster,
     from: String(span.fromMs),
     // The preview of a rule that reports each change must include the one that the user has just seen on History.
-    to: eventMeasureOf(rule) === null ? String(span.toMs) : 'now',
+    to: hasAlertPerChange(rule) ? 'now' : String(span.toMs),
     intervalMs: fineIntervals.find(([spanMs]) => length <= spanMs)?.[1] ?? DEFAULT_INTERVAL_MS,
     series: true,
     thresholds: rule.comparison === 'any' ? [] : otherThresholds(rule),

@@ -46,16 +46,7 @@ export const kindConditions: Readonly<Record<AlertMeasure['kind'], RuleCondition
     0.5,
     10 * MINUTE_MS,
   ),
-  changes: condition(
-    {
-      kind: 'changes',
-      where: { resources: ['configmaps'] },
-      windowMs: 5 * MINUTE_MS,
-      by: ['resource', 'namespace', 'name'],
-    },
-    '>',
-    0,
-  ),
+  changes: eachChangeCondition({ resources: ['configmaps'] }),
   promql: promqlCondition('increase(etcd_server_leader_changes_seen_total[1h]) > 3'),
   expression: condition(
     { kind: 'expression', expression: { op: 'latest', metric: 'up', where: [] } },

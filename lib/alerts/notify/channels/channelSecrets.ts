@@ -30,8 +30,9 @@ export function splitTarget(target: ChannelTarget): SplitTarget {
   return { shown: { ...shown, kind: target.kind }, secrets }
 }
 
-export function isSecretSet(kind: Kind, secrets: Secrets): boolean {
-  return Object.hasOwn(secrets, secretNames(kind)[0] ?? '')
+export function secretStatus(kind: Kind, secrets: Secrets) {
+  const storedSecrets = secretNames(kind).filter((name) => Object.hasOwn(secrets, name))
+  return { secretSet: storedSecrets.includes(secretNames(kind)[0] ?? ''), storedSecrets }
 }
 
 /** Merges the public fields and the secrets. The caller must validate the result. */
@@ -59,6 +60,8 @@ export function keepSecrets(
   }
   for (const { name, secret } of fieldsOf(changed.kind)) {
     if (secret === undefined || target.get(name) !== undefined || before.get(name) === undefined) continue
+    // A new credential replaces one of another type.
+    if (credentials.includes(name) && credentials.some((one) => Reflect.get(changed, one) !== undefined)) continue
     target.set(name, before.get(name))
     if (secret === 'sent' && receiverOf(target) !== receiverOf(before)) moved = name
   }
@@ -80,6 +83,17 @@ function receiverOf(target: ReadonlyMap<string, unknown>): string {
   return `${target.get('host') ?? 'default'}:${target.get('port') ?? ''}`
 }
 
+const credentials = ['authorization', 'bearerToken', 'password']
+
+/** A pasted secret often ends with a line break, which no header can contain. */
+export function authorizationOf(target: ChannelTarget): { authorization?: string } {
+  if (target.kind !== 'webhook' && target.kind !== 'alertmanager') return {}
+  const { authorization, bearerToken, user, password = '' } = target
+  if (authorization !== undefined) return { authorization: authorization.trim().replace(/^authorization:\s*/i, '') }
+  if (bearerToken !== undefined) return { authorization: `Bearer ${bearerToken.trim().replace(/^bearer\s+/i, '')}` }
+  return user === undefined ? {} : { authorization: `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}` }
+}
+
 /** Lists the strings to redact from a receiver's response, which may echo the request. */
 export function secretsIn(target: ChannelTarget): string[] {
   const values = secretNames(target.kind).map((name) => Reflect.get(target, name))
@@ -87,7 +101,10 @@ export function secretsIn(target: ChannelTarget): string[] {
   const parts = url === null ? [] : [url.search.slice(1), url.pathname.slice(1), ...url.searchParams.values()]
   // A short last segment is a word such as "send" instead of a token.
   const token = hasSecretPath(target) ? url?.pathname.match(/[^/]{12,}$/)?.[0] : undefined
-  return [...values, ...parts, token].filter((text) => typeof text === 'string' && text.length >= minSecretLength)
+  const header = authorizationOf(target).authorization?.replace(/^\S+ +/, '')
+  return [...values, ...parts, token, header].filter(
+    (text) => typeof text === 'string' && text.length >= minSecretLength,
+  )
 }
 
 /** Redacting shorter strings would remove ordinary words. */

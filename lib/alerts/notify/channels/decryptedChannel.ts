@@ -48,3 +48,7 @@ export function changeUrlOf(externalUrl: string, { cluster, annotations }: Notif
 
 export const recoveryUrlOf = (externalUrl: string, alert: NotifiedAlert): string | null =>
   alert.needsRecovery ? externalHref(externalUrl, recoveryHref(alert.cluster)) : null
+
+/** Programs and mail filters read the titles of all other channels, so those keep the prefix `[FIRING:n]`. */
+export const isChat = ({ target }: DecryptedChannel) =>
+  ['slack', 'teams', 'discord', 'telegram', 'ntfy'].includes(target.kind)

@@ -2,7 +2,6 @@ import type { NotifyGroupRow, NotifyWriter } from '../../../store'
 import { documentOf, emptyGroup } from '../routes'
 
 const burst = 3
-const regainMs = 5 * 60_000
 
 /**
  * Limits the messages that a rule about changes sends to a channel. A rule can have many groups, so its allowance is
@@ -12,11 +11,11 @@ const regainMs = 5 * 60_000
 export function allowancesAt(writer: Pick<NotifyWriter, 'group'>, nowMs: number) {
   const spent = new Map<string, NotifyGroupRow>()
   return {
-    async of(channelId: string, rule: string) {
+    async of(channelId: string, rule: string, regainMs: number) {
       const groupKey = JSON.stringify({ allowance: rule })
       const row = await writer.group(channelId, groupKey)
       const storedMs = (row && documentOf(row).allowanceFullMs) ?? nowMs
-      // A time beyond an empty allowance means that the clock was set back.
+      // A time beyond an empty allowance means that the clock was set back, or that the interval was shortened.
       const fullMs = storedMs > nowMs + burst * regainMs ? nowMs : Math.max(storedMs, nowMs)
       return {
         /** When the rule has a message left. */

@@ -1,11 +1,21 @@
 import { isChangeEvent } from '../../../contract'
-import { defaultGroupIntervalMs, type GroupDocument, type GroupMember, type GroupRules } from '../groupDocument'
+import type { GroupDocument, GroupMember, GroupRules } from '../groupDocument'
+import { changeMsOf } from '../message/entries'
+import { isNewlyAcknowledged } from '../nextMessage'
 import type { NotificationReason } from '../notification'
-import { clampTimes, type GroupContext, type GroupPlan, isNewlyAcknowledged, planWait, sortOut } from '../planGroup'
+import {
+  changeCountOf,
+  clampTimes,
+  type GroupContext,
+  type GroupPlan,
+  planWait,
+  sortOut,
+  untoldChangesOf,
+} from '../planGroup'
 
 /**
  * Plans a group whose alerts report changes. A change is sent once, and is never repeated. Its resolution only closes
- * what a receiver has opened, so it goes in a separate message that delays no change.
+ * what a receiver has opened, so it goes with the next changes, or alone if there are none.
  */
 
 /** A message waits for this long after its newest change. That spans one evaluation, so an operation stays together. */
@@ -24,69 +34,70 @@ export interface EventContext extends GroupContext {
 export const eventRuleOf = ({ members }: GroupDocument, { keepAlive }: GroupRules): string | undefined =>
   keepAlive ? undefined : members.find(({ alert }) => isChangeEvent(alert))?.alert.rule
 
-export const usesAllowance = ({ groupIntervalMs }: GroupRules) => groupIntervalMs === defaultGroupIntervalMs
-
 export function planEvents(stored: GroupDocument, rules: GroupRules, context: EventContext): GroupPlan {
   const { nowMs, waiting, full, isBehind } = context
   if (isBehind) return { group: stored, dueMs: nowMs, message: null }
   const { members, muted } = sortOut(stored, rules.sendResolved && rules.tracksAlerts, context)
   const unmuted = members.filter((one) => !muted.has(one))
-  const unsent = unmuted.filter(({ told }) => !told)
-  const newsSinceMs = unsent.length === 0 ? null : (stored.newsSinceMs ?? nowMs)
+  const unsent = new Set(unmuted.filter(untoldChangesOf))
+  const newsSinceMs = unsent.size === 0 ? null : (stored.newsSinceMs ?? nowMs)
   const clamped = clampTimes({ ...stored, members, newsSinceMs }, nowMs)
-  const flushMs = sendTime(clamped, unsent, rules, context)
+  const flushMs = sendTime(clamped, [...unsent], rules, context)
   const group = { ...clamped, flushMs }
+  const ended = new Set(unmuted.filter((one) => !one.alert.firing && !unsent.has(one)))
+  const left = members.filter((one) => !ended.has(one))
+  // A pager resolves only a whole group. Any other receiver would close a newer alert with the same fingerprint.
+  const isResolvable = ({ alert }: GroupMember) =>
+    !left.some((one) => (one.told || unsent.has(one)) && (rules.isPager || one.alert.fingerprint === alert.fingerprint))
+  const resolutions = () => [...ended].filter(isResolvable).map(({ alert }) => alert)
 
-  function send(reason: NotificationReason, next: GroupDocument, alerts: GroupMember['alert'][]): GroupPlan {
-    const firingSeverities = [...new Set(next.members.flatMap(({ told, alert }) => (told ? alert.severity : [])))]
+  function send(reason: NotificationReason, members: GroupMember[], alerts: GroupMember['alert'][]): GroupPlan {
+    const firingSeverities = [...new Set(members.flatMap(({ told, alert }) => (told ? alert.severity : [])))]
     const message = { reason, alerts, firingSeverities, stillFiring: firingSeverities.length > 0 }
     // The next cycle works out what else is due.
-    return { group: next, dueMs: nowMs, message }
+    if (alerts.length === 0) return { group: { ...group, members }, dueMs: nowMs, message: null }
+    return { group: { ...group, members, lastMs: nowMs, newsSinceMs: null, flushMs: null }, dueMs: nowMs, message }
   }
-  const marked = (some: readonly GroupMember[], fields: Partial<GroupMember>) => {
-    const chosen = new Set(some)
-    return members.map((one) => (chosen.has(one) ? { ...one, ...fields } : one))
-  }
+  const marked = (one: GroupMember, state: 'firing' | 'acknowledged') => ({
+    ...one,
+    outdatedSinceMs: undefined,
+    // An earlier acknowledgement must not be passed on again for a further change.
+    told: { state: one.told?.state === 'acknowledged' ? one.told.state : state, changes: changeCountOf(one.alert) },
+  })
 
   if (flushMs !== null && flushMs <= nowMs && !full) {
-    const sent = { members: marked(unsent, { told: true, toldMs: nowMs }), lastMs: nowMs }
-    // A change is no less new because its rule's window has passed while it waited.
-    const alerts = unsent.map(({ alert }) => ({ ...alert, firing: true, endsMs: null }))
-    return send('firing', { ...group, ...sent, newsSinceMs: null, flushMs: null }, alerts)
+    const next = left.map((one) => (unsent.has(one) ? marked(one, 'firing') : one))
+    return send('firing', next, [...[...unsent].map(asNew), ...resolutions()])
   }
-  const isAcknowledged = rules.sendAcknowledged && unsent.length === 0 && isNewlyAcknowledged(unmuted)
+  const isAcknowledged = rules.isPager && isNewlyAcknowledged(unmuted)
   // Only a change may overtake a message in the outbox.
-  const isClear = !waiting && !full
+  const isClear = !waiting && !full && unsent.size === 0
   if (isAcknowledged && isClear) {
     const alerts = unmuted.flatMap(({ alert }) => (alert.firing ? alert : []))
-    return send('acknowledged', { ...group, members: marked(unmuted, { toldAcknowledged: true }) }, alerts)
+    const next = members.map((one) => (muted.has(one) ? one : marked(one, 'acknowledged')))
+    return send('acknowledged', next, alerts)
   }
-  const afterInterval = (ms = Number.NEGATIVE_INFINITY) => (ms > nowMs ? nowMs : ms + rules.groupIntervalMs)
-  const resolveTime = ({ toldMs }: GroupMember) => Math.max(afterInterval(toldMs), afterInterval(group.resolvedMs))
-  const ended = unmuted.filter(({ told, alert }) => told && !alert.firing)
-  const due = new Set(ended.filter((one) => resolveTime(one) <= nowMs))
-  if (due.size > 0 && isClear) {
-    const left = members.filter((one) => !due.has(one))
-    const reason = left.some(({ told }) => told) ? 'changed' : 'resolved'
-    // Any message that leaves the group open would page again if a responder has closed the incident.
-    if (reason === 'changed' && rules.resolvesGroups)
-      return { group: { ...group, members: left }, dueMs: nowMs, message: null }
-    const alerts = [...due].map(({ alert }) => alert)
-    return send(reason, { ...group, members: left, resolvedMs: nowMs }, alerts)
-  }
-  const times = [flushMs, isAcknowledged ? nowMs : null, ...new Set(ended.map(resolveTime))]
-  return planWait(group, times, muted, rules, nowMs)
+  const resolveMs = ended.size === 0 ? null : (group.lastMs ?? 0) + rules.groupIntervalMs
+  if (resolveMs !== null && resolveMs <= nowMs && isClear)
+    return send(left.some(({ told }) => told) ? 'changed' : 'resolved', left, resolutions())
+  return planWait(group, unsent.size > 0 ? [flushMs] : [isAcknowledged ? nowMs : null, resolveMs], muted, rules, nowMs)
+}
+
+/** A change is no less new because its rule's window has passed while it waited. */
+function asNew(one: GroupMember): GroupMember['alert'] {
+  const newChanges = untoldChangesOf(one)
+  return { ...one.alert, firing: true, endsMs: null, ...(newChanges > 1 && { newChanges }) }
 }
 
 function sendTime(
-  { newsSinceMs, lastMs }: GroupDocument,
+  { newsSinceMs }: GroupDocument,
   unsent: readonly GroupMember[],
   rules: GroupRules,
-  { availableMs }: EventContext,
-): number | null {
+  context: EventContext,
+) {
   if (newsSinceMs === null) return null
-  if (!usesAllowance(rules)) return lastMs === null ? newsSinceMs + rules.groupWaitMs : lastMs + rules.groupIntervalMs
-  const newestMs = unsent.reduce((ms, { alert }) => Math.max(ms, alert.startsMs), 0)
+  const foundMs = ({ alert }: GroupMember) => Math.max(alert.startsMs, changeCountOf(alert) > 1 ? changeMsOf(alert) : 0)
+  const newestMs = unsent.reduce((ms, one) => Math.max(ms, foundMs(one)), 0)
   const gatheredMs = Math.min(newestMs + quietMs, newsSinceMs + maxGatherMs)
-  return Math.max(gatheredMs, newsSinceMs + rules.groupWaitMs, availableMs)
+  return Math.max(gatheredMs, newsSinceMs + rules.groupWaitMs, context.availableMs)
 }

@@ -9,7 +9,7 @@ const maxCorrections = 2
 /** How often a cause is checked again. No alert transition marks that it has changed. */
 export const causeCheckMs = 5_000
 /** A named cause is replaced only after it has been outdated for this long, so that a brief change uses no correction. */
-const settleMs = 15_000
+export const settleMs = 15_000
 /** A member's state counts as current if it was seen this recently. */
 const currentMs = 10_000
 
@@ -17,10 +17,10 @@ const currentMs = 10_000
 export const statedCause = z.object({
   kind: z.string(),
   members: z.array(z.string()),
-  title: z.string(),
-  nextStep: z.string(),
-  /** Since when the incident has had a better cause. */
-  outdatedSinceMs: z.number().optional(),
+  title: z.string().default(''),
+  stepKind: z.string().optional(),
+  /** The number of unplanned elections. */
+  elections: z.number().default(0),
 })
 export type StatedCause = z.infer<typeof statedCause>
 
@@ -31,16 +31,17 @@ export interface CurrentCause extends StatedCause {
   readonly isOver: boolean
   /** True if nothing is left of the whole incident. */
   readonly hasEnded: boolean
-  /** The number of unplanned elections, which a message about the incident states. */
-  readonly elections: number
   /** The other causes of the incident that are not rivals of this one, because they have other members or times. */
   readonly separate?: readonly Fault[]
 }
 
+/** The first cause of each incident that could be read, by the ID of its alert. */
+export type Causes = ReadonlyMap<string, CurrentCause> | undefined
+
 /** An incident as of now. If only a remainder of it lasts, `allCauses` has the causes of the whole. */
 export type RecentIncident = Incident & { readonly allCauses?: Incident['causes'] }
 
-export const unknownCause: StatedCause = { kind: 'unknown', members: [], title: '', nextStep: '' }
+export const unknownCause: StatedCause = { kind: 'unknown', members: [], title: '', elections: 0 }
 
 /** Whether the first cause has ended. A lost quorum stays first for a while after that, if a member is still down. */
 export async function hasCauseEnded(
@@ -58,7 +59,7 @@ export async function hasCauseEnded(
 
 export function currentCauseOf(incident: RecentIncident, isOver: boolean, nowMs: number): CurrentCause {
   const { causes, allCauses = causes, leaderChanges, to, quietSince } = incident
-  const { kind, members, title, nextStep } = causes[0] ?? unknownCause
+  const { kind, members, title, stepKind = '' } = causes[0] ?? unknownCause
   const isAmong = (one: Fault, faults: readonly Fault[] = []) => faults.some((other) => isSameCause(one, other))
   const separate = [
     ...causes.filter((one) => isAmong(one, causes[0]?.unexplained)),
@@ -66,15 +67,8 @@ export function currentCauseOf(incident: RecentIncident, isOver: boolean, nowMs:
   ]
   const elections = leaderChanges.filter(({ planned, at }) => !planned && Date.parse(at) <= nowMs).length
   const hasEnded = Boolean(to ?? quietSince)
-  return { kind, members: members.toSorted(), title, nextStep, isOver, hasEnded, elections, separate }
+  return { kind, members: members.toSorted(), title, stepKind, isOver, hasEnded, elections, separate }
 }
-
-export const asStated = ({ kind, members, title, nextStep }: StatedCause): StatedCause => ({
-  kind,
-  members,
-  title,
-  nextStep,
-})
 
 export const isSameCause = (a: Fault, b: Fault) =>
   a.kind === b.kind && `${a.members.toSorted()}` === `${b.members.toSorted()}`
@@ -88,32 +82,33 @@ export function isAddedTo(stated: StatedCause, { kind, members, separate = [] }:
 
 export const mayCorrect = (corrections: number) => corrections < maxCorrections
 
-/** Advice can quote a measurement, which changes all the time. */
-const withoutNumbers = (text: string) => text.replace(/\d[\d.,]*( ?[a-zµ]{1,3}\b)?/gi, '')
+/** These causes do not pass by themselves, or put data at risk. */
+export const severeKinds: ReadonlySet<string> = new Set([
+  'restart-loop',
+  'failed-start',
+  'disk-full',
+  'storage-failure',
+  'quota-exceeded',
+  'quorum-lost',
+  'corruption',
+  'data-loss',
+])
 
-function isBetter(current: CurrentCause, stated: StatedCause, corrections: number): boolean {
-  if (current.kind === 'unknown') return false
+/** A severe cause is news once per incident, so none can flap. */
+export const isWorse = ({ kind }: Fault, stated: readonly Fault[]) =>
+  severeKinds.has(kind) && !stated.some((one) => one.kind === kind)
+
+/** `corrections` is the number that the incident has already had. */
+export function isBetter(current: CurrentCause, stated: StatedCause, corrections: number): boolean {
+  if (current.kind === 'unknown' || !mayCorrect(corrections)) return false
   // The message about a member that is down says that it may have crashed. Confirming that would add a message to
-  // every crash of a member that flaps.
-  if (stated.kind === 'member-down' && isSameCause(current, { ...stated, kind: 'member-crash' })) return false
+  // every crash of a member that flaps, so it is corrected only for a crash with a step of its own.
+  if (stated.kind === 'member-down' && isSameCause(current, { ...stated, kind: 'member-crash' }))
+    return Boolean(current.stepKind)
   // An addition that has already ended neither corrects anything nor leaves anything to do.
   if (!isSameCause(current, stated)) return !(current.isOver && isAddedTo(stated, current))
   // The same cause can need another step, as a full database does after its quota was raised. The last correction is
   // kept for a different cause.
   const mayAdvise = !current.isOver && corrections < maxCorrections - 1
-  return mayAdvise && withoutNumbers(current.nextStep) !== withoutNumbers(stated.nextStep)
-}
-
-/** Notes since when a stated cause has been outdated. `corrections` is the number that the incident has already had. */
-export function compared(stated: StatedCause, current: CurrentCause, corrections: number, nowMs: number): StatedCause {
-  if (!mayCorrect(corrections) || !isBetter(current, stated, corrections)) return asStated(stated)
-  return outdated(stated, nowMs)
-}
-
-export function outdated(stated: StatedCause, nowMs: number): StatedCause {
-  return { ...stated, outdatedSinceMs: Math.min(stated.outdatedSinceMs ?? nowMs, nowMs) }
-}
-
-export function isCorrectionDue({ kind, outdatedSinceMs }: StatedCause, nowMs: number): boolean {
-  return outdatedSinceMs !== undefined && (kind === 'unknown' || nowMs - outdatedSinceMs >= settleMs)
+  return mayAdvise && stated.stepKind !== undefined && current.stepKind !== stated.stepKind
 }

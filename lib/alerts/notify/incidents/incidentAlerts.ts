@@ -12,6 +12,7 @@ import { labelsOf, type NotifiedAlert, notifiedAlertOf } from '../notification'
 import { isQuiet } from '../quietHours'
 import type { ChannelRoute } from '../routes'
 import type { Silencing } from '../silencing'
+import { causesStatedFor } from '../statements'
 import { aftermathMsOf } from './aftermath'
 import { type CurrentCause, currentCauseOf, hasCauseEnded, mayCorrect, type RecentIncident } from './corrections'
 import { countsLeaderChanges, explains, explainsAsStated } from './explains'
@@ -125,16 +126,16 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
 
   /** Whether the messages about an incident cover an alert. The incident may have grown since they were written. */
   async function isStatedBy(
-    { id, cluster, labels }: AcknowledgeableAlert,
+    { severity, cluster, labels }: AcknowledgeableAlert,
     group: GroupDocument,
     alert: NotifiedAlert,
   ): Promise<boolean> {
     const rule = await ruleNamed(alert.rule)
-    const { stated, statedElections = 0 } = group.members.find((one) => one.alert.id === id) ?? {}
+    const { stated, corrections } = causesStatedFor({ labels, severity }, group)
     const incident = (await incidentsOf(cluster)).find((one) => one.id === labels.incident)
     if (rule === undefined || incident === undefined) return false
-    if (countsLeaderChanges(rule.measure)) return alert.threshold <= 1 || statedElections >= alert.threshold
-    if (stated === undefined || mayCorrect(group.corrections?.[incident.id] ?? 0)) return true
+    if (countsLeaderChanges(rule.measure)) return alert.threshold <= 1 || (stated?.elections ?? 0) >= alert.threshold
+    if (stated === undefined || mayCorrect(corrections)) return true
     return explainsAsStated(incident, stated, rule.measure, alert.labels)
   }
 

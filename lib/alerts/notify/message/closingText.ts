@@ -1,26 +1,12 @@
-import { alertsHref, isChangeEvent, leaderChurnRule, screenHref } from '../../../contract'
+import { alertsHref, isChangeEvent, screenHref } from '../../../contract'
 import { externalHref } from '../../../core/basePath'
 import { plural } from '../../../format/units'
 import { isoOf, type NotifiedAlert } from '../notification'
 import { authorOf, changeMsOf, countsChanges } from './entries'
-import { oneLine, statusLine } from './entryText'
+import { oneLine } from './entryText'
 import type { Line } from './lines'
-import { shorten } from './shorten'
 
-const churnRules = [leaderChurnRule, 'etcdHighNumberOfLeaderChanges']
-const churnLength = 250
 const rangeMarginMs = 10_000
-
-/** Churn that joins an incident has no message of its own, so it is stated even if its line was cut from `shown`. */
-export function churnLines(alerts: readonly NotifiedAlert[], shown: string): string[] {
-  const churn = alerts.filter(({ rule }) => churnRules.includes(rule))
-  const joined = churn.length < alerts.length ? (churn.find(({ firing }) => firing) ?? churn[0]) : undefined
-  const ofIncident = alerts.find((alert) => alert.churn !== undefined)?.churn
-  return [
-    ...(ofIncident === undefined || shown.includes(ofIncident) ? [] : [ofIncident]),
-    ...(joined === undefined || shown.includes(joined.summary) ? [] : [statusLine(joined, joined.summary)]),
-  ].map((line) => shorten(oneLine(line), churnLength))
-}
 
 /** Counts the alerts that a message omits, names up to `maxAuthors` of their authors and links to the full list. */
 export function omissionLines(
@@ -40,10 +26,8 @@ export function omissionLines(
   const list = isChangeEvent(first)
     ? screenHref(cluster, 'history', range === null ? { at: annotations.change_id } : { range })
     : alertsHref(cluster, firing ? 'firing' : 'history')
-  return [
-    `and ${omitted.length} more${names.length === 0 ? '' : `, by ${names.join(', ')}`}`,
-    ...(isStored === false ? [] : [{ label: 'Full list', url: externalHref(externalUrl, list) }]),
-  ]
+  const links = isStored === false ? [] : [{ label: 'Full list', url: externalHref(externalUrl, list) }]
+  return [{ text: `and ${omitted.length} more${names.length === 0 ? '' : `, by ${names.join(', ')}`}.`, links }]
 }
 
 function rangeOf(changes: readonly NotifiedAlert[]): string | null {

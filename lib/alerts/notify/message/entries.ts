@@ -30,8 +30,19 @@ function newestFirst(a: NotifiedAlert, b: NotifiedAlert): number {
 }
 
 /** Names the changed object, if the rule's labels identify it. */
-export const objectOf = ({ labels: { resource, namespace, name, key } }: NotifiedAlert): string | undefined =>
-  name ? `${kindLabelOfResource(resource ?? '')} ${namespace ? `${namespace}/` : ''}${name}` : key
+export const objectOf = ({ labels: { kind, resource, namespace, name, key } }: NotifiedAlert): string | undefined =>
+  name ? `${kind ?? kindLabelOfResource(resource ?? '')} ${namespace ? `${namespace}/` : ''}${name}` : key
+
+/** Returns what the text lists. People need each change that an alert has counted, and no end of a change's window. */
+export function listedAlerts(alerts: readonly NotifiedAlert[]): NotifiedAlert[] {
+  const isFiring = alerts.some(({ firing }) => firing)
+  return alerts
+    .filter((one) => one.firing || !isFiring || !isChangeEvent(one))
+    .flatMap((one) => [
+      one,
+      ...(one.earlierChanges ?? []).map((change) => ({ ...one, ...change, operation: undefined, brief: {} })),
+    ])
+}
 
 /** Returns the entries in reading order. A message about changes starts with the newest, and others keep their order. */
 export function entriesOf(alerts: readonly NotifiedAlert[]): Entry[] {

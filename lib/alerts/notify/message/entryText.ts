@@ -1,7 +1,8 @@
 import type { channelPlaceholders } from '../../../contract'
 import { isChangeEvent } from '../../../contract'
-import { groupBy } from '../../../core/groupBy'
 import { escapeBidi } from '../../../core/text/escapeBidi'
+import { likelyCauseLabel } from '../../../format/incident'
+import { runbookOf } from '../../builtin'
 import { fillTemplate, type TemplateValues, valueText } from '../../rules/template'
 import {
   alertUrl,
@@ -11,19 +12,17 @@ import {
   recoveryUrlOf,
   runbookUrlOf,
 } from '../channels/decryptedChannel'
-import { detailLines, heldLine, isoOf, type NotifiedAlert } from '../notification'
+import { correctionOf, heldLine, isoOf, type NotifiedAlert } from '../notification'
 import { authorOf, changeMsOf, type Entry, objectOf } from './entries'
-import { isLink, type Line, type Link } from './lines'
+import type { Line, Link } from './lines'
 import { shorten } from './shorten'
-import { dateTimeIn } from './zonedTime'
+import { dateTimeIn, periodIn } from './zonedTime'
 
 export interface TextContext extends Delivery {
   readonly channel: DecryptedChannel
 }
 
 const listedChanges = 5
-/** With less room than this, an entry keeps only the link to its alert, whose page has the others. */
-const roomForLinks = 200
 
 /** Receivers reject half a surrogate pair as invalid Unicode. */
 export const displayable = (text: string) => escapeBidi(text).replace(/\p{Cs}/gu, '\ufffd')
@@ -33,107 +32,130 @@ export const oneLine = (text: string) =>
     .replace(/[\p{Cc}\s]+/gu, ' ')
     .trim()
 
-export const statusLine = (alert: NotifiedAlert, summary: string) =>
-  alert.firing && isChangeEvent(alert)
-    ? summary
-    : `${alert.firing ? 'FIRING' : 'RESOLVED'} ${alert.severity}: ${summary}`
+/** The title already names the cluster, and the rule of a change. */
+function subjectOf({ alert, summary }: Pick<Entry, 'alert' | 'summary'>): string {
+  const prefix = [`${alert.cluster}: ${alert.rule}: `, `${alert.cluster}: `]
+    .slice(isChangeEvent(alert) ? 0 : 1)
+    .find((one) => summary.startsWith(one))
+  return oneLine(summary.slice(prefix?.length))
+}
 
-/**
- * Writes an entry without the lines that the message has already `stated`. Its summary and its details can each take
- * `room` characters. Its author, times and links are never cut.
- */
-export function entryLines(entry: Entry, context: TextContext, stated: readonly string[], room: number): Line[] {
+/** The summary of an alert that has ended can have an old value, so it gets the time of that alert. */
+export const datedSuffix = (alert: NotifiedAlert, { timeZone }: DecryptedChannel) =>
+  alert.firing || alert.labels.incident || isChangeEvent(alert)
+    ? ''
+    : ` (alert of ${periodIn(timeZone, alert.startsMs)})`
+
+export const headingOf = (entry: Entry, channel: DecryptedChannel, label?: string): Line => ({
+  label: entry.alert.firing ? label : 'Resolved',
+  text: subjectOf(entry) + datedSuffix(entry.alert, channel),
+})
+
+/** Writes an entry without what the `lead` alert has stated. Its texts share `room` characters. Times and links are never cut. */
+export function entryLines(
+  entry: Entry,
+  context: TextContext,
+  lead: NotifiedAlert,
+  isInTitle: boolean,
+  room: number,
+): Line[] {
   const { alert, alerts, summary } = entry
   const { channel, notification, externalUrl } = context
   const cut = (text: string) => shorten(displayable(text), room)
-  const heading = stated.includes(summary) ? [] : [cut(statusLine(alert, summary))]
+  const heading = headingOf(entry, channel, alert.severity === lead.severity ? undefined : alert.severity)
+  const held = alert.asOfMs === undefined ? '' : heldLine(dateTimeIn(channel.timeZone)(alert.asOfMs))
+  const times = timesOf(entry, channel)
   if (channel.template.body !== undefined) {
     const filled = cut(fillTemplate(channel.template.body, templateValues(entry, context)))
-    if (alerts.length === 1)
-      return [filled, ...heldLines(alert, channel.timeZone).filter((line) => !filled.includes(line))]
     // The labels of a template describe one change, so further lines have to account for the others.
-    const times = timeLines(entry, channel).filter((line) => !filled.includes(line))
-    return [...(filled.includes(summary) ? [] : heading), filled, ...changeLines(entry).map(cut), ...times]
+    const others = alerts.length === 1 ? [held] : [cut(summary), cut(changesText(entry)), times]
+    return [filled, ...others.filter((text) => !filled.includes(text))].map((text) => ({ text }))
   }
-  const details = [...changeLines(entry), ...detailLines(alert).filter((line) => !stated.includes(line))]
-  const references =
-    notification.reason === 'test'
-      ? [{ label: 'Details', url: alertUrl(externalUrl, alert) }]
-      : [
-          ...linkLines(alert, externalUrl, room),
-          cut(ruleLine(alert)),
-          ...timeLines(entry, channel),
-          ...acknowledgementLines(alert).map(cut),
-        ]
-  return [
-    ...heading,
-    ...withinRoom(details.map(displayable), room),
-    ...references.map((line) => (isLink(line) ? line : displayable(line))),
-  ]
+  const joined = (...texts: (string | false | undefined)[]) => texts.filter(Boolean).join(' ')
+  const own = (read: (one: NotifiedAlert) => string | undefined) =>
+    alert === lead || read(alert) !== read(lead) ? cut(read(alert) ?? '') : ''
+  const { acknowledged, brief } = alert
+  const acknowledgement =
+    acknowledged && cut(`Acknowledged by ${acknowledged.by}${acknowledged.note && `: ${acknowledged.note}`}`)
+  const links = linksOf(alert, externalUrl)
+  const lines: Line[] = isChangeEvent(alert)
+    ? [
+        {
+          label: heading.label,
+          text: cut(
+            [!isInTitle && heading.text, changesText(entry), oneLine(own(impactOf))].filter(Boolean).join(' – '),
+          ),
+        },
+        { text: `${timesOf(entry, channel, summary)}.`, links },
+      ]
+    : [
+        { ...heading, text: isInTitle ? '' : cut(heading.text) },
+        {
+          text: joined(
+            notification.reason !== 'test' && `${times}.`,
+            held,
+            own(correctionOf),
+            own(impactOf),
+            own((one) => one.brief?.health),
+          ),
+        },
+        // A message that an earlier release queued has no brief.
+        brief
+          ? { label: likelyCauseLabel, text: own((one) => one.brief?.cause) }
+          : { text: own((one) => one.surroundings) },
+        { label: 'Evidence', text: own((one) => one.brief?.evidence) },
+        // Half a step can be harmful.
+        {
+          label: 'Next',
+          text: own(({ brief: { next = '' } = {} }) => (next.length > room ? 'Open the link for the step.' : next)),
+        },
+        { text: acknowledgement ?? '', links },
+      ]
+  return lines.filter(({ text, links }) => text !== '' || links !== undefined)
 }
 
-/** Shortens the longest lines first, so that a long quotation does not displace the cause or the next step. */
-function withinRoom(details: readonly string[], room: number): string[] {
-  const minLength = 80
-  const lines = details.flatMap((text) => text.split('\n'))
-  const sizeAt = (some: readonly string[], length: number) =>
-    some.reduce((sum, line) => sum + Math.min(line.length, length) + 1, 0)
-  if (sizeAt(lines, room) <= room) return lines
-  const kept = lines.slice(0, Math.floor(room / minLength))
-  let length = room
-  while (length > minLength && sizeAt(kept, length) > room) length = Math.floor(length * 0.9)
-  return [...kept.map((line) => shorten(line, length)), 'This text is shortened.']
-}
+/** A built-in description presents the problem as ongoing, or repeats the summary of a change. */
+const impactOf = (alert: NotifiedAlert) =>
+  alert.brief?.impact ??
+  (runbookOf(alert.rule) === null || (alert.firing && !isChangeEvent(alert))
+    ? alert.annotations.description
+    : undefined)
 
-function changeLines({ alerts }: Entry): string[] {
-  if (alerts.length === 1) return []
-  const objects = [...groupBy(alerts, (alert) => oneLine(objectOf(alert) || alert.summary))].map(([name, [first]]) =>
-    first?.operation?.lead === undefined ? name : `${name} (${oneLine(first.operation.lead)})`,
+function changesText({ alerts }: Entry): string {
+  if (alerts.length === 1) return ''
+  const named = (one: NotifiedAlert) =>
+    `${objectOf(one) || one.summary}${one.operation?.lead ? ` (${one.operation.lead})` : ''}`
+  const objects = [...new Set(alerts.map(named))]
+  return oneLine(
+    `${objects.length > listedChanges ? 'Among them' : 'Changed'}: ${objects.slice(0, listedChanges).join(', ')}`,
   )
-  return [`${objects.length > listedChanges ? 'Among them' : 'Changed'}: ${objects.slice(0, listedChanges).join(', ')}`]
 }
 
-function linkLines(alert: NotifiedAlert, externalUrl: string, room: number): Link[] {
+/** The page of an alert has the built-in runbook, so only a user's own runbook gets a link. */
+function linksOf(alert: NotifiedAlert, externalUrl: string): Link[] {
   const links = {
     Diff: changeUrlOf(externalUrl, alert),
-    'Recovery plan': recoveryUrlOf(externalUrl, alert),
-    Details: alertUrl(externalUrl, alert),
-    Runbook: runbookUrlOf(externalUrl, alert),
+    Details: isChangeEvent(alert) ? null : alertUrl(externalUrl, alert),
+    Recovery: recoveryUrlOf(externalUrl, alert),
+    Runbook: alert.firing ? alert.runbookUrl : null,
   }
-  return Object.entries(links).flatMap(([label, url]) =>
-    url !== null && (room >= roomForLinks || url === links.Details) ? { label, url: displayable(url) } : [],
-  )
+  return Object.entries(links).flatMap(([label, url]) => (url === null ? [] : { label, url: displayable(url) }))
 }
 
-function ruleLine(alert: NotifiedAlert): string {
-  const { rule, severity, cluster, comparison, threshold, value, unit } = alert
-  const limit = comparison === 'any' ? '' : `, threshold ${comparison} ${valueText(threshold, unit)}`
-  const measured = isChangeEvent(alert) ? '' : `, value ${valueText(value, unit)}${limit}`
-  return `Rule: ${rule} (${severity}) on ${cluster}${measured}`
-}
-
-function timeLines({ alert, alerts }: Entry, { timeZone }: DecryptedChannel): string[] {
-  const time = dateTimeIn(timeZone)
+/** Says when the event happened, which is before its alert fires. An author whom `summary` names is not repeated. */
+function timesOf({ alert, alerts }: Entry, { timeZone }: DecryptedChannel, summary = ''): string {
   if (isChangeEvent(alert)) {
     const times = alerts.map(changeMsOf)
-    const about = alerts.some(({ annotations }) => annotations.change_at_source === 'bound') ? 'about ' : ''
-    const [from, to] = [Math.min(...times), Math.max(...times)].map((ms) => about + time(ms))
-    return [`Changed by ${oneLine(authorOf(alert) ?? 'unknown')} ${from === to ? `at ${to}` : `from ${from} to ${to}`}`]
+    const about = alerts.some(({ annotations }) => annotations.change_at_source === 'bound') ? 'About ' : ''
+    const author = authorOf(alert) ?? ''
+    const by = summary.includes(`: ${author} `) ? '' : `, by ${oneLine(author)}`
+    return `${about}${periodIn(timeZone, Math.min(...times), Math.max(...times))}${by}`
   }
-  const { event, firing, startsMs, activeMs = startsMs, endsMs } = alert
-  const fired =
-    firing || endsMs === null ? `Firing since ${time(startsMs)}` : `Fired from ${time(startsMs)} to ${time(endsMs)}`
-  const state = [fired, ...heldLines(alert, timeZone)]
-  if (event !== undefined)
-    return [`Began at ${time(event.fromMs)}${event.toMs === null ? '' : `, ended at ${time(event.toMs)}`}`, ...state]
-  return activeMs < startsMs ? [`Began at or before ${time(activeMs)}`, ...state] : state
+  const { event, startsMs, activeMs = startsMs, endsMs } = alert
+  const [fromMs, toMs] = [event?.fromMs ?? activeMs, event?.toMs ?? endsMs]
+  if (toMs !== null) return periodIn(timeZone, fromMs, toMs)
+  return `Since ${periodIn(timeZone, fromMs)}${event === undefined && activeMs < startsMs ? ' or earlier' : ''}`
 }
-
-const heldLines = ({ asOfMs }: NotifiedAlert, timeZone: DecryptedChannel['timeZone']) =>
-  asOfMs === undefined ? [] : [heldLine(dateTimeIn(timeZone)(asOfMs))]
-
-const acknowledgementLines = ({ acknowledged }: NotifiedAlert) =>
-  acknowledged === null ? [] : [`Acknowledged by ${acknowledged.by}${acknowledged.note && `: ${acknowledged.note}`}`]
 
 export function templateValues(entry: Entry, { channel, notification, externalUrl }: TextContext): TemplateValues {
   const { alert, summary } = entry
@@ -150,7 +172,7 @@ export function templateValues(entry: Entry, { channel, notification, externalUr
     count: String(notification.alerts.length),
     startsAt: isoOf(alert.startsMs),
     endsAt: alert.endsMs === null ? '' : isoOf(alert.endsMs),
-    times: timeLines(entry, channel).join('. '),
+    times: timesOf(entry, channel),
     author: authorOf(alert) ?? '',
     url: alertUrl(externalUrl, alert),
     runbookUrl: runbookUrlOf(externalUrl, alert) ?? '',

@@ -1,7 +1,7 @@
 import type { AlertRuleInput, Cluster } from '../../../contract'
 import { classificationOf } from '../../../contract/clusters/leaderTransition'
 import { formatHealth, formatQuotaUsage, quotaProblems } from '../../../format/clusterHealth'
-import { likelyCauseLabel } from '../../../format/incident'
+import { likelyCauseLabel, unhedgedTitle } from '../../../format/incident'
 import { factsHeading } from '../../../format/incidentFacts'
 import { formatBytes } from '../../../format/units'
 import { causesOf } from '../../../incidents/elections/causesOf'
@@ -11,7 +11,7 @@ import { mainPrefix } from '../../../query/members/quota'
 import type { ClusterRow, LeaderChangeInput, StoreReader } from '../../../store'
 import { windowMsOf } from '../../rules/ruleWindow'
 import { topicOf } from '../../rules/topicOf'
-import type { NotifiedAlert } from '../notification'
+import type { Context, NotifiedAlert } from '../notification'
 import type { TimeFormat } from './zonedTime'
 
 interface ExplainInput {
@@ -30,25 +30,28 @@ const detectionLagMs = 2 * 60_000
 const rankedChangesLimit = 10
 
 /** Returns one line of evidence for an alert, or null. The rule's topic, such as leadership, selects the evidence. */
-export async function explain(input: ExplainInput): Promise<string | null> {
+export async function explain(input: ExplainInput): Promise<Context | null> {
   const { cluster, rule } = input
+  const asEvidence = (text: string | null) => (text === null ? null : { surroundings: text, brief: { evidence: text } })
   switch (topicOf(rule.measure)) {
     case 'leadership':
       return leaderChurnCause(input)
     case 'members':
       return memberEvents(input)
     case 'database':
-      return databaseUsage(input)
+      return asEvidence(await databaseUsage(input))
     case 'recording':
       // The error of a live cluster concerns single resources.
-      return cluster.error === null || cluster.state === 'live' ? null : `Cause: ${cluster.error}`
+      return cluster.error === null || cluster.state === 'live'
+        ? null
+        : { surroundings: `Cause: ${cluster.error}`, brief: { cause: cluster.error } }
     default:
       return null
   }
 }
 
 /** Names the most frequent cause, and lists the latest leader changes. Planned ones count only if there are no others. */
-async function leaderChurnCause(input: ExplainInput): Promise<string | null> {
+async function leaderChurnCause(input: ExplainInput): Promise<Context | null> {
   const changes = await changesBetween(input, input.nowMs - windowMsOf(input.rule.measure), input.nowMs)
   if (changes.length === 0) return null
   const notPlanned = changes.filter(({ planned }) => !planned)
@@ -69,32 +72,44 @@ async function leaderChurnCause(input: ExplainInput): Promise<string | null> {
     return `- ${describeLeaderChange(change, input.clock)} ${own ? causeText(own) : 'The cause is unknown.'}`
   })
   const explained = cause && candidates[causeOfEach.indexOf(cause)]
-  const check = (explained && (await findingInLog(input, explained))) ?? cause?.check
+  const found = explained && (await incidentCauseOf(input, explained))
+  const next = found ? (found.firstStep ?? found.nextStep) : cause?.check
   const overall = [
     cause === undefined ? unknown : causeText(cause),
-    ...(check ? [check.replaceAll('`', '')] : []),
+    ...(found ? [`Incident: ${found.title}.`] : []),
+    ...(next ? [next.replaceAll('`', '')] : []),
     // The summary has the count from when the alert fired, which can be minutes before it is sent.
     `Changes by now (${input.clock(input.nowMs)}): ${counts.join(', ')}.`,
   ].join(' ')
-  return [overall, ...elections].join('\n')
+  const share =
+    cause && frequency(cause.kind) < candidates.length
+      ? ` (${frequency(cause.kind)} of ${candidates.length} changes)`
+      : ''
+  const likely = cause ? `${found ? unhedgedTitle(found) : cause.evidence}${share}.` : 'Unknown.'
+  const brief = {
+    impact: 'Writes pause during an election.',
+    cause: likely,
+    next: next ?? 'Open the leader changes behind the link.',
+  }
+  return { surroundings: [overall, ...elections].join('\n'), brief }
 }
 
-/** If an incident has already drawn on the old leader's log, its finding replaces the advice to read that log. */
-async function findingInLog(input: ExplainInput, { atMs, fromName }: LeaderChangeInput): Promise<string | undefined> {
+/** An incident has already drawn on the old leader's log and Pod, so its cause replaces the advice to read them. */
+async function incidentCauseOf(input: ExplainInput, { atMs, fromName }: LeaderChangeInput) {
   const range = { fromMs: atMs - detectionLagMs, toMs: atMs + detectionLagMs }
   const incidents = await findIncidents(input, input.row, range, 20).catch(() => [])
-  const cause = incidents
+  return incidents
     .filter(({ leaderChanges }) => leaderChanges.some(({ at }) => Date.parse(at) === atMs))
     .flatMap(({ causes }) => causes)
     .find(
       ({ members, evidence }) =>
-        members.includes(fromName ?? '') && evidence.some(({ source, supports }) => source === 'log' && supports),
+        members.includes(fromName ?? '') &&
+        evidence.some(({ source, supports }) => (source === 'log' || source === 'history') && supports),
     )
-  return cause && `From the log of ${fromName}: ${cause.title}. ${cause.check ?? cause.nextStep}`
 }
 
 /** Lists the member failures and the leader change just before the alert fired. They may be its cause or its effect. */
-async function memberEvents(input: ExplainInput): Promise<string | null> {
+async function memberEvents(input: ExplainInput): Promise<Context | null> {
   const { reader, row, rule, alert, nowMs } = input
   const pendingMs = rule.thresholds.find(({ severity }) => severity === alert.severity)?.forMs ?? 0
   const fromMs = alert.startsMs - pendingMs - detectionLagMs
@@ -109,7 +124,9 @@ async function memberEvents(input: ExplainInput): Promise<string | null> {
     ...(change === undefined ? [] : [describeLeaderChange(change, input.clock)]),
     ...(cause === null ? [] : [causeText(cause)]),
   ]
-  return sentences.length === 0 ? null : `Related events: ${sentences.join(' ')}`
+  return sentences.length === 0
+    ? null
+    : { surroundings: `Related events: ${sentences.join(' ')}`, brief: { evidence: sentences[0] } }
 }
 
 /** Returns the same quota forecast text as the overview screen, or the usage if the quota is not nearly reached. */

@@ -1,9 +1,12 @@
-import type { DecryptedChannel, Delivery } from '../channels/decryptedChannel'
-import { detailLines, type NotifiedAlert } from '../notification'
-import { churnLines, omissionLines } from './closingText'
-import { byImportance, type Entry, entriesOf } from './entries'
-import { entryLines, oneLine, statusLine } from './entryText'
-import { type Line, plainText } from './lines'
+import { isChangeEvent, leaderChurnRule } from '../../../contract'
+import { incidentRule } from '../../builtin/memberRules'
+import { type DecryptedChannel, type Delivery, isChat } from '../channels/decryptedChannel'
+import type { NotifiedAlert } from '../notification'
+import { omissionLines } from './closingText'
+import { byImportance, type Entry, entriesOf, listedAlerts } from './entries'
+import { entryLines, headingOf, oneLine } from './entryText'
+import { type Line, printLines } from './lines'
+import { shorten } from './shorten'
 import { titleText } from './titleText'
 
 /** A notification as plain text, for receivers that display text. */
@@ -13,16 +16,11 @@ export interface MessageText {
   /** What the title is about. A link for the whole message leads to its alert. */
   readonly lead: Entry
   readonly entries: readonly EntryText[]
-  /** Accounts for what the entries omit. It is empty if they omit nothing. */
-  readonly closing: string
-  readonly closingLines: readonly Line[]
 }
 
 interface EntryText {
-  readonly alert: NotifiedAlert
-  /** A single line of any length for the title of a card. */
-  readonly heading: string
-  readonly text: string
+  /** Null for the closing lines, which have the other faults and account for what the message omits. */
+  readonly alert: NotifiedAlert | null
   readonly lines: readonly Line[]
 }
 
@@ -35,6 +33,8 @@ interface MessageLimits {
 /** A message lists at most this many entries, and only counts the rest. */
 const entriesLimit = 20
 const lineLength = 250
+export const incidentTitleLength = 90
+const churnRules = [leaderChurnRule, 'etcdHighNumberOfLeaderChanges']
 /** The numbers of characters that are tried in turn for the prose of an entry. */
 const rooms = [16_000, 8_000, 4_000, 3_000, 2_200, 1_600, 1_100, 700, 400, 200, 100]
 
@@ -48,37 +48,51 @@ export function messageText(
   { titleLength = lineLength, fits = () => true }: MessageLimits = {},
 ): MessageText {
   const context = { ...delivery, channel }
-  const { alerts } = delivery.notification
+  const alerts = listedAlerts(delivery.notification.alerts)
   const all = entriesOf(alerts)
-  const ranked = byImportance(all)
-  const [lead] = ranked
+  const ordered = byImportance(all)
+  const [lead] = ordered
   if (lead === undefined) throw new Error('A notification needs at least one alert.')
-  const title = titleText(lead, context, titleLength)
-  const inTitle = channel.template.title === undefined && all.length === 1 && title.endsWith(lead.summary)
+  const { rule, brief, firing, severity } = lead.alert
+  const isIncident = rule === incidentRule
+  const title = titleText(lead, context, isIncident && !channel.template.title ? incidentTitleLength : titleLength)
+  const isChurn = ({ alert }: Entry) => alert.rule !== rule && churnRules.includes(alert.rule)
+  const hasJoined = (entry: Entry) => entry !== lead && isIncident && channel.template.body === undefined
+  // Churn that joins an incident has no message of its own, so it is never left out.
+  const ranked = ordered.filter((entry) => !isChurn(entry) && !(hasJoined(entry) && entry.summary === lead.summary))
+  const churn = ordered.filter(isChurn).map((entry) => headingOf(entry, channel, 'Also'))
+  const also = [churn.some(({ label }) => label === 'Also') ? undefined : brief?.churn, ...(brief?.also ?? [])]
+  const notes = [
+    ...churn,
+    ...also.flatMap((text) => (text ? { label: 'Also', text } : [])),
+    ...(isChangeEvent(lead.alert) && brief?.next && !channel.template.body
+      ? [{ label: 'Next', text: brief.next }]
+      : []),
+  ].map((line) => ({ ...line, text: shorten(oneLine(line.text), lineLength) }))
 
   const written = (entry: Entry, room: number): EntryText => {
-    // Alerts of one group usually have the same health and cause lines, so only the first has them.
-    const stated = entry !== lead ? detailLines(lead.alert) : inTitle ? [lead.summary] : []
-    const heading = oneLine(statusLine(entry.alert, entry.summary))
-    const lines = entryLines(entry, context, stated, room)
-    return { alert: entry.alert, heading, text: plainText(lines), lines }
+    const heading = headingOf(entry, channel, 'Also')
+    if (hasJoined(entry)) return { alert: entry.alert, lines: [{ ...heading, text: shorten(heading.text, room) }] }
+    const isInTitle = entry === lead && (isIncident || all.length === 1) && title.includes(oneLine(lead.summary))
+    const lines = entryLines(entry, context, lead.alert, isInTitle, room)
+    const needsSeverity = entry === lead && firing && !isChat(channel) && channel.template.body === undefined
+    return {
+      alert: entry.alert,
+      lines: lines.map((line, at) => (at === 0 && needsSeverity ? { ...line, label: severity } : line)),
+    }
   }
   /** `texts` belong to the first entries of `ranked`. */
   const messageOf = (texts: readonly EntryText[], maxAuthors = alerts.length): MessageText => {
     const byEntry = new Map(texts.map((text, at) => [ranked[at], text]))
     const omitted = ranked.slice(texts.length).flatMap((entry) => entry.alerts)
-    const closingLines = [
-      ...omissionLines(alerts, omitted, delivery.externalUrl, maxAuthors),
-      ...churnLines(alerts, texts.map(({ text }) => text).join('\n')),
-    ]
-    const closing = plainText(closingLines)
-    return { title, lead, entries: all.flatMap((entry) => byEntry.get(entry) ?? []), closing, closingLines }
+    const lines = [...notes, ...omissionLines(alerts, omitted, delivery.externalUrl, maxAuthors)]
+    const closing = lines.length === 0 ? [] : [{ alert: null, lines }]
+    return { title, lead, entries: [...all.flatMap((entry) => byEntry.get(entry) ?? []), ...closing] }
   }
 
   const minRoom = Math.min(...rooms)
   const texts = ranked.slice(0, entriesLimit).map((entry) => {
-    const fitsAlone = (text: EntryText) =>
-      fits(entry === lead ? messageOf([text]) : { title, lead, entries: [text], closing: '', closingLines: [] })
+    const fitsAlone = (text: EntryText) => fits(entry === lead ? messageOf([text]) : { title, lead, entries: [text] })
     return written(entry, rooms.find((room) => fitsAlone(written(entry, room))) ?? minRoom)
   })
   for (let count = texts.length; count > 0; count--) {
@@ -93,5 +107,7 @@ export function messageText(
 }
 
 /** The message without its title, for receivers that have no cards. */
-export const bodyText = ({ entries, closing }: MessageText): string =>
-  [...entries.map(({ text }) => text), ...(closing === '' ? [] : [closing])].join('\n\n')
+export const bodyText = ({ entries }: MessageText): string =>
+  entries
+    .map(({ alert, lines }, at) => (at > 0 && alert && lines.length > 1 ? '\n' : '') + printLines(lines))
+    .join('\n')

@@ -1,18 +1,20 @@
+import type { Explanation } from '../../../contract'
 import { keyTextOf } from '../../../explain/objectHistory'
 import { keyOfKind } from '../../../explain/ownership'
-import { chainText } from '../../../format/explanation'
+import { affectedText, chainText, problemText, stepText } from '../../../format/explanation'
 import { clusterOf, type Scope } from '../../../query/common/scope'
 import { explainAt, historyFor } from '../../../query/explain/explain'
 import { stepsForMessage } from '../../../query/explain/stepsForMessage'
+import { currentProblems } from '../../../query/problems/currentProblems'
 import { resolveTimedPoint } from '../../../query/workloads/span'
-import type { NotifiedAlert } from '../notification'
+import type { Context, NotifiedAlert } from '../notification'
 
 /** Describes the chain of causes behind an object's failure. Returns null if the alert has no failing object. */
 export async function workloadContext(
   scope: Scope,
   { cluster, labels, annotations }: NotifiedAlert,
   quoteValues = false,
-): Promise<string | null> {
+): Promise<Context | null> {
   const { object_kind: objectKind, kind = objectKind, namespace = null } = labels
   const name = annotations.run ?? labels.name
   if (kind === undefined || name === undefined) return null
@@ -23,5 +25,28 @@ export async function workloadContext(
   const key = workload === null ? await keyOfKind(history, { kind, group: '', name }, namespace) : keyTextOf(workload)
   if ((await history.rowAt(key, point.revision)) === null) return null
   const explanation = await explainAt(scope, row, point, key)
-  return chainText(quoteValues ? explanation : await stepsForMessage(scope, row, explanation))
+  const steps = quoteValues ? explanation : await stepsForMessage(scope, row, explanation)
+  const surroundings = chainText(steps)
+  return surroundings === null ? null : { surroundings, brief: rootOf(steps) }
+}
+
+/** Gives the cause of a problem and everything that it affects. Returns null if the problem has ended. */
+export async function problemContext(
+  scope: Scope,
+  cluster: string,
+  id: string,
+  quoteValues = false,
+): Promise<Context | null> {
+  const row = await clusterOf(scope, cluster)
+  // The previous search of this reader can be hours old, so wait for a new one.
+  const problem = (await currentProblems(scope, row)).items.find((one) => one.id === id)
+  // The explanation of a single workload says more, because it includes the symptom.
+  const isSingle = problem?.symptoms.length === 1 && problem.symptoms[0]?.type === 'workload'
+  if (problem === undefined || isSingle) return null
+  const steps = quoteValues ? problem : await stepsForMessage(scope, row, { ...problem, evidence: [] })
+  return { surroundings: problemText(steps), brief: { ...rootOf(steps), evidence: affectedText(problem) } }
+}
+
+function rootOf({ causes: [root], suspects: [suspect] }: Pick<Explanation, 'causes' | 'suspects'>) {
+  return { cause: root ? `${stepText(root)}.` : suspect && `Unknown. Possibly related: ${stepText(suspect)}.` }
 }

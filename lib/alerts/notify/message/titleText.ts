@@ -1,9 +1,10 @@
 import { listText } from '../../../core/text/listText'
 import { plural } from '../../../format/units'
 import { fillTemplate } from '../../rules/template'
+import { isChat } from '../channels/decryptedChannel'
 import { commonLabels, type NotifiedAlert } from '../notification'
-import { authorOf, countsChanges, type Entry } from './entries'
-import { oneLine, type TextContext, templateValues } from './entryText'
+import { authorOf, countsChanges, type Entry, listedAlerts } from './entries'
+import { datedSuffix, oneLine, type TextContext, templateValues } from './entryText'
 import { shorten } from './shorten'
 
 /** Returns a single line, because a line break would end an e-mail header. The count of other alerts is never cut. */
@@ -16,23 +17,28 @@ export function titleText(lead: Entry, context: TextContext, length: number): st
     return line((reason === 'updated' ? '[UPDATE] ' : '') + fillTemplate(title, templateValues(lead, context)))
   if (reason === 'test') return line(`[TEST] ${lead.summary}`)
   const firing = alerts.filter((alert) => alert.firing).length
-  const state = reason === 'updated' ? 'UPDATE' : firing > 0 ? `FIRING:${firing}` : 'RESOLVED'
-  const { subject, others = 0 } = subjectOf(lead, alerts)
-  return line(`[${state}] ${subject}`, others === 0 ? '' : ` (and ${others} more)`)
+  const opening = isChat(context.channel) ? lead.alert.severity : `FIRING:${firing}`
+  const state = reason === 'updated' ? 'UPDATE' : firing > 0 ? opening : 'RESOLVED'
+  const { subject, others = 0 } = subjectOf(lead, listedAlerts(alerts))
+  return line(
+    `[${state}] ${subject}`,
+    datedSuffix(lead.alert, context.channel) + (others === 0 ? '' : ` (and ${others} more)`),
+  )
 }
 
 function subjectOf(lead: Entry, alerts: readonly NotifiedAlert[]): { subject: string; others?: number } {
   const { alert, summary } = lead
   const alike = alerts.filter(({ firing }) => firing === alert.firing)
   const authors = alike.flatMap((one) => authorOf(one) ?? [])
-  if (authors.length === alike.length && new Set(authors).size > 1) {
+  if (authors.length === alike.length && alike.length > lead.alerts.length) {
     const changes = `${alike.some(countsChanges) ? 'at least ' : ''}${plural(alike.length, 'change')} by ${listText([...new Set(authors)].sort())}`
     return { subject: `${alert.cluster}: ${alert.rule}: ${changes}` }
   }
   if (summary.startsWith(`${alert.cluster}: `)) {
-    // The severities of one incident are separate alerts, but one problem.
+    // The severities of one incident and the alerts that have joined it are one problem.
     const { incident } = alert.labels
-    const same = incident === undefined ? lead.alerts : alike.filter(({ labels }) => labels.incident === incident)
+    const same =
+      incident === undefined ? lead.alerts : alike.filter(({ labels }) => (labels.incident ?? incident) === incident)
     return { subject: summary, others: alike.length - same.length }
   }
   const { alertname, cluster } = commonLabels(alerts.map(({ labels }) => labels))

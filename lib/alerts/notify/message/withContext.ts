@@ -1,26 +1,31 @@
-import { type Cluster, type Incident, isChangeEvent } from '../../../contract'
+import { type AlertRuleInput, type Cluster, type Incident, isChangeEvent } from '../../../contract'
 import type { FailureLog } from '../../../core/failureLog'
 import { clusterHealth, clusterProblems, formatHealth, quotaProblems, timeToQuota } from '../../../format/clusterHealth'
+import { unhedgedTitle } from '../../../format/incident'
 import { needsRecovery } from '../../../format/recovery/needsRecovery'
 import { severityRank } from '../../../format/severity'
 import { operationsOfChanges } from '../../../query/changes/operationsOfChanges'
 import { clusterOf } from '../../../query/common/scope'
 import { clusterItem } from '../../../query/service/clusters'
 import type { ClusterRow, StoreReader } from '../../../store'
-import { builtInRules } from '../../builtin'
+import { builtInNamed, builtInRules } from '../../builtin'
 import { quotaFullSummary } from '../../builtin/databaseRules'
 import { incidentDescription, incidentSummary } from '../../builtin/memberRules'
 import { effectiveRules } from '../../rules/effectiveRules'
+import { valueText } from '../../rules/template'
+import { topicOf } from '../../rules/topicOf'
 import { hasCauseEnded } from '../incidents/corrections'
 import { countsLeaderChanges, explains } from '../incidents/explains'
 import { recentIncidents } from '../incidents/incidentAlerts'
-import type { NotificationReason, NotifiedAlert } from '../notification'
+import { type Brief, type Context, correctionOf, type NotificationReason, type NotifiedAlert } from '../notification'
+import { earlierChangesOf } from './earlierChanges'
 import { type EventTimes, eventTimes } from './eventTimes'
 import { explain } from './explain'
-import { causeLine, churnLine, incidentText } from './incidentText'
-import { problemContext } from './problemContext'
+import { incidentBrief } from './incidentBrief'
+import { causeLine, incidentText } from './incidentText'
+import { incidentTitleLength } from './messageText'
+import { problemContext, workloadContext } from './objectContext'
 import { describeChange, withholdValues, withKnownQuote } from './withholdValues'
-import { workloadContext } from './workloadContext'
 import { clockIn, dateTimeIn } from './zonedTime'
 
 /** The message that an alert is part of. */
@@ -36,9 +41,6 @@ export type WithContext = (
   message?: Message,
 ) => Promise<NotifiedAlert>
 
-/** The fields of an alert that are set or replaced once its likely cause is known. */
-type Explanation = Partial<Pick<NotifiedAlert, 'surroundings' | 'summary' | 'annotations' | 'needsRecovery' | 'churn'>>
-
 const problemsLimit = 3
 /** The timeout is long because the first read of a cause also loads Prisma, which takes seconds on a busy machine. */
 const readTimeoutMs = 15_000
@@ -52,7 +54,7 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
   const scope = { reader, nowMs, version: '' }
   // The reads are cached, because a cycle can contain hundreds of alerts of the same rule and cluster.
   const clusters = bestEffort<Cluster>(failureLog, 'cannot add cluster health to a notification')
-  const explanations = bestEffort<Explanation | null>(failureLog, 'cannot add the cause to a notification')
+  const explanations = bestEffort<Context | null>(failureLog, 'cannot add the cause to a notification')
   let rules: Promise<ReturnType<typeof effectiveRules>> | undefined
   const ruleOf = async (alert: NotifiedAlert) => {
     rules ??= reader.alertRules().then((rows) => effectiveRules(builtInRules, rows))
@@ -87,13 +89,12 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
     cluster: Cluster,
     isUpdate: boolean,
     { timeZone, quoteValues }: Message,
-  ): Promise<Explanation | null> => {
+  ): Promise<Context | null> => {
     const clock = clockIn(timeZone)
     const { problem } = alert.annotations
     const ofProblem = problem === undefined ? null : await problemContext(scope, cluster.name, problem, quoteValues)
-    if (ofProblem !== null) return { surroundings: ofProblem }
-    const ofWorkload = await workloadContext(scope, alert, quoteValues)
-    if (ofWorkload !== null) return { surroundings: ofWorkload }
+    const ofObject = ofProblem ?? (await workloadContext(scope, alert, quoteValues))
+    if (ofObject !== null) return ofObject
     const rule = await ruleOf(alert)
     const row = await clusterOf(scope, cluster.name)
     if (rule === undefined) return null
@@ -111,12 +112,14 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
           !countsLeaderChanges(rule.measure) &&
           explains(one, rule.measure, alert.labels),
       )
-      const lines = [milder && causeLine(milder), await explain({ reader, row, cluster, rule, alert, nowMs, clock })]
-      const surroundings = lines.filter((line) => line).join('\n') || null
+      const own = await explain({ reader, row, cluster, rule, alert, nowMs, clock })
+      const cause = milder && causeLine(milder)
+      const surroundings = [cause, own?.surroundings].filter(Boolean).join('\n')
+      const brief = cause ? { cause: `${unhedgedTitle(milder)}.` } : own?.brief
       const forecast = rule.annotations.summary === quotaFullSummary ? timeToQuota(cluster, nowMs) : null
-      return surroundings === null
-        ? null
-        : { surroundings, ...(forecast && summarized(`database full in ${forecast.left}`)) }
+      return surroundings
+        ? { surroundings, brief, ...(forecast && summarized(`database full in ${forecast.left}`)) }
+        : null
     }
     const incident = (await recentIncidents(reader, row, nowMs)).find(({ id }) => id === alert.labels.incident)
     if (incident === undefined) return null
@@ -135,8 +138,21 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
     const specific = Object.entries(annotations).filter(([, text]) => text !== incidentDescription)
     const recovery = incident.to === null && needsRecovery(incident) && { needsRecovery: true }
     const isOutdated = isUpdate && (await hasCauseEnded(reader, row, incident, nowMs))
-    const surroundings = incidentText(isOutdated ? withoutAdvice(incident) : incident, clock)
-    return { surroundings, churn: churnLine(incident), summary, annotations: Object.fromEntries(specific), ...recovery }
+    const shown = isOutdated ? withoutAdvice(incident) : incident
+    // A summary that the title cuts is repeated in the text.
+    const isCut = `[critical] ${summary}`.length > incidentTitleLength
+    const heading = [summary, isCut && summary, correctionOf(alert), recovery && 'Recovery: URL']
+      .filter(Boolean)
+      .join(' ')
+    const saysOver = title !== incident.title && rule.annotations.summary === incidentSummary
+    const brief = { ...incidentBrief(shown, shortHealthOf(cluster, nowMs), heading), saysOver }
+    return {
+      surroundings: incidentText(shown, clock),
+      brief,
+      summary,
+      annotations: Object.fromEntries(specific),
+      ...recovery,
+    }
   }
   const withContext: WithContext = async (alert, reason, message = { alerts: [alert] }) => {
     const isUpdate = reason === 'updated'
@@ -150,21 +166,32 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
       alert.severity,
       alert.startsMs,
       subject,
-      isUpdate,
+      isUpdate && [alert.earlierCause],
       message.timeZone,
       message.quoteValues,
     ])
-    const explanation = alert.firing
-      ? await explanations(key, () => explained(alert, cluster, isUpdate, message))
-      : null
+    const isChange = isChangeEvent(alert)
+    const measure = (await ruleOf(alert).catch(() => undefined))?.measure
+    const isAboutEtcd = measure !== undefined && !['keys', 'recording'].includes(topicOf(measure))
+    const health = isAboutEtcd ? shortHealthOf(cluster, nowMs) : undefined
+    const explanation =
+      alert.firing && !isChange ? await explanations(key, () => explained(alert, cluster, isUpdate, message)) : null
     return {
       ...alert,
       health: healthLine(cluster, nowMs, explanation?.surroundings ?? '', message.timeZone),
       ...(alert.firing && cluster.quorum.state === 'lost' && { needsRecovery: true }),
       ...explanation,
-      ...(isChangeEvent(alert) ? { operation: await operationOf(alert, message) } : await timesOf(alert)),
+      brief: { health, ...explanation?.brief },
+      // Each grant has its own entry, because an operation names only some of its objects.
+      ...(isChange ? { operation: kind ? undefined : await operationOf(alert, message) } : await timesOf(alert)),
+      ...(alert.newChanges && { earlierChanges: (await earlierOf(alert)) ?? [] }),
     }
   }
+  const earlier = bestEffort<NotifiedAlert['earlierChanges']>(failureLog, 'cannot list the changes of a notification')
+  const earlierOf = (alert: NotifiedAlert) =>
+    earlier(`${alert.id} ${alert.newChanges}`, async () =>
+      earlierChangesOf(reader, await clusterOf(scope, alert.cluster), alert),
+    )
   const rows = bestEffort<ClusterRow | null>(failureLog, 'cannot read the cluster of a notification')
   const descriptions = bestEffort<string | null>(failureLog, 'cannot describe a change in a notification')
   const descriptionOf = ({ cluster, annotations: { change_id: id } }: NotifiedAlert) =>
@@ -172,16 +199,37 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
       describeChange(reader, await rows(cluster, () => reader.cluster(cluster)), id),
     )
   return async (given, reason, message) => {
-    if (message?.quoteValues) return withContext(given, reason, message)
-    const alert = await withContext(await withKnownQuote(reader, given), reason, message)
-    return withholdValues(alert, alert.quotedSummary ? await descriptionOf(alert) : null)
+    const quotes = message?.quoteValues
+    const full = await withContext(quotes ? given : await withKnownQuote(reader, given), reason, message)
+    const alert = quotes ? full : withholdValues(full, full.quotedSummary ? await descriptionOf(full) : null)
+    return alert.firing ? { ...alert, brief: withRuleTexts(alert, await ruleOf(alert).catch(() => undefined)) } : alert
   }
 }
+
+/** Adds the step of a built-in rule, and whatever a user has written into the rule. */
+function withRuleTexts(alert: NotifiedAlert, rule: AlertRuleInput | undefined): Brief {
+  const { brief, annotations, value, threshold, unit, comparison } = alert
+  const builtIn = builtInNamed(alert.rule)
+  const own = (name: string) =>
+    rule && rule.annotations[name] !== builtIn?.rule.annotations[name] ? annotations[name] : undefined
+  const limit = comparison === 'any' ? '' : ` (threshold ${valueText(threshold, unit)})`
+  const needsValue = own('summary') && !isChangeEvent(alert) && !alert.labels.incident
+  const impact = [brief?.impact, own('description'), needsValue && `The value is ${valueText(value, unit)}${limit}.`]
+    .filter(Boolean)
+    .join(' ')
+  const next = brief?.next ? [brief.next, own('runbook')].join(' ').trim() : (own('runbook') ?? builtIn?.nextStep)
+  return { ...brief, ...(impact && { impact }), next }
+}
+
+const shortHealthOf = (cluster: Cluster, nowMs: number) => `Now: ${clusterHealth(cluster, nowMs).label}.`
 
 /** The advice for a condition that has ended can contradict the repair that is under way. */
 function withoutAdvice(incident: Incident): Incident {
   const nextStep = 'This condition has ended. Open the incident to see what is left to do.'
-  return { ...incident, causes: incident.causes.map((cause) => ({ ...cause, check: null, nextStep })) }
+  return {
+    ...incident,
+    causes: incident.causes.map((cause) => ({ ...cause, check: null, nextStep, firstStep: nextStep })),
+  }
 }
 
 /** The line includes its time, because a receiver that was down gets the notification later. */

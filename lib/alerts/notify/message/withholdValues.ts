@@ -54,7 +54,12 @@ export async function withholdQueuedValues(reader: StoreReader, queued: Notifica
   const cluster = await reader.cluster(queued.alerts[0]?.cluster ?? '')
   const alerts = await mapInBatches(queued.alerts, async (one) => {
     // The cause of an object's failure quotes changes that the message does not identify.
-    const alert = await withKnownQuote(reader, isAboutObject(one) ? { ...one, surroundings: undefined } : one)
+    const brief = isAboutObject(one) || one.annotations.change_id ? undefined : one.brief
+    const alert = await withKnownQuote(reader, {
+      ...one,
+      brief,
+      ...(isAboutObject(one) && { surroundings: undefined }),
+    })
     return withholdValues(alert, await describeChange(reader, cluster, alert.annotations.change_id).catch(() => null))
   })
   return { ...queued, alerts }

@@ -10,7 +10,12 @@ function partsOf(ms: number, timeZone: string) {
   const { year, month, day, hour, minute, second, timeZoneName } = Object.fromEntries(
     format.formatToParts(ms).map(({ type, value }) => [type, value]),
   )
-  return { date: `${year}-${month}-${day}`, clock: `${hour}:${minute}:${second} ${timeZoneName}` }
+  return {
+    date: `${year}-${month}-${day}`,
+    clock: `${hour}:${minute}:${second} ${timeZoneName}`,
+    minute: `${hour}:${minute}`,
+    zone: timeZoneName,
+  }
 }
 
 /** Formats times as "04:18:36 CET". Each has its zone, because the offset can change within one message. */
@@ -24,4 +29,12 @@ export function dateTimeIn(timeZone = 'UTC'): TimeFormat {
     const { date, clock } = partsOf(ms, timeZone)
     return `${date} ${clock}`
   }
+}
+
+/** Formats a period as "2026-03-01 04:18 to 04:25 CET". The date is there because a message can arrive a day late. */
+export function periodIn(timeZone: string | undefined, fromMs: number, toMs = fromMs): string {
+  const [from, to] = [partsOf(fromMs, timeZone ?? 'UTC'), partsOf(toMs, timeZone ?? 'UTC')]
+  const start = `${from.date} ${from.minute}${from.zone === to.zone ? '' : ` ${from.zone}`}`
+  if (start === `${to.date} ${to.minute}`) return `${start} ${to.zone}`
+  return `${start} to ${from.date === to.date ? '' : `${to.date} `}${to.minute} ${to.zone}`
 }

@@ -16,6 +16,8 @@ export interface Network {
   readonly timeoutMs: number
   /** Epoch milliseconds, for signatures. */
   nowMs(): number
+  /** Removes the channel's secrets. It runs before a response is cut, which would leave a part of one. */
+  readonly redact?: (text: string) => string
 }
 
 export interface PostRequest {
@@ -23,8 +25,6 @@ export interface PostRequest {
   readonly method?: 'POST' | 'PUT'
   readonly headers: Readonly<Record<string, string>>
   readonly body: string
-  /** Recognizes an error in the body of a response whose status means success. */
-  readonly reportsError?: (response: string) => boolean
 }
 
 /** A response is read only up to this size, because only its start is quoted. */
@@ -70,10 +70,7 @@ export async function postJson(request: PostRequest, network: Network): Promise<
       },
       body,
     })
-    const text = await textOf(response)
-    const outcome = outcomeOf(response, text, receiver, network.nowMs())
-    if (!outcome.ok || !request.reportsError?.(text)) return outcome
-    return { ...notSent(`${receiver} rejected the message: ${quote(text)}.`), status: outcome.status }
+    return outcomeOf(response, await textOf(response), receiver, network)
   } catch (error) {
     if (error instanceof BlockedTargetError) return notSent(error.message)
     if (timeout.aborted) return notSent(`${receiver} did not respond within ${network.timeoutMs / 1_000} s.`)
@@ -98,24 +95,32 @@ async function textOf(response: IncomingMessage): Promise<string> {
   return Buffer.concat(chunks).toString('utf8')
 }
 
-const quote = (text: string) =>
-  text
+export const quote = (text: string, { redact }: Network) =>
+  (redact?.(text) ?? text)
     .replace(/[\p{Cc}\s]+/gu, ' ')
     .trim()
     .slice(0, quotedCharacters)
 
-function outcomeOf(response: IncomingMessage, text: string, host: string, nowMs: number): SendOutcome {
+function outcomeOf(response: IncomingMessage, text: string, host: string, network: Network): SendOutcome {
   const status = response.statusCode ?? 0
-  if (status >= 200 && status < 300) return sent(status, `${host} returned HTTP ${status}.`)
+  const body = jsonOf(text)
+  if (status >= 200 && status < 300) {
+    if (!errorBody.safeParse(body).success) return sent(status, `${host} returned HTTP ${status}.`)
+    return notSent(`${host} rejected the message: ${quote(text, network)}.`, { status })
+  }
   if (status >= 300 && status < 400) {
     return notSent(`${host} returned HTTP ${status}. Redirects are not followed, so use the final URL.`, { status })
   }
-  const quoted = quote(text)
-  return notSent(`${host} returned HTTP ${status}${quoted === '' ? '' : `: ${quoted}`}.`, {
+  const quoted = quote(text, network)
+  const { parameters = {}, retry_after: seconds = parameters.retry_after } = adviceBody.safeParse(body).data ?? {}
+  const delayMs =
+    status === 429 && seconds !== undefined ? Math.min(Math.max(0, seconds * 1_000), maxRetryDelayMs) : null
+  const outcome = notSent(`${host} returned HTTP ${status}${quoted === '' ? '' : `: ${quoted}`}.`, {
     status,
     refused: permanentFailureStatuses.has(status),
-    retryAfterMs: retryAfterMs(response.headers['retry-after'], nowMs) ?? retryAfterInBody(status, text),
+    retryAfterMs: retryAfterMs(response.headers['retry-after'], network.nowMs()) ?? delayMs,
   })
+  return { ...outcome, ...(parameters.migrate_to_chat_id && { newChat: String(parameters.migrate_to_chat_id) }) }
 }
 
 /** Parses a Retry-After header, which is a number of seconds or a date. */
@@ -125,19 +130,31 @@ function retryAfterMs(header: string | undefined, nowMs: number): number | null 
   return Number.isNaN(ms) ? null : Math.min(Math.max(0, ms), maxRetryDelayMs)
 }
 
-const rateLimitBody = z.object({
+/** Discord and Telegram put the retry delay in the response body, in seconds. */
+const adviceBody = z.object({
   retry_after: z.number().optional(),
-  parameters: z.object({ retry_after: z.number().optional() }).optional(),
+  parameters: z.object({ retry_after: z.number(), migrate_to_chat_id: z.number() }).partial().optional(),
 })
 
-/** Discord and Telegram put the retry delay in the response body, in seconds. */
-function retryAfterInBody(status: number, text: string): number | null {
-  if (status !== 429) return null
+/** The errors that DingTalk and WeCom, Feishu, Slack and Telegram, and the connectors of Teams report with HTTP 200. */
+const errorBody = z.union([
+  z.object({ errcode: z.number().refine((code) => code !== 0 && code !== 200) }),
+  // Other receivers report success with a code such as 1, 200 or 20000.
+  z.object({
+    code: z
+      .number()
+      .min(400)
+      .refine((code) => code % 1_000 !== 0),
+    msg: z.string(),
+  }),
+  z.object({ ok: z.literal(false) }),
+  z.string().regex(/^(Webhook message delivery failed|Microsoft Teams endpoint returned HTTP error)/),
+])
+
+function jsonOf(text: string): unknown {
   try {
-    const { retry_after, parameters } = rateLimitBody.parse(JSON.parse(text))
-    const seconds = retry_after ?? parameters?.retry_after
-    return seconds === undefined ? null : Math.min(Math.max(0, seconds * 1_000), maxRetryDelayMs)
+    return JSON.parse(text)
   } catch {
-    return null // The body has another format.
+    return text
   }
 }

@@ -1,11 +1,5 @@
-import {
-  alertUrl,
-  type ChannelOf,
-  changeUrlOf,
-  recoveryUrlOf,
-  runbookUrlOf,
-  type Sender,
-} from '../channels/decryptedChannel'
+import { authorizationOf } from '../channels/channelSecrets'
+import { alertUrl, changeUrlOf, recoveryUrlOf, runbookUrlOf, type Sender } from '../channels/decryptedChannel'
 import { postJson } from '../network/postJson'
 import { annotationsOf, isoOf, type NotifiedAlert } from '../notification'
 import { type SendOutcome, sent } from '../sendOutcome'
@@ -30,21 +24,13 @@ export const sendAlertmanager: Sender<'alertmanager'> = async (
       {
         url: alertsUrl(url),
         body: JSON.stringify(alerts.slice(from, from + alertsPerRequest)),
-        headers: { 'idempotency-key': key, ...authorization(channel.target) },
+        headers: { 'idempotency-key': key, ...authorizationOf(channel.target) },
       },
       network,
     )
     if (!outcome.ok) return outcome
   }
   return outcome
-}
-
-function authorization({ bearerToken, user, password = '' }: ChannelOf<'alertmanager'>['target']): {
-  authorization?: string
-} {
-  if (bearerToken !== undefined) return { authorization: `Bearer ${bearerToken}` }
-  if (user === undefined) return {}
-  return { authorization: `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}` }
 }
 
 /** Accepts either the base URL of an Alertmanager or the full API URL. */

@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto'
 import { connect } from 'node:net'
+import { hostname } from 'node:os'
 import { tlsIdentity } from '../../../core/outbound/tlsIdentity'
 import type { Sender } from '../channels/decryptedChannel'
 import { bodyText, messageText } from '../message/messageText'
 import { BlockedTargetError, checkedAddresses, pinnedLookup } from '../network/checkedTarget'
-import { caOptions } from '../network/postJson'
+import { caOptions, type Network, quote } from '../network/postJson'
 import { describeConnectionError, maxRetryDelayMs, notSent, type SendOutcome, sent } from '../sendOutcome'
 
 /**
@@ -19,7 +20,7 @@ const maxTrackedEmails = 1_000
  * so a mail client can recognize a duplicate. All emails of an alert group form one thread.
  */
 export const sendEmail: Sender<'email'> = async (channel, delivery, network) => {
-  const { host, port, tls, from, user, password } = channel.target
+  const { host, port, tls, from, user, password, hello } = channel.target
   const accepted = acceptedBy.get(delivery.key) ?? new Set()
   const to = channel.target.to.filter((address) => !accepted.has(address))
   const message = messageText(channel, delivery)
@@ -45,6 +46,7 @@ export const sendEmail: Sender<'email'> = async (channel, delivery, network) => 
     const transport = nodemailer.createTransport({
       host,
       port,
+      name: hello ?? greetingName(from),
       connection: socket,
       secure: tls === 'implicit',
       requireTLS: tls === 'starttls',
@@ -74,11 +76,11 @@ export const sendEmail: Sender<'email'> = async (channel, delivery, network) => 
         text: bodyText(message),
       }),
     ])
-    return recipientsOutcome(delivery.key, host, to, info)
+    return recipientsOutcome(delivery.key, host, to, info, network)
   } catch (error) {
     if (error instanceof BlockedTargetError) return notSent(error.message)
     if (deadline.aborted) return notSent(`${host} did not respond within ${network.timeoutMs / 1_000} s.`)
-    return failureOf(error, host)
+    return failureOf(error, host, network)
   } finally {
     close()
   }
@@ -92,7 +94,14 @@ interface SendInfo {
 }
 
 /** A deferred recipient, for example with greylisting, is retried. A rejected recipient is not. */
-function recipientsOutcome(key: string, host: string, to: readonly string[], info: SendInfo): SendOutcome {
+function recipientsOutcome(
+  key: string,
+  host: string,
+  to: readonly string[],
+  info: SendInfo,
+  network: Network,
+): SendOutcome {
+  const reply = quote(textOf(info.rejectedErrors?.[0], 'response'), network)
   const code = Number.parseInt(info.response, 10)
   const statuses = (info.rejectedErrors ?? []).map((error) => numberOf(error, 'responseCode') ?? 0)
   const deferred = statuses.filter((status) => status < 500).length
@@ -101,13 +110,15 @@ function recipientsOutcome(key: string, host: string, to: readonly string[], inf
     const refused = statuses.length
     return sent(
       code,
-      `${host} accepted the email${refused === 0 ? '' : `, but rejected ${refused} of ${to.length} recipients`}.`,
+      `${host} accepted the email${refused === 0 ? '' : `, but rejected ${refused} of ${to.length} recipients (${reply})`}.`,
     )
   }
   acceptedBy.set(key, new Set([...(acceptedBy.get(key) ?? []), ...info.accepted.map(String)]))
   const [oldest] = acceptedBy.keys()
   if (acceptedBy.size > maxTrackedEmails && oldest !== undefined) acceptedBy.delete(oldest)
-  return notSent(`${host} deferred ${deferred} of ${to.length} recipients.`, { status: statuses.find(Boolean) ?? 450 })
+  return notSent(`${host} deferred ${deferred} of ${to.length} recipients (${reply}).`, {
+    status: statuses.find(Boolean) ?? 450,
+  })
 }
 
 const reasonByCode: Readonly<Record<string, string>> = {
@@ -117,7 +128,11 @@ const reasonByCode: Readonly<Record<string, string>> = {
   EMESSAGE: 'the message was rejected',
 }
 
-function failureOf(error: unknown, host: string): SendOutcome {
+/** Relays reject a greeting without a domain name, and a container has none. */
+const greetingName = (from: string) =>
+  /^[a-z\d.-]+\.(?!local(domain)?$)[a-z]+$/i.test(hostname()) ? hostname() : from.slice(from.lastIndexOf('@') + 1)
+
+function failureOf(error: unknown, host: string, network: Network): SendOutcome {
   const code = textOf(error, 'code')
   const status = numberOf(error, 'responseCode')
   const reason =
@@ -126,11 +141,19 @@ function failureOf(error: unknown, host: string): SendOutcome {
   // maximum delay, because repeated failures can lock the account. Saving the channel retries at once.
   const isFinal = status !== null && status >= 500
   const refused = isFinal && (code === 'EENVELOPE' || code === 'EMESSAGE')
-  return notSent(`${host} did not accept the email: ${reason}${status === null ? '' : ` (${status})`}.`, {
-    ...(status === null ? {} : { status }),
-    refused,
-    retryAfterMs: isFinal && !refused ? maxRetryDelayMs : null,
-  })
+  // A reply to a login can repeat the encoded password.
+  const reply = textOf(error, 'response').replace(
+    code === 'EAUTH' ? /(?<!\S)(?=\S+[A-Z\d=])[A-Za-z\d+/]{6,}=*(?!\S)/g : '',
+    '',
+  )
+  return notSent(
+    `${host} did not accept the email: ${reason}${status === null ? '' : ` (${quote(reply, network) || status})`}.`,
+    {
+      ...(status === null ? {} : { status }),
+      refused,
+      retryAfterMs: isFinal && !refused ? maxRetryDelayMs : null,
+    },
+  )
 }
 
 function textOf(error: unknown, name: string): string {

@@ -1,4 +1,5 @@
 import type { Sender } from '../channels/decryptedChannel'
+import { type Line, printLines } from '../message/lines'
 import { type MessageText, messageText } from '../message/messageText'
 import { postJson } from '../network/postJson'
 import type { NotifiedAlert } from '../notification'
@@ -12,13 +13,14 @@ const messageCharacters = 40_000
 export const sendSlack: Sender<'slack'> = async (channel, delivery, network) => {
   const { url, channel: slackChannel } = channel.target
   if (url === undefined) return notSent('The incoming webhook URL is not set.')
-  const payloadOf = ({ title, entries, closing }: MessageText) => ({
+  const payloadOf = ({ title, entries }: MessageText) => ({
     text: escaped(title),
     ...(slackChannel === undefined ? {} : { channel: slackChannel }),
-    attachments: [
-      ...entries.map(({ alert, text }) => ({ color: colourOf(alert), fallback: escaped(title), text: escaped(text) })),
-      ...(closing === '' ? [] : [{ color: '#888888', text: escaped(closing) }]),
-    ],
+    attachments: entries.map(({ alert, lines }) => ({
+      color: colourOf(alert),
+      fallback: escaped(title),
+      ...markedUp(lines),
+    })),
   })
   const fits = (message: MessageText) => {
     const payload = payloadOf(message)
@@ -36,7 +38,19 @@ function escaped(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
 }
 
-function colourOf(alert: NotifiedAlert): string {
+/** Slack cannot escape its marks for emphasis, so text that has them gets none. */
+function markedUp(lines: readonly Line[]) {
+  const isSafe = lines.every(({ text }) => !/[*~]|\b_/.test(text))
+  const text = printLines(lines, {
+    text: escaped,
+    label: (label) => (isSafe ? `*${label}*` : label),
+    link: ({ label, url }) => `<${escaped(url.replace(/[|\s]/g, encodeURIComponent))}|${label}>`,
+  })
+  return { text, mrkdwn_in: isSafe ? ['text'] : [] }
+}
+
+function colourOf(alert: NotifiedAlert | null): string {
+  if (alert === null) return '#888888'
   if (!alert.firing) return '#2e7d32'
   return { info: '#1565c0', warning: '#b26a00', critical: '#b3261e' }[alert.severity]
 }

@@ -1,4 +1,5 @@
 import { alertUrl, type Sender } from '../channels/decryptedChannel'
+import type { Line } from '../message/lines'
 import { type MessageText, messageText } from '../message/messageText'
 import { postJson } from '../network/postJson'
 import { notSent } from '../sendOutcome'
@@ -7,18 +8,11 @@ import { notSent } from '../sendOutcome'
 const bodyLimit = 27_000
 const colours = { info: 'accent', warning: 'warning', critical: 'attention', resolved: 'good' } as const
 
-interface Line {
-  readonly text: string
-  readonly color?: string
-  readonly weight?: string
-  readonly size?: string
-}
-
 /** Posts an Adaptive Card to a workflow webhook. It uses TextRun elements, because only they do not render Markdown. */
 export const sendTeams: Sender<'teams'> = async (channel, delivery, network) => {
   const { url } = channel.target
   if (url === undefined) return notSent('The workflow URL is not set.')
-  const cardOf = ({ title, lead, entries, closing }: MessageText) =>
+  const cardOf = ({ title, lead, entries }: MessageText) =>
     JSON.stringify({
       type: 'message',
       attachments: [
@@ -31,13 +25,19 @@ export const sendTeams: Sender<'teams'> = async (channel, delivery, network) => 
             version: '1.4',
             msteams: { width: 'Full' },
             body: [
-              block([{ text: title, weight: 'bolder', size: 'medium' }]),
-              ...entries.map(({ alert, text: part }) => {
-                const color = colours[alert.firing ? alert.severity : 'resolved']
-                const lines = part.split('\n').map((text, line): Line => (line === 0 ? { text, color } : { text }))
-                return { type: 'Container', separator: true, items: lines.map((line) => block([line])) }
-              }),
-              ...(closing === '' ? [] : closing.split('\n').map((text) => block([{ text }]))),
+              block([
+                {
+                  text: title,
+                  weight: 'bolder',
+                  size: 'medium',
+                  color: colours[lead.alert.firing ? lead.alert.severity : 'resolved'],
+                },
+              ]),
+              ...entries.map(({ lines }) => ({
+                type: 'Container',
+                separator: true,
+                items: lines.map(runsOf).map(block),
+              })),
             ],
             actions: [{ type: 'Action.OpenUrl', title: 'Open', url: alertUrl(delivery.externalUrl, lead.alert) }],
           },
@@ -51,7 +51,17 @@ export const sendTeams: Sender<'teams'> = async (channel, delivery, network) => 
   return postJson({ url, headers: {}, body: cardOf(messageText(channel, delivery, { fits })) }, network)
 }
 
-const block = (lines: readonly Line[]) => ({
+const runsOf = ({ label, text, links = [] }: Line) => [
+  ...(label ? [{ text: `${label}: `, weight: 'bolder' }] : []),
+  ...(text ? [{ text: `${text} ` }] : []),
+  ...links.map(({ label, url }) => ({
+    text: `${label} `,
+    color: 'accent',
+    selectAction: { type: 'Action.OpenUrl', url },
+  })),
+]
+
+const block = (lines: readonly object[]) => ({
   type: 'RichTextBlock',
   spacing: 'None',
   inlines: lines.map((line) => ({ type: 'TextRun', ...line })),

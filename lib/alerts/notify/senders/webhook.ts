@@ -1,5 +1,6 @@
 import { createHmac } from 'node:crypto'
 import { isChangeEvent } from '../../../contract'
+import { authorizationOf } from '../channels/channelSecrets'
 import {
   alertUrl,
   type ChannelOf,
@@ -12,7 +13,7 @@ import {
 import { bodyText, messageText } from '../message/messageText'
 import { postJson } from '../network/postJson'
 import { annotationsOf, commonLabels, isoOf } from '../notification'
-import { customBody, reportsError } from './customBody'
+import { customBody } from './customBody'
 
 /** A payload lists every change, but at most this many other alerts. The rest are only counted in `truncatedAlerts`. */
 const alertsLimit = 500
@@ -33,8 +34,8 @@ export const sendWebhook: Sender<'webhook'> = (channel, delivery, network) => {
     {
       url,
       body,
-      ...(template !== undefined && { reportsError }),
       headers: {
+        ...authorizationOf(channel.target),
         'idempotency-key': delivery.key,
         'x-etcdscope-timestamp': timestamp,
         ...(secret === undefined ? {} : { 'x-etcdscope-signature': `sha256=${signatureOf(secret, timestamp, body)}` }),

@@ -1,7 +1,6 @@
 import { AppError } from '@/lib/core/errors'
 import { isOwnerGone } from '@/lib/core/system/ownerName'
 import type { AlertLease, AlertWriter } from '../../interfaces/alerts'
-import { bookmarksPrefix } from '../../interfaces/alerts'
 import type { Ownership } from '../../interfaces/identity'
 import type { OperatorParts } from '../access/operatorParts'
 import { int, int64, json, text } from '../engine/columns'
@@ -68,25 +67,16 @@ export function createAlertWriter(parts: OperatorParts): AlertWriter {
       feeds: statements.select({ ruleId: text, document: json }).from('alert_feed WHERE cluster_id = ?').all(clusterId),
     }),
 
-    writeEvaluation: async (ownership, { alerts, steps, faults, feeds, bookmarks }) =>
+    writeEvaluation: async (ownership, { alerts, steps, faults, feeds }) =>
       write(() => {
         check(ownership)
         for (const alert of alerts) saveAlert(statements, alert)
         const insertStep = statements.insert('alert_transition', 'alert_id, kind, at_ms, value, summary')
         for (const step of steps) insertStep.save(step)
         if (feeds !== undefined && 'clusterId' in ownership) {
-          statements
-            .run('DELETE FROM alert_feed WHERE cluster_id = ? AND rule_id NOT LIKE ?')
-            .run(ownership.clusterId, `${bookmarksPrefix}%`)
+          statements.run('DELETE FROM alert_feed WHERE cluster_id = ?').run(ownership.clusterId)
           const insert = statements.run('INSERT INTO alert_feed VALUES (?, ?, ?)')
           for (const feed of feeds) insert.run(ownership.clusterId, feed.ruleId, JSON.stringify(feed.document))
-        }
-        if (bookmarks !== undefined && 'clusterId' in ownership) {
-          statements
-            .run(
-              'INSERT INTO alert_feed VALUES (?, ?, ?) ON CONFLICT (cluster_id, rule_id) DO UPDATE SET document = excluded.document',
-            )
-            .run(ownership.clusterId, bookmarks.ruleId, JSON.stringify(bookmarks.document))
         }
         if (faults !== null) {
           const clusterId = 'clusterId' in ownership ? ownership.clusterId : null

@@ -23,3 +23,6 @@ CREATE INDEX "rollout_release" ON "rollout"("key_id", "epoch_id", "from_revision
 
 -- Retention has removed the ten-second counts before this time (ADR 0100).
 ALTER TABLE "epoch" ADD COLUMN "fine_from_ms" BIGINT;
+
+-- Rules that count changes get feeds of their own, which must not report again what is older (ADR 0098).
+UPDATE "alert_engine" SET "feeds_from_ms" = "evaluated_ms" WHERE "evaluated_ms" IS NOT NULL;

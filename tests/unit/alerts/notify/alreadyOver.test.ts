@@ -11,7 +11,12 @@ const alert = {
   labels: {},
   annotations: {},
 }
-const groupOf = (told: boolean) => ({ members: [{ alert, told }], newsSinceMs: 0, lastMs: null })
+const groupOf = (told: boolean) => ({
+  members: [{ alert, told: told ? { atMs: 0, state: 'firing' } : null }],
+  statements: [],
+  newsSinceMs: 0,
+  lastMs: null,
+})
 const plan = (group, mute = null) => planGroup(group, rules, { nowMs: 1_000, muteOf: () => mute })
 
 it('sends an alert that ended while it waited for an incident once, as already over', () => {

@@ -176,7 +176,7 @@ describe('a notification', () => {
     const diagnosis = { causes, leaderChanges: [{ at: '2026-03-01T02:39:00.000Z' }] }
     const incidents = async () => [{ id: 'i', fromMs: 0, toMs: 0, diagnosis }]
     const { surroundings } = await withContext({}, recordOf(), [], { incidents })
-    expect(surroundings.includes('From the log of m1: m1 crashed. Check its disk.')).toBe(isQuoted)
+    expect(surroundings.includes('Incident: m1 crashed. Check its disk.')).toBe(isQuoted)
     expect(surroundings.includes('The log of m1 shows whether')).toBe(!isQuoted)
   })
 
@@ -211,10 +211,11 @@ describe('a notification', () => {
     const payload = JSON.parse(receiver.requests[0]?.body ?? '')
     const documented = JSON.parse(/```json\n(.*?)```/s.exec(readText('docs/guides/alerting.md'))?.[1] ?? '')
     expect(payload).toMatchObject(documented)
-    const [{ annotations, generatorURL }] = documented.alerts
+    const [{ generatorURL }] = documented.alerts
     expect(payload.text.split('\n').slice(0, 6)).toEqual([
-      annotations.health,
-      ...annotations.surroundings.split('\n'),
+      'warning: Since 2026-03-01 03:00 UTC. Writes pause during an election. Now: 3 of 3 members healthy.',
+      'Likely cause: m1 dropped its connections without transferring leadership (2 of 3 changes).',
+      expect.stringMatching(/^Next: The log of m1 shows/),
       `Details: ${generatorURL}`,
     ])
   })
@@ -227,8 +228,8 @@ describe('a notification', () => {
       notification: { reason: 'firing', groupKey: 'g', groupLabels, stillFiring: true, firingSeverities: [], alerts },
     })
     expect(title).toBe('[FIRING:2] prod: m1 is full (and 1 more)')
-    expect(entries.map(({ text }) => text.includes('Current health'))).toEqual([true, false])
-    expect(entries[1].text).toContain('m2 is full')
+    expect(entries.map(({ lines }) => lines[1].text.includes('3 of 3'))).toEqual([true, false])
+    expect(entries[1].lines[0].text).toContain('m2 is full')
   })
 
   /** The database grows by 1 MiB per minute. Pods get the most writes, but only `/reports` adds to the live data. */
@@ -306,6 +307,7 @@ describe('a notification', () => {
       expect(await withContext(overrides)).toEqual({
         ...alert,
         ...overrides,
+        brief: expect.not.objectContaining({ cause: expect.anything() }),
         health: expect.stringContaining('3 of 3'),
       })
     },
@@ -313,7 +315,10 @@ describe('a notification', () => {
 
   it('is sent without context if the database cannot be read', async () => {
     const logged: string[] = []
-    expect(await withContext({}, { ...recordOf(), broken: new Error('the database is busy') }, logged)).toEqual(alert)
+    expect(await withContext({}, { ...recordOf(), broken: new Error('the database is busy') }, logged)).toEqual({
+      ...alert,
+      brief: {},
+    })
     expect(logged[0]).toContain('cannot add cluster health to a notification: the database is busy')
   })
 

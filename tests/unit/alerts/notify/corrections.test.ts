@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { createDeliver } from '@/lib/alerts/notify/deliver'
-import { messageText } from '@/lib/alerts/notify/message/messageText'
+import { bodyText, messageText } from '@/lib/alerts/notify/message/messageText'
 import { planGroup } from '@/lib/alerts/notify/planGroup'
 import { documentOf, routesOf } from '@/lib/alerts/notify/routes'
 import { incidentSteps } from '@/lib/alerts/notify/senders/incident'
@@ -13,6 +13,7 @@ const causeOf = (kind: string, members = ['m1'], nextStep = `Fix ${kind}.`) => (
   kind,
   members,
   nextStep,
+  stepKind: nextStep,
   title: `${kind} on ${members}`,
 })
 const unknown = causeOf('unknown', [])
@@ -99,7 +100,7 @@ describe('the cause in a message', () => {
     ['becomes unknown', disk, unknown],
     ['only has another title', disk, { ...disk, title: 'Suspected' }],
     ['lists its members in another order', causeOf('link-cut', ['m0', 'm1']), causeOf('link-cut', ['m1', 'm0'])],
-    ['quotes another number', causeOf('x', [], 'Free 900 KiB.'), causeOf('x', [], 'Free 1.5 MiB.')],
+    ['words its step differently', disk, { ...disk, nextStep: 'Free 1.5 MiB.' }],
   ])('is not corrected if it %s', async (_how, first, next) => {
     const { becomes, sent } = await paged(first)
     await becomes(next, 60)
@@ -130,7 +131,7 @@ describe('the cause in a message', () => {
 
   it('keeps its last correction for another cause', async () => {
     const { becomes, sent } = await paged(disk)
-    for (const nextStep of ['Wait.', 'Act.']) await becomes({ ...disk, nextStep })
+    for (const nextStep of ['Wait.', 'Act.']) await becomes({ ...disk, stepKind: nextStep })
     expect(sent()).toEqual([page, update])
     await becomes(tls)
     expect(sent()).toEqual([page, update, update])
@@ -139,7 +140,7 @@ describe('the cause in a message', () => {
   it('is corrected after the trouble has ended, but its next step is not', async () => {
     const { becomes, sent, incident } = await paged(disk)
     incident.quietSince = '2027-01-01T00:00:00Z'
-    await becomes({ ...disk, nextStep: 'Nothing is left to do.' })
+    await becomes({ ...disk, stepKind: 'nothing' })
     expect(sent()).toEqual([page])
     await becomes(crash)
     expect(sent()).toEqual([page, update])
@@ -187,15 +188,15 @@ describe('the cause in a message', () => {
     await becomes(disk)
     const [first, second] = received.map((delivery) => messageText(channel, delivery))
     expect([first.title, second.title]).toEqual(['Wake up', '[UPDATE] Wake up'])
-    expect(first.entries[0].text).not.toContain(network.title)
-    expect(second.entries[0].text).toContain(network.title)
+    expect(bodyText(first)).not.toContain(network.title)
+    expect(bodyText(second)).toContain(network.title)
   })
 })
 
 describe('a new first cause', () => {
   const paused = causeOf('cpu-starvation', ['m0'])
   const second = { ...paused, unexplained: [crash] }
-  const [adds, corrects] = ['This adds to an earlier message', 'This corrects an earlier message']
+  const [adds, corrects] = ['This adds to', 'This corrects']
 
   it.each([
     ['is a second fault', { causes: [second, crash] }, adds],
@@ -208,7 +209,7 @@ describe('a new first cause', () => {
     const { incident, wait, received, channel } = await paged(crash)
     Object.assign(incident, next)
     await wait(30)
-    expect(messageText(channel, received[1]).entries[0].text).toContain(`${wording}, which said “${crash.title}”.`)
+    expect(bodyText(messageText(channel, received[1]))).toContain(`${wording} “${crash.title}”.`)
   })
 
   it('is not added after it has ended', async () => {
@@ -342,5 +343,34 @@ describe('on the wire, a correction', () => {
     )
     const [, refused] = await requestsFor(target, [403])
     expect(refused).toMatchObject([{ method: 'PUT' }, { path: '/v2/alerts', body: { alias: body.alias } }])
+  })
+})
+
+describe('an incident that was sent as already over', () => {
+  async function toldOver(target: object) {
+    const fixture = await paged(disk, { target, groupIntervalMs: 0, minSeverity: 'critical' })
+    fixture.incident.quietSince = '2027-01-01T00:00:00Z'
+    await fixture.set('critical', 'firing')
+    await fixture.wait(3)
+    return { ...fixture, reasons: () => fixture.received.map(({ notification }) => notification.reason) }
+  }
+  const chat = { kind: 'slack', url: 'http://receiver.test/' }
+
+  it.each([
+    [chat, ['firing']],
+    [{ kind: 'email', host: 'mail.test', from: 'a@example.com', to: ['b@example.com'] }, ['firing', 'resolved']],
+    [{ kind: 'pagerduty', routingKey: 'k' }, ['firing', 'resolved']],
+  ])('is resolved only where it is tracked: %j', async (target, expected) => {
+    const { set, wait, reasons } = await toldOver(target)
+    await set('critical', 'resolved')
+    await wait(10)
+    expect(reasons()).toEqual(expected)
+  })
+
+  it('is sent again if its trouble returns', async () => {
+    const { incident, wait, reasons } = await toldOver(chat)
+    incident.quietSince = undefined
+    await wait(10)
+    expect(reasons()).toEqual(['firing', 'firing'])
   })
 })

@@ -24,7 +24,7 @@ const withBody = (body: string) =>
   `alerts: { channels: [{ name: c, target: { kind: webhook, urlEnv: URL, body: ${body} } }] }`
 
 const summary = 'prod: 配置 "a\\b", "x": "{{ rule }} $&'
-const text = (keyword: string) => expect.stringContaining(`${keyword}[FIRING:1] ${summary}\n\nDetails: https://`)
+const text = (keyword: string) => expect.stringContaining(`${keyword}[FIRING:1] ${summary}\n\nwarning: Since 2026`)
 
 it.each([
   ['Google Chat', { text: text('') }, { name: 'spaces/a/messages/b' }, 400, { error: { code: 400 } }],
@@ -63,7 +63,7 @@ it.each([
 it.each([
   ['{}', '{"code": 200, "msg": "ok"}'],
   ['{}', 'accepted'],
-  [undefined, '{"errcode": 1}'],
+  [undefined, '{"errcode": 0}'],
 ])('with the body %s, the response %s is a success', async (body, response) => {
   const { url, responses } = await startHttpReceiver()
   responses.push({ body: response })

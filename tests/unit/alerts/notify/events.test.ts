@@ -76,9 +76,10 @@ it('leaves a message for the next edit after an operation of half a minute', asy
 })
 
 it.each([
-  [0, ['0 firing a', '10 firing b', '20 firing c', '30 firing d']],
-  [10 * minuteMs, ['0 firing a', '600 firing b c d']],
-])('uses a group interval of %i ms instead of the allowance', async (groupIntervalMs, expected) => {
+  [0, ['7 firing a', '17 firing b', '27 firing c', '37 firing d']],
+  [4 * minuteMs, ['7 firing a', '17 firing b', '27 firing c', '247 firing d']],
+  [10 * minuteMs, ['7 firing a', '17 firing b', '27 firing c', '607 firing d']],
+])('regains a message after a group interval of %i ms', async (groupIntervalMs, expected) => {
   const { change, sentBy } = await running({ groupIntervalMs })
   for (const [at, id] of [...'abcd'].entries()) await change(at * 10, id)
   expect(await sentBy(700)).toEqual(expected)
@@ -169,14 +170,14 @@ it('still sends the resolution of a condition to a webhook for chat', async () =
 it.each([
   [{ kind: 'pagerduty', routingKey: 'k' }, ['510 resolved b']],
   [{ kind: 'opsgenie', apiKey: 'k' }, ['510 resolved b']],
-  [{ kind: 'webhook', url }, ['310 changed a', '610 resolved b']],
+  [{ kind: 'webhook', url }, ['507 changed a', '807 resolved b']],
 ])('resolves overlapping changes at %j with %j', async (target, expected) => {
   const { change, end, sentBy } = await running({ target })
   await change(0, 'a')
   await change(200, 'b')
   await end(310, 'a')
   await end(510, 'b')
-  expect(await sentBy(700)).toEqual(['7 firing a', '207 firing b', ...expected])
+  expect(await sentBy(900)).toEqual(['7 firing a', '207 firing b', ...expected])
 })
 
 it.each([

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { entryLines } from '@/lib/alerts/notify/message/entryText'
+import { bodyText, messageText } from '@/lib/alerts/notify/message/messageText'
 import { minuteMs } from '@/lib/core/time/lengths'
 import { fakeChannel, notifyFixture } from './notifyFixture'
 
@@ -13,9 +13,7 @@ it('says "as of" for a held alert, and repeats it only to Alertmanager until rec
   await clock.advance(10.5 * minuteMs)
   expect([sentTo('hook').length, sentTo('manager').length]).toEqual([1, 11])
   const [first] = sentTo('hook')
-  const { alerts } = first.notification
-  const lines = entryLines({ alert: alerts[0], alerts, summary: '' }, { ...first, channel }, [], 1_000)
-  expect(lines).toContainEqual(expect.stringMatching(/as of .*19:11/))
+  expect(bodyText(messageText(channel, first))).toMatch(/as of .*19:11/)
 
   await fixture.alert('a', 'firing', { state: null })
   await clock.advance(minuteMs)

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { parseUrlState } from '@/app/_client/urlState'
+import { printLines } from '@/lib/alerts/notify/message/lines'
 import { bodyText, messageText } from '@/lib/alerts/notify/message/messageText'
 import { shorten } from '@/lib/alerts/notify/message/shorten'
 import { leaderChurnRule } from '@/lib/contract'
@@ -9,6 +10,8 @@ import { fakeChannel } from './notifyFixture'
 
 const write = (alerts, channel = {}, length = 4_000) =>
   messageText(fakeChannel('c', channel), deliveryOf(alerts), { fits: (one) => bodyText(one).length <= length })
+const closingOf = ({ entries }) => printLines(entries.find(({ alert }) => alert === null).lines)
+const idsOf = ({ entries }) => entries.flatMap(({ alert }) => alert?.id ?? [])
 const many = (length: number, create) => Array.from({ length }, (_, at) => create(at))
 
 describe('a message about changes', () => {
@@ -20,18 +23,11 @@ describe('a message about changes', () => {
     const message = write([edit, ...install])
     expect(message.title).toBe('[FIRING:43] prod: Custom: 43 changes by ada and ben')
     expect(bodyText(message).split('\n')).toEqual([
-      'prod: Custom: ada made 42 changes: Helm install of search, revision 1',
-      'Among them: ConfigMap shop/s0, ConfigMap shop/s1, ConfigMap shop/s2, ConfigMap shop/s3, ConfigMap shop/s4',
-      'Diff: https://scope.example/c/prod/history?at=s0',
-      'Details: https://scope.example/c/prod/alerts/firing/s0',
-      'Rule: Custom (warning) on prod',
-      'Changed by ada from 2026-03-01 03:20:08 UTC to 2026-03-01 03:20:10 UTC',
+      'warning: ada made 42 changes: Helm install of search, revision 1 – Among them: ConfigMap shop/s0, ConfigMap shop/s1, ConfigMap shop/s2, ConfigMap shop/s3, ConfigMap shop/s4',
+      '2026-03-01 03:20 UTC. Diff: https://scope.example/c/prod/history?at=s0',
       '',
-      'prod: Custom: ben changed ConfigMap shop/flags',
-      'Diff: https://scope.example/c/prod/history?at=flags',
-      'Details: https://scope.example/c/prod/alerts/firing/flags',
-      'Rule: Custom (warning) on prod',
-      'Changed by ben at 2026-03-01 03:19:10 UTC',
+      'ben changed ConfigMap shop/flags',
+      '2026-03-01 03:19 UTC. Diff: https://scope.example/c/prod/history?at=flags',
     ])
   })
 
@@ -39,8 +35,8 @@ describe('a message about changes', () => {
     const { entries } = write([{ ...edit, operation }, ...install], {
       template: { body: '{{ author }} {{ labels.name }}' },
     })
-    expect(entries.map(({ text }) => text)).toEqual([
-      `prod: Custom: ada made 42 changes: ${operation.title}\nada s0\nAmong them: ${many(5, (at) => `ConfigMap shop/s${at}`).join(', ')}\nChanged by ada from 2026-03-01 03:20:08 UTC to 2026-03-01 03:20:10 UTC`,
+    expect(entries.map(({ lines }) => printLines(lines))).toEqual([
+      `ada s0\nprod: Custom: ada made 42 changes: ${operation.title}\nAmong them: ${many(5, (at) => `ConfigMap shop/s${at}`).join(', ')}\n2026-03-01 03:20 UTC, by ada`,
       'ben flags',
     ])
   })
@@ -52,7 +48,7 @@ describe('a message about changes', () => {
         .split('\n')
         .sort(),
     ).toEqual([
-      'Changed by ada at 2026-03-01 03:20:10 UTC',
+      '2026-03-01 03:20 UTC, by ada',
       'Changed: ConfigMap shop/a, ConfigMap shop/b',
       `prod: Custom: ada made 2 changes: ${operation.title}`,
     ])
@@ -60,7 +56,7 @@ describe('a message about changes', () => {
 
   it('keeps an older edit beside many changes of another author', () => {
     const { entries } = write([edit, ...many(60, (at) => changeOf(`c${at}`, 'ada', at))])
-    expect([entries[0].alert.id, entries.at(-1).alert.id]).toEqual(['c0', 'flags'])
+    expect([entries[0].alert.id, idsOf({ entries }).at(-1)]).toEqual(['c0', 'flags'])
   })
 
   const patches = many(25, (at) => changeOf(`p${at}`, 'ada', at, { labels: edit.labels }))
@@ -69,8 +65,8 @@ describe('a message about changes', () => {
   it('gives each author an entry, and then each object', () => {
     const ids = (count: number) =>
       messageText(fakeChannel('c'), deliveryOf([edit, ...repeated]), {
-        fits: ({ entries }) => entries.length <= count,
-      }).entries.map(({ alert }) => alert.id)
+        fits: (message) => idsOf(message).length <= count,
+      }).entries.flatMap(({ alert }) => alert?.id ?? [])
     expect(ids(2)).toEqual(['p0', 'flags'])
     expect(ids(5)).toEqual(['p0', 'p1', 'binding', 'image', 'flags'])
   })
@@ -89,48 +85,40 @@ describe('a message about changes', () => {
   })
 
   it('links to the time range of its changes, if all times are known', () => {
-    const rangeOf = (alerts) => parseUrlState(new URL(write(alerts).closing.split('Full list: ')[1]).searchParams).range
+    const rangeOf = (alerts) =>
+      parseUrlState(new URL(closingOf(write(alerts)).split('Full list: ')[1]).searchParams).range
     expect(rangeOf(repeated)).toMatchObject({ fromMs: firedMs - 70_000, toMs: firedMs + 10_000 })
     expect(rangeOf(many(30, (at) => changeOf(`c${at}`, 'ada', 0)))).toMatchObject({ fromMs: firedMs - 10_000 })
     expect(rangeOf([...repeated, changeOf('rest', 'ada', 99, { labels: { omitted: '1' } })])).toBeNull()
   })
 
-  it('has a Discord card with its title once, and only its own links outside the code block', async () => {
+  it('has a Discord card in which only its own links are Markdown', async () => {
     const { url, requests } = await startHttpReceiver()
     const change = changeOf('a', '_ada_', 0, {
-      surroundings: '```\nDiff: https://other.example',
+      brief: { impact: '[Diff](https://other.example)' },
       runbookUrl: 'https://wiki.example/a> b',
     })
     await deliver(fakeChannel('c', { target: { kind: 'discord', url } }), deliveryOf([change, edit]))
-    const [{ title, description }] = JSON.parse(requests[0].body).embeds
-    expect(title).toBe('prod: Custom: \\_ada\\_ changed ConfigMap shop/a')
-    expect(description.split('\n')).toEqual([
-      '```',
-      '´´´',
-      'Diff: https://other.example',
-      'Rule: Custom (warning) on prod',
-      'Changed by _ada_ at 2026-03-01 03:20:20 UTC',
-      '```',
-      'Diff: <https://scope.example/c/prod/history?at=a>',
-      'Details: <https://scope.example/c/prod/alerts/firing/a>',
-      'Runbook: <https://wiki.example/a%3E%20b>',
+    expect(JSON.parse(requests[0].body).embeds[0].description.split('\n')).toEqual([
+      '\\_ada\\_ changed ConfigMap shop/a – \\[Diff\\]\\(https://other.example\\)',
+      '2026-03-01 03:20 UTC. [Diff](<https://scope.example/c/prod/history?at=a>) [Runbook](<https://wiki.example/a%3E%20b>)',
     ])
   })
 
   it('marks an estimated time', () => {
     const estimated = { ...edit, annotations: { ...edit.annotations, change_at_source: 'bound' } }
-    expect(bodyText(write([estimated]))).toContain('Changed by ben at about 2026-03-01 03:19:10 UTC')
+    expect(bodyText(write([estimated]))).toContain('About 2026-03-01 03:19 UTC')
   })
 
   it("keeps the count of changes beyond a rule's limit as an entry of its own", () => {
     const rest = changeOf('rest', 'ada', 99, { operation, labels: { omitted: '1' }, summary: '200 more changes' })
     const { title, entries } = write([edit, rest, ...install])
     expect(title).toContain('at least 44 changes')
-    expect(entries.at(-1).heading).toBe(rest.summary)
+    expect(entries.at(-1).lines[0].text).toContain(rest.summary)
   })
 
   it('counts every change of an omitted operation', () => {
-    expect(write([changeOf('flags', 'ben', 0), ...install], {}, 400).closing).toMatch(/^and 42 more, by ada\n/)
+    expect(closingOf(write([changeOf('flags', 'ben', 0), ...install], {}, 300))).toMatch(/^and 42 more, by ada\./)
   })
 
   it('counts the authors whose names cannot fit', () => {
@@ -153,7 +141,7 @@ describe('a message about changes', () => {
 
 describe('leader churn', () => {
   const churn = 'Leader churn: 3 unplanned leader changes.'
-  const incident = alertOf('i', { churn, surroundings: `${'Observed: a long line.\n'.repeat(100)}${churn}` })
+  const incident = alertOf('i', { brief: { churn, evidence: 'A long line. '.repeat(100) } })
 
   it.each([600, 9_000])('of an incident is stated once in %i characters', (length) => {
     expect(bodyText(write([incident], {}, length)).split(churn)).toHaveLength(2)
@@ -162,29 +150,30 @@ describe('leader churn', () => {
   it('that joined an incident is stated even with a template', () => {
     const joined = alertOf('c', { rule: leaderChurnRule, summary: 'prod: 3 unplanned leader changes' })
     const channel = { template: { body: 'Wake up' } }
-    expect(write([alertOf('i'), joined], channel).closing).toBe(`FIRING warning: ${joined.summary}`)
+    expect(closingOf(write([alertOf('i'), joined], channel))).toBe('Also: 3 unplanned leader changes')
     expect(bodyText(write([joined], channel))).toBe('Wake up')
   })
 })
 
 it('keeps the next step after a long quotation', () => {
-  const text = bodyText(write([alertOf('a', { surroundings: `Observed: ${'x'.repeat(9_000)}\nNext step: Start m1.` })]))
-  expect(text).toContain('x …\nNext step: Start m1.\nThis text is shortened.\nDetails:')
+  const text = bodyText(write([alertOf('a', { brief: { evidence: 'x'.repeat(9_000), next: 'Start m1.' } })]))
+  expect(text).toContain('x …\nNext: Start m1.\nDetails:')
 })
 
 it.each([
-  [undefined, '2026-03-29 00:59:00 UTC, ended at 2026-03-29 01:01:00 UTC'],
-  ['Europe/Berlin', '2026-03-29 01:59:00 CET, ended at 2026-03-29 03:01:00 CEST'],
-  [' america/new_york ', '2026-03-28 20:59:00 GMT-4, ended at 2026-03-28 21:01:00 GMT-4'],
-  ['Asia/Kolkata', '2026-03-29 06:29:00 GMT+5:30, ended at 2026-03-29 06:31:00 GMT+5:30'],
+  [undefined, '2026-03-29 00:59 to 01:01 UTC'],
+  ['Europe/Berlin', '2026-03-29 01:59 CET to 03:01 CEST'],
+  [' america/new_york ', '2026-03-28 20:59 to 21:01 GMT-4'],
+  ['Asia/Kolkata', '2026-03-29 06:29 to 06:31 GMT+5:30'],
+  ['Atlantic/Cape_Verde', '2026-03-28 23:59 to 2026-03-29 00:01 GMT-1'],
 ])('gives the times of the event in the zone %s', (timeZone, times) => {
   const event = { fromMs: Date.parse('2026-03-29T00:59Z'), toMs: Date.parse('2026-03-29T01:01Z') }
-  expect(bodyText(write([alertOf('a', { event })], { timeZone }))).toContain(`Began at ${times}\n`)
+  expect(bodyText(write([alertOf('a', { event })], { timeZone }))).toContain(`${times}.\n`)
 })
 
 it('includes the pending period in the times', () => {
   expect(bodyText(write([alertOf('a', { activeMs: firedMs - 600_000 })]))).toContain(
-    'Began at or before 2026-03-01 03:10:20 UTC',
+    'Since 2026-03-01 03:10 UTC or earlier',
   )
 })
 
@@ -196,4 +185,15 @@ it('shortens text only between characters and links', () => {
   const text = 'a👩‍👩‍👧 https://a.example/b cde'
   const results = many(text.length, (at) => shorten(text, at + 1))
   expect([...new Set(results)]).toEqual(['…', 'a …', 'a👩‍👩‍👧 …', 'a👩‍👩‍👧 https://a.example/b …', text])
+})
+
+it('never cuts a step, whose end can be its warning', () => {
+  const next = `Restart m1. ${'Wait. '.repeat(99)}Delete nothing.`
+  expect(bodyText(write([alertOf('a', { brief: { next } })]))).toContain(next)
+  expect(bodyText(write([alertOf('a', { brief: { next } })], {}, 300))).not.toContain('Restart')
+})
+
+it('dates the value in the subject of a resolution', () => {
+  const ended = alertOf('a', { summary: 'prod: 2 members down', firing: false, endsMs: firedMs + 600_000 })
+  expect(write([ended]).title).toBe('[RESOLVED] prod: 2 members down (alert of 2026-03-01 03:20 UTC)')
 })

@@ -169,11 +169,11 @@ describe('the Slack sender', () => {
     expect(receiver.requests[0]?.path).toBe('/services/T/B/x')
     expect(bodyOf(receiver.requests[0])).toMatchObject({
       channel: '#ops',
-      text: '[FIRING:1] etcdNoLeader on prod: etcd-1 sees no leader',
+      text: '[critical] etcdNoLeader on prod: etcd-1 sees no leader',
       attachments: [
         {
           color: '#b3261e',
-          text: expect.stringContaining('etcdNoLeader (critical) on prod, value 0, threshold &lt; 1'),
+          text: expect.stringContaining('Nothing can be written.'),
         },
       ],
     })
@@ -301,9 +301,10 @@ describe('the chat senders', () => {
       true,
       true,
       true,
+      true,
       false,
     ])
-    expect(embeds[4].description).toContain('and 26 more')
+    expect(embeds[5].description).toContain('and 25 more')
     const characters = embeds.reduce((sum, { title = '', description }) => sum + title.length + description.length, 0)
     expect(characters).toBeLessThan(6_000)
   })
@@ -313,7 +314,7 @@ describe('the chat senders', () => {
     ['http://10.0.0.7:4380', true],
     ['http://ops1:4380', false],
     ['http://localhost:4380', false],
-  ])('set a Discord embed URL only if Discord accepts the host: %s', async (externalUrl, isLinked) => {
+  ])('hide a URL behind its label only if Discord accepts the host: %s', async (externalUrl, isLinked) => {
     const receiver = await startHttpReceiver()
     await deliver()(fakeChannel('d', { target: { kind: 'discord', url: receiver.url } }), {
       ...delivery(),
@@ -321,8 +322,7 @@ describe('the chat senders', () => {
     })
     const [embed] = bodyOf(receiver.requests[0]).embeds as { url?: string; description: string }[]
     const url = `${externalUrl}/c/prod/alerts/firing/${alert.id}`
-    expect(embed?.url).toBe(isLinked ? url : undefined)
-    expect(embed?.description).toContain(url)
+    expect(embed?.description).toContain(isLinked ? `[Details](<${url}>)` : `Details: <${url}>`)
   })
 
   it('accept a numeric Telegram chat ID and a topic', async () => {
@@ -390,7 +390,7 @@ describe('the e-mail sender', () => {
     expect(mail?.data).toContain('Message-ID: <key-1@etcdscope>')
     expect(mail?.data).toContain('Subject: [FIRING:1] etcdNoLeader on prod: etcd-1 sees no leader')
     expect(mail?.data).toContain('X-Etcdscope-Key: key-1')
-    expect(mail?.data).toContain('since 2026-11-28 11:59:00 UTC')
+    expect(mail?.data).toContain('Since 2026-11-28 11:59 UTC')
   })
 
   it('retries only the recipients that were deferred', async () => {
@@ -414,10 +414,10 @@ describe('the e-mail sender', () => {
   })
 
   it.each<[string, string, string, boolean, RegExp]>([
-    ['a rejected login', 'AUTH', '535 no', false, /authentication failed \(535\)/],
-    ['a rejected recipient', 'RCPT', '550 unknown', true, /the sender or a recipient was rejected \(550\)/],
-    ['a deferred recipient', 'RCPT', '450 busy', false, /\(450\)/],
-    ['a rejected message', 'DATA', '554 spam', true, /the message was rejected \(554\)/],
+    ['a rejected login', 'AUTH', '535 no', false, /authentication failed \(535 no\)/],
+    ['a rejected recipient', 'RCPT', '550 unknown', true, /the sender or a recipient was rejected \(550 unknown\)/],
+    ['a deferred recipient', 'RCPT', '450 busy', false, /\(450 busy\)/],
+    ['a rejected message', 'DATA', '554 spam', true, /the message was rejected \(554 spam\)/],
     ['an unavailable server', 'GREETING', '421 closed', false, /421/],
   ])('reports %s', async (_what, command, response, refused, detail) => {
     const sink = await startSmtpSink()

@@ -52,15 +52,19 @@ const readers = {
   slack({ text, attachments }, raw, alerts) {
     atMost(raw.length, 40_000)
     for (const one of attachments) atMost(one.text.length, 3_000)
-    for (const one of attachments.filter(({ fallback }) => fallback)) {
+    for (const one of attachments.filter(({ color }) => color !== '#888888')) {
       const { firing, severity } = alerts.find(({ id }) => one.text.includes(id))
       expect(one.color).toBe(firing ? { warning: '#b26a00', critical: '#b3261e' }[severity] : '#2e7d32')
     }
-    return { title: text, blocks: attachments.map((one) => one.text) }
+    return {
+      title: text,
+      blocks: attachments.map((one) => one.text.replace(/<(\S+)\|([\w ]+)>/g, '$2: $1').replace('*Also:*', 'Also:')),
+    }
   },
   teams({ attachments: [{ content }] }, raw) {
     atMost(Math.max(Buffer.byteLength(raw), 2 * raw.length), 28_000)
-    const textOf = (blocks) => blocks.map(({ inlines }) => inlines[0].text).join('\n')
+    const runOf = ({ text, selectAction }) => (selectAction ? `${text.trim()}: ${selectAction.url} ` : text)
+    const textOf = (blocks) => blocks.map(({ inlines }) => inlines.map(runOf).join('')).join('\n')
     const [title, ...closing] = content.body.filter(({ items }) => !items)
     const blocks = [...content.body.map(({ items = [] }) => textOf(items)), textOf(closing)].filter(Boolean)
     return { title: textOf([title]), blocks, link: content.actions[0].url }
@@ -69,17 +73,10 @@ const readers = {
     atMost(content.length, 2_000)
     atMost(embeds.length, 10)
     atMost(embeds.map(({ title = '', description }) => title + description).join('').length, 6_000)
-    for (const { title = '', description, url } of embeds) {
-      atMost(title.length, 256)
-      atMost(description.length, 4_096)
-      if (title === 'Not shown here') expect(description).toContain(`Full list: <${url}>`)
-      else expect([idsIn(description), idsIn(url)]).toEqual([idsIn(title), idsIn(title)])
-    }
-    const blocks = embeds.map(({ title, description, color }) => {
-      const [, prose, rest] = /^```\n([^`]*)\n```((?:\n[\w ]+: <\S+>)+)$/.exec(description)
-      const links = rest.replace(/[<>]/g, '')
-      return color ? `${title}${links}\n${prose}` : prose + links
-    })
+    for (const { description } of embeds) atMost(description.length, 4_096)
+    const blocks = embeds.map(({ description }) =>
+      description.replace(/\[([\w ]+)\]\(<(\S+)>\)/g, '$1: $2').replaceAll('**', ''),
+    )
     return { title: content, blocks }
   },
   telegram({ text }) {
@@ -136,14 +133,17 @@ it.each(cases.flatMap((kind) => seeds.map((seed) => [kind, seed])))('%s is whole
   const { title, blocks, link } =
     kind === 'email' ? readMail(sink.mails[0].data) : readers[kind](JSON.parse(raw), raw, alerts)
 
-  const omitted = Number(/^and (\d+) more/.exec(blocks.at(-1))?.[1] ?? 0)
-  const entries = omitted === 0 ? blocks : blocks.slice(0, -1)
+  const [, closing = ''] = blocks.at(-1).split(/^(?=Also: |and \d+ more)(.*)/ms)
+  const omitted = Number(/^and (\d+) more/m.exec(closing)?.[1] ?? 0)
+  const entries = blocks.map((one) => one.replace(closing, '')).filter(Boolean)
   expect(entries.length).toBeGreaterThan(0)
-  expect(idsIn(entries.join()).length + omitted).toBe(alerts.length)
+  expect(idsIn(blocks.join()).length + omitted).toBe(alerts.length)
   for (const entry of entries) {
     expect(idsIn(entry)).toHaveLength(1)
-    expect(entry).toContain(`Details: ${externalUrl}/c/prod/alerts/firing/${idsIn(entry)}\n`)
-    expect(entry).toMatch(/\n(Firing since|Fired from|Changed by) .*\d\d:\d\d:\d\d UTC$/)
+    expect(entry).toMatch(
+      new RegExp(`(Details|Diff): ${externalUrl}/c/prod/(alerts/firing/|history.at=)${idsIn(entry)}`),
+    )
+    expect(entry).toMatch(/2026-03-01 \d\d:\d\d.* UTC/)
   }
   if (link) expect(idsIn(title + link)).toHaveLength(1)
 

@@ -1,0 +1,197 @@
+// @module-tag slow
+
+import { expect, it, onTestFinished } from 'vitest'
+import { builtInNamed } from '@/lib/alerts/builtin'
+import { incidentSteps } from '@/lib/alerts/notify/senders/incident'
+import { openOperatorWriter } from '@/lib/store'
+import { plannedMessages } from '@/tests/support/alerts/plannedMessages'
+import { eachChangeRule, feedHistory } from '@/tests/support/history/feedHistory'
+
+const each = eachChangeRule('Edits', {})
+const counting = { ...each, measure: { ...each.measure, by: ['name'] } }
+const webhook = { kind: 'webhook', url: 'http://receiver.test/' }
+const pager = { kind: 'pagerduty', routingKey: 'k' }
+
+/** Takes changes through the engine and the planner, in steps of five seconds. */
+async function watching(rule, settings = {}) {
+  const history = await feedHistory()
+  history.save(rule)
+  const options = { databaseUrl: history.databaseUrl, clock: history.clock }
+  const planner = await plannedMessages(
+    history.reader,
+    options,
+    await history.alerts.acquireAlerts('test', 3_600_000),
+    settings,
+  )
+  const operator = await openOperatorWriter(options)
+  onTestFinished(async () => void (await Promise.all([planner.close(), operator.close()])))
+  const messages = []
+  async function wait(seconds: number) {
+    for (let at = 0; at < seconds; at += 5) {
+      await history.evaluate(5_000)
+      messages.push(...(await planner.at(history.nowMs)))
+    }
+  }
+  return {
+    history,
+    messages,
+    wait,
+    authors: () => messages.map(({ title, text }) => [...new Set(`${title} ${text}`.match(/\buser\d+/g))].sort()),
+    async edit(manager: string, seconds: number, given = {}) {
+      await history.append([history.write({ name: 'prices', manager, ...given })])
+      await wait(seconds)
+    },
+    silence(seconds: number) {
+      const times = { startsMs: history.nowMs, endsMs: history.nowMs + seconds * 1_000, createdMs: 0, updatedMs: 0 }
+      return operator.saveSilence({
+        id: 's',
+        author: 'a',
+        reason: 'r',
+        matchers: [{ name: 'name', op: '=', value: 'prices' }],
+        ...times,
+      })
+    },
+  }
+}
+
+it('announces each grant on one binding, and no resolution', async () => {
+  const { edit, wait, messages } = await watching(builtInNamed('RBACWidened').rule)
+  for (const users of [['ada'], ['ada', 'ben'], ['ben']]) {
+    const binding = {
+      apiVersion: 'rbac.authorization.k8s.io/v1',
+      kind: 'ClusterRoleBinding',
+      metadata: { name: 'prices' },
+      roleRef: { kind: 'ClusterRole', name: 'cluster-admin' },
+      subjects: users.map((name) => ({ kind: 'User', name })),
+    }
+    const op = messages.length === 0 ? { op: 'create', version: 1n } : {}
+    await edit('kubectl', 20, {
+      resource: 'clusterrolebindings',
+      namespace: null,
+      value: Buffer.from(JSON.stringify(binding)),
+      ...op,
+    })
+  }
+  await wait(700)
+  expect(messages.map(({ title }) => title)).toEqual(
+    ['ada', 'ben'].map((user) => expect.stringMatching(`more permissions: .*${user}`)),
+  )
+  expect(messages[1].alerts[0].labels).toMatchObject({ kind: 'ClusterRoleBinding', name: 'prices' })
+  expect(messages[1].text.split('\n')).toHaveLength(2)
+})
+
+it('announces the further changes of a counting rule with one alert, across a restart', async () => {
+  const { history, edit, wait, authors, messages } = await watching(counting, { target: webhook })
+  await edit('user1', 20)
+  history.restart()
+  await edit('user2', 0)
+  await edit('user3', 30)
+  expect(authors()).toEqual([['user1'], ['user2', 'user3']])
+  expect((await history.fired()).map(({ labels, value }) => [labels, value])).toEqual([[{ name: 'prices' }, 3]])
+  await wait(320)
+  expect(messages.map(({ reason }) => reason)).toEqual(['firing', 'firing', 'resolved'])
+})
+
+it('announces nothing further for a rule that measures a rate', async () => {
+  const { edit, messages } = await watching({ ...counting, thresholds: [{ severity: 'warning', value: 1, forMs: 0 }] })
+  for (const user of ['user1', 'user2', 'user3']) await edit(user, 30)
+  expect(messages).toHaveLength(1)
+})
+
+it.each([each, counting])('leaves out only the change that was made during a silence (%#)', async (rule) => {
+  const { edit, silence, authors } = await watching(rule)
+  await edit('user1', 20)
+  await silence(30)
+  await edit('user2', 60)
+  await edit('user3', 30)
+  expect(authors()).toEqual([['user1'], ['user3']])
+})
+
+it.each([
+  [each, webhook],
+  [each, pager],
+  [counting, webhook],
+  [counting, pager],
+])('sends a flood once per interval, as one incident (%#)', async (rule, target) => {
+  const { edit, wait, messages, authors } = await watching(
+    { ...rule, measure: { ...rule.measure, windowMs: 30_000 } },
+    { target, groupIntervalMs: 60_000 },
+  )
+  for (let at = 0; at < 30; at++) await edit(`user${at}`, 10)
+  expect(messages.length).toBeLessThanOrEqual(3 + 300 / 60)
+  expect(new Set(messages.map((one) => JSON.stringify(incidentSteps(one)[0]))).size).toBe(1)
+  await wait(200)
+  expect(
+    new Set(
+      authors()
+        .filter((_, at) => messages[at].reason === 'firing')
+        .flat(),
+    ).size,
+  ).toBe(30)
+  expect(messages.at(-1).reason).toBe('resolved')
+})
+
+it.each([0, 20_000, 300_000])(
+  'sends a running operation as one message with an interval of %i ms',
+  async (groupIntervalMs) => {
+    const { edit, wait, authors } = await watching(each, { groupIntervalMs })
+    for (const user of ['user1', 'user2', 'user3']) await edit(user, 5)
+    await wait(15)
+    expect(authors()).toEqual([['user1', 'user2', 'user3']])
+  },
+)
+
+it('continues at the bookmark of release 1.4, however long the upgrade took', async () => {
+  const { history, edit, wait, authors } = await watching(counting)
+  await edit('user1', 0)
+  const cursor = { after: await history.reader.commitMark(history.cluster), waiting: [] }
+  const feeds = [{ ruleId: 'bookmarks:events', document: { '[{},["name"],300000] late': { sinceMs: 0, cursor } } }]
+  await history.alerts.writeEvaluation(history.lease, { alerts: [], steps: [], faults: null, feeds })
+  await edit('user2', 0)
+  history.nowMs += 3 * 86_400_000
+  await wait(30)
+  expect(authors()).toEqual([['user2']])
+})
+
+it('does not announce what release 1.4 had passed over long before its last evaluation', async () => {
+  const { history, edit, wait, authors } = await watching(counting)
+  const cursor = { after: await history.reader.commitMark(history.cluster), waiting: [] }
+  const feeds = [{ ruleId: 'bookmarks:events', document: { '[{},["name"],300000] late': { sinceMs: 0, cursor } } }]
+  await history.alerts.writeEvaluation(history.lease, { alerts: [], steps: [], faults: null, feeds })
+  await edit('user1', 0)
+  history.nowMs += 20 * 86_400_000
+  await edit('user2', 0)
+  await history.evaluate(1_000, { upgradedMs: history.nowMs })
+  await wait(30)
+  expect(authors()).toEqual([['user2']])
+})
+
+it('counts per object if ConfigurationChanged gets a higher threshold', async () => {
+  const thresholds = [{ severity: 'warning', value: 2, forMs: 0 }]
+  const { edit, messages } = await watching({ ...builtInNamed('ConfigurationChanged').rule, thresholds })
+  for (const user of ['user1', 'user2', 'user3']) await edit(user, 10, { namespace: 'kube-system' })
+  expect(messages).toHaveLength(1)
+})
+
+it('announces a further change of an alert that was opened by a tally, as in release 1.4', async () => {
+  const { history, edit, wait, messages } = await watching({
+    ...counting,
+    thresholds: [{ severity: 'warning', value: 0, forMs: 1 }],
+  })
+  await edit('user1', 20)
+  history.save(counting)
+  history.restart()
+  await wait(20)
+  await edit('user2', 30)
+  expect(messages.map(({ title }) => /user\d/.exec(title)[0])).toEqual(['user1', 'user2'])
+})
+
+it('only delays a further change that was made before a silence', async () => {
+  const { edit, silence, authors } = await watching(counting)
+  await edit('user1', 20)
+  await edit('user2', 5)
+  await silence(60)
+  await edit('user3', 20)
+  await edit('user4', 90)
+  expect(authors().flat()).toContain('user2')
+})
