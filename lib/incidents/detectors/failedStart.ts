@@ -4,7 +4,7 @@ import { option, sh } from '../../format/shellQuote'
 import { formatDuration } from '../../format/units'
 import { isStartError } from '../../logs/parse/startErrors'
 import { memberFailure } from '../explainedInputs'
-import { type Detector, logClue, quoteOf, type SharedFault, type Suspicion, stateClue } from '../finding'
+import { type Detector, logClue, quoteOf, type SharedFault, type Step, type Suspicion, stateClue } from '../finding'
 import { isOwnMismatch, linesIn, type TimelineLogLine, textOf } from '../timeline/logLines'
 import { lacksQuorum, type MemberOutage, outagesOf, severityOfOutage } from '../timeline/outages'
 import type { Timeline } from '../timeline/timeline'
@@ -29,9 +29,12 @@ export function failedStartsOf(timeline: Timeline, outage: MemberOutage) {
   return rejected.length > 0 ? rejected : exits.length >= 3 && lines.length === 0 ? exits : []
 }
 
-function stepFor(names: string, error: string): string {
+function stepFor(names: string, error: string): Step {
   if (isStartError(error))
-    return `Correct the flags or the configuration file of ${names}, and start etcd again. The data needs no repair. After an upgrade, make the same correction on the other members before you restart them.`
+    return [
+      `Correct the flags or the configuration file of ${names}, and start etcd again. The data needs no repair.`,
+      `After an upgrade, make the same correction on the other members before you restart them.`,
+    ]
   if (/member count is unequal|unmatched member while checking PeerURLs|PeerURLs: no match found/.test(error))
     return `Set \`--initial-cluster\` of ${names} to exactly the members and peer URLs that \`etcdctl member list\` shows, including its own, and start etcd again.`
   return `Fix the logged error, or undo the last change to the version, flags or files of ${names}. If the data turns out to be damaged, run \`etcdscope recover\`.`

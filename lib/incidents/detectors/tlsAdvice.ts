@@ -7,7 +7,7 @@ export function tlsAdvice(error: string, member: string): string {
   if (/expired|not yet valid/.test(error))
     return 'Check the validity dates of the certificates at both ends with `openssl x509 -text`, and the clocks of both hosts.'
   if (/unknown (certificate )?authority/.test(error))
-    return 'Check the issuer of the certificates at both ends with `openssl x509 -text`, and that the other end trusts that CA.'
+    return 'Check the issuer and the trusted CA at both ends with `openssl x509 -text`.'
   if (/is valid for|not valid for any names|IP SANs|does not match any of/.test(error))
     return 'Check the names and addresses in the certificates at both ends with `openssl x509 -text`.'
   if (/didn't provide a certificate/.test(error))

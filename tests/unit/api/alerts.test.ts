@@ -386,7 +386,9 @@ describe('rule import and export', () => {
     expect(await send({ yaml })).toMatchObject({ created: [], changed: ['etcdNoLeader'] })
     expect(await send({ yaml })).toMatchObject({ unchanged: ['etcdNoLeader'] })
     expect(await send({ yaml: await code() })).toMatchObject({ changed: [] })
-    expect(await writer.ruleDocuments()).toContainEqual(expect.objectContaining({ name: 'etcdNoLeader' }))
+    expect(await writer.ruleDocuments()).toContainEqual(
+      expect.objectContaining({ measure: { kind: 'promql', expr: 'etcd_server_has_leader{job="prod"}' } }),
+    )
     expect(await send({ yaml: yamlOf(), replace: true, check: true })).toMatchObject({
       removed: expect.arrayContaining(['etcdNoLeader']),
     })

@@ -62,7 +62,7 @@ describe('support bundles', () => {
   it('quotes the connection error of members that run but cannot elect a leader', async () => {
     const { items } = (await analyze(bundle('failed-dns'))).listed
     const { nextStep } = items.flatMap(({ causes }) => causes).find(({ kind }) => kind === 'quorum-lost')
-    expect(nextStep).toMatch(/^m\d logged: .*lookup m\d.etcd.test/)
+    expect(nextStep).toMatch(/ m\d logged: .*lookup m\d.etcd.test/)
   })
 
   it('joins rotated logs, and names a peer from the logs of the others', async () => {

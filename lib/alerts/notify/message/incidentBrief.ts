@@ -26,6 +26,8 @@ export function incidentBrief(incident: Incident, health: string | undefined, he
     room -= wordsOf(text).length
     return text
   }
+  // Members count as healthy while an alarm rejects their writes.
+  const shownHealth = cause.kind === 'quota-exceeded' ? undefined : take(health)
   const isStated = cause.confidence === 'confirmed' && !cause.summary.startsWith(cause.title)
   const stated = isStated ? take(cause.summary) : undefined
   const [first, ...others] =
@@ -43,9 +45,6 @@ export function incidentBrief(incident: Incident, health: string | undefined, he
             .join(' '),
         )
   const main = first && (take(first) ?? cut())
-  // Members count as healthy while an alarm rejects their writes.
-  const isUnavailable = incident.impact.level === 'unavailable' && !(incident.to ?? incident.quietSince)
-  const shownHealth = isUnavailable ? undefined : take(health)
   const evidence = [main, take(others[0])].filter(Boolean).join(' ')
   return {
     impact,
@@ -58,7 +57,17 @@ export function incidentBrief(incident: Incident, health: string | undefined, he
   }
 }
 
-function impactOf({ impact: { level, members, summary } }: Incident): string {
+/** No measurement of requests shows these harms. */
+const harms: Partial<Record<IncidentCause['kind'], string>> = {
+  restore: 'Recent writes can be missing.',
+  'cluster-mismatch': 'Clients can reach the wrong data.',
+}
+
+function impactOf({ impact: { level, members, summary }, causes: [cause], facts = [] }: Incident): string {
+  const harm = cause && harms[cause.kind]
+  if (harm) return harm
+  if (level !== 'unavailable' && facts.some(({ kind }) => kind === 'data-differs'))
+    return 'Clients can read wrong data.'
   if (level === 'none') return 'No effect on clients was measured.'
   if (wordsOf(summary).length <= maxImpactWords) return summary
   if (level === 'unknown') return 'The effect on clients was not measured.'
