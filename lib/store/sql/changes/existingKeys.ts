@@ -11,11 +11,14 @@ const columns = 'id, cluster_id, key, resource_id, namespace_id'
 
 export type ExistingKeys = ReturnType<typeof existingKeys>
 
-/** `table` has every key that exists at one of the points, and can have others. It binds `values`, and needs an alias. */
+/**
+ * `table` has every key that exists at one of the points, and can have others. It binds `values`, and needs an alias.
+ * `through` extends a point to a range.
+ */
 export function existingKeys(
   statements: Statements,
   clusterId: number,
-  points: readonly { readonly epochId: number; readonly revision: bigint }[],
+  points: readonly { readonly epochId: number; readonly revision: bigint; readonly through?: bigint }[],
 ) {
   const { indexedBy } = statements.dialect
   const epochId = points[0]?.epochId
@@ -38,7 +41,9 @@ export function existingKeys(
   const ended = `SELECT * FROM (SELECT ${columns} FROM ${endedSince} AND (${existed}) LIMIT 2147483647) AS ended`
   return {
     table: isNarrowed ? `(${live} UNION ALL ${ended})` : 'key',
-    values: isNarrowed ? [epochId, earliest, ...points.flatMap(({ revision }) => [revision, revision])] : [],
+    values: isNarrowed
+      ? [epochId, earliest, ...points.flatMap(({ revision, through }) => [through ?? revision, revision])]
+      : [],
     batches: (from: Uint8Array, to: Uint8Array) =>
       keyBatches(statements, clusterId, from, to, isNarrowed ? `(${live}) AS live` : 'key'),
   }

@@ -4,7 +4,6 @@ import type { ObjectRow, OwnedRow, WorkloadIdentity, WorkloadReader } from '../.
 import type { ClusterRef } from '../../store'
 import type { ReadParts } from '../changes/changeColumns'
 import { existingKeys } from '../changes/existingKeys'
-import { keyPages, keysPerPage } from '../changes/keyRange'
 import { findEpochId } from '../clusters/epochReader'
 import { batchCalls } from '../engine/batchCalls'
 import { blob, code, int, int64, type RowOf } from '../engine/columns'
@@ -156,9 +155,13 @@ export function createWorkloadReader(parts: ReadParts): WorkloadReader {
          WHERE key_id = ? AND epoch_id = ? AND revision >= ? AND revision <= ? AND op <> ${OP_DELETE}
          ORDER BY revision DESC LIMIT 1`)
       const found: RowOf<typeof versionColumns>[] = []
-      for (const rows of keyPages(statements, cluster.id, keys.from, keys.to)) {
-        found.push(...statements.each(rows, ({ id: keyId }) => [newest, keyId, epochId, from, to]).flat())
-        if (rows.length >= keysPerPage) await nextTurn()
+      const existing = existingKeys(statements, cluster.id, [{ epochId, revision: from, through: to }])
+      for await (const { sql, values } of existing.batches(keys.from, keys.to)) {
+        const ids = statements
+          .select(int('id'))
+          .from(`${existing.table} AS k WHERE ${sql}`)
+          .all(...existing.values, ...values)
+        for (const row of await forEachKey(ids, (keyId) => [newest, keyId, epochId, from, to])) found.push(row)
       }
       const shown = found.sort((a, b) => (a.revision < b.revision ? 1 : -1)).slice(0, limit)
       const names = statements.each(shown, ({ keyId }) => [keyById, keyId])
