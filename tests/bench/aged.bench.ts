@@ -18,6 +18,7 @@ import { openTables } from '../support/history/databaseTables'
 import { examinedBy, examinedByRequest, presentRequests, totalOf } from '../support/history/presentWork'
 import { createDatabase, runSql, startPostgres } from '../support/postgresql/postgresServer'
 import { startProduct } from '../support/product/product'
+import { until } from '../support/until'
 import { quantile, report } from './measure'
 
 const cache = join(import.meta.dirname, '../../.cache/aged')
@@ -92,12 +93,17 @@ async function screens() {
   ])
   try {
     const page = await browser.newPage()
+    const pending = new Set()
+    page.on('request', (one) => one.url().includes('/stream') || pending.add(one))
+    for (const event of ['requestfinished', 'requestfailed']) page.on(event, (one) => pending.delete(one))
     for (const path of [...ranged, 'keys', `compare?from=${timeOf(nowMs - 80 * dayMs)}`, 'settings']) {
       const times: number[] = []
       let slowest = ''
       for (let round = 0; round < 3; round++) {
+        pending.clear()
         await page.goto(`${product.address}/c/${agedName}/${path}`)
         await page.waitForTimeout(3_000)
+        await until('the last response', () => pending.size === 0)
         const entries = await page.evaluate(() => performance.getEntriesByType('resource').map((one) => one.toJSON()))
         const calls = entries.filter(({ name }) => name.includes('/api/v1/')).sort((a, b) => b.duration - a.duration)
         times.push(Math.max(...calls.map((one) => one.responseEnd)) - Math.min(...calls.map((one) => one.startTime)))

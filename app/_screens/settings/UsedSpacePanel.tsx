@@ -4,12 +4,12 @@ import { ShareBar } from '@/app/_ui/QuotaBar'
 import type { RetentionResponse, SpaceUse } from '@/lib/contract'
 
 const titles: Readonly<Record<SpaceUse, string>> = {
-  changes: 'Changes, values and keys',
+  changes: 'Changes',
   chain: 'Hash chain',
-  audit: 'Audit requests and authors',
+  audit: 'Audit log',
   counts: 'Counts for charts',
-  workloads: 'Workload states and rollouts',
-  metrics: 'Metrics and members',
+  workloads: 'Workload states',
+  metrics: 'Metrics',
   logs: "etcd's log",
   alerts: 'Alerts and incidents',
   other: 'Other',
