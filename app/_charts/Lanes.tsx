@@ -9,7 +9,7 @@ import { Swatch } from './Legend'
 import { useMarks } from './MarkLegend'
 import { GapLayer, MarkLayer } from './Overlays'
 import { PlotArea } from './PlotArea'
-import { type LaneState, laneStateLabel, prepareLanes } from './prepareLanes'
+import { fillOf, intervalLabel, type LaneState, laneStateLabel, prepareLanes } from './prepareLanes'
 import { type ChartMark, countLike, placeMarks } from './prepareMarks'
 import { Tracks } from './Tracks'
 import { useWidth } from './useWidth'
@@ -97,13 +97,7 @@ function LaneRows(props: LanesProps & { readonly onEnlarge?: () => void }) {
               <p key={id}>
                 {!links && <Swatch {...appearance} />}
                 <span>{name}</span>
-                <b>
-                  {interval === undefined
-                    ? links
-                      ? '–'
-                      : 'no data'
-                    : (interval.holder ?? laneStateLabel(interval.state))}
-                </b>
+                <b>{interval === undefined ? (links ? '–' : 'no data') : intervalLabel(interval)}</b>
               </p>
             )
           })
@@ -119,9 +113,14 @@ function LaneRows(props: LanesProps & { readonly onEnlarge?: () => void }) {
                 key={`${segment.from}-${segment.state}`}
                 className="lane-segment"
                 data-state={segment.state}
+                data-partial={fillOf(segment, width) < 1 || undefined}
                 role="img"
                 aria-label={segment.label}
-                style={{ left: `${segment.from * 100}%`, width: `${segment.width * 100}%` }}
+                style={{
+                  left: `${segment.from * 100}%`,
+                  width: `${segment.width * 100}%`,
+                  ['--fill' as string]: fillOf(segment, width),
+                }}
               >
                 <SegmentCaption caption={segment.caption} widthPx={segment.width * width} />
               </div>
@@ -151,7 +150,7 @@ function LaneRows(props: LanesProps & { readonly onEnlarge?: () => void }) {
 
 const statesTable = (states: readonly LaneState[], subject: string): ChartTable => ({
   heads: [subject, 'state', 'term', 'from', 'to'],
-  rows: states.map((row) => [row.name, row.holder ?? laneStateLabel(row.state), row.term, row.from, row.to]),
+  rows: states.map((row) => [row.name, intervalLabel(row), row.term, row.from, row.to]),
 })
 
 /** The mean character width of a bar's caption, and the padding at its ends. */

@@ -14,12 +14,18 @@ export interface LaneState extends Omit<MemberState, 'state'> {
   readonly state: MemberState['state'] | 'leaderless-bound' | 'free' | 'unobserved' | 'Progressing' | 'Degraded'
   /** Who held an application's leadership in this interval. It is absent in the lane of an etcd member. */
   readonly holder?: string
+  /** Set if the state applied only for this part of the interval. */
+  readonly totalMs?: number | undefined
+  /** Set if the lane has several workloads. None of them may have had the state for the whole interval. */
+  readonly isShared?: boolean
 }
 
 export interface LaneSegment {
   readonly from: number
   readonly width: number
   readonly state: LaneState['state']
+  /** Set if the state applied only for this share of the width. */
+  readonly share?: number
   /** The accessible name, with the state and its duration. */
   readonly label: string
   /** The text inside the bar. Only the bars of leaders and workloads have one. */
@@ -50,6 +56,21 @@ const stateLabels: Readonly<Record<LaneState['state'], string>> = {
 }
 
 export const laneStateLabel = (state: LaneState['state'] | null) => (state === null ? 'unknown' : stateLabels[state])
+
+/** Names the state of an interval, and says if it applied only for a part of it. */
+export function intervalLabel({ holder, state, totalMs, from, to }: LaneState): string {
+  if (totalMs === undefined) return holder ?? stateLabels[state]
+  return `${stateLabels[state]} for ${formatDuration(totalMs)} of ${formatDuration(Date.parse(to) - Date.parse(from))}`
+}
+
+/** The style sheet draws no bar narrower than this. */
+const MIN_BAR_PX = 3
+
+/** The share of its height that a workload's bar fills, so that its area stands for its time. */
+export function fillOf({ state, width, share = 1 }: LaneSegment, plotPx: number): number {
+  // A short failure must stay visible at any range.
+  return state === 'Progressing' ? share * Math.min(1, (width * plotPx) / MIN_BAR_PX) : share
+}
 
 /** The tolerance for treating two observations as part of the same poll of the members. */
 const SAME_POLL_MS = 10_000
@@ -104,15 +125,20 @@ function segmentOf(state: LaneState, scale: XScale): readonly LaneSegment[] {
   if (to < 0 || from > 1 || to < from) return []
   const length = formatDuration(toMs - fromMs)
   const term = state.term === null ? '' : `, term ${state.term}`
+  if (state.totalMs !== undefined) {
+    const [share, label] = [state.totalMs / Math.max(1, toMs - fromMs), `${state.name}: ${intervalLabel(state)}`]
+    return [{ from, width: to - from, state: state.state, share, label, caption: '' }]
+  }
   return [
     {
       from,
       width: to - from,
       state: state.state,
-      label: `${state.name}: ${state.holder ?? stateLabels[state.state]} for ${length}${term}`,
-      caption: captioned.includes(state.state)
-        ? `${state.holder === undefined ? state.state : `${state.holder},`} ${length}`
-        : '',
+      label: `${state.name}: ${state.isShared ? 'at least one ' : ''}${intervalLabel(state)} for ${length}${term}`,
+      caption:
+        captioned.includes(state.state) && !state.isShared
+          ? `${state.holder === undefined ? state.state : `${state.holder},`} ${length}`
+          : '',
     },
   ]
 }

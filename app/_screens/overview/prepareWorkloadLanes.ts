@@ -1,8 +1,13 @@
 import type { LaneState } from '@/app/_charts/prepareLanes'
-import { plural } from '@/app/_client/format'
+import { formatCount, plural } from '@/app/_client/format'
 import type { WorkloadLanesResponse } from '@/lib/contract'
 import { screenHref, workloadHref } from '@/lib/contract/plain'
 import { namespacedName } from '../workloads/workloadLabels'
+
+function nameOfOthers({ count, past = 0 }: NonNullable<WorkloadLanesResponse['others']>): string {
+  if (count === 0) return plural(past, 'past workload')
+  return `${plural(count, 'other workload')}${past > 0 ? `, ${formatCount(past)} past` : ''}`
+}
 
 /** Converts the unconverged workloads to the props of `Lanes`. A span that has not ended runs up to `endMs`. */
 export function prepareWorkloadLanes(
@@ -17,7 +22,7 @@ export function prepareWorkloadLanes(
   }))
   const rest = others && {
     ...others,
-    name: plural(others.count, 'other workload'),
+    name: nameOfOthers(others),
     href: screenHref(cluster, 'workloads', {}, shared),
   }
   const all = [...lanes, ...(rest ? [rest] : [])].map((lane, index) => ({ ...lane, id: String(index) }))
@@ -27,13 +32,15 @@ export function prepareWorkloadLanes(
     links: new Map(
       all.map(({ id, href, health }) => [id, { href, end: isConfirmed ? (health ?? 'deleted') : 'Unknown' }]),
     ),
-    states: all.flatMap(({ id, name, spans }) =>
+    states: all.flatMap(({ id, name, spans }, index) =>
       spans.map(
-        ({ from, to, health }): LaneState => ({
+        ({ from, to, health, totalMs }): LaneState => ({
           memberId: id,
           name,
           state: health,
           term: null,
+          totalMs,
+          ...(index === lanes.length && { isShared: true }),
           from,
           to: to === at ? end : to,
         }),

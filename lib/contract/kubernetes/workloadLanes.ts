@@ -6,11 +6,13 @@ export const workloadLanesQuery = workloadSummaryQuery
   .omit({ by: true })
   .extend({ limit: z.coerce.number().int().min(1).max(100).default(10) })
 
+const totalMs = z.number().optional().describe('Set for joined spans. The health applied only for this long.')
+
 const lane = z.object({
   health: workloadHealth.nullable().describe('The worst health at the end of the range. Null after a deletion.'),
   spans: z
-    .array(z.object({ from: time, to: time, health: z.enum(['Progressing', 'Degraded']) }))
-    .describe('Spans of the same health are joined if less than a thousandth of the range lies between them.'),
+    .array(z.object({ from: time, to: time, health: z.enum(['Progressing', 'Degraded']), totalMs }))
+    .describe('Short spans of the same health are joined if they start in the same hundredth of the range.'),
 })
 export type WorkloadLane = z.infer<typeof lane>
 
@@ -25,6 +27,12 @@ export const workloadLanesResponse = z.object({
   items: z
     .array(lane.extend({ kind: z.string(), namespace: z.string().nullable(), name: z.string(), series }))
     .describe('The workloads that differed from their desired state. Those that still do come first.'),
-  others: lane.extend({ count: z.number().int() }).nullable().describe('The workloads beyond the limit, in one lane.'),
+  others: lane
+    .extend({
+      count: z.number().int().describe('The workloads that exist at the end of the range.'),
+      past: z.number().int().optional().describe('The deleted workloads, and the series of runs that have ended.'),
+    })
+    .nullable()
+    .describe('The workloads beyond the limit, in one lane.'),
 })
 export type WorkloadLanesResponse = z.infer<typeof workloadLanesResponse>

@@ -23,7 +23,8 @@ interface Lane extends Pick<StatusLane, 'kind' | 'namespace' | 'name'> {
 
 /** Kubernetes' default progress deadline. A StatefulSet and a DaemonSet have none, so they stay Progressing. */
 const overdueMs = 600_000
-const resolution = 1_000
+/** A lane has this many intervals, each of which joins its short spans. */
+const resolution = 100
 
 export async function workloadLanes(
   scope: Scope,
@@ -42,6 +43,7 @@ export async function workloadLanes(
     .sort((a, b) => a.rank.tier - b.rank.tier || a.rank.order - b.rank.order)
     .map(({ lane }) => lane)
   const rest = ranked.slice(input.limit)
+  const past = rest.filter(isPast).length
   return {
     at: timeOf(range.toMs),
     derivedThrough,
@@ -50,9 +52,11 @@ export async function workloadLanes(
       const { kind, namespace, name, run } = lane
       return { kind, namespace, name, ...(run && { ...run.partOf, series: run.series }), ...merged([lane], range) }
     }),
-    others: rest.length === 0 ? null : { count: rest.length, ...merged(rest, range) },
+    others: rest.length === 0 ? null : { count: rest.length - past, ...(past > 0 && { past }), ...merged(rest, range) },
   }
 }
+
+const isPast = ({ health, run, last }: Lane) => health === null || (run != null && last === null)
 
 function laneOf({ kind, namespace, name, steps }: StatusLane, range: TimeSpan): Lane {
   let last: Lane['last'] = null
@@ -91,7 +95,7 @@ function laneOfSeries(runs: readonly Lane[]): Lane | [] {
  * Stuck workloads come first, and the newest of them first, so that old failures cannot hide a new one. Of the rollouts
  * that are still running, the oldest is most likely stuck. A run follows them, because a failed one stays failed.
  */
-function rankOf({ kind, run, spans, last }: Lane, { toMs }: TimeSpan): { tier: number; order: number } {
+function rankOf({ kind, run, spans, last, health }: Lane, { toMs }: TimeSpan): { tier: number; order: number } {
   if (last !== null && !run && kind !== 'Job' && kind !== 'CronJob') {
     const isStuck = last.health === 'Degraded' || toMs - last.sinceMs > overdueMs
     return isStuck ? { tier: 0, order: -last.sinceMs } : { tier: 1, order: last.sinceMs }
@@ -99,22 +103,41 @@ function rankOf({ kind, run, spans, last }: Lane, { toMs }: TimeSpan): { tier: n
   if (last?.health === 'Degraded') return { tier: 2, order: -last.sinceMs }
   const lengthMs = spans.reduce((sum, span) => sum + span.toMs - span.fromMs, 0)
   if (run) return { tier: 5, order: -lengthMs }
-  return { tier: spans.some(({ health }) => health === 'Degraded') ? 3 : 4, order: -lengthMs }
+  if (spans.some((span) => span.health === 'Degraded')) return { tier: 3, order: -lengthMs }
+  return { tier: health === null ? 5 : 4, order: -lengthMs }
 }
 
 /** Degraded spans come last, so that they are drawn over the others. */
 function merged(lanes: readonly Lane[], range: TimeSpan): WorkloadLane {
   const healths = ['Progressing', 'Degraded'] as const
   const all = lanes.flatMap(({ spans }) => spans).sort((a, b) => a.fromMs - b.fromMs)
-  const spans = healths.flatMap((health) => {
-    const joined: { fromMs: number; toMs: number }[] = []
-    for (const { fromMs, toMs } of all.filter((span) => span.health === health)) {
-      const previous = joined.at(-1)
-      if (previous && fromMs - previous.toMs <= (range.toMs - range.fromMs) / resolution)
-        previous.toMs = Math.max(previous.toMs, toMs)
-      else joined.push({ fromMs, toMs })
-    }
-    return joined.map(({ fromMs, toMs }) => ({ from: timeOf(fromMs), to: timeOf(toMs), health }))
-  })
+  const spans = healths.flatMap((health) =>
+    withShortOnesJoined(unionOf(all.filter((span) => span.health === health)), range).map((span) => ({
+      ...span,
+      health,
+    })),
+  )
   return { health: worstHealthFirst.find((worst) => lanes.some(({ health }) => health === worst)) ?? null, spans }
+}
+
+function unionOf(sorted: readonly TimeSpan[]): TimeSpan[] {
+  const union: { fromMs: number; toMs: number }[] = []
+  for (const { fromMs, toMs } of sorted) {
+    const previous = union.at(-1)
+    if (previous && fromMs <= previous.toMs) previous.toMs = Math.max(previous.toMs, toMs)
+    else union.push({ fromMs, toMs })
+  }
+  return union
+}
+
+/** A long span stays exact, and so does one that has not ended. */
+function withShortOnesJoined(spans: readonly TimeSpan[], range: TimeSpan) {
+  const stepMs = (range.toMs - range.fromMs) / resolution
+  const isShort = ({ fromMs, toMs }: TimeSpan) => toMs - fromMs < stepMs && toMs < range.toMs
+  const groups = groupBy(spans, (span) => (isShort(span) ? Math.floor(span.fromMs / stepMs) : span))
+  return [...groups.values()].map((group) => ({
+    from: timeOf(group[0]?.fromMs ?? 0),
+    to: timeOf(group.at(-1)?.toMs ?? 0),
+    ...(group.length > 1 && { totalMs: group.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0) }),
+  }))
 }

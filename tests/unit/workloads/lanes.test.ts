@@ -1,4 +1,6 @@
 import { expect, it } from 'vitest'
+import { fillOf, prepareLanes } from '@/app/_charts/prepareLanes'
+import { prepareWorkloadLanes } from '@/app/_screens/overview/prepareWorkloadLanes'
 import { endpoints } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import { workloadLanes } from '@/lib/query/workloads/lanes'
@@ -6,11 +8,29 @@ import { createDeriver } from '@/lib/workloads/deriver'
 import { testDatabase } from '../store/testDatabase'
 import { change, deployment, isoOf, timeOf } from './testObjects'
 
-it('names new failures before old ones, running rollouts before finished ones, and merges the rest', async () => {
+const state = (revision: number, name: string, ready: number, deadline = false) =>
+  change(revision, 'deployments', deployment(name, { generation: 1, replicas: 2, ready, deadline }), name)
+
+/** A revision is one second. The range ends with the last change. */
+async function lanesOf(limit: number, changes: ReturnType<typeof change>[]) {
   const { writer, reader, cluster, ownership, append } = await testDatabase()
-  const state = (revision: number, name: string, ready: number, deadline = false) =>
-    change(revision, 'deployments', deployment(name, { generation: 1, replicas: 2, ready, deadline }), name)
-  await append([
+  await append(changes)
+  const { signal } = new AbortController()
+  await createDeriver({
+    cluster,
+    writer,
+    ownership: () => ownership,
+    clock: systemClock,
+    signal,
+    log: () => {},
+  }).catchUp()
+  const end = Number(changes.at(-1).revision)
+  const range = endpoints.workloadLanes.query.parse({ from: isoOf(1), to: isoOf(end), limit })
+  return workloadLanes({ reader, nowMs: timeOf(end) }, { cluster: 'prod', ...range })
+}
+
+it('names new failures before old ones, running rollouts before finished ones, and merges the rest', async () => {
+  const { items, others } = await lanesOf(4, [
     state(1, 'healthy', 2),
     state(2, 'old-failure', 0, true),
     state(3, 'finished', 1),
@@ -22,17 +42,6 @@ it('names new failures before old ones, running rollouts before finished ones, a
     state(9, 'just-started', 1),
     state(10, 'healthy-too', 2),
   ])
-  const { signal } = new AbortController()
-  await createDeriver({
-    cluster,
-    writer,
-    ownership: () => ownership,
-    clock: systemClock,
-    signal,
-    log: () => {},
-  }).catchUp()
-  const range = endpoints.workloadLanes.query.parse({ from: isoOf(1), to: isoOf(10), limit: 4 })
-  const { items, others } = await workloadLanes({ reader, nowMs: timeOf(10) }, { cluster: 'prod', ...range })
   expect(items.map(({ name, health }) => `${name} ${health}`)).toEqual([
     'new-failure Degraded',
     'old-failure Degraded',
@@ -45,4 +54,41 @@ it('names new failures before old ones, running rollouts before finished ones, a
     health: 'Healthy',
     spans: [{ from: isoOf(3), to: isoOf(7), health: 'Progressing' }],
   })
+})
+
+it.each([7, 30, 90])('states and draws only the time that happened, over %i days', async (days) => {
+  const seconds = days * 86_400
+  const starts = Array.from({ length: 300 }, (_, at) => 100 + (at * seconds) / 300)
+  const changes = [
+    ...starts.flatMap((at) => [state(at, 'busy', 1), state(at + 30, 'busy', 2)]),
+    ...[state(1, 'stuck', 0, true), state(3_601, 'stuck', 2)],
+    ...[state(2, 'quiet', 1), state(3, 'quiet', 2)],
+    ...[state(4, 'preview', 1), change(50_001, 'deployments', null, 'preview')],
+    state(seconds + 1, 'new', 2),
+  ]
+  const response = await lanesOf(
+    2,
+    changes.sort((a, b) => a.atMs - b.atMs),
+  )
+  const { spans } = response.items[1]
+  expect(spans.length).toBeLessThanOrEqual(101)
+  expect(spans.reduce((sum, one) => sum + (one.totalMs ?? Date.parse(one.to) - Date.parse(one.from)), 0)).toBe(
+    300 * 30_000,
+  )
+
+  const { states, order } = prepareWorkloadLanes('prod', response, {
+    endMs: timeOf(seconds),
+    isConfirmed: true,
+    shared: '',
+  })
+  const [stuck, busy, others] = prepareLanes(states, order, { positionOf: (ms) => (ms - timeOf(1)) / seconds / 1000 })
+  expect(stuck.segments.map((one) => [one.caption, fillOf(one, 800)])).toEqual([['Degraded 1 h', 1]])
+  const filledPx = busy.segments.reduce((sum, one) => sum + Math.max(3, one.width * 800) * fillOf(one, 800), 0)
+  expect(filledPx).toBeCloseTo((800 * 300 * 30) / seconds)
+  expect(busy.segments[50]).toMatchObject({
+    caption: '',
+    label: expect.stringMatching(/Progressing for (90 s|1 min 30 s) of /),
+  })
+  expect(others.name).toBe('1 other workload, 1 past')
+  expect(others.segments.map(({ caption }) => caption).join('')).toBe('')
 })
