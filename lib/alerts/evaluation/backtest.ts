@@ -108,7 +108,7 @@ export async function backtest(options: BacktestOptions): Promise<BacktestRespon
     openMs: own?.openMs() ?? 0,
     longestMs: own?.longestMs() ?? 0,
     unit: prepared.unit,
-    ...(points === null ? {} : { series: points.series() }),
+    ...(points === null ? {} : { series: points.series().map(withShortGaps) }),
     atThresholds: options.thresholds.map((value, index) => ({
       value,
       firings: others[index]?.count() ?? 0,
@@ -118,6 +118,14 @@ export async function backtest(options: BacktestOptions): Promise<BacktestRespon
     tookMs: Math.round(elapsedMs() - startedMs),
   }
 }
+
+type Series = NonNullable<BacktestResponse['series']>[number]
+
+/** Keeps only the first and last point of each gap. A rule about changes has a nearly empty series for each change. */
+const withShortGaps = ({ labels, points }: Series): Series => ({
+  labels,
+  points: points.filter((_, at) => [at - 1, at, at + 1].some((near) => points[near]?.[1] !== null)),
+})
 
 /** The warm-up is a multiple of the interval, so that it does not shift the evaluation times. */
 function warmUpMs(rule: AlertRuleInput, intervalMs: number): number {

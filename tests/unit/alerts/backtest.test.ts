@@ -123,6 +123,12 @@ describe('backtest', () => {
     ])
   })
 
+  test('sends only the ends of a gap in a series', async () => {
+    const record = historyWithSize((m) => (m >= 58 ? 1 : null))
+    const { series } = await run(record.reader(), sizeRule, { series: true })
+    expect(series?.[0]?.points).toEqual([0, 57, 58, 59, 60].map((m) => [atMinute(m), m >= 58 ? 1 : null]))
+  })
+
   test('keeps the value closest to firing when there are more evaluations than points', async () => {
     const record = historyWithSize((m) => (m === 7 ? 99 : 1))
     const result = await run(record.reader(), sizeRule, { series: true, intervalMs: 1_000 })
