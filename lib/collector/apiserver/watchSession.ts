@@ -15,6 +15,7 @@ import type { SessionItem } from '../recording/recorder'
 import { revisionBump } from '../recording/revisionBump'
 import { type ApiInventory, discoverServed, type Served } from './apiInventory'
 import { prefixEnd } from './apiPages'
+import { createCursorSaver } from './cursorSaver'
 import { ResourcePositions } from './resourcePositions'
 import { groupOf, prefixOf, resourceNamed } from './resourceScope'
 import { sessionItems } from './sessionItems'
@@ -118,6 +119,9 @@ export async function* watchSession(
     rediscover: async (watched, absent) => streamsOf(await discoverServed(settings, context), watched, absent),
     log: (message) => log(`${cluster.name}: ${message}`),
   })
+  const save = createCursorSaver((cursors, isPartial) =>
+    writer.saveResourceCursors(cluster, cursor.epoch, source.ownership(), cursors, isPartial),
+  )
   yield* sessionItems(items, {
     view,
     server: client.server,
@@ -132,7 +136,7 @@ export async function* watchSession(
     onRemoved: (name) => positions.forget(name),
     saveFrontiers(frontiers) {
       positions.advance(frontiers)
-      return writer.saveResourceCursors(cluster, cursor.epoch, source.ownership(), positions.toSaved())
+      return save(positions.toSaved())
     },
   })
 }

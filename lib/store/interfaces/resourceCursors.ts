@@ -18,5 +18,7 @@ export interface ResourceCursorWriter {
     epoch: number,
     ownership: Ownership,
     cursors: ReadonlyMap<string, ResourceCursor>,
+    /** Keeps the cursors of the other resources. */
+    isPartial?: boolean,
   ): Promise<void>
 }

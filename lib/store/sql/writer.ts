@@ -305,8 +305,8 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
       newestVersions({ statements, keys, values }, cluster.id, epochs.current(cluster.id, epoch).id, wanted),
 
     resourceCursors: async (cluster, epoch) => resources.read(cluster.id, epoch),
-    saveResourceCursors: async (cluster, epoch, ownership, cursors) =>
-      write(() => resources.replace(cluster.id, epoch, ownership, cursors), cluster),
+    saveResourceCursors: async (cluster, epoch, ownership, cursors, isPartial) =>
+      write(() => resources.replace(cluster.id, epoch, ownership, cursors, isPartial), cluster),
 
     saveApiResources: async (cluster, ownership, rows) =>
       write(() => {

@@ -71,6 +71,8 @@ export interface FakeApiserverOptions {
   readonly through?: bigint
   /** Sends bookmarks every minute and ends each watch at its timeout. By default, the test does both. */
   readonly hasTimers?: boolean
+  /** The responses of paths such as `/metrics`. */
+  readonly texts?: Readonly<Record<string, string>>
 }
 
 export async function startApiserver(
@@ -100,6 +102,7 @@ export async function startApiserver(
     }
     if (token !== null && request.headers.authorization !== `Bearer ${token}`) return void status(response, 401)
     if (request.method !== 'GET') return void status(response, 405)
+    if (options.texts?.[url.pathname]) return void response.end(options.texts[url.pathname])
     // A list of one object is answered with all objects of its kind, among which the client finds it.
     const isOfOne = url.searchParams.has('fieldSelector')
     const kind = model.kinds.get(isOfOne ? url.pathname.replace(/\/namespaces\/[^/]+\//, '/') : url.pathname)

@@ -11,7 +11,12 @@ export function createResourceCursorTable(statements: Statements, epochs: EpochT
     .select({ resource: text, revision: int64, missingSinceMs: int.orNull, isCustom: flag })
     .from('resource_cursor WHERE epoch_id = ?')
   const remove = statements.run('DELETE FROM resource_cursor WHERE epoch_id = ? AND resource = ?')
-  const put = statements.upsert('resource_cursor', 'epoch_id, resource', 'revision, missing_since_ms, is_custom')
+  const put = statements.inserter({
+    table: 'resource_cursor',
+    columns: ['epoch_id', 'resource', 'revision', 'missing_since_ms', 'is_custom'],
+    update:
+      'revision = excluded.revision, missing_since_ms = excluded.missing_since_ms, is_custom = excluded.is_custom',
+  })
 
   function readOf(epochId: number): Map<string, ResourceCursor> {
     return new Map(select.all(epochId).map(({ resource, ...cursor }) => [resource, cursor]))
@@ -25,14 +30,15 @@ export function createResourceCursorTable(statements: Statements, epochs: EpochT
       epoch: number,
       ownership: Parameters<OwnershipTable['check']>[1],
       cursors: ReadonlyMap<string, ResourceCursor>,
+      isPartial = false,
     ): void {
       owners.check(clusterId, ownership)
       const { id } = epochs.current(clusterId, epoch)
-      const known = readOf(id)
+      const known = isPartial ? new Map<string, ResourceCursor>() : readOf(id)
       for (const resource of known.keys()) if (!cursors.has(resource)) remove.run(id, resource)
       for (const [resource, cursor] of cursors) {
         if (isDeepStrictEqual(known.get(resource), cursor)) continue
-        put.run(id, resource, cursor.revision, cursor.missingSinceMs, cursor.isCustom ? 1 : 0)
+        put([id, resource, cursor.revision, cursor.missingSinceMs, cursor.isCustom ? 1 : 0])
       }
     },
   }

@@ -32,21 +32,27 @@ const firstChange = 6_000
 /** The fixture was recorded shortly before this time. */
 const startMs = Date.UTC(2026, 10, 22, 13)
 /** The first read is done and the cluster counts as quiet after this time. */
-const settleMs = 125_000
+export const settleMs = 125_000
 const changeEveryMs = 20
 /** The phase goes on for this long after the last change, to include the work that follows a change. */
 const drainMs = 10_000
 const fingerprintKey = Buffer.alloc(32, 7)
 
-export async function measureWork(plant: Plant = (writer) => writer): Promise<Phases> {
+export const measureWork = (plant?: Plant): Promise<Phases> => withCountedWork((...parts) => runPhases(...parts, plant))
+
+export async function withCountedWork<T>(
+  scenario: (etcd: SimulatedEtcd, folder: string, counter: WorkCounter) => Promise<T>,
+): Promise<T> {
   const folder = mkdtempSync(path.join(tmpdir(), 'etcdscope-work-'))
   const counter = await startWorkCounter()
   const random = seededRandom(1)
+  // A file operation that has just ended is still listed, and virtual time would take it for a lasting one.
+  await new Promise(setImmediate)
   const time = installVirtualTime({ startMs, random })
   const run = async () => {
     const etcd = await startSimulatedEtcd({ names: memberNames, clock, random })
     try {
-      return await runPhases(etcd, folder, counter, plant)
+      return await scenario(etcd, folder, counter)
     } finally {
       await etcd.close()
     }
@@ -60,7 +66,7 @@ export async function measureWork(plant: Plant = (writer) => writer): Promise<Ph
   }
 }
 
-async function runPhases(etcd: SimulatedEtcd, folder: string, counter: WorkCounter, plant: Plant): Promise<Phases> {
+async function runPhases(etcd: SimulatedEtcd, folder: string, counter: WorkCounter, plant?: Plant): Promise<Phases> {
   const history = readRecordedHistory()
   await write(etcd, [...liveKeysAt(history, history[firstChange - 1].modRevision).values()])
   const variables = { ETCDCTL_ENDPOINTS: etcd.endpoints.join() }
@@ -100,7 +106,7 @@ const write = ({ cluster }: SimulatedEtcd, events: readonly RecordedEvent[]) =>
   }))
 
 /** Wires the parts as `collectorMain.ts` and `alertsMain.ts` do. */
-async function startProduct(settings: Settings, plant: Plant) {
+export async function startProduct(settings: Settings, plant: Plant = (writer) => writer) {
   const { clusters, databaseUrl } = settings
   const options = { databaseUrl, clock }
   const failures: string[] = []

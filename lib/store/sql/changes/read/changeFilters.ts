@@ -59,6 +59,9 @@ function withPaths(
   const paths = resources
     .filter((resource) => !isApplicationResource(resource))
     .map((path) => [Buffer.from(`${path}/`), Buffer.from(`${path}0`)])
+  // Most filters name Kubernetes resources, and one statement shows that no key lies between those names.
+  const ends = paths.flat().sort(Buffer.compare)
+  if (paths.length > 2 && anyKey.get(clusterId, ends[0], ends.at(-1)) === undefined) return null
   const found = statements.each(paths, (values) => [anyKey, clusterId, ...values])
   const bounds = paths.filter((_, index) => found[index]?.length)
   if (bounds.length === 0) return null
