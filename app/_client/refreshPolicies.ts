@@ -85,6 +85,7 @@ export const refreshPolicies: Partial<Record<EndpointName, RefreshPolicy>> = {
   rollback: once,
   searchClusters: once,
   probableCredentials: once,
+  progress: { ...once, pollMs: 1000 },
   previewRetention: once,
   backtestAlertRule: once,
   checkConnection: once,

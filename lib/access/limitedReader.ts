@@ -1,6 +1,6 @@
 import { type Grant, needsAllClustersMessage, needsAllNamespacesMessage } from '../contract'
 import { AppError } from '../core/errors'
-import type { AlertRow, ClusterRef, StoreReader } from '../store'
+import type { AlertRow, ChangeFilter, ClusterRef, StoreReader } from '../store'
 import { canAccessCluster, isLimited } from './caller'
 import { withoutClient } from './limitedLogEntry'
 import { isSilenceShown } from './limitedOperator'
@@ -56,13 +56,16 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
   const isVisible = (one: { readonly namespace: string | null } | null) =>
     namespaces === null || (one?.namespace != null && namespaces.includes(one.namespace))
 
-  const visibleChanges: StoreReader['changes'] = async (cluster, filter, page) => {
-    const allowed = namespaces?.filter((name) => !filter.namespaces?.length || filter.namespaces.includes(name))
-    // Return early, because the store treats an empty list as all namespaces.
-    if (allowed?.length === 0) return []
-    const limitedFilter = allowed === undefined ? filter : { ...filter, namespaces: allowed }
-    return requireCluster(reader.changes)(cluster, limitedFilter, page)
-  }
+  const withVisibleFilter =
+    <A extends readonly unknown[], T>(read: Read<[ChangeFilter, ...A], T[]>): typeof read =>
+    async (cluster, filter, ...rest) => {
+      const allowed = namespaces?.filter((name) => !filter.namespaces?.length || filter.namespaces.includes(name))
+      // Return early, because the store treats an empty list as all namespaces.
+      if (allowed?.length === 0) return []
+      const limitedFilter = allowed === undefined ? filter : { ...filter, namespaces: allowed }
+      return requireCluster(read)(cluster, limitedFilter, ...rest)
+    }
+  const visibleChanges: StoreReader['changes'] = withVisibleFilter(reader.changes)
 
   async function isKeyVisible(cluster: ClusterRef, key: Uint8Array): Promise<boolean> {
     if (namespaces === null) return true
@@ -125,6 +128,7 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
       ),
 
     changes: visibleChanges,
+    excludedCounts: withVisibleFilter(reader.excludedCounts),
     history: (cluster, key, page) => visibleChanges(cluster, { key }, { ...page, order: 'desc' }),
     keysAt: (cluster, epoch, revision, range, page) =>
       requireCluster(reader.keysAt)(cluster, epoch, revision, range, restrict(page)),

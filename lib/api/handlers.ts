@@ -107,6 +107,7 @@ export const handlers = {
   changeChannel: async () => (await import('../alerts/handlers/channels')).changeChannel,
   deleteChannel: async () => (await import('../alerts/handlers/channels')).deleteChannel,
   testChannel: async () => (await import('../alerts/handlers/testChannel')).testChannel,
+  progress: async () => (await import('../query/record/progress')).progress,
   verify: async () => (await import('../query/record/verify')).verify,
   retention: async () => (await import('../query/record/retention')).retention,
   setRetention: async () => (await import('../query/record/retention')).setRetention,

@@ -18,6 +18,8 @@ export interface ChangeEntry<T extends Change = Change> {
 const minRewrites = { automation: 3, other: 10 }
 /** Noise is a rate. Writes that are further apart are edits, however many there are. */
 const maxPauseMs = 600_000
+/** Writes that have gone on for this long without being folded are not noise. */
+export const foldedWithinMs = minRewrites.other * maxPauseMs
 /** An operator with many objects fills a page before it returns to the first one. */
 const minRewrittenObjects = 20
 /** Two quick commands look like one, and two rows say more than their count. */

@@ -4,7 +4,7 @@ import type { RecordingScope } from '../core/cluster/recordingScope'
 import type { TimeSpan } from '../core/time/timeSpan'
 import type { AlertReader } from './interfaces/alerts'
 import type { ApiResourceReader, ApiResourceWriter } from './interfaces/apiResources'
-import type { AuditReader } from './interfaces/audit'
+import type { AuditReader, ExcludedCount } from './interfaces/audit'
 import type { ChangeInput, EpochCause, GapInput } from './interfaces/change'
 import type { ClusterLifecycleWriter } from './interfaces/clusterLifecycle'
 import type { ClusterRef, Ownership } from './interfaces/identity'
@@ -297,6 +297,8 @@ export interface StoreReader
     filter: ChangeFilter,
     page: { order: 'asc' | 'desc'; limit: number; after: ChangePosition | null },
   ): Promise<ChangeRow[]>
+  /** Counts the changes that fail only the filter's `by`. It ignores `text`, `routine` and `committed`. */
+  excludedCounts(cluster: ClusterRef, filter: ChangeFilter): Promise<ExcludedCount[]>
   /** The keys in [from, to) that exist at the revision, in key order, starting after `afterKey`. */
   keysAt(
     cluster: ClusterRef,
@@ -437,6 +439,7 @@ export interface StoreReader
     cluster: ClusterRef,
     signal?: AbortSignal,
     knownHead?: string,
+    onProgress?: (share: number) => Promise<void>,
   ): Promise<{
     checkedChanges: number
     checkedValues: number

@@ -49,7 +49,7 @@ export function HistoryScreen({ cluster }: { cluster: string }) {
       <FilterBar cluster={cluster} actions={actions} hiddenNoise={histogram.hiddenNoise}>
         <ExportMenu cluster={cluster} params={params} />
       </FilterBar>
-      <SearchLimitNote log={log.query.data} />
+      <SearchLimitNote log={log} />
       <AuthorNote cluster={cluster} filters={filters} log={log.query.data} />
       {range.state.zoom !== null && filters.noise && isClusterWide(filters) && (
         <>

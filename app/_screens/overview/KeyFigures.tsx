@@ -17,11 +17,11 @@ import { useNodes } from '../managed/nodes'
 import { prepareKeyFigures } from './prepareKeyFigures'
 
 export function KeyFigures({ cluster, facts }: { cluster: Cluster; facts: ClusterFacts }) {
-  const applications = useApplications(cluster.name).data?.items
+  const isManaged = useIsManaged(cluster.name)
+  const applications = useApplications(cluster.name, { withLeases: isManaged }).data?.items
   const asOfMs = useAsOf(cluster.name, 'workloads')
   const nodesAsOfMs = useAsOf(cluster.name, nodesInput)
   const { nowMs, params, isSettled } = useRange()
-  const isManaged = useIsManaged(cluster.name)
   const search = useSharedSearch()
   const mayReadMembers = useDenialReason('members') === null
   const pending = unsuppressed(useAlerts({ state: 'pending', cluster: cluster.name }).data?.items ?? [])

@@ -182,7 +182,7 @@ const isNotable = (item: Application) => item.name.startsWith('kube-system/') ||
 
 /** Draws the leaders of applications. Kubernetes Leases are included only if the source is the API server. */
 function ApplicationLeaders({ cluster, isManaged }: ClusterProps & { isManaged: boolean }) {
-  const all = useApplications(cluster).data?.items
+  const all = useApplications(cluster, { withLeases: isManaged }).data?.items
   const items = useMemo(
     () =>
       sortByChurn(all ?? [])

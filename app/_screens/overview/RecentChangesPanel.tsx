@@ -17,10 +17,14 @@ import { ChangeSummary, ChangeTime, Writer } from '../history/change/ChangeParts
 import { formatChangeId, rowIdOf } from '../history/changeId'
 import { GroupSummary, groupNameParts } from '../history/log/GroupParts'
 import { objectNameParts } from '../history/objectNames'
-import { helmReleaseOf, type RecentChange, recentConfigChanges, separateConfiguration } from './recentConfigChanges'
+import {
+  helmReleaseOf,
+  MAX_ROWS,
+  type RecentChange,
+  recentConfigChanges,
+  separateConfiguration,
+} from './recentConfigChanges'
 import { useRecentChanges } from './useRecentChanges'
-
-const MAX_ROWS = 8
 
 interface RecentChangesPanelProps {
   readonly clusters: readonly Cluster[]

@@ -1,7 +1,9 @@
 import type { Change } from '@/lib/contract'
 import { isApplicationResource } from '@/lib/core/cluster/resourceLabel'
+import { groupBy } from '@/lib/core/groupBy'
 import { shortUser, writerOf } from '@/lib/format/author'
 import { type ChangeEntry, entriesOf } from '@/lib/format/changeEntries'
+import type { LoggedChange } from '../history/log/mergePages'
 
 /** A key whose configuration a user changed. Derived objects and application data do not count as configuration. */
 export interface RecentChange {
@@ -40,6 +42,8 @@ const MIN_COUNTER_WRITES = 10
 /** This many new plain keys under one prefix are treated as application data, not configuration. */
 const MIN_DATA_KEYS = 5
 
+export const MAX_ROWS = 8
+
 /** Rewrites are always the newest changes. They are listed last, and displace at most this many other rows. */
 const MAX_NOISE_ROWS = 3
 
@@ -75,6 +79,13 @@ export function recentConfigChanges(
     .filter(isNoise)
     .slice(0, Math.max(MAX_NOISE_ROWS, count - edits.length))
   return [...edits.slice(0, count - noise.length), ...noise]
+}
+
+/** Whether the edits after `afterMs` fill the panel, so that no older change can get a row. */
+export function fillsPanel(changes: readonly LoggedChange[], afterMs: number): boolean {
+  const pages = [...groupBy(changes, ({ cluster = '' }) => cluster)].map(([cluster, changes]) => ({ cluster, changes }))
+  const edits = recentConfigChanges(pages, changes.length).filter(({ group }) => group?.kind !== 'rewrites')
+  return edits.filter(({ change }) => Date.parse(change.at) > afterMs).length >= MAX_ROWS
 }
 
 /** Separates configuration from the data and counters that programs keep in plain keys. */

@@ -4,15 +4,15 @@ import { useMemo } from 'react'
 import { type QueryParams, request } from '@/app/_client/api'
 import { useApi } from '@/app/_client/useApi'
 import type { Change } from '@/lib/contract'
-import { countObjects, entriesOf } from '@/lib/format/changeEntries'
+import { countObjects, entriesOf, foldedWithinMs } from '@/lib/format/changeEntries'
 import { rowIdOf } from '../history/changeId'
-import type { LoggedChange } from '../history/log/mergePages'
+import type { ChangeLog, LoggedChange } from '../history/log/mergePages'
 import { useLog } from '../history/log/useLog'
 import { useReadPastNoise } from '../history/log/useReadPastNoise'
-import { busiestWriters, withoutDerived } from './recentConfigChanges'
+import { busiestWriters, fillsPanel, withoutDerived } from './recentConfigChanges'
 
 /** More is fetched than is shown, because groups take one row, and data keys and counters take none. */
-const sizes = { head: 200, older: 1000, everyMs: 1000 }
+const sizes = { head: 200, older: 1000, everyMs: 1000, quiet: { head: 40, spanMs: foldedWithinMs } }
 
 const countRows = (changes: readonly Change[]) => countObjects(entriesOf(changes).map(({ change }) => change))
 
@@ -25,7 +25,22 @@ function useChanges(params: QueryParams<'allChanges'>, hasClusters: boolean) {
   )
 }
 
-/** Loads the newest configuration changes, and reads on behind those that are folded. */
+function merged(...logs: (ChangeLog | undefined)[]): LoggedChange[] {
+  const all = logs.flatMap((log) => log?.items ?? [])
+  return [...new Map(all.map((change) => [rowIdOf(change), change])).values()].sort(
+    (a, b) => b.epoch - a.epoch || Number(BigInt(b.revision) - BigInt(a.revision)),
+  )
+}
+
+/** Whether `log` needs no older page for now. */
+function isEnough(log: ChangeLog | undefined, other: ChangeLog | undefined): boolean {
+  if (log?.nextCursor == null || other === undefined) return true
+  // Near the end of a short log, noise can still look like edits.
+  const marginMs = log.items.length < sizes.head ? foldedWithinMs : 0
+  return fillsPanel(merged(log, other), Date.parse(log.items.at(-1)?.at ?? '') + marginMs)
+}
+
+/** Loads the newest configuration changes, and reads on behind folded ones until the panel is full. */
 export function useRecentChanges(selection: QueryParams<'allChanges'>, hasClusters: boolean) {
   const paramsOf = (...op: Change['op'][]): QueryParams<'allChanges'> => ({
     ...selection,
@@ -37,9 +52,10 @@ export function useRecentChanges(selection: QueryParams<'allChanges'>, hasCluste
   // Fetch updates separately. Otherwise, a program that keeps creating keys could fill the whole result limit.
   const updates = useChanges(paramsOf('update'), hasClusters)
   const others = useChanges(paramsOf('create', 'delete'), hasClusters)
-  const reading = useReadPastNoise(updates, countRows)
-  useReadPastNoise(others)
   const [updated, rest] = [updates.query.data, others.query.data]
+  const isFull = useMemo(() => ({ updates: isEnough(updated, rest), others: isEnough(rest, updated) }), [updated, rest])
+  const reading = useReadPastNoise(updates, isFull.updates, countRows)
+  useReadPastNoise(others, isFull.others)
   // Beyond the limit, the database skips the noisy writers, however much they have written.
   const skipped = useMemo(
     () => busiestWriters(reading.isStopped ? (updated?.items ?? []) : []),
@@ -53,12 +69,7 @@ export function useRecentChanges(selection: QueryParams<'allChanges'>, hasCluste
       : { ...paramsOf('update'), author, limit: sizes.head, cursor: updated?.nextCursor ?? undefined },
     { refresh: { everyMs: 60_000 } },
   ).data
-  const items = useMemo(() => {
-    const all = [beyond, updated, rest].flatMap((page): readonly LoggedChange[] => page?.items ?? [])
-    return [...new Map(all.map((change) => [rowIdOf(change), change])).values()].sort(
-      (a, b) => b.epoch - a.epoch || Number(BigInt(b.revision) - BigInt(a.revision)),
-    )
-  }, [updated, rest, beyond])
+  const items = useMemo(() => merged(beyond, updated, rest), [updated, rest, beyond])
   const endOf = (log: typeof updated) => (log?.nextCursor == null ? undefined : log.items.at(-1))
   return {
     items,

@@ -3,6 +3,7 @@
 import { useState } from 'react'
 import { useRange } from '@/app/_client/range'
 import { emptyTimeField } from '@/app/_client/timeField'
+import { useApi } from '@/app/_client/useApi'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Button } from '@/app/_ui/Button'
 import { CopyButton } from '@/app/_ui/CopyButton'
@@ -83,15 +84,18 @@ export function VerifyPanel({ cluster }: { cluster: string }) {
   )
 }
 
+function Running({ cluster, elapsedMs }: { cluster: string; elapsedMs: number }) {
+  const percent = useApi('progress', { cluster, task: 'verify' }, { gcTime: 0 }).data?.percent ?? null
+  return (
+    <p className="proof-outcome" role="status">
+      <StatusMark tone="progress" /> Reading every change, for <Duration ms={elapsedMs} /> so far.{' '}
+      {percent !== null && `About ${percent}% is done. `}You can keep using other pages.
+    </p>
+  )
+}
+
 function Outcome({ cluster, check }: { cluster: string; check: Verification }) {
-  if (check.state === 'running') {
-    return (
-      <p className="proof-outcome" role="status">
-        <StatusMark tone="progress" /> Reading every change, for <Duration ms={check.elapsedMs} /> so far. You can keep
-        using other pages.
-      </p>
-    )
-  }
+  if (check.state === 'running') return <Running cluster={cluster} elapsedMs={check.elapsedMs} />
   if (check.state === 'failed') return <FailedState title="Verification failed to run" error={check.error} />
   if (check.state !== 'done') return null
   return <VerifyResult cluster={cluster} result={check.result} head={check.head} />

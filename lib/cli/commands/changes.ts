@@ -1,4 +1,4 @@
-import { type Change, filterWaitMs, significancesOfPeople } from '../../contract'
+import { type Change, filterWaitMs, type ResponseOf, significancesOfPeople } from '../../contract'
 import { badRequest } from '../../core/errors'
 import { parseInstant, timeOf } from '../../core/time/instant'
 import { authorOrManager } from '../../format/author'
@@ -63,6 +63,7 @@ export const changes = queryCommand(
       from: { value: 'TIME', help: 'start time, such as 1h, yesterday or 2026-01-31 14:00 (lifts the default limit)' },
       to: { value: 'TIME', help: 'end time' },
       ...changeFilterOptions,
+      'search-all': { help: 'continue --search through all changed lines, which can take minutes' },
       limit: { ...limitOption, help: 'maximum number of changes (default: 50)' },
       cluster: { ...clusterOption.cluster, help: 'filter by cluster' },
     },
@@ -100,15 +101,22 @@ export const changes = queryCommand(
     const isAllClusters =
       values.cluster === undefined && !follow && (await source.request('clusters', {})).items.length > 1
     const table = new Table<Change & { cluster?: string }>(isAllClusters ? allClustersColumns : columns, terminal)
-    const print = (items: readonly Change[]) =>
-      terminal.write(asJson ? items.map((item) => `${visibleJson(item)}\n`).join('') : table.lines(items))
+    const print = (items: readonly Change[]) => {
+      if (values['search-all']) terminal.progress(null)
+      return terminal.write(asJson ? items.map((item) => `${visibleJson(item)}\n`).join('') : table.lines(items))
+    }
 
     if (follow && values.to !== undefined) throw badRequest('--to', '--follow cannot be used with --to.')
 
     const range = { from: parseTimeOption(values.from, 'from'), to: parseTimeOption(values.to, 'to') }
-    const noteLimit = <T extends { valuesSearchedUntil?: string | undefined }>(page: T) => {
-      const until = page.valuesSearchedUntil
-      if (until) terminal.note(`Changed lines were searched only as far as ${until}. export-changes searches all.`)
+    const noteLimit = <T extends Omit<ResponseOf<'changes'>, 'thinned'>>(page: T): T => {
+      const { valuesSearchedUntil: until, search, items } = page
+      if (values['search-all'] && search !== undefined) {
+        terminal.progress(`Searched as far as ${until} …`)
+        return { ...page, items: items.slice(0, search.completeItems), nextCursor: search.cursor }
+      }
+      const advice = search === undefined ? 'export-changes searches all.' : 'To continue, add --search-all.'
+      if (until) terminal.note(`Changed lines were searched only as far as ${until}. ${advice}`)
       return page
     }
     if (isAllClusters) {

@@ -4,6 +4,7 @@ import { clusterWithWarning } from '../outdated'
 import { sourceCommand } from '../queryCommand'
 import { writeDownload } from '../terminal/writeDownload'
 import { epochOption, parseTimeOption } from '../timeOptions'
+import { withProgress } from '../withProgress'
 import { changeFilterOptions, defaultSignificances } from './changes'
 
 export const exportChanges = sourceCommand(
@@ -55,6 +56,18 @@ export const exportChanges = sourceCommand(
       from: parseTimeOption(values.from, 'from'),
       to: parseTimeOption(values.to, 'to'),
     })
-    await writeDownload(chunks, terminal, abort.signal)
+    let [done, written] = ['', '0 B written']
+    const progress = (line: string | null) => {
+      written = line ?? written
+      // On a screen, the rows themselves show the progress.
+      if (terminal.columns === null) terminal.progress(line && `${done}${line}`)
+    }
+    const show = (percent: number) => {
+      done = `${percent}%, `
+      progress(written)
+    }
+    await withProgress(source, { cluster: name, task: 'exportChanges' }, show, () =>
+      writeDownload(chunks, { ...terminal, progress }, abort.signal),
+    )
   },
 )

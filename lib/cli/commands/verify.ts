@@ -8,6 +8,7 @@ import { chosenCluster } from '../chosenCluster'
 import { queryCommand } from '../queryCommand'
 import type { EtcdComparison, Source } from '../source/source'
 import { visibleText } from '../terminal/visibleText'
+import { withProgress } from '../withProgress'
 
 interface Verified {
   readonly cluster: Cluster
@@ -38,7 +39,12 @@ export const verify = queryCommand(
     const found: Verified[] = []
     for (const { name } of (await source.request('clusters', {})).items) {
       terminal.progress(`Checking ${name} …`)
-      const record = await source.request('verify', { cluster: name, head: knownHead })
+      const record = await withProgress(
+        source,
+        { cluster: name, task: 'verify' },
+        (percent) => terminal.progress(`Checking ${name} … ${percent}%`),
+        () => source.request('verify', { cluster: name, head: knownHead }),
+      )
       // Recording continues during the check, so an earlier revision would not include all checked changes.
       const cluster = await chosenCluster(source, name)
       const verified = { cluster, record, etcd: await source.compareWithEtcd(name) }

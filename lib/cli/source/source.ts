@@ -27,6 +27,7 @@ export const queryEndpoints = [
   'alerts',
   'logLines',
   'verify',
+  'progress',
   'operatorLog',
 ] as const satisfies readonly EndpointName[]
 export type QueryEndpoint = (typeof queryEndpoints)[number]

@@ -94,6 +94,8 @@ import {
   historyResponse,
   keysQuery,
   keysResponse,
+  progressQuery,
+  progressResponse,
   valueQuery,
   valueResponse,
   verifyQuery,
@@ -408,7 +410,11 @@ export const endpoints = {
     ...clusterEndpoint(
       routes.applications,
       'List applications with their leaders, locks, instances and desired state',
-      z.object({ ...range, prefix: z.string().max(2000).optional().describe('Only applications under this prefix.') }),
+      z.object({
+        ...range,
+        prefix: z.string().max(2000).optional().describe('Only applications under this prefix.'),
+        leases: z.enum(['true', 'false']).optional().describe('With false, Kubernetes Leases are left out.'),
+      }),
       applicationsResponse,
     ),
     slotPool: 'costly',
@@ -708,6 +714,7 @@ export const endpoints = {
     ...clusterEndpoint(routes.verify, 'Verify the integrity of the recorded history', verifyQuery, verifyResponse),
     slotPool: 'costly',
   },
+  progress: clusterEndpoint(routes.progress, 'Get the progress of a long request', progressQuery, progressResponse),
   retention: clusterEndpoint(routes.retention, 'Get the retention policy and storage usage', none, retentionResponse),
   setRetention: {
     ...clusterEndpoint(routes.setRetention, 'Set the retention policy', none, retentionResponse),

@@ -128,6 +128,7 @@ export const routes = {
   deleteChannel: { method: 'DELETE', path: '/api/v1/channels/{id}', ...editorOfAll },
   testChannel: { method: 'POST', path: '/api/v1/channels/{id}/test', ...editorOfAll },
   verify: { path: '/api/v1/clusters/{cluster}/verify', ...viewerOfAll },
+  progress: { path: '/api/v1/clusters/{cluster}/progress', ...viewer },
   retention: { path: '/api/v1/clusters/{cluster}/retention', ...viewerOfAll },
   setRetention: { method: 'PUT', path: '/api/v1/clusters/{cluster}/retention', ...adminOfAll },
   previewRetention: { method: 'POST', path: '/api/v1/clusters/{cluster}/retention/preview', ...adminOfAll },

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { clusterName, durationParam, instantParam, pageOf } from '../api/common'
-import { change, changesQuery, valuesSearchedUntil } from '../history/change'
+import { change, changesQuery, stoppedSearch, valuesSearchedUntil } from '../history/change'
 import { retentionHorizon } from '../history/retention'
 import { searchQuery, searchResponse } from '../history/search'
 import { healthCounts, statusCounts, workloadItem } from '../kubernetes/workload'
@@ -97,6 +97,7 @@ export type ClusterChange = z.infer<typeof clusterChange>
 
 export const allChangesResponse = pageOf(clusterChange).extend({
   valuesSearchedUntil,
+  search: stoppedSearch,
   thinned: z
     .array(retentionHorizon.extend({ cluster: clusterName }))
     .describe(

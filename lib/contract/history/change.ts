@@ -82,7 +82,14 @@ export type Change = z.infer<typeof change>
 export const valuesSearchedUntil = time
   .optional()
   .describe('Set if the search reached its limit. Beyond this time, it covers only keys, authors and summaries.')
-export const changesResponse = pageOf(change).extend({ thinned, meant, valuesSearchedUntil })
+export const stoppedSearch = z
+  .object({
+    cursor: z.string().describe('Pass it as `cursor` to continue the search of values.'),
+    completeItems: z.number().int().describe('This many items precede the cursor. The others will be listed again.'),
+  })
+  .optional()
+  .describe('Set together with `valuesSearchedUntil`.')
+export const changesResponse = pageOf(change).extend({ thinned, meant, valuesSearchedUntil, search: stoppedSearch })
 export const historyResponse = pageOf(change).extend({
   meant,
   removed: z.array(removedChanges).describe('Changes to this key that retention removed, newest first.'),
@@ -242,6 +249,15 @@ export const verifyQuery = z.object({
     .optional()
     .describe('Also checks for missing changes from this time on. Use "start" for the entire history.'),
   to: instantParam.default('now').describe('End of the range to check. Used with `from`.'),
+})
+
+export const progressQuery = z.object({ task: z.enum(['verify', 'exportChanges']).default('verify') })
+export const progressResponse = z.object({
+  percent: z
+    .number()
+    .int()
+    .nullable()
+    .describe('An estimate. Null unless this instance runs exactly one such request.'),
 })
 
 export const verifyResponse = z.object({

@@ -1,9 +1,10 @@
 import { z } from 'zod'
 import type { ClusterChange, InputOf, ResponseOf } from '../../contract'
+import { timeOf } from '../../core/time/instant'
 import type { ChangePosition, ChangeRow, ClusterRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
 import { changeFilter } from '../changes/changes'
-import { findChanges, valuesPerRequest } from '../changes/findChanges'
+import { findChanges, positionBefore, precedes, valuesPerRequest } from '../changes/findChanges'
 import { changeItem } from '../common/changeItem'
 import { kindNames } from '../common/kinds'
 import { digits, readCursor, writeCursor } from '../common/pageCursor'
@@ -32,7 +33,7 @@ export async function allChanges(scope: Scope, input: InputOf<'allChanges'>): Pr
   const batchSize = Math.max(minBatchSize, Math.ceil((2 * input.limit) / Math.max(1, clusters.length)))
   const readSize = Math.min(batchSize, input.limit + 1)
   const logs: ChangeIterator[] = []
-  const searchEnds: string[] = []
+  const searches: ClusterSearch[] = []
   const thinned: ResponseOf<'allChanges'>['thinned'] = []
   for (const cluster of clusters) {
     const prefix = await resolvePrefix(scope, cluster, input.prefix)
@@ -40,6 +41,8 @@ export async function allChanges(scope: Scope, input: InputOf<'allChanges'>): Pr
     const position = positions.get(cluster.id)
     const after = position === undefined ? null : { ...position, revision: BigInt(position.revision) }
     const before = cursor === null || after !== null ? {} : { toMs: Math.min(cursor[0], filter.toMs ?? cursor[0]) }
+    const search: ClusterSearch = { cluster, after, rows: [] }
+    searches.push(search)
     const read = async (from: ChangePosition | null) => {
       scope.signal?.throwIfAborted()
       const page = { order: 'desc', limit: readSize, after: from } as const
@@ -50,7 +53,8 @@ export async function allChanges(scope: Scope, input: InputOf<'allChanges'>): Pr
         page,
         valuesPerRequest / clusters.length,
       )
-      if (found.valuesSearchedUntil !== undefined) searchEnds.push(found.valuesSearchedUntil)
+      search.rows.push(...found.rows)
+      search.unsearched ??= found.unsearched
       return found.rows
     }
     logs.push(createChangeIterator(cluster, read, after, readSize))
@@ -64,7 +68,7 @@ export async function allChanges(scope: Scope, input: InputOf<'allChanges'>): Pr
   return {
     items: await itemsOf(scope, rows),
     thinned,
-    valuesSearchedUntil: searchEnds.sort().at(-1),
+    ...stoppedSearchOf(searches, rows),
     nextCursor: more && last !== undefined ? writeCursor('all-changes', [last.row.atMs, lastPositions]) : null,
   }
 }
@@ -74,6 +78,32 @@ const partsOf = ({ epoch, revision, ordinal }: ChangePosition) => [epoch, String
 interface ClusterChangeRow {
   readonly cluster: ClusterRow
   readonly row: ChangeRow
+}
+
+/** What one request has read of a cluster. */
+interface ClusterSearch {
+  readonly cluster: ClusterRow
+  readonly after: ChangePosition | null
+  readonly rows: ChangeRow[]
+  unsearched?: ChangeRow | undefined
+}
+
+/** The list is complete down to the newest change of any cluster whose value was not searched. */
+function stoppedSearchOf(searches: readonly ClusterSearch[], listed: readonly ClusterChangeRow[]) {
+  const untilMs = Math.max(...searches.map(({ unsearched }) => unsearched?.atMs ?? -1))
+  if (untilMs < 0) return null
+  const searched = new Set(
+    searches.flatMap(({ rows, unsearched }) => rows.filter((row) => !unsearched || precedes(row, unsearched, 'desc'))),
+  )
+  const end = listed.findIndex(({ row }) => row.atMs < untilMs || !searched.has(row))
+  const complete = new Set(listed.slice(0, end === -1 ? undefined : end).map(({ row }) => row))
+  const positions = searches.flatMap(({ cluster, after, rows, unsearched }) => {
+    const next = rows.find((row) => searched.has(row) && !complete.has(row)) ?? unsearched
+    const position = next === undefined ? (rows.at(-1) ?? after) : positionBefore(next, 'desc')
+    return position === null ? [] : [[cluster.id, ...partsOf(position)]]
+  })
+  const search = { cursor: writeCursor('all-changes', [untilMs, positions]), completeItems: complete.size }
+  return { valuesSearchedUntil: timeOf(untilMs), search }
 }
 
 interface ChangeIterator {

@@ -39,7 +39,9 @@ export async function applications(scope: Scope, input: InputOf<'applications'>)
   }
   const [first, last] = [spans[0], spans.at(-1)]
   const leases =
-    first && last ? await leaseItems(scope, cluster, { fromMs: first.span.from.atMs, toMs: range.toMs }, last) : []
+    first && last && input.leases !== 'false'
+      ? await leaseItems(scope, cluster, { fromMs: first.span.from.atMs, toMs: range.toMs }, last)
+      : []
   return {
     items: [...items.values(), ...leases.filter(({ prefix }) => isRequested(prefix))],
     truncated,

@@ -1,9 +1,9 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import { badRequest } from '../../core/errors'
 import { keyIfGiven, prefixOf, prefixRange } from '../../core/text/keyBytes'
-import { parseInstant } from '../../core/time/instant'
+import { parseInstant, timeOf } from '../../core/time/instant'
 import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
-import type { ChangeFilter, ChangeRow, ClusterRow } from '../../store/store'
+import type { ChangeFilter, ChangePosition, ChangeRow, ClusterRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
 import { authorFilterOf, routineOfPeople } from '../audit/authorFilter'
 import { changeItem } from '../common/changeItem'
@@ -12,14 +12,14 @@ import { pageFrom, positionShape, readCursor, writeCursor } from '../common/page
 import { prunedSince } from '../common/pruned'
 import { clusterOf, type Scope } from '../common/scope'
 import { withStoredKey } from '../common/storedKey'
-import { findChanges } from './findChanges'
+import { findChanges, positionBefore, precedes } from './findChanges'
 
 export async function changes(scope: Scope, input: InputOf<'changes'>): Promise<ResponseOf<'changes'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const filter = await changeFilter(scope, cluster, input)
   const kind = `changes-${input.order}`
   const after = readCursor(input.cursor, kind, positionShape)
-  const { rows, ...searched } = await findChanges(scope, cluster, filter, {
+  const { rows, unsearched } = await findChanges(scope, cluster, filter, {
     order: input.order,
     limit: input.limit + 1,
     after: after && { epoch: after[0], revision: BigInt(after[1]), ordinal: after[2] },
@@ -27,9 +27,16 @@ export async function changes(scope: Scope, input: InputOf<'changes'>): Promise<
   const kinds = await kindNames(scope, cluster)
   const byOf = await authorsOf(scope, cluster, rows)
   const itemOf = (row: ChangeRow) => changeItem(row, kinds, byOf(row))
-  const page = pageFrom(rows, input.limit, itemOf, (row) =>
-    writeCursor(kind, [row.epoch, String(row.revision), row.ordinal]),
-  )
+  const cursorOf = ({ epoch, revision, ordinal }: ChangePosition) =>
+    writeCursor(kind, [epoch, String(revision), ordinal])
+  const page = pageFrom(rows, input.limit, itemOf, cursorOf)
+  const searched = unsearched && {
+    valuesSearchedUntil: timeOf(unsearched.atMs),
+    search: {
+      cursor: cursorOf(positionBefore(unsearched, input.order)),
+      completeItems: rows.filter((row) => precedes(row, unsearched, input.order)).length,
+    },
+  }
   return { ...page, ...searched, thinned: await prunedSince(scope, cluster, filter) }
 }
 

@@ -1,6 +1,5 @@
 import type { Significance } from '../../contract'
 import { parsePrintedKey } from '../../core/text/printedKey'
-import { timeOf } from '../../core/time/instant'
 import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
 import type { ChangeFilter, ChangePosition, ChangeRow, ClusterRow, StoreReader } from '../../store/store'
 import { mapInBatches } from '../common/mapInBatches'
@@ -11,8 +10,8 @@ type Page = Parameters<StoreReader['changes']>[2]
 
 export interface FoundChanges {
   readonly rows: ChangeRow[]
-  /** The time of the first change whose value was not searched, if there is one. */
-  readonly valuesSearchedUntil?: string
+  /** The first change whose value was not searched, if there is one. */
+  readonly unsearched?: ChangeRow
 }
 
 /** Values have no index, so a request searches only this many. A large value counts once for every `bytesPerValue`. */
@@ -79,13 +78,18 @@ export async function findChanges(
     const last = rows[page.limit - 1]
     const candidates = batch.filter((row) => last === undefined || compare(row, last, page) < 0)
     const searched = candidates.filter(({ valueBytes }) => {
+      // The first value is searched whatever its size, so that a continued search always advances.
+      const isAllowed = left > 0
       left -= Math.max(1, valueBytes / bytesPerValue)
-      return left >= 0
+      return isAllowed
     })
     const matches = await mapInBatches(searched, (row) => changesText(scope.reader, cluster, row, unmatched(row)))
     rows = merge([...rows, ...searched.filter((_, at) => matches[at])], page)
-    const skipped = candidates[searched.length]
-    if (skipped !== undefined) return { rows, valuesSearchedUntil: timeOf(skipped.atMs) }
+    const unsearched = candidates[searched.length]
+    if (unsearched !== undefined) {
+      const end = rows[page.limit - 1]
+      return end !== undefined && precedes(end, unsearched, page.order) ? { rows } : { rows, unsearched }
+    }
     if (candidates.length < valuesPerRead) return { rows }
     after = batch.at(-1) ?? null
   }
@@ -127,15 +131,27 @@ function byIndex(filter: ChangeFilter): ChangeFilter[] {
   )
 }
 
-function withNamespaceObjects(filter: ChangeFilter): ChangeFilter[] {
+export function withNamespaceObjects(filter: ChangeFilter): ChangeFilter[] {
   const { namespaces = [], ...others } = filter
   if (filter.resources?.includes('namespaces') === false) return [filter]
   const names = namespaces.filter((name) => name === (filter.name ?? name))
   return [filter, ...names.map((name) => ({ ...others, resources: ['namespaces'], name }))]
 }
 
-const compare = (a: ChangePosition, b: ChangePosition, { order }: Page) =>
+const compare = (a: ChangePosition, b: ChangePosition, { order }: Pick<Page, 'order'>) =>
   (order === 'asc' ? 1 : -1) * (a.epoch - b.epoch || Number(a.revision - b.revision) || a.ordinal - b.ordinal)
+
+export const precedes = (a: ChangePosition, b: ChangePosition, order: Page['order']) => compare(a, b, { order }) < 0
+
+const maxOrdinal = 2 ** 31 - 1
+
+/** The position after which a list continues with this change. */
+export function positionBefore({ epoch, revision, ordinal }: ChangePosition, order: Page['order']): ChangePosition {
+  if (order === 'desc') return { epoch, revision, ordinal: ordinal + 1 }
+  return ordinal > 0
+    ? { epoch, revision, ordinal: ordinal - 1 }
+    : { epoch, revision: revision - 1n, ordinal: maxOrdinal }
+}
 
 function merge(rows: ChangeRow[], page: Page): ChangeRow[] {
   rows.sort((a, b) => compare(a, b, page))

@@ -1,7 +1,6 @@
 import { markRelisted } from '../../audit/markRelisted'
 import {
   builtInAutomation,
-  type Change,
   candidatesOf,
   compileAuthorFilter,
   type InputOf,
@@ -15,10 +14,11 @@ import type { ChangeFilter, ChangeRow, ClusterRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
 import { changeFilter } from '../changes/changes'
 import type { Export } from '../changes/export'
-import { type FoundChanges, findChanges } from '../changes/findChanges'
+import { type FoundChanges, findChanges, withNamespaceObjects } from '../changes/findChanges'
 import { changeItem } from '../common/changeItem'
 import { kindNames } from '../common/kinds'
 import { clusterOf, type Scope } from '../common/scope'
+import { startProgress } from '../record/progress'
 import { changedFields } from './changedFields'
 import { type Format, formats, type Header } from './formats'
 import { limitationsOf } from './limitations'
@@ -65,17 +65,18 @@ async function* pieces(scope: Scope, cluster: ClusterRow, filter: ChangeFilter, 
   yield format.header(header)
   const kinds = await kindNames(scope, cluster)
   const totals = { changes: 0, estimatedTimes: 0, withoutAuthor: 0 }
-  // The filter by author is applied here, to count what it leaves out.
   const { by: authorFilter, ...byAnyone } = filter
-  const keeps = authorFilter === undefined ? () => true : compileAuthorFilter(authorFilter).keeps
+  // The store cannot count the matches of a search, so the filter by author is then applied here.
+  const isSearch = filter.text !== undefined
+  const keeps = authorFilter !== undefined && isSearch ? compileAuthorFilter(authorFilter).keeps : () => true
   const excluded = new Map<string, number>()
-  for await (const candidates of matchingRows(scope, cluster, byAnyone)) {
+  const exclude = (author: string, changes: number) => excluded.set(author, (excluded.get(author) ?? 0) + changes)
+  for await (const candidates of matchingRows(scope, cluster, isSearch ? byAnyone : filter)) {
     const byOf = await authorsOf(scope, cluster, candidates)
     const kept = candidates.filter((row) => {
-      const change = { ...row, by: byOf(row) }
-      if (keeps(change)) return true
-      const author = identityOf(change)
-      excluded.set(author, (excluded.get(author) ?? 0) + 1)
+      const by = byOf(row)
+      if (keeps({ ...row, by })) return true
+      exclude(identityOf(by === undefined ? [] : candidatesOf(by), row.manager), 1)
       return false
     })
     const rows = kept.map((row) => markRelisted(cluster.gaps, row))
@@ -92,27 +93,55 @@ async function* pieces(scope: Scope, cluster: ClusterRow, filter: ChangeFilter, 
       }
     }
   }
+  if (authorFilter !== undefined && !isSearch) {
+    for (const part of byEpoch(cluster, filter).reverse().flatMap(withNamespaceObjects))
+      for (const { candidates, manager, changes } of await scope.reader.excludedCounts(cluster, part))
+        exclude(identityOf(candidates, manager), changes)
+  }
   const counts = [...excluded].map(([author, changes]) => ({ author, changes })).sort((a, b) => b.changes - a.changes)
   yield format.footer({ ...totals, ...(authorFilter && { excluded: counts }) })
 }
 
-function identityOf({ by, manager }: Pick<Change, 'by' | 'manager'>): string {
-  if (by === undefined) return manager === null ? 'unknown' : `unknown, with the field manager ${manager}`
-  const names = candidatesOf(by).map(({ user, actingAs }) => (actingAs === null ? user : `${user} as ${actingAs}`))
+function identityOf(candidates: readonly { user: string; actingAs: string | null }[], manager: string | null): string {
+  if (candidates.length === 0) return manager === null ? 'unknown' : `unknown, with the field manager ${manager}`
+  const names = candidates.map(({ user, actingAs }) => (actingAs ? `${user} as ${actingAs}` : user))
   return [...new Set(names)].sort().join(' or ')
 }
 
+/** Limits the filter to the revisions of each epoch that were stored when the export began. */
+const byEpoch = ({ epochs }: ClusterRow, filter: ChangeFilter): ChangeFilter[] =>
+  epochs
+    .filter(({ epoch }) => (filter.epoch ?? epoch) === epoch)
+    .map(({ epoch, storedRevision: last }) => ({
+      ...filter,
+      epoch,
+      toRevision: minBigInt(filter.toRevision ?? last, last),
+    }))
+
+/** The progress is the share of the time from the first match to the last change in the range. */
 async function* matchingRows(scope: Scope, cluster: ClusterRow, filter: ChangeFilter): AsyncGenerator<ChangeRow[]> {
-  for (const { epoch, storedRevision } of cluster.epochs) {
-    if ((filter.epoch ?? epoch) !== epoch) continue
-    const toRevision = minBigInt(filter.toRevision ?? storedRevision, storedRevision)
-    for (let after: ChangeRow | null = null; ; ) {
-      scope.signal?.throwIfAborted()
-      const page = { order: 'asc', limit: rowsPerRead, after } as const
-      const { rows }: FoundChanges = await findChanges(scope, cluster, { ...filter, epoch, toRevision }, page, Infinity)
-      yield rows
-      if (rows.length < rowsPerRead) break
-      after = rows.at(-1) ?? null
+  const parts = byEpoch(cluster, filter)
+  const { epoch = 0, toRevision = 0n } = parts.at(-1) ?? {}
+  const endMs = Math.min(
+    filter.toMs ?? Infinity,
+    (await scope.reader.timeOf(cluster, epoch, toRevision)) ?? scope.nowMs,
+  )
+  const { report, end } = startProgress(scope, cluster, 'exportChanges')
+  let startMs: number | undefined
+  try {
+    for (const part of parts) {
+      for (let after: ChangeRow | null = null; ; ) {
+        scope.signal?.throwIfAborted()
+        const page = { order: 'asc', limit: rowsPerRead, after } as const
+        const { rows }: FoundChanges = await findChanges(scope, cluster, part, page, Infinity)
+        yield rows
+        after = rows.at(-1) ?? null
+        startMs ??= rows[0]?.atMs
+        if (after !== null && startMs !== undefined) report((after.atMs - startMs) / Math.max(1, endMs - startMs))
+        if (rows.length < rowsPerRead) break
+      }
     }
+  } finally {
+    end()
   }
 }

@@ -4,13 +4,17 @@ import { keyFieldsOf } from '../../core/text/keyBytes'
 import { timeOf } from '../../core/time/instant'
 import { changeCoverage, rangeItem } from '../common/coverage'
 import { clusterOf, type Scope } from '../common/scope'
+import { startProgress } from './progress'
 import { checkRangeCoverage } from './rangeCoverage'
 
 /** Verifies the hash chain, every value, and that no revision is missing outside a gap. Slow on a large history. */
 export async function verify(scope: Scope, input: InputOf<'verify'>): Promise<ResponseOf<'verify'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const startedMs = performance.now()
-  const result = await scope.reader.verify(cluster, scope.signal, input.head)
+  const { report, end } = startProgress(scope, cluster, 'verify')
+  const result = await scope.reader
+    .verify(cluster, scope.signal, input.head, async (share) => report(share))
+    .finally(end)
   const { checkedChanges, checkedValues, firstBad, chain, purged } = result
   const audit = await scope.reader.verifyAudit(cluster)
   return {

@@ -125,7 +125,7 @@ function createQueries(db: Database): Queries {
   const parts = { ...strings, statements, epochs, values, pruned: createPrunedState(statements) }
   const valueAt = createValueAt(parts)
   const { differences, valueIdOf } = createCompareReader(parts)
-  const { changes } = createChangesReader(parts)
+  const { changes, excludedCounts } = createChangesReader(parts)
 
   return {
     engine: db.engine,
@@ -143,6 +143,7 @@ function createQueries(db: Database): Queries {
     commitMark: async (cluster) => readCommitMark(statements, cluster.id),
     chainHead: async (cluster) => readNewestLink(statements, cluster.id).hash?.toString('hex') ?? null,
     changes,
+    excludedCounts,
     ...createKeysReader(parts),
     valueAt,
     differences,

@@ -217,6 +217,8 @@ describe('a caller limited to one namespace', () => {
       'logRequests',
       'logStops',
       'logSources',
+      // This is tested in query/longRequests.test.ts.
+      'progress',
     ]
     expect(filtered.filter((name) => !here.includes(name))).toEqual([])
   })

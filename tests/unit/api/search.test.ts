@@ -221,8 +221,8 @@ it.each([
 
 it('says where it stopped searching values', async () => {
   expect(await find(reader, { text: 'absent' })).toEqual({ rows: [] })
-  const valuesSearchedUntil = new Date(recording.at(-11)?.atMs ?? 0).toISOString()
-  expect(await find(reader, { text: 'absent' }, 10)).toEqual({ rows: [], valuesSearchedUntil })
+  const { revision, atMs } = recording.at(-11) as Row
+  expect(await find(reader, { text: 'absent' }, 10)).toMatchObject({ rows: [], unsearched: { revision, atMs } })
 })
 
 it('shows no Namespace object to a user who is limited to namespaces', async () => {

@@ -1,6 +1,7 @@
 // @module-tag slow
 
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { limitedReader } from '@/lib/access/limitedReader'
 import { openClusterView } from '@/lib/alerts/evaluation/clusterView'
 import { ruleDependencies } from '@/lib/alerts/evaluation/dependencies'
 import { auditSilentSeconds } from '@/lib/alerts/evaluation/states/auditSilence'
@@ -116,6 +117,26 @@ describe('the filter by author', () => {
     const { rows, end } = await exported(startMs + dayMs, query)
     expect(rows.map(({ name }) => name)).toEqual(names)
     expect(end.excluded.reduce((sum, one) => sum + one.changes, rows.length)).toBe(mixed.length)
+    // A search counts the excluded changes one by one. This one matches every key.
+    const searched = await exported(startMs + dayMs, { ...query, q: 'configmaps' })
+    expect(new Set(end.excluded)).toEqual(new Set(searched.end.excluded))
+  })
+
+  it('counts excluded changes across statements, and only in the namespaces of the caller', async () => {
+    const { append, reader, cluster } = await recording()
+    const write = (revision: bigint, namespace: string) => ({
+      name: `n${revision}`,
+      atMs: startMs,
+      revision,
+      namespace,
+    })
+    await append([write(1n, 'shop'), write(2n, 'shop'), write(3n, 'payroll'), write(20_001n, 'shop')])
+    const by = { names: ['-kubectl'], people: false, audited: [], firstReads: [] }
+    const countsFor = (namespaces: string[] | null, filter = {}) =>
+      limitedReader(reader, { role: 'viewer', clusters: null, namespaces }).excludedCounts(cluster, { by, ...filter })
+    expect(await countsFor(null)).toEqual([{ candidates: [], manager: 'kubectl', changes: 4 }])
+    expect(await countsFor(['shop'])).toEqual([{ candidates: [], manager: 'kubectl', changes: 3 }])
+    expect(await countsFor(['shop'], { namespaces: ['payroll'] })).toEqual([])
   })
 
   it('ignores the case of a name beyond ASCII', async () => {

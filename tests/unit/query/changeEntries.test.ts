@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { foldRows } from '@/app/_screens/history/log/foldRows'
 import { countAwaitingAuthors, mergeNewestPage } from '@/app/_screens/history/log/mergePages'
 import { prepareRows } from '@/app/_screens/history/log/prepareRows'
-import { busiestWriters, recentConfigChanges } from '@/app/_screens/overview/recentConfigChanges'
+import { busiestWriters, fillsPanel, recentConfigChanges } from '@/app/_screens/overview/recentConfigChanges'
 import { limitedReader } from '@/lib/access/limitedReader'
 import { entriesOf, heartbeatLines } from '@/lib/format/changeEntries'
 import { operationsOfChanges } from '@/lib/query/changes/operationsOfChanges'
@@ -34,6 +34,16 @@ it('keeps real edits in sight among 2,000 rewrites, and counts them across pages
   expect([rows.pop().times, rows.map(({ change }) => change.revision)]).toEqual([2_000, edits])
   expect(busiestWriters(changes)).toEqual(['tide'])
   expect(await list({ grouping: undefined })).toEqual(changes.map(({ grouping: _, ...change }) => change))
+})
+
+it('counts the overview as full only if edits take all its rows', async () => {
+  const { write, list } = await writtenConfigMaps()
+  for (let at = 0; at < 6; at++) write('operator', `map-${at}`, { a: '1' })
+  for (let at = 0; at < 40; at++) write('tide', 'state', { lastSync: `${at}` })
+  expect(fillsPanel(await list(), 0)).toBe(false)
+  write('operator', 'eighth', { a: '1' })
+  const changes = await list()
+  expect([fillsPanel(changes, 0), fillsPanel(changes, Date.parse(changes.at(-1).at))]).toEqual([true, false])
 })
 
 it('folds an operator with many objects, and gives a loop of kubectl one row among the edits', async () => {

@@ -22,7 +22,7 @@ import type { LogRow } from '../log/prepareRows'
 import { SearchLimitNote } from '../log/SearchLimitNote'
 import { useFolding } from '../log/useFolding'
 import { useLog } from '../log/useLog'
-import { useReadPastNoise } from '../log/useReadPastNoise'
+import { useFilledList } from '../log/useReadPastNoise'
 import '../history.css'
 
 const FIRST_PAGE_SIZE = 100
@@ -68,7 +68,7 @@ export function AllHistoryScreen() {
   const items = log.query.data?.items
   const rows = useMemo(() => (items ?? []).map(rowOf), [items])
   const { fold, toggle } = useFolding(log.query.data?.nextCursor != null)
-  const pastNoise = useReadPastNoise(log)
+  const pastNoise = useFilledList(log)
   const open = (change: LoggedChange) => {
     const newest = clusters.find(({ name }) => name === change.cluster)?.epoch ?? 1
     goTo(screenHref(change.cluster ?? '', 'history', { at: formatChangeId(change, newest) }, shared))
@@ -81,7 +81,7 @@ export function AllHistoryScreen() {
         </Chips>
       )}
       <FilterBar cluster={null} actions={actions} hiddenNoise={null} />
-      <SearchLimitNote log={log.query.data} />
+      <SearchLimitNote log={log} />
       <Panel
         className="history-log"
         title="Changes of all clusters"
@@ -138,7 +138,7 @@ export function AllHistoryScreen() {
               hasMore={log.query.data?.nextCursor != null}
               fold={fold}
               spanning={(row) => (row.kind === 'note' ? <RewritesNote entry={row.entry} /> : null)}
-              {...(!pastNoise.endsInNoise && { onEnd: log.readOlder })}
+              {...(!pastNoise.endsInNoise && { onEnd: pastNoise.readMore })}
             />
           ))}
       </Panel>

@@ -30,7 +30,7 @@ import { SpanningRow } from './SpanningRow'
 import { useFolding } from './useFolding'
 import type { HistogramResult } from './useHistogram'
 import type { ChangeLogState } from './useLog'
-import { useReadPastNoise } from './useReadPastNoise'
+import { useFilledList } from './useReadPastNoise'
 
 interface ChangesPanelProps {
   readonly cluster: string
@@ -66,7 +66,7 @@ export function ChangesPanel(props: ChangesPanelProps) {
   const hasAuthors = query.data?.items.some(({ by }) => by !== undefined) === true
   const hasMore = query.data?.nextCursor != null
   const { fold, toggle } = useFolding(hasMore, selectedRow?.id)
-  const pastNoise = useReadPastNoise(log)
+  const pastNoise = useFilledList(log)
   const hasPanel = selected !== null
   const columns = useMemo(() => {
     const all = hasAuthors ? columnsWithAuthor : hasKubernetes ? columnsWithoutAuthor : plainKeyColumns
@@ -114,7 +114,7 @@ export function ChangesPanel(props: ChangesPanelProps) {
             row.kind === 'change' || row.kind === 'group' ? null : <SpanningRow row={row} membersHref={membersHref} />
           }
           hasMore={hasMore}
-          {...(!pastNoise.endsInNoise && { onEnd: readOlder })}
+          {...(!pastNoise.endsInNoise && { onEnd: pastNoise.readMore })}
         />
       )}
       {query.data !== undefined && changes === 0 && (
@@ -186,7 +186,7 @@ function HistogramChart({ cluster, histogram, stepMs, membersHref }: HistogramCh
 interface FootProps {
   readonly cluster: string
   readonly read: number
-  readonly pastNoise: ReturnType<typeof useReadPastNoise>
+  readonly pastNoise: ReturnType<typeof useFilledList>
   readonly histogram: ChangeHistogram | null
   /** Retries loading the next older page. Null unless that page has failed to load. */
   readonly onRetry: (() => void) | null

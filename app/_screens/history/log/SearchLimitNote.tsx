@@ -1,12 +1,24 @@
 import { Time } from '@/app/_ui/Figures'
-import type { ChangeLog } from './mergePages'
+import type { ChangeLogState } from './useLog'
 
-export function SearchLimitNote({ log }: { log: ChangeLog | undefined }) {
-  if (log?.valuesSearchedUntil === undefined) return null
+const labels = { idle: 'Search older fields and lines', searching: 'Searching…', failed: 'Try again' }
+
+export function SearchLimitNote({ log: { query, olderMatches } }: { log: ChangeLogState }) {
+  const { data } = query
+  const { state, search } = olderMatches
+  if (data?.valuesSearchedUntil === undefined) return null
   return (
     <p className="mid" role="status">
-      Before <Time value={log.valuesSearchedUntil} as="moment" />, only authors, keys and summaries were searched. To
-      search older fields and lines, add a filter, choose an earlier range or export the cluster’s result.
+      Before <Time value={data.valuesSearchedUntil} as="moment" />, only authors, keys and summaries were searched.{' '}
+      {state === 'failed' && 'The search of older changes failed. '}
+      <button
+        type="button"
+        className="link link-in-text"
+        disabled={state === 'searching' || query.isPlaceholderData}
+        onClick={() => search(data)}
+      >
+        {labels[state]}
+      </button>
     </p>
   )
 }

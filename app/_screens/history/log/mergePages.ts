@@ -13,6 +13,7 @@ export interface ChangeLog {
   /** The cursor for the next older page, or null if there is none. */
   readonly nextCursor: string | null
   readonly valuesSearchedUntil?: string | undefined
+  readonly search?: { readonly cursor: string } | undefined
   /** How many refetched pages in a row did not reach the loaded changes, and so replaced them. */
   readonly replacements?: number
 }
@@ -39,6 +40,15 @@ export function mergeNewestPage(loaded: ChangeLog | undefined, head: ChangeLog):
 export function appendOlderPage(loaded: ChangeLog, after: string, page: ChangeLog): ChangeLog {
   if (loaded.nextCursor !== after) return loaded
   return { ...page, ...loaded, items: [...loaded.items, ...page.items], nextCursor: page.nextCursor }
+}
+
+/** Adds the matches of a continued search, which also say how far the values have been searched. */
+export function withOlderMatches(log: ChangeLog, { items, search, valuesSearchedUntil }: ChangeLog): ChangeLog {
+  const all = [...new Map([...items, ...log.items].map((item) => [rowIdOf(item), item])).values()]
+  const byPosition = (a: Change, b: Change) =>
+    b.epoch - a.epoch || Number(BigInt(b.revision) - BigInt(a.revision)) || b.ordinal - a.ordinal
+  all.sort((a, b) => (a.cluster === undefined ? 0 : Date.parse(b.at) - Date.parse(a.at)) || byPosition(a, b))
+  return { ...log, items: all, search, valuesSearchedUntil }
 }
 
 /** The API server sends audit events in batches, so an author can arrive this long after newer changes. */

@@ -4,6 +4,7 @@ import { hashKey, type UseQueryResult, useQuery, useQueryClient } from '@tanstac
 import { useCallback, useRef, useState } from 'react'
 import { keepAcrossRanges } from '@/app/_client/keepAcrossRanges'
 import { appendOlderPage, type ChangeLog, countAwaitingAuthors, mergeNewestPage } from './mergePages'
+import { type OlderMatches, useOlderMatches } from './useOlderMatches'
 
 const AUTHORS_EVERY_MS = 5000
 
@@ -18,6 +19,21 @@ export interface ChangeLogState {
   readonly readOlder: () => void
   /** True if loading the older page failed. Calling `readOlder` again retries. */
   readonly olderFailed: boolean
+  readonly olderMatches: OlderMatches
+}
+
+interface PageSizes {
+  readonly head: number
+  readonly older: number
+  readonly everyMs?: number
+  /** Replaces `head` for the first request, and while that many changes take at least `spanMs`. */
+  readonly quiet?: { readonly head: number; readonly spanMs: number }
+}
+
+function headSizeOf({ head, quiet }: PageSizes, items: ChangeLog['items'] = []): number {
+  const [first, last] = [items[0], items[(quiet?.head ?? 0) - 1]]
+  if (quiet === undefined) return head
+  return first && last && Date.parse(first.at) - Date.parse(last.at) < quiet.spanMs ? head : quiet.head
 }
 
 /**
@@ -27,11 +43,14 @@ export interface ChangeLogState {
 export function useLog(
   queryKey: readonly unknown[],
   readPage: (page: PageRequest, signal?: AbortSignal) => Promise<ChangeLog>,
-  sizes: { readonly head: number; readonly older: number; readonly everyMs?: number },
+  sizes: PageSizes,
   isSearch = false,
 ): ChangeLogState {
   const client = useQueryClient()
   const authorsReadMs = useRef(0)
+  const olderMatches = useOlderMatches(hashKey(queryKey), (cursor, signal) =>
+    readPage({ limit: sizes.older, cursor }, signal),
+  )
   const query = useQuery({
     ...keepAcrossRanges({ queryKey }),
     queryFn: async ({ signal }): Promise<ChangeLog> => {
@@ -39,12 +58,13 @@ export function useLog(
       const before = loaded()
       const isDue = before !== undefined && performance.now() - authorsReadMs.current >= AUTHORS_EVERY_MS
       if (isDue) authorsReadMs.current = performance.now()
-      const limit = Math.min(sizes.older, sizes.head + (isDue ? countAwaitingAuthors(before) : 0))
+      const limit = Math.min(sizes.older, headSizeOf(sizes, before?.items) + (isDue ? countAwaitingAuthors(before) : 0))
       const head = await readPage({ limit }, signal)
       const merged = mergeNewestPage(loaded(), head)
       const isReplaced = before !== undefined && merged === head && head.nextCursor !== null
       return { ...merged, replacements: isReplaced ? (before.replacements ?? 0) + 1 : 0 }
     },
+    select: olderMatches.addTo,
     // `mergeNewestPage` already preserves item identity. Deep-comparing thousands of items would delay rendering.
     structuralSharing: false,
     // A search reads values, which is too slow to repeat on every write.
@@ -55,8 +75,10 @@ export function useLog(
   const cursor = query.isPlaceholderData ? null : (query.data?.nextCursor ?? null)
   // The cursor alone does not identify a page, because lists with other ranges or filters can end at the same change.
   const olderPage = hashKey([...queryKey, cursor])
-  const latest = useRef({ queryKey, readPage, older: sizes.older })
-  latest.current = { queryKey, readPage, older: sizes.older }
+  const restOfHead = sizes.head - (query.data?.items.length ?? 0)
+  const older = restOfHead > 0 ? restOfHead : sizes.older
+  const latest = useRef({ queryKey, readPage, older })
+  latest.current = { queryKey, readPage, older }
   const readOlder = useCallback(() => {
     if (cursor === null || loadingPage.current === olderPage) return
     loadingPage.current = olderPage
@@ -73,5 +95,5 @@ export function useLog(
         if (loadingPage.current === olderPage) loadingPage.current = null
       })
   }, [client, cursor, olderPage])
-  return { query, readOlder, olderFailed: failedPage === olderPage }
+  return { query, readOlder, olderFailed: failedPage === olderPage, olderMatches }
 }

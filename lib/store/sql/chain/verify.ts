@@ -1,7 +1,7 @@
 import { ORIGIN_RESYNC } from '../../codes'
 import type { ClusterRef, StoreReader } from '../../store'
 import { hasClusterSchemas } from '../citus/schemas'
-import { int64 } from '../engine/columns'
+import { int, int64 } from '../engine/columns'
 import { openForReading } from '../engine/openDatabase'
 import { createStatements, type Statements } from '../engine/statements'
 import { containsHead } from '../retention/replacedHeads'
@@ -10,16 +10,19 @@ import { type EpochFacts, readHistoryHead } from './historyHead'
 import { verifyChain } from './verifyChain'
 import { verifyVersions } from './verifyVersions'
 
+/** The hash chain takes about this share of the time. The check of the versions takes the rest. */
+const chainShare = 0.85
+
 /**
  * Verifies a cluster's history and reports the first inconsistency. It reads one snapshot on its own connection, so
  * concurrent writes and retention do not affect it.
  */
-export async function verify(path: string, ...[cluster, signal, knownHead]: Parameters<StoreReader['verify']>) {
+export async function verify(path: string, ...[cluster, ...rest]: Parameters<StoreReader['verify']>) {
   const db = openForReading(path)
   try {
     const own = hasClusterSchemas(db) ? db.ofCluster(cluster.id) : db
     own.exec('BEGIN')
-    return await verifySnapshot(createStatements(own), cluster, signal, knownHead)
+    return await verifySnapshot(createStatements(own), cluster, ...rest)
   } finally {
     db.close()
   }
@@ -27,11 +30,19 @@ export async function verify(path: string, ...[cluster, signal, knownHead]: Para
 
 async function verifySnapshot(
   statements: Statements,
-  cluster: ClusterRef,
-  signal: AbortSignal | undefined,
-  knownHead: string | undefined,
+  ...[cluster, signal, knownHead, onProgress]: Parameters<StoreReader['verify']>
 ): ReturnType<StoreReader['verify']> {
   const head = readHistoryHead(statements, cluster.id)
+  const count = statements.select(int('count(*)')).from('change WHERE epoch_id = ?')
+  const counts = statements.each(onProgress ? head.epochs : [], ({ id }) => [count, id]).flat()
+  const total = counts.reduce((sum, changes) => sum + changes, 0)
+  let [share, reported] = [0, 0]
+  const advance = (part: number) => {
+    share += part / Math.max(1, total)
+    if (share - reported < 0.01) return
+    reported = share
+    void onProgress?.(share)
+  }
   let checkedChanges = 0
   let checkedValues = 0
   let isKnown = false
@@ -43,6 +54,7 @@ async function verifySnapshot(
     signal,
     onChange: (change) => {
       checkedChanges++
+      advance(chainShare)
       if (change.value !== null) checkedValues++
     },
     onPurge: ({ changes, atMs }) => Object.assign(purged, { changes: purged.changes + changes, lastMs: atMs }),
@@ -55,7 +67,8 @@ async function verifySnapshot(
       hasLostHeads ||= heads === undefined && links[0] < links[1]
     },
   })
-  const firstBad = chainFinding ?? (await checkRows(statements, cluster, head.epochs, signal))
+  const firstBad =
+    chainFinding ?? (await checkRows(statements, cluster, head.epochs, signal, () => advance(1 - chainShare)))
   return {
     checkedChanges,
     checkedValues,
@@ -75,9 +88,11 @@ async function checkRows(
   cluster: ClusterRef,
   epochs: readonly EpochFacts[],
   signal: AbortSignal | undefined,
+  onVersion: () => void,
 ): Promise<ChainFinding | null> {
   for (const epoch of epochs) {
-    const finding = aboveCursor(statements, epoch) ?? (await verifyVersions(statements, cluster, epoch, signal))
+    const finding =
+      aboveCursor(statements, epoch) ?? (await verifyVersions(statements, cluster, epoch, signal, onVersion))
     if (finding !== null || signal?.aborted) return finding
   }
   return null

@@ -17,6 +17,7 @@ export async function verifyVersions(
   cluster: ClusterRef,
   epoch: EpochFacts,
   signal: AbortSignal | undefined,
+  onVersion: () => void,
 ): Promise<ChainFinding | null> {
   const gaps = statements
     .select({ from: int64('from_revision'), to: int64('to_revision') })
@@ -47,6 +48,7 @@ export async function verifyVersions(
           return { epoch: epoch.epoch, revision, toRevision: revision, key: keyOf(statements, id), reason }
         }
         previous = row
+        onVersion()
       }
     }
     const last = ids.at(-1)

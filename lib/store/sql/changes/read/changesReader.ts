@@ -11,6 +11,7 @@ import { type KeyRangeSql, keyBatches, NO_END } from '../keyRange'
 import { selectWithResources } from '../keys'
 import { type FilterSql, filterSql, hasText, withSignificances } from './changeFilters'
 import { committedRanges, type RevisionRange } from './commitOrder'
+import { countExcluded } from './countExcluded'
 import { searchChanges } from './textSearch'
 import { firstPageOf, withLegacyMarks } from './withLegacyMarks'
 
@@ -21,7 +22,7 @@ type Page = Parameters<StoreReader['changes']>[2]
  * Reads filtered changes. It first finds the revision range, converting times by binary search. It then merges the
  * histories of a few keys, or scans the range in short batches that do not block the event loop.
  */
-export type ChangesReader = Pick<StoreReader, 'changes'>
+export type ChangesReader = Pick<StoreReader, 'changes' | 'excludedCounts'>
 
 /** If a filter matches at most this many keys, their histories are merged. With more, scanning revisions is faster. */
 const maxMergedKeys = 200
@@ -164,7 +165,11 @@ export function createChangesReader(parts: ReadParts): ChangesReader {
     return firstPageOf([...edits, ...work], page)
   }
 
-  return { changes: withLegacyMarks(changes, epochs) }
+  return {
+    changes: withLegacyMarks(changes, epochs),
+    excludedCounts: (cluster, filter) =>
+      countExcluded(parts, cluster.id, filter, spansOf(cluster, filter, 'desc', null)),
+  }
 }
 
 /** Once a page is full, changes beyond its last row cannot be part of it. */

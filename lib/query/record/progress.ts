@@ -1,0 +1,38 @@
+import type { InputOf, ResponseOf } from '../../contract'
+import type { ClusterRef } from '../../store'
+import { perReader } from '../common/readerCache'
+import { clusterOf, type Scope } from '../common/scope'
+
+/** Tracks the long requests of this process. A caller sees only those of callers with the same access (ADR 0101). */
+
+interface Running {
+  readonly clusterId: number
+  readonly task: InputOf<'progress'>['task']
+  share: number
+}
+
+const runningOf = perReader(() => new Set<Running>())
+
+/** The caller must call `end`, also after a failure. */
+export function startProgress({ reader, signal }: Scope, cluster: ClusterRef, task: Running['task']) {
+  const running: Running = { clusterId: cluster.id, task, share: 0 }
+  runningOf(reader).add(running)
+  const end = () => {
+    runningOf(reader).delete(running)
+    signal?.removeEventListener('abort', end)
+  }
+  // A download that nobody reads any more may never reach its end.
+  signal?.addEventListener('abort', end)
+  return {
+    report(share: number): void {
+      running.share = Math.min(1, Math.max(running.share, share))
+    },
+    end,
+  }
+}
+
+export async function progress(scope: Scope, input: InputOf<'progress'>): Promise<ResponseOf<'progress'>> {
+  const { id } = await clusterOf(scope, input.cluster)
+  const [only, other] = [...runningOf(scope.reader)].filter((one) => one.clusterId === id && one.task === input.task)
+  return { percent: only === undefined || other !== undefined ? null : Math.floor(100 * only.share) }
+}
