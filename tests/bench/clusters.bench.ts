@@ -116,6 +116,8 @@ await withCleanup(async (defer) => {
     row(version.name, ...shares.map(percent), ...counts, version.memoryMiB(), `${version.startSeconds} s`)
     return shares[0]
   })
+  if (ref && fleetName === 'kubeconfig')
+    report(`CPU over ${ref}`, cpu[1] / cpu[0], '×', { bound: 0.8, sense: 'at most' }, '')
   if (prometheus !== null) {
     const share = (after.prometheus - before.prometheus) / (after.seconds - before.seconds) / clusters
     row('Prometheus', percent(share), ...Array(6).fill(''), Math.round(pssMiB(prometheus.pid)))

@@ -65,6 +65,7 @@ it.each([
   const scope = scopeOf([{ ...leaseRow('kube-system', 'kube-scheduler', 30, spec), atMs: 30_000 }])
   const [{ leadership }] = (await applications(scope, { cluster: 'prod', from: '-90s', to: 'now' })).items
   expect([leadership.holder, leadership.terms.map((term) => term.holder)]).toEqual([holder, terms])
+  expect((await applications(scope, { cluster: 'prod', from: '-90s', to: 'now', leases: 'false' })).items).toEqual([])
 })
 
 it.each([
