@@ -117,9 +117,9 @@ async function applyPolicy(due: ClusterPolicy, ownership: () => Ownership, optio
       },
       clock.nowMs(),
     )
+  const settings = options.clusters.find(({ name }) => name === cluster.name)
   const retain = async (cutoffs: Cutoffs, isSweepDue = () => true) => {
-    const automation = options.clusters.find(({ name }) => name === cluster.name)?.automation
-    const run = { ownership, cutoffs, automation, nowMs: clock.nowMs, pause, signal }
+    const run = { ownership, cutoffs, automation: settings?.automation, nowMs: clock.nowMs, pause, signal }
     const done = await writer.retain(cluster, run)
     total.changes += done.removedChanges
     total.keys += done.removedKeys
@@ -133,7 +133,8 @@ async function applyPolicy(due: ClusterPolicy, ownership: () => Ownership, optio
     const isDue = () => isCleanupDue(cleanup, { ...before, policy, nowMs: startedMs, removedChanges: total.changes })
     let { problem } = await retain(cutoffsOf(policy, startedMs), isDue)
     if (problem === null && isDue()) {
-      ;({ problem } = await retain(cleanupCutoffs(policy, startedMs)))
+      // An archive keeps its charts, because nothing newer replaces them.
+      if (settings !== undefined) ({ problem } = await retain(cleanupCutoffs(policy, startedMs)))
       cleanup = problem === null ? cleanupAt(startedMs, policy) : undefined
     }
     const policies = () => policiesOf(options)

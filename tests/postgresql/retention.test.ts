@@ -15,3 +15,4 @@ describe('space', async () => void (await import('../unit/store/retention/freedS
 describe('planted edits', async () => void (await import('../unit/kubernetes/plantedEdits.test')))
 describe('census', async () => void (await import('../unit/store/retention/census.test')))
 describe('aged history', async () => void (await import('../unit/store/retention/agedHistory.test')))
+describe('old ranges', async () => void (await import('../unit/store/retention/oldRanges.test')))

@@ -69,7 +69,7 @@ function Unconverged({ cluster, onPick }: Props) {
   if (data?.derivedThrough === '0') return <p className="mid">The workloads are not computed yet.</p>
   return (
     <>
-      <RemovedStatesNote before={data?.removedBefore} />
+      <RemovedStatesNote of={data} />
       {lanes.order.length === 0 ? (
         <p className="mid">
           No recorded workload differed from its desired state{data?.removedBefore && ' since then'}.
@@ -99,7 +99,7 @@ function Replicas({ cluster, onPick }: Props) {
   }, [replicas])
   return (
     <>
-      <RemovedStatesNote before={query.data?.removedBefore} />
+      <RemovedStatesNote of={query.data} />
       <Chart
         label="Desired versus actual replicas"
         kind="step"

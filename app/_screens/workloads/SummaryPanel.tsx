@@ -43,7 +43,7 @@ export function SummaryPanel({ cluster, actions }: { cluster: string; actions: W
       flush
     >
       <div className="summary-chart">
-        <RemovedStatesNote before={query.data?.removedBefore} />
+        <RemovedStatesNote of={query.data} />
         <Chart
           kind="step"
           unit="count"

@@ -461,6 +461,13 @@ export const workloadCause = z.object({
 })
 export type WorkloadCause = z.infer<typeof workloadCause>
 
+export const removedStates = {
+  removedBefore: time.optional().describe('Set if retention removed the states of the range before this time.'),
+  thinnedBefore: time
+    .optional()
+    .describe('Before this time, the range can lack deleted Pods, and deleted workloads that were never Degraded.'),
+}
+
 export const workloadResponse = z.object({
   ...identity,
   epoch: z.number().int(),
@@ -469,6 +476,7 @@ export const workloadResponse = z.object({
   current: workloadItem.nullable().describe('State at the end of the range. Null if the workload had been deleted.'),
   cause: workloadCause.nullable().describe('Null unless the workload is Progressing or Degraded.'),
   deletedAt: time.nullable(),
+  ...removedStates,
   timeline: z.array(timelineStep).describe('Oldest first. The first entry is the state at `from`.'),
   truncated: z.boolean().describe('True if the range has more than 20,000 transitions. Only the newest are returned.'),
   rollouts: z.array(rollout).describe('Rollouts that overlap the range, newest first.'),
@@ -525,7 +533,7 @@ export const workloadSummaryResponse = z.object({
   revision: int64,
   at: time,
   derivedThrough,
-  removedBefore: time.optional().describe('Set if retention removed the states of the range before this time.'),
+  ...removedStates,
   cluster: workloadGroup.omit({ label: true }),
   replicas: z
     .object({ desired: z.array(point), available: z.array(point) })

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { int64, time } from '../api/common'
-import { workloadHealth, workloadSummaryQuery } from './workload'
+import { removedStates, workloadHealth, workloadSummaryQuery } from './workload'
 
 export const workloadLanesQuery = workloadSummaryQuery
   .omit({ by: true })
@@ -23,7 +23,7 @@ export const workloadLanesResponse = z.object({
   derivedThrough: int64.describe(
     '0 until the workloads of the first read are computed. The lanes are then incomplete.',
   ),
-  removedBefore: time.optional().describe('Set if the size limit removed the states of the range before this time.'),
+  ...removedStates,
   items: z
     .array(lane.extend({ kind: z.string(), namespace: z.string().nullable(), name: z.string(), series }))
     .describe('The workloads that differed from their desired state. Those that still do come first.'),

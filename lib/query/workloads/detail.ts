@@ -15,7 +15,7 @@ import { relatedObjectsOf } from './relatedObjects'
 import { rolloutItems } from './rolloutItems'
 import { convergedBy, percentilesOf, rolloutsAsOf } from './rolloutSpans'
 import { workloadServices } from './services'
-import { type EpochSpan, spanOf } from './span'
+import { type EpochSpan, removalsIn, spanOf } from './span'
 
 const maxSteps = 20_000
 
@@ -44,6 +44,7 @@ export async function workload(scope: Scope, input: InputOf<'workload'>): Promis
     epoch,
     revision: String(to),
     derivedThrough,
+    ...(await removalsIn(source)),
     current: current && { ...current, insights: [...current.insights, ...staleConfig(config)] },
     cause: exists ? await workloadCauseOf(scope, cluster, span, { ...found, step: last }) : null,
     deletedAt: last?.status === 'gone' ? timeOf(last.atMs) : null,

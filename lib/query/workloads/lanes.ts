@@ -6,7 +6,7 @@ import { timeOf } from '../../core/time/instant'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { StatusLane } from '../../store/interfaces/workloads'
 import { clusterOf, type Scope } from '../common/scope'
-import { derivedSpanOf } from './span'
+import { derivedSpanOf, statesRangeOf } from './span'
 
 /** Says which workloads differed from their desired state, and when. A sum of replicas hides a stuck rollout. */
 
@@ -33,8 +33,11 @@ export async function workloadLanes(
   const cluster = await clusterOf(scope, input.cluster)
   const range = await derivedSpanOf(scope, cluster, input)
   const derivedThrough = String((await scope.reader.derivedThrough(cluster, range.epoch)) ?? 0n)
-  const stored = await scope.reader.troubledLanes(cluster, range.epoch, 'workload', range)
-  const lanes = stored.map((one) => laneOf(one, range)).filter(({ spans }) => spans.length > 0)
+  const { revisions, hasBegun } = await statesRangeOf(scope, cluster, range)
+  const stored = await scope.reader.troubledLanes(cluster, range.epoch, 'workload', revisions)
+  const lanes = stored
+    .map((one) => laneOf({ ...one, steps: one.steps.filter(hasBegun) }, range))
+    .filter(({ spans }) => spans.length > 0)
   const ranked = [
     ...groupBy(lanes, (lane) => (lane.run ? seriesId(lane.kind, lane.namespace, lane.run) : lane)).values(),
   ]
@@ -47,7 +50,7 @@ export async function workloadLanes(
   return {
     at: timeOf(range.toMs),
     derivedThrough,
-    ...(range.removedBefore && { removedBefore: range.removedBefore }),
+    ...range.removals,
     items: ranked.slice(0, input.limit).map((lane) => {
       const { kind, namespace, name, run } = lane
       return { kind, namespace, name, ...(run && { ...run.partOf, series: run.series }), ...merged([lane], range) }

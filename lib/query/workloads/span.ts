@@ -83,16 +83,50 @@ export async function spanOf(
   return { epoch: end.epoch, from, to: end.revision, fromMs, toMs: end.atMs }
 }
 
+/** Says which states of a range retention has removed. A deleted object expires as status or as configuration. */
+export async function removalsIn({ reader, cluster, span }: SpanSource) {
+  const derivedMs = cluster.epochs.find((one) => one.epoch === span.epoch)?.derivedFromMs ?? span.fromMs
+  const thinnedMs = Math.max(
+    ...(await reader.horizons(cluster))
+      .filter((one) => one.epoch === span.epoch && (one.class === 'status' || one.class === 'configuration'))
+      .map(({ atMs }) => atMs),
+  )
+  return {
+    ...(derivedMs > span.fromMs && { removedBefore: timeOf(derivedMs) }),
+    ...(thinnedMs > Math.max(span.fromMs, derivedMs) && { thinnedBefore: timeOf(thinnedMs) }),
+  }
+}
+
 /** Leaves out the part of a range whose workload states retention removed. Rejects if that is the whole range. */
 export async function derivedSpanOf(
   scope: Scope,
   cluster: ClusterRow,
   range: Parameters<typeof spanOf>[2],
-): Promise<EpochSpan & { readonly removedBefore?: string }> {
-  const span = await spanOf(scope, cluster, range)
+): Promise<EpochSpan & { readonly removals: Awaited<ReturnType<typeof removalsIn>> }> {
+  const requested = await spanOf(scope, cluster, range)
+  const span = { ...requested, removals: await removalsIn({ reader: scope.reader, cluster, span: requested }) }
   const derivedMs = cluster.epochs.find((one) => one.epoch === span.epoch)?.derivedFromMs
   if (derivedMs === undefined || span.fromMs >= derivedMs) return span
   await requireDerived(scope, cluster, { epoch: span.epoch, revision: span.to })
   const from = (await scope.reader.revisionAt(cluster, span.epoch, derivedMs)) ?? 0n
-  return { ...span, from, fromMs: Math.min(derivedMs, span.toMs), removedBefore: timeOf(derivedMs) }
+  return { ...span, from, fromMs: Math.min(derivedMs, span.toMs) }
+}
+
+/**
+ * Where changes have expired, a time resolves to the revision just before the next kept change. The states of such a
+ * range are read from the previous kept change on, and `hasBegun` rejects those that follow the range.
+ */
+export async function statesRangeOf(
+  { reader }: Scope,
+  cluster: ClusterRow,
+  span: Awaited<ReturnType<typeof derivedSpanOf>>,
+) {
+  const { epoch, from, to, toMs, removals } = span
+  if (removals.thinnedBefore === undefined) return { revisions: { from, to }, hasBegun: () => true }
+  const [kept] = await reader.changes(cluster, { epoch, toRevision: from }, { order: 'desc', limit: 1, after: null })
+  const isEndExact = toMs >= Date.parse(removals.thinnedBefore)
+  return {
+    revisions: { from: kept?.revision ?? 0n, to },
+    hasBegun: ({ atMs }: { atMs: number }) => isEndExact || atMs <= toMs,
+  }
 }

@@ -14,7 +14,7 @@ import type { ClusterRef, Ownership } from './identity'
 export type Cutoffs = Readonly<Record<RetentionClass, number | null>> & {
   /** The same for chart counts and workload states. */
   readonly derived?: number
-  /** The same for ten-second counts, and for the derived rows of pruned keys. Both merge empty audit pages. */
+  /** The same for ten-second counts, and for the derived rows of pruned keys that never failed. Both merge audit pages. */
   readonly details?: number
 }
 

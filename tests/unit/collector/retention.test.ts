@@ -5,7 +5,7 @@ import { sizeLimitReached } from '@/lib/alerts/evaluation/states/sizeLimitState'
 import { type RetentionOptions, superviseRetention } from '@/lib/collector/retention'
 import { clusterDefaults } from '@/lib/config/clusters/clusterDefaults'
 import type { ClusterSettings } from '@/lib/config/settings'
-import { keepAll, type RetentionPolicy } from '@/lib/contract'
+import { keepAll, type RetentionPolicy, recommendedRetention } from '@/lib/contract'
 import { openOperatorWriter } from '@/lib/store'
 import { seededRandom } from '../../support/generators/seededRandom'
 import { bytes, change, type TestDatabase, testDatabase } from '../store/testDatabase'
@@ -137,6 +137,18 @@ describe('retention in the collector', () => {
     await recordedAt(0)
     await runSupervisorOnce(record, { clusters: [] })
     expect((await counts(record)).heartbeats).toBeLessThan(200)
+  })
+
+  it('keeps the charts of a retired cluster until it is recorded again', async () => {
+    const record = await hundredHours()
+    await setUiPolicy(record, recommendedRetention)
+    const range = { by: 'op', fromMs: startMs - hourMs, toMs: startMs - 10_000, limit: 1 }
+    const written = () => record.reader.topWriters(record.cluster, range)
+    await runSupervisorOnce(record, { clusters: [] }, 401 * 24 * hourMs)
+    expect(await written()).toMatchObject([{ changes: 2 }])
+    expect((await record.reader.cluster('prod')).epochs[0]).not.toHaveProperty('derivedFromMs')
+    await runSupervisorOnce(record, {}, 402 * 24 * hourMs)
+    expect(await written()).toEqual([])
   })
 
   it('prefers the policy in the configuration file to the one from Settings', async () => {

@@ -99,6 +99,18 @@ export function replicaSet(name: string, owner: string): TestObject {
   }
 }
 
+/** A run of the series `backup`. Without a result, it is still running. */
+export function job(name: string, since: number, result?: 'Complete' | 'Failed'): TestObject {
+  const conditions = [{ type: result, status: 'True', lastTransitionTime: isoOf(since) }]
+  return {
+    apiVersion: 'batch/v1',
+    kind: 'Job',
+    metadata: { ...meta(name), generateName: 'backup-', creationTimestamp: isoOf(since), generation: 1 },
+    spec: { completions: 1 },
+    status: { startTime: isoOf(since), ...(result ? { conditions } : { active: 1 }) },
+  }
+}
+
 export function pod(name: string, owner: string | null, status: Record<string, unknown>, node = 'node-1'): TestObject {
   return {
     apiVersion: 'v1',

@@ -10,6 +10,7 @@ import { formatCount, plural } from '@/app/_client/format'
 import { Panel } from '@/app/_ui/Panel'
 import { EmptyState, StaleNote } from '@/app/_ui/States'
 import type { WorkloadResponse } from '@/lib/contract'
+import { RemovedStatesNote } from '../RemovedStatesNote'
 import { PodLanes } from './PodLanes'
 import {
   emptyBands,
@@ -60,6 +61,7 @@ export function ReplicasPanel({ cluster, workload, endMs, selected, onSelect }: 
         </span>
       }
     >
+      <RemovedStatesNote of={workload} />
       <ChartScope cluster={cluster} marks={all}>
         <Tracks>
           <Chart

@@ -6,7 +6,8 @@ import { mergeEmptyPages } from '../audit/mergePages'
 import { activityWidths } from '../changes/write/activityWriter'
 import { createEpochReader } from '../clusters/epochReader'
 import { int, int64 } from '../engine/columns'
-import type { Statements } from '../engine/statements'
+import { hasFailedSql } from '../workloads/workloadColumns'
+import { forgetKeys } from './pruneRun'
 import type { RetainParts } from './retain'
 
 /** Removes old chart counts and workload states, and merges empty audit pages. It keeps the rollout of a kept edit. */
@@ -54,19 +55,24 @@ export async function pruneDerived(parts: RetainParts, cluster: ClusterRef, opti
         .run(beforeMs, cluster.id, beforeMs)
       counters.bump(cluster.id, 'state')
     })
-    await run(stepsOf(statements, activityCleanups(cluster, widths, beforeMs)))
+    await run(stepsOf(parts, cluster, activityCleanups(cluster, widths, beforeMs)))
     for (const epoch of epochs.all(cluster.id)) {
       const through = statements.select(int64('through')).from('derivation WHERE epoch_id = ?').get(epoch.id)
       const revision = epochs.revisionAt(epoch, beforeMs)
       if (through === undefined || revision === null) continue
-      await run(stepsOf(statements, workloadCleanups(epoch.id, minBigInt(revision, through))[cutoff]))
+      // That revision reaches up to the next kept change, which can be months younger than the cutoff.
+      const lastOld = statements
+        .select(int64.orNull('min(revision) - 1'))
+        .from('workload_step WHERE epoch_id = ? AND revision <= ? AND at_ms > ?')
+      const horizon = cutoff === 'derived' ? (lastOld.get(epoch.id, revision, beforeMs) ?? revision) : revision
+      await run(stepsOf(parts, cluster, workloadCleanups(epoch.id, minBigInt(horizon, through))[cutoff]))
       // This invalidates the rows that readers have cached.
       write(() => statements.run('UPDATE derivation SET rewinds = rewinds + 1 WHERE epoch_id = ?').run(epoch.id))
     }
   }
 }
 
-function* stepsOf(statements: Statements, cleanups: readonly Cleanup[]) {
+function* stepsOf({ statements, keys }: RetainParts, cluster: ClusterRef, cleanups: readonly Cleanup[]) {
   for (const { table, column, scope, binds, statements: all } of cleanups) {
     const rest = `${scope} AND ${column} > @after`
     const batch = `(SELECT ${column} FROM ${table} WHERE ${rest} ORDER BY ${column} LIMIT ${rowsPerStep}) AS batch`
@@ -75,7 +81,13 @@ function* stepsOf(statements: Statements, cleanups: readonly Cleanup[]) {
       const start = { ...binds, after }
       const last = lastOfBatch.get(start) ?? null
       if (last === null) break
-      yield () => all.map((sql) => statements.run(`${sql} AND ${rest} AND ${column} <= @last`).run({ ...start, last }))
+      const runOnBatch = (sql: string) => {
+        if (table !== 'workload_step') return statements.run(sql).run({ ...start, last })
+        // The name of a failed workload is kept for its states, and goes with them.
+        const changed = statements.returning({ keyId: int }, sql).all({ ...start, last })
+        forgetKeys({ statements, forgetKey: keys.forget }, cluster.id, changed)
+      }
+      yield () => all.map((sql) => runOnBatch(`${sql} AND ${rest} AND ${column} <= @last`))
       after = last
     }
   }
@@ -117,10 +129,14 @@ function workloadCleanups(epoch: number, horizon: bigint) {
     WHERE status <> ${unrecorded} AND ${isReplaced('workload_step')}`
   // Once status has expired, a change that remains is an edit, a person's write or a version that one of them needs.
   const isOfEdit = `EXISTS (SELECT 1 FROM ${ofObject('change')} AND o.revision = t.from_revision)`
+  // A failure stays on the charts. An older version may have removed its name, which the counts do not need.
+  const unlessFailed = (condition: string) => `${condition} AND NOT ${hasFailedSql('t.key_id')}`
   const details = [
-    ...['workload', 'rollout'].map((table) => cleanup(table, 'ended_revision', isForgotten)),
-    ...['workload_step', 'workload_insight', 'pod_step'].map((table) => cleanup(table, 'revision', isOver(table))),
-    cleanup('owned_object', 'from_revision', isForgotten),
+    ...['workload', 'rollout'].map((table) => cleanup(table, 'ended_revision', unlessFailed(isForgotten))),
+    ...['workload_step', 'workload_insight', 'pod_step'].map((table) =>
+      cleanup(table, 'revision', unlessFailed(isOver(table))),
+    ),
+    cleanup('owned_object', 'from_revision', unlessFailed(isForgotten)),
   ]
   const derived = [
     cleanup('workload', 'ended_revision', isForgotten),

@@ -4,6 +4,7 @@ import { checksumBytes } from '../chain/chainWriter'
 import { newestSeq } from '../chain/historyHead'
 import { blob, int, int64, unchecked } from '../engine/columns'
 import type { Statements } from '../engine/statements'
+import { hasFailedSql } from '../workloads/workloadColumns'
 import type { PrunableChange } from './choosePrunable'
 import { createClassCounts } from './classCounts'
 import { eventsLabel } from './horizons'
@@ -136,8 +137,12 @@ function prunedKeys(statements: Statements, epochId: number, all: readonly Pruna
   })
 }
 
-/** These keys have no changes left in the epoch. Their rows are deleted unless another epoch uses them. */
-function forgetKeys({ statements, forgetKey }: PruneParts, clusterId: number, keys: readonly PrunedKey[]): void {
+/** These keys have no changes left in the epoch. Their rows are deleted unless another epoch or a failure needs them. */
+export function forgetKeys(
+  { statements, forgetKey }: Omit<PruneParts, 'chain'>,
+  clusterId: number,
+  keys: readonly Pick<PrunedKey, 'keyId'>[],
+): void {
   const { dialect } = statements
   if (keys.length === 0) return
   const among = dialect.inIntegers
@@ -145,7 +150,7 @@ function forgetKeys({ statements, forgetKey }: PruneParts, clusterId: number, ke
   const unused = statements
     .select({ id: int, key: blob })
     .from(`key AS k WHERE id ${among}
-         AND id < (SELECT max(id) FROM key)
+         AND id < (SELECT max(id) FROM key) AND NOT ${hasFailedSql('k.id')}
          AND (SELECT min(epoch_id) FROM change ${dialect.indexedBy('change_key')} WHERE key_id = k.id) IS NULL`)
     .all(JSON.stringify(keys.map(({ keyId }) => keyId)))
   const ids = JSON.stringify(unused.map(({ id }) => id))

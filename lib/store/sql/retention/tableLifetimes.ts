@@ -5,8 +5,6 @@ export const tableLifetimes: Readonly<Record<SpaceUse, Readonly<Record<string, r
   changes: {
     'The retention period of its class': ['change'],
     'As long as its changes': [
-      'key',
-      'key_before',
       'marked_change',
       'late_change',
       'removed',
@@ -14,6 +12,7 @@ export const tableLifetimes: Readonly<Record<SpaceUse, Readonly<Record<string, r
       'summary_page',
       'summary_filter',
     ],
+    'As long as its changes, or the Degraded states of its workload': ['key', 'key_before'],
     'Until the cleanup after its last change has expired': ['value'],
   },
   chain: { 'Forever, but the links of expired changes are merged': ['chain_link', 'replaced_heads'] },
@@ -25,8 +24,8 @@ export const tableLifetimes: Readonly<Record<SpaceUse, Readonly<Record<string, r
   },
   counts: { '400 days, and ten-second counts as long as routine changes': ['activity'] },
   workloads: {
-    'As long as the changes of its object': ['workload'],
-    '400 days, or until the changes of its object have expired': [
+    'As long as the changes of its object, or its Degraded states': ['workload'],
+    '400 days, or until the changes of an object that never failed have expired': [
       'workload_step',
       'workload_insight',
       'pod_step',

@@ -1,0 +1,90 @@
+// @module-tag slow
+
+import { expect, it } from 'vitest'
+import { handlers } from '@/lib/api/handlers'
+import { cleanupCutoffs } from '@/lib/collector/cleanup'
+import { endpoints, recommendedRetention } from '@/lib/contract'
+import { systemClock } from '@/lib/core/clock'
+import { dayMs } from '@/lib/core/time/lengths'
+import { createDeriver } from '@/lib/workloads/deriver'
+import { openTables } from '../../../support/history/databaseTables'
+import { change, deployment, isoOf, job, pod, replicaSet, timeOf, waiting } from '../../workloads/testObjects'
+import { testDatabase } from '../testDatabase'
+
+const day = 86_400
+const routine = { significance: 'status' } as const
+const web = (at: number, name = 'web') =>
+  change(at, 'deployments', deployment(name, { generation: 1, replicas: 1, ready: 1 }), name)
+
+/** A revision is one second. */
+async function historyOf(changes: ReturnType<typeof change>[]) {
+  const { writer, reader, cluster, ownership, append, databaseUrl } = await testDatabase()
+  await append(changes)
+  const run = { ownership: () => ownership, signal: new AbortController().signal }
+  await createDeriver({ ...run, cluster, writer, clock: systemClock, log: () => {} }).catchUp()
+  return {
+    async ask(name: string, query: object = {}) {
+      const input = { ...query, ...endpoints[name].query.parse({ from: isoOf(1), to: isoOf(2 * day), ...query }) }
+      return (await handlers[name]())({ reader, nowMs: timeOf(500 * day) }, { ...input, cluster: 'prod' })
+    },
+    async cleanUp(days: number) {
+      const nowMs = timeOf(0) + days * dayMs
+      const cutoffs = cleanupCutoffs(recommendedRetention, nowMs)
+      await writer.retain(cluster, { ...run, cutoffs, nowMs: () => nowMs, pause: async () => {} })
+      expect((await reader.verify(cluster)).firstBad).toBeNull()
+    },
+    counts(...names: string[]) {
+      const tables = openTables(databaseUrl)
+      const counts = names.map((name) => Number(tables.cell(`SELECT count(*) FROM ${name}`)))
+      tables.close()
+      return counts
+    },
+  }
+}
+
+it('keeps a failed run for 400 days, and says what else was removed', async () => {
+  const { ask, cleanUp, counts } = await historyOf([
+    web(1),
+    change(2, 'replicasets', replicaSet('web-1', 'web'), 'web-1', routine),
+    change(3, 'pods', pod('web-1-a', 'web-1', waiting('CrashLoopBackOff')), 'web-1-a', routine),
+    change(4, 'pods', null, 'web-1-a', routine),
+    change(10, 'jobs', job('backup-1', 10, 'Complete'), 'backup-1', routine),
+    change(20, 'jobs', null, 'backup-1', routine),
+    change(100, 'jobs', job('backup-2', 100, 'Failed'), 'backup-2', routine),
+    change(21_700, 'jobs', null, 'backup-2', routine),
+    web(3 * day, 'later'),
+    web(450 * day, 'last'),
+  ])
+  const page = (kind: string, name: string) => ask('workload', { kind, namespace: 'shop', name })
+  const zoomed = { from: isoOf(50), to: isoOf(200) }
+  const failure = async () => ({
+    lanes: (await ask('workloadLanes')).items,
+    health: (await ask('workloadSummary', { by: 'namespace' })).groups,
+    zoomedLanes: (await ask('workloadLanes', zoomed)).items,
+    zoomedHealth: (await ask('workloadSummary', zoomed)).cluster,
+    timeline: (await page('Job', 'backup-2')).timeline,
+  })
+  const before = await failure()
+  expect(before.lanes[1]).toMatchObject({
+    series: 'backup',
+    spans: [{ from: isoOf(100), to: isoOf(21_700), health: 'Degraded' }],
+  })
+  expect(await page('Deployment', 'web')).not.toHaveProperty('thinnedBefore')
+
+  await cleanUp(399)
+  expect(await failure()).toEqual(before)
+  for (const response of [await ask('workloadLanes'), await ask('workloadSummary'), await page('Deployment', 'web')])
+    expect(response.thinnedBefore).toBe(isoOf(309 * day))
+  expect(await ask('workloadLanes', { from: isoOf(310 * day), to: isoOf(311 * day) })).not.toHaveProperty(
+    'thinnedBefore',
+  )
+  await expect(page('Job', 'backup-1')).rejects.toThrow('not found')
+  expect(counts('key', 'pod_step')).toEqual([5, 0])
+
+  await cleanUp(400.125)
+  expect((await ask('workloadLanes')).items).toMatchObject([{ spans: [{ from: isoOf(day / 8), to: isoOf(21_700) }] }])
+
+  await cleanUp(404)
+  expect(counts('key', 'workload_step WHERE key_id NOT IN (SELECT id FROM key)')).toEqual([4, 0])
+  expect((await page('Deployment', 'web')).removedBefore).toBe(isoOf(4 * day))
+})
