@@ -82,7 +82,10 @@ it('notifies a webhook and Alertmanager of leader churn, and links to the change
   const summary = 'prod: 4 leader changes in the last 15 minutes (threshold 4)'
   expect(direct.title).toBe(`[FIRING:1] ${summary}`)
   expect(direct.text).toMatch(/Now: 3 of 3 members healthy.\nLikely cause: .+\nNext: .+\nDetails: http/)
-  expect(relayed.alerts[0].annotations).toMatchObject({ summary, description: direct.text.split('\nDetails')[0] })
+  expect(relayed.alerts[0].annotations).toMatchObject({
+    summary,
+    description: direct.alerts[0].annotations.description,
+  })
   expect(await list<Alert>('alerts?rule=etcdUnexplainedLeaderChurn')).toEqual([])
 
   await page.goto(relayed.alerts[0].generatorURL)

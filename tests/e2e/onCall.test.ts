@@ -79,7 +79,7 @@ it('notifies every channel once as an alert fires and escalates, and forwards it
       receiver.requests
         .filter((one) => path.test(one.path) && one.status === 200 && isPage(one.body))
         .map(({ body }) => body)
-    const fires = (body: string) => /FIRING/.test(body)
+    const fires = (body: string) => /\[(FIRING|warning|critical)/.test(body)
     return {
       webhook: bodies(/^\/webhook/, (body) => JSON.parse(body).status === 'firing'),
       // Alertmanager receives the same alert again every minute, so repeats with one start time count once.

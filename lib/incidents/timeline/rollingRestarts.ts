@@ -23,7 +23,7 @@ export function exitOf(timeline: Timeline, outage: MemberOutage) {
   const last = before.findLast(({ kind }) => lifecycle.includes(kind)) ?? before.at(-1)
   // etcd logs its shutdown at the level info, so a process that logged only warnings would not have shown one.
   const { lifetimes = [] } = timeline.historyOf(member) ?? {}
-  const process = lifetimes.findLast(({ firstSeenMs }) => firstSeenMs < outage.fromMs - stepMs)
+  const process = lifetimes.findLast(({ startMs }) => startMs < Math.min(outage.fromMs, start?.atMs ?? 0) - stepMs)
   const logsInfo = before.some(({ level, atMs }) => level === 'info' && atMs >= (process?.startMs ?? 0) - 2 * stepMs)
   const isUnannounced = logsInfo && last !== undefined && last.kind !== 'signal' && last.kind !== 'stopped'
   const isAbrupt =

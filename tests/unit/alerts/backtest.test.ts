@@ -2,12 +2,14 @@
 
 import { describe, expect, test } from 'vitest'
 import { builtInRules } from '@/lib/alerts/builtin'
+import { ClusterRules } from '@/lib/alerts/engine/clusterRules'
+import { EventFeeds } from '@/lib/alerts/engine/eventFeeds'
 import { backtest } from '@/lib/alerts/evaluation/backtest'
 import { openClusterView } from '@/lib/alerts/evaluation/clusterView'
 import { evaluateRule, prepareRule } from '@/lib/alerts/evaluation/preparedRule'
 import type { RuleState } from '@/lib/alerts/evaluation/ruleState'
 import { maxStepOf } from '@/lib/alerts/evaluation/stateMachine'
-import { type AlertRuleInput, alertRuleInput } from '@/lib/contract'
+import { type AlertRuleInput, alertRuleInput, hasAlertPerChange } from '@/lib/contract'
 import type { StoreReader } from '@/lib/store'
 import { changeRow } from '../../support/fakes/fakeReader'
 import { seededRandom } from '../../support/generators/seededRandom'
@@ -174,14 +176,27 @@ describe('the live engine and the backtest', () => {
       changes: async (of, filter, page) =>
         (await full.changes(of, filter, page)).filter(({ atMs }) => atMs <= clock.nowMs),
     }
+    const feeds = new EventFeeds(reader, cluster, { fromMs: 0, feeds: [] })
+    const engine = new ClusterRules(cluster, openClusterView(reader, cluster), [], feeds)
+    engine.setRules([{ id: rule.name, rule, updatedMs: start }])
     const view = openClusterView(reader, cluster)
     view.setDependencies([prepared.dependencies])
     let state: RuleState | null = null
+    async function stepsAt(nowMs: number) {
+      const options = { nowMs, maxStepMs: maxStepOf(minute), signal: AbortSignal.any([]) }
+      // The engine holds other rules here, because this history has no status document.
+      if (!hasAlertPerChange(rule)) {
+        const update = evaluateRule(prepared, await view.at(nowMs), state, options)
+        state = update.state
+        return update.steps
+      }
+      const { steps, alerts, commit } = await engine.evaluateCycle(options, 0)
+      commit()
+      return steps.map(({ kind, alertId }) => ({ kind, alert: alerts.find(({ id }) => id === alertId) }))
+    }
     const seen: string[] = []
     for (; clock.nowMs <= atMinute(60); clock.nowMs += minute) {
-      const update = evaluateRule(prepared, await view.at(clock.nowMs), state, { maxStepMs: maxStepOf(minute) })
-      state = update.state
-      for (const { kind, alert } of update.steps) {
+      for (const { kind, alert } of await stepsAt(clock.nowMs)) {
         if (kind !== 'pending' && kind !== 'cancelled')
           seen.push(
             `${minuteOf(new Date(clock.nowMs).toISOString())} ${kind} ${alert.severity} ${JSON.stringify(alert.labels)}`,

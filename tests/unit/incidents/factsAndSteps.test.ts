@@ -87,7 +87,7 @@ describe('the next step', () => {
     ['tls: private key does not match public key', /^Install the key that belongs to the certificate of m1/],
     ['transport: certificate serial 0750ba3510d61171 revoked', /^Replace the revoked certificate/],
     ['tls: failed to verify certificate: x509: certificate has expired or is not yet valid', /validity dates/],
-    ['tls: failed to verify certificate: x509: certificate signed by unknown authority', /trusts that CA/],
+    ['tls: failed to verify certificate: x509: certificate signed by unknown authority', /the trusted CA/],
     ['remote error: tls: bad certificate', /^Read the error that the other end reports/],
   ])('fits the handshake error "%s", which is a fact', async (error, step) => {
     const cluster = await db.addModel(() => undefined)
