@@ -27,7 +27,7 @@ export const causeLabel = ({ kind }: IncidentCause, rank: number) =>
 
 /** Returns a title for use after a label that already says that the cause is a suspicion. */
 export const unhedgedTitle = ({ title }: Pick<IncidentCause, 'title'>) =>
-  title.replace(/^Suspected: |possibl[ey] (?=crash)/, '')
+  title.replace(/^Suspected: |(possibly|suspected) (?=crash)/, '')
 
 /** Versions up to 1.3 stored inferences as `confirmed` too, and they have no fact. */
 export const isStatedByFact = (cause: Pick<IncidentCause, 'confidence' | 'fact'> | undefined) =>

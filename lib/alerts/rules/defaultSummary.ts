@@ -39,6 +39,9 @@ export function defaultSummary(
     const counted = `${plural(value, 'change')} without a single known author in the last ${windowText(measure)}`
     return `${cluster}: ${name}: ${counted}. Latest: ${latest}`
   }
+  // A rule that announces each change starts with the change.
+  if (latest !== null && details?.changeCount !== undefined)
+    return `${cluster}: ${name}: ${latest}${value > 1 ? ` (one of ${plural(value, 'change')})` : ''}`
   const event = countedEvent(measure)
   // `details.changes` is preferred, because its text also says how many leader changes have an unknown type.
   const changes = event === 'unplanned leader change' ? details?.changes : undefined

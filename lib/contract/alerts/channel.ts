@@ -104,10 +104,21 @@ function isTimeZone(name: string): boolean {
   }
 }
 
+/** Earlier releases accepted any combination for Alertmanager. */
+function hasOneCredential(target: ChannelTarget): boolean {
+  if (target.kind !== 'webhook') return true
+  const { bearerToken, authorization, user, password } = target
+  return (
+    [bearerToken, authorization, user].filter(Boolean).length <= 1 && (password === undefined || user !== undefined)
+  )
+}
+
 export const channelInput = z.strictObject({
   name: z.string().trim().min(1, 'a name is required').max(120).describe('Unique channel name.'),
   enabled: z.boolean().default(true).describe('Whether the channel sends notifications.'),
-  target: channelTarget.describe('Where notifications are sent.'),
+  target: channelTarget
+    .refine(hasOneCredential, 'only one of bearerToken, authorization, or user with password')
+    .describe('Where notifications are sent.'),
   allowPrivateAddress: z
     .boolean()
     .optional()

@@ -109,7 +109,7 @@ export const memberCrash: Detector = {
     }
     const title = only
       ? `${only} ${areLogged ? '' : 'possibly '}crashed ${total}`
-      : `${crashes.length} ${areLogged ? '' : 'possible '}crashes: ${counts}`
+      : `${crashes.length} ${areLogged ? '' : 'suspected '}crashes: ${counts}`
     return {
       members,
       podExit: undefined,

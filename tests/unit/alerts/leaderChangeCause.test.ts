@@ -67,6 +67,6 @@ it('the overview names the incident beside the rule that calls its elections une
   const scope = { reader: db.reader, caller: { role: 'viewer', clusters: null, namespaces: null }, nowMs, version: '' }
   const { items } = await triage(scope, { cluster: cluster.name, ...endpoints.triage.query.parse({}) })
   expect(items.flatMap(({ related }) => related.map(({ text }) => text))).toContain(
-    'etcdUnexplainedLeaderChurn (incident: 3 possible crashes: m0 twice and m1 once)',
+    'etcdUnexplainedLeaderChurn (incident: 3 suspected crashes: m0 twice and m1 once)',
   )
 })

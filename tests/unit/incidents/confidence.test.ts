@@ -99,7 +99,7 @@ describe('on recordings of real etcd', () => {
 
   it('several crashes are one cause', async () => {
     expect((await replay('killed-leaders')).withLogs.causes).toMatchObject([
-      { title: '3 possible crashes: m0 twice and m1 once' },
+      { title: '3 suspected crashes: m0 twice and m1 once' },
     ])
   })
 

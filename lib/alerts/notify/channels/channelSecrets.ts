@@ -60,7 +60,13 @@ export function keepSecrets(
   }
   for (const { name, secret } of fieldsOf(changed.kind)) {
     if (secret === undefined || target.get(name) !== undefined || before.get(name) === undefined) continue
-    // A new credential replaces one of another type.
+    // A new credential replaces one of another type, and a password goes with its user.
+    if (
+      changed.kind === 'webhook' &&
+      credentials.includes(name) &&
+      (name === 'password') !== (changed.user !== undefined)
+    )
+      continue
     if (credentials.includes(name) && credentials.some((one) => Reflect.get(changed, one) !== undefined)) continue
     target.set(name, before.get(name))
     if (secret === 'sent' && receiverOf(target) !== receiverOf(before)) moved = name

@@ -25,7 +25,8 @@ export const changeMsOf = ({ annotations, startsMs }: NotifiedAlert): number =>
 /** Changes that arrive together can have the same time, so the revision decides within the second that is displayed. */
 function newestFirst(a: NotifiedAlert, b: NotifiedAlert): number {
   const second = (alert: NotifiedAlert) => Math.floor(changeMsOf(alert) / 1_000)
-  const revision = ({ labels }: NotifiedAlert) => Number(labels.revision) || 0
+  const revision = ({ labels, annotations }: NotifiedAlert) =>
+    Number(labels.revision ?? annotations.change_id?.split('-')[1]) || 0
   return second(b) - second(a) || revision(b) - revision(a) || changeMsOf(b) - changeMsOf(a)
 }
 

@@ -41,10 +41,11 @@ function subjectOf({ alert, summary }: Pick<Entry, 'alert' | 'summary'>): string
 }
 
 /** The summary of an alert that has ended can have an old value, so it gets the time of that alert. */
-export const datedSuffix = (alert: NotifiedAlert, { timeZone }: DecryptedChannel) =>
-  alert.firing || alert.labels.incident || isChangeEvent(alert)
-    ? ''
-    : ` (alert of ${periodIn(timeZone, alert.startsMs)})`
+export function datedSuffix(alert: NotifiedAlert, { timeZone }: DecryptedChannel): string {
+  if (alert.firing || alert.labels.incident) return ''
+  // Otherwise, a resolved grant reads as a revoked one.
+  return isChangeEvent(alert) ? ' (only the alert has expired)' : ` (alert of ${periodIn(timeZone, alert.startsMs)})`
+}
 
 export const headingOf = (entry: Entry, channel: DecryptedChannel, label?: string): Line => ({
   label: entry.alert.firing ? label : 'Resolved',

@@ -1,7 +1,7 @@
 import type { Explanation } from '../../../contract'
 import { keyTextOf } from '../../../explain/objectHistory'
 import { keyOfKind } from '../../../explain/ownership'
-import { affectedText, chainText, problemText, stepText } from '../../../format/explanation'
+import { affectedText, chainText, problemText, shownSteps, stepText } from '../../../format/explanation'
 import { clusterOf, type Scope } from '../../../query/common/scope'
 import { explainAt, historyFor } from '../../../query/explain/explain'
 import { stepsForMessage } from '../../../query/explain/stepsForMessage'
@@ -27,7 +27,10 @@ export async function workloadContext(
   const explanation = await explainAt(scope, row, point, key)
   const steps = quoteValues ? explanation : await stepsForMessage(scope, row, explanation)
   const surroundings = chainText(steps)
-  return surroundings === null ? null : { surroundings, brief: rootOf(steps) }
+  // The symptom says more than the rule's description, which can be only a deadline.
+  const [symptom] = shownSteps(steps).filter(({ change }) => change === null)
+  const impact = symptom && symptom !== steps.causes[0] ? stepText(symptom).replace(/\.?$/, '.') : undefined
+  return surroundings === null ? null : { surroundings, brief: { ...rootOf(steps), impact } }
 }
 
 /** Gives the cause of a problem and everything that it affects. Returns null if the problem has ended. */

@@ -88,7 +88,9 @@ it('announces the further changes of a counting rule with one alert, across a re
   await edit('user3', 30)
   expect(authors()).toEqual([['user1'], ['user2', 'user3']])
   expect((await history.fired()).map(({ labels, value }) => [labels, value])).toEqual([[{ name: 'prices' }, 3]])
+  expect(messages[1].text).toMatch(/^warning: user3 changed .*user2 changed/s)
   await wait(320)
+  expect(messages[2].title).toContain('only the alert has expired')
   expect(messages.map(({ reason }) => reason)).toEqual(['firing', 'firing', 'resolved'])
 })
 

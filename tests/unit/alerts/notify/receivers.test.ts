@@ -88,3 +88,9 @@ it('greets a mail server with a domain name, and quotes its rejection', async ()
   refusals.set('EHLO', '421 4.7.0 Try again later')
   expect((await mail()).detail).toContain('421 4.7.0 Try again later')
 })
+
+it.each([{ bearerToken: 't', user: 'ada' }, { password: 'p' }])('rejects the credentials %j', (fields) => {
+  expect(() => fakeChannel('c', { target: { kind: 'webhook', url: 'https://a.example/', ...fields } })).toThrow(
+    'only one of',
+  )
+})
