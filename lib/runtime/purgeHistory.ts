@@ -32,6 +32,8 @@ export interface PurgeResult {
   readonly resources: readonly PurgedResource[]
   /** The number of affected texts in log lines, incidents, notes and leader changes. */
   readonly logTexts: number
+  /** True if a dry run found values of expired changes. They have no key, so the rules cannot check them. */
+  readonly hasExpiredValues: boolean
   readonly engine: StoreReader['engine']
   /** True if the old values were erased. False without `apply`, or if old pages remain in SQLite's write-ahead log. */
   readonly isErased: boolean
@@ -50,12 +52,14 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
     }
     const resources: PurgedResource[] = []
     let logTexts = 0
+    let hasExpiredValues = false
     for (const cluster of clusters) {
       const redaction = await redactionForReading(reader, settings.clusters, cluster.name)
       const masker = createMasker(reader, cluster, redaction, fingerprintKey)
       // Purge alerts first. The text to remove from them is looked up in the changes' original summaries.
       if (apply) await purgeAlerts(reader, purger, cluster, masker)
       resources.push(...(await purgeCluster(purger, cluster, masker, request)))
+      hasExpiredValues ||= !apply && (await purger.hasUnsweptValues(cluster))
       logTexts += await purger.purgeLog(cluster, {
         scrubNote: withoutCredentials,
         scrub: rescrub,
@@ -66,7 +70,13 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
       })
     }
     if (apply) onProgress?.('Erasing the old values …')
-    return { resources, logTexts, engine: reader.engine, isErased: apply && (await purger.erase(signal)) }
+    return {
+      resources,
+      logTexts,
+      hasExpiredValues,
+      engine: reader.engine,
+      isErased: apply && (await purger.erase(signal)),
+    }
   } finally {
     await purger.close()
     await reader.close()

@@ -12,6 +12,9 @@ const columns: readonly TerminalColumn<PurgedResource>[] = [
   { head: 'EXAMPLE', text: ({ example }) => Buffer.from(example).toString(), minWidth: 24, cut: 'start' },
 ]
 
+const expiredValuesNote =
+  'The values of expired changes stay in the database until the daily cleanup, and were not checked. --apply erases them.\n'
+
 export const purge = command(
   {
     name: 'purge',
@@ -44,6 +47,7 @@ export const purge = command(
       const result = await purgeHistory({ settings, fingerprintKey, cluster, apply, signal: abort.signal, onProgress })
       terminal.progress(null)
       await terminal.write(`${new Table(columns, terminal).lines(result.resources)}${conclusion(result, apply)}\n`)
+      if (result.hasExpiredValues) await terminal.write(expiredValuesNote)
       return apply && !result.isErased ? 1 : 0
     }),
 )

@@ -32,6 +32,8 @@ export interface Purger {
   purge(cluster: ClusterRef, options: PurgeOptions): Promise<void>
   /** Replaces the text `before` with `after` in an alert, its transitions and its notifications. */
   replaceInAlert(alertId: string, before: string, after: string): Promise<void>
+  /** Whether retention has removed changes whose values are still stored. */
+  hasUnsweptValues(cluster: ClusterRef): Promise<boolean>
   /** Deletes unused values and, on SQLite, rewrites the file. False if the write-ahead log could not be emptied. */
   erase(signal: AbortSignal): Promise<boolean>
   close(): Promise<void>

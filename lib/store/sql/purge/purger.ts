@@ -11,7 +11,7 @@ import { int } from '../engine/columns'
 import type { Database } from '../engine/database'
 import { databasePath, openForWriting, storeError } from '../engine/openDatabase'
 import { createStatements } from '../engine/statements'
-import { countPurge, sweepState } from '../retention/sweepLease'
+import { countPurge, hasUnsweptValues, sweepState } from '../retention/sweepLease'
 import { sweepValues } from '../retention/sweepValues'
 import { createValueWriter } from '../values/valueWriter'
 import { LinkMismatch, type LinkPlan, planPurge } from './planPurge'
@@ -174,6 +174,7 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
           replace(table, 'document', inJson, 'AND instr(document, ?) > 0', alertId)
       })
     },
+    hasUnsweptValues: async () => hasUnsweptValues(statements),
     async erase(signal) {
       // The newest value is never deleted as unused. Store a dummy value, so that every real one can be deleted.
       write(() => store(randomBytes(8), 0))

@@ -8,7 +8,7 @@ import type { KeyWriter } from '../changes/keys'
 import type { ChangeCounterWriter } from '../clusters/changeCounters'
 import { createEpochReader, type EpochBounds } from '../clusters/epochReader'
 import type { OwnershipTable } from '../clusters/ownership'
-import { int, unchecked } from '../engine/columns'
+import { unchecked } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { dropIncidents } from '../incidents/incidentWriter'
 import { choosePrunable, type PrunableChange } from './choosePrunable'
@@ -18,7 +18,7 @@ import { emptyRangesSum, sumOf } from './prunedRanges'
 import { pruneRun } from './pruneRun'
 import { replacedChanges, type ScanRange } from './replacedChanges'
 import { readRetentionEntry } from './retentionEntry'
-import { unsweptMark } from './sweepLease'
+import { hasUnsweptValues, unsweptMark } from './sweepLease'
 import { RunMismatch, verifyRun } from './verifyRun'
 
 export interface RetainParts {
@@ -42,7 +42,7 @@ export async function retain(
   options: RetainOptions,
 ): Promise<RetentionResult> {
   const total: Total = { changes: 0, keys: 0 }
-  const isUnswept = parts.statements.select(int('value')).from('upkeep WHERE name = ?').get(unsweptMark) !== undefined
+  const isUnswept = hasUnsweptValues(parts.statements)
   const result = (problem: string | null) => ({
     removedChanges: total.changes,
     removedKeys: total.keys,

@@ -65,3 +65,6 @@ export class SweepEnded extends Error {
 
 /** The name of an `upkeep` row that exists from the removal of changes until their values have been swept. */
 export const unsweptMark = 'unswept'
+
+export const hasUnsweptValues = (statements: Statements): boolean =>
+  statements.select(int('value')).from('upkeep WHERE name = ?').get(unsweptMark) !== undefined

@@ -147,6 +147,17 @@ describe('a read in a pruned range', () => {
   })
 })
 
+it('says in the dry run of a purge that expired values are still stored', async () => {
+  const record = await historyOf('CuuuU')
+  const dryRun = async () => (await runCli(['purge'], { env: { DATABASE_URL: record.databaseUrl } })).out
+  const run = { ownership: () => record.ownership, pause: async () => {}, signal: new AbortController().signal }
+  const cutoffs = { heartbeats: null, events: null, configuration: null, ...allRoutine }
+  await record.writer.retain(record.cluster, { ...run, cutoffs, nowMs: () => timeOf(100n) })
+  expect(await dryRun()).toContain('expired changes')
+  await record.writer.sweepValues(run)
+  expect(await dryRun()).toBe('No stored change contains anything that the redaction rules cover.\n')
+})
+
 it('keeps every head through repeated pruning, and rejects those of a rewritten history', async () => {
   const [record, rewritten] = [await historyOf('CuuUuuuu'), await historyOf('CuuUuuuu', { manager: 'other' })]
   const tables = openTables(record.path)
