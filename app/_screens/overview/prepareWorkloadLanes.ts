@@ -40,7 +40,10 @@ export function prepareWorkloadLanes(
           state: health,
           term: null,
           totalMs,
-          ...(index === lanes.length && { isShared: true }),
+          // Runs can overlap. A series has failed for as long as any run has, but no run was slow for that long.
+          ...((index === lanes.length || (lanes[index]?.series !== undefined && health === 'Progressing')) && {
+            isShared: true,
+          }),
           from,
           to: to === at ? end : to,
         }),

@@ -105,7 +105,8 @@ function rankOf({ kind, run, spans, last, health }: Lane, { toMs }: TimeSpan): {
   }
   if (last?.health === 'Degraded') return { tier: 2, order: -last.sinceMs }
   const lengthMs = spans.reduce((sum, span) => sum + span.toMs - span.fromMs, 0)
-  if (run) return { tier: 5, order: -lengthMs }
+  // A Job has no `run` if retention kept an upgrade from deriving it again.
+  if (run || kind === 'Job') return { tier: 5, order: -lengthMs }
   if (spans.some((span) => span.health === 'Degraded')) return { tier: 3, order: -lengthMs }
   return { tier: health === null ? 5 : 4, order: -lengthMs }
 }

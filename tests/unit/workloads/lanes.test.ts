@@ -5,15 +5,16 @@ import { endpoints } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import { workloadLanes } from '@/lib/query/workloads/lanes'
 import { createDeriver } from '@/lib/workloads/deriver'
+import { openTables } from '../../support/history/databaseTables'
 import { testDatabase } from '../store/testDatabase'
-import { change, deployment, isoOf, timeOf } from './testObjects'
+import { change, deployment, isoOf, job, timeOf } from './testObjects'
 
 const state = (revision: number, name: string, ready: number, deadline = false) =>
   change(revision, 'deployments', deployment(name, { generation: 1, replicas: 2, ready, deadline }), name)
 
 /** A revision is one second. The range ends with the last change. */
-async function lanesOf(limit: number, changes: ReturnType<typeof change>[]) {
-  const { writer, reader, cluster, ownership, append } = await testDatabase()
+async function lanesOf(limit: number, changes: ReturnType<typeof change>[], { hasRuns = true } = {}) {
+  const { writer, reader, cluster, ownership, append, databaseUrl } = await testDatabase()
   await append(changes)
   const { signal } = new AbortController()
   await createDeriver({
@@ -24,6 +25,11 @@ async function lanesOf(limit: number, changes: ReturnType<typeof change>[]) {
     signal,
     log: () => {},
   }).catchUp()
+  if (!hasRuns) {
+    const tables = openTables(databaseUrl)
+    tables.exec('UPDATE workload_step SET run = NULL, series = NULL')
+    tables.close()
+  }
   const end = Number(changes.at(-1).revision)
   const range = endpoints.workloadLanes.query.parse({ from: isoOf(1), to: isoOf(end), limit })
   return workloadLanes({ reader, nowMs: timeOf(end) }, { cluster: 'prod', ...range })
@@ -91,4 +97,34 @@ it.each([7, 30, 90])('states and draws only the time that happened, over %i days
   })
   expect(others.name).toBe('1 other workload, 1 past')
   expect(others.segments.map(({ caption }) => caption).join('')).toBe('')
+})
+
+it('does not state the duration of overlapping slow runs as that of one run', async () => {
+  const day = 86_400
+  const changes = [1, 2, 3].flatMap((nth) => [
+    change(nth * day, 'jobs', job(`backup-${nth}`, nth * day), `backup-${nth}`),
+    change((nth + 1.5) * day, 'jobs', null, `backup-${nth}`),
+  ])
+  const response = await lanesOf(
+    1,
+    changes.sort((a, b) => a.atMs - b.atMs),
+  )
+  const { states, order } = prepareWorkloadLanes('prod', response, {
+    endMs: timeOf(5 * day),
+    isConfirmed: true,
+    shared: '',
+  })
+  const [{ segments }] = prepareLanes(states, order, { positionOf: (ms) => (ms - timeOf(0)) / (5_000 * day) })
+  expect(segments).toMatchObject([{ caption: '', label: expect.stringContaining('at least one Progressing') }])
+})
+
+it('names a rollout before the deleted Jobs that an older version derived, but after a present failure', async () => {
+  const changes = [
+    change(1, 'jobs', job('backup-1', 1, 'Failed'), 'backup-1'),
+    change(10, 'jobs', null, 'backup-1'),
+    change(11, 'jobs', job('backup-2', 11, 'Failed'), 'backup-2'),
+    ...[state(12, 'web', 1), state(13, 'web', 2)],
+  ]
+  const { items } = await lanesOf(3, changes, { hasRuns: false })
+  expect(items.map(({ name }) => name)).toEqual(['backup-2', 'web', 'backup-1'])
 })

@@ -99,7 +99,7 @@ export function replicaSet(name: string, owner: string): TestObject {
   }
 }
 
-/** A run of the series `backup`. Without a result, it is still running. */
+/** A run of the series `backup`. Without a result, it has not started. */
 export function job(name: string, since: number, result?: 'Complete' | 'Failed'): TestObject {
   const conditions = [{ type: result, status: 'True', lastTransitionTime: isoOf(since) }]
   return {
@@ -107,7 +107,7 @@ export function job(name: string, since: number, result?: 'Complete' | 'Failed')
     kind: 'Job',
     metadata: { ...meta(name), generateName: 'backup-', creationTimestamp: isoOf(since), generation: 1 },
     spec: { completions: 1 },
-    status: { startTime: isoOf(since), ...(result ? { conditions } : { active: 1 }) },
+    status: result ? { startTime: isoOf(since), conditions } : {},
   }
 }
 
