@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { clusterName, durationParam, instantParam, pageOf } from '../api/common'
-import { change, changesQuery, stoppedSearch, valuesSearchedUntil } from '../history/change'
+import { change, changesQuery, stoppedSearch, valuesSearchedFrom, valuesSearchedUntil } from '../history/change'
 import { retentionHorizon } from '../history/retention'
 import { searchQuery, searchResponse } from '../history/search'
 import { healthCounts, statusCounts, workloadItem } from '../kubernetes/workload'
@@ -96,6 +96,7 @@ export const clusterChange = change.extend({ cluster: clusterName })
 export type ClusterChange = z.infer<typeof clusterChange>
 
 export const allChangesResponse = pageOf(clusterChange).extend({
+  valuesSearchedFrom,
   valuesSearchedUntil,
   search: stoppedSearch,
   thinned: z

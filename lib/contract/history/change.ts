@@ -79,6 +79,11 @@ export const change = z.object({
 })
 export type Change = z.infer<typeof change>
 
+export const valuesSearchedFrom = time
+  .optional()
+  .describe(
+    'Set if the search reached its limit. It is the time of the newest change that was stored when the search began.',
+  )
 export const valuesSearchedUntil = time
   .optional()
   .describe('Set if the search reached its limit. Beyond this time, it covers only keys, authors and summaries.')
@@ -89,7 +94,13 @@ export const stoppedSearch = z
   })
   .optional()
   .describe('Set together with `valuesSearchedUntil`.')
-export const changesResponse = pageOf(change).extend({ thinned, meant, valuesSearchedUntil, search: stoppedSearch })
+export const changesResponse = pageOf(change).extend({
+  thinned,
+  meant,
+  valuesSearchedFrom,
+  valuesSearchedUntil,
+  search: stoppedSearch,
+})
 export const historyResponse = pageOf(change).extend({
   meant,
   removed: z.array(removedChanges).describe('Changes to this key that retention removed, newest first.'),

@@ -103,7 +103,8 @@ function stoppedSearchOf(searches: readonly ClusterSearch[], listed: readonly Cl
     return position === null ? [] : [[cluster.id, ...partsOf(position)]]
   })
   const search = { cursor: writeCursor('all-changes', [untilMs, positions]), completeItems: complete.size }
-  return { valuesSearchedUntil: timeOf(untilMs), search }
+  const newestMs = Math.max(...searches.map(({ cluster }) => cluster.epochs.at(-1)?.lastMs ?? untilMs))
+  return { valuesSearchedFrom: timeOf(newestMs), valuesSearchedUntil: timeOf(untilMs), search }
 }
 
 interface ChangeIterator {

@@ -31,6 +31,7 @@ export async function changes(scope: Scope, input: InputOf<'changes'>): Promise<
     writeCursor(kind, [epoch, String(revision), ordinal])
   const page = pageFrom(rows, input.limit, itemOf, cursorOf)
   const searched = unsearched && {
+    valuesSearchedFrom: timeOf(cluster.epochs.at(-1)?.lastMs ?? unsearched.atMs),
     valuesSearchedUntil: timeOf(unsearched.atMs),
     search: {
       cursor: cursorOf(positionBefore(unsearched, input.order)),

@@ -12,6 +12,7 @@ export interface ChangeLog {
   readonly items: readonly LoggedChange[]
   /** The cursor for the next older page, or null if there is none. */
   readonly nextCursor: string | null
+  readonly valuesSearchedFrom?: string | undefined
   readonly valuesSearchedUntil?: string | undefined
   readonly search?: { readonly cursor: string } | undefined
   /** How many refetched pages in a row did not reach the loaded changes, and so replaced them. */
@@ -43,12 +44,19 @@ export function appendOlderPage(loaded: ChangeLog, after: string, page: ChangeLo
 }
 
 /** Adds the matches of a continued search, which also say how far the values have been searched. */
-export function withOlderMatches(log: ChangeLog, { items, search, valuesSearchedUntil }: ChangeLog): ChangeLog {
+export function withOlderMatches(log: ChangeLog, older: ChangeLog): ChangeLog {
+  const { items, search, valuesSearchedUntil } = older
   const all = [...new Map([...items, ...log.items].map((item) => [rowIdOf(item), item])).values()]
   const byPosition = (a: Change, b: Change) =>
     b.epoch - a.epoch || Number(BigInt(b.revision) - BigInt(a.revision)) || b.ordinal - a.ordinal
   all.sort((a, b) => (a.cluster === undefined ? 0 : Date.parse(b.at) - Date.parse(a.at)) || byPosition(a, b))
-  return { ...log, items: all, search, valuesSearchedUntil }
+  return { ...log, items: all, ...(!hasHole(log, older) && { search, valuesSearchedUntil }) }
+}
+
+/** Whether the log's own search stopped among changes that were written after the continued search began. */
+function hasHole(log: ChangeLog, { valuesSearchedFrom: began }: ChangeLog): boolean {
+  const { valuesSearchedFrom: from = '', valuesSearchedUntil: until = '' } = log
+  return began !== undefined && from > began && until >= began
 }
 
 /** The API server sends audit events in batches, so an author can arrive this long after newer changes. */

@@ -10,7 +10,7 @@ import {
   shownSignificances,
   splitList,
 } from '@/app/_screens/history/filters/historyFilters'
-import { appendOlderPage, mergeNewestPage } from '@/app/_screens/history/log/mergePages'
+import { appendOlderPage, mergeNewestPage, withOlderMatches } from '@/app/_screens/history/log/mergePages'
 import {
   countHiddenNoise,
   formatTotal,
@@ -259,4 +259,20 @@ describe('object names and summaries', () => {
     expect(parts.map((part) => part.text).join('')).toBe(text)
     expect(parts.filter((part) => part.strong).map((part) => part.text)).toEqual(['6', '2.0 and 3 more'])
   })
+})
+
+it('offers to continue a finished search again once newer changes have left a hole', () => {
+  const headAt = (newest: number) => ({
+    items: [],
+    nextCursor: null,
+    valuesSearchedFrom: changeAt(newest).at,
+    valuesSearchedUntil: changeAt(newest - 2_000).at,
+    search: { cursor: String(newest - 2_000) },
+  })
+  const finish = (shown) => withOlderMatches(shown, { items: [changeAt(1)], nextCursor: null })
+  const finished = finish(headAt(2_500))
+  expect(withOlderMatches(headAt(4_000), finished).search).toBeUndefined()
+  const withHole = withOlderMatches(headAt(4_601), finished)
+  expect(withHole).toEqual({ ...headAt(4_601), items: [changeAt(1)] })
+  expect(withOlderMatches(headAt(4_602), finish(withHole)).search).toBeUndefined()
 })
