@@ -42,15 +42,17 @@ export function revisionsSummary(input: {
   if (changes.removedBefore !== undefined)
     return { sentence: 'This range is incomplete', reasons: 'Retention or the size limit removed its older counts.' }
   const total = sum(changes, () => true)
-  const seconds = spanMs / 1000
+  const countedMs = changes.widenedToMs ?? spanMs
+  const seconds = countedMs / 1000
   if (total === 0) return { sentence: 'Nothing was written in this range', reasons: '' }
   const totalBytes = sum(bytes, () => true)
   const configuration = sum(changes, (label) => label === 'spec' || label === 'metadata')
   const loopBytes = loops.reduce((n, loop) => n + loop.bytes, 0)
+  const loopShare = Math.min(1, (loopBytes / Math.max(1, totalBytes)) * (countedMs / spanMs))
   const loopText =
     loops.length === 0
       ? 'No object is rewritten in a loop.'
-      : `${plural(loops.length, 'hot loop')} ${loops.length === 1 ? 'rewrites an object' : 'rewrite objects'} without a meaningful change, ${formatShare(loopBytes / Math.max(1, totalBytes))} of all bytes.`
+      : `${plural(loops.length, 'hot loop')} ${loops.length === 1 ? 'rewrites an object' : 'rewrite objects'} without a meaningful change, ${formatShare(loopShare)} of all bytes.`
   return {
     sentence: `${formatNumber(total / seconds)} changes/s, ${formatBytes(totalBytes / seconds)}/s on average`,
     reasons: `${formatShare(configuration / total)} change configuration. ${loopText}`,

@@ -21,6 +21,10 @@ export const seriesResponse = z.object({
   series: z.array(z.object({ labels: z.record(z.string(), z.string()), points: z.array(point) })),
   total: z.number().int().optional().describe('Total number of labels, if only the top ones are listed.'),
   removedBefore: time.optional().describe('Set if retention removed the counts of the range before this time.'),
+  widenedToMs: z
+    .number()
+    .optional()
+    .describe('Set if retention left only coarser counts. They cover this much time, which can exceed the range.'),
 })
 export type SeriesResponse = z.infer<typeof seriesResponse>
 

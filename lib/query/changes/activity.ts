@@ -2,6 +2,7 @@ import type { InputOf, ResponseOf } from '../../contract'
 import { parseRange, timeOf } from '../../core/time/instant'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { ClusterRow } from '../../store/store'
+import { writesRecordedFromMs } from '../common/coverage'
 import { derivedFromMs } from '../common/pruned'
 import { snapshotOf } from '../common/recordedSnapshot'
 import { clusterOf, type Scope } from '../common/scope'
@@ -20,16 +21,17 @@ const coarseGrainMs = 600_000
 const isCoarseAt = ({ epochs }: ClusterRow, atMs: number) =>
   epochs.some(({ fineFromMs }) => fineFromMs !== undefined && atMs < fineFromMs)
 
-/** A grid whose step the stored totals can fill. */
+/** A grid whose step the stored totals can fill. Keys are counted from their changes instead. */
 export function activityGrid(
   cluster: ClusterRow,
   range: TimeSpan,
-  wanted: { step?: string | undefined; points: number; grainMs: number },
-): TimeGrid {
+  wanted: { step?: string | undefined; points: number; grainMs: number; by?: string },
+): TimeGrid & { readonly isWidened: boolean } {
   const gridOf = (grainMs: number) =>
     timeGrid(range, wanted.step, { points: wanted.points, minStepMs: grainMs, grainMs })
   const fine = gridOf(wanted.grainMs)
-  return isCoarseAt(cluster, fine.fromMs) ? gridOf(coarseGrainMs) : fine
+  const grid = wanted.by !== 'key' && isCoarseAt(cluster, fine.fromMs) ? gridOf(coarseGrainMs) : fine
+  return { ...grid, isWidened: grid.stepMs > fine.stepMs }
 }
 
 /** Widens a range that has only coarse totals to whole buckets, so that a rate divides them by the right duration. */
@@ -56,8 +58,8 @@ export async function activityOf(
 ): Promise<ResponseOf<'activity'>> {
   const range = parseRange(input, scope.nowMs)
   const grainMs = range.toMs - range.fromMs > maxFineSpanMs ? activityGrainMs : 1_000
-  const grid = activityGrid(cluster, range, { step: input.step, points: defaultBucketCount, grainMs })
-  const { metric, by, top } = input
+  const { metric, by, top, step } = input
+  const { isWidened, ...grid } = activityGrid(cluster, range, { step, by, points: defaultBucketCount, grainMs })
   const { series, labels } = await scope.reader.activity(cluster, { metric, by, top, ...grid })
   const busy = new Set(series.flatMap((one) => one.points.flatMap(([t, value]) => (value > 0 ? [t] : []))))
   const unknown = uncoveredBuckets(cluster, grid, scope.nowMs)
@@ -67,6 +69,7 @@ export async function activityOf(
     unit: metric === 'bytes' ? 'bytes' : 'count',
     stepMs: grid.stepMs,
     total: labels,
+    ...(isWidened && { widenedToMs: countedMs(cluster, grid) }),
     ...(range.fromMs < countedFromMs && { removedBefore: timeOf(countedFromMs) }),
     series: series.map((one) => {
       const values = new Map(one.points)
@@ -79,6 +82,12 @@ export async function activityOf(
       }
     }),
   }
+}
+
+/** The length of all buckets, without the time before the recording began. */
+function countedMs(cluster: ClusterRow, { fromMs, toMs }: TimeGrid): number {
+  const startMs = Math.max(fromMs, writesRecordedFromMs(cluster) ?? fromMs)
+  return Math.max(activityGrainMs, toMs - startMs)
 }
 
 /** Returns the buckets that are in the future or overlap no recorded interval. */

@@ -13,7 +13,8 @@ const minSpanMs = 60_000
 /** Lists the top writers by bytes, with the number of their writes that were heartbeats or no-ops. */
 export async function topWriters(scope: Scope, input: InputOf<'ledger'>): Promise<ResponseOf<'ledger'>> {
   const cluster = await clusterOf(scope, input.cluster)
-  const { fromMs, toMs } = countedRange(cluster, parseRange(input, scope.nowMs))
+  const range = parseRange(input, scope.nowMs)
+  const { fromMs, toMs } = input.by === 'key' ? range : countedRange(cluster, range)
   const [rows, totalBytes] = await Promise.all([
     scope.reader.topWriters(cluster, { by: input.by, fromMs, toMs, limit: input.limit }),
     bytesWritten(scope, cluster, fromMs, toMs),

@@ -111,9 +111,13 @@ const sumOf = (points: readonly (readonly [number, number | null])[]) =>
 
 const noise: ReadonlySet<string> = new Set(['status', 'heartbeat', 'none'])
 
+/** Whether the server's totals count the requested range. Retention can remove them, or leave only wider buckets. */
+export const countsRange = (activity: SeriesResponse | undefined): activity is SeriesResponse =>
+  activity !== undefined && activity.removedBefore === undefined && activity.widenedToMs === undefined
+
 /** Counts the writes that the default view hides. */
 export function countHiddenNoise(activity: SeriesResponse | undefined): number | null {
-  if (activity === undefined) return null
+  if (!countsRange(activity)) return null
   return activity.series
     .filter(({ labels }) => noise.has(labels.significance ?? ''))
     .reduce((sum, { points }) => sum + sumOf(points), 0)

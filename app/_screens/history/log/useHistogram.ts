@@ -9,7 +9,13 @@ import { useRange } from '@/app/_client/range'
 import { apiQuery } from '@/app/_client/useApi'
 import { type HistoryFilters, isClusterWide, shownSignificances } from '../filters/historyFilters'
 import type { ChangeLog } from './mergePages'
-import { type ChangeHistogram, countHiddenNoise, histogramOfActivity, histogramOfChanges } from './prepareHistogram'
+import {
+  type ChangeHistogram,
+  countHiddenNoise,
+  countsRange,
+  histogramOfActivity,
+  histogramOfChanges,
+} from './prepareHistogram'
 
 /** The API's maximum page size. */
 const MAX_COUNTED = 1000
@@ -48,7 +54,7 @@ export function useHistogram(
     if (log.nextCursor === null) return histogramOfChanges(log.items, buckets, true)
     const page = counted.data
     if (page !== undefined && page.nextCursor === null) return histogramOfChanges(page.items, buckets, true)
-    if (isClusterWide(filters) && activity.data !== undefined && activity.data.removedBefore === undefined)
+    if (isClusterWide(filters) && countsRange(activity.data))
       return histogramOfActivity(activity.data, shownSignificances(filters), span.fromMs)
     return histogramOfChanges(page?.items ?? log.items, buckets, false)
   }, [log, counted.data, activity.data, filters, stepMs, span.fromMs])

@@ -1,6 +1,8 @@
 // @module-tag slow
 
 import { expect, it } from 'vitest'
+import { countHiddenNoise } from '@/app/_screens/history/log/prepareHistogram'
+import { revisionsSummary } from '@/app/_screens/revisions/revisionsSummary'
 import { handlers } from '@/lib/api/handlers'
 import { cleanupCutoffs } from '@/lib/collector/cleanup'
 import { endpoints, recommendedRetention } from '@/lib/contract'
@@ -87,4 +89,30 @@ it('keeps a failed run for 400 days, and says what else was removed', async () =
   await cleanUp(404)
   expect(counts('key', 'workload_step WHERE key_id NOT IN (SELECT id FROM key)')).toEqual([4, 0])
   expect((await page('Deployment', 'web')).removedBefore).toBe(isoOf(4 * day))
+})
+
+const twoMinutes = { from: isoOf(1_140), to: isoOf(1_260) }
+const edit = (at: number, name: string) => change(at, 'configmaps', { metadata: { name, uid: name } }, name)
+
+it('states the true rate of a range that has only ten-minute counts', async () => {
+  const { ask, cleanUp } = await historyOf(Array.from({ length: 1_200 }, (_, at) => edit(600 + at, 'flags')))
+  const shown = async () => {
+    const changes = await ask('activity', { ...twoMinutes, by: 'significance' })
+    return [
+      revisionsSummary({ changes, bytes: changes, loops: [], spanMs: 120_000 }).sentence,
+      countHiddenNoise(changes),
+    ]
+  }
+  const [sentence, noise] = await shown()
+  expect([Number.parseFloat(sentence), noise]).toEqual([1, 0])
+  await cleanUp(100)
+  expect(await shown()).toEqual([sentence, null])
+})
+
+it('lists only the keys of such a range', async () => {
+  const { ask, cleanUp } = await historyOf([edit(700, 'before'), edit(1_200, 'within'), edit(1_700, 'after')])
+  await cleanUp(100)
+  const [query, key] = [{ ...twoMinutes, by: 'key' }, '/registry/configmaps/shop/within']
+  expect((await ask('activity', query)).series).toMatchObject([{ labels: { key } }])
+  expect((await ask('ledger', query)).items).toMatchObject([{ label: key }])
 })
