@@ -16,7 +16,7 @@ const budgets: Phases = {
     ruleEvaluations: 694,
   },
   thousandChanges: {
-    statements: 4784,
+    statements: 4189,
     rowsRead: 8327,
     commits: 138,
     decodedValues: 1099,
