@@ -18,7 +18,7 @@ const member = z.object({
       changes: z.number().optional(),
     })
     .nullable(),
-  /** Since when the alert's incident has had a better cause than the stated one, or a further change has waited. */
+  /** Since when the alert's incident has had a better cause than the stated one. */
   outdatedSinceMs: z.number().optional(),
   /** The ID of the more severe alert of the same series that inhibits this one. */
   supersededBy: z.string().nullable(),

@@ -1,8 +1,8 @@
-import { type Alert, isChangeEvent } from '../../contract'
+import type { Alert } from '../../contract'
 import { timeOrNull } from '../../core/time/instant'
 import type { AcknowledgeableAlert, StoreReader } from '../../store'
 import type { DecryptedChannel } from './channels/decryptedChannel'
-import { changeMsOf } from './message/entries'
+import { changeMsOf, isSingleChange } from './message/entries'
 import { labelsOf, notifiedAlertOf } from './notification'
 import { quietUntil } from './quietHours'
 import { documentOf, routesOf } from './routes'
@@ -29,7 +29,7 @@ export function deliveryOutlook(reader: StoreReader, channels: readonly Decrypte
     if (matching.length === 0 && notified.length === 0) {
       unsent.push({ channel: null, reason: routes.length === 0 ? 'no-channel' : 'no-match', at: null })
     }
-    if (isChangeEvent(alert) && matching.length > 0 && notified.length === 0) {
+    if (isSingleChange(alert) && matching.length > 0 && notified.length === 0) {
       silencing ??= reader.silences(nowMs - endedSilencesMs).then(compileSilences)
       const silence = (await silencing).of(labels, changeMsOf(notifiedAlertOf(alert)))
       if (silence !== null)

@@ -11,10 +11,10 @@ import { eventRuleOf, planEvents } from './events/planEvents'
 import type { GroupDocument, GroupMember, Mute } from './groupDocument'
 import type { CurrentCause } from './incidents/corrections'
 import { type IncidentAlerts, incidentAlertsAt, type recentIncidents } from './incidents/incidentAlerts'
-import { changeMsOf } from './message/entries'
+import { changeMsOf, isSingleChange } from './message/entries'
 import type { WithContext } from './message/withContext'
 import { commonLabels, labelsOf, type Notification, notifiedAlertOf } from './notification'
-import { changeCountOf, planGroup, untoldChangesOf } from './planGroup'
+import { planGroup } from './planGroup'
 import { isQuiet, quietStepMs } from './quietHours'
 import { type ChannelRoute, documentOf, emptyGroup, routesOf } from './routes'
 import { compileSilences, endedSilencesMs, type Silencing } from './silencing'
@@ -284,7 +284,7 @@ export class Planner {
       const allowance =
         eventRule === undefined ? null : await allowances.of(channel.id, eventRule, rules.groupIntervalMs)
       const { group, dueMs, message } = allowance
-        ? planEvents(this.#withoutSilencedChanges(document, nowMs), rules, {
+        ? planEvents(document, rules, {
             ...context,
             isBehind,
             availableMs: allowance.availableMs,
@@ -328,22 +328,10 @@ export class Planner {
     }
   }
 
-  /** A further change that an alert has counted during a silence is never sent, unless another one waits with it. */
-  #withoutSilencedChanges(group: GroupDocument, nowMs: number): GroupDocument {
-    const members = group.members.map((one) => {
-      const { alert, told } = one
-      if (!told || !untoldChangesOf(one) || one.outdatedSinceMs !== undefined) return one
-      if (!this.#silencing.covers(alert.labels, changeMsOf(alert))) return { ...one, outdatedSinceMs: nowMs }
-      return { ...one, told: { ...told, changes: changeCountOf(alert) } }
-    })
-    return { ...group, members }
-  }
-
   #muteOf({ alert, told, supersededBy }: GroupMember, channel: DecryptedChannel, nowMs: number): Mute | null {
     // What is already over is silenced by its own time, and stays muted until its group drops it.
-    const overMs = told ? null : isChangeEvent(alert) ? changeMsOf(alert) : alert.endsMs
-    const isSilencedAt = (ms: number) => this.#silencing.covers(alert.labels, ms)
-    if (overMs !== null && isSilencedAt(overMs) && (changeCountOf(alert) === 1 || isSilencedAt(alert.startsMs)))
+    const overMs = told ? null : isSingleChange(alert) ? changeMsOf(alert) : alert.endsMs
+    if (overMs !== null && this.#silencing.covers(alert.labels, overMs))
       return { by: 'silence', untilMs: nowMs + dayMs }
     const silence = this.#silencing.of(alert.labels, nowMs)
     if (silence !== null) return { by: overMs === null ? 'silence' : 'later silence', untilMs: silence.endsMs }

@@ -60,7 +60,6 @@ export function planEvents(stored: GroupDocument, rules: GroupRules, context: Ev
   }
   const marked = (one: GroupMember, state: 'firing' | 'acknowledged') => ({
     ...one,
-    outdatedSinceMs: undefined,
     // An earlier acknowledgement must not be passed on again for a further change.
     told: { state: one.told?.state === 'acknowledged' ? one.told.state : state, changes: changeCountOf(one.alert) },
   })

@@ -19,6 +19,10 @@ export const authorOf = (alert: NotifiedAlert): string | undefined =>
 /** Whether the alert stands for the changes that exceeded a rule's limit. Only its summary has their number. */
 export const countsChanges = (alert: NotifiedAlert) => isChangeEvent(alert) && alert.labels.omitted !== undefined
 
+/** An alert that counts changes lasts, so a silence only delays it. */
+export const isSingleChange = (alert: Pick<NotifiedAlert, 'annotations'>) =>
+  isChangeEvent(alert) && alert.annotations.change_count === undefined
+
 export const changeMsOf = ({ annotations, startsMs }: NotifiedAlert): number =>
   Date.parse(annotations.change_at ?? '') || startsMs
 

@@ -122,11 +122,10 @@ async function memberEvents(input: ExplainInput): Promise<Context | null> {
   const sentences = [
     ...down.map((one) => `${one.name} stopped responding at ${input.clock(one.fromMs)}.`),
     ...(change === undefined ? [] : [describeLeaderChange(change, input.clock)]),
-    ...(cause === null ? [] : [causeText(cause)]),
   ]
-  return sentences.length === 0
-    ? null
-    : { surroundings: `Related events: ${sentences.join(' ')}`, brief: { evidence: sentences[0] } }
+  const evidence = sentences.join(' ')
+  const surroundings = `Related events: ${evidence}${cause === null ? '' : ` ${causeText(cause)}`}`
+  return evidence === '' ? null : { surroundings, brief: { evidence } }
 }
 
 /** Returns the same quota forecast text as the overview screen, or the usage if the quota is not nearly reached. */

@@ -100,13 +100,16 @@ it('announces nothing further for a rule that measures a rate', async () => {
   expect(messages).toHaveLength(1)
 })
 
-it.each([each, counting])('leaves out only the change that was made during a silence (%#)', async (rule) => {
+it.each([
+  ['drops', each, []],
+  ['delays', counting, [['user2']]],
+])('a silence %s a change', async (_, rule, late) => {
   const { edit, silence, authors } = await watching(rule)
   await edit('user1', 20)
   await silence(30)
   await edit('user2', 60)
   await edit('user3', 30)
-  expect(authors()).toEqual([['user1'], ['user3']])
+  expect(authors()).toEqual([['user1'], ...late, ['user3']])
 })
 
 it.each([
