@@ -27,11 +27,14 @@ it('serves the page of the demo, and its scripts', async () => {
 })
 
 it('shows the change that broke a workload, with its author', async () => {
-  const changes = await list<Change>('clusters/demo/changes?key=/registry/configmaps/shop/checkout-config')
-  expect(changes.find(({ summary }) => summary.includes('PAYMENTS_URL removed'))).toMatchObject({
-    op: 'update',
-    by: { user: 'ben@shop.example' },
-  })
+  const changes = () => list<Change>('clusters/demo/changes?key=/registry/configmaps/shop/checkout-config')
+  // The collector finds the authors of the history in the background, which can outlast its first connection.
+  await expect
+    .poll(async () => (await changes()).find(({ summary }) => summary.includes('PAYMENTS_URL removed')))
+    .toMatchObject({
+      op: 'update',
+      by: { user: 'ben@shop.example' },
+    })
 })
 
 it('fires an alert from the template for leader churn', async () => {

@@ -190,10 +190,12 @@ describe.each(texts)('a text that contains %s', (_what, text) => {
     // None of these receivers may interpret the text as Markdown.
     expect(JSON.stringify(teams)).not.toContain('"TextBlock"')
     expect(discord).toMatchObject({ allowed_mentions: { parse: [] } })
-    expect(discord.embeds[0].description).toMatch(/^```\n[^`]*\n```(\n(Details|Runbook): <http[^\s<>`]+>)+$/)
+    const ownLink = 'https://scope.example/c/prod/alerts/firing/f1-1'
+    const unescaped = discord.embeds[0].description.replace(`[Details](<${ownLink}>)`, '').replace(/\\./g, '')
+    expect(unescaped).not.toMatch(/[*_~`|>[\]()#]|^ *- /m)
     expect(telegram).not.toHaveProperty('parse_mode')
     expect(ntfy).not.toHaveProperty('markdown')
-    expect(JSON.stringify(slack)).not.toMatch(/<[!@#h]/)
+    expect(JSON.stringify(slack).replace(`<${ownLink}|Details>`, '')).not.toMatch(/<[!@#h]/)
     expect(pagerduty.payload.custom_details.alerts[0].labels.member).toBe(text)
     expect(webhook.alerts[0].labels.member).toBe(text)
     expect(alertmanager[0].labels.member).toBe(text)

@@ -53,4 +53,4 @@ export const sendDiscord: Sender<'discord'> = async (channel, delivery, network)
   )
 }
 
-const escapeMarkdown = (text: string) => text.replace(/[\\*_~`|>[\]()#]/g, '\\$&')
+const escapeMarkdown = (text: string) => text.replace(/[\\*_~`|>[\]()#]|(?<=^ *)-/gm, '\\$&')

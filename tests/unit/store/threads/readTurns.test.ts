@@ -11,6 +11,7 @@ import {
   throwIfCancelled,
 } from '@/lib/store/sql/engine/readTurns'
 import { createStatements } from '@/lib/store/sql/engine/statements'
+import { createExistingWorkloads } from '@/lib/store/sql/workloads/existingWorkloads'
 import { createKeptRows } from '@/lib/store/sql/workloads/keptRows'
 import { change, testDatabase } from '../testDatabase'
 
@@ -73,7 +74,8 @@ it('cancels one scan without the other one in its thread', async () => {
 it('scans a list once for concurrent reads, also after the first of them is cancelled', async () => {
   const db = openForReading((await testDatabase()).path)
   onTestFinished(db.close)
-  const keptRows = createKeptRows(createStatements(db))
+  const statements = createStatements(db)
+  const keptRows = createKeptRows(statements, createExistingWorkloads(statements))
   const flags = createTurnFlags()
   cancelReadsThrough(flags)
   let scans = 0
