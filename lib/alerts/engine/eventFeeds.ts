@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
+import { hasAlertPerChange } from '../../contract'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { dayMs, minuteMs } from '../../core/time/lengths'
 import { Pauses } from '../../core/time/pauses'
@@ -17,7 +18,7 @@ import { expressionOf } from '../rules/expressionOf'
 
 const feedDocument = z.object({
   sinceMs: z.number(),
-  /** True if an earlier release followed the rule until `sinceMs`. A backfill then has nothing from before the rule. */
+  /** True if an earlier release followed the rule until `sinceMs`, or if the rule counts. A backfill is then reported. */
   isContinued: z.boolean(),
   /** Release 1.4 moved a cursor only with a match, but it had examined what was recorded live until this time. */
   examinedMs: z.number().optional(),
@@ -134,17 +135,20 @@ export class EventFeeds {
     return this.#backfillSinceMs !== null && nowMs - this.#backfillSinceMs < backfillWaitMs
   }
 
-  #resume({ id, rule, updatedMs }: EffectiveRule, { windowMs }: Source, nowMs: number): FeedDocument {
+  #resume({ id, rule, source, updatedMs }: EffectiveRule, { windowMs }: Source, nowMs: number): FeedDocument {
     const [, bookmark] = this.#bookmarks.find(([key]) => isBookmarkOf(key, rule, windowMs)) ?? []
     // The newest changes may still have waited for their authors.
     const known = this.#documents.get(id) ?? (bookmark && { ...bookmark, examinedMs: this.#fromMs - 5 * minuteMs })
     if (known === undefined) {
+      // A rule that counts includes a backfill, which can be stored before the rules of the configuration file are.
+      const counts = !hasAlertPerChange(rule)
+      const savedMs = updatedMs && updatedMs - (counts && source === 'settings' ? minuteMs : 0)
       // A rule can come into use long after it was saved, as when another of the same name is removed.
       const sinceMs = Math.min(
         nowMs,
-        Math.max(updatedMs ?? nowMs - windowMs, this.#fromMs, this.#read.atMs - minuteMs, nowMs - dayMs),
+        Math.max(savedMs ?? nowMs - windowMs, this.#fromMs, this.#read.atMs - minuteMs, nowMs - dayMs),
       )
-      return { sinceMs, isContinued: sinceMs === this.#fromMs, cursor: startFeed(sinceMs) }
+      return { sinceMs, isContinued: counts || sinceMs === this.#fromMs, cursor: startFeed(sinceMs) }
     }
     if (this.#pauses.wokeMs !== nowMs) return known
     // After a pause, the audit log has to catch up too, so the waits for authors start again.
