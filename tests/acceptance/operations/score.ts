@@ -5,7 +5,7 @@ import type { Driver } from './driver'
 import { quorumRule, type ReceivedAlert } from './observer'
 import { loseQuorum } from './operations'
 
-/** Compares the product's reports with the ground truth, as docs/development/testing.md describes. */
+/** Compares the product's reports with the ground truth, as tests/acceptance/README.md describes. */
 
 interface Election {
   readonly term: number

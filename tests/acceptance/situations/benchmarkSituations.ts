@@ -6,7 +6,7 @@ import { containerPatch, type Scene, workloadSpec } from './scene'
 
 /**
  * Thirty problems of the SREGym benchmark (https://github.com/SREGym/SREGym, MIT), rebuilt with our own manifests.
- * The keys are its problem IDs. docs/development/testing.md says how they were drawn.
+ * The keys are its problem IDs. tests/acceptance/README.md says how they were drawn.
  */
 
 const hostname = 'kubernetes.io/hostname'

@@ -5,19 +5,21 @@ import { readText } from '../../support/readText'
 const root = path.resolve(import.meta.dirname, '../../..')
 const read = (file: string) => readText(path.join(root, file))
 const page = read('docs/development/unseen-faults.md')
+const usedFaults = read('tests/acceptance/used-faults.md')
 
 /** Returns the text between a heading and the next heading of any level. */
-const sectionOf = (heading: string) => page.split(/^#+ /m).find((part) => part.startsWith(`${heading}\n`)) ?? ''
-const faultsUnder = (heading: string) => sectionOf(heading).match(/^- .+$/gm) ?? []
+const sectionOf = (text: string, heading: string) =>
+  text.split(/^#+ /m).find((part) => part.startsWith(`${heading}\n`)) ?? ''
+const faultsUnder = (heading: string) => sectionOf(usedFaults, heading).match(/^- .+$/gm) ?? []
 
-const results = sectionOf('Latest results')
+const results = sectionOf(page, 'Latest results')
   .split('\n')
   .filter((line) => line.startsWith('|'))
   .slice(2)
   .map((line) => {
     const [feature = '', version, cases, ...grades] = line.slice(2, -2).split(' | ')
     return {
-      feature: feature.replace(/^\[(.+)\]\(.+\)$/, '$1'),
+      feature,
       version,
       cases: Number(cases),
       grades: grades.map(Number),
@@ -57,7 +59,7 @@ describe('the list of used faults', () => {
     const reportsIn = (text: string) => text.match(/[\w.-]+\/[\w.-]+#\d+/g) ?? []
     const fitted = reportsIn(read('tests/acceptance/lab/reportedSituations.ts'))
     expect(fitted.length).toBeGreaterThan(0)
-    expect(reportsIn(sectionOf('Workload failures'))).toEqual(expect.arrayContaining(fitted))
+    expect(reportsIn(sectionOf(usedFaults, 'Workload failures'))).toEqual(expect.arrayContaining(fitted))
   })
 })
 
