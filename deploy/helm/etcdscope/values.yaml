@@ -65,7 +65,7 @@ keys:
   # on the volume by default.
   existingSecret: ""
 
-# The volume for SQLite. It must be a disk, not a network file system. `helm uninstall` keeps it.
+# The volume for SQLite. It must be a disk, not a network file system. Helm and Argo CD never delete it.
 persistence:
   # With existingClaim, set this to the size of that claim.
   size: 20Gi
@@ -111,6 +111,22 @@ ingress:
   path: /
   # A kubernetes.io/tls Secret for the host.
   tlsSecret: ""
+
+# A route of the Gateway API. Like `ingress`, it sets externalUrl and needs config.trustedProxies.
+# With `tls`, the gateway also needs a BackendTLSPolicy, which can go in extraObjects.
+httpRoute:
+  enabled: false
+  annotations: {}
+  # For example, [{ name: public, namespace: gateways }].
+  parentRefs: []
+  host: ""
+  path: /
+  # The protocol of the Gateway's listener: https or http.
+  scheme: https
+  # Envoy ends a response after 15 seconds by default, which would cut off live updates and exports.
+  # Set this to null if the gateway does not support timeouts.
+  timeouts:
+    request: 0s
 
 # An HTTP proxy for notifications, OIDC and other clusters' API servers. Set a URL that has a password in `env` instead.
 proxy:
@@ -198,6 +214,12 @@ envFrom: []
 #   config: { alerts: { ruleFiles: [/checks/rules.yaml] }, argoHealthChecks: /checks/argocd-cm.yaml }
 extraVolumes: []
 extraVolumeMounts: []
+# Containers share the NetworkPolicy, so add their ports to it, such as 3307 for Cloud SQL's proxy.
+extraContainers: []
+# A database proxy belongs here with `restartPolicy: Always`, so that it starts before etcdscope and stops after it.
+extraInitContainers: []
+# Manifests to install with the release. An object is copied unchanged, and a string is rendered as a template.
+extraObjects: []
 podAnnotations: {}
 podLabels: {}
 priorityClassName: ""

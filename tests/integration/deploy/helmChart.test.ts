@@ -135,6 +135,65 @@ it('derives the external URL from the Ingress', async () => {
   expect(parse(await configTextOf({ ingress, config })).externalUrl).toBe(config.externalUrl)
 })
 
+describe('the HTTPRoute', () => {
+  const httpRoute = { enabled: true, host: 'etcd.example.com', parentRefs: [{ name: 'public', namespace: 'gateways' }] }
+
+  it('leads to the port of the Service, and lets streams stay open', async () => {
+    const manifests = await renderChart({ httpRoute, service: { port: 8080 } })
+    expect(find(manifests, 'HTTPRoute').spec).toMatchObject({
+      parentRefs: httpRoute.parentRefs,
+      hostnames: ['etcd.example.com'],
+      rules: [
+        { timeouts: { request: '0s' }, backendRefs: [{ name: find(manifests, 'Service').metadata.name, port: 8080 }] },
+      ],
+    })
+  })
+
+  it('sets the external URL, beside that of an Ingress that it replaces', async () => {
+    expect((await configOf({ httpRoute })).externalUrl).toEqual(['https://etcd.example.com'])
+    const ingress = { enabled: true, host: 'old.example.com', tlsSecret: 'tls' }
+    expect((await configOf({ httpRoute, ingress })).externalUrl).toEqual([
+      'https://old.example.com',
+      'https://etcd.example.com',
+    ])
+  })
+
+  it('is rejected without a host or a Gateway', async () => {
+    await expect(renderChart({ httpRoute: { ...httpRoute, host: '' } })).rejects.toThrow('needs httpRoute.host')
+    await expect(renderChart({ httpRoute: { ...httpRoute, parentRefs: [] } })).rejects.toThrow('needs the Gateway')
+  })
+
+  it('needs no values, which an upgrade with --reuse-values lacks', async () => {
+    expect(await renderChart({ httpRoute: null, extraObjects: null })).toEqual(await renderChart())
+  })
+})
+
+it('keeps Argo CD from pruning or deleting the volume', async () => {
+  const { annotations } = find(await renderChart(), 'PersistentVolumeClaim').metadata
+  expect(annotations['argocd.argoproj.io/sync-options'].split(',')).toEqual(['Prune=false', 'Delete=false'])
+})
+
+it('adds containers after its own, and renders only the extra objects that are strings', async () => {
+  const proxy = { name: 'proxy', image: 'proxy:1', restartPolicy: 'Always' }
+  const secret = {
+    apiVersion: 'external-secrets.io/v1',
+    kind: 'ExternalSecret',
+    metadata: { name: 'db' },
+    spec: { target: { template: { data: { url: '{{ .url }}' } } } },
+  }
+  const manifests = await renderChart({
+    extraInitContainers: [proxy],
+    extraContainers: [{ name: 'agent', image: 'agent:1' }],
+    extraObjects: [secret, 'apiVersion: v1\nkind: LimitRange\nmetadata:\n  name: {{ .Release.Name }}-limits'],
+  })
+  expect(templateOf(manifests)?.spec).toMatchObject({
+    initContainers: [proxy],
+    containers: [{ name: 'etcdscope' }, { name: 'agent' }],
+  })
+  expect(find(manifests, 'ExternalSecret')).toEqual(secret)
+  expect(find(manifests, 'LimitRange').metadata.name).toBe('etcdscope-limits')
+})
+
 it('allows egress to a proxy on any port, and bypasses the proxy for the API server', async () => {
   const manifests = await renderChart({ proxy: { httpsProxy: 'http://proxy.example:9480', noProxy: ['.corp'] } })
   expect(find<V1NetworkPolicy>(manifests, 'NetworkPolicy').spec?.egress?.[0]?.ports).toContainEqual({ port: 9480 })

@@ -22,9 +22,18 @@
   {{- end }}
 {{- end }}
 
-{{- if and .Values.ingress.enabled (not $config.externalUrl) }}
+{{- $urls := list }}
+{{- if .Values.ingress.enabled }}
   {{- $scheme := ternary "http" "https" (empty .Values.ingress.tlsSecret) }}
-  {{- $_ := set $config "externalUrl" (printf "%s://%s%s" $scheme .Values.ingress.host (trimSuffix "/" .Values.ingress.path)) }}
+  {{- $urls = append $urls (printf "%s://%s%s" $scheme .Values.ingress.host (trimSuffix "/" .Values.ingress.path)) }}
+{{- end }}
+{{- if (.Values.httpRoute).enabled }}
+  {{- with .Values.httpRoute }}
+    {{- $urls = append $urls (printf "%s://%s%s" (.scheme | default "https") .host (trimSuffix "/" (.path | default "/"))) }}
+  {{- end }}
+{{- end }}
+{{- if and $urls (not $config.externalUrl) }}
+  {{- $_ := set $config "externalUrl" (uniq $urls | join ",") }}
 {{- end }}
 {{- if .Values.tls.existingSecret }}
   {{- $_ := set $config "tls" (dict "certFile" "/tls/tls.crt" "keyFile" "/tls/tls.key") }}

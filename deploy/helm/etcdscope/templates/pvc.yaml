@@ -6,6 +6,8 @@ metadata:
   annotations:
     # Recorded history cannot be recreated.
     helm.sh/resource-policy: keep
+    # Argo CD prunes an object despite Helm's annotation.
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
   accessModes: [ReadWriteOnce]
   {{- with .Values.persistence.storageClass }}

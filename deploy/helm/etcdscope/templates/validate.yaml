@@ -22,14 +22,19 @@
 {{- if and (eq .cluster.source "none") (not (hasKey .config "clusters")) }}
   {{- fail "cluster.source is none, but config.clusters is missing. To record nothing, set it to []." }}
 {{- end }}
-{{- if and .ingress.enabled (not .ingress.host) }}
-  {{- fail "ingress.enabled needs ingress.host." }}
-{{- end }}
-{{- if and .ingress.enabled (kindIs "string" .config.externalUrl) }}
-  {{- $path := (urlParse (.config.externalUrl | splitList "," | first | trim)).path | trimSuffix "/" }}
-  {{- if and $path (ne $path (trimSuffix "/" .ingress.path)) }}
-    {{- fail (printf "config.externalUrl has the path %s/. Set ingress.path to the same path." $path) }}
+{{- range $key, $route := pick . "ingress" "httpRoute" }}
+  {{- if and $route.enabled (not $route.host) }}
+    {{- fail (printf "%s.enabled needs %s.host." $key $key) }}
   {{- end }}
+  {{- if and $route.enabled (kindIs "string" $.Values.config.externalUrl) }}
+    {{- $path := (urlParse ($.Values.config.externalUrl | splitList "," | first | trim)).path | trimSuffix "/" }}
+    {{- if and $path (ne $path (trimSuffix "/" ($route.path | default "/"))) }}
+      {{- fail (printf "config.externalUrl has the path %s/. Set %s.path to the same path." $path $key) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- if and (.httpRoute).enabled (not .httpRoute.parentRefs) }}
+  {{- fail "httpRoute.enabled needs the Gateway in httpRoute.parentRefs." }}
 {{- end }}
 {{- range $key, $instead := dict "host" "service" "port" "service.port" "databaseUrl" "postgresql.existingSecret" "tls" "tls.existingSecret" }}
   {{- if hasKey $.Values.config $key }}
