@@ -26,7 +26,7 @@ jobs:
     outputs:
       suites: ${{ steps.choose.outputs.suites }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - id: choose
         env:
           DAY: ${{ inputs.day }}
@@ -44,14 +44,14 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 350
     container:
-      image: node:22-bookworm
+      image: node:24-bookworm
       # Some tests attach strace to a process or create a mount namespace.
       options: --init --privileged --shm-size 4g
     env:
       ETCDSCOPE_TEST_NO_SKIP: "1"
     steps:
-      - uses: actions/checkout@v4
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: actions/checkout@v7
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       # The installation test clones the checkout, which belongs to another user.
@@ -65,7 +65,7 @@ jobs:
           SUITE: ${{ matrix.suite.command }}
         run: bash -c "$SUITE" 2>&1 | tee .cache/nightly.log
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.suite.name }}
           include-hidden-files: true
@@ -81,7 +81,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 45
     container:
-      image: node:22-bookworm
+      image: node:24-bookworm
       options: --init --shm-size 4g
     env:
       ETCDSCOPE_TEST_NO_SKIP: "1"
@@ -90,12 +90,12 @@ jobs:
       run:
         shell: bash
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: curl --fail --silent --show-error --location https://install.citusdata.com/community/deb.sh | bash
       - run: apt-get install -y postgresql-15-citus-13.2 etcd-server etcd-client
       - run: mkdir -p .cache && npm run test:acceptance tests/acceptance/citus.long 2>&1 | tee .cache/nightly.log
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: citus
           include-hidden-files: true

@@ -1,11 +1,20 @@
 // @module-tag etcd
 
+import { readFileSync } from 'node:fs'
 import { expect, it, onTestFinished } from 'vitest'
 import { startEtcd } from '../support/etcd/etcdServer'
 import { program } from '../support/processes/programs'
 import { startProduct } from '../support/product/product'
 
-for (const node of ['node-20', 'node-26'] as const) {
+const versions = ['node-20', 'node-24', 'node-26'] as const
+
+it('tests the Node.js of the image, here and in the complete run of the workflow', () => {
+  const [, major] = /distroless\/nodejs(\d+)/.exec(readFileSync('deploy/Dockerfile', 'utf8')) ?? []
+  expect(versions).toContain(`node-${major}`)
+  expect(readFileSync('.github/workflows/ci.yml', 'utf8')).toContain(`image: node:${major}-`)
+})
+
+for (const node of versions) {
   it(`records a cluster over mTLS by IP address on ${node}, without a Node.js warning`, { tags: [node] }, async () => {
     const etcd = await startEtcd({ version: '3.5', tls: 'mutual' })
     onTestFinished(() => etcd.stop())

@@ -66,6 +66,7 @@ const finders = {
   patroni: () => findAll('patroni')[0],
   patronictl: () => findAll('patronictl')[0],
   'node-20': () => withVersion(findAll('node'), /^v20\.19\./),
+  'node-24': () => withVersion(findAll('node'), /^v24\./),
   'node-26': () => withVersion(findAll('node'), /^v26\./),
   helm: () => findAll('helm')[0],
   actionlint: () => findAll('actionlint')[0],
