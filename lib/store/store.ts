@@ -287,8 +287,11 @@ export interface StoreReader
   clusters(): Promise<ClusterRow[]>
   cluster(name: string): Promise<ClusterRow | null>
 
-  /** The newest revision at or before `atMs`. Null if the epoch starts later. */
-  revisionAt(cluster: ClusterRef, epoch: number, atMs: number): Promise<bigint | null>
+  /**
+   * The newest revision at or before `atMs`. Null if the epoch starts later. Pruned revisions have the time of the kept
+   * one before them. With `of`, they have the times of the workloads' transitions.
+   */
+  revisionAt(cluster: ClusterRef, epoch: number, atMs: number, of?: 'workloads'): Promise<bigint | null>
   /** The time of the newest change at or below the revision. */
   timeOf(cluster: ClusterRef, epoch: number, revision: bigint): Promise<number | null>
 
@@ -368,7 +371,7 @@ export interface StoreReader
    */
   topWriters(
     cluster: ClusterRef,
-    query: { by: Exclude<ActivityBy, 'op' | 'significance'>; fromMs: number; toMs: number; limit: number },
+    query: { by: ActivityBy; fromMs: number; toMs: number; limit: number },
   ): Promise<{ label: string; changes: number; bytes: number; meaningless: number }[]>
 
   /**

@@ -25,9 +25,10 @@ export function sortByChurn(items: readonly Application[]): Application[] {
 /** Builds a timeline lane for each application. A free lock is normal, so it is not drawn as a missing leader. */
 export function holderLanes(items: readonly Application[]): LaneState[] {
   return items.flatMap(({ prefix, name, leadership }) =>
-    (leadership?.terms ?? []).map(({ from, to, holder, waiters }): LaneState => {
+    (leadership?.terms ?? []).map(({ from, to, holder, waiters, joined }): LaneState => {
       const vacant = leadership?.kind === 'lock' ? 'free' : 'no-leader'
       const lane = { memberId: prefix, name, from, to, term: null }
+      if (joined !== undefined) return { ...lane, state: 'leader', holder: 'changing holders' }
       return holder === null
         ? { ...lane, state: vacant }
         : { ...lane, state: 'leader', holder: waiters === 0 ? holder : `${holder}, ${waiters} waiting` }

@@ -2,12 +2,12 @@ import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
 import { useApi } from '@/app/_client/useApi'
 
-export function useApplications(cluster: string, { withLeases = true } = {}) {
+export function useApplications(cluster: string, { withLeases = true, isChart = false } = {}) {
   const { params } = useRange()
   const isPermitted = useDenialReason('applications') === null
   return useApi(
     'applications',
-    { cluster, ...params, leases: withLeases ? undefined : 'false' },
+    { cluster, ...params, leases: withLeases ? undefined : 'false', detail: isChart ? 'chart' : undefined },
     {
       enabled: isPermitted,
 

@@ -18,7 +18,7 @@ import { prepareKeyFigures } from './prepareKeyFigures'
 
 export function KeyFigures({ cluster, facts }: { cluster: Cluster; facts: ClusterFacts }) {
   const isManaged = useIsManaged(cluster.name)
-  const applications = useApplications(cluster.name, { withLeases: isManaged }).data?.items
+  const applications = useApplications(cluster.name, { withLeases: isManaged, isChart: true }).data?.items
   const asOfMs = useAsOf(cluster.name, 'workloads')
   const nodesAsOfMs = useAsOf(cluster.name, nodesInput)
   const { nowMs, params, isSettled } = useRange()

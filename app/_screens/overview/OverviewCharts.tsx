@@ -182,7 +182,7 @@ const isNotable = (item: Application) => item.name.startsWith('kube-system/') ||
 
 /** Draws the leaders of applications. Kubernetes Leases are included only if the source is the API server. */
 function ApplicationLeaders({ cluster, isManaged }: ClusterProps & { isManaged: boolean }) {
-  const all = useApplications(cluster, { withLeases: isManaged }).data?.items
+  const all = useApplications(cluster, { withLeases: isManaged, isChart: true }).data?.items
   const items = useMemo(
     () =>
       sortByChurn(all ?? [])
@@ -196,6 +196,7 @@ function ApplicationLeaders({ cluster, isManaged }: ClusterProps & { isManaged: 
   return (
     <div className="overview-lanes">
       <HolderLanes cluster={cluster} title={isManaged ? 'Controller leaders' : 'Applications'} items={items} />
+      {items.some(({ truncated }) => truncated) && <p className="mid">Only the newest leader changes are shown.</p>}
     </div>
   )
 }

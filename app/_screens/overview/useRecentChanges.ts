@@ -14,6 +14,9 @@ import { busiestWriters, fillsPanel, withoutDerived } from './recentConfigChange
 /** More is fetched than is shown, because groups take one row, and data keys and counters take none. */
 const sizes = { head: 200, older: 1000, everyMs: 1000, quiet: { head: 40, spanMs: foldedWithinMs } }
 
+/** The other log does not wait for one that could not be loaded. */
+const failedLog: ChangeLog = { items: [], nextCursor: null }
+
 const countRows = (changes: readonly Change[]) => countObjects(entriesOf(changes).map(({ change }) => change))
 
 function useChanges(params: QueryParams<'allChanges'>, hasClusters: boolean) {
@@ -52,7 +55,7 @@ export function useRecentChanges(selection: QueryParams<'allChanges'>, hasCluste
   // Fetch updates separately. Otherwise, a program that keeps creating keys could fill the whole result limit.
   const updates = useChanges(paramsOf('update'), hasClusters)
   const others = useChanges(paramsOf('create', 'delete'), hasClusters)
-  const [updated, rest] = [updates.query.data, others.query.data]
+  const [updated, rest] = [updates, others].map(({ query }) => query.data ?? (query.isError ? failedLog : undefined))
   const isFull = useMemo(() => ({ updates: isEnough(updated, rest), others: isEnough(rest, updated) }), [updated, rest])
   const reading = useReadPastNoise(updates, isFull.updates, countRows)
   useReadPastNoise(others, isFull.others)

@@ -3,11 +3,9 @@
 import { useRange } from '@/app/_client/range'
 import { useApi } from '@/app/_client/useApi'
 import { useSharedSearch } from '@/app/_client/useUrlState'
-import { Count } from '@/app/_ui/Figures'
+import { Count, Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { objectHref } from '@/lib/contract/plain'
-
-const examined = 'the newest changes of this range'
 
 /** Lists field manager conflicts: fields that are repeatedly changed back to an earlier value. */
 export function ConflictsPanel({ cluster }: { cluster: string }) {
@@ -15,11 +13,23 @@ export function ConflictsPanel({ cluster }: { cluster: string }) {
   const shared = useSharedSearch()
   const { data } = useApi('fights', { cluster, ...params })
   if (data === undefined) return null
+  const examined = (
+    <>
+      in the newest changes{' '}
+      {data.examinedFrom ? (
+        <>
+          since <Time value={data.examinedFrom} as="moment" />
+        </>
+      ) : (
+        'of this range'
+      )}
+    </>
+  )
   if (data.items.length === 0) {
-    return data.truncated ? <p className="dim">No conflict was found in {examined}.</p> : null
+    return data.truncated ? <p className="dim">No conflict was found {examined}.</p> : null
   }
   return (
-    <Panel title="Controller conflicts" note={data.truncated ? `in ${examined}` : 'values that keep returning'} flush>
+    <Panel title="Controller conflicts" note={data.truncated ? examined : 'values that keep returning'} flush>
       <table className="plain-table">
         <thead>
           <tr>

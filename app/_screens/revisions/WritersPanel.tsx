@@ -4,7 +4,7 @@ import { useMemo } from 'react'
 import { exactBytes, formatShare } from '@/app/_client/format'
 import { showKeyLabel } from '@/app/_client/keyName'
 import { useRange } from '@/app/_client/range'
-import { useApiItems } from '@/app/_client/useApi'
+import { useApi } from '@/app/_client/useApi'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
 import { Bytes, Count } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
@@ -21,19 +21,22 @@ export function WritersPanel({ cluster }: { cluster: string }) {
   const choice = useActivityChoice()
   // Grouping by operation does not identify a writer, so fall back to the field manager.
   const by = choice.by === 'op' ? 'manager' : choice.by
-  const query = useApiItems('ledger', { cluster, by, limit: 100, ...params })
+  const query = useApi('ledger', { cluster, by, limit: 100, ...params })
   const columns = useMemo(() => columnsBy(by), [by])
+  const note = query.data?.thinned
+    ? 'without the changes that retention removed'
+    : 'bytes per day at the rate of this range'
   return (
-    <Panel title={`Writes by ${by}`} note="bytes per day at the rate of this range" flush>
+    <Panel title={`Writes by ${by}`} note={note} flush>
       {queryState(query, {
         failed: 'The writers could not be loaded',
-        isEmpty: query.data?.length === 0,
+        isEmpty: query.data?.items.length === 0,
         empty: { title: 'No writes are stored for this range' },
       }) ?? (
         <DataTable
           id="writers"
           label={`Writers by ${by}`}
-          rows={query.data ?? []}
+          rows={query.data?.items ?? []}
           columns={columns}
           rowKey={(row) => row.label}
           defaultSort={{ column: 'bytes', descending: true }}

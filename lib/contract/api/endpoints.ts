@@ -74,11 +74,11 @@ import {
   activityQuery,
   growthQuery,
   growthResponse,
-  ledgerRow,
   metric,
   seriesQuery,
   seriesResponse,
   topWritersQuery,
+  topWritersResponse,
 } from '../clusters/series'
 import { triageQuery, triageResponse } from '../clusters/triage'
 import { blameQuery, blameResponse } from '../history/blame'
@@ -414,6 +414,12 @@ export const endpoints = {
         ...range,
         prefix: z.string().max(2000).optional().describe('Only applications under this prefix.'),
         leases: z.enum(['true', 'false']).optional().describe('With false, Kubernetes Leases are left out.'),
+        detail: z
+          .enum(['full', 'chart'])
+          .optional()
+          .describe(
+            'With chart, many short terms are joined, and only the newest 20 holder changes of each item are listed.',
+          ),
       }),
       applicationsResponse,
     ),
@@ -446,7 +452,7 @@ export const endpoints = {
     ),
     slotPool: 'costly',
   },
-  ledger: clusterEndpoint(routes.ledger, 'List top writers', topWritersQuery, pageOf(ledgerRow)),
+  ledger: clusterEndpoint(routes.ledger, 'List top writers', topWritersQuery, topWritersResponse),
   search: clusterEndpoint(routes.search, 'Search objects, revisions and leader changes', searchQuery, searchResponse),
   changes: clusterEndpoint(routes.changes, 'List changes', changesQuery.extend(groupingParams), changesResponse),
   keys: clusterEndpoint(routes.keys, 'List the keys under a prefix at a point in time', keysQuery, keysResponse),

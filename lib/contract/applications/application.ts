@@ -39,7 +39,19 @@ export const application = z.object({
       holder: z.string().nullable().describe('At the end of the range. Null if there is none.'),
       waiters: z.array(z.string()).describe('At most 20, in order.'),
       terms: z
-        .array(z.object({ from: time, to: time, holder: z.string().nullable(), waiters: z.number().int() }))
+        .array(
+          z.object({
+            from: time,
+            to: time,
+            holder: z.string().nullable(),
+            waiters: z.number().int(),
+            joined: z
+              .number()
+              .int()
+              .optional()
+              .describe('The number of terms that it joins. The holder is that of the last.'),
+          }),
+        )
         .describe('Oldest first. Times that are not covered are unknown.'),
       changes: z.array(holderChange).describe('Newest first.'),
     })

@@ -1,5 +1,6 @@
 import { z } from 'zod'
-import { durationParam, instantParam, int64, time } from '../api/common'
+import { durationParam, instantParam, int64, pageOf, time } from '../api/common'
+import { thinned } from '../history/retention'
 
 export const metricKind = z.enum(['gauge', 'counter', 'histogram'])
 
@@ -79,6 +80,12 @@ export const ledgerRow = z.object({
   meaningless: z.number().int().describe('Number of changes whose significance is heartbeat or none.'),
 })
 export type LedgerRow = z.infer<typeof ledgerRow>
+
+export const topWritersResponse = pageOf(ledgerRow).extend({
+  thinned: thinned
+    .optional()
+    .describe('Only with by=key. The counts and shares lack the pruned changes of these classes.'),
+})
 
 export const growthQuery = z.object({
   from: instantParam.default('-24h'),

@@ -28,5 +28,8 @@ export type ManagerConflict = z.infer<typeof managerConflict>
 export const managerConflictsResponse = pageOf(managerConflict).extend({
   truncated: z
     .boolean()
-    .describe('True if only the newest 20,000 changes in the range, or only the newest of an object, were examined.'),
+    .describe('True if only the newest changes in the range, or only the newest of an object, were examined.'),
+  examinedFrom: time
+    .optional()
+    .describe('Set if changes before this time were not examined. Pass it as to for earlier conflicts.'),
 })

@@ -29,6 +29,11 @@ export interface RunHealth {
 /** Progressing is the normal state of a run until it has waited or worked for this long. */
 const overdueMs: Partial<Record<RunState, number>> = { pending: 600_000, running: 6 * 3_600_000, latest: 600_000 }
 
+export const earliestOverdueMs = Math.min(...Object.values(overdueMs))
+
+/** These kinds are always runs. Their transitions have no `run` if retention kept an upgrade from deriving them again. */
+export const runKinds: readonly string[] = ['Job', 'PipelineRun', 'TaskRun']
+
 /** The time from which a workload in this state needs attention, or null if it does not. */
 export function troubleFromMs({ health, healthSinceMs, run }: RunHealth): number | null {
   if (!needsAttention(health) || run?.state === 'past') return null

@@ -9,6 +9,7 @@ import { clusterOf, type Scope } from '../common/scope'
 import type { EpochSource } from './applicationKeys'
 import { checksAt, hasChecks } from './checks'
 import { type DiscoveredApplication, discover } from './discover'
+import { forChart } from './forChart'
 import { acrossGap, describeTakeover, type HistorySpan, readLeadership, termsOf } from './leadership'
 import { readLeaseChanges, shortHolder } from './leaseLeaders'
 import { profilesOf } from './profilesOf'
@@ -42,8 +43,9 @@ export async function applications(scope: Scope, input: InputOf<'applications'>)
     first && last && input.leases !== 'false'
       ? await leaseItems(scope, cluster, { fromMs: first.span.from.atMs, toMs: range.toMs }, last)
       : []
+  const listed = [...items.values(), ...leases.filter(({ prefix }) => isRequested(prefix))]
   return {
-    items: [...items.values(), ...leases.filter(({ prefix }) => isRequested(prefix))],
+    items: input.detail === 'chart' ? listed.map((item) => forChart(item, range)) : listed,
     truncated,
     thinned: await prunedSince(scope, cluster, range),
   }

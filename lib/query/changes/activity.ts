@@ -15,14 +15,14 @@ const defaultBucketCount = 120
  */
 export const activityGrainMs = 10_000
 const maxFineSpanMs = 60_000
-const coarseGrainMs = 600_000
+export const coarseGrainMs = 600_000
 
 /** Whether retention has left only the totals per ten minutes at this time. */
-const isCoarseAt = ({ epochs }: ClusterRow, atMs: number) =>
+export const isCoarseAt = ({ epochs }: ClusterRow, atMs: number) =>
   epochs.some(({ fineFromMs }) => fineFromMs !== undefined && atMs < fineFromMs)
 
 /** A grid whose step the stored totals can fill. Keys are counted from their changes instead. */
-export function activityGrid(
+function activityGrid(
   cluster: ClusterRow,
   range: TimeSpan,
   wanted: { step?: string | undefined; points: number; grainMs: number; by?: string },

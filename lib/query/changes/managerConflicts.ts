@@ -5,12 +5,13 @@ import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { stringifyExactJson } from '../../core/json/exactJson'
 import { textOfBytes } from '../../core/text/keyBytes'
 import { parseRange, timeOf } from '../../core/time/instant'
+import { dayMs } from '../../core/time/lengths'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { metadataOf } from '../../kubernetes/decode/identity'
 import { isHook } from '../../kubernetes/dependencies/syncs'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
-import type { ChangePosition, ChangeRow, ClusterRef, StoreReader } from '../../store/store'
+import type { ChangeRow, ClusterRef, StoreReader } from '../../store/store'
 import { keptValueAt } from '../common/keptValue'
 import { perReader } from '../common/readerCache'
 import { clusterOf, type Scope } from '../common/scope'
@@ -21,6 +22,8 @@ import { existence, isBookkeeping, isContested, isRequest, scalers, type Write }
 /** Finds field manager conflicts: fields that keep returning to an earlier value, other than by design. */
 
 const [pageSize, maxPages] = [2_000, 10]
+/** The list reads no further page once its changes span this long (ADR 0103). */
+const listedMs = 7 * dayMs
 const maxWritesPerKey = 100
 /** Only this many of an object's writes are read at first, because most busy objects never repeat a value. */
 const sampleSize = 12
@@ -44,20 +47,21 @@ interface ContestedField extends Pick<ManagerConflict, 'field' | 'key' | 'name' 
 export async function listManagerConflicts(scope: Scope, input: InputOf<'fights'>): Promise<ResponseOf<'fights'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const range = parseRange(input, scope.nowMs)
-  const { fields, truncated } = await contestedFieldsWithin(scope.reader, cluster, range)
+  const { fields, ...limits } = await contestedFieldsWithin(scope.reader, cluster, range, listedMs)
   const items = fields.flatMap(({ writes, ...identity }): ManagerConflict | [] => {
     const found = summarizeReversions(writes, range)
     return found === null
       ? []
       : { ...identity, managers: found.managers, turns: found.turns, lastAt: timeOf(found.lastMs) }
   })
-  return { items: items.sort((a, b) => b.turns - a.turns), nextCursor: null, truncated }
+  return { items: items.sort((a, b) => b.turns - a.turns), nextCursor: null, ...limits }
 }
 
-export async function contestedFieldsWithin(reader: Reader, cluster: ClusterRef, range: TimeSpan) {
+export async function contestedFieldsWithin(reader: Reader, cluster: ClusterRef, range: TimeSpan, enoughMs = Infinity) {
   const byKey = new Map<string, ChangeRow[]>()
   const filter = { significances: ['spec', 'metadata'] as const, routine: 'all' as const, ...range }
-  let after: ChangePosition | null = null
+  let after: ChangeRow | null = null
+  let newestMs: number | undefined
   for (let page = 0; page === 0 || (after !== null && page < maxPages); page++) {
     const rows: ChangeRow[] = await reader.changes(cluster, filter, { order: 'desc', limit: pageSize, after })
     for (const row of rows) {
@@ -70,6 +74,8 @@ export async function contestedFieldsWithin(reader: Reader, cluster: ClusterRef,
       if (known.length < maxWritesPerKey) known.push(row)
     }
     after = rows.length === pageSize ? (rows.at(-1) ?? null) : null
+    newestMs ??= rows[0]?.atMs ?? 0
+    if (after !== null && newestMs - after.atMs > enoughMs) break
   }
 
   const fields: ContestedField[] = []
@@ -102,7 +108,7 @@ export async function contestedFieldsWithin(reader: Reader, cluster: ClusterRef,
       ...found,
     })
   }
-  return { fields, truncated }
+  return { fields, truncated, ...(after !== null && { examinedFrom: timeOf(after.atMs) }) }
 }
 
 function repeatsValue(steps: readonly FieldsSet[]): boolean {

@@ -22,6 +22,8 @@ export interface PointOptions {
   readonly epoch?: number | undefined
   /** The requested keys. Gaps that affect only other keys are ignored. Defaults to all keys. */
   readonly range?: KeyBounds | undefined
+  /** The states of workloads have exact times, also where their changes have expired. */
+  readonly of?: 'workloads'
 }
 
 /** A time up to this far in the future counts as now, because a browser's clock can be ahead. */
@@ -63,7 +65,7 @@ async function locate(scope: Scope, cluster: ClusterRow, at: string, options: Po
       throw notCovered('No history has been recorded for this cluster yet.', parameter, null)
     return { epoch: epoch.epoch, revision: epoch.storedRevision, uncovered: null }
   }
-  return pointAtTime(scope, row, parseInstant(at, scope.nowMs, parameter), parameter)
+  return pointAtTime(scope, row, parseInstant(at, scope.nowMs, parameter), options)
 }
 
 /** Like `resolvePoint`, but rejects with NOT_COVERED unless the complete state is known. */
@@ -117,7 +119,8 @@ function uncoveredReason(row: ClusterRow, epoch: EpochRow, revision: bigint): st
     : `Revision ${revision} is before the start of the recorded history.`
 }
 
-async function pointAtTime(scope: Scope, row: ClusterRow, atMs: number, parameter: string): Promise<ResolvedPoint> {
+async function pointAtTime(scope: Scope, row: ClusterRow, atMs: number, options: PointOptions): Promise<ResolvedPoint> {
+  const { parameter = 'at', of } = options
   const ranges = stateCoverage(row, snapshotOf(row, scope.nowMs))
   const newest = ranges.at(-1)
   const within = ranges.findLast(
@@ -125,7 +128,7 @@ async function pointAtTime(scope: Scope, row: ClusterRow, atMs: number, paramete
       s.fromMs !== null && s.toMs !== null && s.fromMs <= atMs && atMs <= s.toMs + (s === newest ? clockSlackMs : 0),
   )
   if (within) {
-    const found = await scope.reader.revisionAt(row, within.epoch, atMs)
+    const found = await scope.reader.revisionAt(row, within.epoch, atMs, of)
     // Clamp to the covered range. An earlier revision would lie in the gap before it, where the state is unknown.
     const revision = found === null || found < within.fromRevision ? within.fromRevision : found
     return { epoch: within.epoch, revision: minBigInt(revision, within.toRevision), uncovered: null }
@@ -139,7 +142,7 @@ async function pointAtTime(scope: Scope, row: ClusterRow, atMs: number, paramete
     nearest,
   )
   const epoch = row.epochs.findLast((e) => e.startedMs <= atMs) ?? row.epochs[0]
-  const revision = epoch ? await scope.reader.revisionAt(row, epoch.epoch, atMs) : null
+  const revision = epoch ? await scope.reader.revisionAt(row, epoch.epoch, atMs, of) : null
   if (!epoch || revision === null) throw uncovered
   return { epoch: epoch.epoch, revision, uncovered }
 }

@@ -63,7 +63,7 @@ export async function release(scope: Scope, input: InputOf<'release'>): Promise<
       cluster,
       span,
       key,
-      rolloutsAsOf(await reader.rollouts(cluster, epoch, [keyId], to), to),
+      rolloutsAsOf(await reader.rollouts(cluster, epoch, [keyId], to, 'run'), to),
     )
     const rollout = all.findLast(
       ({ fromRevision }) => BigInt(fromRevision) >= from && BigInt(fromRevision) <= during.toRevision,

@@ -1,5 +1,6 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import type { ClusterRow } from '../../store/store'
+import { prunedAt } from '../common/pruned'
 import { clusterOf, type FoundProblems, type Scope } from '../common/scope'
 import { resolveTimedPoint } from '../workloads/span'
 
@@ -22,5 +23,8 @@ const examinations = { usual: 200, ifPartial: 32 }
 async function pastProblems(scope: Scope, cluster: ClusterRow, at: string): Promise<FoundProblems> {
   const point = await resolveTimedPoint(scope, cluster, at, {})
   const { ProblemFinder } = await import('./problemFinder')
-  return new ProblemFinder(scope.reader, cluster).find({ scope, cluster, point }, examinations)
+  const found = await new ProblemFinder(scope.reader, cluster).find({ scope, cluster, point }, examinations)
+  // A problem is found from the status of its objects.
+  const isPruned = (await prunedAt(scope, cluster, [point])).some((horizon) => horizon.class === 'status')
+  return { ...found, isTruncated: found.isTruncated || isPruned }
 }

@@ -13,6 +13,8 @@ import type { Scope } from '../common/scope'
 
 /** The number of versions read per ConfigMap or Secret. The result is unknown for containers older than these. */
 const versionLimit = 500
+/** Most containers started with one of the newest versions, so only this many are read at first. */
+const firstVersions = 20
 
 /** Lists the ConfigMaps and Secrets that a Pod uses. `prefix` is the part of this cluster's keys before `pods/`. */
 export async function configItemsOf(
@@ -35,11 +37,12 @@ async function itemOf(use: ConfigUse, pod: ValueRow, prefix: string, versions: C
   const namespace = pod.namespace ?? ''
   const key = `${prefix}${use.kind === 'ConfigMap' ? 'configmaps' : 'secrets'}/${namespace}/${use.name}`
   const startedMs = Date.parse(use.startedAt)
-  const rows = await versions.of(key)
-  const current = rows[0]
   // If `atSource` is `bound`, `atMs` is only a lower bound on the time of the write. Such a write counts as preceding
   // the container's start only if its revision is lower than the Pod's.
-  const atStart = rows.find((row) => row.atMs <= startedMs && (row.atSource !== 'bound' || row.revision < pod.revision))
+  const precedesStart = (row: ChangeRow) =>
+    row.atMs <= startedMs && (row.atSource !== 'bound' || row.revision < pod.revision)
+  const rows = await versions.of(key, precedesStart)
+  const [current, atStart] = [rows[0], rows.find(precedesStart)]
   const existing = current === undefined || current.op === 'delete' ? null : current
   return {
     namespace,
@@ -103,23 +106,28 @@ export class ConfigVersions {
     this.#point = point
   }
 
-  /** Returns the versions of a key up to the requested revision, newest first. */
-  of(key: string): Promise<ChangeRow[]> {
-    const cached = this.#rows.get(key)
+  /** Returns the versions of a key up to the requested revision, newest first, and back to one that `isOldEnough`. */
+  async of(key: string, isOldEnough: (row: ChangeRow) => boolean): Promise<ChangeRow[]> {
+    const rows = await this.#newest(key, firstVersions)
+    return rows.length < firstVersions || rows.some(isOldEnough) ? rows : this.#newest(key, versionLimit)
+  }
+
+  #newest(key: string, limit: number): Promise<ChangeRow[]> {
+    const cached = this.#rows.get(`${limit} ${key}`)
     if (cached !== undefined) return cached
     const { epoch, revision } = this.#point
     const rows = this.#scope.reader.changes(
       this.#cluster,
       { key: Buffer.from(key), epoch, toRevision: revision },
-      { order: 'desc', limit: versionLimit, after: null },
+      { order: 'desc', limit, after: null },
     )
-    this.#rows.set(key, rows)
+    this.#rows.set(`${limit} ${key}`, rows)
     return rows
   }
 
   /** Whether the writes between two versions changed only metadata, or re-encrypted the same content. */
   async isOnlyRewritten(from: ChangeRow, to: ChangeRow): Promise<boolean> {
-    const rows = await this.of(Buffer.from(to.key).toString())
+    const rows = await this.of(Buffer.from(to.key).toString(), ({ revision }) => revision <= from.revision)
     const since = rows.filter(({ revision }) => revision > from.revision && revision <= to.revision)
     return since.every((row) => row.op === 'update' && typeAsEdit(row) !== 'spec')
   }

@@ -6,6 +6,7 @@ import { keyTextOf } from '../../explain/objectHistory'
 import { isCordoned } from '../../kubernetes/dependencies/nodeFit'
 import type { TrackedRow } from '../../store/interfaces/workloads'
 import type { ClusterRow } from '../../store/store'
+import { keptValueAt } from '../common/keptValue'
 import type { Scope } from '../common/scope'
 import { effectsOf } from '../explain/effects'
 import { explainAt, historyFor } from '../explain/explain'
@@ -21,6 +22,8 @@ export async function workloadCauseOf(
 ): Promise<WorkloadCause | null> {
   const { health, healthSinceMs } = workload.step
   if (!needsAttention(health)) return null
+  // The states of a failed run outlive its changes.
+  if (!(await keptValueAt(scope.reader, cluster, span.epoch, workload.key, span.to))) return null
   const key = keyTextOf(workload)
   const point = { epoch: span.epoch, revision: span.to, atMs: span.toMs }
   const { state, causes, suspects, recentChanges } = await explainAt(scope, cluster, point, key)

@@ -33,7 +33,7 @@ export async function workload(scope: Scope, input: InputOf<'workload'>): Promis
   const last = steps.at(-1)
   const exists = last !== undefined && last.status !== 'gone' && last.status !== 'unrecorded'
   const current = exists ? await stateAt(scope, cluster, span, found) : null
-  const rollouts = rolloutsAsOf(await reader.rollouts(cluster, epoch, [found.keyId], to), to)
+  const rollouts = rolloutsAsOf(await reader.rollouts(cluster, epoch, [found.keyId], to, 'run'), to)
   const lastRollout = rollouts.at(-1)
   const descendants = await descendantsOf(source, found.keyId)
   const pods = await podLanes(source, descendants)

@@ -1,12 +1,12 @@
 import type { InputOf, ResponseOf, WorkloadLane } from '../../contract'
-import { type Run, seriesId, troubleFromMs } from '../../core/cluster/runs'
+import { type Run, runKinds, seriesId, troubleFromMs } from '../../core/cluster/runs'
 import { worstHealthFirst } from '../../core/cluster/workloadOrder'
 import { groupBy } from '../../core/groupBy'
 import { timeOf } from '../../core/time/instant'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { StatusLane } from '../../store/interfaces/workloads'
 import { clusterOf, type Scope } from '../common/scope'
-import { derivedSpanOf, statesRangeOf } from './span'
+import { derivedSpanOf } from './span'
 
 /** Says which workloads differed from their desired state, and when. A sum of replicas hides a stuck rollout. */
 
@@ -33,11 +33,9 @@ export async function workloadLanes(
   const cluster = await clusterOf(scope, input.cluster)
   const range = await derivedSpanOf(scope, cluster, input)
   const derivedThrough = String((await scope.reader.derivedThrough(cluster, range.epoch)) ?? 0n)
-  const { revisions, hasBegun } = await statesRangeOf(scope, cluster, range)
-  const stored = await scope.reader.troubledLanes(cluster, range.epoch, 'workload', revisions)
-  const lanes = stored
-    .map((one) => laneOf({ ...one, steps: one.steps.filter(hasBegun) }, range))
-    .filter(({ spans }) => spans.length > 0)
+  const query = { from: range.from, to: range.to, withoutBriefRuns: true }
+  const stored = await scope.reader.troubledLanes(cluster, range.epoch, 'workload', query)
+  const lanes = stored.map((one) => laneOf(one, range)).filter(({ spans }) => spans.length > 0)
   const ranked = [
     ...groupBy(lanes, (lane) => (lane.run ? seriesId(lane.kind, lane.namespace, lane.run) : lane)).values(),
   ]
@@ -105,8 +103,7 @@ function rankOf({ kind, run, spans, last, health }: Lane, { toMs }: TimeSpan): {
   }
   if (last?.health === 'Degraded') return { tier: 2, order: -last.sinceMs }
   const lengthMs = spans.reduce((sum, span) => sum + span.toMs - span.fromMs, 0)
-  // A Job has no `run` if retention kept an upgrade from deriving it again.
-  if (run || kind === 'Job') return { tier: 5, order: -lengthMs }
+  if (run || runKinds.includes(kind)) return { tier: 5, order: -lengthMs }
   if (spans.some((span) => span.health === 'Degraded')) return { tier: 3, order: -lengthMs }
   return { tier: health === null ? 5 : 4, order: -lengthMs }
 }

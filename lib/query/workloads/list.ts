@@ -36,7 +36,8 @@ export async function workloads(scope: Scope, input: InputOf<'workloads'>): Prom
   const { rows, counts, healthCounts, sectionCounts, insightCounts } = page
   const total = Object.values(sectionCounts).reduce((sum, count) => sum + count)
   const fromMs = input.from === undefined ? null : parseInstant(input.from, scope.nowMs, 'from')
-  const stepsFrom = fromMs === null ? null : ((await scope.reader.revisionAt(cluster, epoch, fromMs)) ?? 0n)
+  const stepsFrom =
+    fromMs === null ? null : ((await scope.reader.revisionAt(cluster, epoch, fromMs, 'workloads')) ?? 0n)
   const end = offset + input.limit
   const items = await workloadItems(scope, cluster, point, rows, stepsFrom, page.runCounts)
   return {

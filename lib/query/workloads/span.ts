@@ -21,14 +21,14 @@ export async function resolveTimedPoint(
 ): Promise<TimedPoint> {
   const find = options.uncovered === true ? resolvePoint : resolveCoveredPoint
   const known = { ...cluster, gaps: cluster.gaps.filter(affectsWorkloads) }
-  const point = await find(scope, known, at, options)
+  const point = await find(scope, known, at, { ...options, of: 'workloads' })
   if (options.uncovered !== true) await requireDerived(scope, cluster, point)
   return { ...point, atMs: await timeOfPoint(scope, known, at, point) }
 }
 
 async function requireDerived({ reader }: Scope, cluster: ClusterRow, { epoch, revision }: RevisionAt) {
   const fromMs = cluster.epochs.find((one) => one.epoch === epoch)?.derivedFromMs
-  if (fromMs === undefined || revision >= ((await reader.revisionAt(cluster, epoch, fromMs)) ?? 0n)) return
+  if (fromMs === undefined || revision >= ((await reader.revisionAt(cluster, epoch, fromMs, 'workloads')) ?? 0n)) return
   const message = `Retention or the size limit removed the states of workloads before ${timeOf(fromMs)}.`
   throw new AppError('NOT_COVERED', message, { subject: 'at', detail: { nearest: null } })
 }
@@ -79,7 +79,7 @@ export async function spanOf(
   const epoch = cluster.epochs.find((one) => one.epoch === end.epoch)
   const firstMs = epoch?.firstMs ?? end.atMs
   const fromMs = range.from === undefined ? firstMs : parseInstant(range.from, scope.nowMs, 'from')
-  const from = fromMs <= firstMs ? 0n : ((await scope.reader.revisionAt(cluster, end.epoch, fromMs)) ?? 0n)
+  const from = fromMs <= firstMs ? 0n : ((await scope.reader.revisionAt(cluster, end.epoch, fromMs, 'workloads')) ?? 0n)
   return { epoch: end.epoch, from, to: end.revision, fromMs, toMs: end.atMs }
 }
 
@@ -108,25 +108,6 @@ export async function derivedSpanOf(
   const derivedMs = cluster.epochs.find((one) => one.epoch === span.epoch)?.derivedFromMs
   if (derivedMs === undefined || span.fromMs >= derivedMs) return span
   await requireDerived(scope, cluster, { epoch: span.epoch, revision: span.to })
-  const from = (await scope.reader.revisionAt(cluster, span.epoch, derivedMs)) ?? 0n
+  const from = (await scope.reader.revisionAt(cluster, span.epoch, derivedMs, 'workloads')) ?? 0n
   return { ...span, from, fromMs: Math.min(derivedMs, span.toMs) }
-}
-
-/**
- * Where changes have expired, a time resolves to the revision just before the next kept change. The states of such a
- * range are read from the previous kept change on, and `hasBegun` rejects those that follow the range.
- */
-export async function statesRangeOf(
-  { reader }: Scope,
-  cluster: ClusterRow,
-  span: Awaited<ReturnType<typeof derivedSpanOf>>,
-) {
-  const { epoch, from, to, toMs, removals } = span
-  if (removals.thinnedBefore === undefined) return { revisions: { from, to }, hasBegun: () => true }
-  const [kept] = await reader.changes(cluster, { epoch, toRevision: from }, { order: 'desc', limit: 1, after: null })
-  const isEndExact = toMs >= Date.parse(removals.thinnedBefore)
-  return {
-    revisions: { from: kept?.revision ?? 0n, to },
-    hasBegun: ({ atMs }: { atMs: number }) => isEndExact || atMs <= toMs,
-  }
 }

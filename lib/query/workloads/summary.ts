@@ -6,7 +6,7 @@ import type { RolloutRow, StateDelta } from '../../store/interfaces/workloads'
 import { clusterOf, type Scope } from '../common/scope'
 import { shownStatus } from './items'
 import { convergedBy, percentilesOf, rolloutsAsOf } from './rolloutSpans'
-import { derivedSpanOf, type EpochSpan, statesRangeOf } from './span'
+import { derivedSpanOf, type EpochSpan } from './span'
 import { steppedPoints } from './steppedPoints'
 
 /** Aggregates workload status, health and rollouts over time, for the cluster and by namespace or kind. */
@@ -24,9 +24,7 @@ export async function workloadSummary(
   const { epoch, from, to, fromMs } = span
   // This is read first, because the derivation can commit between the following reads.
   const derivedThrough = String((await reader.derivedThrough(cluster, epoch)) ?? 0n)
-  const { revisions, hasBegun } = await statesRangeOf(scope, cluster, span)
-  const deltas = await reader.workloadDeltas(cluster, epoch, { ...revisions, fromMs, by: input.by })
-  const [states, replicas] = [deltas.states.filter(hasBegun), deltas.replicas.filter(hasBegun)]
+  const { states, replicas } = await reader.workloadDeltas(cluster, epoch, { from, to, fromMs, by: input.by })
   const rollouts = await reader.rolloutsWithin(cluster, epoch, { from, to })
   const rolloutsByLabel = groupBy(rollouts, (row) => row[input.by])
   const replicaPoints = (field: 'desired' | 'available', extreme: typeof Math.max) =>

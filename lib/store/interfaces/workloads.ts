@@ -454,7 +454,8 @@ export interface WorkloadReader {
     cluster: ClusterRef,
     epoch: number,
     role: TrackedRole,
-    range: { from: bigint; to: bigint },
+    /** `withoutBriefRuns` leaves out the runs that neither failed nor lasted long enough to be overdue. */
+    range: { from: bigint; to: bigint; withoutBriefRuns?: boolean },
   ): Promise<StatusLane[]>
   /** How the totals of all workloads changed in the range. The initial totals are returned as a delta at `fromMs`. */
   workloadDeltas(
@@ -469,7 +470,13 @@ export interface WorkloadReader {
     range: { from: bigint; to: bigint },
   ): Promise<(RolloutRow & Pick<TrackedRow, 'kind' | 'namespace'>)[]>
   /** The rollouts of these keys that started at or before `through`, sorted by key and start. */
-  rollouts(cluster: ClusterRef, epoch: number, keyIds: readonly number[], through: bigint): Promise<RolloutRow[]>
+  rollouts(
+    cluster: ClusterRef,
+    epoch: number,
+    keyIds: readonly number[],
+    through: bigint,
+    without?: 'run',
+  ): Promise<RolloutRow[]>
   /** Like `rollouts`, but only each key's last one and the {@link usualRollouts}. It omits what `rolloutsWithin` omits. */
   latestRollouts: WorkloadReader['rollouts']
   /** The objects that these owners had during the range, in order of acquisition. `limit` drops the oldest ones. */

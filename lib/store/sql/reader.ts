@@ -132,9 +132,9 @@ function createQueries(db: Database): Queries {
     sizeBytes: async () => db.usage().databaseBytes,
     usage: async () => db.usage(),
     ...createClusterReader(statements),
-    async revisionAt(cluster, epoch, atMs) {
+    async revisionAt(cluster, epoch, atMs, of) {
       const bounds = epochs.find(cluster.id, epoch)
-      return bounds === null ? null : epochs.revisionAt(bounds, atMs)
+      return bounds && (of === 'workloads' ? epochs.workloadRevisionAt : epochs.revisionAt)(bounds, atMs)
     },
     async timeOf(cluster, epoch, revision) {
       const bounds = epochs.find(cluster.id, epoch)

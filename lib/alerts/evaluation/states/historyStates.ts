@@ -1,14 +1,13 @@
 import { gapsWithin } from '@/lib/contract/history/gaps'
 import { epochKindOf, gapKindOf } from '@/lib/contract/history/kinds'
 import { prefixRange } from '@/lib/core/text/keyBytes'
+import { activityGrainMs, coarseGrainMs, isCoarseAt } from '@/lib/query/changes/activity'
 import type { ClusterRef, GapRow, StoreReader } from '@/lib/store'
 import { firstIndex } from '../../../core/firstIndex'
-import type { RecordedState } from './state'
+import type { RecordedState, StateRange } from './state'
 
 /** Rule inputs that are computed from the stored history: each writer's share of the writes, and the size of gaps. */
 
-/** The width of the buckets in which writes are counted. */
-const bucketMs = 10_000
 const maxManagers = 25
 const maxCheckedPrefixes = 200
 
@@ -16,25 +15,36 @@ const maxCheckedPrefixes = 200
 export const writerShare: RecordedState = {
   kind: 'record',
   metrics: () => ({}),
-  async read(reader, cluster, { fromMs, toMs, windowMs }) {
-    const query = { metric: 'bytes' as const, fromMs: fromMs - windowMs, toMs, stepMs: bucketMs }
-    const [byManager, all] = await Promise.all([
-      reader.activity(cluster, { ...query, by: 'manager', top: maxManagers }),
-      reader.activity(cluster, { ...query, by: 'op', top: 3 }),
-    ])
-    const managers = byManager.series.flatMap(({ label, points }) =>
-      label === null || label === '' ? [] : [{ labels: { manager: label }, sum: slidingSum(points) }],
-    )
-    const totals = all.series.map(({ points }) => slidingSum(points))
-    return ({ nowMs }) => {
-      const total = totals.reduce((sum, sumOf) => sum + sumOf(nowMs - windowMs, nowMs), 0)
-      if (total === 0) return []
-      return managers.flatMap(({ labels, sum }) => {
-        const bytes = sum(nowMs - windowMs, nowMs)
-        return bytes === 0 ? [] : [{ labels, value: Math.min(1, bytes / total) }]
-      })
-    }
+  async read(reader, cluster, range) {
+    const { fromMs, windowMs, isNow } = range
+    const row = isNow ? null : await reader.cluster(cluster.name)
+    const isCoarse = (nowMs: number) => row !== null && isCoarseAt(row, nowMs - windowMs)
+    const fine = await readShares(reader, cluster, range, activityGrainMs)
+    const coarse = isCoarse(fromMs) ? await readShares(reader, cluster, range, coarseGrainMs) : fine
+    // A window can be shorter than a coarse bucket, so it takes all buckets that it overlaps.
+    return ({ nowMs }) =>
+      isCoarse(nowMs) ? coarse(nowMs - windowMs - coarseGrainMs + 1, nowMs) : fine(nowMs - windowMs, nowMs)
   },
+}
+
+async function readShares(reader: StoreReader, cluster: ClusterRef, range: StateRange, stepMs: number) {
+  const query = { metric: 'bytes' as const, fromMs: range.fromMs - range.windowMs, toMs: range.toMs, stepMs }
+  const [byManager, all] = await Promise.all([
+    reader.activity(cluster, { ...query, by: 'manager', top: maxManagers }),
+    reader.activity(cluster, { ...query, by: 'op', top: 3 }),
+  ])
+  const managers = byManager.series.flatMap(({ label, points }) =>
+    label === null || label === '' ? [] : [{ labels: { manager: label }, sum: slidingSum(points) }],
+  )
+  const totals = all.series.map(({ points }) => slidingSum(points))
+  return (fromMs: number, toMs: number) => {
+    const total = totals.reduce((sum, sumOf) => sum + sumOf(fromMs, toMs), 0)
+    if (total === 0) return []
+    return managers.flatMap(({ labels, sum }) => {
+      const bytes = sum(fromMs, toMs)
+      return bytes === 0 ? [] : [{ labels, value: Math.min(1, bytes / total) }]
+    })
+  }
 }
 
 /** Returns a function that sums the buckets that start within [fromMs, toMs), using prefix sums and binary search. */

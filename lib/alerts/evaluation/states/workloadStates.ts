@@ -141,7 +141,7 @@ async function readEpochStatuses(
     if (firstMs === null || firstMs > toMs) continue
     const to = isNow ? storedRevision : await reader.revisionAt(cluster, epoch, toMs)
     if (to === null) continue
-    const from = (await reader.revisionAt(cluster, epoch, fromMs)) ?? 0n
+    const from = (await reader.revisionAt(cluster, epoch, fromMs, isNow ? undefined : 'workloads')) ?? 0n
     const stored = await reader.troubledLanes(cluster, epoch, role, { from, to })
     const lanes = isNow
       ? stored.map((lane) => ({ ...lane, steps: lane.steps.map((step) => clampTimes(step, fromMs)) }))

@@ -1,3 +1,4 @@
+import { classCodes, codeOf } from '../../codes'
 import { int, int64 } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
@@ -83,12 +84,33 @@ export function createEpochReader(statements: Statements) {
     return found === undefined ? null : includePruned(epoch, found)
   }
 
+  /** Like `revisionAt`, but it also uses the times of workload transitions, which outlive their changes. */
+  function workloadRevisionAt(epoch: EpochBounds, atMs: number): bigint | null {
+    const last = revisionAt(epoch, atMs)
+    if (last === null) return null
+    const kept = newestAtOrBelow(epoch, last)?.revision ?? last
+    if (kept === last) return last
+    const classes = [codeOf(classCodes, 'status'), codeOf(classCodes, 'configuration')]
+    const expired = statements
+      .select(int('1'))
+      .from(`horizon WHERE epoch_id = ? AND revision > ? AND class IN (${classes})`)
+    if (expired.get(epoch.id, kept) === undefined) return last
+    const later = `s.key_id = w.key_id AND s.epoch_id = w.epoch_id
+      AND s.revision > @kept AND s.revision <= @last AND s.at_ms > @atMs`
+    const beforeLater = statements
+      .select(int64.orNull('min(s.revision) - 1'))
+      .from(`workload AS w ${statements.dialect.lookupJoin('workload_step', 's', later)}
+        WHERE w.epoch_id = @id AND (w.ended_revision IS NULL OR w.ended_revision > @kept)`)
+    return beforeLater.get({ id: epoch.id, kept, last, atMs: Math.floor(atMs) }) ?? last
+  }
+
   return {
     /** The cluster's epochs, oldest first. */
     all: select.all,
     find: (clusterId: number, epoch: number): EpochBounds | null =>
       select.all(clusterId).find((bounds) => bounds.epoch === epoch) ?? null,
     revisionAt,
+    workloadRevisionAt,
     timeOf: (epoch: EpochBounds, revision: bigint): number | null => newestAtOrBelow(epoch, revision)?.atMs ?? null,
     /** The first and last revision with fromMs <= time <= toMs. Null if there is none. */
     revisionsWithin(epoch: EpochBounds, fromMs: number, toMs: number): { from: bigint; to: bigint } | null {

@@ -1,3 +1,4 @@
+import { earliestOverdueMs, runKinds } from '@/lib/core/cluster/runs'
 import { codeOf, roleCodes, stepStatusCodes } from '../../codes'
 import type {
   ReplicaDelta,
@@ -9,11 +10,13 @@ import type {
 } from '../../interfaces/workloads'
 import type { ClusterRef } from '../../store'
 import type { ReadParts } from '../changes/changeColumns'
-import { code, int, mapped, ofTable, type RowOf, type RowShape } from '../engine/columns'
+import { code, flag, int, mapped, ofTable, type RowOf, type RowShape } from '../engine/columns'
 import { nextTurn } from '../engine/readTurns'
 import { createExistingWorkloads } from './existingWorkloads'
 import {
   healthColumns,
+  healthSql,
+  isDegradedSql,
   isRolloutSql,
   latestRolloutsSql,
   nameColumns,
@@ -31,6 +34,18 @@ const inRange = `s.key_id = w.key_id AND s.epoch_id = w.epoch_id AND s.revision 
   (SELECT revision FROM workload_step WHERE key_id = w.key_id AND epoch_id = w.epoch_id AND revision <= span.first
    ORDER BY revision DESC LIMIT 1), 0)`
 
+/** Whether `s` starts the range, or differs from the transition before it in one of these expressions. None may be NULL. */
+function differsIn(...expressions: string[]): string {
+  const differences = expressions.map((one) => `(${one}) <> (${one.replace(/\bs\./g, 'p.')})`)
+  return `(s.revision <= span.first OR coalesce((SELECT ${differences.join(' OR ')} FROM workload_step AS p
+    WHERE p.key_id = s.key_id AND p.epoch_id = s.epoch_id AND p.revision < s.revision ORDER BY p.revision DESC LIMIT 1), true))`
+}
+
+/** Whether `s` is the state of a run that has not failed, and that ended before it could be overdue. */
+const isBriefRun = `(s.run IS NOT NULL AND NOT ${isDegradedSql} AND coalesce((SELECT n.at_ms FROM workload_step AS n
+  WHERE n.key_id = s.key_id AND n.epoch_id = s.epoch_id AND n.revision > s.revision AND n.revision <= span.last
+  ORDER BY n.revision LIMIT 1) < s.at_ms - s.health_since + ${earliestOverdueMs}, false))`
+
 /** The kinds in the replica totals. Others run to completion, or own one of these kinds and would be counted twice. */
 const replicatedKinds = ['Deployment', 'StatefulSet', 'DaemonSet']
 
@@ -47,11 +62,12 @@ export function createRangeReader(
   const withSteps = dialect.lookupJoin('workload_step', 's', inRange)
 
   /** Runs a query for each batch of the objects `w` that existed in the range `span`. `rest` can refer to both. */
-  async function* scan<S extends RowShape>(
+  async function scan<S extends RowShape>(
     { epochId, role, from, to }: { epochId: number; role: TrackedRole; from: bigint; to: bigint },
     columns: S,
     { joins, rest }: { joins: string; rest: string },
-  ): AsyncGenerator<RowOf<S>> {
+    visit: (row: RowOf<S>) => void,
+  ): Promise<void> {
     const scope = [epochId, codeOf(roleCodes, role)] as const
     const ids = existing(...scope, from)
     const objects = `w.epoch_id = ? AND w.role = ? AND w.key_id ${ids ? dialect.inIntegers : '> ? AND w.key_id <= ?'}`
@@ -64,14 +80,14 @@ export function createRangeReader(
       .from(`(SELECT CAST(? AS BIGINT) AS first, CAST(? AS BIGINT) AS last) AS span CROSS JOIN workload AS w ${joins}
          WHERE ${objects} AND (w.ended_revision IS NULL OR w.ended_revision >= span.first) ${rest}`)
     for (let at = 0; ids !== undefined; await nextTurn()) {
-      yield* select.all(from, to, ...scope, JSON.stringify(ids.slice(at, at + objectsPerBatch)))
+      select.all(from, to, ...scope, JSON.stringify(ids.slice(at, at + objectsPerBatch))).forEach(visit)
       at += objectsPerBatch
       if (at >= ids.length) return
     }
     for (let after = 0; ; await nextTurn()) {
       const batch = [...scope, after]
       const end = endOfBatch.get(...batch)
-      yield* select.all(from, to, ...batch, end ?? Number.MAX_SAFE_INTEGER)
+      select.all(from, to, ...batch, end ?? Number.MAX_SAFE_INTEGER).forEach(visit)
       if (end === undefined) return
       after = end
     }
@@ -88,49 +104,51 @@ export function createRangeReader(
         ...healthColumns(labels),
       }
       const troubled = `(${needsAttentionSql} OR s.status = ${codeOf(stepStatusCodes, 'Unknown')})`
-      const rest = `AND (SELECT 1 FROM workload_step AS s WHERE ${inRange} AND ${troubled} LIMIT 1) = 1
+      const rest = `AND (SELECT 1 FROM workload_step AS s WHERE ${inRange} AND ${troubled}
+          ${range.withoutBriefRuns ? `AND NOT ${isBriefRun}` : ''} LIMIT 1) = 1
+        AND ${differsIn('s.status', healthSql, 'coalesce(s.run, -1)')}
         ORDER BY w.key_id, s.revision`
       const lanes: (StatusLane & { steps: StatusStepRow[] })[] = []
       const at = { epochId: epochIdOf(cluster, epoch), role, ...range }
-      for await (const { keyId, kind, keyName, ...step } of scan(at, columns, {
-        joins: `${withKey} ${withSteps}`,
-        rest,
-      })) {
+      await scan(at, columns, { joins: `${withKey} ${withSteps}`, rest }, ({ keyId, kind, keyName, ...step }) => {
         const lane = lanes.at(-1)
-        const last = lane?.steps.at(-1)
-        if (lane?.keyId !== keyId)
-          lanes.push({ keyId, kind, namespace: keyName.namespace, name: keyName.name ?? '', steps: [step] })
-        else if (last?.status !== step.status || last.health !== step.health || last.run?.state !== step.run?.state)
-          lane.steps.push(step)
-      }
+        if (lane?.keyId === keyId) lane.steps.push(step)
+        else lanes.push({ keyId, kind, namespace: keyName.namespace, name: keyName.name ?? '', steps: [step] })
+      })
       return lanes
     },
 
     async workloadDeltas(cluster, epoch, { fromMs, by, namespaces, ...range }) {
-      const { health, run } = healthColumns(labels)
+      const isOfKinds = (kinds: readonly string[]) => `w.kind_id ${dialect.inLiterals([-1, ...labels.idsOf(kinds)])}`
+      // A run counts only while it is the failure of its series.
+      const isCounted = `CASE WHEN s.run IS NULL AND NOT ${isOfKinds(runKinds)} OR s.status = ${codeOf(stepStatusCodes, 'gone')}
+        OR ${isDegradedSql} AND ${needsAttentionSql} THEN 1 ELSE 0 END`
+      const replicasOf = (count: string) =>
+        `CASE WHEN ${isOfKinds(replicatedKinds)} THEN coalesce(${count}, 0) ELSE 0 END`
+      const [desired, available] = [replicasOf('s.desired'), replicasOf('s.available, s.ready')]
       const needsKey = by === 'namespace' || namespaces !== undefined
       const columns = {
         ...state,
         kind,
         label: by === 'kind' ? kind : namespace,
-        health,
-        run,
-        desired: int('coalesce(s.desired, 0)'),
-        available: int('coalesce(s.available, s.ready, 0)'),
+        health: healthColumns(labels).health,
+        isCounted: flag(isCounted),
+        desired: int(desired),
+        available: int(available),
       }
       const joins = `${needsKey ? withKey : ''} ${withSteps}`
       const rest = `${namespaces ? `AND k.namespace_id ${dialect.inLiterals(labels.idsOf(namespaces))}` : ''}
+        AND ${differsIn(available, desired, 's.status', healthSql, isCounted)}
         ORDER BY w.key_id, s.revision`
       const states = new Map<string, StateDelta>()
       const replicas = new Map<number, ReplicaDelta>()
       /** Adds a transition's state to the totals from this time on, or with -1 removes it. */
       const count = (
-        { label, status, health, run, kind, desired, available }: RowOf<typeof columns>,
+        { label, status, health, isCounted, kind, desired, available }: RowOf<typeof columns>,
         atMs: number,
         sign: 1 | -1,
       ) => {
-        // A run counts only while it is the failure of its series.
-        if (run !== null && (health !== 'Degraded' || run.state === 'past')) return
+        if (!isCounted) return
         const id = `${atMs} ${status} ${health} ${label ?? ''}`
         const delta = states.get(id)
         if (delta === undefined) states.set(id, { label, atMs, status, health, count: sign })
@@ -144,12 +162,12 @@ export function createRangeReader(
       }
       let previous: RowOf<typeof columns> | undefined
       const at = { epochId: epochIdOf(cluster, epoch), role: 'workload', ...range } as const
-      for await (const row of scan(at, columns, { joins, rest })) {
+      await scan(at, columns, { joins, rest }, (row) => {
         const atMs = Math.max(fromMs, row.atMs)
         if (previous?.keyId === row.keyId) count(previous, atMs, -1)
         count(row, atMs, 1)
         previous = row
-      }
+      })
       return { states: [...states.values()].filter((one) => one.count !== 0), replicas: [...replicas.values()] }
     },
 
@@ -165,12 +183,12 @@ export function createRangeReader(
         'rollout_release',
       )
       const columns = { rollout: ofTable('r', rolloutColumns), kind, namespace }
-      const found = []
+      const found: Awaited<ReturnType<WorkloadReader['rolloutsWithin']>> = []
       const at = { epochId: epochIdOf(cluster, epoch), role: 'workload', ...range } as const
       const rest = 'ORDER BY w.key_id, r.from_revision'
-      for await (const { rollout, ...owner } of scan(at, columns, { joins: `${rollouts} ${withKey}`, rest })) {
+      await scan(at, columns, { joins: `${rollouts} ${withKey}`, rest }, ({ rollout, ...owner }) => {
         found.push(Object.assign(rollout, owner))
-      }
+      })
       return found
     },
   }

@@ -44,11 +44,13 @@ export const insightsAt = (keyId: string, epochId: string, revision: string) =>
   )
 
 /** Older rows have no health, so it is mapped from the status. Rows of pruned history cannot be derived again. */
-const healthSql = 'coalesce(s.health, CASE WHEN s.status = 3 THEN 1 WHEN s.status > 3 THEN 4 ELSE s.status END)'
+export const healthSql = 'coalesce(s.health, CASE WHEN s.status = 3 THEN 1 WHEN s.status > 3 THEN 4 ELSE s.status END)'
+
+export const isDegradedSql = `${healthSql} = ${codeOf(healthCodes, 'Degraded')}`
 
 /** Whether a key has a stored Degraded state in any epoch. The argument is an SQL expression. */
 export const hasFailedSql = (keyId: string) => `((SELECT 1 FROM workload_step AS s
-  WHERE s.key_id = ${keyId} AND ${healthSql} = ${codeOf(healthCodes, 'Degraded')} LIMIT 1) IS NOT NULL)`
+  WHERE s.key_id = ${keyId} AND ${isDegradedSql} LIMIT 1) IS NOT NULL)`
 
 const isPastRunSql = `coalesce(s.run, -1) = ${codeOf(runStates, 'past')}`
 

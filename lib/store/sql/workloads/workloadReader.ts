@@ -1,5 +1,5 @@
 import { minBigInt } from '@/lib/core/int64'
-import { codeOf, OP_DELETE, opCodes, stepStatusCodes } from '../../codes'
+import { causeCodes, codeOf, OP_DELETE, opCodes, stepStatusCodes } from '../../codes'
 import type { ObjectRow, OwnedRow, WorkloadIdentity, WorkloadReader } from '../../interfaces/workloads'
 import type { ClusterRef } from '../../store'
 import type { ReadParts } from '../changes/changeColumns'
@@ -119,12 +119,12 @@ export function createWorkloadReader(parts: ReadParts): WorkloadReader {
       return (at) => (found[at] ?? []).toReversed()
     }),
 
-    async rollouts(cluster, epoch, keyIds, through) {
+    async rollouts(cluster, epoch, keyIds, through, without) {
       const epochId = epochIdOf(cluster, epoch)
       const select = statements
         .select(rolloutColumns)
         .from(`rollout WHERE key_id ${dialect.inIntegers} AND epoch_id = ? AND from_revision <= ?
-           ORDER BY key_id, from_revision`)
+           ${without ? `AND cause <> ${codeOf(causeCodes, without)}` : ''} ORDER BY key_id, from_revision`)
       return keyIds.length === 0 ? [] : select.all(JSON.stringify(keyIds), epochId, through)
     },
 

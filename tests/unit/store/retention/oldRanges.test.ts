@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest'
 import { countHiddenNoise } from '@/app/_screens/history/log/prepareHistogram'
 import { revisionsSummary } from '@/app/_screens/revisions/revisionsSummary'
+import { writerShare } from '@/lib/alerts/evaluation/states/historyStates'
 import { handlers } from '@/lib/api/handlers'
 import { cleanupCutoffs } from '@/lib/collector/cleanup'
 import { endpoints, recommendedRetention } from '@/lib/contract'
@@ -25,6 +26,9 @@ async function historyOf(changes: ReturnType<typeof change>[]) {
   const run = { ownership: () => ownership, signal: new AbortController().signal }
   await createDeriver({ ...run, cluster, writer, clock: systemClock, log: () => {} }).catchUp()
   return {
+    reader,
+    cluster,
+    databaseUrl,
     async ask(name: string, query: object = {}) {
       const input = { ...query, ...endpoints[name].query.parse({ from: isoOf(1), to: isoOf(2 * day), ...query }) }
       return (await handlers[name]())({ reader, nowMs: timeOf(500 * day) }, { ...input, cluster: 'prod' })
@@ -64,16 +68,26 @@ it('keeps a failed run for 400 days, and says what else was removed', async () =
     health: (await ask('workloadSummary', { by: 'namespace' })).groups,
     zoomedLanes: (await ask('workloadLanes', zoomed)).items,
     zoomedHealth: (await ask('workloadSummary', zoomed)).cluster,
+    listed: (await ask('workloads', { at: zoomed.to, kind: 'Job' })).items.map(({ name, health }) => [name, health]),
+    listedLater: (await ask('workloads', { at: isoOf(30_000), kind: 'Job' })).total,
+    zoomedPage: (await ask('workload', { ...zoomed, kind: 'Job', namespace: 'shop', name: 'backup-2' })).timeline,
     timeline: (await page('Job', 'backup-2')).timeline,
   })
   const before = await failure()
+  expect(before).toMatchObject({
+    listed: [['backup-2', 'Degraded']],
+    listedLater: 0,
+    zoomedPage: [{ health: 'Degraded' }],
+  })
   expect(before.lanes[1]).toMatchObject({
     series: 'backup',
     spans: [{ from: isoOf(100), to: isoOf(21_700), health: 'Degraded' }],
   })
   expect(await page('Deployment', 'web')).not.toHaveProperty('thinnedBefore')
+  expect((await ask('problems', { at: zoomed.to })).truncated).toBe(false)
 
   await cleanUp(399)
+  expect((await ask('problems', { at: zoomed.to })).truncated).toBe(true)
   expect(await failure()).toEqual(before)
   for (const response of [await ask('workloadLanes'), await ask('workloadSummary'), await page('Deployment', 'web')])
     expect(response.thinnedBefore).toBe(isoOf(309 * day))
@@ -114,5 +128,52 @@ it('lists only the keys of such a range', async () => {
   await cleanUp(100)
   const [query, key] = [{ ...twoMinutes, by: 'key' }, '/registry/configmaps/shop/within']
   expect((await ask('activity', query)).series).toMatchObject([{ labels: { key } }])
-  expect((await ask('ledger', query)).items).toMatchObject([{ label: key }])
+  expect((await ask('ledger', query)).items).toMatchObject([{ label: key, share: 1 }])
+})
+
+it('says that the counts of keys lack expired changes, and keeps the share of a kept key', async () => {
+  const noise = [1_150, 1_160, 1_170].map((at) => ({ ...edit(at, 'noise'), ...routine }))
+  const { ask, cleanUp } = await historyOf([edit(1, 'noise'), ...noise, edit(1_180, 'flags'), edit(9_000, 'noise')])
+  const keys = () => ask('ledger', { from: isoOf(600), to: isoOf(1_200), by: 'key' })
+  expect(await keys()).not.toHaveProperty('thinned')
+  await cleanUp(100)
+  const { items, thinned } = await keys()
+  expect(items.find(({ label }) => label.endsWith('flags')).share).toBe(0.25)
+  expect(thinned).toContainEqual(expect.objectContaining({ class: 'status' }))
+})
+
+it("previews a writer's share from ten-minute counts", async () => {
+  const writes = ['helm', 'helm', 'helm', 'flux'].map((manager, at) => ({ ...edit(1_150 + at, 'flags'), manager }))
+  const { reader, cluster, cleanUp } = await historyOf(writes)
+  await cleanUp(100)
+  const sharesAt = await writerShare.read(reader, cluster, { fromMs: timeOf(0), toMs: timeOf(day), windowMs: 60_000 })
+  expect(sharesAt({ nowMs: timeOf(1_180) }).map(({ value }) => value)).toEqual([0.75, 0.25])
+  expect(sharesAt({ nowMs: timeOf(1_300) })).toEqual([])
+})
+
+it('counts a Job that an earlier version derived only while it has failed', async () => {
+  const { ask, databaseUrl } = await historyOf([
+    change(10, 'jobs', job('backup-1', 10, 'Complete'), 'backup-1', routine),
+    change(100, 'jobs', job('backup-2', 100, 'Failed'), 'backup-2', routine),
+  ])
+  const tables = openTables(databaseUrl)
+  tables.run('UPDATE workload_step SET run = NULL, series = NULL')
+  tables.close()
+  expect((await ask('workloadSummary')).cluster.healthCounts).toMatchObject({ total: 1, Degraded: 1 })
+})
+
+it.each([
+  [6, undefined],
+  [8, isoOf(100)],
+])('finds a conflict behind %i days of edits, or says where to continue', async (days, examinedFrom) => {
+  const fight = [1, 2, 3, 4, 5, 6, 7].map((at) => ({
+    ...edit(at, 'fought'),
+    op: 'create',
+    ...(at % 2 === 0 && { op: 'delete', value: null }),
+  }))
+  const edits = Array.from({ length: 1_999 }, (_, at) => edit(100 + at, `other-${at}`))
+  const { ask } = await historyOf([...fight, ...edits, edit(days * day, 'last')])
+  const to = isoOf(30 * day)
+  expect((await ask('fights', { to })).examinedFrom).toBe(examinedFrom)
+  expect((await ask('fights', { to: examinedFrom ?? to })).items).toMatchObject([{ name: 'fought' }])
 })

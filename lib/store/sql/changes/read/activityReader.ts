@@ -28,7 +28,8 @@ const revisionsPerBatch = 5_000n
 /** For ranges longer than this, the top writers are summed from the 10-minute buckets. */
 const maxFineRangeMs = 6 * 60 * 60 * 1000
 
-type Tallies = AsyncIterable<Record<'label' | 'startMs' | 'changes' | 'bytes' | 'meaningless', number>>
+type Tally = Record<'label' | 'startMs' | 'changes' | 'bytes' | 'meaningless', number>
+type Tallies = AsyncIterable<Tally[]>
 
 export function createActivityReader({ statements, epochs, labels }: ReadParts): ActivityReader {
   const { dialect } = statements
@@ -55,12 +56,12 @@ export function createActivityReader({ statements, epochs, labels }: ReadParts):
     const end = Math.ceil(range.toMs / widthMs)
     const start = Math.floor(range.fromMs / widthMs)
     if (end - start <= bucketsPerBatch)
-      return yield* await statements.together(select, cluster.id, width, dimension, start, end)
+      return yield await statements.together(select, cluster.id, width, dimension, start, end)
     const bounds = rollupBounds(cluster, width, dimension)
     if (bounds === null) return
     for (let at = Math.max(bounds.first, start); at < Math.min(end, bounds.last + 1); ) {
       const next = Math.min(end, at + bucketsPerBatch)
-      yield* select.all(cluster.id, width, dimension, at, next)
+      yield select.all(cluster.id, width, dimension, at, next)
       at = next
       await nextTurn()
     }
@@ -95,7 +96,7 @@ export function createActivityReader({ statements, epochs, labels }: ReadParts):
       const within = epochs.revisionsWithin(epoch, range.fromMs, range.toMs - 1)
       for (let from = within?.from ?? 0n; within !== null && from <= within.to; from += revisionsPerBatch) {
         const last = from + revisionsPerBatch - 1n
-        yield* select.all(epoch.id, from, last < within.to ? last : within.to)
+        yield select.all(epoch.id, from, last < within.to ? last : within.to)
         await nextTurn()
       }
     }
@@ -120,14 +121,19 @@ export function createActivityReader({ statements, epochs, labels }: ReadParts):
 
       // The first pass ranks the labels. The second fills buckets only for the top labels, which bounds memory use.
       const totals = new Map<number, number>()
-      for await (const row of tallies(singleBucketMs)) addTo(totals, row.label, row[metric])
+      // With few labels, the rows of the first pass serve the second too.
+      const kept: Tally[][] | null = by === 'op' || by === 'significance' ? [] : null
+      for await (const rows of tallies(kept ? stepMs : singleBucketMs)) {
+        kept?.push(rows)
+        for (const row of rows) addTo(totals, row.label, row[metric])
+      }
       if (totals.size === 0) return { series: [], labels: 0 }
       const ranked = [...totals].sort(([a, x], [b, y]) => y - x || a - b).map(([label]) => label)
       const points = new Map(ranked.slice(0, top).map((label) => [label, new Map<number, number>()]))
       const other = new Map<number, number>()
       const label = `CASE WHEN ${labelSql[by]} ${dialect.inLiterals([...points.keys()])} THEN ${labelSql[by]} ELSE ${OTHER_LABEL} END`
-      for await (const row of tallies(stepMs, label)) {
-        addTo(points.get(row.label) ?? other, row.startMs, row[metric])
+      for await (const rows of kept ?? tallies(stepMs, label)) {
+        for (const row of rows) addTo(points.get(row.label) ?? other, row.startMs, row[metric])
       }
       const series: { label: string | null; points: [number, number][] }[] = []
       const names = namesOf(by, [...points.keys()])
@@ -144,13 +150,14 @@ export function createActivityReader({ statements, epochs, labels }: ReadParts):
       // Only the totals are needed, so a single bucket covers the range.
       const tallies =
         by === 'key' ? counted(cluster, by, range, singleBucketMs) : rolledUp(cluster, by, width, range, singleBucketMs)
-      for await (const row of tallies) {
-        const sum = sums.get(row.label) ?? { changes: 0, bytes: 0, meaningless: 0 }
-        sum.changes += row.changes
-        sum.bytes += row.bytes
-        sum.meaningless += row.meaningless
-        sums.set(row.label, sum)
-      }
+      for await (const rows of tallies)
+        for (const row of rows) {
+          const sum = sums.get(row.label) ?? { changes: 0, bytes: 0, meaningless: 0 }
+          sum.changes += row.changes
+          sum.bytes += row.bytes
+          sum.meaningless += row.meaningless
+          sums.set(row.label, sum)
+        }
       const topLabels = [...sums]
         .sort(([a, x], [b, y]) => y.bytes - x.bytes || y.changes - x.changes || a - b)
         .slice(0, limit)
