@@ -33,7 +33,7 @@
   {{- end }}
 {{- end }}
 {{- if and $urls (not $config.externalUrl) }}
-  {{- $_ := set $config "externalUrl" (uniq $urls | join ",") }}
+  {{- $_ := set $config "externalUrl" (ternary (first $urls) $urls (eq (len (uniq $urls)) 1)) }}
 {{- end }}
 {{- if .Values.tls.existingSecret }}
   {{- $_ := set $config "tls" (dict "certFile" "/tls/tls.crt" "keyFile" "/tls/tls.key") }}
