@@ -92,6 +92,7 @@ it('turns a search on History into a rule for that cluster, whose preview has th
   await until('the change', async () => (await get('kube/changes?name=flags')).items[0])
   const { page } = await openTab(await browser.newContext(), `${product.address}/c/kube/history?resource=cm&q=verbose`)
   await page.getByRole('link', { name: 'Alert on this' }).click()
+  await page.getByRole('button', { name: 'More options' }).click()
   await page.getByRole('cell', { name: /kubectl-create created ConfigMap default\/flags/ }).waitFor()
   await page.getByRole('button', { name: 'Save rule' }).click()
   const saved = async () =>

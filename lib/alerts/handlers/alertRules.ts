@@ -13,6 +13,7 @@ import { unmatchedMatchers } from '../rules/checkPromql'
 import { checkRule } from '../rules/checkRule'
 import { builtinId, type EffectiveRule, effectiveRules } from '../rules/effectiveRules'
 import { expressionOf } from '../rules/expressionOf'
+import { missingInputsOf } from '../rules/missingInput'
 import { printMeasure } from '../rules/promql'
 import { windowMsOf } from '../rules/ruleWindow'
 import { topicOf } from '../rules/topicOf'
@@ -25,7 +26,9 @@ export async function alertRules(scope: Scope, input: InputOf<'alertRules'>): Pr
   const cluster = input.cluster === undefined ? null : await clusterOf(scope, input.cluster)
   const rules = await loadEffectiveRules(scope)
   const own = rules.filter((one) => cluster === null || one.rule.clusters.length === 0 || appliesTo(one, cluster.name))
-  const items = await itemsOf(scope, own, cluster?.id ?? null)
+  const missingInputOf = cluster && (await missingInputsOf(scope, cluster))
+  const listed = await itemsOf(scope, own, cluster?.id ?? null)
+  const items = listed.map((item) => ({ ...item, missingInput: missingInputOf?.(item) }))
   return { items: items.filter((item) => input.state === undefined || item.state === input.state), nextCursor: null }
 }
 

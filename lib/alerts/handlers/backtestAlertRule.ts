@@ -8,6 +8,7 @@ import { ruleDependencies } from '../evaluation/dependencies'
 import { checkPaths } from '../rules/checkPaths'
 import { checkRule } from '../rules/checkRule'
 import { expressionOf } from '../rules/expressionOf'
+import { missingInputsOf } from '../rules/missingInput'
 import { ruleFileOf } from '../rules/ruleFile'
 import { topicOf } from '../rules/topicOf'
 import { labelledClusters, loadEffectiveRules, recordedMetrics, ruleOf } from './alertRules'
@@ -27,7 +28,7 @@ export async function backtestAlertRule(
     topicOf(rule.measure) === 'keys' && ruleDependencies([expressionOf(rule.measure)]).metrics.size === 0
   const samples: Scope['reader']['samples'] = async (...query) =>
     (await ifAllowed(scope.reader.samples(...query))) ?? []
-  return await backtest({
+  const result = await backtest({
     // A spread would lose the methods that the reader inherits.
     reader: isAboutKeys ? Object.assign(Object.create(scope.reader), { samples }) : scope.reader,
     cluster,
@@ -40,6 +41,7 @@ export async function backtestAlertRule(
     elapsedMs: () => performance.now(),
     signal: scope.signal,
   })
+  return { ...result, missingInput: (await missingInputsOf(scope, cluster))(rule) }
 }
 
 export async function alertRuleFile(scope: Scope): Promise<string> {

@@ -83,6 +83,11 @@ export const runbook = z.object({
 })
 export type Runbook = z.infer<typeof runbook>
 
+const missingInput = z
+  .string()
+  .optional()
+  .describe('Present if the requested cluster does not record an input of the rule.')
+
 export const alertRule = z.object({
   ...alertRuleInput.shape,
   id: z.string(),
@@ -104,6 +109,7 @@ export const alertRule = z.object({
   firing: z.number().int(),
   evaluatedAt: time.nullable(),
   error: z.string().nullable().describe('Why the rule cannot be evaluated.'),
+  missingInput,
   updatedAt: time.nullable(),
 })
 export type AlertRule = z.infer<typeof alertRule>
@@ -161,6 +167,7 @@ export const backtestResponse = z.object({
   metricsWithoutData: z
     .array(z.string())
     .describe('The metrics of a PromQL measure that have no samples in the range.'),
+  missingInput,
   tookMs: z.number(),
 })
 export type Firing = z.infer<typeof firing>

@@ -22,6 +22,19 @@ export interface TargetFieldsProps {
 /** Edits a channel's destination. The fields depend on the channel kind. */
 export function TargetFields({ draft, change, stored, errorOf }: TargetFieldsProps) {
   const { kind, target } = draft
+  // A mail server nearly always needs its optional fields.
+  const optional = fieldsOf(kind).filter((field) => field.optional && kind !== 'email')
+  const needsAttention = ({ name }: ChannelField) => stored.includes(name) || errorOf(`target.${name}`) !== null
+  const inputOf = (field: ChannelField) => (
+    <TargetField
+      key={`${kind} ${field.name}`}
+      field={field}
+      value={target[field.name] ?? ''}
+      isStored={stored.includes(field.name)}
+      error={errorOf(`target.${field.name}`)}
+      onChange={(text) => change({ target: { ...target, [field.name]: text } })}
+    />
+  )
   return (
     <>
       <FormGroup label="Kind" error={errorOf('target.kind')}>
@@ -32,16 +45,15 @@ export function TargetFields({ draft, change, stored, errorOf }: TargetFieldsPro
           onChange={(next) => change({ kind: next })}
         />
       </FormGroup>
-      {fieldsOf(kind).map((field) => (
-        <TargetField
-          key={`${kind} ${field.name}`}
-          field={field}
-          value={target[field.name] ?? ''}
-          isStored={stored.includes(field.name)}
-          error={errorOf(`target.${field.name}`)}
-          onChange={(text) => change({ target: { ...target, [field.name]: text } })}
-        />
-      ))}
+      {fieldsOf(kind)
+        .filter((field) => !optional.includes(field))
+        .map(inputOf)}
+      {optional.length > 0 && (
+        <details className="form-more" open={optional.some(needsAttention) || undefined}>
+          <summary>More settings for {channelKindLabel(kind)}</summary>
+          <div className="form">{optional.map(inputOf)}</div>
+        </details>
+      )}
     </>
   )
 }

@@ -23,7 +23,7 @@ export function channelColumns(nowMs: number): readonly Column<Channel>[] {
       id: 'name',
       narrow: 'title',
       head: 'Channel',
-      width: 'minmax(150px, 1.4fr)',
+      width: 'minmax(120px, 1.4fr)',
       sort: ({ name }) => name,
       cell: (channel) => (
         <div>
@@ -44,7 +44,7 @@ export function channelColumns(nowMs: number): readonly Column<Channel>[] {
     {
       id: 'target',
       head: 'Destination',
-      width: 'minmax(160px, 2fr)',
+      width: 'minmax(130px, 2fr)',
       sort: (channel) => destinationText(channel),
       cell: (channel) => (
         <div>
@@ -59,7 +59,7 @@ export function channelColumns(nowMs: number): readonly Column<Channel>[] {
     {
       id: 'sent',
       head: 'Last delivery',
-      width: 'minmax(170px, 2fr)',
+      width: 'minmax(140px, 2fr)',
       sort: ({ health }) => (health.lastSentAt === null ? 0 : Date.parse(health.lastSentAt)),
       text: ({ health }) => health.lastSentAt ?? '',
       cell: (channel) => (

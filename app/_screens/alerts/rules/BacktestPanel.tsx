@@ -12,7 +12,9 @@ import { useUrlParam } from '@/app/_client/useUrlState'
 import { errorForField } from '@/app/_ui/FormParts'
 import { Segmented } from '@/app/_ui/Segmented'
 import { EmptyState, queryState, StaleNote } from '@/app/_ui/States'
+import { StatusMark } from '@/app/_ui/StatusMark'
 import type { AlertRuleInput, LeaderChange } from '@/lib/contract'
+import { screenHref } from '@/lib/contract/plain'
 import { dayMs } from '@/lib/core/time/lengths'
 import { FiringsTable } from './FiringsTable'
 import { OtherThresholds } from './OtherThresholds'
@@ -34,6 +36,8 @@ interface BacktestPanelProps {
   readonly cluster: string
   readonly rule: AlertRuleInput
   readonly unit: string
+  /** Shows only the result, without the chart and the tables. */
+  readonly isBrief: boolean
   readonly onUnit: (unit: string) => void
   /** Called with the server's reason for rejecting the PromQL expression, or with null. */
   readonly onExpressionError: (message: string | null) => void
@@ -44,7 +48,15 @@ interface BacktestPanelProps {
 const noChanges: readonly LeaderChange[] = []
 
 /** Previews a rule on recorded data. It charts the measured values, the firings and the draggable thresholds. */
-export function BacktestPanel({ cluster, rule, unit, onUnit, onExpressionError, onThreshold }: BacktestPanelProps) {
+export function BacktestPanel({
+  cluster,
+  rule,
+  unit,
+  isBrief,
+  onUnit,
+  onExpressionError,
+  onThreshold,
+}: BacktestPanelProps) {
   const nowMs = useClock(5_000)
   const [chosen, choose] = useUrlParam('back')
   const info = useCluster(cluster).data
@@ -65,8 +77,21 @@ export function BacktestPanel({ cluster, rule, unit, onUnit, onExpressionError, 
   useEffect(() => onExpressionError(expressionError), [expressionError, onExpressionError])
   const summary = result === undefined ? null : backtestSummary(result, lookback)
   const isStale = query.isFetching || query.isError
+  const missing = result?.missingInput && (
+    <p className="rule-note">
+      <StatusMark tone="warn" /> {result.missingInput}{' '}
+      <a className="link underline" href={screenHref(cluster, 'record')}>
+        See what is recorded
+      </a>
+    </p>
+  )
+  if (isBrief)
+    return (
+      missing || <p className="rule-note mid">{summary?.sentence ?? query.error?.message ?? 'Loading the preview…'}</p>
+    )
   return (
     <>
+      {missing}
       <div className="backtest-head">
         <div>
           <b>{summary?.sentence ?? 'Preview'}</b>
@@ -104,8 +129,11 @@ export function BacktestPanel({ cluster, rule, unit, onUnit, onExpressionError, 
                 queryState(query, {
                   plot: true,
                   failed: 'The rule could not be previewed',
-                  isEmpty: series.every(({ points }) => points.every(([, value]) => value === null)),
-                  empty: { title: 'No data in this range', children: 'Try a longer range.' },
+                  // A count of something that is not recorded is unknown, not zero.
+                  isEmpty: series.every(({ points }) =>
+                    points.every(([, value]) => value === null || (missing && value === 0)),
+                  ),
+                  empty: { title: 'No data in this range', children: !missing && 'Try a longer range.' },
                 })
               )
             }

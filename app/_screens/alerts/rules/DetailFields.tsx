@@ -19,6 +19,24 @@ const onOff = [
   { value: 'off', label: 'Disabled' },
 ] as const
 
+export function NameField({
+  draft,
+  change,
+  errorOf,
+  placeholder,
+}: Omit<FieldProps, 'readOnly'> & { placeholder: string }) {
+  return (
+    <TextField
+      label="Name"
+      error={errorOf('name')}
+      value={draft.name}
+      placeholder={placeholder}
+      maxLength={120}
+      onText={(name) => change({ name })}
+    />
+  )
+}
+
 /** The rule's name, scope and notification texts. */
 export function DetailFields({
   draft,
@@ -41,14 +59,7 @@ export function DetailFields({
     >
       <fieldset className="rule-details" disabled={readOnly}>
         <legend className="visually-hidden">Name and notification texts</legend>
-        <TextField
-          label="Name"
-          error={errorOf('name')}
-          value={draft.name}
-          placeholder={namePlaceholder}
-          maxLength={120}
-          onText={(text) => change({ name: text })}
-        />
+        <NameField {...{ draft, change, errorOf }} placeholder={namePlaceholder} />
         <TextField
           label="Summary"
           error={errorOf('annotations')}

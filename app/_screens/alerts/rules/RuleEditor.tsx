@@ -15,11 +15,12 @@ import { alertsHref, ruleHref } from '@/lib/contract/plain'
 import { ChannelSide } from '../channels/ChannelSide'
 import { RunbookPanel } from '../RunbookPanel'
 import { BacktestPanel } from './BacktestPanel'
-import { DetailFields } from './DetailFields'
+import { DetailFields, NameField } from './DetailFields'
 import { defaultName } from './defaultName'
 import { isSame } from './draft'
 import { MeasureFields } from './MeasureFields'
 import { NotifyLine } from './NotifyLine'
+import { measureText, thresholdsText } from './ruleText'
 import { TemplatePicker } from './TemplatePicker'
 import { ThresholdFields } from './ThresholdFields'
 
@@ -29,10 +30,12 @@ interface RuleEditorProps {
   readonly rule: AlertRule | null
   readonly original: AlertRuleInput
   readonly otherNames: readonly string[]
+  /** True if the link has the whole condition, so that only a name and a channel are needed. */
+  readonly startsBrief: boolean
 }
 
 /** Edits a rule, with a backtest of the draft below the condition. */
-export function RuleEditor({ cluster, rule, original, otherNames }: RuleEditorProps) {
+export function RuleEditor({ cluster, rule, original, otherNames, startsBrief }: RuleEditorProps) {
   const [draft, setDraft] = useState(original)
   // The backtest uses a deferred draft, so that typing stays responsive.
   const deferredDraft = useDeferredValue(draft)
@@ -44,14 +47,15 @@ export function RuleEditor({ cluster, rule, original, otherNames }: RuleEditorPr
   const readOnly = denialReason !== null || (rule?.readOnly ?? false)
   const changed = rule === null || !isSame(draft, original)
   const errorOf = (field: string) => errorForField(saving.error, field)
-  const hasInlineError = inlineErrorFields.some((field) => errorOf(field) !== null)
+  const [isBrief, setBrief] = useState(startsBrief)
+  const hasInlineError = (isBrief ? ['name'] : inlineErrorFields).some((field) => errorOf(field) !== null)
   const fieldProps = { draft, change, readOnly, errorOf }
   const named = draft.name.trim() === '' ? { ...draft, name: defaultName(draft.measure, otherNames) } : draft
   // Channels open in a side panel, because navigating to them would discard the draft.
   const [channelId, setChannelId] = useState<string | null>(null)
   return (
     <WithSide side={channelId !== null && <ChannelSide id={channelId} onOpen={setChannelId} />} wide>
-      {rule === null && !readOnly && <TemplatePicker {...fieldProps} cluster={cluster} />}
+      {rule === null && !readOnly && !isBrief && <TemplatePicker {...fieldProps} cluster={cluster} />}
       <Panel
         title="Condition"
         note={readOnly ? (denialReason ?? 'Defined in the configuration file') : undefined}
@@ -61,9 +65,13 @@ export function RuleEditor({ cluster, rule, original, otherNames }: RuleEditorPr
             {rule !== null && !readOnly && (
               <RemoveButton rule={rule} onRemove={() => saving.remove()} busy={saving.busy} />
             )}
-            <Button disabled={!changed || readOnly} onClick={() => setDraft(original)}>
-              Discard
-            </Button>
+            {isBrief ? (
+              <Button onClick={() => setBrief(false)}>More options</Button>
+            ) : (
+              <Button disabled={!changed || readOnly} onClick={() => setDraft(original)}>
+                Discard
+              </Button>
+            )}
             <Button tone="ink" disabled={!changed || readOnly || saving.busy} onClick={() => saving.save(named)}>
               Save rule
             </Button>
@@ -78,15 +86,30 @@ export function RuleEditor({ cluster, rule, original, otherNames }: RuleEditorPr
         )}
         <fieldset className="rule-sentence" disabled={readOnly}>
           <legend className="visually-hidden">When the rule fires</legend>
-          <MeasureFields cluster={cluster} expressionError={expressionError} {...fieldProps} />
-          <ThresholdFields unit={unit} {...fieldProps} />
-          {errorOf('thresholds') !== null && <FieldError>{errorOf('thresholds')}</FieldError>}
+          {isBrief ? (
+            <>
+              <div className="max-w-md">
+                <NameField {...fieldProps} placeholder={named.name} />
+              </div>
+              <p className="mid wrap-anywhere">
+                Watch <b>{measureText(draft.measure, '')}</b>
+                {draft.measure.kind !== 'changes' && `, fire at ${thresholdsText({ ...draft, unit })}`}
+              </p>
+            </>
+          ) : (
+            <>
+              <MeasureFields cluster={cluster} expressionError={expressionError} {...fieldProps} />
+              <ThresholdFields unit={unit} {...fieldProps} />
+              {errorOf('thresholds') !== null && <FieldError>{errorOf('thresholds')}</FieldError>}
+            </>
+          )}
           <NotifyLine cluster={cluster} draft={named} onOpenChannel={setChannelId} />
         </fieldset>
         <BacktestPanel
           cluster={cluster}
           rule={deferredDraft}
           unit={unit}
+          isBrief={isBrief}
           onUnit={setUnit}
           onExpressionError={setExpressionError}
           onThreshold={
@@ -100,7 +123,7 @@ export function RuleEditor({ cluster, rule, original, otherNames }: RuleEditorPr
           }
         />
       </Panel>
-      <DetailFields {...fieldProps} namePlaceholder={named.name} />
+      {!isBrief && <DetailFields {...fieldProps} namePlaceholder={named.name} />}
       {rule?.runbook && <RunbookPanel runbook={rule.runbook} />}
     </WithSide>
   )

@@ -10,6 +10,7 @@ import { RuleEditor } from './RuleEditor'
 import '../alerts.css'
 import './rules.css'
 import { shortExpression } from './ruleText'
+import { churnStates } from './templates'
 
 /** Shows and edits one rule. The ID `new` creates a rule. */
 export function RuleScreen({ cluster, parts: [id = 'new'] }: ScreenProps) {
@@ -32,6 +33,9 @@ export function RuleScreen({ cluster, parts: [id = 'new'] }: ScreenProps) {
           cluster={cluster}
           rule={rule ?? null}
           otherNames={(query.data ?? []).filter((one) => one !== rule).map(({ name }) => name)}
+          startsBrief={
+            rule === undefined && (search.has('where') || search.get('for') === churnStates.applications.all)
+          }
           original={rule === undefined ? newRuleFrom(search) : draftOf(rule)}
         />
       ) : (

@@ -100,8 +100,10 @@ function rulesSummary(rules: readonly AlertRule[] | undefined) {
   const broken = rules.filter(({ error }) => error !== null)
   const off = rules.filter(({ enabled }) => !enabled).length
   const firing = rules.filter(({ state }) => state === 'firing').length
+  const blind = rules.filter(({ state, missingInput }) => state === 'inactive' && missingInput).length
   const reasons = [
     `${plural(firing, 'rule')} firing`,
+    ...(blind > 0 ? [`${blind} without data`] : []),
     ...(off > 0 ? [`${off} disabled`] : []),
     ...broken.map(({ name, error }) => `${name}: ${error}`),
   ]

@@ -63,6 +63,7 @@ export function otherThresholds(rule: Pick<AlertRuleInput, 'thresholds'>): numbe
 
 export function backtestSummary(result: BacktestResponse, lookback: Lookback): { sentence: string; note: string } {
   const times = result.totalFirings
+  if (times === 0 && result.missingInput) return { sentence: 'Unknown whether it would have fired', note: '' }
   const past = { '1h': 'hour', '24h': '24 hours', '7d': '7 days', '30d': '30 days' }[lookback]
   const count = times === 0 ? 'not have fired' : `have fired ${times === 1 ? 'once' : `${times} times`}`
   const lines = result.series?.length ?? 0

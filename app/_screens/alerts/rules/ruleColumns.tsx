@@ -31,7 +31,7 @@ export function ruleColumns(cluster: string, firing: readonly Alert[] = []): rea
           <a className="link" href={ruleHref(cluster, rule.id)} title={rule.name}>
             {rule.name}
           </a>
-          <small title={purposeOf(rule)}>{purposeOf(rule)}</small>
+          <small title={purposeOf(rule)}>{rule.missingInput ?? purposeOf(rule)}</small>
         </div>
       ),
     },
@@ -40,11 +40,9 @@ export function ruleColumns(cluster: string, firing: readonly Alert[] = []): rea
       narrow: 'side',
       head: 'State',
       width: '104px',
-      sort: ({ state }) => states[state].rank,
-      text: ({ state }) => states[state].label,
-      cell: (rule) => (
-        <Status tone={toneOf(rule, firing)}>{rule.error === null ? states[rule.state].label : 'Error'}</Status>
-      ),
+      sort: ({ state, missingInput }) => states[state].rank + (missingInput ? 0.5 : 0),
+      text: stateLabel,
+      cell: (rule) => <Status tone={toneOf(rule, firing)}>{stateLabel(rule)}</Status>,
     },
     {
       id: 'condition',
@@ -75,6 +73,9 @@ export function ruleColumns(cluster: string, firing: readonly Alert[] = []): rea
   ]
 }
 
+const stateLabel = ({ state, error, missingInput }: AlertRule) =>
+  error !== null ? 'Error' : state === 'inactive' && missingInput ? 'No data' : states[state].label
+
 const purposeOf = ({ runbook, annotations }: AlertRule) =>
   runbook?.meaning.replaceAll('`', '') ?? templatePreview(annotations.summary ?? '')
 
@@ -82,6 +83,6 @@ function toneOf(rule: AlertRule, firing: readonly Alert[]): StatusTone {
   if (rule.error !== null) return 'warn'
   if (rule.state === 'disabled') return 'unknown'
   if (rule.state === 'pending') return 'progress'
-  if (rule.state === 'inactive') return 'ok'
+  if (rule.state === 'inactive') return rule.missingInput ? 'unknown' : 'ok'
   return severityTone[highestSeverity(firing.filter(({ ruleId }) => ruleId === rule.id)) ?? 'warning']
 }

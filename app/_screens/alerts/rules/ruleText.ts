@@ -45,6 +45,7 @@ function selectorText(where: Extract<AlertMeasure, { kind: 'changes' }>['where']
     where.key === undefined ? '' : ` of ${where.key}`,
     where.search === undefined ? '' : ` with “${where.search}”`,
     where.user === undefined ? '' : ` from “${where.user}”`,
+    where.ops === undefined ? '' : ` (${where.ops.join(', ')})`,
     where.people ? ' by people' : '',
     where.authors === undefined ? '' : ` by ${where.authors.map((name) => name.replace(/^-/, 'not ')).join(', ')}`,
     where.managers === undefined ? '' : ` by ${where.managers.join(', ')}`,
