@@ -1,4 +1,10 @@
-import type { ReactNode } from 'react'
+'use client'
+
+import { createContext, type ReactNode, use, useState } from 'react'
+import { Icon } from './Icon'
+
+/** If the value is true, the panels inside show only their titles until the user opens them. */
+export const Folded = createContext(false)
 
 export interface PanelProps {
   readonly title: ReactNode
@@ -15,15 +21,27 @@ export interface PanelProps {
 
 /** A titled section about one subject. Do not nest panels. Divide one with a hairline instead. */
 export function Panel({ title, note, actions, foot, flush = false, className = '', children }: PanelProps) {
+  const isFoldable = use(Folded)
+  const [isOpened, setOpened] = useState(false)
+  const isOpen = isOpened || !isFoldable
   return (
     <section className={`panel ${className}`} aria-label={typeof title === 'string' ? title : undefined}>
       <div className="panel-head">
-        <h2>{title}</h2>
+        <h2>
+          {isFoldable ? (
+            <button type="button" className="panel-toggle" aria-expanded={isOpen} onClick={() => setOpened(!isOpen)}>
+              <Icon name={isOpen ? 'down' : 'right'} size={14} />
+              {title}
+            </button>
+          ) : (
+            title
+          )}
+        </h2>
         {note !== undefined && <small>{note}</small>}
-        {actions !== undefined && <div className="panel-actions">{actions}</div>}
+        {isOpen && actions !== undefined && <div className="panel-actions">{actions}</div>}
       </div>
-      <div className={flush ? 'panel-body-flush' : 'panel-body'}>{children}</div>
-      {foot !== undefined && <div className="panel-foot">{foot}</div>}
+      {isOpen && <div className={flush ? 'panel-body-flush' : 'panel-body'}>{children}</div>}
+      {isOpen && foot !== undefined && <div className="panel-foot">{foot}</div>}
     </section>
   )
 }

@@ -1,8 +1,6 @@
 import { alerts } from '../alerts/handlers/alerts'
-import type { Alert, Incident, InputOf, KubernetesProblem, ProblemSymptom, ResponseOf, TriageItem } from '../contract'
+import type { Incident, InputOf, KubernetesProblem, ProblemSymptom, ResponseOf, TriageItem } from '../contract'
 import {
-  alertHref,
-  alertsHref,
   endpointDenialReason,
   healthOf,
   incidentHref,
@@ -11,13 +9,12 @@ import {
   screenHref,
   workloadHref,
 } from '../contract/plain'
-import { groupBy } from '../core/groupBy'
 import { parseRange } from '../core/time/instant'
 import { objectName, stepAuthor, stepText } from '../format/explanation'
 import { impactLabels, incidentDuration, isStatedByFact, unexplainedText } from '../format/incident'
 import { mainFacts } from '../format/incidentFacts'
-import { countedAlerts, severityRank, unsuppressed } from '../format/severity'
-import { plural } from '../format/units'
+import { needsRecovery } from '../format/recovery/needsRecovery'
+import { bySeverity } from '../format/severity'
 import { findIncidents, openIncidents } from '../incidents/findIncidents'
 import { isFullyRecorded } from '../query/common/freshness'
 import { snapshotOf, stalenessMessage } from '../query/common/recordedSnapshot'
@@ -25,6 +22,7 @@ import { clusterOf, type WriteScope } from '../query/common/scope'
 import { membersOf } from '../query/members/members'
 import { problems } from '../query/problems/problems'
 import { type StoppedController, stoppedControllers } from '../query/problems/stoppedControllers'
+import { alertItems, etcdAlertItems } from './triageAlerts'
 
 /** All open incidents are listed. If there are fewer than this, ended incidents fill the remaining rows. */
 const minIncidents = 2
@@ -46,7 +44,7 @@ export async function triage(scope: WriteScope, input: InputOf<'triage'>): Promi
       ? problems(scope, { cluster, at: 'now' })
       : { items: [], truncated: false, unfinished: false },
     input.kubernetes === 'true' && isLive ? stoppedControllers(scope, row) : [],
-    alerts(scope, { cluster, state: 'firing', silenced: 'false', limit: 1000 } as InputOf<'alerts'>),
+    alerts(scope, { cluster, state: 'firing', limit: 1000 } as InputOf<'alerts'>),
   ])
   const ended = recent.filter(({ to, severity }) => to !== null && severity !== 'info')
   const toItem = (incident: Incident) => incidentItem(cluster, incident, scope.nowMs)
@@ -60,6 +58,7 @@ export async function triage(scope: WriteScope, input: InputOf<'triage'>): Promi
   // The sort is stable. At equal severity, etcd comes first, because everything else depends on it.
   const items = [
     ...(hasLostVoter ? [] : open.map(toItem)),
+    ...(await etcdAlertItems(scope, firing.items, [...open, ...recent])),
     ...stopped.map((one) => controllerItem(cluster, one)),
     ...rankProblems(cluster, found.items),
     ...alertItems(cluster, firing, recent),
@@ -68,9 +67,6 @@ export async function triage(scope: WriteScope, input: InputOf<'triage'>): Promi
   const otherProblems = found.items.filter(({ symptoms }) => symptoms[0]?.type !== 'workload').length + stopped.length
   return { ...found, items: [...first, ...items], otherProblems }
 }
-
-const bySeverity = <T extends Pick<TriageItem, 'severity'>>(a: T, b: T) =>
-  severityRank[b.severity] - severityRank[a.severity]
 
 function incidentItem(cluster: string, incident: Incident, nowMs: number): TriageItem {
   const { id, title, severity, impact, from, to, facts: all, omittedFacts = 0 } = incident
@@ -86,6 +82,7 @@ function incidentItem(cluster: string, incident: Incident, nowMs: number): Triag
     severity: to === null ? severity : 'info',
     since: from,
     ...(to !== null && { ended: to }),
+    ...(to === null && needsRecovery(incident) && { needsRecovery: true }),
     subject: { text: title, href },
     symptom: `${to === null ? 'Open' : 'Ended'} incident: ${impactLabels[impact.level]}, ${incidentDuration(incident, nowMs)}`,
     ...(facts && { facts }),
@@ -137,14 +134,18 @@ function rankProblems(cluster: string, found: readonly KubernetesProblem[]): Tri
     if (worst === undefined) return []
     const step = causes[0] ?? suspects[0] ?? null
     // The subject already names the object and its namespace.
-    const symptom = worst.summary.replace(`${worst.kind} ${worst.name} `, '').replace(/ \(namespace \S+\)$/, '')
+    const named = `${worst.kind} ${worst.name} `
+    const symptom = (worst.summary.startsWith(named) ? worst.summary.replace(named, 'It ') : worst.summary).replace(
+      / \(namespace \S+\)$/,
+      '',
+    )
     return {
       id,
       type: 'problem',
       severity: isOutage(worst) ? 'critical' : 'warning',
       since,
       subject: link(worst),
-      symptom: `${worst.unavailable ? 'Nothing available: ' : worst.rolloutFailed ? 'Rollout failed: ' : ''}${symptom}`,
+      symptom: `${worst.unavailable ? 'Nothing is available. ' : worst.rolloutFailed ? 'The rollout failed. ' : ''}${symptom}`,
       cause: step && {
         text: stepText(step),
         href: objectHref(cluster, step, { to: step.revision }),
@@ -153,6 +154,7 @@ function rankProblems(cluster: string, found: readonly KubernetesProblem[]): Tri
           object: objectName(step),
           summary: step.summary,
           isChange: step.change !== null,
+          ...(step.change && { op: step.change.op }),
           author: stepAuthor(step),
           reverted: step.reverted,
         },
@@ -160,33 +162,4 @@ function rankProblems(cluster: string, found: readonly KubernetesProblem[]): Tri
       related: symptoms.filter((one) => one !== worst).map(link),
     }
   })
-}
-
-/** The name of the rule for leader changes calls them unexplained, even if the list has their likely cause. */
-function alertText({ rule, leaderChangeTerm }: Alert, incidents: readonly Incident[]): string {
-  const incident = incidents.find(({ leaderChanges }) => leaderChanges.some(({ term }) => term === leaderChangeTerm))
-  return incident && incident.causes[0]?.kind !== 'unknown' ? `${rule} (incident: ${incident.title})` : rule
-}
-
-/** All firing alerts share one item, because most of them repeat an incident or a problem. */
-function alertItems(
-  cluster: string,
-  { items, nextCursor }: ResponseOf<'alerts'>,
-  incidents: readonly Incident[],
-): TriageItem[] {
-  const firing = unsuppressed(items).toSorted(bySeverity)
-  const [worst] = firing
-  if (worst === undefined) return []
-  const href = alertsHref(cluster, 'firing')
-  const subject = {
-    text: `${nextCursor === null ? '' : 'At least '}${plural(countedAlerts(firing).length, 'alert')} firing`,
-    href,
-  }
-  const related = [...groupBy(firing, ({ rule }) => rule)].map(([rule, [first = worst, ...others]]) =>
-    others.length === 0
-      ? { text: alertText(first, incidents), href: alertHref(first) }
-      : { text: `${rule} (${others.length + 1})`, href },
-  )
-  const since = firing.map(({ startsAt }) => startsAt).sort()[0] ?? worst.startsAt
-  return [{ id: 'alerts', type: 'alerts', severity: worst.severity, since, subject, symptom: '', cause: null, related }]
 }

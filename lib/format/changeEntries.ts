@@ -7,7 +7,7 @@ import { groupBy } from '../core/groupBy'
 
 export interface ChangeEntry<T extends Change = Change> {
   /** A `batch` changes the same fields of many objects once, or is a person's loop. Nothing shows that it is noise. */
-  readonly kind: 'change' | 'operation' | 'batch' | 'rewrites'
+  readonly kind: 'change' | 'operation' | 'batch' | 'rewrites' | 'first-read'
   /** The newest of `changes`, which gives the entry its place in the list. */
   readonly change: T
   /** Newest first. */
@@ -24,6 +24,8 @@ export const foldedWithinMs = minRewrites.other * maxPauseMs
 const minRewrittenObjects = 20
 /** Two quick commands look like one, and two rows say more than their count. */
 const minWrites = { helm: 2, sync: 2, command: 3 }
+/** A search that finds one or two objects of the first read shows their names. */
+const minFirstRead = 3
 
 const keyOf = (change: Change): string => change.key ?? change.keyBase64 ?? ''
 
@@ -102,6 +104,8 @@ export function entriesOf<T extends Change>(changes: readonly T[]): ChangeEntry<
     if (entry !== undefined) for (const change of group) groups.set(change, entry)
   }
   const related = changes.filter(({ grouping }) => grouping !== undefined)
+  for (const group of groupsOf(related, ({ grouping }) => grouping?.firstRead))
+    if (group.length >= minFirstRead) add('first-read', group)
   // Rewrites come first, because each round of a script that runs kubectl is also a command.
   for (const group of rewritesIn(related)) add(isNoise(group) ? 'rewrites' : 'batch', group)
   for (const group of operationsIn(related.filter((change) => !groups.has(change)))) add('operation', group)
@@ -114,6 +118,7 @@ export function entriesOf<T extends Change>(changes: readonly T[]): ChangeEntry<
 export function mayContinue({ kind, changes }: ChangeEntry, oldest: Change | undefined): boolean {
   const first = changes.at(-1)
   if (first === undefined || oldest === undefined) return false
+  if (kind === 'first-read') return true
   const tool = first.grouping?.operation?.tool
   if (kind !== 'operation' || tool === undefined) return Date.parse(first.at) - Date.parse(oldest.at) <= maxPauseMs
   // A run of Helm begins with the creation of its Secret.

@@ -25,6 +25,10 @@ export const kubectl = (target: ContextTarget): Shell => sh`kubectl ${contextFla
 export const oc = (target: ContextTarget): Shell => sh`oc ${contextFlag('--context', target)}`
 export const helm = (target: ContextTarget): Shell => sh`helm ${contextFlag('--kube-context', target)}`
 
+/** A container that waits for its restart shows its last run. One that has never started must not hide the others. */
+export const podLogsCommand = (target: ContextTarget, namespace: string, name: string): Shell =>
+  sh`${kubectl(target)} logs ${`pod/${name}`} -n ${namespace} --all-containers --ignore-errors --tail=50`
+
 export const etcdctlAt = (endpoints: Argument): Shell => sh`etcdctl --endpoints=${endpoints}`
 
 /** For readers who have probably set the variable. etcdctl rejects a flag whose variable is also set. */

@@ -1,7 +1,7 @@
 import type { RollbackAdvice, RollbackResponse } from '../contract/plain'
 
 const guardedAdvice = (advice: readonly RollbackAdvice[]) =>
-  advice.map(({ kind, text, guardedText = text }) => ({ kind, text: guardedText }))
+  advice.map(({ text, guardedText = text, ...rest }) => ({ ...rest, text: guardedText }))
 
 /** The form of a rollback that is shown to a person. A server before 1.5 sends no guarded fields. */
 export function guardedRollback(response: RollbackResponse): RollbackResponse {

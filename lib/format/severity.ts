@@ -5,6 +5,9 @@ export const severitiesDescending: readonly Severity[] = ['critical', 'warning',
 
 export const severityRank: Readonly<Record<Severity, number>> = { info: 0, warning: 1, critical: 2 }
 
+export const bySeverity = <T extends { readonly severity: Severity }>(a: T, b: T) =>
+  severityRank[b.severity] - severityRank[a.severity]
+
 export const severityTone: Readonly<Record<Severity, StatusTone>> = {
   critical: 'critical',
   warning: 'warn',

@@ -45,7 +45,8 @@ export function withLastSeconds(timeline: Timeline, exits: readonly MemberOutage
       source: 'log',
       text: `The largest request before the exit was a ${largest.fields.operation ?? 'call'} of ${formatBytes(bytesOf(largest))}.`,
     },
-    peak > 0 &&
+    // A usual amount of memory says nothing, unless the member was killed for it.
+    peak > (kill === undefined && usual > 0 ? usual * 1.2 : 0) &&
       metricClue(
         0,
         'memory',

@@ -15,7 +15,7 @@ const browsers = [
 
 /** `text` comes from the demo's data, so a screen that shows only its frame fails. `shape` selects a part of a drawing. */
 const screens = [
-  { path: 'overview', text: /Rollout failed.*PAYMENTS_URL/ },
+  { path: 'overview', text: /rollout failed.*PAYMENTS_URL/ },
   { path: 'incidents', text: /Suspected: slow disk on demo-1/ },
   { path: 'metrics', text: /Disk sync duration[\s\S]*demo-1/, shape: '.recharts-curve' },
   { path: 'members', text: /Slow WAL fsync/ },

@@ -7,6 +7,7 @@ import { useApi } from '@/app/_client/useApi'
 import { download, saveFile } from '@/app/_ui/SaveButton'
 import { queryState } from '@/app/_ui/States'
 import type { RollbackResponse } from '@/lib/contract'
+import { groupBy } from '@/lib/core/groupBy'
 import { contextNote } from '@/lib/format/clusterCommands'
 import { guardedRollback } from '@/lib/format/guardedRollback'
 import { DiffTable } from '../history/object/DiffTable'
@@ -33,12 +34,19 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
   if (query.data === undefined) return queryState(query, { failed: 'The rollback could not be prepared' })
   const { file, commands, objects, unchanged, truncated, advice, patch, commandTarget } = guardedRollback(query.data)
   const targetNote = commandTarget && contextNote(commandTarget)
+  const isPatchSame = patch?.isLatest && file !== null && objects.length === 1
   const save = ({ name, text, exportQuery }: NonNullable<typeof file>) =>
     text === null ? download(endpointHref('export', { cluster, ...exportQuery })) : saveFile(name, text)
   return (
     <Steps onDownload={file === null ? null : () => save(file)} command={commands.join('\n')} targetNote={targetNote}>
+      {objects.length > 1 && (
+        <p>
+          {truncated && 'At least: '}
+          {countsText(objects)}
+        </p>
+      )}
       <AdviceList label="Warnings" advice={advice} />
-      {patch && <PatchSteps patch={patch} targetNote={targetNote} />}
+      {patch && !isPatchSame && <PatchSteps patch={patch} targetNote={targetNote} />}
       {objects.map((object) => (
         <ObjectPreview key={object.title} object={object} isOpen={objects.length <= MAX_OPEN_PREVIEWS} />
       ))}
@@ -56,6 +64,12 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
 
 const MAX_OPEN_PREVIEWS = 3
 const actions = { replace: 'Revert', create: 'Re-create', delete: 'Delete' } as const
+
+/** The review scrolls, so a deletion can be out of sight. */
+const countsText = (objects: RollbackResponse['objects']) =>
+  [...groupBy(objects, ({ action }) => action)]
+    .map(([action, { length }]) => `${actions[action]} ${plural(length, 'object')}.`)
+    .join(' ')
 
 function ObjectPreview({ object, isOpen }: { object: RollbackResponse['objects'][number]; isOpen: boolean }) {
   const rows = useMemo(() => parseUnified(object), [object])

@@ -19,7 +19,7 @@ export function Steps({ onDownload, command, targetNote, children }: StepsProps)
   return (
     <div className="roll-back-steps">
       <h3>1. Review what changes</h3>
-      {children}
+      <div className="roll-back-review">{children}</div>
       {onDownload !== null && (
         <>
           <h3>2. Download the file</h3>

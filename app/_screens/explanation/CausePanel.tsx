@@ -5,7 +5,7 @@ import { plural } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Time } from '@/app/_ui/Figures'
-import { Panel } from '@/app/_ui/Panel'
+import { Panel, type PanelProps } from '@/app/_ui/Panel'
 import { FailedState } from '@/app/_ui/States'
 import type { Change, Explanation, ExplanationStep, Suspect } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
@@ -25,7 +25,7 @@ export interface CausePanelProps {
 }
 
 /** Shows the chain from an object's symptom to the change that started it. Renders nothing for a healthy object. */
-export function CausePanel({ cluster, objectKey, point }: CausePanelProps) {
+export function CausePanel({ cluster, objectKey, point, foot }: CausePanelProps & Pick<PanelProps, 'foot'>) {
   const query = useExplanation(cluster, objectKey, point)
   const explanation = query.data
   if (explanation === undefined && query.isError && !isNotCovered(query.error)) {
@@ -38,7 +38,7 @@ export function CausePanel({ cluster, objectKey, point }: CausePanelProps) {
   if (explanation?.symptom == null) return null
   const [root] = explanation.causes
   return (
-    <Panel title="Cause" note={point && `At revision ${point.at}`}>
+    <Panel title="Cause" note={point && `At revision ${point.at}`} foot={foot}>
       <ol className="cause-chain">
         {shownSteps(explanation).map((step) => (
           <StepRow
@@ -134,7 +134,8 @@ function StepRow({
 export function NoCauseRows({ cluster, explanation }: { cluster: string; explanation: Explanation }) {
   const { state, incomplete, causes, suspects } = explanation
   const recentChanges = otherChanges(explanation)
-  const verdict = state === 'progressing' ? 'No failure has been reported so far.' : 'No cause was found.'
+  const verdict =
+    state === 'progressing' ? 'No failure has been reported so far.' : 'No change is known to have caused it.'
   return (
     <>
       <dt>{suspects.length > 0 ? 'Possibly related' : 'Result'}</dt>

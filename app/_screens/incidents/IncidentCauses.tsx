@@ -9,16 +9,17 @@ import { LogGroups } from './LogGroups'
 export function IncidentCauses({ incident }: { incident: Incident }) {
   const { causes, observations } = incident
   const [first, ...others] = causes
+  const logGroups = unquotedLogGroups(incident)
   const isUnknown = first?.kind === 'unknown'
   return (
     <Panel title={first === undefined ? 'Unknown cause' : causeLabel(first, 0)} className="incident-cause">
       {first !== undefined && <Cause cause={first} />}
-      <LogGroups groups={unquotedLogGroups(incident)} />
-      {observations.length > 0 && (
+      {observations.length + logGroups.length > 0 && (
         <details open={isUnknown}>
           <summary className="link">
-            {symptomsHeading} ({observations.length})
+            {symptomsHeading} ({observations.length + logGroups.length})
           </summary>
+          <LogGroups groups={logGroups} />
           <ul>
             {observations.map((text) => (
               <li key={text}>{text}</li>
@@ -40,22 +41,21 @@ export function IncidentCauses({ incident }: { incident: Incident }) {
 
 export function Cause({ cause }: { cause: IncidentCause }) {
   const { summary, evidence, check, nextStep } = cause
+  const supporting = evidence.filter(({ supports }) => supports)
   const unexplained = unexplainedText(cause)
   return (
     <>
       <p>
         <b>{summary}</b>
       </p>
-      {evidence.length > 0 && (
-        <ul aria-label="Evidence">
-          {evidence.map(({ text, supports }) => (
-            <li key={text}>
-              {!supports && <b>Against: </b>}
-              {text}
-            </li>
-          ))}
-        </ul>
-      )}
+      {evidence
+        .filter(({ supports }) => !supports)
+        .map(({ text }) => (
+          <p key={text} className="text-sm">
+            <b>Against: </b>
+            {text}
+          </p>
+        ))}
       {unexplained !== '' && (
         <p className="text-sm">
           <b>{unexplainedLabel}: </b>
@@ -72,6 +72,16 @@ export function Cause({ cause }: { cause: IncidentCause }) {
         <b>Next step: </b>
         <WithCode text={nextStep} />
       </p>
+      {supporting.length > 0 && (
+        <details>
+          <summary className="link">Evidence ({supporting.length})</summary>
+          <ul aria-label="Evidence">
+            {supporting.map(({ text }) => (
+              <li key={text}>{text}</li>
+            ))}
+          </ul>
+        </details>
+      )}
     </>
   )
 }

@@ -8,8 +8,10 @@ import { Cause } from './IncidentCauses'
 export function IncidentHistory({ incident: { precededBy, assessments } }: { incident: IncidentDetail }) {
   return (
     <>
-      <Panel title="What changed just before" className="incident-cause">
-        {precededBy.length === 0 && <p className="mid text-sm">No change to the cluster was recorded.</p>}
+      <Panel title="What changed just before" note={precededBy.length} className="incident-cause">
+        {precededBy.length === 0 && (
+          <p className="mid text-sm">No operation on etcd was recorded. History lists the changes to its keys.</p>
+        )}
         {precededBy.map(({ at, summary }) => (
           <p key={at + summary} className="text-sm">
             <span className="mid">

@@ -23,7 +23,7 @@ export function IncidentNotes({ cluster, incident }: Props) {
   const [form, setForm] = useState<Pick<IncidentNote, 'verdict'> | null>(null)
   if (!mayEdit && incident.notes.length === 0) return null
   return (
-    <Panel title="Notes" className="incident-cause">
+    <Panel title="Notes" note={incident.notes.length || 'confirm or correct the cause'} className="incident-cause">
       {incident.notes.map((note) => (
         <div key={note.at + note.text} className="text-sm">
           <span className="mid">

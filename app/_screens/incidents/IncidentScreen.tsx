@@ -9,7 +9,7 @@ import { serverNowMs } from '@/app/_client/serverClock'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { LinkButton } from '@/app/_ui/Button'
 import { Headline } from '@/app/_ui/Headline'
-import { Panel } from '@/app/_ui/Panel'
+import { Folded, Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import type { IncidentCause, IncidentDetail } from '@/lib/contract'
 import { incidentHref, leaderChangeHref, leaderChangeId, recoveryHref, screenHref } from '@/lib/contract/plain'
@@ -81,30 +81,33 @@ function Incident({ cluster, incident }: { cluster: string; incident: IncidentDe
         <IncidentCauses incident={incident} />
         <IncidentFacts incident={incident} />
       </div>
+      {hasMembers && <IncidentCharts cluster={cluster} incident={incident} />}
       {incident.causes.some(({ kind }) => kind === 'restore') && (
         <LostWritesPanel cluster={cluster} incident={incident} />
       )}
-      <IncidentHistory incident={incident} />
-      {hasMembers && <IncidentCharts cluster={cluster} incident={incident} />}
-      <IncidentChanges incident={incident} />
-      <IncidentNotes cluster={cluster} incident={incident} />
-      {incident.leaderChanges.length > 0 && (
-        <Panel title="Leader changes">
-          <ul className="text-sm">
-            {incident.leaderChanges.map(({ term, at, fromName, toName, classification }) => (
-              <li key={at}>
-                <a className="link underline" href={leaderChangeHref(cluster, leaderChangeId({ term, at }))}>
-                  {formatClock(Date.parse(at))}
-                </a>{' '}
-                {leaderChangeLabels[classification].title}: {leaderMoveText({ fromName, toName })}, {termText({ term })}
-              </li>
-            ))}
-          </ul>
-        </Panel>
-      )}
-      <StopsPanel cluster={cluster} range={params} />
-      {incident.causes.some(isLoggedRequests) && <ExpensiveRequestsPanel cluster={cluster} range={params} />}
-      <LogLinesPanel cluster={cluster} range={params} defaultLevel="warn" />
+      <Folded value>
+        <IncidentHistory incident={incident} />
+        <IncidentChanges incident={incident} />
+        <IncidentNotes cluster={cluster} incident={incident} />
+        {incident.leaderChanges.length > 0 && (
+          <Panel title="Leader changes" note={incident.leaderChanges.length}>
+            <ul className="text-sm">
+              {incident.leaderChanges.map(({ term, at, fromName, toName, classification }) => (
+                <li key={at}>
+                  <a className="link underline" href={leaderChangeHref(cluster, leaderChangeId({ term, at }))}>
+                    {formatClock(Date.parse(at))}
+                  </a>{' '}
+                  {leaderChangeLabels[classification].title}: {leaderMoveText({ fromName, toName })},{' '}
+                  {termText({ term })}
+                </li>
+              ))}
+            </ul>
+          </Panel>
+        )}
+        <StopsPanel cluster={cluster} range={params} />
+        {incident.causes.some(isLoggedRequests) && <ExpensiveRequestsPanel cluster={cluster} range={params} />}
+        <LogLinesPanel cluster={cluster} range={params} defaultLevel="warn" />
+      </Folded>
     </div>
   )
 }

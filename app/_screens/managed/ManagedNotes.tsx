@@ -29,9 +29,9 @@ export function AuditLogNote({ cluster }: { cluster: string }) {
     <p className="recording-note mid">
       Authors are programs, such as kubectl.{' '}
       <a className="link underline" href={screenHref(cluster, 'history/requests')}>
-        An audit log
+        Connect an audit log
       </a>{' '}
-      would add the user behind each change, denied requests and reads of Secrets.
+      to see the users.
     </p>
   )
 }

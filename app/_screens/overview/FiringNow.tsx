@@ -10,7 +10,6 @@ import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Cluster } from '@/lib/contract'
 import { alertHref, alertsHref } from '@/lib/contract/plain'
 import { withAsOf } from '@/lib/format/heldAlert'
-import { ruleLabel } from '@/lib/format/ruleLabel'
 import { countedAlerts, severityTone, unsuppressed } from '@/lib/format/severity'
 import { formatSpan, plural } from '@/lib/format/units'
 
@@ -53,7 +52,7 @@ export function FiringNow({ clusters }: { clusters: readonly Cluster[] }) {
                       : alertsHref(group.cluster, 'firing', shared)
                   }
                 >
-                  <b title={group.rule}>{ruleLabel(group.rule)}</b>
+                  <b title={group.rule}>{group.rule}</b>
                   <small>
                     {[several ? group.cluster : null, withAsOf(group.description, group.newest, nowMs)]
                       .filter((part) => part !== null)

@@ -1,5 +1,6 @@
 'use client'
 
+import { useState } from 'react'
 import { useRange } from '@/app/_client/range'
 import { useApi } from '@/app/_client/useApi'
 import { useSharedSearch } from '@/app/_client/useUrlState'
@@ -16,8 +17,15 @@ import { severityTone } from '@/lib/format/severity'
 import { formatSpan, plural } from '@/lib/format/units'
 
 const MAX_LINKS = 4
+/** More rows would push the charts out of the window. An incident is twice as tall as another row. */
+const firstRows = (items: readonly TriageItem[]) => items.slice(0, items[0]?.type === 'incident' ? 2 : 3)
 
-/** Lists what is wrong now and why, in the order of impact that the server returns. The alerts have their own tile. */
+const withoutCause: Partial<Record<TriageItem['type'], string>> = {
+  incident: 'The cause is unknown.',
+  problem: 'No change is known to have caused it.',
+}
+
+/** Lists what is wrong now and why, in the order of impact that the server returns. */
 export function ProblemsPanel({ cluster, hasKubernetes }: { cluster: string; hasKubernetes: boolean }) {
   // Polls, because a problem can begin without a change, such as when a Helm operation stays pending.
   const query = useApi(
@@ -30,11 +38,26 @@ export function ProblemsPanel({ cluster, hasKubernetes }: { cluster: string; has
   const { items = [], truncated = false, unfinished = false } = query.data ?? fallback.data ?? {}
   const open = items.filter(({ type, ended }) => type !== 'alerts' && ended === undefined)
   const isExamining = query.isPending || unfinished
-  const summary = open.length > 0 ? `${open.length} open` : query.isError || truncated ? '' : 'No problems found'
+  const alerts = items.find(({ type }) => type === 'alerts')?.subject.text
+  const none = query.isError || truncated ? '' : alerts ? `None found, but ${alerts}` : 'No problems found'
+  const [showsAll, setShowsAll] = useState(false)
+  const hidden = open.length - firstRows(open).length
   return (
-    <Panel title="Problems" note={isExamining ? 'Examining the cluster…' : summary} className="problems-panel" flush>
+    <Panel
+      title="Problems"
+      note={isExamining ? 'Examining the cluster…' : open.length > 0 ? `${open.length} open` : none}
+      className="problems-panel"
+      flush
+      actions={
+        hidden > 0 && (
+          <button type="button" className="link text-xs" onClick={() => setShowsAll(!showsAll)}>
+            {showsAll ? 'Show fewer' : `Show ${hidden} more`}
+          </button>
+        )
+      }
+    >
       <ul className="problems">
-        {open.map((item) => (
+        {(showsAll ? open : firstRows(open)).map((item) => (
           <Row key={item.id} cluster={cluster} {...item} />
         ))}
         {truncated && !unfinished && (
@@ -56,9 +79,9 @@ function Row({ cluster, ...item }: TriageItem & { cluster: string }) {
   const observed = facts.map(({ text }) => text).join(' ')
   const { nowMs } = useRange()
   const shared = useSharedSearch()
-  // An incident's page chooses its own range.
+  // The page of an incident or an alert chooses its own range.
   const withRange = (href: string) =>
-    type === 'incident' ? href : href + (href.includes('?') ? shared.replace('?', '&') : shared)
+    type !== 'problem' ? href : href + (href.includes('?') ? shared.replace('?', '&') : shared)
   const link = ({ text, href }: TriageItem['subject'], at = 0) => (
     <span key={text}>
       {at > 0 && ', '}
@@ -91,10 +114,11 @@ function Row({ cluster, ...item }: TriageItem & { cluster: string }) {
             )}
           </p>
         )}
-        {related.length > 0 && <small>Also affected: {links}</small>}
+        {type !== 'alert' && related.length > 0 && <small>Also affected: {links}</small>}
       </div>
       <p className="problems-cause">
-        {cause ? <Cause {...cause} href={withRange(cause.href)} /> : 'No cause was found.'}
+        {cause ? <Cause {...cause} href={withRange(cause.href)} /> : withoutCause[type]}
+        {type === 'alert' && related.length > 0 && <>Incident: {links}</>}
         {cause?.unexplained && (
           <small>
             {unexplainedLabel}: {cause.unexplained}
@@ -103,7 +127,7 @@ function Row({ cluster, ...item }: TriageItem & { cluster: string }) {
         {cause?.nextStep && (
           <small>
             Next step: <WithCode text={cause.nextStep} />{' '}
-            {cause.nextStep.includes('etcdscope recover') && (
+            {item.needsRecovery && (
               <a className="link" href={recoveryHref(cluster)}>
                 Open the recovery plan
               </a>
@@ -116,7 +140,7 @@ function Row({ cluster, ...item }: TriageItem & { cluster: string }) {
   )
 }
 
-/** A change comes first. Its object and author have their own line, so that a long change cannot hide them. */
+/** An edit comes first. Its object and author have their own line, so that a long change cannot hide them. */
 function Cause({ text, href, confirmed, step }: NonNullable<TriageItem['cause']>) {
   // Only the cause of a Kubernetes problem has a step.
   if (step === undefined)
@@ -131,10 +155,12 @@ function Cause({ text, href, confirmed, step }: NonNullable<TriageItem['cause']>
       {step.object}
     </a>
   )
-  if (!step.isChange) {
+  const author = `${step.author === null ? '' : `, by ${step.author}`}${step.reverted ? ` (${revertedText})` : ''}`
+  if (step.op !== 'update') {
     return (
       <span className="line-clamp-3" title={text}>
         {label}: {object} {step.summary}
+        {step.isChange && author}
       </span>
     )
   }
@@ -144,8 +170,7 @@ function Cause({ text, href, confirmed, step }: NonNullable<TriageItem['cause']>
         {label}: {step.summary}
       </span>
       {object}
-      {step.author !== null && `, by ${step.author}`}
-      {step.reverted && ` (${revertedText})`}
+      {author}
     </>
   )
 }

@@ -160,7 +160,7 @@ function ChangeList({
               </td>
               {hasAuthors && (
                 <td className="mid lately-author">
-                  <Writer change={row.change} />
+                  {row.group?.kind !== 'first-read' && <Writer change={row.change} />}
                 </td>
               )}
               <td className="num">

@@ -4,7 +4,6 @@ import type { Alert, Application, Cluster, WorkloadsResponse } from '@/lib/contr
 import { clusterHealth } from '@/lib/format/clusterHealth'
 import { quotaStatus, workloadsStatus } from '@/lib/format/clusterStatus'
 import type { ClusterFacts } from '@/lib/format/overviewSummary'
-import { ruleLabel } from '@/lib/format/ruleLabel'
 import { highestSeverity, severityRank, severityTone } from '@/lib/format/severity'
 import type { StatusTone } from '@/lib/format/statusTone'
 import { convergence } from '../applications/prepareApplications'
@@ -129,6 +128,6 @@ function alerts(
   return {
     tone: severityTone[worst],
     value: `${formatCount(firing.length)} firing${worstPending === null ? '' : `, ${formatCount(pending.length)} pending`}`,
-    detail: [...rules].map(ruleLabel).join(', '),
+    detail: [...rules].join(', '),
   }
 }

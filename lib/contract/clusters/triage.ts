@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { severity } from '../alerts/alertRule'
 import { instantParam, time } from '../api/common'
+import { changeOp } from '../history/change'
 import { incidentFact } from './incidentFact'
 
 export const triageQuery = z.object({
@@ -15,18 +16,22 @@ const causeStep = z.object({
   object: z.string().describe('The kind and name of the object.'),
   summary: z.string().describe('A change starts with the field that fits the symptom.'),
   isChange: z.boolean().describe('False if the summary describes a state, such as "is not ready".'),
+  op: changeOp.optional(),
   author: z.string().nullable(),
   reverted: z.boolean(),
 })
 
 const triageItem = z.object({
   id: z.string(),
-  type: z.enum(['incident', 'problem', 'alerts']),
+  type: z
+    .enum(['incident', 'problem', 'alert', 'alerts'])
+    .describe('`alert` is a firing rule about etcd or its recording. `alerts` counts all firing alerts.'),
   severity: severity.describe(
     'A problem is critical if a workload, Service, webhook or controller has nothing available.',
   ),
   since: time,
   ended: time.optional().describe('Present if this is an incident that has ended.'),
+  needsRecovery: z.literal(true).optional().describe('Present if the recovery plan has steps for an open incident.'),
   subject: link,
   symptom: z.string(),
   facts: z.array(incidentFact).optional().describe('The main facts that were observed in an incident.'),

@@ -2,6 +2,10 @@ import { z } from 'zod'
 
 /** What a change has in common with others. `lib/format/changeEntries.ts` builds the entries of a list from it. */
 export const changeGrouping = z.object({
+  firstRead: z
+    .string()
+    .optional()
+    .describe('Equal for the keys that were found when the recording of one epoch began.'),
   operation: z
     .object({
       writer: z.string().describe('Equal for writes by one author with one client, for one release or application.'),

@@ -19,6 +19,7 @@ const advice = z.object({
     .enum(['outdated', 'overwrite', 'restart', 'helm', 'operation', 'later-changes', 'manual', 'manifest'])
     .describe('What the warning is about. The rollback guide describes each kind.'),
   text: z.string(),
+  command: z.string().optional().describe('The command in the text, in the form of `guardedCommands`.'),
   guardedText: z
     .string()
     .optional()
@@ -68,6 +69,7 @@ export const rollbackResponse = z.object({
       file: z.object({ name: z.string(), text: z.string() }).nullable().describe('A JSON patch. Null with conflicts.'),
       command: z.string().nullable(),
       guardedCommand: z.string().nullish().describe('The same command in the form of `guardedCommands`.'),
+      isLatest: z.boolean().optional().describe('True if the object has no later change that the patch would keep.'),
       conflicts: z.array(z.string()).describe('The JSON pointers of the fields that have changed again.'),
       advice: z.array(advice).default([]).describe('What to know before applying the patch instead of the commands.'),
     })

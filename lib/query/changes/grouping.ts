@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto'
 import type { Change } from '../../contract'
-import { candidatesOf, kubernetesClients, type PeopleSettings } from '../../contract/history/authors'
+import { candidatesOf, isInFirstRead, kubernetesClients, type PeopleSettings } from '../../contract/history/authors'
 import type { ChangeGrouping } from '../../contract/history/grouping'
 import { isByPerson } from '../../contract/history/heartbeats'
 import { isGuarded } from '../../contract/history/presets'
@@ -14,6 +14,7 @@ import { changedPaths, maxChangedPaths } from '../../kubernetes/describe/changed
 import type { Difference } from '../../kubernetes/describe/differences'
 import { changeOfObject } from '../../kubernetes/describe/objectChange'
 import type { ChangeRow, ClusterRow } from '../../store/store'
+import { firstReadsOf } from '../common/firstReads'
 import { mapInBatches } from '../common/mapInBatches'
 import { perReader } from '../common/readerCache'
 import { snapshotOf } from '../common/recordedSnapshot'
@@ -38,6 +39,7 @@ export async function withGrouping<T extends Change>(scope: Scope, cluster: Clus
   const known = cache(scope.reader)
   const { automation, peopleClients } = snapshotOf(cluster, scope.nowMs)?.document ?? {}
   const people = { automation, peopleClients }
+  const firstReads = firstReadsOf(cluster)
   const writes = new Map<Change['key'], number>()
   for (const { key } of items) writes.set(key, (writes.get(key) ?? 0) + 1)
   const histories = new Map<string, ObjectHistory>()
@@ -53,6 +55,8 @@ export async function withGrouping<T extends Change>(scope: Scope, cluster: Clus
 
   return mapInBatches(items, async (item): Promise<T> => {
     const { epoch, revision, ordinal, significance, manager } = item
+    if (item.origin === 'resync' && isInFirstRead(firstReads, { epoch, revision: BigInt(revision) }))
+      return { ...item, grouping: { firstRead: digestOf(cluster.id, epoch) } }
     // A list that has routine work shows it on request, so only a person's share of it is grouped.
     if (significance !== 'spec' && significance !== 'metadata' && !(isEditOrRoutine(item) && isByPerson(item, people)))
       return item

@@ -9,6 +9,7 @@ import { approximateUndoWarning } from '../../format/pruned'
 import { sh } from '../../format/shellQuote'
 import { plural } from '../../format/units'
 import { isUndecodedName } from '../../kubernetes/decode/undecoded'
+import { changeOfObject } from '../../kubernetes/describe/objectChange'
 import { obstaclesOf } from '../../kubernetes/restore/obstacles'
 import { undoPatch } from '../../kubernetes/restore/undoPatch'
 import type { ChangeRow, ClusterRow } from '../../store/store'
@@ -116,5 +117,6 @@ export async function patchFor(
   }
   const target = [`${type}/${name}`, namespace === null ? [] : ['-n', namespace]]
   const command = sh`${kubectl(commandTargetOf(cluster))} patch ${target} --type=json --patch-file ${file.name}`.text
-  return { ...subject, advice, file, command }
+  const later = changeOfObject(after, live)
+  return { ...subject, advice, file, command, isLatest: later.desired.length + later.metadata.length === 0 }
 }

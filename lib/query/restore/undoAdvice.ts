@@ -110,6 +110,7 @@ export interface Rewrite {
 export async function restartWarnings(history: ObjectHistory, writes: readonly Rewrite[]): Promise<RollbackAdvice[]> {
   const alters = ({ live, restored }: Rewrite, part: (object: JsonObject) => unknown) =>
     live !== null && restored !== null && !isSame(part(live), part(restored))
+  const restarts = new Map<string, RollbackAdvice>()
   const rolledOut = writes.filter((one) => alters(one, templateOf))
   const warnings = rolledOut
     .filter(({ row }) => row.resource === 'statefulsets' || row.resource === 'cronjobs')
@@ -128,12 +129,12 @@ export async function restartWarnings(history: ObjectHistory, writes: readonly R
     for (const one of lists.flat()) {
       const reads = referencesOf(podSpecOf(one.object)).some((used) => used.resource === resource && used.name === name)
       if (!reads || rolledOut.some(({ row }) => keyTextOf(row) === one.key)) continue
-      const command =
-        one.resource === 'statefulsets'
-          ? `delete those Pods of StatefulSet ${one.name}.`
-          : `run: ${sh`${kubectl(commandTargetOf(history.cluster))} rollout restart ${`${one.resource}/${one.name}`} -n ${namespace ?? 'default'}`}`
-      warnings.push(`Pods that read the changed values keep them until they restart. Afterwards, ${command}`)
+      const stale = 'Pods that read the changed values keep them until they restart. Afterwards,'
+      const { text } =
+        sh`${kubectl(commandTargetOf(history.cluster))} rollout restart ${`${one.resource}/${one.name}`} -n ${namespace ?? 'default'}`
+      if (one.resource === 'statefulsets') warnings.push(`${stale} delete those Pods of StatefulSet ${one.name}.`)
+      else restarts.set(text, { kind: 'restart', text: `${stale} run: ${text}`, command: text })
     }
   }
-  return adviceOf('restart', ...new Set(warnings))
+  return [...adviceOf('restart', ...new Set(warnings)), ...restarts.values()]
 }

@@ -1,9 +1,9 @@
 import type { RollbackAdvice, RollbackResponse } from '../../contract'
 import { unguarded } from '../../format/clusterCommands'
 
-function adviceForms({ kind, text: guardedText }: RollbackAdvice): RollbackAdvice {
+function adviceForms({ text: guardedText, ...rest }: RollbackAdvice): RollbackAdvice {
   const text = unguarded(guardedText)
-  return { kind, text, ...(text !== guardedText && { guardedText }) }
+  return { ...rest, text, ...(text !== guardedText && { guardedText }) }
 }
 
 /** Moves the guarded commands to fields of their own, so that the fields which scripts run need no variable. */

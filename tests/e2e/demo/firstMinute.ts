@@ -206,6 +206,7 @@ it('has data in every panel of every screen', async () => {
     await navigate(page, `/c/demo/${path}`)
     // A hidden option of a menu can contain the same text.
     await main.getByText(text).locator('visible=true').first().waitFor()
+    for (const toggle of await main.locator('.panel-toggle').all()) await toggle.click()
     const states = await until(`${path} to load`, () => main.evaluate(settledStates))
     empty.push(...states.map((state) => `${path}: ${state}`))
   }
@@ -213,9 +214,22 @@ it('has data in every panel of every screen', async () => {
   expect(errors).toEqual([])
 })
 
+it('opens an incident with its next step and timeline in a small window, and folds the other panels', async () => {
+  const [{ id }] = (await getFromDemo('/incidents?from=-20m&to=-5m')).items
+  const { page } = await openPage(`/c/demo/incidents/${id}`, { size: { width: 1280, height: 720 } })
+  const { y, height } = await page.getByRole('group', { name: 'Role of each member over time' }).boundingBox()
+  expect(y + height).toBeLessThan(720)
+  expect((await page.getByText('Next step:').first().boundingBox()).y).toBeLessThan(y)
+  const titles = page.locator('.panel:has(> [class^=panel-body]) h2')
+  expect(await titles.allInnerTexts()).toEqual(['Likely cause', 'Observed', 'Timeline'])
+  await page.getByRole('button', { name: 'Log lines' }).click()
+  await page.getByRole('region', { name: 'Log lines' }).getByRole('row').nth(1).waitFor()
+})
+
 it('saves a corrected cause, and shows it in the list of incidents', async () => {
   const [{ id }] = (await getFromDemo('/incidents?from=-1h&to=-5m')).items
   const { page, errors } = await openPage(`/c/demo/incidents/${id}`)
+  await page.getByRole('button', { name: 'Notes' }).click()
   await page.getByRole('button', { name: 'Correct the cause' }).click()
   await page.getByRole('textbox', { name: 'Cause' }).fill('A <b>RAID</b> rebuild')
   await page.getByRole('button', { name: 'Save' }).click()

@@ -69,4 +69,13 @@ it('the overview names the incident beside the rule that calls its elections une
   expect(items.flatMap(({ related }) => related.map(({ text }) => text))).toContain(
     'etcdUnexplainedLeaderChurn (incident: 3 suspected crashes: m0 twice and m1 once)',
   )
+  // The alert has its own row, because it outlasts the incident.
+  expect(items.filter(({ id }) => id.includes('Churn'))).toMatchObject([
+    {
+      type: 'alert',
+      severity: 'warning',
+      subject: { text: 'etcdUnexplainedLeaderChurn' },
+      symptom: expect.stringMatching(/^3 unplanned leader changes/),
+    },
+  ])
 })

@@ -62,7 +62,9 @@ it('says that a rollout has failed while its old Pods are available', async () =
   const conditions = [{ type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded' }]
   const status = { replicas: 4, updatedReplicas: 1, readyReplicas: 3, availableReplicas: 3, conditions }
   const { rows } = await recorded([['deployments/shop/web', 'Deployment', { spec: { replicas: 3 }, status }]])
-  expect(await rows()).toMatchObject([{ severity: 'warning', symptom: expect.stringMatching(/^Rollout failed: /) }])
+  expect(await rows()).toMatchObject([
+    { severity: 'warning', symptom: expect.stringMatching(/^The rollout failed\. It /) },
+  ])
 })
 
 const finding = (type: string, name: string, rest = {}) => ({

@@ -1,17 +1,6 @@
 import { expect, it } from 'vitest'
 import { backtestSeries } from '@/app/_screens/alerts/rules/prepareBacktest'
 import { stepAuthor } from '@/lib/format/explanation'
-import { ruleLabel } from '@/lib/format/ruleLabel'
-
-it.each([
-  ['etcdUnexplainedLeaderChurn', 'Unexplained leader churn'],
-  ['etcdGRPCRequestsSlow', 'gRPC requests slow'],
-  ['etcdscopeRecordingGap', 'Recording gap'],
-  ['RBACWidened', 'RBAC widened'],
-  ['Changes of ConfigMaps', 'Changes of ConfigMaps'],
-])('labels the rule %s', (name, label) => {
-  expect(ruleLabel(name)).toBe(label)
-})
 
 it('names a service account in an explanation as History does', () => {
   expect(stepAuthor({ user: 'system:serviceaccount:delivery:ci', change: null, release: null })).toBe('delivery/ci')

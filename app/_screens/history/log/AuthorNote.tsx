@@ -1,5 +1,6 @@
 'use client'
 
+import { screenHref } from '@/lib/contract/plain'
 import { useAuthor } from '../change/useAuthor'
 import { type HistoryFilters, selectsAuthors } from '../filters/historyFilters'
 import type { ChangeLog } from './mergePages'
@@ -20,8 +21,11 @@ export function AuthorNote({
   return (
     <p className="mid" role="status">
       {data.known
-        ? 'The audit log names no author for some of these changes. They are listed, because a person can have made them. The newest ones leave the list if their author arrives and does not match. Outside the time of the log, field managers decide.'
-        : 'This cluster has no audit log, so field managers stand in for authors. A client chooses its own field manager, and a deletion has none.'}
+        ? 'Changes with an unknown author are listed too.'
+        : 'This cluster has no audit log, so field managers stand in for authors.'}{' '}
+      <a className="link underline" href={screenHref(cluster, 'history/requests')}>
+        {data.known ? 'See what the audit log covers' : 'Connect an audit log'}
+      </a>
     </p>
   )
 }

@@ -10,6 +10,7 @@ import { objectNameParts } from '../objectNames'
 import type { useReadPastNoise } from './useReadPastNoise'
 
 const MAX_NAMED = 3
+const countedAs: Partial<Record<ChangeEntry['kind'], string>> = { rewrites: 'rewrites', 'first-read': 'keys' }
 
 const isHelmRecord = ({ resource, name }: Change) => resource === 'secrets' && name?.startsWith('sh.helm.release.')
 
@@ -19,6 +20,7 @@ const operationOf = ({ grouping }: Change) => grouping?.operation
 export function groupNameParts({ kind, change, changes }: ChangeEntry): ReturnType<typeof objectNameParts> {
   const namespaces = [...new Set(changes.flatMap(({ namespace }) => namespace ?? []))]
   const where = namespaces.length > 1 ? `${formatCount(namespaces.length)} namespaces` : (namespaces[0] ?? null)
+  if (kind === 'first-read') return { kind: '', name: 'First read', where }
   if (kind === 'operation') return { kind: '', name: showLine(change.grouping?.operation?.title ?? ''), where }
   const [parts, others] = [objectNameParts(change), countObjects(changes) - 1]
   return others === 0 ? parts : { ...parts, name: `${parts.name} and ${formatCount(others)} more`, where }
@@ -26,7 +28,8 @@ export function groupNameParts({ kind, change, changes }: ChangeEntry): ReturnTy
 
 /** An upgrade starts with its versions, because a narrow column shows only the first words. */
 export function groupText({ kind, change, changes }: ChangeEntry, isMinimum = false): { head: string; detail: string } {
-  const count = `${isMinimum ? 'At least ' : ''}${formatCount(changes.length)} ${kind === 'rewrites' ? 'rewrites' : 'changes'}`
+  const count = `${isMinimum ? 'At least ' : ''}${formatCount(changes.length)} ${countedAs[kind] ?? 'changes'}`
+  if (kind === 'first-read') return { head: count, detail: ', as found when recording began' }
   if (kind !== 'operation') return { head: count, detail: `, newest: ${change.summary}` }
   const writes = mostImportantFirst(
     changes.filter((one) => !isHelmRecord(one)).reverse(),

@@ -23,6 +23,8 @@ function column({
   return {
     ...definition,
     cell(row) {
+      // The keys of the first read have no author in common.
+      if (row.kind === 'group' && row.entry.kind === 'first-read' && writerColumns.includes(definition.id)) return null
       if (row.kind === 'group') return group === 'newest' ? definition.cell(row.entry.change) : group?.(row)
       if (row.kind !== 'change') return null
       const cell = definition.cell(row.change)
@@ -31,6 +33,8 @@ function column({
     text: (row) => (row.kind === 'change' ? definition.text(row.change) : ''),
   }
 }
+
+const writerColumns = ['manager', 'by']
 
 function GroupName({ entry, isOpen }: GroupRow) {
   const { kind, name, where } = groupNameParts(entry)

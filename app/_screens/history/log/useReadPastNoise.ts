@@ -3,6 +3,7 @@
 import { useCallback, useEffect, useMemo, useState } from 'react'
 import type { Change } from '@/lib/contract'
 import { entriesOf } from '@/lib/format/changeEntries'
+import type { LoggedChange } from './mergePages'
 import type { ChangeLogState } from './useLog'
 
 /** A list loads this many changes by itself, and as many again each time that the user asks. */
@@ -12,6 +13,16 @@ const TAIL_SIZE = 100
 const ROWS_AHEAD = 100
 
 const countEntries = (changes: readonly Change[]) => entriesOf(changes).length
+
+/** No edit of a cluster is older than its first read, which can have a very large number of keys. */
+function isAtStart(items: readonly LoggedChange[]): boolean {
+  const oldest = items.at(-1)
+  return (
+    oldest?.grouping?.firstRead !== undefined &&
+    oldest.epoch === 1 &&
+    items.every(({ cluster }) => cluster === oldest.cluster)
+  )
+}
 
 /**
  * Loads older pages for as long as most of the oldest loaded changes are folded, because an edit can be behind them.
@@ -30,7 +41,8 @@ export function useReadPastNoise(
   const loaded = data?.items.length ?? 0
   // A log that new writes keep replacing would load the same pages without end.
   const isOverrun = (data?.replacements ?? 0) > 1 && limit === MAX_READ
-  const isStopped = endsInNoise && (loaded >= limit || isOverrun)
+  const isStopped =
+    endsInNoise && (loaded >= limit || isOverrun || (limit === MAX_READ && isAtStart(data?.items ?? [])))
   const isReading = endsInNoise && !isStopped && !olderFailed
   useEffect(() => {
     if (isReading) readOlder()

@@ -12,6 +12,7 @@ import { LinkButton } from '@/app/_ui/Button'
 import { Headline } from '@/app/_ui/Headline'
 import { Icon } from '@/app/_ui/Icon'
 import { NotFound } from '@/app/_ui/NotFound'
+import { Folded } from '@/app/_ui/Panel'
 import { Segmented } from '@/app/_ui/Segmented'
 import { queryState, StaleNote } from '@/app/_ui/States'
 import type { WorkloadName, WorkloadResponse } from '@/lib/contract'
@@ -24,6 +25,7 @@ import { useRangeEnd } from '../useRangeEnd'
 import { ConfigPanel } from './ConfigPanel'
 import { EventsPanel } from './EventsPanel'
 import { InsightsPanel } from './InsightsPanel'
+import { LogsCommand } from './LogsCommand'
 import { OwnershipPanel } from './OwnershipPanel'
 import { ReplicasPanel } from './ReplicasPanel'
 import { RolloutCard } from './RolloutCard'
@@ -104,6 +106,8 @@ function WorkloadDetails({ cluster, which, workload, stale }: WorkloadDetailsPro
   const { symptom, state } = useExplanation(cluster, workload.key, point).data ?? {}
   const summary = workloadHeadline({ workload, endMs, live, nowMs, symptom: state === 'problem' ? symptom : null })
   const chosen = workload.rollouts.find(({ generation }) => generation === selected)
+  const insights = current?.insights ?? []
+  const repeatsCause = state === 'problem' && insights.length === 1 && insights[0]?.kind === 'PodsCrashing'
   const sharedProps = { cluster, endMs, selected, onSelect: select }
   return (
     <div className="stack workload">
@@ -120,7 +124,12 @@ function WorkloadDetails({ cluster, which, workload, stale }: WorkloadDetailsPro
         sentence={summary.sentence}
         reasons={summary.reasons === '' ? undefined : summary.reasons}
       />
-      <CausePanel cluster={cluster} objectKey={workload.key} point={point} />
+      <CausePanel
+        cluster={cluster}
+        objectKey={workload.key}
+        point={point}
+        foot={live && <LogsCommand cluster={cluster} insights={insights} />}
+      />
       <WhatChangedPanel cluster={cluster} objectKey={workload.key} point={point} />
       <div className="workload-parts">
         <div className="stack">
@@ -150,7 +159,11 @@ function WorkloadDetails({ cluster, which, workload, stale }: WorkloadDetailsPro
               onClose={() => select(null)}
             />
           )}
-          {current !== null && <InsightsPanel cluster={cluster} insights={current.insights} />}
+          {current !== null && (
+            <Folded value={repeatsCause}>
+              <InsightsPanel cluster={cluster} insights={insights} />
+            </Folded>
+          )}
           {workload.services.length > 0 && (
             <ServicesPanel cluster={cluster} services={workload.services} endMs={endMs} />
           )}

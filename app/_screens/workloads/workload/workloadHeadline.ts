@@ -36,7 +36,9 @@ export function workloadHeadline({ workload, endMs, live, nowMs, symptom }: Work
   }
   const progress = formatReplicaProgress(current)
   const usual = current.usualConvergeMs === null ? null : `Usually converges in ${formatSpan(current.usualConvergeMs)}`
-  const healthMessage = shownMessage(current)
+  // The Cause panel below has the details of a crash.
+  const isExplained = symptom != null && current.insights.some(({ kind }) => kind === 'PodsCrashing')
+  const healthMessage = isExplained ? null : shownMessage(current)
   const isBrief = healthMessage !== null && healthMessage.length <= HEADLINE_LENGTH
   const cause = [shownReason(current), isBrief ? healthMessage.replace(/\.$/, '') : null]
   const detail = cause.filter((part) => part !== null && part !== current.health).join(', ') || progress
