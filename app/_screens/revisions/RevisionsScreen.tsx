@@ -30,7 +30,12 @@ export function RevisionsScreen({ cluster }: { cluster: string }) {
   const bytes = useActivity(cluster, { metric: 'bytes', by: 'significance', top: 5, stepMs, ...params })
   const keys = useApiItems('ledger', { cluster, by: 'key', limit: 200, ...params })
   const loops = useMemo(() => hotLoops(keys.data ?? [], recordedMs), [keys.data, recordedMs])
-  const headline = revisionsSummary({ changes: changes.data, bytes: bytes.data, loops, spanMs: recordedMs })
+  const headline = revisionsSummary({
+    changes: changes.data,
+    bytes: bytes.data,
+    loops: keys.data && loops,
+    spanMs: recordedMs,
+  })
   if (clusterQuery.unknown) return <UnknownCluster name={cluster} />
   return (
     <div className="stack">

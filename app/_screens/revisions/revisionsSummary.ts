@@ -34,10 +34,11 @@ const sum = (response: SeriesResponse, only: (label: string) => boolean) =>
 export function revisionsSummary(input: {
   readonly changes: SeriesResponse | undefined
   readonly bytes: SeriesResponse | undefined
-  readonly loops: readonly HotLoop[]
+  /** Undefined until the keys are counted, which takes seconds on a long range. */
+  readonly loops: readonly HotLoop[] | undefined
   readonly spanMs: number
 }): { readonly sentence: string; readonly reasons: string } | null {
-  const { changes, bytes, loops, spanMs } = input
+  const { changes, bytes, loops = [], spanMs } = input
   if (changes === undefined || bytes === undefined) return null
   if (changes.removedBefore !== undefined)
     return { sentence: 'This range is incomplete', reasons: 'Retention or the size limit removed its older counts.' }
@@ -55,6 +56,6 @@ export function revisionsSummary(input: {
       : `${plural(loops.length, 'hot loop')} ${loops.length === 1 ? 'rewrites an object' : 'rewrite objects'} without a meaningful change, ${formatShare(loopShare)} of all bytes.`
   return {
     sentence: `${formatNumber(total / seconds)} changes/s, ${formatBytes(totalBytes / seconds)}/s on average`,
-    reasons: `${formatShare(configuration / total)} change configuration. ${loopText}`,
+    reasons: `${formatShare(configuration / total)} change configuration.${input.loops ? ` ${loopText}` : ''}`,
   }
 }

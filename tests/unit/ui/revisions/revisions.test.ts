@@ -117,6 +117,8 @@ describe('revisions summary', () => {
 
   it('returns null until both responses have loaded', () => {
     expect(revisionsSummary({ changes: undefined, bytes: by(1, 1), loops: [], spanMs: 1000 })).toBeNull()
+    const withoutKeys = revisionsSummary({ changes: by(1, 1), bytes: by(1, 1), loops: undefined, spanMs: 1000 })
+    expect(withoutKeys?.reasons).toBe('50% change configuration.')
   })
 
   it('does not round a low rate to zero', () => {

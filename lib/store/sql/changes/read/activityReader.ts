@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer'
+import { hourMs } from '../../../../core/time/lengths'
 import type { TimeSpan } from '../../../../core/time/timeSpan'
 import {
   codeOf,
@@ -25,6 +26,7 @@ export type ActivityReader = Pick<StoreReader, 'activity' | 'topWriters'>
 /** How many rollup buckets, or revisions of changes, one statement reads. */
 const bucketsPerBatch = 500
 const revisionsPerBatch = 5_000n
+const maxKeptRows = 100_000
 /** For ranges longer than this, the top writers are summed from the 10-minute buckets. */
 const maxFineRangeMs = 6 * 60 * 60 * 1000
 
@@ -121,9 +123,13 @@ export function createActivityReader({ statements, epochs, labels }: ReadParts):
 
       // The first pass ranks the labels. The second fills buckets only for the top labels, which bounds memory use.
       const totals = new Map<number, number>()
-      // With few labels, the rows of the first pass serve the second too.
-      const kept: Tally[][] | null = by === 'op' || by === 'significance' ? [] : null
-      for await (const rows of tallies(kept ? stepMs : singleBucketMs)) {
+      // With few labels, or a step that is longer than most keys live, the rows of the first pass can serve both.
+      const isSparse = by === 'key' ? stepMs >= hourMs : by !== 'namespace'
+      let kept: Tally[][] | null = isSparse ? [] : null
+      let rowCount = 0
+      for await (const rows of tallies(isSparse ? stepMs : singleBucketMs)) {
+        rowCount += rows.length
+        if (rowCount > maxKeptRows) kept = null
         kept?.push(rows)
         for (const row of rows) addTo(totals, row.label, row[metric])
       }
