@@ -24,11 +24,13 @@ export function useRangeEnd(): RangeEnd {
   const clusterInfo = useCluster(cluster ?? '').data
   const lastMs = clusterInfo?.state === 'archived' ? Date.parse(clusterInfo.since) : nowMs
   const asOfMs = useAsOf(cluster, 'workloads') ?? Number.POSITIVE_INFINITY
+  // A cluster can be archived long after its last record. `now` stands for that record.
+  const isAfterArchive = clusterInfo?.state === 'archived' && span.toMs > asOfMs
   return {
     endMs: Math.min(span.toMs, lastMs, asOfMs),
     isConfirmed: span.toMs <= asOfMs,
     known: clusterInfo !== undefined,
     live: params.to === 'now',
-    at: params.to === 'now' ? 'now' : new Date(Math.min(span.toMs, lastMs)).toISOString(),
+    at: params.to === 'now' || isAfterArchive ? 'now' : new Date(Math.min(span.toMs, lastMs)).toISOString(),
   }
 }
