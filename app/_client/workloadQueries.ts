@@ -11,7 +11,8 @@ const PROVISIONAL_POLL_MS = 5000
 
 export const useWorkloads = (cluster: string, params: QueryParams<'workloads'>, enabled = true) => {
   const lastCount = useRef(0)
-  const refresh = lastCount.current > SMALL_LIST_SIZE ? {} : { everyMs: 1000 }
+  // A search examines every workload, however few it finds.
+  const refresh = lastCount.current > SMALL_LIST_SIZE ? {} : { everyMs: params.q ? 3000 : 1000 }
   // A first read announces no workloads until it has finished.
   const isReading = useCluster(cluster).data?.backfill?.keys != null
   const refetchInterval = isReading && PROVISIONAL_POLL_MS

@@ -167,6 +167,8 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
 
     trackedAt: (cluster, epoch, revision, role, filter = {}) =>
       requireCluster(reader.trackedAt)(cluster, epoch, revision, role, restrict(filter)),
+    trackedVersions: (cluster, epoch, revision, role, filter = {}) =>
+      requireCluster(reader.trackedVersions)(cluster, epoch, revision, role, restrict(filter)),
     trackedPage: (cluster, epoch, revision, role, query) =>
       requireCluster(reader.trackedPage)(cluster, epoch, revision, role, restrict(query)),
     provisionalPage: (cluster, epoch, query) => requireCluster(reader.provisionalPage)(cluster, epoch, restrict(query)),

@@ -17,6 +17,7 @@ import { editAtRandom } from '../support/generators/randomEdits'
 import { seededRandom } from '../support/generators/seededRandom'
 import { readRecordedLists } from '../support/history/recordedHistory'
 import { type ControlPlane, startControlPlane } from '../support/kubernetes/controlPlane'
+import { labelledWorkloads, selectors } from '../support/kubernetes/labelledWorkloads'
 import { program } from '../support/processes/programs'
 import { followAdvice } from '../support/product/followAdvice'
 import { type Product, startProduct } from '../support/product/product'
@@ -219,4 +220,33 @@ it('refuses a rule with an invalid path', async () => {
     400,
     expect.stringContaining('is not a field path'),
   ])
+})
+
+it('finds the workloads that kubectl finds by label, and finds them by image', async () => {
+  await plane.kubectl(['create', 'namespace', 'teams'])
+  await apply(...labelledWorkloads)
+  const list = (cluster: string, query: object) =>
+    get(`clusters/${cluster}/workloads?${new URLSearchParams({ namespace: 'teams', ...query })}`)
+  const namesOf = ({ items, code }) => items?.map((one) => one.name ?? one.metadata.name).sort() ?? code
+  const found = async (query: object, cluster = 'direct') => namesOf(await list(cluster, query))
+  for (const cluster of clusters) await expect.poll(() => found({}, cluster), slowly).toHaveLength(5)
+  for (const selector of selectors) {
+    const expected = await plane.kubectl(['get', 'deploy,cronjob', '-n', 'teams', '-o', 'json', '-l', selector]).then(
+      (json) => namesOf(JSON.parse(json)),
+      () => 'BAD_REQUEST',
+    )
+    for (const cluster of clusters) expect(await found({ selector }, cluster), selector).toEqual(expected)
+  }
+  for (const q of ['team=pay', 'team in (pay)']) expect(await found({ q })).toEqual(['api', 'report'])
+  expect(await found({ q: 'pay' })).toEqual(['api', 'db', 'report'])
+  expect((await list('direct', { q: 'team=a b' })).detail).toContain('"a b" is not a label value')
+  expect(await found({ q: 'example.com/web:1' })).toEqual(['web'])
+  expect(await found({ image: 'setup-report' })).toEqual(['report'])
+
+  const { revision } = await list('direct', {})
+  await plane.kubectl(['label', 'cronjob/report', '-n', 'teams', 'team-'])
+  await expect.poll(() => found({ selector: 'team=pay' }), slowly).toEqual(['api'])
+  const filter = ['-l', 'team=pay', '--image', 'report:1', '--at', revision]
+  const { out } = await cli('workloads', '--cluster', 'direct', '--json', ...filter)
+  expect(namesOf(JSON.parse(out))).toEqual(['report'])
 })

@@ -47,7 +47,7 @@ export function WorkloadFilterBar({ cluster, actions, list }: FilterBarProps) {
       />
       <SearchField
         label="Search the workloads"
-        placeholder="Name, kind, namespace, reason"
+        placeholder="Name, image, reason, team=pay"
         value={filters.q}
         onChange={setQuery}
       />

@@ -2,7 +2,7 @@
 
 import type { UseQueryResult } from '@tanstack/react-query'
 import { useMemo } from 'react'
-import { isNotCovered } from '@/app/_client/apiProblem'
+import { ApiProblem, isNotCovered } from '@/app/_client/apiProblem'
 import { formatCount, formatDuration, plural } from '@/app/_client/format'
 import { goTo } from '@/app/_client/navigation'
 import { useRange } from '@/app/_client/range'
@@ -10,9 +10,10 @@ import { useSharedSearch } from '@/app/_client/useUrlState'
 import { DataTable } from '@/app/_ui/DataTable'
 import { Pager, usePage } from '@/app/_ui/Pager'
 import { Panel } from '@/app/_ui/Panel'
-import { queryState, StaleNote } from '@/app/_ui/States'
+import { queryState, StaleNote, UnknownState } from '@/app/_ui/States'
 import type { WorkloadsResponse } from '@/lib/contract'
 import { workloadHref } from '@/lib/contract/plain'
+import { unsearchedNote } from '@/lib/format/clusterStatus'
 import { NotCovered } from './NotCovered'
 import { groupTitles, type ListRow, prepareListRows, rowRank } from './prepareList'
 import { useExpandedRuns } from './useExpandedRuns'
@@ -27,6 +28,12 @@ interface WorkloadsPanelProps {
 }
 
 const keyOf = (row: ListRow) => row.id
+
+function rejection(error: Error | null) {
+  if (error instanceof ApiProblem && error.code === 'BAD_REQUEST')
+    return <UnknownState title="The search is not valid">{error.detail}</UnknownState>
+  return isNotCovered(error) ? <NotCovered problem={error} /> : null
+}
 
 /** Lists the matching workloads: unconverged ones first, then those with findings. */
 export function WorkloadsPanel({ cluster, query, listKey, onClear }: WorkloadsPanelProps) {
@@ -47,13 +54,14 @@ export function WorkloadsPanel({ cluster, query, listKey, onClear }: WorkloadsPa
         data === undefined ? undefined : (
           <>
             {!hasMore && <span>{plural(data.total, 'workload')} listed</span>}
+            {data.unsearched !== undefined && <span>{unsearchedNote(data.unsearched)}</span>}
             <Pager id="workloads" total={data.total} />
             {query.isError && <StaleNote>Outdated: the refresh failed</StaleNote>}
           </>
         )
       }
     >
-      {(data === undefined && isNotCovered(query.error) ? <NotCovered problem={query.error} /> : null) ??
+      {(data === undefined ? rejection(query.error) : null) ??
         queryState(query, {
           failed: 'The workloads could not be loaded',
           isEmpty: data?.total === 0,

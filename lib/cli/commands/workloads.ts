@@ -1,6 +1,6 @@
 import type { WorkloadHealth, WorkloadItem } from '../../contract'
 import { inputOfKinds } from '../../contract'
-import { derivationNote, workloadsStatus } from '../../format/clusterStatus'
+import { derivationNote, unsearchedNote, workloadsStatus } from '../../format/clusterStatus'
 import { formatSpan } from '../../format/units'
 import { clusterOption } from '../chosenCluster'
 import { formatObject } from '../objectKey'
@@ -34,7 +34,9 @@ export const workloads = queryCommand(
         isList: true,
         help: 'the kstatus verdict: Failed, InProgress, Terminating, Unknown, Current, or notCurrent for all except Current',
       },
-      search: { short: 's', value: 'TEXT', help: 'search names, reasons and insights' },
+      selector: { short: 'l', value: 'SELECTOR', help: 'a label selector as in kubectl, such as team=pay,tier!=db' },
+      image: { value: 'TEXT', help: 'part of an image, such as nginx:1.27' },
+      search: { short: 's', value: 'TEXT', help: 'search names, reasons, insights, labels and images' },
       runs: { help: 'list every run, instead of one per schedule or pipeline (always so with --json)' },
       limit: { ...limitOption, help: 'maximum number of rows (default: all)' },
       ...clusterOption,
@@ -51,18 +53,19 @@ export const workloads = queryCommand(
     ],
   },
   async (values, { source, terminal, asJson, printJson }) => {
-    const { at, namespace, kind, health, status, search, limit, cluster } = values
+    const { at, namespace, kind, health, status, selector, image, search, limit, cluster } = values
     const runs = values.runs || asJson ? undefined : 'grouped'
     const { name } = await clusterWithWarning(source, cluster, terminal, [inputOfKinds(kind)], at)
     const filter = { cluster: name, at: parseRevisionOrTime(at, 'at'), namespace, kind, health, status, q: search }
     const { items, nextCursor, first } = await firstItems(
-      (page) => source.request('workloads', { ...filter, runs, ...page }),
+      (page) => source.request('workloads', { ...filter, selector, image, runs, ...page }),
       Number(limit ?? Number.POSITIVE_INFINITY),
     )
     if (asJson) return printJson({ ...first, items, nextCursor })
     await terminal.write(new Table(columnsAt(Date.parse(first.at)), terminal).lines(items))
     const { label: words, detail } = workloadsStatus(first)
     if (first.derivedThrough !== '0') terminal.note([words, detail].filter((part) => part !== '').join(': '))
+    if (first.unsearched) terminal.note(unsearchedNote(first.unsearched))
     const behind = derivationNote(first)
     if (behind !== null) terminal.note(behind)
   },

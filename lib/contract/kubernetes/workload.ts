@@ -193,7 +193,12 @@ export const workloadsQuery = z.object({
     .string()
     .max(200)
     .optional()
-    .describe('Case-insensitive substring of the kind, namespace, name, reason or insight.'),
+    .describe(
+      'Case-insensitive substring of the kind, namespace, name, reason, insight, image or label value. ' +
+        'A label key, or a label selector such as `team=pay`, matches too.',
+    ),
+  selector: z.string().max(2000).optional().describe("A label selector as in kubectl, for the workload's own labels."),
+  image: z.string().max(600).optional().describe('Case-insensitive substring of an image, also of an init container.'),
   from: instantParam.optional().describe('Includes the state transitions of each workload from this time on.'),
   sort: z
     .enum([...workloadSorts, ...workloadSorts.map((sort) => `-${sort}` as const)])
@@ -229,10 +234,16 @@ export const workloadsResponse = z.object({
       'The total by section, in list order: Degraded or Progressing, Unknown or Suspended, Healthy with an insight, ' +
         'Healthy without one, and runs. Only `runs` and `series` put items into the last section.',
     ),
-  counts: statusCounts.describe('Counts after applying the kind, namespace, key and q filters.'),
+  counts: statusCounts.describe('Counts after applying the kind, namespace, key, q, selector and image filters.'),
   healthCounts,
   withInsight: z.number().int().describe('Number of workloads with an insight, using the same filters as counts.'),
   insightCounts: z.partialRecord(insightKind, count).describe('Like withInsight, for each kind of insight.'),
+  unsearched: count
+    .optional()
+    .describe(
+      'Number of workloads whose labels and images were not searched, because the object is pruned, redacted or ' +
+        'still being read. Among more than 5,000 workloads, a `q` that matches names or reasons does not search them.',
+    ),
   derivedThrough,
   provisional: z
     .literal(true)

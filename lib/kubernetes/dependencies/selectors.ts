@@ -10,7 +10,8 @@ export const matchesSelector = (selector: JsonObject, labels: JsonObject): boole
   objectsIn(selector, 'matchExpressions').every((one) => meetsRequirement(one, labels))
 
 export function meetsRequirement(requirement: JsonObject, labels: JsonObject): boolean {
-  const value = labels[textIn(requirement, 'key')]
+  const key = textIn(requirement, 'key')
+  const value = Object.hasOwn(labels, key) ? labels[key] : undefined
   const values: unknown[] = textsIn(requirement, 'values')
   switch (requirement.operator) {
     case 'In':
@@ -22,10 +23,12 @@ export function meetsRequirement(requirement: JsonObject, labels: JsonObject): b
     case 'DoesNotExist':
       return value === undefined
     case 'Gt':
-      return Number(value) > Number(values[0])
+      return integerOf(value) > Number(values[0])
     case 'Lt':
-      return Number(value) < Number(values[0])
+      return integerOf(value) < Number(values[0])
     default:
       return false
   }
 }
+
+const integerOf = (value: unknown) => (/^\d+$/.test(String(value)) ? Number(value) : Number.NaN)

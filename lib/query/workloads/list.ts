@@ -12,7 +12,9 @@ import { digits, readCursor, writeCursor } from '../common/pageCursor'
 import { cacheFor } from '../common/readerCache'
 import { clusterOf, type Scope } from '../common/scope'
 import { workloadItems } from './items'
+import { labelsAndImages } from './labelsAndImages'
 import { addInsights, allPodRejections } from './podRejections'
+import { searchedPage, type WorkloadSearch } from './search'
 import { resolveTimedPoint } from './span'
 
 /** Lists the workloads of a cluster at any point in history, unhealthy ones first. */
@@ -29,6 +31,7 @@ export async function workloads(scope: Scope, input: InputOf<'workloads'>): Prom
     epoch: position === null ? input.epoch : position[0],
     role: input.kind?.join().toLowerCase() === 'node' ? 'node' : 'workload',
     query: { ...filtersOf(input), offset, limit: input.limit },
+    search: input,
   }
   const early = await provisionalList(scope, cluster, selection, position !== null)
   const { point, page, derivedThrough } = early ?? (await derivedList(scope, cluster, selection))
@@ -50,6 +53,7 @@ export async function workloads(scope: Scope, input: InputOf<'workloads'>): Prom
     withInsight: insightCounts.total,
     insightCounts: insightCounts.byKind,
     derivedThrough: String(derivedThrough),
+    ...(page.unsearched ? { unsearched: page.unsearched } : {}),
     ...(early && { provisional: true }),
     items: early ? items.map((item) => ({ ...item, healthSinceIsBound: true })) : items,
     nextCursor: end < total ? writeCursor('workloads', [epoch, String(revision), end]) : null,
@@ -61,28 +65,47 @@ interface Selection {
   readonly epoch: number | undefined
   readonly role: 'node' | 'workload'
   readonly query: Omit<TrackedQuery, 'atMs'>
+  readonly search: WorkloadSearch
 }
 
-async function derivedList(scope: Scope, cluster: ClusterRow, { at, role, query, epoch: wanted }: Selection) {
+async function derivedList(scope: Scope, cluster: ClusterRow, { at, role, query, search, epoch: wanted }: Selection) {
   const point = await resolveTimedPoint(scope, cluster, at, { epoch: wanted })
   const { epoch, revision, atMs } = point
   // The derivation can commit between two batches of the scan, but it does not change the rows up to its cursor.
   const derivedThrough = (await scope.reader.derivedThrough(cluster, epoch)) ?? 0n
   const scanned = derivedThrough === 0n ? revision : minBigInt(revision, derivedThrough)
   const addedInsights = role === 'node' ? new Map() : await allPodRejections(scope.reader, cluster, point)
-  const page = await scope.reader.trackedPage(cluster, epoch, scanned, role, { ...query, atMs, addedInsights })
+  const page = await searchedPage(
+    search,
+    (more) => scope.reader.trackedPage(cluster, epoch, scanned, role, { ...query, atMs, addedInsights, ...more }),
+    async () => {
+      const filter = { namespaces: query.namespaces, keys: query.keys }
+      const versions = await scope.reader.trackedVersions(cluster, epoch, scanned, role, filter)
+      return labelsAndImages(scope, cluster, epoch, versions)
+    },
+  )
   return { point, derivedThrough, page: { ...page, rows: addInsights(page.rows, addedInsights) } }
 }
 
 /** Lists the present workloads from their own status until the first read is derived (ADR 0073). Otherwise null. */
 async function provisionalList(scope: Scope, cluster: ClusterRow, selection: Selection, isContinued: boolean) {
-  const { at, role, query } = selection
+  const { at, role, query, search } = selection
   const epoch = cluster.epochs.at(-1)?.epoch
   if (epoch === undefined || role === 'node' || (selection.epoch ?? epoch) !== epoch) return null
   if ((at !== 'now' && !isContinued) || (await scope.reader.derivedThrough(cluster, epoch))) return null
-  const page = await scope.reader.provisionalPage(cluster, epoch, { ...query, atMs: scope.nowMs })
-  if (page === null) return null
-  return { point: { epoch, revision: page.revision, atMs: page.atMs, uncovered: null }, page, derivedThrough: 0n }
+  const read = (more: Partial<TrackedQuery>) =>
+    scope.reader.provisionalPage(cluster, epoch, { ...query, atMs: scope.nowMs, ...more })
+  const empty = await read({ keys: [] })
+  if (empty === null) return null
+  // The objects of a first read cannot be read yet, so they all count as unsearched.
+  const page = await searchedPage(
+    search,
+    async (more) => (await read(more)) ?? empty,
+    async () => new Map(),
+  )
+  // The provisional rows are deleted when the first read is derived, which can happen between two reads.
+  if (await scope.reader.derivedThrough(cluster, epoch)) return null
+  return { point: { epoch, revision: empty.revision, atMs: empty.atMs, uncovered: null }, page, derivedThrough: 0n }
 }
 
 const cachedCounts = cacheFor<Awaited<ReturnType<Scope['reader']['trackedPage']>>>(60_000)

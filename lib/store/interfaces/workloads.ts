@@ -353,6 +353,13 @@ export interface TrackedRow extends StoredKeyName {
   readonly step: WorkloadStepRow
 }
 
+export interface TrackedVersion {
+  readonly keyId: number
+  readonly key: string
+  /** A revision at which the object has the requested value. It stays the same until the object is written. */
+  readonly revision: bigint
+}
+
 export interface WorkloadIdentity {
   readonly kind: string
   /** Null matches any API group. */
@@ -383,6 +390,10 @@ export interface TrackedQuery {
   readonly kinds?: readonly string[] | undefined
   /** In lower case. It must occur in the kind, namespace, name, a reason or an insight. */
   readonly text?: string | undefined
+  /** The key IDs of further objects in which the caller has found `text`. */
+  readonly withText?: ReadonlySet<number>
+  /** Lists and counts only these key IDs. */
+  readonly among?: ReadonlySet<number>
   /** Insights computed by the caller, by key ID. They count like stored insights, but the returned rows omit them. */
   readonly addedInsights?: ReadonlyMap<number, StoredInsight>
   readonly statuses?: readonly WorkloadStatus[] | undefined
@@ -420,6 +431,8 @@ export interface WorkloadReader {
     role: TrackedRole,
     filter?: TrackedFilter,
   ): Promise<TrackedRow[]>
+  /** Like `trackedAt`, but only identifies the stored value of each object. */
+  trackedVersions(...query: Parameters<WorkloadReader['trackedAt']>): Promise<TrackedVersion[]>
   /** One page of the objects that exist at the revision, with exact counts across all pages. */
   trackedPage(
     cluster: ClusterRef,

@@ -245,6 +245,7 @@ export function fakeReader(record: FakeRecord): StoreReader {
     workloadSteps: () => read(() => []),
     isRebuilding: () => read(() => false),
     provisionalPage: async () => null,
+    trackedVersions: async () => [],
     trackedPage: (_cluster, _epoch, _revision, _role, query) =>
       read(() => ({ ...new PageCollector(query).counts, rows: [] })),
     troubledLanes: () => read(() => []),

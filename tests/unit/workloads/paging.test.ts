@@ -1,10 +1,11 @@
 // @module-tag slow
 
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
 import { limitedReader } from '@/lib/access/limitedReader'
 import { endpoints } from '@/lib/contract'
 import { clusterOf } from '@/lib/query/common/scope'
 import { workloadCounts, workloads } from '@/lib/query/workloads/list'
+import { searchedPage } from '@/lib/query/workloads/search'
 import { workloadSummary } from '@/lib/query/workloads/summary'
 import { openWorkloadDatabase, type WorkloadDatabase } from '../../support/history/workloadDatabase'
 import { change, deployment, timeOf } from './testObjects'
@@ -116,4 +117,37 @@ it('lists one consistent state if the derivation commits while the list is read'
   const trackedPage = (...args) => own.derive().then(() => own.reader.trackedPage(...args))
   const reader = Object.assign(Object.create(own.reader), { trackedPage })
   expect(await list({ at: '2' }, scopeOf(reader))).toMatchObject({ total: 1, revision: '2', derivedThrough: '1' })
+})
+
+it('pages through the workloads with an image, within the namespaces of the caller', async () => {
+  const { total, nextCursor } = await list({ image: 'APP:1', sort: 'name', limit: '2' })
+  expect(total).toBe(size)
+  expect(await names({ image: 'APP:1', sort: 'name', cursor: nextCursor })).toEqual(['web-20', 'web-30', 'web-40'])
+  const scope = scopeOf(limitedReader(record.reader, { role: 'viewer', clusters: null, namespaces: ['bank'] }))
+  const limited = await list({ selector: '!team', limit: '1' }, scope)
+  expect([limited.total, limited.unsearched]).toEqual([210, undefined])
+})
+
+it('reads an object again only after a write or a reload, and counts unreadable objects', async () => {
+  let [reads, isHidden] = [0, false]
+  const valueAt = async (...args) => (++reads && isHidden ? null : record.reader.valueAt(...args))
+  const scope = scopeOf(Object.assign(Object.create(record.reader), { valueAt }))
+  await list({ q: 'team=pay' }, scope)
+  await list({ q: 'app:2', at: 'now' }, scope)
+  expect(reads).toBe(size + 1)
+  isHidden = true
+  const reloaded = scopeOf(Object.create(scope.reader))
+  expect(await list({ selector: '!team' }, reloaded)).toMatchObject({ total: 0, unsearched: size })
+})
+
+it.each([
+  ['web', 1, false],
+  ['web', 0, true],
+  ['web:2', 1, true],
+  ['app=web', 1, true],
+])('searches a long list for %s, which is in %i rows (reads the objects: %s)', async (q, byName, readsObjects) => {
+  const readObjects = vi.fn(async () => new Map())
+  const readPage = async ({ text }) => ({ counts: { total: text === '' ? 6_000 : byName } })
+  expect((await searchedPage({ q }, readPage, readObjects)).unsearched).toBe(readsObjects ? 0 : 5_999)
+  expect(readObjects).toHaveBeenCalledTimes(Number(readsObjects))
 })

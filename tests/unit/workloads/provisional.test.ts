@@ -119,3 +119,11 @@ it('follows the changes and deletions that a repeated first read finds', async (
   const again = await list()
   expect([again.revision, namesOf(again), again.healthCounts.Healthy]).toEqual(['12', ['api', 'web'], 2])
 })
+
+it('says that labels are not searched until the first read is derived', async () => {
+  const { list, finish, derive } = await startFirstRead()
+  expect(await list({ selector: '!team' })).toMatchObject({ total: 0, unsearched: 3 })
+  await finish()
+  await derive()
+  expect(await list({ selector: '!team' })).toMatchObject({ total: 3 })
+})

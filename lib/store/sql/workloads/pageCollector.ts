@@ -82,8 +82,8 @@ export class PageCollector {
 
   /** A problem stands for its series, or else the latest result, or else the newest run. */
   #addRun(row: Listed, { series, partOf }: NonNullable<Listed['run']>): void {
-    const { atMs, kinds, text } = this.query
-    if (partOf !== null && kinds === undefined && text === undefined && !isTroubled(row, atMs)) return
+    const { atMs, kinds, text, among } = this.query
+    if (partOf !== null && (kinds ?? text ?? among) === undefined && !isTroubled(row, atMs)) return
     const weightOf = (one: Listed) => (isTroubled(one, atMs) ? 2 : Number(one.run?.state === 'latest'))
     const id = seriesId(row.kind, row.keyName.namespace, { series, partOf: null })
     const known = this.#series.get(id) ?? { row, count: 0 }
@@ -123,11 +123,13 @@ export class PageCollector {
     if (this.#last === undefined || this.#compare(ranked, this.#last) < 0) this.#kept.push(ranked)
   }
 
-  #isCounted({ kind, group, keyName, reason, healthReason }: Listed, insights: readonly StoredInsight[]): boolean {
-    const { kinds, notNamespaces, text } = this.query
+  #isCounted(row: Listed, insights: readonly StoredInsight[]): boolean {
+    const { keyId, kind, group, keyName, reason, healthReason } = row
+    const { kinds, notNamespaces, text, withText, among } = this.query
+    if (among?.has(keyId) === false) return false
     if (kinds && !kinds.includes(kind.toLowerCase()) && !kinds.includes(`${kind}.${group}`.toLowerCase())) return false
     if (notNamespaces?.includes(keyName.namespace ?? '')) return false
-    if (text === undefined) return true
+    if (!text || withText?.has(keyId)) return true
     const has = (value: string | null) => value?.toLowerCase().includes(text)
     return (
       [kind, keyName.namespace, keyName.name, reason, healthReason].some(has) ||

@@ -2,10 +2,21 @@ import type { WorkloadSort } from '@/lib/core/cluster/workloadOrder'
 import { median } from '@/lib/core/median'
 import type { SortValue } from '@/lib/core/text/compareValues'
 import { codeOf, FIRST_NO_STATUS, roleCodes, stepStatusCodes } from '../../codes'
-import type { TrackedFilter, TrackedRole, TrackedRow, WorkloadReader } from '../../interfaces/workloads'
+import type { TrackedFilter, TrackedRole, TrackedRow, TrackedVersion, WorkloadReader } from '../../interfaces/workloads'
 import type { ClusterRef } from '../../store'
 import type { ReadParts } from '../changes/changeColumns'
-import { code, columnOf, int, mapped, type RowOf, type RowShape, type SqlColumn, text } from '../engine/columns'
+import {
+  blob,
+  code,
+  columnOf,
+  int,
+  int64,
+  mapped,
+  type RowOf,
+  type RowShape,
+  type SqlColumn,
+  text,
+} from '../engine/columns'
 import { nextTurn } from '../engine/readTurns'
 import { createExistingWorkloads } from './existingWorkloads'
 import { createKeptRows } from './keptRows'
@@ -44,7 +55,7 @@ const constant = <T>(value: T): SqlColumn<T> => ({ expressions: [], isBig: false
 export function createTrackedReader(
   { statements, labels }: ReadParts,
   epochIdOf: (cluster: ClusterRef, epoch: number) => number,
-): Pick<WorkloadReader, 'trackedAt' | 'trackedPage'> {
+): Pick<WorkloadReader, 'trackedAt' | 'trackedVersions' | 'trackedPage'> {
   const { dialect } = statements
   const existing = createExistingWorkloads(statements)
   const labelOf = (sql: string) => mapped(labels.column(sql), (label) => label ?? '')
@@ -159,6 +170,21 @@ export function createTrackedReader(
 
   return {
     trackedAt,
+
+    async trackedVersions(cluster, epoch, revision, role, filter = {}) {
+      const columns = {
+        keyId: int('w.key_id'),
+        key: mapped(blob('(SELECT key FROM key WHERE id = w.key_id)'), (key) => Buffer.from(key).toString()),
+        // Up to a horizon, the last stored change need not be the last one that was made.
+        revision: int64(`coalesce((SELECT revision FROM change ${dialect.indexedBy('change_key')}
+          WHERE key_id = w.key_id AND epoch_id = w.epoch_id AND revision <= point.revision
+            AND NOT EXISTS (SELECT 1 FROM horizon AS h WHERE h.epoch_id = w.epoch_id AND h.revision >= point.revision)
+          ORDER BY revision DESC LIMIT 1), point.revision)`),
+      }
+      const found: TrackedVersion[] = []
+      for await (const rows of scan({ cluster, epoch, revision, role }, filter, columns)) found.push(...rows)
+      return found
+    },
 
     async trackedPage(cluster, epoch, revision, role, query) {
       const columns = {

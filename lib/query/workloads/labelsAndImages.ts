@@ -1,0 +1,58 @@
+import { createBoundedCache } from '../../core/boundedCache'
+import { decodeStored } from '../../kubernetes/decode/decodedObjectCache'
+import type { JsonObject } from '../../kubernetes/decode/decodeObject'
+import { labelsOf, objectIn, textsIn } from '../../kubernetes/dependencies/paths'
+import { containersOf, podSpecOf } from '../../kubernetes/dependencies/podSpec'
+import type { TrackedVersion } from '../../store/interfaces/workloads'
+import type { ClusterRow } from '../../store/store'
+import { keptValueAt } from '../common/keptValue'
+import { perReader } from '../common/readerCache'
+import { readInBatches } from '../common/readInBatches'
+import type { Scope } from '../common/scope'
+
+/** Reads the labels and images of workloads from their stored objects, and decodes each version once (ADR 0105). */
+
+export interface LabelsAndImages {
+  readonly labels: JsonObject
+  readonly images: readonly string[]
+}
+
+/** It holds JSON, which is compact and cannot keep the text of a whole object in memory. */
+const cache = createBoundedCache<string, string>(128 * 1024 * 1024)
+let lastId = 0
+const idOf = perReader(() => ++lastId)
+
+/** Returns them by key ID. An object that is pruned, redacted or unreadable is left out. */
+export async function labelsAndImages(
+  { reader, signal }: Scope,
+  cluster: ClusterRow,
+  epoch: number,
+  versions: readonly TrackedVersion[],
+): Promise<Map<number, LabelsAndImages>> {
+  // New redaction rules come with a new reader, so a search cannot confirm a value that they hide.
+  const prefix = [idOf(reader), cluster.id, cluster.epochs[0]?.startedMs, epoch].join()
+  const entryOf = ({ keyId, revision }: TrackedVersion) => `${prefix} ${keyId} ${revision}`
+  const found = new Map<number, LabelsAndImages>()
+  const missing: TrackedVersion[] = []
+  for (const version of versions) {
+    const known = cache.get(entryOf(version))
+    if (known === undefined) missing.push(version)
+    else found.set(version.keyId, JSON.parse(known))
+  }
+  const read = async (version: TrackedVersion) => {
+    const row = await keptValueAt(reader, cluster, epoch, Buffer.from(version.key), version.revision)
+    return { version, object: row?.value ? decodeStored(row.value).object : null }
+  }
+  for await (const { version, object } of readInBatches(missing, read)) {
+    signal?.throwIfAborted()
+    if (object === null) continue
+    // Many custom resources have no Pod template, and name their image in `spec.image`.
+    const images = [...containersOf(podSpecOf(object)), objectIn(object, 'spec')].flatMap((one) =>
+      textsIn(one, 'image'),
+    )
+    const json = JSON.stringify({ labels: labelsOf(object), images })
+    cache.set(entryOf(version), json, json.length)
+    found.set(version.keyId, JSON.parse(json))
+  }
+  return found
+}
