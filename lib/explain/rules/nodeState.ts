@@ -1,3 +1,5 @@
+import { bytesOfText } from '../../core/text/keyBytes'
+import { timeOf } from '../../core/time/instant'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { isCordoned } from '../../kubernetes/dependencies/nodeFit'
 import { conditionIn, objectsIn, textIn, textsIn } from '../../kubernetes/dependencies/paths'
@@ -11,14 +13,14 @@ import type { ObjectChange, ObjectVersion } from '../version'
 
 const pressures = ['MemoryPressure', 'DiskPressure', 'PIDPressure', 'NetworkUnavailable']
 
-const notReadySummary = 'is not ready'
+const maxLaterVersions = 20
 
 export const isNodeDown = (node: JsonObject): boolean =>
   objectsIn(node, 'status.conditions').some(({ type, status }) => type === 'Ready' && status !== 'True')
 
 export async function nodeFailure(history: ObjectHistory, node: ObjectVersion): Promise<ObjectFinding | null> {
   if (isNodeDown(node.object))
-    return problem(node, (await onsetOf(history, node, isNodeDown)).revision, 'NodeNotReady', notReadySummary)
+    return problem(node, (await onsetOf(history, node, isNodeDown)).revision, 'NodeNotReady', 'is not ready')
   const pressure = pressures.find((type) => conditionIn(node.object, type, 'True'))
   if (pressure === undefined) return null
   const since = await onsetOf(history, node, (object) => conditionIn(object, pressure, 'True') !== undefined)
@@ -27,7 +29,29 @@ export async function nodeFailure(history: ObjectHistory, node: ObjectVersion): 
 
 export async function nodeFailureCause(history: ObjectHistory, node: ObjectVersion | null): Promise<Chain> {
   const failure = node && (await nodeFailure(history, node))
-  return failure ? rootedAt(stateOf(failure.subject, failure.since, failure.summary)) : noCause
+  if (!failure) return noCause
+  const { subject, since, summary, reason } = failure
+  const isDown = reason === 'NodeNotReady'
+  const end = await recoveryOf(history, node, isDown ? isNodeDown : (one) => !!conditionIn(one, reason, 'True'))
+  if (end === null) return rootedAt(stateOf(subject, since, summary))
+  const until = `until ${timeOf(end.atMs).slice(0, 19).replace('T', ' ')} UTC`
+  return rootedAt(stateOf(subject, since, `${isDown ? 'was not ready' : `reported ${reason}`} ${until}`))
+}
+
+/** The version with which a failure ended. After a long one, it is the version since which the Node is in order. */
+async function recoveryOf(history: ObjectHistory, { key, revision }: ObjectVersion, fails: typeof isNodeDown) {
+  const later = { key: bytesOfText(key), fromRevision: revision + 1n }
+  for (const row of await history.changes(later, maxLaterVersions, 'asc')) {
+    const version = await history.at(key, row.revision)
+    if (version === null || !fails(version.object)) return version
+  }
+  const present = await history.at(key, history.now.revision)
+  return present === null || fails(present.object) ? null : onsetOf(history, present, (one) => !fails(one))
+}
+
+export async function isOnDownNode(history: ObjectHistory, { object, revision }: ObjectVersion): Promise<boolean> {
+  const node = await history.at(history.keyOf('nodes', null, textIn(object, 'spec.nodeName')), revision)
+  return node !== null && isNodeDown(node.object)
 }
 
 export const cordonOf = (history: ObjectHistory, node: Pick<ObjectVersion, 'key'>, revision: bigint) =>

@@ -24,6 +24,7 @@ import type { ObjectVersion } from '../version'
 import { latentMs } from './demand'
 import { injectionCause } from './mutation'
 import { calledServiceCause } from './network'
+import { isOnDownNode } from './nodeState'
 import { denialFinding, permissionCause } from './permissions'
 
 /**
@@ -90,16 +91,20 @@ export async function programCause(
 
   // This Pod may have replaced one that was already failing. What changed in between did not start the failure.
   const settled = (await healthStepsOf(history, workload, created)).findLast(({ health }) => health === 'Healthy')
-  const [earliest] = pods
+  const failures = pods
     .filter(({ ended }) => ended === null || ended > (settled?.revision ?? 0n))
     .map((life) => ({ key: life.key, revision: failureOf(life) ?? pod.revision }))
     .filter(({ revision }) => revision > (good?.revision ?? 0n) && revision < created)
     .sort((a, b) => Number(a.revision - b.revision))
-  const predecessor = earliest && (await history.at(earliest.key, earliest.revision))
-  if (!predecessor) return causeFrom(pod)
-  const chain = await causeFrom(predecessor)
-  const blamed = rootOf(chain) ?? chain.suspects?.[0]?.step
-  return blamed !== undefined && (await isReverted(history, blamed, created)) ? causeFrom(pod) : chain
+  for (const { key, revision } of failures) {
+    const predecessor = await history.at(key, revision)
+    // The Node controller marks every Pod of a silent Node as not ready, which says nothing about its program.
+    if (predecessor === null || (await isOnDownNode(history, predecessor))) continue
+    const chain = await causeFrom(predecessor)
+    const blamed = rootOf(chain) ?? chain.suspects?.[0]?.step
+    return blamed !== undefined && (await isReverted(history, blamed, created)) ? causeFrom(pod) : chain
+  }
+  return causeFrom(pod)
 }
 
 const programOf = ({ object }: ObjectVersion) =>

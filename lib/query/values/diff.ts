@@ -9,7 +9,7 @@ import { noiseOf, withoutNoise, withoutNoiseText } from '../applications/without
 import { keptValueAt, withoutStatus } from '../common/keptValue'
 import { clusterOf, type Scope } from '../common/scope'
 import { withoutServerFields } from '../restore/withoutServerFields'
-import { printForComparison } from './printForComparison'
+import { printForComparison, withSortedFields } from './printForComparison'
 import { redactedEntries, redactedText } from './redactedText'
 import { stepLimit, structuralDiff } from './structuralDiff'
 import { type DiffSide, unifiedDiff } from './unifiedDiff'
@@ -49,18 +49,26 @@ export async function diff(scope: Scope, input: InputOf<'diff'>): Promise<DiffRe
   const name = printKey(key)
   const steps = stepsOf(before, after)
   const changes = withoutNoise(noise, steps)
+  const language = languageOf(before, after)
+  const truncated = steps.length >= stepLimit || [before, after].some(({ text }) => text.length >= maxDisplayBytes)
+  const labels = { before: labelOf(name, before), after: labelOf(name, after) }
+  const compare = (from: string, to: string) => ({ ...unifiedDiff(from, to, labels), before: from, after: to })
+  const written = compare(before.text, after.text)
+  // Some programs write their fields in a new order each time, which would hide the one that changed.
+  const maySort = language === 'json' && steps.length > 0 && !truncated && removedLines(written) > 1
+  const sorted = maySort ? compare(withSortedFields(before.text), withSortedFields(after.text)) : written
   return {
     from: before.end,
     to: after.end,
-    ...unifiedDiff(before.text, after.text, { before: labelOf(name, before), after: labelOf(name, after) }),
-    before: before.text,
-    after: after.text,
-    language: languageOf(before, after),
+    ...(removedLines(sorted) < removedLines(written) ? sorted : written),
+    language,
     changes,
     ...(isApproximate && { approximate: true }),
-    truncated: steps.length >= stepLimit || [before, after].some(({ text }) => text.length >= maxDisplayBytes),
+    truncated,
   }
 }
+
+const removedLines = ({ unified }: { unified: string }) => unified.split('\n-').length - 1
 
 /** Whether an edit is compared with the kept version before it, although routine writes were between them. */
 async function skipsPrunedWrites({ reader }: Scope, cluster: ClusterRow, from: ValueRow | null, to: ValueRow | null) {
