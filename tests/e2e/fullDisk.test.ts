@@ -78,6 +78,8 @@ it('starts on a full disk after a crash, names the cause, and records everything
   for (const [screen, text] of [
     ['overview', 'Storage failing'],
     ['alerts', 'these alerts may be out of date'],
+    ['alerts', 'other alerts may not be sent'],
+    ['keys', 'storage is failing'],
     ['history', /Recorded state is shown as of .* is full/],
     ['settings', 'New changes cannot be stored'],
   ]) {

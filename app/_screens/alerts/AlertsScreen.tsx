@@ -51,7 +51,7 @@ export function AlertsScreen({ cluster }: Pick<ScreenProps, 'cluster'>) {
         />
       )}
       <div className="alerts-grid">
-        <FiringPanel query={firing} alerts={alerts} />
+        <FiringPanel query={firing} alerts={alerts} isStorageFailing={storageError !== null} />
         {/* Render both panels after the pending alerts have loaded, so that the lower one does not jump. */}
         {!pending.isPending && (
           <div className="stack">

@@ -23,21 +23,23 @@ const ROWS_SHOWN = 3
 interface FiringPanelProps {
   readonly query: UseQueryResult<unknown>
   readonly alerts: readonly Alert[]
+  /** This alert cannot be stored, so it is not among `alerts`. */
+  readonly isStorageFailing: boolean
 }
 
 /** Lists the firing alerts with one entry per rule, because one problem can affect many objects. */
-export function FiringPanel({ query, alerts }: FiringPanelProps) {
+export function FiringPanel({ query, alerts, isStorageFailing }: FiringPanelProps) {
   const active = unsuppressed(alerts)
   const suppressed = alerts.filter((alert) => !active.includes(alert))
   const blocked = queryState(query, {
     failed: 'The alerts could not be loaded',
-    isEmpty: active.length === 0,
+    isEmpty: active.length === 0 && !isStorageFailing,
     empty: { title: 'No firing alerts', children: 'Alerts appear here when a rule fires.' },
   })
   return (
     <div className="stack">
       <Panel title="Firing" flush>
-        {blocked ?? <GroupList alerts={active} />}
+        {blocked ?? <GroupList alerts={active}>{isStorageFailing && storageAlert}</GroupList>}
       </Panel>
       {suppressed.length > 0 && (
         <Panel title="Silenced or superseded" note={`${plural(suppressed.length, 'alert')}, not counted above`} flush>
@@ -48,9 +50,20 @@ export function FiringPanel({ query, alerts }: FiringPanelProps) {
   )
 }
 
-function GroupList({ alerts }: { alerts: readonly Alert[] }) {
+const storageAlert = (
+  <li>
+    <StatusMark tone="critical" />
+    <div>
+      <b>etcdscopeStorageFailing</b>
+      <p className="alert-summary">Changes are not recorded, and other alerts may not be sent.</p>
+    </div>
+  </li>
+)
+
+function GroupList({ alerts, children }: { alerts: readonly Alert[]; children?: React.ReactNode }) {
   return (
     <ul className="alert-list alert-firing">
+      {children}
       {groupAlerts(alerts).map((group) => (
         <FiringGroup key={group.id} group={group} />
       ))}

@@ -6,6 +6,7 @@ import { useClustersSelector } from '@/app/_client/queries'
 import { useSession } from '@/app/_client/session'
 import { useHasKubernetes, useIsManaged } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
+import { useStorageError } from '@/app/_screens/useStorageError'
 import type { Cluster } from '@/lib/contract'
 import { Icon } from '../Icon'
 import { Menu, MenuItem, MenuLabel } from '../Menu'
@@ -116,13 +117,15 @@ const namesOf = (clusters: readonly Cluster[]) => clusters.map(({ name }) => nam
 
 const offlineStatus = { tone: 'critical', title: 'Not connected', detail: 'etcdscope is not responding' } as const
 const signedOutStatus = { tone: 'warn', title: 'Not connected', detail: 'a sign-in is needed' } as const
+const storageStatus = { tone: 'critical', title: 'Not recording', detail: 'storage is failing' } as const
 const loadingStatus = { tone: 'unknown', title: 'Collector', detail: 'loading' } as const
 
 function Recorder({ cluster }: { readonly cluster: string | null }) {
   const { asOfMs, needsSignIn } = useConnectivity()
   const found = useClustersSelector((clusters) => recordingStatus(clusters, cluster))
   const lostStatus = needsSignIn ? signedOutStatus : offlineStatus
-  const status = asOfMs !== null ? lostStatus : (found ?? loadingStatus)
+  const isStorageFailing = useStorageError(found?.tone === 'warn' || found?.tone === 'critical') !== null
+  const status = asOfMs !== null ? lostStatus : isStorageFailing ? storageStatus : (found ?? loadingStatus)
   return (
     <div className="recorder" title={`${status.title}: ${status.detail}`}>
       <StatusMark tone={status.tone} />
