@@ -111,7 +111,16 @@ export function withLeaderless(states: readonly MemberState[], changes: readonly
           }),
         )
     })
-  return added.length === 0 ? states : [...states, ...added]
+  return added.length === 0 ? states : [...states.flatMap((one) => withoutBounds(one, added)), ...added]
+}
+
+/** A member can call itself the leader after it has stopped leading, so no leader is drawn within a bound. */
+function withoutBounds(one: LaneState, bounds: readonly LaneState[]): LaneState[] {
+  const bound = one.state === 'leader' && bounds.find(({ from, to }) => from < one.to && to > one.from)
+  if (!bound) return [one]
+  const before = { ...one, to: bound.from }
+  const after = { ...one, from: bound.to }
+  return [before, after].flatMap((part) => (part.from < part.to ? withoutBounds(part, bounds) : []))
 }
 
 /** Whether a state is close to the interval, which shows that its member belonged to the cluster at that time. */

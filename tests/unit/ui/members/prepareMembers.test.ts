@@ -244,6 +244,14 @@ describe('the upper bound of the leaderless time on member lanes', () => {
     expect(added[0]?.from).toBe(new Date(NOW_MS - 1840).toISOString())
   })
 
+  it('overlaps no leader, and leaves the rest of each term', () => {
+    const leadersOf = (all) =>
+      withLeaderless(all, [{ ...lost, leaderlessMs: 5_000 }]).filter(({ state }) => state === 'leader')
+    const before = memberState('a', 'leader', -600, -5)
+    expect(leadersOf(states)).toEqual([before, states[3]])
+    expect(leadersOf([memberState('a', 'leader', -600, 60)])).toEqual([before, memberState('a', 'leader', 0, 60)])
+  })
+
   it('omits a member that had already left', () => {
     const left = { ...memberState('c', 'follower', -600, -300), memberId: '1d' }
     const added = withLeaderless([...states, left], [lost]).slice(states.length + 1)
