@@ -1,5 +1,8 @@
+import { existsSync } from 'node:fs'
+import { contextWarning } from './contextWarning.mjs'
 import { prepare, prepareWebUi } from './prepare.mjs'
-import { main, stopForwardingSignals } from './runStep.mjs'
+import { at } from './project.mjs'
+import { main, printLine, stopForwardingSignals } from './runStep.mjs'
 
 /**
  * Builds what has changed in this checkout, then runs etcdscope in the same process. The web UI is the slow step, so it
@@ -7,6 +10,8 @@ import { main, stopForwardingSignals } from './runStep.mjs'
  */
 export function startFromCheckout(args) {
   return main(async () => {
+    const warning = existsSync(at('dist/etcdscope.js')) ? null : contextWarning(args)
+    if (warning !== null) printLine(warning)
     await prepare({ webUi: false, testTools: false })
     stopForwardingSignals()
     const { run } = await import('../dist/etcdscope.js')

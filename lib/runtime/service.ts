@@ -5,6 +5,7 @@ import { AppError } from '../core/errors'
 import { logFailure, logLine, openLog } from '../core/log'
 import { steadyClock } from '../core/time/steadyClock'
 import { openConfiguration } from './configuration'
+import { runningInstance } from './connect/runningInstance'
 import { isAtDesktop, openBrowser, recordFirstStart, untilClustersAreListed } from './firstStart'
 import { logEnvFile, readEnvironment } from './readSettings'
 import { type RunningServer, serve } from './serve'
@@ -46,6 +47,18 @@ async function runUntilStopped(start: ServiceOptions): Promise<void> {
   const { context, env } = readEnvironment(given, logEnvFile)
   const configuration = await openConfiguration(context, steadyClock, logLine)
   const wantsBrowser = !readFlag(env, 'ETCDSCOPE_NO_OPEN') && start.mayOpenBrowser
+  const { dataDir, databaseUrl, portGiven, clusters } = configuration.settings
+  const first = portGiven || configuration.settings.role !== 'all' ? null : await runningInstance(dataDir)
+  if (first !== null) {
+    logLine(`etcdscope is already running with this data directory. Open ${first.url}`)
+    // With settings of its own, this instance may be meant to record something else.
+    const hasOwnSettings =
+      configuration.status.file || !databaseUrl.endsWith('etcdscope.db') || readFlag(env, 'ETCDSCOPE_DEMO')
+    if (!dev && !hasOwnSettings && clusters.every(({ isSaved }) => isSaved)) {
+      logLine('To start a second instance, set PORT.')
+      process.exit(0)
+    }
+  }
   if (!dev && configuration.settings.role !== 'collector') await start.buildWebUi?.()
   Object.assign(process.env, { NODE_ENV: env.NODE_ENV, NEXT_TELEMETRY_DISABLED: '1' })
 

@@ -18,6 +18,7 @@ import { loadSettings } from '@/lib/config/loadSettings'
 import { systemClock } from '@/lib/core/clock'
 import { localContexts } from '@/lib/runtime/connect/localContexts'
 import { writeSaved } from '@/lib/runtime/connect/savedFile'
+import { contextWarning } from '../../../scripts/contextWarning.mjs'
 import { makeCertificates } from '../../support/network/certificates'
 import { program } from '../../support/processes/programs'
 
@@ -356,4 +357,13 @@ it('leaves an expired auth-provider token to kubectl, and uses the one that the 
   await kubectl(env)
   expect(await observed(read)).toMatchObject({ authorization: [`Bearer ${oidc['id-token']}`] })
   expect(renewals).toBe(1)
+})
+
+it('warns about a mistyped context before the installation, if kubectl is installed', () => {
+  const file = path.join(root, 'one-context')
+  writeFileSync(file, JSON.stringify({ contexts: [{ name: 'prod', context: {} }] }))
+  const warningFor = (context: string, kubectl = program('kubectl')) =>
+    contextWarning(['--kubeconfig', file, `--context=${context}`, '--no-open'], kubectl)
+  expect(warningFor('pord')).toContain('no context "pord". Its contexts are: prod.')
+  expect([warningFor('prod'), warningFor('pord', path.join(root, 'missing'))]).toEqual([null, null])
 })

@@ -130,6 +130,12 @@ describe('the running program', () => {
   })
   afterAll(() => product?.dispose())
 
+  it('is named by a second start with the same data directory and no PORT', () => {
+    const { status, stdout } = run([], { ETCDCTL_ENDPOINTS: '', PORT: '', DATABASE_URL: product.databaseUrl })
+    expect(stdout).toContain(`already running with this data directory. Open ${product.address}`)
+    expect(status).toBe(0)
+  })
+
   it('serves pages and reports the error while its cluster is unreachable, and rejects unknown Host headers', async () => {
     const output = () => product.output.join('\n')
     await expect.poll(output).toContain(`watching  away: http://${unreachable}`)
