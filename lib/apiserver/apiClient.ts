@@ -107,7 +107,7 @@ export function createApiClient({ settings, ...pluginContext }: ApiClientOptions
       contexts?.forget()
       dropCredential(fromPlugin)
       // Callers would take any other error for a failure of the one resource that they requested.
-      throw new AppError('UNAUTHENTICATED', errorMessage(error), { cause: error })
+      throw new AppError('UNAUTHENTICATED', errorMessage(error), { cause: error, detail: { isUnsent: true } })
     }
   }
 

@@ -42,10 +42,12 @@ export async function pollStorageMetrics(context: StorageContext): Promise<void>
   /** Undefined until the provider is known. */
   let providerBytes: number | null | undefined
   let hasRates = false
+  let lacksCredential = false
 
   async function scrape(): Promise<void> {
     const text = await client.metrics(signal).catch((error: unknown) => {
       if (signal.aborted) return null
+      lacksCredential = error instanceof AppError && error.detail?.isUnsent === true
       const restriction = restrictionOf(error, contextTargetOf(settings))
       view.setStorage(null, [restriction])
       throw new AppError('UNREACHABLE', restriction.what, { cause: error })
@@ -70,10 +72,13 @@ export async function pollStorageMetrics(context: StorageContext): Promise<void>
   for (let delayMs = firstDelayMs; !signal.aborted; delayMs = Math.min(intervalMs, 2 * delayMs)) {
     const hadStorage = view.view()?.storage !== undefined
     hasRates = false
+    lacksCredential = false
     await failureLog.run("failed to store the API server's metrics", scrape)
     if (!hadStorage && view.view()?.storage !== undefined) delayMs = firstDelayMs
     // Each scrape is megabytes of text, so the short delays end as soon as they have served their purpose.
     if (hasRates) delayMs = intervalMs
+    // Such an attempt sends no request, and its error must not be shown for long after a sign-in.
+    if (lacksCredential) delayMs = firstDelayMs
     await clock.sleep(delayMs, signal)
   }
 }

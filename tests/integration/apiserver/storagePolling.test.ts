@@ -19,22 +19,25 @@ etcd_request_duration_seconds_sum{operation="get"} ${requests}
 etcd_request_duration_seconds_count{operation="get"} ${requests}
 `
 
-async function poll(metrics: () => string, rounds: number, metricsUrls: string[] = []) {
+async function poll(metrics: () => string, rounds: number, metricsUrls: string[] = [], user?: object) {
   const server = createServer(({ url }, response) => response.end(url === '/metrics' ? metrics() : '{}'))
   await once(server.listen(0, '127.0.0.1'), 'listening')
   onTestFinished(() => void server.close())
   const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-storage-'))
   onTestFinished(() => rm(folder, { recursive: true }))
   const kubeconfig = path.join(folder, 'kubeconfig')
-  const clusters = [{ name: 'test', cluster: { server: `http://127.0.0.1:${server.address().port}` } }]
-  await writeFile(kubeconfig, JSON.stringify({ clusters, contexts: [{ name: 'test', context: { cluster: 'test' } }] }))
+  const clusters = [
+    { name: 'test', cluster: { server: `${user ? 'https' : 'http'}://127.0.0.1:${server.address().port}` } },
+  ]
+  const contexts = [{ name: 'test', context: { cluster: 'test', user: user && 'test' } }]
+  await writeFile(kubeconfig, JSON.stringify({ clusters, contexts, users: [{ name: 'test', user }] }))
   const view = createApiView()
   view.identified({ clusterId: null, version: '1.34.3', revision: 1n })
 
   const [abort, seconds] = [new AbortController(), [] as number[]]
   let nowMs = 0
   async function sleep(ms: number, signal?: AbortSignal) {
-    if (ms === apiLimits.responseTimeoutMs) return systemClock.sleep(ms, signal)
+    if (ms === apiLimits.responseTimeoutMs || signal !== abort.signal) return systemClock.sleep(ms, signal)
     nowMs += ms
     if (seconds.push(ms / 1_000) === rounds) abort.abort()
   }
@@ -66,4 +69,11 @@ it('reports a missing database size only if the members do not supply it', async
     { what: expect.stringContaining('no database size') },
   ])
   expect((await poll(withoutSize, 1, ['http://etcd.test:2381'])).restrictions).toEqual([])
+})
+
+it('keeps trying while a plugin fails, so that its error ends with the sign-in', async () => {
+  const exec = { apiVersion: 'client.authentication.k8s.io/v1', command: 'false', interactiveMode: 'Never' }
+  const { seconds, restrictions } = await poll(() => '', 4, [], { exec })
+  expect(restrictions).toMatchObject([{ what: expect.stringContaining('credential plugin') }])
+  expect(seconds).toEqual([2, 2, 2, 2])
 })
