@@ -27,8 +27,8 @@ const budgets: Phases = {
 
 const kubeconfigBudgets = {
   start: {
-    statements: 2001,
-    rowsRead: 3553,
+    statements: 1888,
+    rowsRead: 3419,
     commits: 82,
     decodedValues: 257,
     unpackedValues: 203,
@@ -36,8 +36,8 @@ const kubeconfigBudgets = {
     apiRequests: 212,
   },
   idleMinute: {
-    statements: 1869,
-    rowsRead: 3261,
+    statements: 1601,
+    rowsRead: 2250,
     commits: 115,
     decodedValues: 120,
     unpackedValues: 0,

@@ -39,6 +39,8 @@ const quietAfterMs = 60_000
 const quietStateMs = 30_000
 /** Replaces `quietStateMs` without Kubernetes objects or applications. Only those can fail by the passing of time. */
 const plainStateMs = 300_000
+/** Limits `settledUntilMs`, which can come from a clock that is fast. */
+const maxSettledMs = 60_000
 
 interface StateReader {
   readonly readMs: number
@@ -112,7 +114,8 @@ export function openClusterView(
       const toMs = nowMs + Math.max(aheadMs, liveStateMs - 1)
       const range = { fromMs: nowMs, toMs, windowMs, isNow: aheadMs === 0 }
       const read = await source.read(stateSource, cluster, range)
-      stateReaders.set(id, { readMs: nowMs, untilMs: range.toMs, read, counter, isAllZero: false })
+      const untilMs = Math.max(toMs, Math.min(nowMs + maxSettledMs, read.settledUntilMs ?? 0) - 1)
+      stateReaders.set(id, { readMs: nowMs, untilMs, read, counter, isAllZero: false })
     }
     const read = aheadMs === 0 && (await row)
     if (!read) return

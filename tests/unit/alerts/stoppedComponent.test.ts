@@ -1,6 +1,7 @@
 // @module-tag slow
 
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
+import { openClusterView } from '@/lib/alerts'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { backtest } from '@/lib/alerts/evaluation/backtest'
 import { controllerStoppedSeconds } from '@/lib/alerts/evaluation/states/controllerState'
@@ -55,6 +56,22 @@ it.each([
   const live = await controllerStoppedSeconds.read(reader, cluster, { fromMs: toMs, toMs, windowMs: 0, isNow: true })
   const open = expected.filter(([, to]) => to === null)
   expect(live({ nowMs: toMs })).toMatchObject(open.map(() => ({ labels: { component: name }, value: 800 })))
+})
+
+it('reads a renewed Lease about once a minute, and still finds its stop with the renewal that proves it', async () => {
+  const { reader, cluster, append } = await testDatabase()
+  const changes = vi.fn(reader.changes)
+  const view = openClusterView(Object.assign(Object.create(reader), { changes }), cluster)
+  const { state } = rule.measure
+  view.setDependencies([{ metrics: new Map(), changes: [], states: [{ state, windowMs: 0 }] }])
+  const stopped: number[] = []
+  for (let second = 11; second < 200; second += 10) {
+    const own = second <= 101 ? [lease(second - 1, 'kube-system', 'kube-scheduler')] : []
+    await append([...own, lease(second, 'kube-node-lease', 'n1')])
+    if ((await view.at(timeOf(second))).state(state, 0).length > 0) stopped.push(second)
+    if (second === 101) expect(changes.mock.calls.filter(([, { key }]) => /scheduler/.test(key))).toHaveLength(2)
+  }
+  expect(stopped).toEqual([191])
 })
 
 const nextDay = 25 * 3_600

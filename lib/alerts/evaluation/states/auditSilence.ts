@@ -1,6 +1,6 @@
 import { dayMs } from '../../../core/time/lengths'
 import { maxAuditSilenceMs } from '../../../store/interfaces/audit'
-import type { RecordedState } from './state'
+import { type RecordedState, settledUntil } from './state'
 
 /** After this time, the audit log is taken to be turned off. An import of one old file must not alert for good. */
 const maxSilenceMs = dayMs
@@ -21,9 +21,11 @@ export const auditSilentSeconds: RecordedState = {
   follows: 'changes',
   async read(reader, cluster, { toMs }) {
     const lastMs = await reader.lastAuditMs(cluster)
-    if (lastMs === null) return () => []
+    // A log that begins or continues now needs this long to fall silent.
+    if (lastMs === null) return settledUntil(toMs + maxAuditSilenceMs, [])
+    if (toMs - lastMs <= maxAuditSilenceMs) return settledUntil(lastMs + maxAuditSilenceMs, [{ labels: {}, value: 0 }])
     let missedSinceMs = Number.POSITIVE_INFINITY
-    if (toMs - lastMs > maxAuditSilenceMs && toMs - lastMs < 2 * maxSilenceMs) {
+    if (toMs - lastMs < 2 * maxSilenceMs) {
       const newest = { order: 'desc', limit: sampledChanges, after: null } as const
       // Heartbeats can fill the first sample, and many policies exclude them.
       const before = [

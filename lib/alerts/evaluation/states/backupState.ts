@@ -27,6 +27,7 @@ export const backupAgeHours: RecordedState = {
 export const backupCheckFailed: RecordedState = {
   kind: 'record',
   changesWhenQuiet: true,
+  follows: 'members',
   metrics: () => ({}),
   async read(reader, cluster, { toMs, isNow }) {
     const checks = await backupChecksUntil(reader, cluster, isNow ? Number.MAX_SAFE_INTEGER : toMs, isNow ? 1 : 1_000)
@@ -41,6 +42,7 @@ export const backupCheckFailed: RecordedState = {
 export const backupDataAgeHours: RecordedState = {
   kind: 'record',
   changesWhenQuiet: true,
+  follows: 'members',
   metrics: () => ({}),
   async read(reader, cluster, { toMs, isNow }) {
     const checks = await backupChecksUntil(reader, cluster, isNow ? Number.MAX_SAFE_INTEGER : toMs, isNow ? 100 : 1_000)

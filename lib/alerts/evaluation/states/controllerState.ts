@@ -6,7 +6,7 @@ import { kubernetesPrefixesOf } from '@/lib/query/common/kubernetesPrefixes'
 import { controllerEffects } from '@/lib/query/problems/stoppedControllers'
 import { recordedObject } from '@/lib/query/restore/recordedObject'
 import type { ChangeFilter, ChangeRow, ClusterRef, StoreReader } from '@/lib/store/store'
-import type { RecordedState, StateRange } from './state'
+import { type RecordedState, type StateRange, settledUntil } from './state'
 
 /**
  * A stop is proved by renewals of other Leases, never by the passing of time. Neither an outage of the API server nor a
@@ -35,12 +35,20 @@ export const controllerStoppedSeconds: RecordedState = {
     const epoch = row?.epochs.at(-1)?.epoch
     if (row === null || epoch === undefined) return () => []
     const stops: (Stop & { component: string; effect: string })[] = []
+    const renewedMs: number[] = []
     for (const prefix of kubernetesPrefixesOf({ reader, nowMs: range.toMs, version: '' }, row)) {
       for (const [component, effect] of controllerEffects) {
         const lease = { key: Buffer.from(`${prefix}/leases/kube-system/${component}`), ...(range.isNow && { epoch }) }
+        if (range.isNow) {
+          const last = await firstOf(reader, cluster, lease, 'desc')
+          if (last === undefined) continue
+          renewedMs.push(last.origin === 'watch' ? last.atMs : 0)
+          if (last.origin === 'watch' && range.fromMs - last.atMs < stepMs) continue
+        }
         for await (const stop of stopsOf(reader, cluster, lease, range)) stops.push({ ...stop, component, effect })
       }
     }
+    if (stops.length === 0 && renewedMs.length > 0) return settledUntil(Math.min(...renewedMs) + stepMs, [])
     return ({ nowMs }) =>
       stops
         .filter(({ provedMs, endedMs }) => provedMs <= nowMs && nowMs < endedMs)
@@ -60,8 +68,7 @@ async function* stopsOf(
 ): AsyncGenerator<Stop> {
   for (let atMs = range.fromMs; atMs <= range.toMs; atMs += stepMs) {
     const last = await firstOf(reader, cluster, range.isNow ? lease : { ...lease, toMs: atMs }, 'desc')
-    if (last === undefined && range.isNow) return
-    if (last?.origin === 'watch' && atMs - last.atMs < (range.isNow ? stepMs : expirySlackMs)) continue
+    if (last?.origin === 'watch' && atMs - last.atMs < expirySlackMs) continue
     const next = await firstOf(reader, cluster, { ...lease, fromMs: (last?.atMs ?? atMs) + 1 }, 'asc')
     const endedMs = next?.atMs ?? Number.POSITIVE_INFINITY
     const stop =

@@ -5,6 +5,7 @@ import type { RecordedState } from './state'
 export const sizeLimitReached: RecordedState = {
   kind: 'record',
   changesWhenQuiet: true,
+  follows: 'state',
   metrics: () => ({}),
   async read(reader, cluster, { isNow }) {
     const run = retentionRun.safeParse(await reader.retentionState(cluster)).data

@@ -42,7 +42,14 @@ export interface StateRange {
   /** True in live mode. Everything stored then counts as past, even if a fast clock dated it later. */
   readonly isNow?: boolean
 }
-export type StateEvaluator = (view: StateView) => readonly Measured[]
+export interface StateEvaluator {
+  (view: StateView): readonly Measured[]
+  /** Set if nothing that is recorded before this time can change the result, so the rows need not be read until then. */
+  readonly settledUntilMs?: number
+}
+
+export const settledUntil = (settledUntilMs: number, result: readonly Measured[]): StateEvaluator =>
+  Object.assign(() => result, { settledUntilMs })
 
 /** A state that counts the matching key changes within a sliding window. */
 export interface ChangeCountState {
