@@ -7,6 +7,7 @@ import { useHasKubernetes } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { useClusterRules } from '@/app/_screens/alerts/rules/useClusterRules'
 import type { ScreenPath } from '@/app/_screens/screenPaths'
+import { useStorageError } from '@/app/_screens/useStorageError'
 import { endpointDenialReason, routes, screenHref } from '@/lib/contract/plain'
 import { countedAlerts } from '@/lib/format/severity'
 import { Tabs } from '../Tabs'
@@ -26,8 +27,9 @@ export function SectionTabs(props: SectionTabsProps) {
 function AlertTabs(props: SectionTabsProps) {
   const silences = useApiItems('silences', {}, { enabled: useDenialReason('silences') === null })
   const firing = useFiringAlerts(props.cluster).data?.items
+  const isStorageFailing = useStorageError() !== null
   const counts = {
-    alerts: firing && countedAlerts(firing).length,
+    alerts: firing && countedAlerts(firing).length + Number(isStorageFailing),
     'alerts/rules': useClusterRules(props.cluster).rules?.length,
     'alerts/silences': silences.data?.filter(({ state }) => state !== 'expired').length,
     'alerts/channels': useApiItems('channels', {}, { enabled: useDenialReason('channels') === null }).data?.length,
