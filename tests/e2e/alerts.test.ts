@@ -117,6 +117,7 @@ describe('a channel', () => {
     await form.getByText('enter a URL that begins with http').waitFor()
     expect(await form.getByLabel('URL').getAttribute('aria-invalid')).toBe('true')
     await form.getByLabel('URL').fill(receiverUrl)
+    await form.getByText('More settings for Webhook').click()
     await form.getByLabel('Signing secret').fill('canary-signing-secret')
     await form.getByText('Grouping and templates').click()
     await form.getByLabel('Group interval').fill('0 s')

@@ -26,6 +26,12 @@ beforeAll(async () => {
   await plane.kubectl(['create', 'serviceaccount', 'default'])
   const clusters = [
     { name: 'direct', endpoints: plane.etcd.endpoints, tls: { caFile: plane.etcd.certificates.caFile } },
+    {
+      name: 'unscraped',
+      endpoints: plane.etcd.endpoints,
+      tls: { caFile: plane.etcd.certificates.caFile },
+      metricsUrls: [`${plane.etcd.endpoints[0]}/absent`],
+    },
     { name: 'kube', kubernetes: { kubeconfig: plane.kubeconfig } },
   ]
   const config = path.join(plane.etcd.folder, 'etcdscope.yaml')
@@ -70,7 +76,7 @@ it('shows the first read as one row that opens, and a later edit as its own row'
     .waitFor()
 })
 
-it('keeps the buttons of a change and its long rollback in the window, and offers no patch that does the same', async () => {
+it('keeps the buttons of a change and its long rollback in the window, and says when a patch is better', async () => {
   const data = Object.fromEntries(Array.from({ length: 60 }, (_, at) => [`key${at}`, 'on']))
   await plane.kubectl(['create', 'configmap', 'long', '--from-literal=a=b'])
   await plane.kubectl(['create', 'deployment', 'web', '--image=web:1'])
@@ -87,6 +93,8 @@ it('keeps the buttons of a change and its long rollback in the window, and offer
   await page.getByRole('button', { name: 'Roll back…' }).click()
   for (const name of ['Copy the restart command', 'Download', 'Copy command']) await expectInWindow(page, name)
   expect(await page.getByText(/^Undo only revision/).count()).toBe(0)
+  await page.getByText(/use a patch instead$/).click()
+  await page.getByRole('button', { name: 'Download the patch' }).waitFor()
 })
 
 it.each([
@@ -120,6 +128,8 @@ it('says that leader changes are not recorded only for the connection that lacks
     return items.filter(({ missingInput }) => missingInput).map(({ name }) => name)
   }
   expect(await missingIn('kube')).toEqual(expect.arrayContaining(['etcdNoLeader', 'etcdHighFsyncDurations']))
+  expect(await missingIn('unscraped')).toContain('etcdHighFsyncDurations')
+  expect(await missingIn('unscraped')).not.toContain('etcdUnexplainedLeaderChurn')
   expect(await missingIn('kube')).not.toContain('WorkloadRolloutFailed')
   expect((await missingIn('direct')).filter((name) => name.startsWith('etcd'))).toEqual([])
 })

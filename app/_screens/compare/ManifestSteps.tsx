@@ -34,7 +34,7 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
   if (query.data === undefined) return queryState(query, { failed: 'The rollback could not be prepared' })
   const { file, commands, objects, unchanged, truncated, advice, patch, commandTarget } = guardedRollback(query.data)
   const targetNote = commandTarget && contextNote(commandTarget)
-  const isPatchSame = patch?.isLatest && file !== null && objects.length === 1
+  const isPatchSame = patch?.isLatest === true && file !== null && objects.length === 1
   const save = ({ name, text, exportQuery }: NonNullable<typeof file>) =>
     text === null ? download(endpointHref('export', { cluster, ...exportQuery })) : saveFile(name, text)
   return (
@@ -46,7 +46,7 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
         </p>
       )}
       <AdviceList label="Warnings" advice={advice} />
-      {patch && !isPatchSame && <PatchSteps patch={patch} targetNote={targetNote} />}
+      {patch && <PatchSteps hasSameResult={isPatchSame} patch={patch} targetNote={targetNote} />}
       {objects.map((object) => (
         <ObjectPreview key={object.title} object={object} isOpen={objects.length <= MAX_OPEN_PREVIEWS} />
       ))}

@@ -10,16 +10,24 @@ import { AdviceList } from './AdviceList'
 interface PatchProps {
   readonly patch: NonNullable<RollbackResponse['patch']>
   readonly targetNote: string | undefined
+  /** True if the whole rollback undoes nothing else, as far as it is recorded. */
+  readonly hasSameResult: boolean
 }
 
 /** Offers the patch that undoes one change, as an alternative to the whole rollback. */
-export function PatchSteps({ patch, targetNote }: PatchProps) {
+export function PatchSteps({ patch, targetNote, hasSameResult }: PatchProps) {
   const { revision, summary, file, command } = patch
   if (file === null || command === null) return <p className="mid">{patchConflictText(patch)}</p>
   return (
     <details className="roll-back-patch">
       <summary>
-        Undo only revision {revision} instead: <b>{summary}</b>
+        {hasSameResult ? (
+          'If the object can change before you apply this, use a patch instead'
+        ) : (
+          <>
+            Undo only revision {revision} instead: <b>{summary}</b>
+          </>
+        )}
       </summary>
       <p>
         This patch keeps all later changes. It fails if one of its fields has changed again. Skip the steps below if you

@@ -40,7 +40,7 @@ export function ClusterOverview({ cluster: name }: { cluster: string }) {
         <RecordingNotes cluster={cluster} />
       )}
       <KeyFigures cluster={cluster} facts={facts} />
-      <ProblemsPanel cluster={name} hasKubernetes={hasKubernetes && !isArchive} />
+      <ProblemsPanel cluster={name} hasKubernetes={hasKubernetes && !isArchive} isArchive={isArchive} />
       <OverviewCharts
         cluster={name}
         hasStorage={isManaged && cluster.dbSizeBytes !== null}

@@ -1,7 +1,9 @@
 'use client'
 
 import { useState } from 'react'
+import { useAsOf } from '@/app/_client/freshness'
 import { useRange } from '@/app/_client/range'
+import { useDenialReason } from '@/app/_client/session'
 import { useApi } from '@/app/_client/useApi'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Panel } from '@/app/_ui/Panel'
@@ -15,10 +17,10 @@ import { likelyCauseLabel, unexplainedLabel } from '@/lib/format/incident'
 import { factsHeading } from '@/lib/format/incidentFacts'
 import { severityTone } from '@/lib/format/severity'
 import { formatSpan, plural } from '@/lib/format/units'
+import { useStorageError } from '../useStorageError'
+import { emptyListText, firstRows } from './prepareProblems'
 
 const MAX_LINKS = 4
-/** More rows would push the charts out of the window. An incident is twice as tall as another row. */
-const firstRows = (items: readonly TriageItem[]) => items.slice(0, items[0]?.type === 'incident' ? 2 : 3)
 
 const withoutCause: Partial<Record<TriageItem['type'], string>> = {
   incident: 'The cause is unknown.',
@@ -26,7 +28,15 @@ const withoutCause: Partial<Record<TriageItem['type'], string>> = {
 }
 
 /** Lists what is wrong now and why, in the order of impact that the server returns. */
-export function ProblemsPanel({ cluster, hasKubernetes }: { cluster: string; hasKubernetes: boolean }) {
+export function ProblemsPanel({
+  cluster,
+  hasKubernetes,
+  isArchive,
+}: {
+  cluster: string
+  hasKubernetes: boolean
+  isArchive: boolean
+}) {
   // Polls, because a problem can begin without a change, such as when a Helm operation stays pending.
   const query = useApi(
     'triage',
@@ -39,7 +49,10 @@ export function ProblemsPanel({ cluster, hasKubernetes }: { cluster: string; has
   const open = items.filter(({ type, ended }) => type !== 'alerts' && ended === undefined)
   const isExamining = query.isPending || unfinished
   const alerts = items.find(({ type }) => type === 'alerts')?.subject.text
-  const none = query.isError || truncated ? '' : alerts ? `None found, but ${alerts}` : 'No problems found'
+  const [asOfMs, storageError] = [useAsOf(cluster), useStorageError()]
+  const isLimited = useDenialReason('incidents') !== null
+  const isOutdated = !isArchive && (asOfMs !== null || storageError !== null)
+  const none = query.isError || truncated ? '' : emptyListText({ alerts, isOutdated, isLimited })
   const [showsAll, setShowsAll] = useState(false)
   const hidden = open.length - firstRows(open).length
   return (

@@ -1,4 +1,5 @@
 import { type AlertRuleInput, type AlertStateName, knownUntilMs } from '../../contract'
+import { dayMs } from '../../core/time/lengths'
 import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
 import { freshnessOf } from '../../query/common/freshness'
 import { snapshotOf } from '../../query/common/recordedSnapshot'
@@ -6,10 +7,15 @@ import type { Scope } from '../../query/common/scope'
 import type { ClusterRow } from '../../store'
 import { ruleDependencies } from '../evaluation/dependencies'
 import { ruleInputsOf } from '../evaluation/ruleInputs'
-import { membersInput } from '../evaluation/states/stateInputs'
+import { membersInput, metricsInput } from '../evaluation/states/stateInputs'
 import { expressionOf } from './expressionOf'
 
-const auditStates: readonly AlertStateName[] = ['requests-refused', 'sessions-opened', 'secrets-read']
+const auditStates: readonly AlertStateName[] = [
+  'requests-refused',
+  'sessions-opened',
+  'secrets-read',
+  'audit-silent-seconds',
+]
 const directStates: readonly AlertStateName[] = ['certificate-days-left', 'hash-divergence']
 
 /** Returns a function that names the input of a rule that a cluster does not record. Such a rule's silence proves nothing. */
@@ -19,6 +25,8 @@ export async function missingInputsOf({ reader, nowMs }: Scope, cluster: Cluster
   const { members = [], unreadable = [], state } = snapshotOf(cluster, nowMs)?.document ?? {}
   const freshness = state === undefined || state === 'archived' ? {} : freshnessOf(cluster, nowMs)
   const isDirect = cluster.source === 'etcd'
+  // Every scrape has this metric. Others appear only after their first event, or once a rule reads them.
+  const isScraped = recorded.has('etcd_disk_wal_fsync_duration_seconds')
   const unread = unreadable.map(({ resource }) => resource).filter((name) => !name.includes('/'))
 
   return (rule: AlertRuleInput): string | undefined => {
@@ -27,12 +35,12 @@ export async function missingInputsOf({ reader, nowMs }: Scope, cluster: Cluster
     const reads = (wanted: readonly AlertStateName[]) => dependencies.states.some((one) => wanted.includes(one.state))
     if (reads(auditStates) && lastAuditMs === null) return 'This cluster has no audit log.'
     if (reads(directStates) && !isDirect) return 'This rule needs a direct connection to etcd.'
-    const needsSamples = inputs.some(({ kind }) => kind === 'samples')
-    if (needsSamples && !isDirect && members.length === 0 && !metrics.some((name) => recorded.has(name))) {
-      return inputs.includes(membersInput)
-        ? 'The members and leader changes of this cluster are not recorded.'
-        : 'The metrics of this rule are not recorded for this cluster.'
-    }
+    if (reads(auditStates) && nowMs - (lastAuditMs ?? 0) > dayMs) return 'No audit event has arrived for over a day.'
+    const hasSamples = metrics.some((name) => recorded.has(name))
+    if (inputs.includes(membersInput) && !hasSamples && !isDirect && members.length === 0)
+      return 'The members and leader changes of this cluster are not recorded.'
+    if (inputs.includes(metricsInput) && !hasSamples && !isScraped)
+      return 'The metrics of this rule are not recorded for this cluster.'
     const parts = inputs.map((input) => input.of({}))
     const [resource] = [
       ...parts.flatMap((part) => (typeof part === 'string' ? [] : part.resources)),

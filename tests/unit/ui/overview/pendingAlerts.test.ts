@@ -15,7 +15,7 @@ it('does not show the alerts as fine while one is pending', () => {
   expect(alertsFigure([], ['critical', 'warning'])).toMatchObject({ tone: 'warn', value: '2 pending' })
   expect(alertsFigure(['warning'], ['critical'])).toMatchObject({
     value: '1 firing, 1 pending',
-    detail: 'Node not ready',
+    detail: 'NodeNotReady',
   })
 })
 
