@@ -98,6 +98,7 @@ export function RecentChangesPanel({ clusters, isAllClusters, noise }: RecentCha
           </a>{' '}
           hidden in this range
           {data > 0 && `. At least ${formatCount(data)} writes of data keys and counters are listed only in History`}
+          {query.isError && changes.length > 0 && '. Some changes could not be loaded'}
           {reading.isReading && '. Loading older changes…'}
           {reading.isStopped &&
             `. Updates${skipped.length > 0 ? ` by ${skipped.join(', ')}` : ''} before the newest ${formatCount(reading.loaded)} are listed only in History`}
