@@ -7,7 +7,7 @@ spec:
   policyTypes: [Ingress, Egress]
   ingress:
     # `kubectl port-forward` and probes need no rule. To allow an ingress controller or Prometheus, label its
-    # namespace: kubectl label namespace ingress-nginx etcdscope/client=true
+    # namespace: kubectl label namespace traefik etcdscope/client=true
     - from:
         - podSelector: {}
         - namespaceSelector:

@@ -5,7 +5,7 @@ import { type Figure, pick, together, type Version, withCleanup } from './versio
 
 /** Startup work, such as compilation and the first rollups, has ended after this time. */
 const settleMs = 60_000
-const [rounds, roundSeconds] = [3, 10]
+const [rounds, roundSeconds] = [3, 60]
 
 /** Each version watches an idle cluster of three members. */
 export async function idle(versions: readonly Version[]): Promise<Figure[]> {
