@@ -5,7 +5,7 @@ import { stepForSpan } from '@/app/_charts/prepareSeries'
 import { useActivity, useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
-import { useApiItems } from '@/app/_client/useApi'
+import { useApi } from '@/app/_client/useApi'
 import { GrowthPanel } from '@/app/_screens/GrowthPanel'
 import { UnknownCluster } from '@/app/_screens/UnknownCluster'
 import { Deferred } from '@/app/_ui/Deferred'
@@ -28,13 +28,16 @@ export function RevisionsScreen({ cluster }: { cluster: string }) {
   const stepMs = stepForSpan(spanMs, 60)
   const changes = useActivity(cluster, { metric: 'changes', by: 'significance', top: 5, stepMs, ...params })
   const bytes = useActivity(cluster, { metric: 'bytes', by: 'significance', top: 5, stepMs, ...params })
-  const keys = useApiItems('ledger', { cluster, by: 'key', limit: 200, ...params })
-  const loops = useMemo(() => hotLoops(keys.data ?? [], recordedMs), [keys.data, recordedMs])
+  const keys = useApi('ledger', { cluster, by: 'key', limit: 200, ...params })
+  const expired = keys.data?.thinned?.filter((one) => one.class === 'heartbeats') ?? []
+  const keptMs = Math.min(recordedMs, ...expired.map(({ at }) => span.toMs - Date.parse(at)))
+  const loops = useMemo(() => (keptMs > 0 ? hotLoops(keys.data?.items ?? [], keptMs) : []), [keys.data, keptMs])
   const headline = revisionsSummary({
     changes: changes.data,
     bytes: bytes.data,
     loops: keys.data && loops,
     spanMs: recordedMs,
+    keptMs,
   })
   if (clusterQuery.unknown) return <UnknownCluster name={cluster} />
   return (

@@ -1,4 +1,4 @@
-import { formatBytes, formatNumber, formatShare, plural } from '@/app/_client/format'
+import { formatBytes, formatNumber, formatShare, formatSpan, plural } from '@/app/_client/format'
 import type { LedgerRow, SeriesResponse } from '@/lib/contract'
 
 /** A key that is rewritten repeatedly, almost always without a meaningful change. */
@@ -37,8 +37,10 @@ export function revisionsSummary(input: {
   /** Undefined until the keys are counted, which takes seconds on a long range. */
   readonly loops: readonly HotLoop[] | undefined
   readonly spanMs: number
+  /** The length of the range's last part, in which rewrites have not expired. */
+  readonly keptMs?: number
 }): { readonly sentence: string; readonly reasons: string } | null {
-  const { changes, bytes, loops = [], spanMs } = input
+  const { changes, bytes, loops = [], spanMs, keptMs = spanMs } = input
   if (changes === undefined || bytes === undefined) return null
   if (changes.removedBefore !== undefined)
     return { sentence: 'This range is incomplete', reasons: 'Retention or the size limit removed its older counts.' }
@@ -49,13 +51,14 @@ export function revisionsSummary(input: {
   const totalBytes = sum(bytes, () => true)
   const configuration = sum(changes, (label) => label === 'spec' || label === 'metadata')
   const loopBytes = loops.reduce((n, loop) => n + loop.bytes, 0)
-  const loopShare = Math.min(1, (loopBytes / Math.max(1, totalBytes)) * (countedMs / spanMs))
+  const loopShare = Math.min(1, (loopBytes / Math.max(1, totalBytes)) * (countedMs / keptMs))
   const loopText =
     loops.length === 0
       ? 'No object is rewritten in a loop.'
       : `${plural(loops.length, 'hot loop')} ${loops.length === 1 ? 'rewrites an object' : 'rewrite objects'} without a meaningful change, ${formatShare(loopShare)} of all bytes.`
+  const limit = keptMs < spanMs ? ` Loops are known only for the last ${formatSpan(keptMs)} of the range.` : ''
   return {
     sentence: `${formatNumber(total / seconds)} changes/s, ${formatBytes(totalBytes / seconds)}/s on average`,
-    reasons: `${formatShare(configuration / total)} change configuration.${input.loops ? ` ${loopText}` : ''}`,
+    reasons: `${formatShare(configuration / total)} change configuration.${input.loops && keptMs > 0 ? ` ${loopText}${limit}` : ''}`,
   }
 }

@@ -1,6 +1,7 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import { parseRange } from '../../core/time/instant'
 import { ifAllowed } from '../../query/allClusters/selectClusters'
+import { prunedSince } from '../../query/common/pruned'
 import { snapshotOf } from '../../query/common/recordedSnapshot'
 import { clusterOf, type Scope } from '../../query/common/scope'
 import { backtest } from '../evaluation/backtest'
@@ -41,7 +42,11 @@ export async function backtestAlertRule(
     elapsedMs: () => performance.now(),
     signal: scope.signal,
   })
-  return { ...result, missingInput: (await missingInputsOf(scope, cluster))(rule) }
+  const pruned = isAboutKeys ? await prunedSince(scope, cluster, { fromMs: Date.parse(result.from) }) : []
+  const expired = pruned.some((one) => one.class === 'status' || one.class === 'configuration')
+    ? 'Retention has removed changes from this range, so the preview can miss alerts.'
+    : undefined
+  return { ...result, missingInput: (await missingInputsOf(scope, cluster))(rule) ?? expired }
 }
 
 export async function alertRuleFile(scope: Scope): Promise<string> {

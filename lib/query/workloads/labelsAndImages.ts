@@ -31,7 +31,7 @@ export async function labelsAndImages(
 ): Promise<Map<number, LabelsAndImages>> {
   // New redaction rules come with a new reader, so a search cannot confirm a value that they hide.
   const prefix = [idOf(reader), cluster.id, cluster.epochs[0]?.startedMs, epoch].join()
-  const entryOf = ({ keyId, revision }: TrackedVersion) => `${prefix} ${keyId} ${revision}`
+  const entryOf = ({ keyId, revision, purges }: TrackedVersion) => `${prefix} ${purges} ${keyId} ${revision}`
   const found = new Map<number, LabelsAndImages>()
   const missing: TrackedVersion[] = []
   for (const version of versions) {

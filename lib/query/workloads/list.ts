@@ -19,15 +19,21 @@ import { resolveTimedPoint } from './span'
 
 /** Lists the workloads of a cluster at any point in history, unhealthy ones first. */
 
-const positionShape = z.tuple([z.number().int().min(1), digits, z.number().int().min(0)])
+const positionShape = z.tuple([
+  z.number().int().min(1),
+  digits,
+  z.number().int().min(0),
+  z.number().min(0).max(1e14).optional(),
+])
 
 export async function workloads(scope: Scope, input: InputOf<'workloads'>): Promise<ResponseOf<'workloads'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const position = readCursor(input.cursor, 'workloads', positionShape)
   const offset = position?.[2] ?? input.offset ?? 0
   const selection: Selection = {
-    // The cursor pins the revision, so that all pages are consistent.
+    // The cursor pins the revision and the time, so that all pages are consistent.
     at: position === null ? input.at : position[1],
+    atMs: position?.[3],
     epoch: position === null ? input.epoch : position[0],
     role: input.kind?.join().toLowerCase() === 'node' ? 'node' : 'workload',
     query: { ...filtersOf(input), offset, limit: input.limit },
@@ -56,20 +62,22 @@ export async function workloads(scope: Scope, input: InputOf<'workloads'>): Prom
     ...(page.unsearched ? { unsearched: page.unsearched } : {}),
     ...(early && { provisional: true }),
     items: early ? items.map((item) => ({ ...item, healthSinceIsBound: true })) : items,
-    nextCursor: end < total ? writeCursor('workloads', [epoch, String(revision), end]) : null,
+    nextCursor: end < total ? writeCursor('workloads', [epoch, String(revision), end, atMs]) : null,
   }
 }
 
 interface Selection {
   readonly at: string
+  readonly atMs: number | undefined
   readonly epoch: number | undefined
   readonly role: 'node' | 'workload'
   readonly query: Omit<TrackedQuery, 'atMs'>
   readonly search: WorkloadSearch
 }
 
-async function derivedList(scope: Scope, cluster: ClusterRow, { at, role, query, search, epoch: wanted }: Selection) {
-  const point = await resolveTimedPoint(scope, cluster, at, { epoch: wanted })
+async function derivedList(scope: Scope, cluster: ClusterRow, { at, role, query, search, ...wanted }: Selection) {
+  const resolved = await resolveTimedPoint(scope, cluster, at, { epoch: wanted.epoch })
+  const point = { ...resolved, atMs: wanted.atMs ?? resolved.atMs }
   const { epoch, revision, atMs } = point
   // The derivation can commit between two batches of the scan, but it does not change the rows up to its cursor.
   const derivedThrough = (await scope.reader.derivedThrough(cluster, epoch)) ?? 0n

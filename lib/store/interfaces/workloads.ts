@@ -358,6 +358,8 @@ export interface TrackedVersion {
   readonly key: string
   /** A revision at which the object has the requested value. It stays the same until the object is written. */
   readonly revision: bigint
+  /** The store's count of purges. A purge alters stored values. */
+  readonly purges: number
 }
 
 export interface WorkloadIdentity {

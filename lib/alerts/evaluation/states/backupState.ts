@@ -42,6 +42,7 @@ export const backupCheckFailed: RecordedState = {
 export const backupDataAgeHours: RecordedState = {
   kind: 'record',
   changesWhenQuiet: true,
+  // The first change after a backup is then seen up to 30 seconds late, but the age still counts from that change.
   follows: 'members',
   metrics: () => ({}),
   async read(reader, cluster, { toMs, isNow }) {

@@ -18,7 +18,8 @@ export function createRetentionWriter(
     async retain(cluster, options) {
       const { derived, details } = options.cutoffs
       const result = await (await import('./retain')).retain(parts, cluster, options)
-      if (derived !== undefined || details !== undefined)
+      // If changes were tampered with, the derived rows can be the only evidence that is left.
+      if (result.problem === null && (derived !== undefined || details !== undefined))
         await (await import('./pruneDerived')).pruneDerived(parts, cluster, options)
       return result
     },

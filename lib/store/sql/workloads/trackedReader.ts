@@ -18,6 +18,7 @@ import {
   text,
 } from '../engine/columns'
 import { nextTurn } from '../engine/readTurns'
+import { sweepState } from '../retention/sweepLease'
 import { createExistingWorkloads } from './existingWorkloads'
 import { createKeptRows } from './keptRows'
 import { PageCollector } from './pageCollector'
@@ -175,6 +176,7 @@ export function createTrackedReader(
       const columns = {
         keyId: int('w.key_id'),
         key: mapped(blob('(SELECT key FROM key WHERE id = w.key_id)'), (key) => Buffer.from(key).toString()),
+        purges: sweepState.purges,
         // Up to a horizon, the last stored change need not be the last one that was made.
         revision: int64(`coalesce((SELECT revision FROM change ${dialect.indexedBy('change_key')}
           WHERE key_id = w.key_id AND epoch_id = w.epoch_id AND revision <= point.revision

@@ -33,11 +33,11 @@ async function historyOf(changes: ReturnType<typeof change>[]) {
       const input = { ...query, ...endpoints[name].query.parse({ from: isoOf(1), to: isoOf(2 * day), ...query }) }
       return (await handlers[name]())({ reader, nowMs: timeOf(500 * day) }, { ...input, cluster: 'prod' })
     },
-    async cleanUp(days: number) {
+    async cleanUp(days: number, isDamaged = false) {
       const nowMs = timeOf(0) + days * dayMs
       const cutoffs = cleanupCutoffs(recommendedRetention, nowMs)
-      await writer.retain(cluster, { ...run, cutoffs, nowMs: () => nowMs, pause: async () => {} })
-      expect((await reader.verify(cluster)).firstBad).toBeNull()
+      const { problem } = await writer.retain(cluster, { ...run, cutoffs, nowMs: () => nowMs, pause: async () => {} })
+      expect([problem !== null, (await reader.verify(cluster)).firstBad !== null]).toEqual([isDamaged, isDamaged])
     },
     counts(...names: string[]) {
       const tables = openTables(databaseUrl)
@@ -176,4 +176,52 @@ it.each([
   const to = isoOf(30 * day)
   expect((await ask('fights', { to })).examinedFrom).toBe(examinedFrom)
   expect((await ask('fights', { to: examinedFrom ?? to })).items).toMatchObject([{ name: 'fought' }])
+})
+
+it('keeps the derived rows of a history that does not match its hashes', async () => {
+  const gone = { ...web(30), op: 'delete', value: null }
+  const { cleanUp, counts, databaseUrl } = await historyOf([
+    web(10),
+    { ...web(20), ...routine },
+    gone,
+    ...[40, 50, 60].map((at) => ({ ...edit(at, 'noise'), ...routine })),
+  ])
+  const tables = openTables(databaseUrl)
+  tables.run('DELETE FROM change WHERE revision <= 30')
+  tables.close()
+  const before = counts('workload_step')
+  await cleanUp(100, true)
+  expect(counts('workload_step')).toEqual(before)
+  expect(before[0]).toBeGreaterThan(0)
+})
+
+it('evaluates every page of an old list at the requested time', async () => {
+  const { ask } = await historyOf([web(10, 'a'), web(20, 'b'), web(day, 'c')])
+  const query = { at: isoOf(9_000), limit: 1 }
+  const { nextCursor: cursor } = await ask('workloads', query)
+  expect(await ask('workloads', { ...query, cursor })).toMatchObject({ at: isoOf(9_000), items: [{ name: 'b' }] })
+})
+
+it('says that a preview lacks the changes that have expired', async () => {
+  const { reader, cleanUp } = await historyOf([web(10), { ...web(20), ...routine }, { ...web(30), ...routine }])
+  const body = endpoints.backtestAlertRule.body.parse({
+    rule: 'WorkloadRolloutFailed',
+    cluster: 'prod',
+    from: isoOf(1),
+    to: isoOf(600),
+  })
+  const preview = async () => (await handlers.backtestAlertRule())({ reader, nowMs: timeOf(500 * day) }, { body })
+  expect((await preview()).missingInput).toBeUndefined()
+  await cleanUp(100)
+  expect((await preview()).missingInput).toMatch(/^Retention/)
+})
+
+it('does not deny a hot loop in the part of a range whose rewrites have expired', async () => {
+  const { ask } = await historyOf([edit(1, 'flags')])
+  const counts = await ask('activity', { by: 'significance' })
+  const reasons = (keptMs: number) =>
+    revisionsSummary({ changes: counts, bytes: counts, loops: [], spanMs: 90 * dayMs, keptMs }).reasons
+  expect(reasons(90 * dayMs)).toMatch(/No object is rewritten in a loop\.$/)
+  expect(reasons(7 * dayMs)).toMatch(/only for the last 7 days/)
+  expect(reasons(0)).not.toContain('No object')
 })
