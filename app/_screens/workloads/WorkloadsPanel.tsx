@@ -71,7 +71,11 @@ export function WorkloadsPanel({ cluster, query, listKey, onClear }: WorkloadsPa
                   title: 'No workloads at this time',
                   children: 'Deployments, Jobs and other workloads appear as soon as they are recorded.',
                 }
-              : { title: 'No workload matches', action: { label: 'Clear the filters', onAct: onClear } },
+              : {
+                  title: 'No workload matches',
+                  children: 'Labels and sidecars that only its Pods have are not searched.',
+                  action: { label: 'Clear the filters', onAct: onClear },
+                },
         }) ?? (
           <DataTable
             // The key remounts the table, so that each page starts scrolled to the top.

@@ -20,12 +20,14 @@ export const useExpandedSeries = () => useUrlParam('runs')
 /** Returns a function that inserts the runs of the expanded series below its row. */
 export function useExpandedRuns(cluster: string, items: readonly WorkloadItem[] | undefined) {
   const [expanded] = useExpandedSeries()
+  const [text] = useUrlParam('q')
   const { at } = useRangeEnd()
   const parent = expanded === null ? undefined : items?.find((item) => seriesKeyOf(item) === expanded)
   const filter = parent && {
     kind: [parent.kind],
     namespace: [parent.namespace ?? []].flat(),
     series: parent.run?.series,
+    q: text?.trim() || undefined,
   }
   const runs = useApi('workloads', filter ? { cluster, at, limit: MAX_RUNS, ...filter } : null).data?.items
   return useCallback(

@@ -1,8 +1,7 @@
 import { createBoundedCache } from '../../core/boundedCache'
 import { decodeStored } from '../../kubernetes/decode/decodedObjectCache'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
-import { labelsOf, objectIn, textsIn } from '../../kubernetes/dependencies/paths'
-import { containersOf, podSpecOf } from '../../kubernetes/dependencies/podSpec'
+import { labelsOf } from '../../kubernetes/dependencies/paths'
 import type { TrackedVersion } from '../../store/interfaces/workloads'
 import type { ClusterRow } from '../../store/store'
 import { keptValueAt } from '../common/keptValue'
@@ -21,6 +20,16 @@ export interface LabelsAndImages {
 const cache = createBoundedCache<string, string>(128 * 1024 * 1024)
 let lastId = 0
 const idOf = perReader(() => ++lastId)
+
+/** Custom resources have their own places for images. Helm's values split an image into a repository and a tag. */
+function imagesIn(value: unknown, field = ''): string[] {
+  const isImage = /image(s|Name)?$/i.test(field)
+  if (typeof value !== 'object' || value === null) return isImage && typeof value === 'string' ? [value] : []
+  if (Array.isArray(value)) return value.flatMap((one) => imagesIn(one, field))
+  const { repository, tag } = value as JsonObject
+  if (isImage && typeof repository === 'string') return [typeof tag === 'string' ? `${repository}:${tag}` : repository]
+  return Object.entries(value).flatMap(([name, one]) => imagesIn(one, name))
+}
 
 /** Returns them by key ID. An object that is pruned, redacted or unreadable is left out. */
 export async function labelsAndImages(
@@ -46,11 +55,7 @@ export async function labelsAndImages(
   for await (const { version, object } of readInBatches(missing, read)) {
     signal?.throwIfAborted()
     if (object === null) continue
-    // Many custom resources have no Pod template, and name their image in `spec.image`.
-    const images = [...containersOf(podSpecOf(object)), objectIn(object, 'spec')].flatMap((one) =>
-      textsIn(one, 'image'),
-    )
-    const json = JSON.stringify({ labels: labelsOf(object), images })
+    const json = JSON.stringify({ labels: labelsOf(object), images: imagesIn(object.spec) })
     cache.set(entryOf(version), json, json.length)
     found.set(version.keyId, JSON.parse(json))
   }
