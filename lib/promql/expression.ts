@@ -56,15 +56,7 @@ export interface Selector {
 }
 
 export type RangeFunction =
-  | WindowFunction
-  | 'irate'
-  | 'idelta'
-  | 'changes'
-  | 'resets'
-  | 'present'
-  | 'quantile'
-  | 'stddev'
-  | 'stdvar'
+  WindowFunction | 'irate' | 'idelta' | 'changes' | 'resets' | 'present' | 'quantile' | 'stddev' | 'stdvar'
 
 /** A function of the samples in a window. With `stepMs`, the samples are the results of a subquery. */
 export type RangeCall = {

@@ -1,13 +1,6 @@
 /** The class of a database error, which is the same for both engines. */
 export type DatabaseErrorKind =
-  | 'busy'
-  | 'constraint'
-  | 'corrupt'
-  | 'full'
-  | 'io'
-  | 'read-only'
-  | 'unavailable'
-  | 'other'
+  'busy' | 'constraint' | 'corrupt' | 'full' | 'io' | 'read-only' | 'unavailable' | 'other'
 
 /** Only primary result codes are listed, because the driver does not report extended ones. */
 const sqliteKinds: Readonly<Record<string, DatabaseErrorKind>> = {
