@@ -15,6 +15,8 @@ export interface StepSparkProps {
   readonly desired?: readonly StepPoint[] | undefined
   /** Intervals to shade behind the lines, to show when the state was unhealthy. */
   readonly washes?: readonly { readonly fromMs: number; readonly toMs: number; readonly tone: string }[] | undefined
+  /** Set if the steps before this time were too many to load. */
+  readonly cutAtMs?: number | undefined
   readonly endMs: number
   readonly heightPx?: number | undefined
 }
@@ -41,6 +43,15 @@ export const StepSpark = memo(function StepSpark(props: StepSparkProps) {
           {desiredPaths !== null && <path className="step-spark-wish" d={desiredPaths.line} />}
           <path className="step-spark-line" d={line.line} />
         </svg>
+      )}
+      {props.cutAtMs !== undefined && (
+        <span
+          className="step-spark-cut"
+          title="Only the newest steps are drawn. Open the row to see all."
+          style={{ width: `${Math.max(0, scale.positionOf(props.cutAtMs)) * 100}%` }}
+        >
+          …
+        </span>
       )}
       <GapLayer />
     </div>

@@ -8,6 +8,7 @@ import { MarkLegend } from '@/app/_charts/MarkLegend'
 import { termOfMark } from '@/app/_charts/prepareMarks'
 import { type ChartSeries, stepForSpan } from '@/app/_charts/prepareSeries'
 import { Tracks } from '@/app/_charts/Tracks'
+import { useAsOf } from '@/app/_client/freshness'
 import { goTo } from '@/app/_client/navigation'
 import { useActivity, useLeaderChanges, useMemberStates, useMembers, useSeries } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
@@ -103,14 +104,16 @@ function Revisions({ cluster }: ClusterProps) {
   const measured = useSeries(cluster, { metric: revisionsMetric, ...params, stepMs: Math.max(5000, stepMs) })
   const isCounted = measured.data?.series.length === 0
   const counted = useActivity(cluster, { metric: 'changes', by: 'op', ...params, stepMs }, { enabled: isCounted })
+  // The time after the last record is unknown, not quiet.
+  const asOfMs = useAsOf(cluster)
   const name = isCounted ? 'Changes' : 'Revisions'
   const series = useMemo((): ChartSeries[] => {
     // Use the median, because a member that catches up after a restart has a higher rate than the cluster.
     const points = isCounted
-      ? ratePerSecond(counted.data, toServerMs(counted.dataUpdatedAt))
+      ? ratePerSecond(counted.data, asOfMs ?? toServerMs(counted.dataUpdatedAt))
       : bridgeShortGaps(medianPoints(measured.data?.series.map((one) => one.points) ?? []), 3 * stepMs)
     return [{ id: 'rate', name: 'rate', color: 'var(--chart-1)', points }]
-  }, [isCounted, counted.data, counted.dataUpdatedAt, measured.data, stepMs])
+  }, [isCounted, asOfMs, counted.data, counted.dataUpdatedAt, measured.data, stepMs])
   return (
     <Chart
       label={`${name} per second`}

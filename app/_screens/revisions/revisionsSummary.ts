@@ -15,12 +15,15 @@ const minMeaninglessShare = 0.9
 
 /** These keys are not hot loops, as frequent writes are normal: leases are renewed, and endpoints track Pods. */
 const rewrittenByDesign = /\/(leases|masterleases|peerserverleases|events|endpointslices|services\/endpoints)\//
+/** A kubelet reports its Node's unchanged status every five minutes. */
+const nodeLoopMs = 120_000
 
 export function hotLoops(rows: readonly LedgerRow[], spanMs: number): readonly HotLoop[] {
   return rows
     .filter((row) => row.changes >= minRewrites && row.meaningless / row.changes >= minMeaninglessShare)
     .filter((row) => !rewrittenByDesign.test(row.label))
     .map((row) => ({ key: row.label, rewrites: row.meaningless, bytes: row.bytes, everyMs: spanMs / row.changes }))
+    .filter(({ key, everyMs }) => !key.includes('/minions/') || everyMs < nodeLoopMs)
     .sort((a, b) => b.bytes - a.bytes)
 }
 

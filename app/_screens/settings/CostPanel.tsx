@@ -30,6 +30,7 @@ export function CostPanel({ cluster }: { cluster: string }) {
             ? `per day, based on the last ${formatSpan(own.overMs)}`
             : 'a day'
       }
+      foot="The estimate covers only changes. The audit log, metrics and derived data add to it."
       flush
     >
       {queryState(query, { failed: 'The storage growth could not be loaded' }) ?? (

@@ -18,7 +18,7 @@ const titles: Readonly<Record<SpaceUse, string>> = {
 export function UsedSpacePanel({ retention: { usedBy, usedBytes } }: { retention: RetentionResponse }) {
   if (usedBy.length === 0) return null
   return (
-    <Panel title="Used space" note="of all clusters" flush>
+    <Panel title="Used space" note="of all clusters, with keys and indexes" flush>
       <table className="plain-table growth">
         <thead>
           <tr>

@@ -14,7 +14,8 @@ import { queryState } from '@/app/_ui/States'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { WorkloadGroup } from '@/lib/contract'
 import { notConverged } from '@/lib/format/clusterStatus'
-import { describeConvergeTimes, notCurrentSeries, outcomeParts } from './prepareSummary'
+import { unhealthyIntervals } from './prepareItemSteps'
+import { denseSeries, describeConvergeTimes, notCurrentSeries, outcomeParts } from './prepareSummary'
 import { RemovedStatesNote } from './RemovedStatesNote'
 import { useRangeEnd } from './useRangeEnd'
 import type { WorkloadFilterActions } from './useWorkloadFilters'
@@ -33,7 +34,10 @@ export function SummaryPanel({ cluster, actions }: { cluster: string; actions: W
   const by = param === 'kind' ? 'kind' : 'namespace'
   const query = useApi('workloadSummary', { cluster, by, ...params })
   const totals = query.data?.cluster
-  const series = useMemo(() => notCurrentSeries(totals?.unhealthy ?? []), [totals?.unhealthy])
+  const series = useMemo(
+    () => (totals?.dense ? denseSeries(totals.dense) : notCurrentSeries(totals?.unhealthy ?? [])),
+    [totals],
+  )
   const columns = useMemo(() => groupColumns(by), [by])
   return (
     <Panel
@@ -164,7 +168,11 @@ function GroupSpark({ group }: { group: WorkloadGroup }) {
   return (
     <StepSpark
       label={`Not converged in ${labelOf(group)}: ${notConverged(group.healthCounts)} at the end`}
-      actual={group.unhealthy}
+      actual={group.dense?.mean ?? group.unhealthy}
+      washes={unhealthyIntervals(
+        (group.dense?.degraded ?? []).map(([ms, count]) => ({ ms, status: count ? 'Degraded' : 'Healthy' })),
+        endMs,
+      )}
       endMs={endMs}
       heightPx={20}
     />

@@ -37,3 +37,9 @@ export function describeConvergeTimes({ count, p50Ms, p90Ms }: WorkloadGroup['co
 export function notCurrentSeries(points: WorkloadGroup['notCurrent']): readonly ChartSeries[] {
   return [{ id: 'notCurrent', name: 'not converged', points, color: 'var(--chart-1)', holds: true }]
 }
+
+/** Many short rollouts would look like one lasting failure, so they are drawn as their share of the time. */
+export const denseSeries = ({ mean, degraded }: NonNullable<WorkloadGroup['dense']>): readonly ChartSeries[] => [
+  ...notCurrentSeries(mean).map((one) => ({ ...one, name: 'not converged, on average' })),
+  { id: 'degraded', name: 'degraded', color: 'var(--critical-mark)', points: degraded },
+]

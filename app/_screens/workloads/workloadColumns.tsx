@@ -266,6 +266,7 @@ function StepsCell({ item }: CellProps) {
     <StepSpark
       label={`Desired and available: now ${formatReplicaProgress(item) ?? 'not counted'}`}
       {...lines}
+      cutAtMs={item.stepsTruncated && item.steps?.[0]?.t}
       endMs={endMs}
     />
   )

@@ -108,7 +108,8 @@ export function interactiveMatcher({ automation = [], peopleClients = [] }: Peop
 
 export const candidatesOf = (by: NonNullable<Change['by']>): Identity[] => [by, ...(by.alternatives ?? [])]
 
-export interface AuthoredChange extends Pick<Change, 'by' | 'manager' | 'op' | 'origin' | 'significance' | 'epoch'> {
+export interface AuthoredChange
+  extends Pick<Change, 'by' | 'manager' | 'op' | 'origin' | 'significance' | 'epoch' | 'resource'> {
   readonly revision: bigint
   readonly atMs: number
 }
@@ -139,7 +140,8 @@ export function compileAuthorFilter(filter: AuthorFilter) {
     if (significance !== 'spec' && significance !== 'metadata') return !hasAuditLog && isInteractive(manager)
     // The first list is not a write by anyone, but every difference that a later one finds is.
     const isWrite = origin === 'watch' || op === 'delete' || !isInFirstRead(firstReads, change)
-    return editsForPeople(manager) || (isWrite && (hasAuditLog || manager === null))
+    // Audit policies usually exclude Leases, so an election has no event.
+    return editsForPeople(manager) || (isWrite && ((hasAuditLog && change.resource !== 'leases') || manager === null))
   }
 
   return {

@@ -166,6 +166,10 @@ export const workloadItem = z.object({
     .array(workloadStep)
     .nullable()
     .describe('The state at `from` and each transition up to `at`, limited to the newest 200. Requires `from`.'),
+  stepsTruncated: z
+    .literal(true)
+    .optional()
+    .describe('Present if `steps` starts later than `from` because of its limit.'),
 })
 export type WorkloadItem = z.infer<typeof workloadItem>
 
@@ -527,6 +531,12 @@ export const workloadGroup = z.object({
   ),
   healthCounts,
   unhealthy: z.array(point).describe('Like notCurrent, for workloads that were Progressing or Degraded.'),
+  dense: z
+    .object({ mean: z.array(point), degraded: z.array(point) })
+    .optional()
+    .describe(
+      'Present if `unhealthy` has too many steps to draw. It has their mean per interval, and the steps of Degraded alone.',
+    ),
   notCurrent: z
     .array(point)
     .describe(

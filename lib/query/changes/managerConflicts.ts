@@ -5,7 +5,7 @@ import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { stringifyExactJson } from '../../core/json/exactJson'
 import { textOfBytes } from '../../core/text/keyBytes'
 import { parseRange, timeOf } from '../../core/time/instant'
-import { dayMs } from '../../core/time/lengths'
+import { dayMs, hourMs } from '../../core/time/lengths'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { metadataOf } from '../../kubernetes/decode/identity'
@@ -50,12 +50,17 @@ export async function listManagerConflicts(scope: Scope, input: InputOf<'fights'
   const { fields, ...limits } = await contestedFieldsWithin(scope.reader, cluster, range, listedMs)
   const items = fields.flatMap(({ writes, ...identity }): ManagerConflict | [] => {
     const found = summarizeReversions(writes, range)
-    return found === null
+    return found === null || isOccasional(writes)
       ? []
       : { ...identity, managers: found.managers, turns: found.turns, lastAt: timeOf(found.lastMs) }
   })
   return { items: items.sort((a, b) => b.turns - a.turns), nextCursor: null, ...limits }
 }
+
+/** Over weeks, ordinary edits with one client return to earlier values, such as a number of replicas. */
+const isOccasional = (writes: readonly Write[]) =>
+  new Set(writes.map(({ manager }) => manager)).size === 1 &&
+  writes.every(({ atMs }) => summarizeReversions(writes, { fromMs: atMs, toMs: atMs + hourMs }) === null)
 
 export async function contestedFieldsWithin(reader: Reader, cluster: ClusterRef, range: TimeSpan, enoughMs = Infinity) {
   const byKey = new Map<string, ChangeRow[]>()

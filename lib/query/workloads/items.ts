@@ -48,6 +48,7 @@ export async function workloadItems(
     const last = ownRollouts.findLast((rollout) => !isScaling(rollout))
     const { run, healthSinceMs } = row.step
     const parts = await objectParts(scope, cluster, point, row)
+    const steps = stepsFrom === null ? null : await shownSteps(scope, cluster, point, row.keyId, stepsFrom)
     // The stored time of a repeated failure is that of its series, which can precede the run.
     const createdMs = run?.state === 'repeated' ? Date.parse(parts.createdAt ?? '') || 0 : 0
     return {
@@ -75,7 +76,10 @@ export async function workloadItems(
       usualConvergeMs: usualDuration(convergedBy(ownRollouts, revision)),
       revision: String(row.step.revision),
       lastRollout: last === undefined ? null : spanOfRollout(last),
-      steps: stepsFrom === null ? null : await shownSteps(scope, cluster, point, row.keyId, stepsFrom),
+      steps,
+      ...(steps &&
+        steps.length >= maxSteps &&
+        BigInt(steps[0]?.revision ?? 0) > (stepsFrom ?? 0n) && { stepsTruncated: true as const }),
     }
   }
   const items: WorkloadItem[] = []

@@ -1,3 +1,4 @@
+import { groupBy } from '../../core/groupBy'
 import type { EpochSpan } from './span'
 
 export type Delta = readonly [atMs: number, by: number]
@@ -33,4 +34,30 @@ export function steppedPoints(
   return [...intervals].flatMap(
     ([startMs, { extreme: most, last }]): Points => (most === last[1] ? [[startMs, most]] : [[startMs, most], last]),
   )
+}
+
+const meanIntervals = 200
+
+/** The mean of the running total in each interval, and its last value. Undefined if each step can be drawn. */
+export function meanPoints(
+  deltas: readonly Delta[],
+  { fromMs, toMs }: Pick<EpochSpan, 'fromMs' | 'toMs'>,
+): Points | undefined {
+  if (toMs <= fromMs || deltas.filter(([, by]) => by !== 0).length <= meanIntervals) return undefined
+  const widthMs = (toMs - fromMs) / meanIntervals
+  const byInterval = groupBy(deltas, ([atMs]) =>
+    Math.max(0, Math.min(meanIntervals - 1, Math.floor((atMs - fromMs) / widthMs))),
+  )
+  const points: Points = []
+  let value = 0
+  for (let at = 0; at < meanIntervals; at++) {
+    const startMs = fromMs + at * widthMs
+    let mean = value
+    for (const [atMs, by] of byInterval.get(at) ?? []) {
+      mean += by * Math.max(0, Math.min(1, 1 - (atMs - startMs) / widthMs))
+      value += by
+    }
+    points.push([Math.round(startMs), Math.round(mean * 10_000) / 10_000])
+  }
+  return [...points, [toMs, value]]
 }

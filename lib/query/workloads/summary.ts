@@ -7,7 +7,7 @@ import { clusterOf, type Scope } from '../common/scope'
 import { shownStatus } from './items'
 import { convergedBy, percentilesOf, rolloutsAsOf } from './rolloutSpans'
 import { derivedSpanOf, type EpochSpan } from './span'
-import { steppedPoints } from './steppedPoints'
+import { meanPoints, steppedPoints } from './steppedPoints'
 
 /** Aggregates workload status, health and rollouts over time, for the cluster and by namespace or kind. */
 
@@ -65,18 +65,22 @@ function totalsOf(
     healthCounts.total += count
     healthCounts[health] += count
   }
-  const overTime = (matches: (state: StateDelta) => boolean) => {
+  const deltasOf = (matches: (state: StateDelta) => boolean) => {
     const byTime = new Map<number, number>()
     for (const { atMs, count } of existing.filter(matches)) byTime.set(atMs, (byTime.get(atMs) ?? 0) + count)
-    return steppedPoints([...byTime], span, Math.max)
+    return [...byTime]
   }
+  const overTime = (matches: (state: StateDelta) => boolean) => steppedPoints(deltasOf(matches), span, Math.max)
+  const unhealthy = deltasOf(({ health }) => needsAttention(health))
+  const mean = meanPoints(unhealthy, span)
   const rollouts = rolloutsAsOf(stored, span.to)
   const outcomes = { 'in-progress': 0, converged: 0, superseded: 0, failed: 0, 'rolled-back': 0, deleted: 0 }
   for (const { outcome } of rollouts) outcomes[outcome]++
   return {
     counts,
     healthCounts,
-    unhealthy: overTime(({ health }) => needsAttention(health)),
+    unhealthy: steppedPoints(unhealthy, span, Math.max),
+    ...(mean && { dense: { mean, degraded: overTime(({ health }) => health === 'Degraded') } }),
     notCurrent: overTime(({ status }) => status !== 'Current'),
     converge: percentilesOf(convergedBy(rollouts, span.to)),
     outcomes,

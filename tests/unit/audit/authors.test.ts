@@ -157,6 +157,31 @@ describe('the filter by author', () => {
     expect(header.warnings).toContain('The filter by author used field managers, which a client chooses itself.')
   })
 
+  it('takes a Lease without an audit event for the work of its field manager', async () => {
+    const { append, audit, listed } = await recording()
+    const writes = [
+      { name: 'before', users: [argo] },
+      { name: 'election', resource: 'leases', manager: 'kube-scheduler' },
+      { name: 'taken', resource: 'leases', manager: 'kubectl-edit' },
+      { name: 'disguised', resource: 'configmaps', manager: 'kube-scheduler' },
+      { name: 'after', users: [argo] },
+    ].map((one, at) => ({ ...one, atMs: startMs + at * 2_000 }))
+    await append(writes)
+    await audit(writes)
+    expect(await listed({ people: 'true' })).toEqual(['taken', 'disguised'])
+    const { keeps } = compileAuthorFilter({
+      names: [],
+      people: true,
+      audited: [{ fromMs: 0, toMs: Infinity }],
+      firstReads: [],
+    })
+    expect(writes.slice(1, 4).map((one) => keeps({ ...one, origin: 'watch', significance: 'spec' }))).toEqual([
+      false,
+      true,
+      true,
+    ])
+  })
+
   it('suggests authors with their counts', async () => {
     const { append, audit, scopeAt } = await recording()
     await append(mixed)

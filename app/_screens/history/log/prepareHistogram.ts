@@ -27,6 +27,8 @@ export interface ChangeHistogram {
   readonly series: readonly ChartSeries[]
   /** False if only the newest changes, back to `fromMs`, were counted. */
   readonly complete: boolean
+  /** True if whole buckets were counted, which can reach beyond the range. */
+  readonly isRounded?: boolean
   readonly fromMs: number
 }
 
@@ -74,7 +76,7 @@ export function histogramOfChanges(
   }
 }
 
-/** Uses the server's totals by significance. They are exact at any volume, but do not count deletions separately. */
+/** Uses the server's totals by significance. They cover any volume, but do not count deletions separately. */
 export function histogramOfActivity(
   activity: SeriesResponse,
   shown: readonly string[] | null,
@@ -89,7 +91,14 @@ export function histogramOfActivity(
     counts[category] = sumOf(one.points)
   }
   const total = changeCategories.reduce((sum, category) => sum + counts[category], 0)
-  return { total, counts, series: seriesOf(counts, (category) => points.get(category) ?? []), complete: true, fromMs }
+  return {
+    total,
+    counts,
+    series: seriesOf(counts, (category) => points.get(category) ?? []),
+    complete: true,
+    isRounded: true,
+    fromMs,
+  }
 }
 
 function seriesOf(
@@ -124,8 +133,12 @@ export function countHiddenNoise(activity: SeriesResponse | undefined): number |
 }
 
 /** Formats "38 changes" or "1,000+ changes". */
-export function formatTotal({ total, complete }: Pick<ChangeHistogram, 'total' | 'complete'>): string {
-  return `${formatCount(total)}${complete ? '' : '+'} ${total === 1 && complete ? 'change' : 'changes'}`
+export function formatTotal({
+  total,
+  complete,
+  isRounded,
+}: Pick<ChangeHistogram, 'total' | 'complete' | 'isRounded'>): string {
+  return `${isRounded ? 'About ' : ''}${formatCount(total)}${complete ? '' : '+'} ${total === 1 && complete ? 'change' : 'changes'}`
 }
 
 function formatCategoryCount(category: ChangeCategory, count: number, isPlainKey = false): string {

@@ -225,3 +225,37 @@ it('does not deny a hot loop in the part of a range whose rewrites have expired'
   expect(reasons(7 * dayMs)).toMatch(/only for the last 7 days/)
   expect(reasons(0)).not.toContain('No object')
 })
+
+it('draws many short rollouts as their share of the time, and marks a list of steps that is cut', async () => {
+  const ready = (at: number, count: number) =>
+    change(at, 'deployments', deployment('web', { generation: 1, replicas: 1, ready: count }), 'web')
+  // One minute of every ten is not converged.
+  const { ask } = await historyOf([
+    ...Array.from({ length: 200 }, (_, at) => [ready(1 + 600 * at, 0), ready(61 + 600 * at, 1)]).flat(),
+    edit(2 * day, 'last'),
+  ])
+  const { dense } = (await ask('workloadSummary', { to: isoOf(120_001) })).cluster
+  expect(dense.mean.map(([, value]) => value)).toEqual([...Array(200).fill(0.1), 0])
+  expect((await ask('workloadSummary', { to: isoOf(6_000) })).cluster).not.toHaveProperty('dense')
+  expect((await ask('workloads')).items[0].stepsTruncated).toBe(true)
+  expect((await ask('workloads', { from: isoOf(110_000) })).items[0]).not.toHaveProperty('stepsTruncated')
+})
+
+it.each([
+  [7_200, ['kubectl', 'kubectl'], 0],
+  [60, ['kubectl', 'kubectl'], 1],
+  [7_200, ['kubectl', 'flux'], 1],
+])('takes scaling every %i seconds by %j for %i conflicts', async (seconds, managers, count) => {
+  const { ask } = await historyOf(
+    Array.from({ length: 10 }, (_, at) =>
+      change(
+        1 + at * seconds,
+        'deployments',
+        deployment('web', { generation: at + 1, replicas: 2 + (at % 2), ready: 2 }),
+        'web',
+        { manager: managers[at % 2] },
+      ),
+    ),
+  )
+  expect((await ask('fights')).items).toHaveLength(count)
+})

@@ -235,7 +235,7 @@ describe('change histogram', () => {
       series: [one('spec', 4), one('metadata', 2), one('status', 30), one('heartbeat', 500), one('none', 1)],
     }
     expect(histogramOfActivity(activity, ['spec', 'metadata'], 0).total).toBe(6)
-    expect(histogramOfActivity(activity, null, 0).total).toBe(537)
+    expect(formatTotal(histogramOfActivity(activity, null, 0))).toBe('About 537 changes')
     expect(countHiddenNoise(activity)).toBe(531)
     expect(countHiddenNoise(undefined)).toBeNull()
   })

@@ -49,8 +49,13 @@ export function authorFilterSql(
   const isAudited = withinSql(filter.audited)
   const isWrite = `(c.origin = ${codeOf(originCodes, 'watch')} OR c.op = ${codeOf(opCodes, 'delete')}
     OR c.revision > ${firstRead || 0})`
+  const isLease = among(
+    '(SELECT coalesce(resource_id, -1) FROM key WHERE id = c.key_id)',
+    labels,
+    (label) => label.text === 'leases',
+  )
   const mayBePerson = `CASE WHEN c.significance IN (${configuration.join(', ')})
-    THEN ${manager(editsForPeople)} OR (${isWrite} AND (c.manager_id IS NULL OR ${isAudited}))
+    THEN ${manager(editsForPeople)} OR (${isWrite} AND (c.manager_id IS NULL OR (${isAudited} AND NOT ${isLease})))
     ELSE ${manager(isInteractive)} AND NOT ${isAudited} END`
   const unknown = `${manager(keepsManager)} AND ${filter.people ? mayBePerson : 'true'}`
   return { sql: `coalesce((${known}), ${unknown})`, user }
