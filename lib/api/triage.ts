@@ -124,7 +124,7 @@ function rankProblems(cluster: string, found: readonly KubernetesProblem[]): Tri
   const link = ({ type, key, ...named }: ProblemSymptom) => {
     const page = key === null ? screenHref(cluster, 'history/requests') : objectHref(cluster, { key }, {})
     return {
-      text: objectName(named),
+      text: `${objectName(named)}${named.hasOwnCause ? ' (another change of the operation)' : ''}`,
       href: type === 'workload' ? workloadHref(cluster, { ...named, group: '' }) : page,
     }
   }

@@ -66,7 +66,7 @@ function summarizeComplete({ list, endMs, when, filtered }: ListSummaryInput): H
   const { healthCounts: counts, withInsight } = list
   const then = when === '' ? '' : ` ${when}`
   const are = when === '' ? 'are' : 'were'
-  const match = filtered ? ' that match' : ''
+  const match = filtered ? ` that ${counts.total === 1 ? 'matches' : 'match'}` : ''
   if (counts.total === 0) {
     const sentence = filtered ? `No workload matches${then}` : `No workloads${then}`
     return { tone: 'unknown', sentence, reasons: '' }

@@ -21,6 +21,7 @@ export const problemSymptom = z.object({
     'workload',
     'node',
   ]),
+  hasOwnCause: z.literal(true).optional().describe('Present if it is traced to another change of the same operation.'),
   key: z.string().nullable().describe('The affected object. Null for a client.'),
   kind: z.string(),
   namespace: z.string().nullable(),

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import { needsAttention } from '../../core/cluster/healthRule'
 import { bytesOfText, prefixRange } from '../../core/text/keyBytes'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
@@ -82,12 +83,19 @@ async function lastJobFinding(
   const rejection = await rejectionFinding(history, cronJob, at, created[0]?.revision ?? null)
   if (rejection !== null) return rejection
   // The newest Job may have only just started, so the one before it counts too.
-  for (const { key } of created.slice(0, 2)) {
+  for (const { key, revision } of created.slice(0, 2)) {
     const job = await history.at(key, at)
     if (job === null || conditionIn(job.object, 'Complete', 'True')) break
     const finding = await podsFinding(history, job, at)
-    if (finding?.state === 'problem')
-      return problem(cronJob, finding.since, finding.reason, 'has a Job that fails', () => chainTo(finding))
+    if (finding?.state !== 'problem') continue
+    const blocks =
+      objectIn(cronJob.object, 'spec').concurrencyPolicy === 'Forbid' && !conditionIn(job.object, 'Failed', 'True')
+    const then = blocks ? await history.at(cronJob.key, revision) : null
+    const summary =
+      then !== null && !isDeepStrictEqual(podSpecOf(then.object), podSpecOf(cronJob.object))
+        ? 'has a new template, but does not run until its old, failing Job ends or is deleted'
+        : `has a Job that fails${blocks ? ' and blocks further runs' : ''}`
+    return problem(cronJob, finding.since, finding.reason, summary, () => chainTo(finding))
   }
   const step = (await healthStepsOf(history, cronJob, at)).at(-1)
   if (step?.health !== 'Degraded') return null

@@ -10,6 +10,7 @@ import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { readObjectChange } from '../../explain/lastBreak'
 import type { ObjectHistory } from '../../explain/objectHistory'
 import { mayJoinOperation, writerOf } from '../../explain/operation'
+import { isGone } from '../../kubernetes/dependencies/paths'
 import { changedPaths, maxChangedPaths } from '../../kubernetes/describe/changedPaths'
 import type { Difference } from '../../kubernetes/describe/differences'
 import { changeOfObject } from '../../kubernetes/describe/objectChange'
@@ -107,6 +108,10 @@ async function groupingOf(history: ObjectHistory, item: Change, key: string, peo
       ...importanceOf(change, tool !== 'command'),
     }
   }
+  if (writer === null && (await isNamespaceCleanup(history, item))) {
+    const title = `Cleanup of the deleted Namespace ${item.namespace}`
+    grouping.operation = { writer: idOf(authors, title), tool: 'sync', title, atMs: row.atMs }
+  }
   if (item.op !== 'update' || writer?.tool === 'helm' || isNeverNoise(item)) return grouping
   const fields = await (isObject ? fieldsOfObject : fieldsOfPlainKey)(history, row)
   if (fields === null) return grouping
@@ -117,6 +122,13 @@ async function groupingOf(history: ObjectHistory, item: Change, key: string, peo
   else if (!item.redacted && item.manager !== null && !kubernetesClients.test(item.manager))
     grouping.rewrite.heartbeat = row.isNamedHeartbeat ? 'named' : 'possible'
   return grouping
+}
+
+/** These deletions would otherwise bury the request that caused them, which has the author. */
+async function isNamespaceCleanup(history: ObjectHistory, { op, namespace, revision }: Change): Promise<boolean> {
+  if (op !== 'delete' || namespace === null) return false
+  const found = await history.get('namespaces', null, namespace, BigInt(revision))
+  return found !== null && isGone(found.object)
 }
 
 async function fieldsOfObject(history: ObjectHistory, row: ChangeRow): Promise<string[] | null> {

@@ -28,7 +28,8 @@ export function groupByCause(findings: readonly SymptomFinding[], epoch: number)
     seen.add(identity)
     const problem = problems.get(id) ?? { id, since: symptom.since, symptoms: [], causes, suspects }
     problems.set(id, problem)
-    problem.symptoms.push(symptom)
+    const hasOwnCause = (causes[0] ?? suspects[0])?.key !== (problem.causes[0] ?? problem.suspects[0])?.key
+    problem.symptoms.push(hasOwnCause ? { ...symptom, hasOwnCause } : symptom)
     if (symptom.since < problem.since) problem.since = symptom.since
   }
   return [...problems.values()].sort((a, b) => b.since.localeCompare(a.since))

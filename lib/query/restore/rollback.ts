@@ -36,6 +36,7 @@ import { overwriteWarnings } from './overwriteWarnings'
 import { prefixOfInstances } from './prerequisites'
 import { recordedObject } from './recordedObject'
 import { restorePieces, waitCommandOf } from './restoreFile'
+import { scalingWarnings } from './scalingWarnings'
 import { discardedEdits, editsAfter, patchFor } from './singleChange'
 import {
   adviceOf,
@@ -76,8 +77,10 @@ export async function rollback(scope: Scope, input: Input): Promise<RollbackResp
       : null
   const read = parsed ? inputOf(parsed) : 'objects'
   const outdated = adviceOf('outdated', ...outdatedWarnings(status, read, ...found.objects.map((one) => one.input)))
-  const restarts = rewrites[0] ? await restartWarnings(epochHistory(scope, cluster, rewrites[0].row.key), rewrites) : []
-  const advice = [...outdated, ...found.advice, ...restarts]
+  const history = rewrites[0] && epochHistory(scope, cluster, rewrites[0].row.key)
+  const restarts = history ? await restartWarnings(history, rewrites) : []
+  const scalings = history && found.file ? await scalingWarnings(history, rewrites) : []
+  const advice = [...outdated, ...scalings, ...found.advice, ...restarts]
   return withScriptForms({
     ...found,
     commandTarget: commandTargetOf(cluster),

@@ -1,4 +1,5 @@
 import { commandTargetOf, type RollbackAdvice } from '../../contract'
+import { routineMarkOf } from '../../contract/history/routine'
 import { keyTextOf, type ObjectHistory } from '../../explain/objectHistory'
 import { maxScanned, operationOf } from '../../explain/operation'
 import { workloadResources } from '../../explain/ownership'
@@ -84,6 +85,8 @@ export async function leftOutAdvice(history: ObjectHistory, change: ObjectChange
 export async function canRollBack(history: ObjectHistory, change: ObjectChange): Promise<boolean> {
   const { key, revision, row, before, after } = change
   if (await isReverted(history, change)) return false
+  // Undoing an autoscaler's step would take capacity from a workload under load.
+  if (routineMarkOf(row) === 'routine-scaling') return false
   if ((await helmTargetOf(history, change))?.target) return true
   if (
     releaseIn(row) !== null ||

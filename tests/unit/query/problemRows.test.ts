@@ -81,7 +81,7 @@ it('leads the workloads of one command with the one that has the fewest replicas
   const web = finding('workload', 'web', { availableShare: 1, suspects: [step('web', '7', ['8'])] })
   const db = finding('workload', 'db', { availableShare: 1 / 3, suspects: [step('db', '8', ['7'])] })
   expect(groupByCause([web, db], 1)).toMatchObject([
-    { symptoms: [{ name: 'db' }, { name: 'web' }], suspects: [{ key: 'db' }] },
+    { symptoms: [{ name: 'db' }, { name: 'web', hasOwnCause: true }], suspects: [{ key: 'db' }] },
   ])
 })
 
