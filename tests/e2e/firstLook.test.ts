@@ -11,6 +11,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { launchBrowser } from '../support/browser/browser'
 import { openTab } from '../support/browser/openTab'
 import { type ControlPlane, startControlPlane } from '../support/kubernetes/controlPlane'
+import { freePorts } from '../support/network/freePorts'
 import { program } from '../support/processes/programs'
 import { type Product, startProduct } from '../support/product/product'
 import { until } from '../support/until'
@@ -30,7 +31,7 @@ beforeAll(async () => {
       name: 'unscraped',
       endpoints: plane.etcd.endpoints,
       tls: { caFile: plane.etcd.certificates.caFile },
-      metricsUrls: [`${plane.etcd.endpoints[0]}/absent`],
+      metricsUrls: [`http://127.0.0.1:${(await freePorts(1))[0]}`],
     },
     { name: 'kube', kubernetes: { kubeconfig: plane.kubeconfig } },
   ]

@@ -13,13 +13,15 @@ export function installUpgrade(folder: string): void {
 
   const build = path.join(folder, '.next')
   const chunks = path.join(build, 'static/chunks')
-  for (const name of readdirSync(chunks).filter((one) => one.endsWith('.js'))) {
-    renameSync(path.join(chunks, name), path.join(chunks, `new-${name}`))
+  const scripts = new Set(readdirSync(chunks).filter((one) => one.endsWith('.js')))
+  const renamed = (name: string) => (scripts.has(name) ? `new-${name}` : name)
+  for (const name of scripts) {
+    renameSync(path.join(chunks, name), path.join(chunks, renamed(name)))
   }
   for (const name of readdirSync(build, { recursive: true, encoding: 'utf8' }).filter((one) =>
     /\.js(on)?$/.test(one),
   )) {
     const file = path.join(build, name)
-    writeFileSync(file, readFileSync(file, 'utf8').replace(/static\/chunks\/(?=[\w.~-]+\.js)/g, '$&new-'))
+    writeFileSync(file, readFileSync(file, 'utf8').replace(/(?<=[/"'])[\w.~-]+\.js\b/g, renamed))
   }
 }
