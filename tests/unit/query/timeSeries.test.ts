@@ -194,8 +194,12 @@ describe('topWriters', () => {
       clusterRow({ epochs: [epochRow({ storedRevision: 9n, firstMs: 0, lastMs: 10, firstRevision: 1n })] }),
     )
     record.topWriters = [{ label: 'pods', changes: 10, bytes: 250, meaningless: 3 }]
-    record.activity = { labels: 1, series: [{ label: 'update', points: [[0, 1000]] }] }
-    const scope: Scope = { reader: fakeReader(record), nowMs: 24 * hour, version: 'test' }
+    const totals = [{ label: 'update', bytes: 1000 }]
+    const reader = {
+      ...fakeReader(record),
+      topWriters: async (_, { by }) => (by === 'op' ? totals : record.topWriters),
+    }
+    const scope: Scope = { reader, nowMs: 24 * hour, version: 'test' }
     const response = await topWriters(scope, { cluster: 'prod', by: 'resource', from: '-12h', to: 'now', limit: 1 })
     expect(response.items).toEqual([
       { label: 'pods', changes: 10, bytes: 250, bytesPerDay: 500, share: 0.25, meaningless: 3 },
