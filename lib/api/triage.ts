@@ -1,4 +1,3 @@
-import { alerts } from '../alerts/handlers/alerts'
 import type { Incident, InputOf, KubernetesProblem, ProblemSymptom, ResponseOf, TriageItem } from '../contract'
 import {
   endpointDenialReason,
@@ -22,7 +21,7 @@ import { clusterOf, type WriteScope } from '../query/common/scope'
 import { membersOf } from '../query/members/members'
 import { problems } from '../query/problems/problems'
 import { type StoppedController, stoppedControllers } from '../query/problems/stoppedControllers'
-import { alertItems, etcdAlertItems } from './triageAlerts'
+import { alertItems, etcdAlertItems, firingAlerts } from './triageAlerts'
 
 /** All open incidents are listed. If there are fewer than this, ended incidents fill the remaining rows. */
 const minIncidents = 2
@@ -44,7 +43,7 @@ export async function triage(scope: WriteScope, input: InputOf<'triage'>): Promi
       ? problems(scope, { cluster, at: 'now' })
       : { items: [], truncated: false, unfinished: false },
     input.kubernetes === 'true' && isLive ? stoppedControllers(scope, row) : [],
-    alerts(scope, { cluster, state: 'firing', limit: 1000 } as InputOf<'alerts'>),
+    firingAlerts(scope, cluster),
   ])
   const ended = recent.filter(({ to, severity }) => to !== null && severity !== 'info')
   const toItem = (incident: Incident) => incidentItem(cluster, incident, scope.nowMs)
@@ -58,7 +57,7 @@ export async function triage(scope: WriteScope, input: InputOf<'triage'>): Promi
   // The sort is stable. At equal severity, etcd comes first, because everything else depends on it.
   const items = [
     ...(hasLostVoter ? [] : open.map(toItem)),
-    ...(await etcdAlertItems(scope, firing.items, [...open, ...recent])),
+    ...(await etcdAlertItems(scope, cluster, firing, [...open, ...recent])),
     ...stopped.map((one) => controllerItem(cluster, one)),
     ...rankProblems(cluster, found.items),
     ...alertItems(cluster, firing, recent),

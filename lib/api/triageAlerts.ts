@@ -1,12 +1,16 @@
 import { loadEffectiveRules } from '../alerts/handlers/alertRules'
+import { alerts } from '../alerts/handlers/alerts'
 import { topicOf } from '../alerts/rules/topicOf'
-import type { Alert, Incident, ResponseOf, TriageItem } from '../contract'
+import type { Alert, Incident, InputOf, ResponseOf, TriageItem } from '../contract'
 import { alertHref, alertsHref, incidentHref } from '../contract/plain'
 import { groupBy } from '../core/groupBy'
 import { withAsOf } from '../format/heldAlert'
 import { bySeverity, countedAlerts, unsuppressed } from '../format/severity'
 import { plural } from '../format/units'
 import type { Scope } from '../query/common/scope'
+
+export const firingAlerts = (scope: Scope, cluster: string, rule?: string) =>
+  alerts(scope, { cluster, rule, state: 'firing', limit: 1000 } as InputOf<'alerts'>)
 
 /** The name of the rule for leader changes calls them unexplained, even if an incident has their likely cause. */
 const explainingIncident = ({ leaderChangeTerm }: Alert, incidents: readonly Incident[]) =>
@@ -23,15 +27,22 @@ function alertText(alert: Alert, incidents: readonly Incident[]): string {
 /** Returns one item for each firing rule about etcd or its recording. A silence stops messages, but not the problem. */
 export async function etcdAlertItems(
   scope: Scope,
-  firing: readonly Alert[],
+  cluster: string,
+  newest: ResponseOf<'alerts'>,
   incidents: readonly Incident[],
 ): Promise<TriageItem[]> {
-  const rules = firing.length === 0 ? [] : await loadEffectiveRules(scope)
+  if (newest.items.length === 0) return []
+  const rules = (await loadEffectiveRules(scope)).filter(({ rule }) => topicOf(rule.measure) !== 'keys')
+  const names = [...new Set(rules.map(({ rule }) => rule.name))]
+  // Alerts about workloads can fill the page, and must not displace an older alert about etcd.
+  const pages =
+    newest.nextCursor === null ? [newest] : await Promise.all(names.map((name) => firingAlerts(scope, cluster, name)))
+  const firing = pages.flatMap(({ items }) => items)
   const hasOpenIncident = incidents.some(({ to }) => to === null)
   return rules.flatMap(({ id, rule: { measure } }) => {
     const [worst, ...others] = firing.filter((one) => one.ruleId === id && one.supersededBy === null).sort(bySeverity)
     const repeatsIncident = hasOpenIncident && measure.kind === 'state' && measure.state === 'incident-severity'
-    if (worst === undefined || repeatsIncident || topicOf(measure) === 'keys') return []
+    if (worst === undefined || repeatsIncident) return []
     const incident = explainingIncident(worst, incidents)
     const isSilenced = unsuppressed([worst, ...others]).length === 0
     return {

@@ -78,4 +78,15 @@ it('the overview names the incident beside the rule that calls its elections une
       symptom: expect.stringMatching(/^3 unplanned leader changes/),
     },
   ])
+
+  // Newer alerts about workloads fill the first page.
+  const alerts = async (filter, page) => {
+    const rows = await db.reader.alerts(filter, page)
+    const other = (_, at) => ({ ...rows[0], id: `other-${at}`, ruleId: 'rule-workloads' })
+    return filter.rule === undefined && rows.length > 0 ? Array.from({ length: page.limit }, other) : rows
+  }
+  const input = { cluster: cluster.name, ...endpoints.triage.query.parse({}) }
+  const crowded = await triage({ ...scope, reader: { ...db.reader, alerts } }, input)
+  const isOwnRow = ({ type }) => type === 'alert'
+  expect(crowded.items.filter(isOwnRow)).toEqual(items.filter(isOwnRow))
 })
