@@ -132,7 +132,11 @@ it('says that leader changes are not recorded only for the connection that lacks
   expect(await missingIn('unscraped')).toContain('etcdHighFsyncDurations')
   expect(await missingIn('unscraped')).not.toContain('etcdUnexplainedLeaderChurn')
   expect(await missingIn('kube')).not.toContain('WorkloadRolloutFailed')
-  expect((await missingIn('direct')).filter((name) => name.startsWith('etcd'))).toEqual([])
+  expect((await missingIn('direct')).filter((name) => name.startsWith('etcd')).sort()).toEqual([
+    'etcdBackupCheckFailed',
+    'etcdBackupDataTooOld',
+  ])
+  expect(await missingIn('kube')).toContain('etcdBackupTooOld')
 })
 
 it('offers a command for the log of a crashing Pod, which kubectl accepts', async () => {

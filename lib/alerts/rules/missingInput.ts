@@ -1,9 +1,11 @@
 import { type AlertRuleInput, type AlertStateName, knownUntilMs } from '../../contract'
+import { AppError } from '../../core/errors'
 import { dayMs } from '../../core/time/lengths'
 import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
 import { freshnessOf } from '../../query/common/freshness'
 import { snapshotOf } from '../../query/common/recordedSnapshot'
 import type { Scope } from '../../query/common/scope'
+import { backupChecksUntil, lastGoodOf } from '../../query/members/backupChecks'
 import type { ClusterRow } from '../../store'
 import { ruleDependencies } from '../evaluation/dependencies'
 import { ruleInputsOf } from '../evaluation/ruleInputs'
@@ -20,7 +22,15 @@ const directStates: readonly AlertStateName[] = ['certificate-days-left', 'hash-
 
 /** Returns a function that names the input of a rule that a cluster does not record. Such a rule's silence proves nothing. */
 export async function missingInputsOf({ reader, nowMs }: Scope, cluster: ClusterRow) {
-  const [names, lastAuditMs] = await Promise.all([reader.metricNames(cluster), reader.lastAuditMs(cluster)])
+  const [names, lastAuditMs, backupChecks] = await Promise.all([
+    reader.metricNames(cluster),
+    reader.lastAuditMs(cluster),
+    backupChecksUntil(reader, cluster, Number.MAX_SAFE_INTEGER, 1).catch((error: unknown) => {
+      // A viewer who is limited to namespaces may not read about backups.
+      if (error instanceof AppError && error.code === 'PERMISSION_DENIED') return null
+      throw error
+    }),
+  ])
   const recorded = new Set(names.map(({ metric }) => metric))
   const { members = [], unreadable = [], state } = snapshotOf(cluster, nowMs)?.document ?? {}
   const freshness = state === undefined || state === 'archived' ? {} : freshnessOf(cluster, nowMs)
@@ -36,10 +46,13 @@ export async function missingInputsOf({ reader, nowMs }: Scope, cluster: Cluster
     if (reads(auditStates) && lastAuditMs === null) return 'This cluster has no audit log.'
     if (reads(directStates) && !isDirect) return 'This rule needs a direct connection to etcd.'
     if (reads(auditStates) && nowMs - (lastAuditMs ?? 0) > dayMs) return 'No audit event has arrived for over a day.'
+    if (reads(['backup-check-failed']) && backupChecks?.length === 0) return 'No check of a backup has been reported.'
+    if (reads(['backup-data-age-hours']) && backupChecks !== null && lastGoodOf(backupChecks) === null)
+      return 'No good backup has been reported.'
     const hasSamples = metrics.some((name) => recorded.has(name))
     if (inputs.includes(membersInput) && !hasSamples && !isDirect && members.length === 0)
       return 'The members and leader changes of this cluster are not recorded.'
-    if (inputs.includes(metricsInput) && !hasSamples && !isScraped)
+    if ((inputs.includes(metricsInput) || reads(['backup-age-hours'])) && !hasSamples && !isScraped)
       return 'The metrics of this rule are not recorded for this cluster.'
     const parts = inputs.map((input) => input.of({}))
     const [resource] = [

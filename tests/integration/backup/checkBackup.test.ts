@@ -164,7 +164,13 @@ it('remembers verdicts, and alerts until a good backup is reported', async () =>
       (one) => JSON.stringify(one).includes('etcdBackupCheckFailed') && one.state === 'firing',
     )
   expect(await get('clusters/prod/backups')).toEqual({ last: null, lastGood: null })
+  const withoutInput = async () =>
+    (await get('alert-rules?cluster=prod')).items.filter(
+      ({ name, missingInput }) => missingInput && /^etcdBackup(Check|Data)/.test(name),
+    )
+  expect(await withoutInput()).toHaveLength(2)
   expect(await check('good.db', sources.http)).toMatchObject({ isReported: true })
+  expect(await withoutInput()).toEqual([])
   expect(await check('missing.db', sources.http)).toMatchObject({ code: 1, verdict: 'unknown', isReported: true })
   expect((await until('the alert', firing)).summary).toContain('missing.db failed its check')
   await check('early.db', sources.http)

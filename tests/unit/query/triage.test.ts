@@ -2,6 +2,7 @@
 
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { limitedReader } from '@/lib/access/limitedReader'
+import { alertRules } from '@/lib/alerts/handlers/alertRules'
 import { triage } from '@/lib/api/triage'
 import { endpoints } from '@/lib/contract'
 import { historyFor } from '@/lib/query/explain/explain'
@@ -46,6 +47,16 @@ it('puts the outages of a recorded cluster first, on the overview and in the wor
 
 it('shows a caller who is limited to a namespace nothing from outside it', async () => {
   expect(await ranked(['mail'])).toMatchObject([{ subject: { text: 'Deployment mail/mailer' }, related: [] }])
+})
+
+it('lists the rules for such a caller without saying whether backups are checked', async () => {
+  const missingFor = async (namespaces) => {
+    const reader = limitedReader(history.reader, { role: 'viewer', clusters: null, namespaces })
+    const { items } = await alertRules({ reader, nowMs: history.quietUntilMs, version: '' }, { cluster: 'prod' })
+    return items.find(({ name }) => name === 'etcdBackupCheckFailed').missingInput
+  }
+  expect(await missingFor(null)).toBe('No check of a backup has been reported.')
+  expect(await missingFor(['mail'])).toBeUndefined()
 })
 
 it('returns the object and the change of a cause apart, and keeps its complete text', async () => {
