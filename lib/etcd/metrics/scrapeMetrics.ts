@@ -25,7 +25,7 @@ export interface ScrapeOptions {
   readonly onDate?: (dateMs: number) => void
 }
 
-/** Scrapes a member's metrics. `baseUrl` is a client URL or a metrics URL, without the path. */
+/** Scrapes a member's metrics. `baseUrl` is a client URL or a metrics URL, without the final `/metrics`. */
 export async function scrapeMetrics(
   baseUrl: string,
   tls: TlsSettings | null,
@@ -35,8 +35,15 @@ export async function scrapeMetrics(
   const late = new AbortController()
   const cancelDeadline = startTimer(clock, deadlineMs, () => late.abort())
   const stop = signal ? AbortSignal.any([signal, late.signal]) : late.signal
+  const prefix = new URL(baseUrl).pathname.replace(/\/$/, '')
+  const read = (path: string) => fetchText(endpoint, path, tls, stop, request)
   try {
-    return parseMetricsText(await fetchText(endpoint, '/metrics', tls, stop, request), wanted, sparse)
+    // The path can be a proxy's prefix, or another page of the member itself, such as `/health`.
+    const text = await read(`${prefix}/metrics`).catch((error: unknown) => {
+      if (prefix !== '' && error instanceof HttpStatusError && error.status === 404) return read('/metrics')
+      throw error
+    })
+    return parseMetricsText(text, wanted, sparse)
   } catch (error) {
     if (error instanceof AppError && !(error instanceof HttpStatusError)) throw error
     if (signal?.aborted) throw new AppError('UNREACHABLE', `The scrape of ${endpoint.authority} was cancelled.`)

@@ -1,10 +1,12 @@
 // @module-tag gate
 // @module-tag etcd
 
+import { once } from 'node:events'
+import { createServer } from 'node:http'
 import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Etcd3 } from 'etcd3'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import type { ClusterSettings } from '../../../lib/config/settings'
 import { AppError } from '../../../lib/core/errors'
 import {
@@ -162,6 +164,20 @@ describeNewestEtcd('reading from etcd %s', (version) => {
       ['etcd_server_has_leader', 'gauge'],
     ])
     expect(families[1]?.series).toEqual([{ labels: {}, value: 1 }])
+  })
+
+  it('scrapes behind the path of a proxy, and ignores a path that the member does not serve', async () => {
+    const proxy = createServer(async ({ url }, response) => {
+      if (url !== '/etcd-0/metrics') return response.writeHead(404).end()
+      response.end(await (await fetch(`${connection.endpoint}/metrics`)).text())
+    }).listen(0, '127.0.0.1')
+    onTestFinished(() => void proxy.close())
+    await once(proxy, 'listening')
+    const origin = `http://127.0.0.1:${proxy.address().port}`
+    const scrape = (url) => scrapeMetrics(url, null, { wanted: new Set(['etcd_server_has_leader']) })
+    for (const url of [`${origin}/etcd-0`, `${connection.endpoint}/health`])
+      expect(await scrape(url)).toMatchObject([{ series: [{ value: 1 }] }])
+    await expect(scrape(`${origin}/etcd-1`)).rejects.toThrow('HTTP status 404')
   })
 })
 

@@ -34,7 +34,7 @@ export async function findMetricsTargets(
   client: ApiClient,
   signal: AbortSignal,
 ): Promise<MetricsTarget[]> {
-  if (metricsPods === undefined) return metricsUrls.map(urlTarget)
+  if (metricsPods === undefined) return metricsUrls.map((url) => urlTarget(url, metricsUrls))
   const pods = await findPods(client, metricsPods, [], signal)
   return pods.map((pod) => ({
     ...podTarget(client, pod.member, { ...pod, port: metricsPods.port ?? pod.metricsPort ?? usualPort }),
@@ -62,10 +62,12 @@ export async function onSilentNodes(targets: readonly MetricsTarget[], client: A
   return new Set((await Promise.all(names)).flat())
 }
 
-function urlTarget(url: string): MetricsTarget {
+function urlTarget(url: string, all: readonly string[]): MetricsTarget {
+  const { host, pathname } = new URL(url)
+  const sharesHost = all.some((other) => other !== url && new URL(other).host === host)
   const connections = createScrapeConnections()
   return {
-    name: new URL(url).host,
+    name: sharesHost ? `${host}${pathname}` : host,
     address: url,
     close: connections.close,
     async scrape(wanted, signal) {
