@@ -36,9 +36,11 @@ export function chainText(explanation: Pick<Explanation, 'causes' | 'evidence' |
   return explanation.causes.length > 0 ? `${text}.` : `${text}. ${suspectsText(explanation.suspects)}`
 }
 
+export const noKnownCauseText = 'No change is known to have caused it.'
+
 const suspectsText = (suspects: readonly ExplanationStep[]): string =>
   suspects.length === 0
-    ? 'No cause was found.'
+    ? noKnownCauseText
     : `No cause is proven. Possibly related: ${suspects.slice(0, 2).map(stepText).join('; ')}.`
 
 /** The recent changes that are not already listed as suspects. */

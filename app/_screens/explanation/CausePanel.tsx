@@ -10,7 +10,15 @@ import { FailedState } from '@/app/_ui/States'
 import type { Change, Explanation, ExplanationStep, Suspect } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 import { authorOrManager } from '@/lib/format/author'
-import { objectName, otherChanges, reasonLabels, revertedText, shownSteps, stepAuthor } from '@/lib/format/explanation'
+import {
+  noKnownCauseText,
+  objectName,
+  otherChanges,
+  reasonLabels,
+  revertedText,
+  shownSteps,
+  stepAuthor,
+} from '@/lib/format/explanation'
 import { RollBackChange } from '../compare/RollBackChange'
 import { GitopsRows } from '../history/change/GitopsRows'
 import { objectTitle } from '../history/objectNames'
@@ -134,8 +142,7 @@ function StepRow({
 export function NoCauseRows({ cluster, explanation }: { cluster: string; explanation: Explanation }) {
   const { state, incomplete, causes, suspects } = explanation
   const recentChanges = otherChanges(explanation)
-  const verdict =
-    state === 'progressing' ? 'No failure has been reported so far.' : 'No change is known to have caused it.'
+  const verdict = state === 'progressing' ? 'No failure has been reported so far.' : noKnownCauseText
   return (
     <>
       <dt>{suspects.length > 0 ? 'Possibly related' : 'Result'}</dt>

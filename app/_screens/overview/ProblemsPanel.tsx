@@ -12,7 +12,7 @@ import { StatusMark } from '@/app/_ui/StatusMark'
 import { WithCode } from '@/app/_ui/WithCode'
 import type { TriageItem } from '@/lib/contract'
 import { recoveryHref, screenHref } from '@/lib/contract/plain'
-import { revertedText } from '@/lib/format/explanation'
+import { noKnownCauseText, revertedText } from '@/lib/format/explanation'
 import { likelyCauseLabel, unexplainedLabel } from '@/lib/format/incident'
 import { factsHeading } from '@/lib/format/incidentFacts'
 import { severityTone } from '@/lib/format/severity'
@@ -24,7 +24,7 @@ const MAX_LINKS = 4
 
 const withoutCause: Partial<Record<TriageItem['type'], string>> = {
   incident: 'The cause is unknown.',
-  problem: 'No change is known to have caused it.',
+  problem: noKnownCauseText,
 }
 
 /** Lists what is wrong now and why, in the order of impact that the server returns. */

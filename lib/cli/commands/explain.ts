@@ -1,6 +1,7 @@
 import type { Explanation, ExplanationStep } from '../../contract'
 import { authorOrManager } from '../../format/author'
 import {
+  noKnownCauseText,
   objectName,
   otherChanges,
   reasonLabels,
@@ -68,7 +69,7 @@ export const explain = queryCommand(
     if (symptom === null && since === undefined) return terminal.note('If it fails anyway, add --since TIME.')
     if (root?.reverted) terminal.note(`The root cause was ${revertedText}.`)
     if (root !== undefined) for (const line of advice(root)) terminal.note(visibleLines(line))
-    else terminal.note(suspects.length > 0 ? 'No cause is proven.' : 'No cause was found.')
+    else terminal.note(suspects.length > 0 ? 'No cause is proven.' : noKnownCauseText)
     if (root === undefined && incomplete) terminal.note('Part of the history is not recorded or not accessible.')
     const entries = suspects.map((one, index) =>
       [
