@@ -4,11 +4,13 @@
 import { execFile } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { stringify } from 'yaml'
 import { templates } from '@/app/_screens/alerts/rules/templates'
 import { groupText } from '@/app/_screens/history/log/GroupParts'
+import { operationPauseMs } from '@/lib/core/cluster/operations'
 import { entriesOf } from '@/lib/format/changeEntries'
 import { undoPatch } from '@/lib/kubernetes/restore/undoPatch'
 import { type HttpReceiver, startHttpReceiver } from '../support/alerts/httpReceiver'
@@ -172,7 +174,20 @@ it('names the edit of a network policy in a message, and says what the undo of t
       },
     )
   await write('plum', { podSelector: {} })
-  await write('pear', { podSelector: {}, ingress: [{}] })
+  const updates = async (cluster: string, name: string) =>
+    (await get(`clusters/${cluster}/changes?name=${name}&op=update`)).items
+  // A pause of a second ends a command, and a busy host can cause one. The command is repeated until it has none.
+  let attempts = 0
+  for (let isUnbroken = false; !isUnbroken; ) {
+    await sleep(2 * operationPauseMs.command)
+    await write(`pear-${++attempts}`, { podSelector: {}, ingress: [{}] })
+    const spans = clusters.map(async (cluster) => {
+      await expect.poll(() => updates(cluster, 'map-5'), slowly).toHaveLength(attempts)
+      const [[first], [last]] = await Promise.all(['map-0', 'map-5'].map((name) => updates(cluster, name)))
+      return Date.parse(last.at) - Date.parse(first.at)
+    })
+    isUnbroken = Math.max(...(await Promise.all(spans))) <= operationPauseMs.command
+  }
   await expect.poll(sent, slowly).toMatch(/NetworkPolicy front\/deny( \(|: )ingress added/)
   expect(sent()).not.toContain('pear')
   const patch = (manager: string, data: object) =>
@@ -180,9 +195,9 @@ it('names the edit of a network policy in a message, and says what the undo of t
   for (let at = 0; at < 6; at++) await patch('operator', { seen: `${at}` })
   await patch('kubectl-edit', { added: 'later' })
   for (const cluster of clusters) {
-    const changes = async () => (await get(`clusters/${cluster}/changes?name=map-1&op=update`)).items
-    await expect.poll(changes, slowly).toHaveLength(8)
-    const { key, revision } = (await changes()).at(-1)
+    const changes = () => updates(cluster, 'map-1')
+    await expect.poll(changes, slowly).toHaveLength(attempts + 7)
+    const { key, revision } = (await changes()).at(-attempts)
     const { warnings } = await get(`clusters/${cluster}/rollback?key=${key}&undo=${revision}`)
     expect(warnings.join('\n')).toContain('Left out: ConfigMap payroll/map-0.')
     expect(warnings.join('\n')).toMatch(
