@@ -24,7 +24,7 @@ export function snapshotOf(row: ClusterRow, nowMs: number): RecordedSnapshot | n
   // the cluster, or from an import, whose snapshot already has the state `archived`.
   if (stored?.fresh && stored.document.state !== 'stopped') return stored
   if (stored !== null && stored.atMs > archivedMs + rolloutMs) return stored
-  return archivedSnapshot(stored?.document, stored?.atMs ?? archivedMs)
+  return archivedSnapshot(stored?.document, stored?.atMs ?? row.epochs.at(-1)?.lastMs ?? archivedMs)
 }
 
 /**

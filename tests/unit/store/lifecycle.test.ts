@@ -129,6 +129,11 @@ it('archives a cluster that leaves the configuration, but not a cluster of anoth
   expect(await archived()).toEqual(['a', 'b', ...foreign])
 })
 
+it('ends an archive without a status at its last change', () => {
+  const row = { archivedMs: 9_000_000, snapshot: null, epochs: [{ lastMs: 60_000 }] }
+  expect(snapshotOf(row, 10_000_000).document.since).toBe('1970-01-01T00:01:00.000Z')
+})
+
 it('reports a removed cluster as archived only if no other instance keeps recording it', () => {
   const nowMs = 10_000_000
   const document = {
