@@ -535,7 +535,7 @@ export const workloadGroup = z.object({
     .object({ mean: z.array(point), degraded: z.array(point) })
     .optional()
     .describe(
-      'Present if `unhealthy` has too many steps to draw. It has their mean per interval, and the steps of Degraded alone.',
+      'Present if `unhealthy` has too many steps to draw for the whole cluster. It has their mean per interval, and the steps of Degraded alone.',
     ),
   notCurrent: z
     .array(point)

@@ -42,8 +42,9 @@ const meanIntervals = 200
 export function meanPoints(
   deltas: readonly Delta[],
   { fromMs, toMs }: Pick<EpochSpan, 'fromMs' | 'toMs'>,
+  isDense = deltas.filter(([, by]) => by !== 0).length > meanIntervals,
 ): Points | undefined {
-  if (toMs <= fromMs || deltas.filter(([, by]) => by !== 0).length <= meanIntervals) return undefined
+  if (toMs <= fromMs || !isDense) return undefined
   const widthMs = (toMs - fromMs) / meanIntervals
   const byInterval = groupBy(deltas, ([atMs]) =>
     Math.max(0, Math.min(meanIntervals - 1, Math.floor((atMs - fromMs) / widthMs))),
@@ -57,7 +58,8 @@ export function meanPoints(
       mean += by * Math.max(0, Math.min(1, 1 - (atMs - startMs) / widthMs))
       value += by
     }
-    points.push([Math.round(startMs), Math.round(mean * 10_000) / 10_000])
+    const rounded = Math.round(mean * 10_000) / 10_000
+    if (rounded !== 0 || points.at(-1)?.[1] !== 0) points.push([Math.round(startMs), rounded])
   }
   return [...points, [toMs, value]]
 }

@@ -35,15 +35,18 @@ export async function workloadSummary(
           span,
           extreme,
         )
+  const totals = totalsOf(states, rollouts, span)
+  // A group that shows each step would look worse than a busier one that shows its mean.
+  const isDense = totals.dense !== undefined
   return {
     revision: String(to),
     at: timeOf(span.toMs),
     derivedThrough,
     ...span.removals,
-    cluster: totalsOf(states, rollouts, span),
+    cluster: totals,
     replicas: { desired: replicaPoints('desired', Math.max), available: replicaPoints('available', Math.min) },
     groups: [...groupBy(states, ({ label }) => label)]
-      .map(([label, own]) => ({ label, ...totalsOf(own, rolloutsByLabel.get(label) ?? [], span) }))
+      .map(([label, own]) => ({ label, ...totalsOf(own, rolloutsByLabel.get(label) ?? [], span, isDense) }))
       .sort((a, b) => unhealthy(b) - unhealthy(a) || order(a.label ?? '', b.label ?? '')),
   }
 }
@@ -55,6 +58,7 @@ function totalsOf(
   states: readonly StateDelta[],
   stored: readonly RolloutRow[],
   span: EpochSpan,
+  isDense?: boolean,
 ): Omit<WorkloadGroup, 'label'> {
   const existing = states.filter(({ status }) => status !== 'gone' && status !== 'unrecorded')
   const counts = { total: 0, Current: 0, InProgress: 0, Failed: 0, Terminating: 0, Unknown: 0 }
@@ -72,7 +76,7 @@ function totalsOf(
   }
   const overTime = (matches: (state: StateDelta) => boolean) => steppedPoints(deltasOf(matches), span, Math.max)
   const unhealthy = deltasOf(({ health }) => needsAttention(health))
-  const mean = meanPoints(unhealthy, span)
+  const mean = unhealthy.length === 0 ? undefined : meanPoints(unhealthy, span, isDense)
   const rollouts = rolloutsAsOf(stored, span.to)
   const outcomes = { 'in-progress': 0, converged: 0, superseded: 0, failed: 0, 'rolled-back': 0, deleted: 0 }
   for (const { outcome } of rollouts) outcomes[outcome]++

@@ -241,6 +241,20 @@ it('draws many short rollouts as their share of the time, and marks a list of st
   expect((await ask('workloads', { from: isoOf(110_000) })).items[0]).not.toHaveProperty('stepsTruncated')
 })
 
+it('draws the rare rollouts of one group on the same scale as the many of another', async () => {
+  const spec = (ready: number) => deployment('web', { generation: 1, replicas: 1, ready })
+  const busy = (at: number, ready: number) => change(at, 'deployments', spec(ready), 'web')
+  const rare = (at: number, ready: number) => change(at, 'statefulsets', { ...spec(ready), kind: 'StatefulSet' }, 'web')
+  const { ask } = await historyOf([
+    ...Array.from({ length: 200 }, (_, at) => [busy(1 + 600 * at, 0), busy(61 + 600 * at, 1)]).flat(),
+    rare(119_941, 0),
+    edit(2 * day, 'last'),
+  ])
+  const { groups } = await ask('workloadSummary', { by: 'kind', to: isoOf(120_001) })
+  const { dense } = groups.find(({ label }) => label === 'StatefulSet')
+  expect(dense.mean.map(([, value]) => value)).toEqual([0, 0.1, 1])
+})
+
 it.each([
   [7_200, ['kubectl', 'kubectl'], 0],
   [60, ['kubectl', 'kubectl'], 1],
