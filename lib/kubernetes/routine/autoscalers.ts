@@ -2,21 +2,28 @@ import type { JsonObject } from '../decode/decodeObject'
 import { objectAt, textAt } from '../decode/fields'
 import { metadataOf, type OwnerReference } from '../decode/identity'
 import { managersOf } from '../describe/managedFields'
+import { controlPlane } from '../describe/significance'
+
+interface Autoscaler {
+  /** The field managers of the controllers that run it. */
+  readonly controllers: readonly string[]
+  readonly reachesZero: boolean
+}
 
 /** Tracks which workloads have an autoscaler. Any object with `spec.scaleTargetRef` counts as one. */
 export class Autoscalers {
   /** Maps the key of an autoscaler to its target. */
   readonly #targets = new Map<string, string>()
-  /** Maps a target and the key of an autoscaler to the field managers of the controllers that run it. */
-  readonly #controllers = new Map<string, Map<string, readonly string[]>>()
+  /** Maps a target and the key of an autoscaler to that autoscaler. */
+  readonly #byTarget = new Map<string, Map<string, Autoscaler>>()
 
   /** `object` is null if it is deleted or unreadable. */
   update(key: string, object: JsonObject | null): void {
     const previous = this.#targets.get(key)
     if (previous !== undefined) {
       this.#targets.delete(key)
-      this.#controllers.get(previous)?.delete(key)
-      if (this.#controllers.get(previous)?.size === 0) this.#controllers.delete(previous)
+      this.#byTarget.get(previous)?.delete(key)
+      if (this.#byTarget.get(previous)?.size === 0) this.#byTarget.delete(previous)
     }
     const reference = objectAt(objectAt(object ?? {}, 'spec'), 'scaleTargetRef')
     if (object === null || reference.name === undefined) return
@@ -24,15 +31,25 @@ export class Autoscalers {
     const controllers = managersOf(object)
       .filter(({ fields }) => fields.includes('"f:status"') || fields.includes('"f:ownerReferences"'))
       .map(({ manager }) => manager)
+    // An operator that runs a HorizontalPodAutoscaler, as KEDA does, takes the step to zero itself.
+    const hasOperator = controllers.some((manager) => !controlPlane.has(manager))
+    const reachesZero =
+      object.kind !== 'HorizontalPodAutoscaler' || hasOperator || objectAt(object, 'spec').minReplicas === 0
     this.#targets.set(key, target)
-    this.#controllers.set(target, (this.#controllers.get(target) ?? new Map()).set(key, controllers))
+    this.#byTarget.set(target, (this.#byTarget.get(target) ?? new Map()).set(key, { controllers, reachesZero }))
   }
 
   /** Returns the field managers that run the autoscalers of a workload or of its owner. Null if there are none. */
   controllersOf(key: string, workload: JsonObject, owner?: OwnerReference): string[] | null {
     const { kind, name } = owner ?? { kind: workload.kind, name: metadataOf(workload).name }
-    const found = this.#controllers.get(targetId(key, workload, kind, name))
-    return found === undefined ? null : [...found.values()].flat()
+    const found = this.#byTarget.get(targetId(key, workload, kind, name))
+    return found === undefined ? null : [...found.values()].flatMap(({ controllers }) => controllers)
+  }
+
+  /** Whether an autoscaler of the workload can scale it to zero and back. */
+  reachesZero(key: string, workload: JsonObject): boolean {
+    const found = this.#byTarget.get(targetId(key, workload, workload.kind, metadataOf(workload).name))
+    return [...(found?.values() ?? [])].some((one) => one.reachesZero)
   }
 }
 

@@ -138,7 +138,7 @@ export class RoutineWork {
     const controllers = metadata.length > 0 ? null : this.#autoscalers.controllersOf(key, object)
     if (controllers === null) return false
     // If nobody owns the field, as after scaling to zero, the API server records no manager for a write to /scale.
-    if (writer === null) return true
+    if (writer === null) return (only.before !== 0 && only.after !== 0) || this.#autoscalers.reachesZero(key, object)
     return controllers.includes(writer.manager) || (writer.subresource === 'scale' && controlPlane.has(writer.manager))
   }
 

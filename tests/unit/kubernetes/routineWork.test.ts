@@ -42,6 +42,12 @@ function autoscale(script) {
 }
 const scale = (script, replicas: number, writer = by('kube-controller-manager', { subresource: 'scale' })) =>
   script.patch(web, { spec: { replicas } }, writer)
+/** The API server takes the field from its manager, and records no new one. */
+function scaleToZero(script) {
+  const fieldsV1 = { 'f:spec': { 'f:template': {} } }
+  const managedFields = script.get(web).metadata.managedFields.map((entry) => ({ ...entry, fieldsV1 }))
+  script.patch(web, { metadata: { managedFields }, spec: { replicas: 0 } }, by(null))
+}
 const ciPod = { apiVersion: 'v1', kind: 'Pod', spec: { restartPolicy: 'Never' } }
 const endpoint = '/registry/example.com/sockets/shop/web-1-x7k2p'
 const createEndpoint = (script) =>
@@ -103,6 +109,20 @@ it.each<[string, string, (script) => unknown]>([
     (s) => [['a'], []].map((finalizers, at) => s.patch(web, { metadata: { finalizers } }, by(at ? null : 'op'))),
   ],
   ["an autoscaler's replicas", 'routine-scaling', (s) => [autoscale(s), scale(s, 3)]],
+  ['scaling to zero, which the autoscaler cannot do', 'spec', (s) => [autoscale(s), scaleToZero(s)]],
+  [
+    'scaling to zero under KEDA',
+    'routine-scaling',
+    (s) => [
+      autoscale(s),
+      s.create(
+        '/registry/keda.sh/scaledobjects/shop/web',
+        { apiVersion: 'keda.sh/v1alpha1', kind: 'ScaledObject', spec: { scaleTargetRef: { name: 'web' } } },
+        by('helm'),
+      ),
+      scaleToZero(s),
+    ],
+  ],
   ['replicas without an autoscaler', 'spec', (s) => scale(s, 3, by(null))],
   [
     'replicas after the autoscaler is deleted',

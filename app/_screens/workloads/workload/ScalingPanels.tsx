@@ -10,9 +10,16 @@ type Autoscaler = NonNullable<WorkloadResponse['autoscaler']>
 
 const count = (value: number | null) => value ?? 'not set'
 
+function stateOf({ blind, atLimit, desired, min }: Autoscaler): [StatusTone, string] {
+  if (blind) return ['warn', 'cannot read its metrics']
+  if (atLimit) return ['warn', 'at its limit']
+  return desired === 0 && min !== 0 ? ['unknown', 'not active'] : ['ok', 'within its limits']
+}
+
 export function AutoscalerPanel({ cluster, autoscaler }: { cluster: string; autoscaler: Autoscaler }) {
   const shared = useSharedSearch()
-  const { atLimit, blind, message } = autoscaler
+  const { message } = autoscaler
+  const [tone, state] = stateOf(autoscaler)
   return (
     <Panel
       title="Autoscaler"
@@ -21,9 +28,7 @@ export function AutoscalerPanel({ cluster, autoscaler }: { cluster: string; auto
       <dl className="kv">
         <dt>State</dt>
         <dd>
-          <Status tone={blind || atLimit ? 'warn' : 'ok'}>
-            {blind ? 'cannot read its metrics' : atLimit ? 'at its limit' : 'within its limits'}
-          </Status>
+          <Status tone={tone}>{state}</Status>
         </dd>
         <dt>Desired</dt>
         <dd>
