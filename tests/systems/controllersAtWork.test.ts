@@ -25,6 +25,11 @@ beforeAll(async () => {
   writeFileSync(config, JSON.stringify({ clusters }))
   product = await startProduct({ ETCDSCOPE_CONFIG: config })
   for (const name of sources) await until('a live recording', async () => (await get(name)).state === 'live')
+  // A missed run takes minutes to show, so it passes while the other tests run.
+  await kubectl('create namespace late')
+  await plane.kubectl(['create', 'cronjob', 'report', '-n', 'late', '--image=report:1', '--schedule=* * * * *'])
+  await kubectl('patch cronjob report -n late -p {"spec":{"startingDeadlineSeconds":0}}')
+  await kubectl('set image cronjob/report report=report:2 -n late')
 })
 afterAll(async () => {
   await product?.dispose()
@@ -67,6 +72,35 @@ it('does not offer to undo an autoscaler, and warns if a rollback would', async 
   }
 })
 
+it("keeps a person's scaling to zero and back as edits, although the workload has an autoscaler", async () => {
+  await kubectl('create namespace idle')
+  await kubectl('create deployment parked --image=parked:1 --replicas=2 -n idle')
+  await kubectl('autoscale deployment parked --min=2 --max=8 -n idle')
+  for (const replicas of [0, 2]) await kubectl(`scale deployment parked --replicas=${replicas} -n idle`)
+  const query = 'changes?key=/registry/deployments/idle/parked&op=update&significance=spec'
+  for (const source of sources)
+    await expect
+      .poll(async () => (await get(`${source}/${query}`)).items.map(({ summary }) => summary))
+      .toEqual(['replicas 0 → 2', 'replicas 2 → 0'])
+})
+
+const suspectsOf = async (source: string, key: string) =>
+  (await get(`${source}/explain?key=/registry/${key}`)).suspects?.map(({ summary }) => summary)
+
+it('suspects the rollout that finds no room in a full quota', async () => {
+  await kubectl('create namespace full')
+  await kubectl('create quota pods --hard=pods=2 -n full')
+  await kubectl('create deployment alloc --image=alloc:1 --replicas=2 -n full')
+  await expect.poll(() => kubectl('get deployment alloc -n full -o jsonpath={.status.replicas}')).toBe('2')
+  const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] }
+  for (const pod of (await kubectl('get pods -n full -o name')).trim().split('\n'))
+    await kubectl(`patch ${pod} -n full --subresource=status -p ${JSON.stringify({ status })}`)
+  await kubectl('rollout status deployment/alloc -n full')
+  await kubectl('set image deployment/alloc alloc=alloc:2 -n full')
+  for (const source of sources)
+    await expect.poll(() => suspectsOf(source, 'deployments/full/alloc')).toEqual([expect.stringContaining('1 → 2')])
+})
+
 it('says that an old Job blocks a CronJob whose template was corrected', async () => {
   await plane.kubectl(['create', 'cronjob', 'sync', '--image=sync:typo', '--schedule=* * * * *'])
   await kubectl('patch cronjob sync -p {"spec":{"concurrencyPolicy":"Forbid"}}')
@@ -87,4 +121,11 @@ it('says that an old Job blocks a CronJob whose template was corrected', async (
   for (const source of sources) await expect.poll(() => symptomIn(source)).toContain('blocks further runs')
   await kubectl('set image cronjob/sync sync=sync:2')
   for (const source of sources) await expect.poll(() => symptomIn(source)).toContain('has a new template')
+})
+
+it('suspects the deadline of a CronJob that misses its runs, but not its image', async () => {
+  for (const source of sources)
+    await expect
+      .poll(() => suspectsOf(source, 'cronjobs/late/report'), { timeout: 240_000 })
+      .toEqual([expect.stringContaining('startingDeadlineSeconds')])
 })

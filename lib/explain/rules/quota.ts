@@ -2,13 +2,13 @@ import { bytesOfText } from '../../core/text/keyBytes'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { withDefaults } from '../../kubernetes/dependencies/limitRange'
 import { objectIn } from '../../kubernetes/dependencies/paths'
-import { amountOf, demandOf } from '../../kubernetes/dependencies/podSpec'
-import { type Chain, leadingTo, noCause, stateOf } from '../chain'
+import { amountOf, demandOf, templateOf } from '../../kubernetes/dependencies/podSpec'
+import { type Chain, leadingTo, noCause, stateOf, unproven } from '../chain'
 import { originOf } from '../follow'
 import { lastBreakOf, specOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
 import { createdAt } from '../ownership'
-import { soleCause } from '../suspects'
+import { soleCause, suspecting, suspectsIn } from '../suspects'
 import type { ObjectChange } from '../version'
 import { largestGrowth, latentMs } from './demand'
 import { resourceBreak } from './limitRange'
@@ -63,7 +63,14 @@ export async function quotaCause(
     return amountOf(then) + amountOf(requested) > limit + tolerance
   }
 
-  const blame = async (...suspects: (ObjectChange | null)[]) => leadingTo(await soleCause(history, suspects), full)
+  async function blame(...suspects: (ObjectChange | null)[]): Promise<Chain> {
+    if (suspects.length > 0) return leadingTo(await soleCause(history, suspects), full)
+    const isSurging = objectIn(workload.object, 'spec.strategy').type === 'RollingUpdate'
+    if (!isSurging || rejection.admitted === null) return leadingTo(noCause, full)
+    const edits = await suspectsIn(history, workload.key, rejection.admitted, onset.revision, templateOf)
+    return leadingTo(unproven(suspecting(edits, [3, 'It started a rollout, which needs room for new Pods.'])), full)
+  }
+
   // Growth by other workloads is irrelevant if the Pod exceeds even an unused quota.
   const isOversized = amountOf(requested) > limit + tolerance
   const grown = growth.filter(({ key }) => key === workload.key || !isOversized)

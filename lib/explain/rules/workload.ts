@@ -12,7 +12,7 @@ import { type Chain, chainTo, firstRooted, noCause, type ObjectFinding, problem,
 import { originOf } from '../follow'
 import { lastBreakOf, onsetOf, readObjectChange, specOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
-import { healthStepsOf, livePodsOf, type PodLifetime, podsOf, workloadOf } from '../ownership'
+import { createdAt, healthStepsOf, livePodsOf, type PodLifetime, podsOf, workloadOf } from '../ownership'
 import { suspecting, suspectsIn } from '../suspects'
 import type { ObjectVersion } from '../version'
 import { admissionCause, obstacleIn } from './admission'
@@ -31,6 +31,7 @@ import { terminatingFinding } from './terminating'
 /** Finds a workload's symptom. If there are several, explains the earliest, as later ones cannot have caused it. */
 
 const maxExaminedPods = 12
+const timingFields = ['schedule', 'timeZone', 'startingDeadlineSeconds', 'concurrencyPolicy']
 
 export async function workloadFinding(
   history: ObjectHistory,
@@ -99,8 +100,15 @@ async function lastJobFinding(
   }
   const step = (await healthStepsOf(history, cronJob, at)).at(-1)
   if (step?.health !== 'Degraded') return null
-  const summary = step.healthReason === 'CronJobMissed' ? 'has missed a scheduled run' : 'has a Job that fails'
-  return problem(cronJob, step.revision, step.healthReason ?? step.health, summary)
+  if (step.healthReason !== 'CronJobMissed')
+    return problem(cronJob, step.revision, step.healthReason ?? step.health, 'has a Job that fails')
+  return problem(cronJob, step.revision, step.healthReason, 'has missed a scheduled run', async () => {
+    const timingOf = (object: JsonObject | null) =>
+      Object.fromEntries(timingFields.map((field) => [field, objectIn(object, 'spec')[field]]))
+    const lastRun = created[0]?.revision ?? (await createdAt(history, cronJob))
+    const edits = await suspectsIn(history, cronJob.key, lastRun, step.revision, timingOf)
+    return unproven(suspecting(edits, [3, 'It changed when a run may start, and none has started since.']))
+  })
 }
 
 /** The problem that keeps a workload from having all of its Pods ready. */
