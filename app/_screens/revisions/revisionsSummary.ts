@@ -57,7 +57,7 @@ export function revisionsSummary(input: {
   const loopShare = Math.min(1, (loopBytes / Math.max(1, totalBytes)) * (countedMs / keptMs))
   const loopText =
     loops.length === 0
-      ? 'No object is rewritten in a loop.'
+      ? 'No loop rewrites an object without changing it.'
       : `${plural(loops.length, 'hot loop')} ${loops.length === 1 ? 'rewrites an object' : 'rewrite objects'} without a meaningful change, ${formatShare(loopShare)} of all bytes.`
   const limit = keptMs < spanMs ? ` Loops are known only for the last ${formatSpan(keptMs)} of the range.` : ''
   return {

@@ -55,7 +55,8 @@ export const kubernetesRules: readonly BuiltInRule[] = [
     { groupBy: ['namespace'] },
   ),
   rule('WritersFight', stateMeasure('writers-fight', hour), '>=', [['warning', 10, 0]], {
-    summary: '{{ cluster }}: {{ labels.field }} of {{ labels.resource }} {{ labels.name }} keeps changing back',
+    summary:
+      '{{ cluster }}: {{ labels.field }} of {{ labels.resource }} {{ labels.namespace }}/{{ labels.name }} keeps changing back',
     description:
       'It returned to an earlier value {{ value }} times in the last {{ window }}, written by {{ labels.managers }}.',
     meaning: 'Controllers or tools keep setting the same field to different values.',

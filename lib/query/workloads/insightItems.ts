@@ -66,7 +66,7 @@ export function insightMessage({ kind, count, detail, fromMs }: StoredInsight): 
       if (detail !== '') return detail
       return `A run is late: it should have started by ${fromMs === null ? 'now' : new Date(fromMs).toISOString()}`
     case 'CronJobFailing':
-      return `The last run failed${because}`
+      return `The last run has not succeeded${because}`
     case 'JobLong':
       return `A run takes far longer than the usual ${secondsOf(Number(detail))}`
     case 'Flapping':

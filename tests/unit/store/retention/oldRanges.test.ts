@@ -221,9 +221,9 @@ it('does not deny a hot loop in the part of a range whose rewrites have expired'
   const counts = await ask('activity', { by: 'significance' })
   const reasons = (keptMs: number) =>
     revisionsSummary({ changes: counts, bytes: counts, loops: [], spanMs: 90 * dayMs, keptMs }).reasons
-  expect(reasons(90 * dayMs)).toMatch(/No object is rewritten in a loop\.$/)
+  expect(reasons(90 * dayMs)).toMatch(/No loop rewrites an object without changing it\.$/)
   expect(reasons(7 * dayMs)).toMatch(/only for the last 7 days/)
-  expect(reasons(0)).not.toContain('No object')
+  expect(reasons(0)).not.toContain('No loop')
 })
 
 it('draws many short rollouts as their share of the time, and marks a list of steps that is cut', async () => {
