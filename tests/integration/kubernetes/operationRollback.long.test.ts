@@ -118,9 +118,13 @@ it('undoes everything that one kubectl command applied', async () => {
 it('names the Helm rollback and the restart beside a patch for one object of an upgrade', async () => {
   await upgrade('whole', '1')
   await upgrade('whole', '2')
-  const { commands, advice, patch } = await rollBack('cm/whole')
+  const { commands, guardedCommands, advice, patch } = await rollBack('cm/whole')
   expect(await stateOf('whole')).toBe('1,app:1')
-  expect(patch.advice).toContainEqual({ kind: 'helm', text: expect.stringContaining(commands[0]) })
+  expect(patch.advice).toContainEqual({
+    kind: 'helm',
+    text: expect.stringContaining(commands[0]),
+    guardedText: expect.stringContaining(guardedCommands[0]),
+  })
   // Helm also reverts the Pod template, which restarts the Pods. The patch does not.
   expect([advice, patch.advice].map((list) => list.some(({ kind }) => kind === 'restart'))).toEqual([false, true])
 })
