@@ -1,10 +1,10 @@
-import { z } from 'zod'
-import { type RetentionPolicy, retentionRun, type SizeLimitState } from '../contract'
+import { retentionRun, type SizeLimitState } from '../contract'
 import type { Clock } from '../core/clock'
 import { timeOf } from '../core/time/instant'
 import { dayMs, hourMs } from '../core/time/lengths'
 import type { ClusterRef, StoreWriter } from '../store'
-import { type Cutoffs, cutoffsOf, type RemovalKind, type RemovalStep } from '../store/interfaces/retention'
+import { OldestFirst, type OtherCluster } from './oldestFirst'
+import { type ClusterPolicy, isStoppedIn, type RetentionRun, rarePositionIn } from './retentionRun'
 
 /** Enforces `maxDatabaseSize`. Configuration is removed last, after a warning, and only if that helps (ADR 0090). */
 
@@ -14,159 +14,157 @@ const keptForSizeMs = hourMs
 const noticeMs = dayMs
 /** A cluster whose last run is older than this has no collector that could remove its data. */
 const maxRunAgeMs = 3 * hourMs
-/** The size is checked after each step. A step aims at half the excess, so that a wrong estimate removes little more. */
-const stepShare = 0.5
-/** These bound the number of steps, because each reads whole tables. */
-const minStepShare = 0.2
-const minStepBytes = 32 * 1024
 /** Configuration is kept while the routine data of other clusters has at least this share of the missing space. */
 const minShareOfOthers = 0.1
 const routineKinds = ['heartbeats', 'events', 'status', 'derived'] as const
 
-export interface ClusterPolicy {
-  readonly cluster: ClusterRef
-  readonly policy: RetentionPolicy
-}
-
-const storedState = z.object({ rare: z.object({ epoch: z.number(), through: z.string().regex(/^\d+$/) }) })
-type RarePosition = z.infer<typeof storedState>['rare']
-export const rarePositionIn = (state: unknown) => storedState.safeParse(state).data?.rare
-
-interface Shrinking extends ClusterPolicy {
+interface Shrinking {
   /** The policies that this collector knows, for all clusters. */
-  readonly policies: () => Promise<readonly ClusterPolicy[]>
-  readonly retain: (cutoffs: Cutoffs) => Promise<{ problem: string | null }>
-  /** How far rare writes have been removed. They have no horizon, so the caller stores this between runs. */
-  readonly progress: { rare: RarePosition | undefined }
+  readonly policies: readonly ClusterPolicy[]
   readonly writer: StoreWriter
   readonly clock: Clock
 }
 
-export interface RunOutcome {
-  readonly problem: string | null
-  readonly sizeLimit?: SizeLimitState | undefined
+/** The runs that have the same limit. */
+interface Group extends Shrinking {
+  readonly bytes: number
+  readonly runs: readonly RetentionRun[]
+  readonly removal: OldestFirst
 }
 
-export const lastRunOf = async (writer: StoreWriter, cluster: ClusterRef) =>
-  retentionRun.safeParse(await writer.retentionState(cluster)).data
+interface Outcome {
+  readonly problem: string | null
+  readonly sizeLimit: SizeLimitState | undefined
+}
 
 const mib = (bytes: number) => `${Math.ceil(bytes / 2 ** 20)} MiB`
+const limitOf = ({ policy }: RetentionRun) => policy.maxDatabaseBytes ?? Number.POSITIVE_INFINITY
+const isRunning = ({ problem }: RetentionRun) => problem === null
 
-/** Removes the oldest data, least important kind first, until the size fits. `last` is from the previous run. */
-export async function enforceSizeLimit(run: Shrinking, last: SizeLimitState | undefined): Promise<RunOutcome> {
-  const { cluster, policy, writer, clock } = run
-  const bytes = policy.maxDatabaseBytes
-  if (bytes === null) return { problem: null }
+/** Removes the oldest data of all runs, least important kind first, until the size fits. Sets the result of each run. */
+export async function enforceSizeLimits(runs: readonly RetentionRun[], shrinking: Shrinking): Promise<void> {
+  const { writer, clock } = shrinking
+  const removal = new OldestFirst(writer, clock.nowMs(), clock.nowMs() - keptForSizeMs)
+  const limits = [...new Set(runs.map(limitOf))].sort((a, b) => a - b)
+  if ((await writer.usage()).tellsFreed !== false) {
+    for (const kind of routineKinds) {
+      for (const bytes of limits.toReversed())
+        await removal.remove(kind, { bytes, runs: runs.filter((run) => limitOf(run) <= bytes) })
+    }
+  }
+  const outcomes = new Map<RetentionRun, Outcome>()
+  for (const bytes of limits) {
+    const group = { ...shrinking, bytes, removal, runs: runs.filter((run) => limitOf(run) === bytes && isRunning(run)) }
+    if (group.runs.length === 0) continue
+    const outcomeOf = await removeAuditTrail(group, runs)
+    for (const run of group.runs) outcomes.set(run, outcomeOf(run))
+  }
+  for (const [run, { problem, sizeLimit }] of outcomes) {
+    if (isRunning(run) || sizeLimit?.state === 'removed') run.sizeLimit = sizeLimit
+    run.notice = problem
+  }
+}
+
+/** Removes rare writes and then configuration, if routine data was not enough. */
+async function removeAuditTrail(group: Group, all: readonly RetentionRun[]): Promise<(run: RetentionRun) => Outcome> {
+  const { bytes, runs, removal, writer, clock } = group
   const outcome = (state: SizeLimitState['state'], problem: string | null) => ({ problem, sizeLimit: { bytes, state } })
-  const excess = async () => (await writer.usage()).usedBytes - bytes
-  if ((await excess()) <= 0) return outcome('met', null)
-  if ((await writer.usage()).tellsFreed === false) {
-    return outcome(
-      'unreachable',
-      'The database exceeds its size limit, but PostgreSQL statistics cannot estimate reclaimable space. Use age-based retention.',
-    )
+  const met = () => outcome('met', null)
+  const { usedBytes, tellsFreed } = await writer.usage()
+  if (usedBytes <= bytes) return met
+  if (tellsFreed === false) {
+    return () =>
+      outcome(
+        'unreachable',
+        'The database exceeds its size limit, but PostgreSQL statistics cannot estimate reclaimable space. Use age-based retention.',
+      )
   }
-  const untilMs = clock.nowMs() - keptForSizeMs
-  const firstExcess = await excess()
-  const stepBytes = async () => Math.max(minStepBytes, firstExcess * minStepShare, (await excess()) * stepShare)
-  let cutoffs = cutoffsOf(policy, clock.nowMs())
-  /** Removes one step of the kind at a time. */
-  async function* stepsOf(kind: RemovalKind) {
-    const { rare } = run.progress
-    const range = rare && { epoch: rare.epoch, after: 0n, through: BigInt(rare.through) }
-    let previous: RemovalStep | null = kind === 'rare' && range ? { kind, atMs: 0, range } : null
-    for (;;) {
-      const step: RemovalStep | null = await writer.nextRemoval(cluster, {
-        kind,
-        previous,
-        bytes: await stepBytes(),
-        untilMs,
-      })
-      if (step === null) break
-      // The rollout of an edit goes with that edit.
-      const derived = kind === 'derived' ? { derived: step.atMs } : kind === 'configuration' && { derived: untilMs }
-      const { problem } = await run.retain({ ...cutoffs, ...derived, step })
-      if (kind === 'rare' && problem === null && step.range)
-        run.progress.rare = { epoch: step.range.epoch, through: String(step.range.through) }
-      yield { problem, atMs: step.atMs, left: await excess() }
-      previous = step
-    }
-    if (kind !== 'rare' && kind !== 'derived') cutoffs = { ...cutoffs, [kind]: untilMs }
-  }
-  /** Returns null if the database is still too large. */
-  async function remove(kinds: readonly RemovalKind[]): Promise<RunOutcome | null> {
-    for (const kind of kinds) {
-      for await (const { problem, left } of stepsOf(kind)) {
-        if (problem !== null) return { problem, sizeLimit: last }
-        if (left <= 0) return outcome('met', null)
-      }
-    }
-    return null
-  }
-  const afterRoutine = await remove(routineKinds)
-  if (afterRoutine !== null) return afterRoutine
-
-  const { usedBytes } = await writer.usage()
   const exceeded = `The database uses ${mib(usedBytes)}, which exceeds its limit of ${mib(bytes)}.`
-  const others = await otherClusters(run, usedBytes)
-  if (others.canShrink) {
+  const waitingFor = (what: string) => (run: RetentionRun) => {
     // An alert and its deadline outlast the wait, which follows every longer pause of the collector.
+    const last = run.sizeLimit
     const isAlerting = last?.bytes === bytes && (last.state === 'announced' || last.state === 'unreachable')
-    const waiting = outcome('waiting', `${exceeded} Other clusters remove their routine data next.`)
+    const waiting = outcome('waiting', `${exceeded} Other clusters remove their ${what} next.`)
     return isAlerting ? { ...waiting, sizeLimit: last } : waiting
   }
-  let routineOfOthers = 0
-  for (const other of others.unlimited) routineOfOthers += await writer.removableBytes(other, untilMs, 'routine')
+  const others = await otherClusters(group, all, usedBytes)
+  if (others.canShrink) return waitingFor('routine data')
+  const routineOfOthers = await removal.removableBytes(others.unlimited, 'routine')
   if (routineOfOthers >= (usedBytes - bytes) * minShareOfOthers) {
-    return outcome(
-      'unreachable',
-      `${exceeded} Clusters without this limit keep ${mib(routineOfOthers)} of routine data, so no configuration is removed. Give them the same limit, or raise it.`,
-    )
+    return () =>
+      outcome(
+        'unreachable',
+        `${exceeded} Clusters without this limit keep ${mib(routineOfOthers)} of routine data, so no configuration is removed. Give them the same limit, or raise it.`,
+      )
   }
-  const estimate = () => writer.removableBytes(cluster, untilMs, 'configuration')
-  const unreachable = outcome(
-    'unreachable',
-    `${exceeded} Removing this cluster's configuration history would probably not be enough, so it is kept. Raise the limit, or shorten the retention of audit requests, logs or other clusters.`,
-  )
-  if ((await estimate()) < (await excess())) return unreachable
+  const excess = async () => (await writer.usage()).usedBytes - bytes
+  const canBeMet = async () => {
+    const clusters = [...runs.filter(isRunning), ...others.withSameLimit].map(({ cluster }) => cluster)
+    return (await removal.removableBytes(clusters, 'configuration')) >= (await excess())
+  }
+  const unreachable = () =>
+    outcome(
+      'unreachable',
+      `${exceeded} Removing the configuration history of the clusters with this limit would probably not be enough, so it is kept. Raise the limit, or shorten the retention of audit requests, logs or other clusters.`,
+    )
+  if (!(await canBeMet())) return unreachable
   // A rare write can be an edit that was taken for routine work, so it is not removed in vain either.
-  const afterRare = await remove(['rare'])
-  if (afterRare !== null) return afterRare
-  let missing = await excess()
-  if ((await estimate()) < missing) return unreachable
-  const removesAt = (last?.bytes === bytes && last.removesAt) || timeOf(clock.nowMs() + noticeMs)
-  if (clock.nowMs() < Date.parse(removesAt)) {
+  const afterRare = await removal.remove('rare', { bytes, runs, others: others.withSameLimit })
+  if (afterRare === 'met') return met
+  if (afterRare === 'waiting') return waitingFor('older rare writes')
+  if (!(await canBeMet())) return unreachable
+
+  const nowMs = clock.nowMs()
+  const deadlineOf = ({ sizeLimit: last }: RetentionRun) =>
+    (last?.bytes === bytes && last.removesAt) || timeOf(nowMs + noticeMs)
+  const isAnnounced = (run: RetentionRun) => nowMs >= Date.parse(deadlineOf(run))
+  const result = await removal.remove('configuration', {
+    bytes,
+    runs: runs.filter(isAnnounced),
+    others: [...others.withSameLimit, ...runs.filter((run) => isRunning(run) && !isAnnounced(run))],
+    canBeMet,
+  })
+  return (run) => {
+    const removesAt = deadlineOf(run)
+    const removedMs = removal.configurationRemovedMs(run)
+    if (removedMs !== undefined) {
+      return {
+        problem: `The size limit of ${mib(bytes)} removed the configuration changes before ${timeOf(removedMs)}. Raise the limit to keep the others.`,
+        sizeLimit: { bytes, state: 'removed', ...(result === 'waiting' && { removesAt }) },
+      }
+    }
+    if (result === 'met') return met()
+    if (result === 'unmet' && isAnnounced(run)) return unreachable()
     return {
       problem: `${exceeded} The oldest configuration changes will be removed from ${removesAt} on. Raise the limit to keep them.`,
       sizeLimit: { bytes, state: 'announced', removesAt },
     }
   }
-  let result: RunOutcome = unreachable
-  for await (const { problem, atMs, left } of stepsOf('configuration')) {
-    if (problem !== null) return { problem, sizeLimit: result === unreachable ? last : result.sizeLimit }
-    result = outcome(
-      'removed',
-      `The size limit of ${mib(bytes)} removed the configuration changes before ${timeOf(atMs)}. Raise the limit to keep the others.`,
-    )
-    if (left <= 0 || (left < missing && (await estimate()) < left)) break
-    missing = left
-  }
-  return result
 }
 
 /** All clusters share the database, so their routine data goes before the configuration of any of them. */
-async function otherClusters({ cluster, policies, writer, clock }: Shrinking, usedBytes: number) {
-  const found = { canShrink: false, unlimited: [] as ClusterRef[] }
-  const known = await policies()
-  for (const { cluster: other } of await writer.uiPolicies()) {
-    if (other.id === cluster.id) continue
-    const run = await lastRunOf(writer, other)
+async function otherClusters(
+  { bytes, policies, writer, clock }: Group,
+  all: readonly RetentionRun[],
+  usedBytes: number,
+) {
+  const found = { canShrink: false, unlimited: [] as ClusterRef[], withSameLimit: [] as OtherCluster[] }
+  for (const { cluster } of await writer.uiPolicies()) {
+    const own = all.find((run) => run.cluster.id === cluster.id)
+    if (own !== undefined) {
+      if (limitOf(own) >= usedBytes) found.unlimited.push(cluster)
+      continue
+    }
+    const stored = await writer.retentionState(cluster)
+    const run = retentionRun.safeParse(stored).data
     const isRecent = run !== undefined && clock.nowMs() - Date.parse(run.endedAt ?? run.startedAt) < maxRunAgeMs
     const state = isRecent ? run.sizeLimit : undefined
-    const limit = known.find((one) => one.cluster.id === other.id)?.policy.maxDatabaseBytes ?? state?.bytes
+    const limit = policies.find((known) => known.cluster.id === cluster.id)?.policy.maxDatabaseBytes ?? state?.bytes
     const isDone = isRecent && run.problem !== null
-    if (limit === undefined || limit >= usedBytes) found.unlimited.push(other)
+    if (limit === undefined || limit >= usedBytes) found.unlimited.push(cluster)
     else found.canShrink ||= !isDone
+    if (limit === bytes && state !== undefined && state.state !== 'unreachable' && !isStoppedIn(stored))
+      found.withSameLimit.push({ cluster, rare: rarePositionIn(stored) })
   }
   return found
 }

@@ -93,7 +93,7 @@ const sizeLimitState = z.object({
   state: z
     .enum(['met', 'waiting', 'announced', 'removed', 'unreachable'])
     .describe(
-      'met: the database fits. waiting: another cluster may still remove routine data. announced: configuration will be ' +
+      'met: the database fits. waiting: another cluster removes its data first. announced: configuration will be ' +
         'removed. removed: this run removed configuration. unreachable: the limit cannot be met, and configuration is kept.',
     ),
   removesAt: time.optional().describe('When the announced removal of configuration begins.'),

@@ -31,6 +31,11 @@ export interface RemovalStep {
   readonly range?: { readonly epoch: number; readonly after: bigint; readonly through: bigint }
 }
 
+export interface SizedStep extends RemovalStep {
+  /** A high estimate of the space that the step frees. */
+  readonly bytes: number
+}
+
 export interface RemovalRequest {
   readonly kind: RemovalKind
   readonly previous: RemovalStep | null
@@ -128,7 +133,7 @@ export interface RetentionWriter {
   /** Every cluster with the policy that was set in the UI. `policy` and `setMs` are null if none was set. */
   uiPolicies(): Promise<{ cluster: ClusterRef; policy: unknown; setMs: number | null }[]>
   /** Finds the next oldest data of a kind that takes about `bytes`, or less. Null if none is older than `untilMs`. */
-  nextRemoval(cluster: ClusterRef, request: RemovalRequest): Promise<RemovalStep | null>
+  nextRemoval(cluster: ClusterRef, request: RemovalRequest): Promise<SizedStep | null>
   /**
    * A low estimate of the space that pruning up to this time would free. `routine` includes the counts of charts, and
    * `configuration` includes routine changes.

@@ -2,7 +2,8 @@
 
 import { describe, expect, it } from 'vitest'
 import { sizeLimitReached } from '@/lib/alerts/evaluation/states/sizeLimitState'
-import { type RetentionOptions, superviseRetention } from '@/lib/collector/retention'
+import { superviseRetention } from '@/lib/collector/retention'
+import type { RetentionOptions } from '@/lib/collector/retentionRun'
 import { clusterDefaults } from '@/lib/config/clusters/clusterDefaults'
 import type { ClusterSettings } from '@/lib/config/settings'
 import { keepAll, type RetentionPolicy, recommendedRetention } from '@/lib/contract'

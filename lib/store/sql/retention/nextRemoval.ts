@@ -1,6 +1,6 @@
 import { maxBigInt } from '@/lib/core/int64'
 import { CLASS_CONFIGURATION, classCodes, codeOf, NAMED_HEARTBEAT, OP_DELETE } from '../../codes'
-import type { RemovalKind, RemovalRequest, RemovalStep } from '../../interfaces/retention'
+import type { RemovalKind, RemovalRequest, SizedStep } from '../../interfaces/retention'
 import type { ClusterRef } from '../../store'
 import { activityWidths } from '../changes/write/activityWriter'
 import { createEpochReader } from '../clusters/epochReader'
@@ -28,11 +28,23 @@ export async function nextRemoval(
   statements: Statements,
   cluster: ClusterRef,
   request: RemovalRequest,
-): Promise<RemovalStep | null> {
-  const { kind, previous } = request
-  const bytes = statements.isRemote ? request.bytes / postgresFactor : request.bytes
-  if (kind === 'derived') return nextOfDerived(statements, cluster, { ...request, bytes })
-  const incidents = kind === 'configuration' ? endOfIncidents(statements, cluster, { ...request, bytes }) : null
+): Promise<SizedStep | null> {
+  const factor = statements.isRemote ? postgresFactor : 1
+  const scaled = { ...request, bytes: request.bytes / factor }
+  const step = await (request.kind === 'derived'
+    ? nextOfDerived(statements, cluster, scaled)
+    : nextOfChanges(statements, cluster, request.kind, scaled))
+  return step && { ...step, bytes: step.bytes * factor }
+}
+
+async function nextOfChanges(
+  statements: Statements,
+  cluster: ClusterRef,
+  kind: Exclude<RemovalKind, 'derived'>,
+  request: RemovalRequest,
+): Promise<SizedStep | null> {
+  const { previous } = request
+  const incidents = kind === 'configuration' ? endOfIncidents(statements, cluster, request) : null
   const untilMs = incidents?.isCut ? incidents.atMs : request.untilMs
   const epochs = createEpochReader(statements)
   const { range: done } = previous ?? {}
@@ -42,11 +54,11 @@ export async function nextRemoval(
     const after = maxBigInt(horizon, epoch.epoch === done?.epoch ? done.through : 0n)
     const limit = epochs.revisionAt(epoch, untilMs) ?? -1n
     if (after >= limit) continue
-    const through = await revisionAfterBytes(statements, epoch.id, kind, { after, limit }, bytes)
+    const { through, bytes } = await revisionAfterBytes(statements, epoch.id, kind, { after, limit }, request.bytes)
     const atMs = through === limit && limit < epoch.cursor ? untilMs : (epochs.timeOf(epoch, through) ?? 0)
-    return { kind, atMs, range: { epoch: epoch.epoch, after, through } }
+    return { kind, atMs, bytes, range: { epoch: epoch.epoch, after, through } }
   }
-  return incidents && { kind, atMs: incidents.atMs }
+  return incidents && { kind, atMs: incidents.atMs, bytes: incidents.bytes }
 }
 
 /** The first revision at which the data that pruning could free reaches `bytes`, or else the limit. */
@@ -56,7 +68,7 @@ async function revisionAfterBytes(
   kind: Exclude<RemovalKind, 'derived'>,
   { after, limit }: ScanRange,
   bytes: number,
-): Promise<bigint> {
+): Promise<{ through: bigint; bytes: number }> {
   const classCode = kind === 'rare' ? CLASS_CONFIGURATION : codeOf(classCodes, kind)
   const events = eventsLabel(statements)
   const inRange = 'c.epoch_id = ? AND c.revision > ? AND c.revision <= ?'
@@ -90,11 +102,11 @@ async function revisionAfterBytes(
     for (const change of freed.sort((a, b) => Number(a.freedAt - b.freedAt))) {
       if (!counted.has(idOf(change))) left -= changeBytes + change.bytes
       counted.add(idOf(change))
-      if (left <= 0) return change.freedAt
+      if (left <= 0) return { through: change.freedAt, bytes: bytes - left }
     }
     from = to
   }
-  return limit
+  return { through: limit, bytes: bytes - left }
 }
 
 /** Incidents are removed with configuration. Returns a time after the oldest of them, or null if none can be removed. */
@@ -105,7 +117,8 @@ function endOfIncidents(statements: Statements, cluster: ClusterRef, { bytes, un
     .from(`incident WHERE cluster_id = ? AND state <> 'open' AND to_ms < ? ORDER BY to_ms LIMIT ?`)
     .all(cluster.id, Math.floor(untilMs), count)
   const lastMs = endsMs.at(-1)
-  return lastMs === undefined ? null : { atMs: lastMs + 1, isCut: endsMs.length === count }
+  if (lastMs === undefined) return null
+  return { atMs: lastMs + 1, isCut: endsMs.length === count, bytes: endsMs.length * incidentBytes }
 }
 
 /** Derived data is removed in whole periods of its widest counts. */
@@ -113,7 +126,7 @@ function nextOfDerived(
   statements: Statements,
   cluster: ClusterRef,
   { kind, previous, bytes, untilMs }: RemovalRequest,
-): RemovalStep | null {
+): SizedStep | null {
   const removedMs = statements.select(int.orNull('max(derived_from_ms)')).from('epoch WHERE cluster_id = ?')
   const binds = {
     cluster: cluster.id,
@@ -134,7 +147,8 @@ function nextOfDerived(
   for (const [at, each] of periods.entries()) {
     left -= each.bytes
     // A period that is too large for this step gets its own.
-    if (left <= 0) return { kind, atMs: (at === 0 ? each.period + 1 : each.period) * periodMs }
+    if (left <= 0 && at === 0) return { kind, atMs: (each.period + 1) * periodMs, bytes: each.bytes }
+    if (left <= 0) return { kind, atMs: each.period * periodMs, bytes: bytes - left - each.bytes }
   }
-  return { kind, atMs: untilMs }
+  return { kind, atMs: untilMs, bytes: bytes - left }
 }

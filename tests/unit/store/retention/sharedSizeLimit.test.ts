@@ -1,4 +1,6 @@
-import { expect, it } from 'vitest'
+// @module-tag slow
+
+import { expect, it, vi } from 'vitest'
 import { superviseRetention } from '@/lib/collector/retention'
 import { clusterDefaults } from '@/lib/config/clusters/clusterDefaults'
 import { keepAll } from '@/lib/contract'
@@ -36,7 +38,7 @@ async function twoClusters(ofStaging) {
   return { ...record, staging: cluster, limit: (await record.reader.usage()).usedBytes - 250_000 }
 }
 
-async function runRetention({ writer }, limits: Record<string, number | null>, hours: number) {
+async function runRetention({ writer }, limits: Record<string, number | null>, hours: number, owner = 'test') {
   const abort = new AbortController()
   const clock = {
     nowMs: () => startMs + hours * hourMs,
@@ -50,7 +52,7 @@ async function runRetention({ writer }, limits: Record<string, number | null>, h
     name,
     retention: { ...keepAll, maxDatabaseBytes },
   }))
-  await superviseRetention({ clusters, writer, owner: 'test', clock, log: () => {}, signal: abort.signal })
+  await superviseRetention({ clusters, writer, owner, clock, log: () => {}, signal: abort.signal })
 }
 
 const smallEdits = Array.from({ length: 1_500 }, (_, at) =>
@@ -89,4 +91,114 @@ it('removes only a part of a burst of edits', async () => {
   for (const hours of [0, 25]) await runRetention(record, { prod: limit }, hours)
   expect((await record.reader.usage()).usedBytes).toBeLessThanOrEqual(limit)
   expect((await storedChanges(record)).length).toBeGreaterThan(11)
+})
+
+const writeBytes = 8_000
+
+/** Each cluster has one key, which is written at the given ages. Each cluster has its own collector if `isShared`. */
+async function clustersWith(agesInDays: Record<string, number[]>, significance: string, isShared = false) {
+  const record = await testDatabase()
+  await record.writer.release(record.cluster, record.ownership)
+  const random = seededRandom(7)
+  const ownerOf = (name: string) => (isShared ? `collector-of-${name}` : 'test')
+  const clusters = []
+  for (const [name, ages] of Object.entries(agesInDays)) {
+    const cluster = await record.writer.ensureCluster(name, 'etcd', false)
+    const ownership = await record.writer.acquire(cluster, ownerOf(name), 1_000 * hourMs, startMs)
+    const changes = ages.map((days, at) =>
+      change({
+        key: bytes('/app/large'),
+        op: at === 0 ? 'create' : 'update',
+        revision: BigInt(at + 2),
+        version: BigInt(at + 1),
+        createRevision: 2n,
+        significance,
+        atMs: Math.round(startMs - days * 24 * hourMs),
+        value: Uint8Array.from({ length: writeBytes }, () => Math.floor(random() * 256)),
+      }),
+    )
+    const { epoch } = await record.writer.cursor(cluster)
+    await record.writer.append({ cluster, epoch, ownership, changes, through: changes.at(-1).revision })
+    clusters.push({ cluster, name, changes })
+  }
+  const usedBytes = async () => (await record.reader.usage()).usedBytes
+  return {
+    writer: record.writer,
+    usedBytes,
+    states: () => Promise.all(clusters.map(({ cluster }) => record.reader.retentionState(cluster))),
+    async limitTo(limit: number, hours: number[]) {
+      const limits = Object.fromEntries(clusters.map(({ name }) => [name, limit]))
+      for (const hour of hours) {
+        for (const { cluster, name } of clusters)
+          await record.writer.acquire(cluster, ownerOf(name), hourMs, startMs + hour * hourMs)
+        for (const owner of new Set(clusters.map(({ name }) => ownerOf(name))))
+          await runRetention(record, limits, hour, owner)
+      }
+    },
+    /** Every write, oldest first. */
+    async writes() {
+      const writes = []
+      for (const { cluster, name, changes } of clusters) {
+        const stored = new Set((await storedChanges({ ...record, cluster })).map(({ revision }) => revision))
+        writes.push(...changes.map(({ atMs, revision }) => ({ name, atMs, isKept: stored.has(revision) })))
+      }
+      return writes.sort((a, b) => a.atMs - b.atMs)
+    },
+  }
+}
+
+const between = (oldest: number, newest: number, count: number) =>
+  Array.from({ length: count }, (_, at) => oldest - ((oldest - newest) * at) / count)
+
+it.each([
+  ['edits', 'prod', 'spec', 9, false],
+  ['edits with two collectors', 'prod', 'spec', 9, true],
+  ['rare writes', 'prod', 'heartbeat', 200, false],
+  ['rare writes with two collectors', 'prod', 'heartbeat', 200, true],
+  ['frequent heartbeats', 'staging', 'heartbeat', 3, false],
+])('takes the space from the cluster that has the oldest %s', async (_, older, significance, oldestDays, isShared) => {
+  const agesOf = (name: string) => between(oldestDays, 2, 80).map((days) => (name === older ? days + 300 : days))
+  const record = await clustersWith({ prod: agesOf('prod'), staging: agesOf('staging') }, significance, isShared)
+  const limit = (await record.usedBytes()) - 200_000
+  await record.limitTo(limit, [0, 1, 25, 26])
+  expect(await record.usedBytes()).toBeLessThanOrEqual(limit)
+  const removed = (await record.writes()).filter(({ isKept }) => !isKept)
+  expect(new Set(removed.map(({ name }) => name))).toEqual(new Set([older]))
+})
+
+it('does not wait for older edits that another collector cannot remove', async () => {
+  const record = await clustersWith({ prod: between(300, 200, 80), staging: between(9, 2, 80) }, 'spec', true)
+  const limit = (await record.usedBytes()) - 200_000
+  await record.limitTo(limit, [0, 1])
+  const { retain } = record.writer
+  vi.spyOn(record.writer, 'retain').mockImplementation(async (cluster, options) =>
+    cluster.name === 'prod' ? { removedChanges: 0, removedKeys: 0, problem: 'damaged' } : retain(cluster, options),
+  )
+  await record.limitTo(limit, [26])
+  expect(await record.usedBytes()).toBeLessThanOrEqual(limit)
+})
+
+it.each([1, 2, 3, 4])('removes only edits that are among the oldest of all clusters (seed %i)', async (seed) => {
+  const random = seededRandom(seed)
+  const ages = () => between(20 + random() * 300, 2 + random() * 10, 20 + Math.floor(random() * 100))
+  const record = await clustersWith({ prod: ages(), staging: ages(), east: ages(), west: ages() }, 'spec')
+  const excess = 300_000 + Math.floor(random() * 300_000)
+  const limit = (await record.usedBytes()) - excess
+  await record.limitTo(limit, [0, 23])
+  expect((await record.writes()).every(({ isKept }) => isKept)).toBe(true)
+  await record.limitTo(limit, [25])
+  expect(await record.usedBytes()).toBeLessThanOrEqual(limit)
+  const writes = await record.writes()
+  const newestRemoved = writes.findLastIndex(({ isKept }) => !isKept)
+  expect(newestRemoved * writeBytes).toBeLessThanOrEqual(1.5 * excess)
+  const losers = new Set(writes.filter(({ isKept }) => !isKept).map(({ name }) => name))
+  const states = (await record.states()).map(({ sizeLimit }) => sizeLimit.state)
+  expect(states).toEqual(['prod', 'staging', 'east', 'west'].map((name) => (losers.has(name) ? 'removed' : 'met')))
+})
+
+it('meets a limit that needs the edits of several clusters', async () => {
+  const record = await clustersWith({ prod: between(99, 2, 60), staging: between(90, 2, 60) }, 'spec')
+  const limit = (await record.usedBytes()) - 70 * writeBytes
+  await record.limitTo(limit, [0, 25])
+  expect(await record.usedBytes()).toBeLessThanOrEqual(limit)
 })

@@ -1,0 +1,171 @@
+import { z } from 'zod'
+import type { ClusterSettings } from '../config/settings'
+import { type RetentionPolicy, retentionRun, type SizeLimitState } from '../contract'
+import type { Clock } from '../core/clock'
+import { errorMessage } from '../core/errors'
+import type { Log } from '../core/log'
+import { withLease } from '../core/time/withLease'
+import type { ClusterRef, Ownership, StoreWriter } from '../store'
+import { type Cutoffs, cutoffsOf } from '../store/interfaces/retention'
+import { cleanupAt, cleanupCutoffs, isCleanupDue, lastCleanupIn } from './cleanup'
+import { createSeriesOf } from './writeSeries'
+
+const pauseMs = 60
+const stopped = 'The run was stopped.'
+
+export interface RetentionOptions {
+  /** The configured clusters. The property is read again for each run, because a reload changes it. */
+  readonly clusters: readonly ClusterSettings[]
+  readonly writer: StoreWriter
+  readonly owner: string
+  readonly clock: Clock
+  readonly log: Log
+  readonly signal: AbortSignal
+}
+
+export interface ClusterPolicy {
+  readonly cluster: ClusterRef
+  readonly policy: RetentionPolicy
+}
+
+const storedState = z.object({ rare: z.object({ epoch: z.number(), through: z.string().regex(/^\d+$/) }) })
+export type RarePosition = z.infer<typeof storedState>['rare']
+export const rarePositionIn = (state: unknown) => storedState.safeParse(state).data?.rare
+export const isStoppedIn = (state: unknown) => z.object({ isStopped: z.literal(true) }).safeParse(state).success
+
+/** One run of retention for one cluster. Each method takes the cluster's lease for its own duration. */
+export class RetentionRun {
+  readonly cluster: ClusterRef
+  readonly policy: RetentionPolicy
+  /** Why the run stopped early. */
+  problem: string | null = null
+  /** What the user should know about the size limit. */
+  notice: string | null = null
+  /** It starts as the previous run's, so that an interrupted run continues the alert and its deadline. */
+  sizeLimit: SizeLimitState | undefined
+  /** How far the size limit has removed rare writes, which have no horizon. */
+  rare: RarePosition | undefined
+  readonly #options: RetentionOptions
+  readonly #startedMs: number
+  #cleanup: ReturnType<typeof lastCleanupIn>
+  #removedChanges = 0
+  #removedKeys = 0
+  #freedBytes = 0
+  #isPruned = false
+
+  constructor({ cluster, policy }: ClusterPolicy, options: RetentionOptions) {
+    this.cluster = cluster
+    this.policy = policy
+    this.#options = options
+    this.#startedMs = options.clock.nowMs()
+  }
+
+  /** Removes what has expired. Returns false if another collector holds the cluster's lease. */
+  async applyAges(): Promise<boolean> {
+    const { policy } = this
+    const { writer } = this.#options
+    const lastState = await writer.retentionState(this.cluster)
+    const lastSizeLimit = retentionRun.safeParse(lastState).data?.sizeLimit
+    // After its size limit was lifted, a cluster needs one more run to end the alert.
+    if (Object.values(policy).every((limit) => limit === null) && lastSizeLimit === undefined) return true
+    return this.#withLease(async (ownership, signal) => {
+      this.#isPruned = true
+      this.#cleanup = lastCleanupIn(lastState)
+      this.rare = rarePositionIn(lastState)
+      this.sizeLimit = policy.maxDatabaseBytes === null ? undefined : lastSizeLimit
+      const { usedBytes } = await writer.usage()
+      const nowMs = this.#startedMs
+      const isDue = () =>
+        isCleanupDue(this.#cleanup, { usedBytes, policy, nowMs, removedChanges: this.#removedChanges })
+      await this.#retain(cutoffsOf(policy, nowMs), ownership, signal, isDue)
+      if (this.problem !== null || !isDue()) return
+      // An archive keeps its charts, because nothing newer replaces them.
+      if (this.#settings !== undefined) await this.#retain(cleanupCutoffs(policy, nowMs), ownership, signal)
+      this.#cleanup = this.problem === null ? cleanupAt(nowMs, policy) : undefined
+    })
+  }
+
+  /** Removes more, for the size limit. Sets `problem` if it stops early. */
+  async remove(cutoffs: Cutoffs): Promise<void> {
+    if (!(await this.#withLease((ownership, signal) => this.#retain(cutoffs, ownership, signal))))
+      this.problem = stopped
+  }
+
+  /** Stores the result and takes the census. Returns false if another collector holds the cluster's lease. */
+  async finish(): Promise<boolean> {
+    const { cluster } = this
+    const { writer, clock, log } = this.#options
+    if (!this.#isPruned && this.#settings === undefined) return true
+    await this.#writeState()
+    if (this.#removedChanges > 0) log(`${cluster.name}: retention removed ${this.#removedChanges} changes`)
+    // The census needs space, so it comes last. Its failure on a full disk must not stop the next cluster's run.
+    return this.#withLease((ownership, signal) =>
+      writer
+        .takeCensus(cluster, ownership(), () => clock.sleep(pauseMs, signal), signal)
+        .catch(
+          (error) =>
+            signal.aborted ||
+            log(`${cluster.name}: failed to count the stored changes: ${errorMessage(error)}`, 'warn'),
+        ),
+    )
+  }
+
+  /** Stores the error, unless the database is not writable either. The caller logs it. */
+  async fail(error: unknown): Promise<void> {
+    this.problem = errorMessage(error)
+    await this.#writeState().catch(() => {})
+  }
+
+  get #settings() {
+    return this.#options.clusters.find(({ name }) => name === this.cluster.name)
+  }
+
+  async #withLease(work: (ownership: () => Ownership, signal: AbortSignal) => Promise<unknown>): Promise<boolean> {
+    const { writer, clock, owner, signal } = this.#options
+    const result = await withLease(
+      {
+        clock,
+        signal,
+        acquire: (ttlMs) => writer.acquire(this.cluster, owner, ttlMs, clock.nowMs()),
+        // Keep the lease of a watched cluster, because this collector's recording holds the same lease.
+        release: async (held) => this.#settings !== undefined || writer.release(this.cluster, held),
+      },
+      (ownership, signal) => work(ownership, signal).then(() => true),
+    )
+    return result !== null
+  }
+
+  async #retain(cutoffs: Cutoffs, ownership: () => Ownership, signal: AbortSignal, isSweepDue = () => true) {
+    const { cluster } = this
+    const { writer, clock } = this.#options
+    const { automation, routine } = this.#settings ?? {}
+    const pause = () => clock.sleep(pauseMs, signal)
+    const before = await writer.usage()
+    const options = { ownership, cutoffs, automation, routine, createSeriesOf, nowMs: clock.nowMs, pause, signal }
+    const done = await writer.retain(cluster, options)
+    this.#removedChanges += done.removedChanges
+    this.#removedKeys += done.removedKeys
+    if ((done.removedChanges > 0 || done.hasUnsweptValues) && isSweepDue())
+      await writer.sweepValues({ pause, signal, cluster })
+    this.#freedBytes += before.usedBytes - (await writer.usage()).usedBytes
+    this.problem = signal.aborted ? stopped : done.problem
+  }
+
+  async #writeState(): Promise<void> {
+    if (!this.#isPruned) return
+    const { writer, clock } = this.#options
+    const state = {
+      startedAt: new Date(this.#startedMs).toISOString(),
+      endedAt: new Date(clock.nowMs()).toISOString(),
+      removedChanges: this.#removedChanges,
+      removedKeys: this.#removedKeys,
+      freedBytes: Math.max(0, this.#freedBytes),
+      cleanup: this.#cleanup,
+      rare: this.rare,
+      problem: this.problem ?? this.notice,
+      isStopped: this.problem !== null,
+      sizeLimit: this.sizeLimit,
+    }
+    await writer.writeRetentionState(this.cluster, state, clock.nowMs())
+  }
+}
