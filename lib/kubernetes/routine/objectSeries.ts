@@ -72,12 +72,23 @@ export function seriesOfObject({ resource, namespace, name, object }: NamedObjec
   return `${resource} ${namespace} ${owner.kind} ${topName}`
 }
 
+/** What a run executes, and as whom. Tags and arguments are left out, because they differ in each build of a CI system. */
+function identifyingValue(name: string, value: unknown): string {
+  if (name === 'command' && Array.isArray(value)) return String(value[0] ?? '')
+  if (typeof value !== 'string') return ''
+  if (name === 'image') return (value.split('@')[0] ?? '').replace(/:[\w.-]*$/, '')
+  return name === 'serviceAccountName' ? value : ''
+}
+
 /** The fields that a new object sets. A Pod that adds `hostPID` does not repeat the Pods that have its name. */
 export function fieldsOfCreation({ resource, object }: NamedObject): string {
   const paths = new Set<string>()
   function visit(value: unknown, path: string): void {
     if (Array.isArray(value)) for (const item of value) visit(item, path)
-    else if (isJsonObject(value)) for (const [name, inner] of Object.entries(value)) visit(inner, `${path}.${name}`)
+    else if (isJsonObject(value)) {
+      for (const [name, inner] of Object.entries(value))
+        visit(inner, `${path}.${name}=${namePattern(identifyingValue(name, inner))}`)
+    }
     // Protobuf also stores the fields that are not set.
     else if (value) paths.add(path)
   }

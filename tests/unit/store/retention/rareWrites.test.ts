@@ -143,6 +143,12 @@ describe('a series', () => {
     }).flat()
   const busyAgents = (script, deleter?: string) =>
     repeat(script, 30, 5 * minuteMs, (count) => runPod(script, agent(count), ciPod(), by('ci'), deleter))
+  const agentProgram = { command: ['make', 'test'] }
+  const lastAgentWith = (spec: object) => (script) => {
+    const usual = { ...containers(agentProgram), serviceAccountName: 'builder' }
+    repeat(script, 30, 5 * minuteMs, (count) => runPod(script, agent(count), ciPod(usual), by('ci')))
+    return runPod(script, agent(99), ciPod({ ...usual, ...spec }), by('ci'))
+  }
   const backup = (count: number) => `/registry/example.com/backups/shop/nightly-2027010${count}`
   const finished = {
     apiVersion: 'example.com/v1',
@@ -172,6 +178,11 @@ describe('a series', () => {
         ].slice(1),
       'kept',
     ],
+    ['a CI Pod with another image', lastAgentWith(containers({ ...agentProgram, image: 'toolbox:1' })), 'kept'],
+    ['a CI Pod with another program', lastAgentWith(containers({ command: ['nsenter', '1'] })), 'kept'],
+    ['a CI Pod with another service account', lastAgentWith({ serviceAccountName: 'admin' }), 'kept'],
+    ['a CI Pod with another tag', lastAgentWith(containers({ ...agentProgram, image: 'web:next' })), 'removed'],
+    ['a CI Pod with other arguments', lastAgentWith(containers({ command: ['make', 'docs'] })), 'removed'],
     [
       "another account's deletion of a CI Pod",
       (script) => {
