@@ -41,10 +41,16 @@ afterAll(async () => {
   rmSync(folder, { recursive: true })
 })
 
-/** Returns the CLI's output and the commands in it. */
-async function prepare(...args: string[]) {
+/** Waits until all writes are recorded, and returns the latest revision. */
+async function settle(): Promise<string> {
   const { header } = JSON.parse(await plane.etcd.etcdctl('get', 'none', '-w', 'json'))
   await etcd.recorded(BigInt(header.revision))
+  return String(header.revision)
+}
+
+/** Returns the CLI's output and the commands in it. */
+async function prepare(...args: string[]) {
+  await settle()
   const { code, out, err } = await runCli(['rollback', ...args], { env: { DATABASE_URL: etcd.databaseUrl } })
   expect(code, err).toBe(0)
   return { out, err, commands: out.match(/^kubectl .*/gm) ?? [] }
@@ -195,6 +201,45 @@ it.each([
   expect([(await run(commands[0])).stderr, await exists()]).toEqual(['', false])
 })
 
+it('lists deletions in a manifest that spare a later object of the same name', async () => {
+  await plane.kubectl(['create', 'namespace', 'later'])
+  await plane.kubectl(['create', 'configmap', 'first', '-n', 'later'])
+  const at = await settle()
+  const create = async (name: string) => {
+    for (const type of ['configmap', 'secret generic'])
+      await plane.kubectl(`create ${type} ${name} -n later`.split(' '))
+  }
+  await create('same')
+  await create('taken')
+  await settle()
+  const { out } = await runCli(['export', '-n', 'later', '--at', at], { env: { DATABASE_URL: etcd.databaseUrl } })
+  await plane.kubectl(['delete', 'configmap/taken', 'secret/taken', '-n', 'later'])
+  await create('taken')
+  for (const command of out.match(/kubectl \S+ \S+ delete .*/g)) await run(command)
+  const left = await plane.kubectl(['get', 'configmaps,secrets', '-n', 'later', '-o', 'name'])
+  expect(left.match(/.*\/(same|taken)/g)).toEqual(['configmap/taken', 'secret/taken'])
+})
+
+it('patches the other fields of an object with a redacted one, and says why it cannot patch that one', async () => {
+  const url = (password: string) => `postgres://app:${password}@db/shop`
+  await plane.kubectl([
+    'create',
+    'configmap',
+    'partly',
+    '--from-literal=size=10',
+    `--from-literal=db=${url('c4n4ry-1')}`,
+  ])
+  const resize = await edit('cm/partly', { data: { size: '1' } })
+  const rotation = await edit('cm/partly', { data: { db: url('c4n4ry-2') } })
+  expect((await prepare('cm/default/partly', '--undo', resize, '--dry-run')).err).toContain('NOT APPLIED')
+  const { out, exitCodes } = await rollBack('cm/default/partly', '--undo', resize, '--patch')
+  expect([exitCodes, out.match(/redacted|c4n4ry/)]).toEqual([[0], null])
+  expect((await read('cm/partly')).data).toEqual({ size: '10', db: url('c4n4ry-2') })
+  const undo = (revision: string) => prepare('cm/default/partly', '--undo', revision, '--patch')
+  await expect(undo(rotation)).rejects.toThrow('a redacted value in /data/db.')
+  await expect(undo(resize)).rejects.toThrow('already undone')
+})
+
 it("deletes a created Job with its Pods, through a proxy that has a path in the server's URL", async () => {
   await plane.kubectl(['create', 'job', 'once', '--image=web:1', '--field-manager=runner'])
   const pods = () => plane.kubectl(['get', 'pods', '-l', 'job-name=once', '-o', 'name'])
@@ -266,6 +311,21 @@ it('merges the edits of a custom resource only where its schema has keys', async
     if (field === 'steps' || field === 'target') await expect(undone).rejects.toThrow(`changed again: /spec/${field}.`)
     else expect([(await undone).exitCodes, (await read('routes/one')).spec[field]]).toEqual([[0], valueWith('1', '2')])
   }
+})
+
+it('restores a member of a union, but never beside one that was set later', async () => {
+  await defineSamples('Source', anyFields)
+  const manifest = { apiVersion: 'example.com/v1', kind: 'Source', metadata: { name: 'one' }, spec: { git: 'a' } }
+  await plane.kubectl(['create', '-f', '-'], JSON.stringify(manifest))
+  const set = (spec: object) => edit('sources/one', { spec }, 'merge')
+  const removal = await set({ git: null })
+  const undo = () => prepare('sources/default/one', '--undo', removal, '--patch')
+  const [printed] = (await undo()).commands
+  await set({ bucket: 'b' })
+  await expect(undo()).rejects.toThrow('changed again: /spec.')
+  expect([(await run(printed)).code, (await read('sources/one')).spec]).toEqual([1, { bucket: 'b' }])
+  await set({ bucket: null })
+  expect([(await run(printed)).stderr, (await read('sources/one')).spec]).toEqual(['', { git: 'a' }])
 })
 
 it('applies a sample of random undos, which give what the later edits alone would have made', async () => {

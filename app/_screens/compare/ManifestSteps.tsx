@@ -10,6 +10,7 @@ import type { RollbackResponse } from '@/lib/contract'
 import { groupBy } from '@/lib/core/groupBy'
 import { contextNote } from '@/lib/format/clusterCommands'
 import { guardedRollback } from '@/lib/format/guardedRollback'
+import { noPatchText } from '@/lib/format/patchConflict'
 import { DiffTable } from '../history/object/DiffTable'
 import { parseUnified } from '../history/object/prepareLines'
 import { AdviceList } from './AdviceList'
@@ -35,6 +36,11 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
   const { file, commands, objects, unchanged, truncated, advice, patch, commandTarget } = guardedRollback(query.data)
   const targetNote = commandTarget && contextNote(commandTarget)
   const isPatchSame = patch?.isLatest === true && file !== null && objects.length === 1
+  const { noPatchReason } = query.data
+  // A patch is only missed if the rollback discards later changes, or leaves the object out.
+  const isPatchMissed =
+    noPatchReason !== undefined &&
+    (advice.some(({ kind }) => kind === 'later-changes') || (commands.length === 0 && unchanged === 0))
   const save = ({ name, text, exportQuery }: NonNullable<typeof file>) =>
     text === null ? download(endpointHref('export', { cluster, ...exportQuery })) : saveFile(name, text)
   return (
@@ -47,6 +53,7 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
       )}
       <AdviceList label="Warnings" advice={advice} />
       {patch && <PatchSteps hasSameResult={isPatchSame} patch={patch} targetNote={targetNote} />}
+      {isPatchMissed && <p className="mid">{noPatchText(noPatchReason)}</p>}
       {objects.map((object) => (
         <ObjectPreview key={object.title} object={object} isOpen={objects.length <= MAX_OPEN_PREVIEWS} />
       ))}

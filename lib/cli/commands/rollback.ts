@@ -5,7 +5,7 @@ import { AppError, badRequest } from '../../core/errors'
 import { contextNote, endpointNote } from '../../format/clusterCommands'
 import { simplifiedDiffNote } from '../../format/diffNotes'
 import { guardedRollback } from '../../format/guardedRollback'
-import { patchConflictText } from '../../format/patchConflict'
+import { noPatchText, patchConflictText } from '../../format/patchConflict'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { type KeyArgument, keyArgument, resolveKey } from '../objectKey'
 import { plainRollback } from '../plainRollback'
@@ -15,8 +15,7 @@ import { visibleLines } from '../terminal/visibleText'
 import { parseRevisionOrTime } from '../timeOptions'
 import { colorizeDiff } from './diff'
 
-const noPatchMessage =
-  'This change has no patch. A patch undoes an edit that is still in effect, of a Kubernetes object that is not redacted. For a creation or a deletion, omit --patch.'
+const plainKeyReason = 'The key is not a Kubernetes object.'
 
 export const rollback = queryCommand(
   {
@@ -76,7 +75,10 @@ export const rollback = queryCommand(
       if (patch?.file) await terminal.write(visibleLines(patch.file.text))
       for (const warning of patch?.advice ?? []) terminal.note(visibleLines(`Warning: ${warning.text}`))
       if (patch?.file == null || patch.command === null)
-        throw badRequest('--patch', patch ? patchConflictText(patch) : noPatchMessage)
+        throw badRequest(
+          '--patch',
+          patch ? patchConflictText(patch) : noPatchText(plain ? plainKeyReason : response.noPatchReason),
+        )
       if (!more['dry-run']) {
         await save(patch.file.name, patch.file.text)
         terminal.note(`Saved ${patch.file.name}. Read it before you apply it.`)

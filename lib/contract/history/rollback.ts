@@ -75,5 +75,6 @@ export const rollbackResponse = z.object({
     })
     .nullish()
     .describe('Undoes only the change that `undo` names, or the first edit of `key` after `at`, and keeps later ones.'),
+  noPatchReason: z.string().optional().describe('Why `patch` is null.'),
 })
 export type RollbackResponse = z.infer<typeof rollbackResponse>

@@ -28,6 +28,8 @@ const singleValues = [
   /^(postStart|preStop|clientConfig|valueFrom|matchLabels|strategy|updateStrategy)$/,
   /^(env|volumes|volumeMounts)\[]$/,
 ]
+/** Custom resources embed these structures, which have no fields that exclude each other. */
+const withoutUnions = /^(labels|annotations|metadata|limits|requests|(containers|initContainers)\[])$/
 /** Custom resources embed these, often without declaring their key. */
 const podLists = new Set(['containers', 'initContainers', 'ephemeralContainers', 'env'])
 /** For objects without `managedFields`. Other lists can have the key `name`. */
@@ -67,6 +69,10 @@ const membersAt = ({ fieldSets }: Place) => fieldSets.flatMap(Object.entries).fi
 const isDeclaredAtomic = (place: Place) => place.fieldSets.length > 0 && membersAt(place).length === 0
 
 export const isOpenMap = ({ name }: Place): boolean => openMaps.has(name)
+
+/** Whether these fields of a custom resource's structure can be alternatives. No recorded data shows its unions. */
+export const mayBeUnion = ({ name }: Place, fields: readonly string[]): boolean =>
+  !withoutUnions.test(name) && !(name === 'resources' && fields.every((field) => withoutUnions.test(field)))
 
 /** Whether the versions of a structure must not be merged by field. */
 export function isSingleValue(place: Place, versions: readonly JsonObject[]): boolean {

@@ -2,12 +2,14 @@ import { hasNewOrder } from '../../core/json/alignLists'
 import { isEqualJson, maxComparedDepth, ownField } from '../../core/json/isEqualJson'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { metadataOf } from '../decode/identity'
+import { isBuiltIn } from '../decode/storagePrefix'
 import {
   type ElementKey,
   idOfElement,
   isOpenMap,
   isSingleValue,
   keyOfElements,
+  mayBeUnion,
   type Place,
   placeOfField,
   placesOfElements,
@@ -111,6 +113,8 @@ class Undo {
   readonly edits: PatchOperation[] = []
   readonly conflicts = new Set<string>()
 
+  constructor(private readonly isCustomResource: boolean) {}
+
   part(path: string, place: Place, versions: Versions, depth: number): unknown {
     const { before, after, live } = versions
     if (isEqualJson(before, after) || isEqualJson(before, live)) return live
@@ -158,12 +162,21 @@ class Undo {
     )
     // Merging into a structure that someone has since rebuilt would give a value that never existed.
     if (!isOpenMap(place) && (present.length < 3 || isDisplaced(fields))) return null
+    const testCount = this.tests.length
     const patched = new Map(fields.live)
     for (const name of new Set([...fields.before.keys(), ...fields.after.keys()])) {
       const field = mapVersions(fields, (members) => members.get(name))
       const value = this.part(pointer(path, name), placeOfField(place, name), field, depth)
       if (value === undefined) patched.delete(name)
       else patched.set(name, value)
+    }
+    const returning = onlyIn(patched, fields.live)
+    const newer = onlyIn(patched, fields.before).filter((name) => path !== '' || name !== 'status')
+    if (this.isCustomResource && returning.length > 0 && mayBeUnion(place, [...returning, ...newer])) {
+      // No version had both fields, so they can be alternatives.
+      if (newer.length > 0) this.conflicts.add(path || '/')
+      // An alternative can also be set before the patch is applied. Only a test of the whole structure shows that.
+      if (path !== '') this.tests.splice(testCount, this.tests.length, { op: 'test', path, value: versions.live })
     }
     return { value: Object.fromEntries(patched) }
   }
@@ -215,7 +228,8 @@ class Undo {
 
 /** `conflicts` has the paths of the fields that were changed again. There are no operations if there are any. */
 export function undoPatch({ before, after, live }: Versions<JsonObject>) {
-  const undo = new Undo()
+  const [, group = ''] = String(live.apiVersion).split('/').reverse()
+  const undo = new Undo(!isBuiltIn(group))
   undo.part('', rootPlace([before, after, live]), { before: userFields(before), after: userFields(after), live }, 0)
   const conflicts = [...undo.conflicts]
   return { operations: conflicts.length > 0 ? [] : [...undo.tests, ...undo.edits], conflicts }

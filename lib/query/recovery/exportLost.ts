@@ -95,7 +95,7 @@ async function* manifest(scope: Scope, point: RestorePoint, range: KeyBounds, he
   const definitions: ValueRow[] = []
   const [deletions, exceptions, automatic]: [string[], string[], string[]] = [[], [], []]
   for await (const lost of lostChanges(scope, point, range)) {
-    const { change, outcome, reason, isKubernetes, earlier } = lost
+    const { change, outcome, reason, isKubernetes, earlier, now } = lost
     const name = nameOf(change)
     const immutable = outcome === 'revert' && isKubernetes && immutableRemarkOf(lost)
     if (immutable) exceptions.push(`needs a step of yours: ${name}: ${immutable}`)
@@ -103,7 +103,7 @@ async function* manifest(scope: Scope, point: RestorePoint, range: KeyBounds, he
     else if (outcome === 'conflict') exceptions.push(`conflict, left alone: ${name}: ${reason}`)
     else if (outcome === 'unavailable') exceptions.push(`cannot come back: ${name}: ${reason}`)
     else if (!isKubernetes) exceptions.push(`left out: ${name}: not a Kubernetes object, use the format txn-script`)
-    else if (outcome === 'delete') deletions.push(`  ${deletionOf(change.key, prefixes, target)?.text}`)
+    else if (outcome === 'delete' && now !== null) deletions.push(`  ${deletionOf(now, prefixes, target)?.command}`)
     // The part of a withheld object is a commented-out template, which the user can complete.
     if (isKubernetes && earlier !== null && (isExported(outcome) || outcome === 'unavailable')) written.push(change)
     if (outcome === 'create' && earlier !== null && prefixOfInstances(change.key) !== null) definitions.push(earlier)

@@ -201,10 +201,10 @@ function deletionObstacle(now: ValueRow, prefixes: readonly string[]): Obstacle 
   if (leftOut && derivedResources.has(now.resource ?? ''))
     return { outcome: 'automatic', reason: 'the control plane maintains it' }
   if (leftOut) return { outcome: 'unavailable', reason: 'nothing is known to delete it again, so review it yourself' }
-  const deletion = deletionOf(now.key, prefixes)
+  const deletion = deletionOf(now, prefixes)
   if (deletion === null) return { outcome: 'unavailable', reason: 'its key names no object, so delete it yourself' }
-  if (deletion.isCommand) return null
-  return { outcome: 'unavailable', reason: 'it was deleted with its contents, so review it and delete it yourself' }
+  if (deletion.command !== null) return null
+  return { outcome: 'unavailable', reason: `review it and delete it yourself: ${deletion.reason}` }
 }
 
 function objectObstacle(earlier: ValueRow | null, now: ValueRow | null, prefixes: readonly string[]): Obstacle {

@@ -1,29 +1,30 @@
 import { type ContextTarget, kubectl, unknownContext } from '../../format/clusterCommands'
-import { operands, sh } from '../../format/shellQuote'
+import { sh } from '../../format/shellQuote'
 import { textAt } from '../../kubernetes/decode/fields'
 import { metadataOf } from '../../kubernetes/decode/identity'
-import { parseKey } from '../../kubernetes/decode/parseKey'
+import { type ParsedKey, parseKey } from '../../kubernetes/decode/parseKey'
 import { restorableObject } from '../../kubernetes/restore/restorableObject'
 import { toServedVersion } from '../../kubernetes/restore/toServedVersion'
 import type { ValueRow } from '../../store/store'
 import { recordedObject } from './recordedObject'
 
-/** Returns the command that deletes an object, or a note if that needs a review. Null if a controller manages it. */
-export function deleteCommandOf(row: ValueRow, prefixes: readonly string[], target = unknownContext) {
+/** Either a command, or the reason why the user must review the object and delete it by hand. */
+type Deletion = { readonly command: string } | { readonly command: null; readonly reason: string }
+
+/** Returns null if a controller manages the object. */
+export function deleteCommandOf(row: ValueRow, prefixes: readonly string[], target = unknownContext): Deletion | null {
   const object = recordedObject(row)
-  return object !== null && restorableObject(object, null)?.leftOut ? null : deletionOf(row.key, prefixes, target)
+  return object !== null && restorableObject(object, null)?.leftOut ? null : deletionOf(row, prefixes, target)
 }
 
 /** The same for any object, whoever manages it. Null if the key is not that of an object. */
-export function deletionOf(key: Uint8Array, prefixes: readonly string[], target = unknownContext) {
-  const parsed = parseKey(key, prefixes)
+export function deletionOf(row: ValueRow, prefixes: readonly string[], target = unknownContext): Deletion | null {
+  const parsed = parseKey(row.key, prefixes)
   if (parsed === null) return null
-  const { resource, name, namespace } = parsed
-  const [words, within] = [operands(resource, name), namespace === null ? [] : ['-n', namespace]]
-  const named = words[0] === '--' ? sh`${within} ${words}`.text.trim() : sh`${words} ${within}`.text
-  return containerResources.has(resource)
-    ? { text: `${named}: review manually, deleting it also deletes everything it contains`, isCommand: false }
-    : { text: `${kubectl(target)} delete ${named}`, isCommand: true }
+  if (containerResources.has(parsed.resource))
+    return { command: null, reason: 'deleting it also deletes everything it contains' }
+  const command = guardedCommandOf(row, parsed, target)
+  return command === null ? { command, reason: 'its value is not stored, so no command can identify it' } : { command }
 }
 
 export function uidOf(row: ValueRow): string | null {
@@ -34,9 +35,7 @@ export function uidOf(row: ValueRow): string | null {
  * Returns a command that deletes the object of this version, and fails for another object of that name. Without a
  * recorded UID, as for a Secret, it also fails after any later write. Null if the object's URL is unknown.
  */
-export function guardedDeletionOf(row: ValueRow, prefixes: readonly string[], target: ContextTarget): string | null {
-  const parsed = parseKey(row.key, prefixes)
-  if (parsed === null) return null
+function guardedCommandOf(row: ValueRow, parsed: ParsedKey, target: ContextTarget): string | null {
   const { resource, group, namespace, name } = parsed
   const object = recordedObject(row)
   // A key does not show the version. The built-in resources whose values can be withheld are all served as v1.

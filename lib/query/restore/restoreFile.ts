@@ -185,15 +185,17 @@ async function* laterObjects(
       const row = await readRow(scope, present, key)
       const isInExport =
         row !== null && isSelected(row, selection, null) && (target.app === null || isOfApp(row, target.app))
-      const command = isInExport ? deleteCommandOf(row, prefixes, commandTargetOf(target.cluster)) : null
-      if (row === null || command === null) continue
+      const deletion = isInExport ? deleteCommandOf(row, prefixes, commandTargetOf(target.cluster)) : null
+      if (row === null || deletion === null) continue
       if (listedCount === 0)
         yield '# these objects were created later and are not in this file; delete them to complete the rollback:\n'
       if (listedCount === maxLaterObjects) return yield '# … and more\n'
       listedCount += 1
       // An object whose earlier state is unknown may have existed, so its deletion is not advised.
-      const review = `${titleOf(row)}: review manually, retention may have removed an earlier object of that name`
-      yield comment(`  ${before === undefined ? review : command.text}`)
+      const review = (reason: string) => `${titleOf(row)}: review manually, ${reason}`
+      if (before === undefined)
+        yield comment(`  ${review('retention may have removed an earlier object of that name')}`)
+      else yield comment(`  ${deletion.command === null ? review(deletion.reason) : deletion.command}`)
     }
   }
 }

@@ -36,7 +36,7 @@ import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import { prunedAt } from '../common/pruned'
 import { clusterOf, type Scope } from '../common/scope'
 import { unifiedDiff } from '../values/unifiedDiff'
-import { deleteCommandOf, guardedDeletionOf, uidOf } from './deleteCommand'
+import { deleteCommandOf, deletionOf, uidOf } from './deleteCommand'
 import { epochHistory } from './epochHistory'
 import { type ExportTarget, latestRowOf, latestStateOf } from './exportTarget'
 import { overwriteWarnings } from './overwriteWarnings'
@@ -109,8 +109,8 @@ async function prepare(scope: Scope, cluster: ClusterRow, input: Input): Promise
   const advice = [...aboutOperation, ...found.advice]
   const discarded = await discardedEdits(scope, cluster, first)
   if (discarded === null) return { ...found, advice }
-  const patch = await patchFor(scope, cluster, first, aboutOperation)
-  return { ...found, advice: [...advice, ...adviceOf('later-changes', discarded)], patch }
+  const offer = await patchFor(scope, cluster, first, aboutOperation)
+  return { ...found, advice: [...advice, ...adviceOf('later-changes', discarded)], ...offer }
 }
 
 async function undo(scope: Scope, cluster: ClusterRow, input: Input, revision: bigint): Promise<Plan> {
@@ -136,7 +136,8 @@ async function undo(scope: Scope, cluster: ClusterRow, input: Input, revision: b
     const plan = combined(parts, `rollback-r${revision}.yaml`)
     found = { ...plan, advice: [...(await leftOutAdvice(history, change, writes)), ...plan.advice] }
   }
-  if (found.commands.length === 0) return { ...found, file: null }
+  const offer = await patchFor(scope, cluster, row, await operationAdvice(history, change))
+  if (found.commands.length === 0) return { ...found, ...offer, file: null }
   const present = epochHistory(scope, cluster, key)
   const rewrites = await Promise.all(
     firstWrites(writes).map(async (write) => ({
@@ -145,7 +146,7 @@ async function undo(scope: Scope, cluster: ClusterRow, input: Input, revision: b
       restored: write.before?.object ?? null,
     })),
   )
-  return { ...found, rewrites, patch: await patchFor(scope, cluster, row, await operationAdvice(history, change)) }
+  return { ...found, rewrites, ...offer }
 }
 
 const firstWrites = (writes: readonly ObjectChange[]) =>
@@ -331,20 +332,17 @@ async function undoCreation(scope: Scope, cluster: ClusterRow, change: ChangeRow
   const prefixes = kubernetesPrefixesOf(scope, cluster)
   const object = recordedObject(live)
   const advice = await overwriteWarnings(scope, cluster, object === null ? [] : [object])
-  const deletion = deleteCommandOf(created, prefixes)
-  const command = deletion?.isCommand ? guardedDeletionOf(live, prefixes, commandTargetOf(cluster)) : null
-  if (command === null) {
+  const deletion = deleteCommandOf(created, prefixes) && deletionOf(live, prefixes, commandTargetOf(cluster))
+  if (deletion === null || deletion.command === null) {
     const reason =
       deletion === null
         ? 'Delete it manually if its owner does not need it.'
-        : deletion.isCommand
-          ? 'Its value is not stored, so check it and delete it manually.'
-          : 'Deleting it also deletes its contents, so review them first.'
+        : `Review it and delete it manually: ${deletion.reason}.`
     return { ...nothingToApply, advice: [...adviceOf('manual', `This change created ${title}. ${reason}`), ...advice] }
   }
   return {
     ...nothingToApply,
-    commands: [command],
+    commands: [deletion.command],
     objects: object === null ? [] : [previewOf(change, object, null)],
     advice: [...advice, ...(await laterChangesAdvice(scope, cluster, change))],
   }

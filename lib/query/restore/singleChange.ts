@@ -4,14 +4,12 @@ import { groupBy } from '../../core/groupBy'
 import { stringifyExactJson } from '../../core/json/exactJson'
 import { yamlSafeJson } from '../../core/text/printYaml'
 import { authorOf } from '../../format/author'
-import { kubectl } from '../../format/clusterCommands'
 import { approximateUndoWarning } from '../../format/pruned'
 import { sh } from '../../format/shellQuote'
 import { plural } from '../../format/units'
-import { isUndecodedName } from '../../kubernetes/decode/undecoded'
 import { changeOfObject } from '../../kubernetes/describe/objectChange'
-import { obstaclesOf } from '../../kubernetes/restore/obstacles'
-import { maxPatchOperations, undoPatch } from '../../kubernetes/restore/undoPatch'
+import { obstacleOfPatch } from '../../kubernetes/restore/obstacles'
+import { undoPatch } from '../../kubernetes/restore/undoPatch'
 import type { ChangeRow, ClusterRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
 import { routineOfPeople } from '../audit/authorFilter'
@@ -21,6 +19,7 @@ import type { Scope } from '../common/scope'
 import { epochHistory } from './epochHistory'
 import { latestStateOf } from './exportTarget'
 import { overwriteWarnings } from './overwriteWarnings'
+import { patchCommandOf } from './patchCommand'
 import { recordedObject } from './recordedObject'
 import { adviceOf, isAppliedByHelm, restartWarnings } from './undoAdvice'
 
@@ -76,30 +75,38 @@ export async function discardedEdits(scope: Scope, cluster: ClusterRow, change: 
   return `The rollback also reverts ${count}${later.length > listed.length ? ', among them' : ''}: ${edits.join('; ')}.`
 }
 
-/** Returns a patch that undoes only this change. Returns null if the change is not an edit of a readable object. */
+type PatchOffer = Pick<RollbackResponse, 'patch' | 'noPatchReason'>
+
+const noPatch = (noPatchReason: string): PatchOffer => ({ patch: null, noPatchReason })
+
+/** Returns a patch that undoes only this change, or the reason why there is none. */
 export async function patchFor(
   scope: Scope,
   cluster: ClusterRow,
   change: ChangeRow,
   aboutOperation: readonly RollbackAdvice[],
-): Promise<RollbackResponse['patch']> {
-  const { key, epoch, revision, name, namespace } = change
-  if (change.op !== 'update' || change.origin !== 'watch' || name === null) return null
+): Promise<PatchOffer> {
+  const { key, epoch, revision, name } = change
+  if (name === null) return noPatch('The key is not a Kubernetes object.')
+  if (change.op !== 'update') return noPatch(`The change is a ${change.op === 'create' ? 'creation' : 'deletion'}.`)
+  if (change.origin !== 'watch') return noPatch('The change was found after a gap, so it can consist of several edits.')
   const rows = await Promise.all(
     [revision - 1n, revision].map((at) => keptValueAt(scope.reader, cluster, epoch, key, at)),
   )
-  // A patch would write the fingerprints of redacted values to the cluster.
-  const [before = null, after = null] = rows.map((row) => (row?.fingerprint === null ? recordedObject(row) : null))
-  const { object: live } = await latestStateOf(scope, { cluster }, change)
-  if (before === null || after === null || live === null) return null
-  if (before.apiVersion !== live.apiVersion || after.apiVersion !== live.apiVersion) return null
+  if (rows.some((row) => !row)) return noPatch('The version before or after the change is not recorded.')
+  const [before = null, after = null] = rows.map((row) => row && recordedObject(row))
+  const { isExisting, object: live } = await latestStateOf(scope, { cluster }, change)
+  if (!isExisting) return noPatch('The object has been deleted.')
+  if (before === null || after === null || live === null)
+    return noPatch('The whole value of the object is redacted or cannot be decoded.')
+  if (before.apiVersion !== live.apiVersion || after.apiVersion !== live.apiVersion)
+    return noPatch('The object is now stored in another API version.')
   const { operations, conflicts } = undoPatch({ before, after, live })
   const subject = { revision: String(revision), summary: change.summary ?? '', conflicts }
-  if (conflicts.length > 0) return { ...subject, file: null, command: null, advice: [...aboutOperation] }
-  if (operations.length === 0 || operations.length > maxPatchOperations) return null
-  // The API server would drop a field whose name could not be decoded.
-  if (obstaclesOf({ operations }).length > 0 || operations.some(({ path }) => path.split('/').some(isUndecodedName)))
-    return null
+  if (conflicts.length > 0) return { patch: { ...subject, file: null, command: null, advice: [...aboutOperation] } }
+  if (operations.length === 0) return noPatch('The change is already undone, or changed only what the server manages.')
+  const obstacle = obstacleOfPatch(operations)
+  if (obstacle !== null) return noPatch(obstacle)
   const advice = [
     ...aboutOperation,
     ...(rows[0]?.isApproximate ? adviceOf('manifest', approximateUndoWarning) : []),
@@ -108,15 +115,12 @@ export async function patchFor(
     // The patch leaves later edits alone, so only the fields of this change can need a restart.
     ...(await restartWarnings(epochHistory(scope, cluster, key), [{ row: change, live: after, restored: before }])),
   ]
-  const [version, group] = String(live.apiVersion).split('/').reverse()
-  const type = [String(live.kind).toLowerCase(), ...(group === undefined ? [] : [version, group])].join('.')
   const file = {
     name: `undo-r${revision}${change.ordinal === 0 ? '' : `-${change.ordinal}`}.json`,
     // kubectl reads a patch as YAML.
     text: `[\n${operations.map((operation) => `  ${yamlSafeJson(stringifyExactJson(operation))}`).join(',\n')}\n]\n`,
   }
-  const target = [`${type}/${name}`, namespace === null ? [] : ['-n', namespace]]
-  const command = sh`${kubectl(commandTargetOf(cluster))} patch ${target} --type=json --patch-file ${file.name}`.text
+  const command = sh`${patchCommandOf(live, commandTargetOf(cluster))} --patch-file ${file.name}`.text
   const later = changeOfObject(after, live)
-  return { ...subject, advice, file, command, isLatest: later.desired.length + later.metadata.length === 0 }
+  return { patch: { ...subject, advice, file, command, isLatest: later.desired.length + later.metadata.length === 0 } }
 }

@@ -96,7 +96,7 @@ export async function canRollBack(history: ObjectHistory, change: ObjectChange):
   // The earlier value of a redacted object, such as a Secret, is not stored.
   if (before !== null) return after === null || row.fingerprint === null
   const created = await history.rowAt(key, revision)
-  return created !== null && deleteCommandOf(created, [history.root])?.isCommand === true
+  return created !== null && deleteCommandOf(created, [history.root])?.command != null
 }
 
 /** Admission reads these when it creates a Pod. */

@@ -73,6 +73,8 @@ interface Kind {
   readonly apiVersion: string
   readonly kind: string
   readonly slots: Record<string, readonly unknown[]>
+  /** The prefix of slots that are independent, although nothing shows that they are not alternatives. */
+  readonly unionLike?: string
   content(model: Model): object
 }
 
@@ -180,7 +182,10 @@ const kinds: readonly Kind[] = [
   {
     apiVersion: 'example.com/v1',
     kind: 'Sample',
+    unionLike: 'setting.',
     slots: {
+      // A union without a field that names its member.
+      source: [{ git: { url: 'a' } }, { bucket: 'b' }, { data: { inline: 'c' } }, { mirrors: ['d'] }],
       targets: selectors,
       addresses: listsOf('10.0.0.1', '10.0.0.2'),
       ...slotsOf(['a', 'b/c~d'], 'setting.', texts),
@@ -192,6 +197,7 @@ const kinds: readonly Kind[] = [
         targets: model.get('targets'),
         addresses: model.get('addresses'),
         steps: model.get('steps'),
+        source: { interval: '1m', ...model.get('source') },
         settings: { fixed: '1', ...mapIn(model, 'setting.') },
       },
     }),
@@ -220,7 +226,8 @@ function edited(model: Model, edit: Model): Model {
 }
 
 export function undoCase(random: Random, number: number) {
-  const { apiVersion, kind, content, ...own } = kinds[number % 2 === 0 ? 0 : 1 + ((number >> 1) % (kinds.length - 1))]
+  const { apiVersion, kind, content, unionLike, ...own } =
+    kinds[number % 2 === 0 ? 0 : 1 + ((number >> 1) % (kinds.length - 1))]
   const slots = { ...own.slots, ...slotsOf(['team', 'example.com/tier'], 'label.', texts) }
   const pick = <Item>(items: readonly Item[]) => items[Math.floor(random() * items.length)]
   const assign = (names: string[]): Model => new Map(names.map((slot) => [slot, pick(slots[slot])]))
@@ -241,13 +248,21 @@ export function undoCase(random: Random, number: number) {
   const live = edited(after, later)
   const isAs = (model: Model, slot: string) => isDeepStrictEqual(live.get(slot), model.get(slot))
   const undone = changed.filter((slot) => isAs(after, slot))
+  const isInMap = (slot: string) => unionLike !== undefined && slot.startsWith(unionLike)
+  const isInSpec = (slot: string) => unionLike !== undefined && ['targets', 'addresses'].includes(slot)
+  /** The undo would put a removed field beside one that neither version had. */
+  const isAmbiguous = [isInMap, isInSpec].some(
+    (isMember) =>
+      undone.some((slot) => isMember(slot) && !live.has(slot)) &&
+      names.some((slot) => isMember(slot) && live.has(slot) && !before.has(slot) && !after.has(slot)),
+  )
   const newest = edited(live, assign(some(names)))
   return {
     before: objectOf(before),
     after: objectOf(after),
     live: objectOf(live),
-    isDisjoint: changed.length > 0 && changed.every((slot) => !later.has(slot)),
-    isConflict: changed.some((slot) => !isAs(after, slot) && !isAs(before, slot)),
+    isDisjoint: !isAmbiguous && changed.length > 0 && changed.every((slot) => !later.has(slot)),
+    isConflict: isAmbiguous || changed.some((slot) => !isAs(after, slot) && !isAs(before, slot)),
     /** A later edit has put back what the edit removed, or the reverse. The order of a list is then not defined. */
     isOrderOpen: changed.some((slot) => before.has(slot) !== after.has(slot) && isAs(before, slot)),
     /** What the later edits alone would have made. */

@@ -353,7 +353,7 @@ describe('a rollback manifest', () => {
     expect(text).toContain(
       '# left out: "/registry/jobs/bank/done", revision 22: it had finished and would run again if restored\n',
     )
-    expect(text).toMatch(/# {3}kubectl --context \S+ delete configmaps extra -n bank\n/)
+    expect(text).toMatch(/# {3}kubectl --context \S+ delete --raw '\/api\/v1\/namespaces\/bank\/configmaps\/extra\?/)
     expect(text).toMatch(/# (kubectl --context \S+) replace -f FILE; \1 create -f FILE\n/)
   })
   it('can be limited to one application and the objects that its Pods reference', async () => {

@@ -100,3 +100,22 @@ it.each([[{ a: '1' }], [['a']]])('leaves nothing empty behind when it removes th
   const { operations } = patchOf({ spec: {} }, { spec: { data } }, { spec: { data } })
   expect(operations.at(-1)).toEqual({ op: 'remove', path: '/spec/data' })
 })
+
+it('combines edits of different labels, containers and variables of a custom resource', () => {
+  const sample = (labels: object, web: object, proxy: object) => ({
+    apiVersion: 'example.com/v1',
+    metadata: { labels },
+    spec: {
+      containers: [
+        { name: 'web', ...web },
+        { name: 'proxy', ...proxy },
+      ],
+    },
+  })
+  const before = sample({ a: '1' }, { args: ['-v'], env: named('AB') }, {})
+  const after = sample({}, { env: named('B') }, {})
+  const live = sample({ b: '2' }, { image: 'web:2', env: named('BC') }, { args: ['-q'] })
+  expect(applyJsonPatch(live, patchOf(before, after, live).operations)).toEqual(
+    sample({ a: '1', b: '2' }, { args: ['-v'], image: 'web:2', env: named('ABC') }, { args: ['-q'] }),
+  )
+})

@@ -62,6 +62,36 @@ describe.each([1, 2])('an edit, later edits and the undo of the first (seed %i)'
   })
 })
 
+it('never sets two members of a union without a type, also if the object changes before the patch is applied', () => {
+  const members = [
+    {},
+    { git: { url: 'a' } },
+    { git: { url: 'b' } },
+    { bucket: 'a' },
+    { data: { a: '1' } },
+    { data: { a: '1', b: '2' } },
+    { mirrors: [{ name: 'a' }] },
+    { mirrors: [{ name: 'a' }, { name: 'b' }] },
+  ]
+  const random = seededRandom(4)
+  const version = () => ({
+    apiVersion: 'example.com/v1',
+    metadata: {},
+    spec: { source: { interval: random() < 0.8 ? '1m' : '2m', ...members[Math.floor(random() * members.length)] } },
+  })
+  let applied = 0
+  for (let count = 0; count < 3_000; count++) {
+    const versions = { before: version(), after: version(), live: version() }
+    const { operations } = undoPatch(versions)
+    for (const target of operations.length === 0 ? [] : [versions.live, version()]) {
+      const { interval: _interval, ...chosen } = applyJsonPatch(target, operations)?.spec.source ?? {}
+      expect(Object.keys(chosen).length, JSON.stringify({ ...versions, target })).toBeLessThan(2)
+      applied += Object.keys(chosen).length
+    }
+  }
+  expect(applied).toBeGreaterThan(300)
+})
+
 describe.each([
   ['addresses', (name: string) => name, (items) => items],
   ['env', (name: string) => ({ name, value: '1' }), (items) => items],

@@ -27,11 +27,20 @@ it('exports only a key that is untouched and has no obstacle, and gives a reason
     }
 })
 
+const rbac = '/apis/rbac.authorization.k8s.io/v1'
+const withheld = (key: string) => ({ key: Buffer.from(`/registry/${key}`), value: null, revision: 7n })
+
 it.each([
-  ['clusterrolebindings/ada@example.com', 'kubectl --context prod delete clusterrolebindings ada@example.com'],
-  ['roles/shop/read only', "kubectl --context prod delete roles 'read only' -n shop"],
-  ['roles/shop/--all', 'kubectl --context prod delete -n shop -- roles --all'],
-  ['clusterroles/--all', 'kubectl --context prod delete -- clusterroles --all'],
-])('deletes only the object %s', (key, text) => {
-  expect(deletionOf(Buffer.from(`/registry/${key}`), [], { context: 'prod' })).toEqual({ text, isCommand: true })
+  ['clusterrolebindings/ada@example.com', `${rbac}/clusterrolebindings/ada%40example.com`],
+  ['roles/shop/read only', `${rbac}/namespaces/shop/roles/read%20only`],
+  ['roles/shop/--all', `${rbac}/namespaces/shop/roles/--all`],
+  ['clusterroles/--all', `${rbac}/clusterroles/--all`],
+])('deletes only the object %s', (key, url) => {
+  expect(deletionOf(withheld(key), [], { context: 'prod' })).toEqual({
+    command: `kubectl --context prod delete --raw '${url}?resourceVersion=7&propagationPolicy=Background'`,
+  })
+})
+
+it('has no command for a custom resource whose value is withheld', () => {
+  expect(deletionOf(withheld('example.com/widgets/shop/blue'), [])).toMatchObject({ command: null })
 })

@@ -65,7 +65,7 @@ it.each([{ namespace: 'shop' }, { namespace: 'shop', app: 'prices' }, { prefix: 
     const manifest = await request(record, 'export', query)
     expect(manifest).toContain(`# "${web}": removed by retention`)
     expect(manifest).toContain('version: v4')
-    expect(manifest).not.toMatch(/(later|prices)": removed by retention|delete deployments/)
+    expect(manifest).not.toMatch(/(later|prices)": removed by retention|delete .*deployments/)
     const lines = await request(record, 'export', { ...query, format: 'ndjson' })
     expect(lines).toContain(`{"key":"${web}","unknown":"removed by retention"}`)
     const { advice, warnings } = await request(record, 'rollback', query)
@@ -81,8 +81,8 @@ it('names a later object that may have had a predecessor, and advises its deleti
   const record = await pruned(['configmaps/shop/a found', 'configmaps/shop/b found', 'configmaps/shop/later create'], 1)
   const at = (revision: string) => request(record, 'export', { namespace: 'shop', at: revision })
   expect(await at('1')).toContain('ConfigMap shop/later: review manually')
-  expect(await at('1')).not.toContain('delete configmaps')
-  expect(await at('2')).toContain('delete configmaps later')
+  expect(await at('1')).not.toMatch(/kubectl .* delete .*configmaps/)
+  expect(await at('2')).toMatch(/kubectl .* delete .*configmaps\/later\?/)
 })
 
 it('names nothing at a time whose state is known', async () => {
