@@ -12,6 +12,7 @@ import { queryState } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
 import type { Alert } from '@/lib/contract'
 import { clusterHealth, formatHealth } from '@/lib/format/clusterHealth'
+import { endExplanationOf } from '@/lib/format/endReasons'
 import { withAsOf } from '@/lib/format/heldAlert'
 import { severityTone } from '@/lib/format/severity'
 import { formatRoundedDuration } from '@/lib/format/units'
@@ -43,6 +44,7 @@ function AlertDetails({ alert }: { alert: Alert }) {
   const endMs = alert.endsAt === null ? nowMs : Date.parse(alert.endsAt)
   const duration = formatRoundedDuration(Math.max(0, endMs - Date.parse(alert.startsAt)))
   const isResolved = alert.endsAt !== null
+  const closure = endExplanationOf(alert)
   const subject = alertLabelsText(alert.labels)
   const rules = useApiItems('alertRules', {})
   const rule = rules.data?.find(({ id }) => id === alert.ruleId)
@@ -57,9 +59,13 @@ function AlertDetails({ alert }: { alert: Alert }) {
   return (
     <div className="stack">
       <Headline
-        tone={isResolved ? 'ok' : severityTone[alert.severity]}
+        tone={closure ? 'unknown' : isResolved ? 'ok' : severityTone[alert.severity]}
         sentence={withAsOf(alertSummaryText(alert), alert, nowMs)}
-        reasons={`${alert.rule}: ${alert.state} ${isResolved ? 'after' : 'for'} ${duration}`}
+        reasons={
+          closure
+            ? `${alert.rule}: closed after ${duration}, because ${closure}`
+            : `${alert.rule}: ${alert.state} ${isResolved ? 'after' : 'for'} ${duration}`
+        }
       />
       <div className="panel alert-status">
         <CurrentHealth name={alert.cluster} nowMs={nowMs} />

@@ -5,6 +5,7 @@ import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { alertsHref } from '@/lib/contract/plain'
+import { endExplanationOf } from '@/lib/format/endReasons'
 import { AlertRows } from './AlertRows'
 import { alertSummaryText } from './prepareAlerts'
 
@@ -26,7 +27,13 @@ export function ResolvedPanel({ cluster }: { cluster: string }) {
         </a>
       }
     >
-      {blocked ?? <AlertRows alerts={alerts} toneOf={() => 'ok'} noteOf={alertSummaryText} />}
+      {blocked ?? (
+        <AlertRows
+          alerts={alerts}
+          toneOf={(alert) => (endExplanationOf(alert) ? 'unknown' : 'ok')}
+          noteOf={alertSummaryText}
+        />
+      )}
     </Panel>
   )
 }

@@ -5,10 +5,11 @@ import { groupBy } from '../../core/groupBy'
 import type { AlertInput, AlertTransitionInput, ClusterRef, RuleError, RuleFeed } from '../../store'
 import { eventSourceOf } from '../evaluation/changeSource'
 import { countedSeries, eventSeries, withChangeTimes } from '../evaluation/eventSeries'
+import { lostSamplesOf } from '../evaluation/lostSamples'
 import { evaluateWithHolds, lacksSamples, type PreparedRule, prepareRule } from '../evaluation/preparedRule'
 import type { AlertTransition, RuleState } from '../evaluation/ruleState'
 import { advanceRuleState, nextFiringMs } from '../evaluation/stateMachine'
-import type { ChangeCounters, ClusterView } from '../evaluation/view'
+import type { ChangeCounters, ClusterView, MetricView } from '../evaluation/view'
 import type { EffectiveRule } from '../rules/effectiveRules'
 import type { EndReason } from '../rules/endReasons'
 import { endedAlert, openAlert, restoreRuleState, transitionRow, wasRuleEdited } from './alertRows'
@@ -147,7 +148,7 @@ export class ClusterRules {
           : await evaluateWithHolds(prepared, view, current.state, { maxStepMs })
         states[index] = result.state
         firingMs = Math.min(firingMs, nextFiringMs(effective.rule, result.state))
-        const found = this.#rowsOf(current, result.state, result.steps, nowMs)
+        const found = this.#rowsOf(current, result.state, result.steps, view)
         if (found.open.length > 0) open.set(effective.id, found.open)
         // The alert of a single change stays as it was first written.
         const isWritten = (alert: AlertInput) =>
@@ -192,8 +193,9 @@ export class ClusterRules {
     { effective, prepared }: RuleEntry,
     state: RuleState,
     transitions: readonly AlertTransition[],
-    nowMs: number,
+    view: MetricView,
   ): { open: AlertInput[]; ended: AlertInput[]; steps: AlertTransitionInput[] } {
+    const { nowMs } = view
     const subject = { cluster: this.cluster, effective, unit: prepared.unit }
     const open = state.alerts.map((alert) => openAlert(subject, alert, state.alerts, nowMs))
     const ended: AlertInput[] = []
@@ -204,7 +206,8 @@ export class ClusterRules {
       }
       const row = openAlert(subject, alert, [], nowMs)
       const stored = before.get(row.id)
-      const last = endedAlert(row, nowMs, stored && wasRuleEdited(effective.rule, stored) ? 'rule-changed' : null)
+      const lost = kind === 'resolved' ? lostSamplesOf(prepared, alert.labels, view) : null
+      const last = endedAlert(row, nowMs, stored && wasRuleEdited(effective.rule, stored) ? 'rule-changed' : lost)
       ended.push(last)
       return transitionRow(last, kind, nowMs)
     })

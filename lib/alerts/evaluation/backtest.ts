@@ -35,6 +35,8 @@ export interface BacktestOptions {
   readonly series: boolean
   /** Additional thresholds to count firings for. They use the pending period of the rule's lowest severity. */
   readonly thresholds: readonly number[]
+  /** True if the engine skips the cluster for this rule. The rule then has no values, and never fires. */
+  readonly isSkipped?: boolean
   readonly elapsedMs: () => number
   readonly signal?: AbortSignal | undefined
 }
@@ -78,7 +80,7 @@ export async function backtest(options: BacktestOptions): Promise<BacktestRespon
   const startMs = options.series ? ((await reader.cluster(cluster.name))?.epochs[0]?.startedMs ?? 0) : 0
   const sampled = [...prepared.dependencies.metrics.keys(), 'etcd_server_is_leader']
   let yieldAtMs = elapsedMs() + yieldEveryMs
-  for (let nowMs = firstMs - warmUpMs(rule, intervalMs); nowMs <= lastMs; nowMs += intervalMs) {
+  for (let nowMs = firstMs - warmUpMs(rule, intervalMs); nowMs <= lastMs && !options.isSkipped; nowMs += intervalMs) {
     const now = await view.at(nowMs, signal)
     const measured =
       events === null

@@ -10,10 +10,18 @@ export function latestOf(series: SampleSeries, view: MetricView): number | null 
   if (series.kind !== 'gauge') return null
   const newest = series.rows[series.firstAfter(view.nowMs) - 1]
   if (newest === undefined || newest.atMs <= view.nowMs - lookbackMs) return null
-  // For a removed member, keep only values that the latest poll still wrote, such as the member's alarms.
-  if (membershipOf(view, series.labels.member_id) === 'removed' && newest.atMs < (latestPollMs(view) ?? 0)) return null
-  return lastSeenDownMs(view, series.labels.member_id) > newest.atMs ? null : newest.value
+  return isOfRemovedMember(series, view) || isOfDownMember(series, view) ? null : newest.value
 }
+
+export const newestMs = (series: SampleSeries, { nowMs }: MetricView) =>
+  series.rows[series.firstAfter(nowMs) - 1]?.atMs ?? Number.NEGATIVE_INFINITY
+
+/** False for the values that the latest poll still wrote, such as the member's alarms. */
+export const isOfRemovedMember = (series: SampleSeries, view: MetricView) =>
+  membershipOf(view, series.labels.member_id) === 'removed' && newestMs(series, view) < (latestPollMs(view) ?? 0)
+
+export const isOfDownMember = (series: SampleSeries, view: MetricView) =>
+  lastSeenDownMs(view, series.labels.member_id) > newestMs(series, view)
 
 /** Returns the time of the member's latest scrape if that scrape failed, otherwise negative infinity. */
 function lastSeenDownMs(view: MetricView, memberId: string | undefined): number {

@@ -4,6 +4,7 @@ import { ifAllowed } from '../../query/allClusters/selectClusters'
 import { prunedSince } from '../../query/common/pruned'
 import { snapshotOf } from '../../query/common/recordedSnapshot'
 import { clusterOf, type Scope } from '../../query/common/scope'
+import { sourceCheckOf } from '../engine/sourceCheck'
 import { backtest } from '../evaluation/backtest'
 import { ruleDependencies } from '../evaluation/dependencies'
 import { checkPaths } from '../rules/checkPaths'
@@ -39,6 +40,7 @@ export async function backtestAlertRule(
     intervalMs,
     series,
     thresholds,
+    isSkipped: await sourceCheckOf(scope.reader, cluster)(rule, scope.nowMs),
     elapsedMs: () => performance.now(),
     signal: scope.signal,
   })

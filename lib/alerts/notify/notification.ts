@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import { isChangeEvent, severity } from '../../contract'
+import { endExplanationOf } from '../../format/endReasons'
 import type { AcknowledgeableAlert } from '../../store'
 import { runbookOf } from '../builtin'
-import { endExplanationOf } from '../rules/endReasons'
 
 /**
  * The format-independent content of a notification. The outbox stores it, and each sender converts it for its receiver.

@@ -1,22 +1,6 @@
-/** Why an alert ended although its problem was not seen to end. The alert has the reason in its annotation `end_reason`. */
-const explanations = {
-  'not-recorded': 'the cluster is no longer recorded',
-  'rule-removed': 'its rule was removed or switched off',
-  'rule-changed': 'its rule was edited',
-  'no-source': 'the cluster has no source for its metrics',
-  'subject-gone': 'its subject no longer exists',
-  'end-unseen': 'its end was not seen',
-} as const
+import type { Annotated, EndReason } from '../../format/endReasons'
 
-export type EndReason = keyof typeof explanations
-
-interface Annotated {
-  readonly annotations: Readonly<Record<string, string>>
-}
+export type { EndReason }
 
 export const withEndReason = <Alert extends Annotated>(alert: Alert, reason: EndReason | null): Alert =>
   reason === null ? alert : { ...alert, annotations: { ...alert.annotations, end_reason: reason } }
-
-/** Returns undefined if the problem was seen to end. */
-export const endExplanationOf = ({ annotations }: Annotated): string | undefined =>
-  Object.entries(explanations).find(([reason]) => reason === annotations.end_reason)?.[1]

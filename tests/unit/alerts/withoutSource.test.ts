@@ -1,6 +1,7 @@
 // @module-tag slow
 
 import { expect, it } from 'vitest'
+import { backtestAlertRule } from '@/lib/alerts/handlers/backtestAlertRule'
 import { missingInputsOf } from '@/lib/alerts/rules/missingInput'
 import { liveStatus } from '../../support/history/liveStatus'
 import { engineHarness, rule } from './engineHarness'
@@ -35,6 +36,18 @@ it.each([
   expect(await harness.record.reader.ruleErrors()).toEqual([])
   expect(await harness.transitions()).toEqual(isSkipped ? [] : ['firing'])
   expect(/skips/.test(await note())).toBe(isSkipped)
+  const scope = { reader: harness.record.reader, nowMs: harness.clock.nowMs() }
+  const body = {
+    rule: absent(metric),
+    cluster: 'shop',
+    from: '10m',
+    to: 'now',
+    intervalMs: 60_000,
+    series: true,
+    thresholds: [],
+  }
+  const { totalFirings, missingInput } = await backtestAlertRule(scope, { body })
+  expect([totalFirings, /skips/.test(missingInput)]).toEqual([isSkipped ? 0 : 1, isSkipped])
 })
 
 it('closes an alert once the source is removed from the configuration', async () => {

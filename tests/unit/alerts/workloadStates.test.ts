@@ -102,3 +102,9 @@ it('explains rejected StatefulSet pods with the message of an Event', async () =
   const [found] = (await workloadUnconvergedSeconds.read(rejected.reader, rejected.cluster, range))(view)
   expect(found?.details?.message).toContain(message)
 })
+
+it('says in words why a Node is not ready', async () => {
+  const range = { fromMs: timeOf(25), toMs: timeOf(25), windowMs: 0 }
+  const [{ details }] = (await nodeNotReady.read(record.reader, record.cluster, range))({ nowMs: timeOf(25) })
+  expect(details.message).toBe('The kubelet has stopped reporting.')
+})

@@ -113,10 +113,19 @@ export const nodeNotReady: RecordedState = {
       unhealthyAt(epochs, nowMs).map(({ lane, step }) => ({
         labels: { name: lane.name },
         value: 1,
-        details: messagesOf(formatStatus(step.status, step.reason)),
+        details: messagesOf(nodeConditionText(step.reason)),
       }))
   },
 }
+
+const nodeConditionTexts = new Map([
+  ['NodeStatusUnknown', 'The kubelet has stopped reporting.'],
+  ['NodeStatusNeverUpdated', 'The kubelet has never reported.'],
+  ['KubeletNotReady', 'The kubelet reports that it is not ready.'],
+])
+
+const nodeConditionText = (reason: string | null) =>
+  nodeConditionTexts.get(reason ?? '') ?? `The Ready condition is not true${reason === null ? '' : ` (${reason})`}.`
 
 /** The last result of `readWorkloads` for each `ClusterView`. A view always passes the same `ClusterRef` object. */
 const lastReads = new WeakMap<ClusterRef, { reader: StoreReader; range: string; epochs: EpochStatus[] }>()

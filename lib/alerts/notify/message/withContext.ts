@@ -200,14 +200,16 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
       message.quoteValues,
     ])
     const isChange = isChangeEvent(alert)
-    const measure = (await ruleOf(alert).catch(() => undefined))?.measure
-    const isAboutEtcd = measure !== undefined && !['keys', 'recording'].includes(topicOf(measure))
+    const rule = await ruleOf(alert).catch(() => undefined)
+    const isAboutEtcd = rule !== undefined && !['keys', 'recording'].includes(topicOf(rule.measure))
     const health = isAboutEtcd ? shortHealthOf(cluster, nowMs, message.timeZone) : undefined
     const explanation =
       alert.firing && !isChange ? await explanations(key, () => explained(alert, cluster, isUpdate, message)) : null
     const hasEnded = !alert.firing && !isChange
     const isUnexplainedEnd = hasEnded && alert.annotations.end_reason === undefined
-    const endReason = isUnexplainedEnd ? await endReasons(alert.id, () => unseenEndOf(scope, cluster, alert)) : null
+    const endReason = isUnexplainedEnd
+      ? await endReasons(alert.id, () => unseenEndOf(scope, cluster, alert, rule))
+      : null
     const isResolution = hasEnded && reason !== 'test' && !message.alerts[0]?.firing
     const stillFiring = isResolution ? await remainders(alert.cluster, () => stillFiringText(scope, cluster)) : null
     return {

@@ -1,0 +1,90 @@
+import type { AlertRuleInput, AlertStateName, Cluster } from '../../../contract'
+import { isSameScope, mayRecordUnder } from '../../../core/cluster/recordingScope'
+import { timeOf } from '../../../core/time/instant'
+import { keyOfKind } from '../../../explain/ownership'
+import { scopeFilter } from '../../../kubernetes/decode/scopeFilter'
+import { resolveTypedResource } from '../../../kubernetes/decode/typedResource'
+import { kubernetesPrefixesOf } from '../../../query/common/kubernetesPrefixes'
+import { clusterOf, type Scope } from '../../../query/common/scope'
+import { historyFor } from '../../../query/explain/explain'
+import { resolveTimedPoint } from '../../../query/workloads/span'
+import { ruleDependencies } from '../../evaluation/dependencies'
+import { ruleInputsOf } from '../../evaluation/ruleInputs'
+import type { EndReason } from '../../rules/endReasons'
+import { expressionOf } from '../../rules/expressionOf'
+import type { NotifiedAlert } from '../notification'
+
+type Labels = NotifiedAlert['labels']
+
+/** The labels of these states do not say which object they are about. */
+const subjectLabels: Partial<Record<AlertStateName, (labels: Labels) => Labels>> = {
+  'node-not-ready': () => ({ kind: 'Node' }),
+  'secret-age-days': () => ({ kind: 'Secret' }),
+  'controller-stopped-seconds': ({ component = '' }) => ({ kind: 'Lease', namespace: 'kube-system', name: component }),
+}
+
+/** Returns why an alert has ended, if the keys that it was about are deleted, unreadable or no longer in scope. */
+export async function lostKeysOf(
+  scope: Scope,
+  cluster: Cluster,
+  alert: NotifiedAlert,
+  rule: AlertRuleInput | undefined,
+): Promise<EndReason | null> {
+  const { readsKeys, resources, labels } = keysReadBy(rule, alert.labels)
+  const { object_kind: objectKind, kind = objectKind, resource, namespace = null, name, root } = labels
+  if (!readsKeys && kind === undefined) return null
+  if (isAnyUnreadable([...resources, kind ?? []].flat(), namespace, cluster, alert)) return 'data-missing'
+
+  const row = await clusterOf(scope, cluster.name)
+  const then = await resolveTimedPoint(scope, row, timeOf(alert.startsMs), { uncovered: true })
+  const past = historyFor(scope, row, then, '')
+  const keys: string[] = []
+  // A key is tried without its namespace too, because a deleted object no longer shows whether it had one.
+  for (const within of name === undefined ? [] : new Set([namespace, null])) {
+    if (kind !== undefined) keys.push(await keyOfKind(past, { kind, group: '', name: name ?? '' }, within))
+    else if (resource !== undefined) keys.push(past.keyOf(resource, within, name))
+  }
+  const versions = await Promise.all(keys.map((candidate) => past.at(candidate, then.revision)))
+  const key = keys.find((_, index) => versions[index] !== null)
+
+  const recorded = row.epochs.at(-1)?.scope ?? null
+  if (!isSameScope(row.epochs.find(({ epoch }) => epoch === then.epoch)?.scope ?? null, recorded)) {
+    const prefixes = [...resources.map((read) => past.keyOf(read, null)), root ?? []].flat()
+    const hasSubject =
+      key === undefined ? root !== undefined : scopeFilter(recorded, kubernetesPrefixesOf(scope, row))(Buffer.from(key))
+    if (!hasSubject || !prefixes.every((prefix) => mayRecordUnder(recorded, prefix))) return 'scope-changed'
+  }
+  // The alerts that name a resource are about a deletion that hangs, or about writes. A deletion solves both.
+  if (kind === undefined || key === undefined) return null
+  const now = await resolveTimedPoint(scope, row, 'now', { uncovered: true })
+  return (await historyFor(scope, row, now, '').at(key, now.revision)) === null ? 'subject-gone' : null
+}
+
+function keysReadBy(rule: AlertRuleInput | undefined, labels: Labels) {
+  if (rule === undefined) return { readsKeys: false, resources: [], labels }
+  const expression = expressionOf(rule.measure)
+  const dependencies = ruleDependencies([expression])
+  const parts = ruleInputsOf(rule, dependencies).inputs.map((input) => input.of(labels))
+  return {
+    readsKeys: parts.some((part) => part === 'keys' || typeof part !== 'string'),
+    resources: [
+      ...parts.flatMap((part) => (typeof part === 'string' ? [] : part.resources)),
+      ...dependencies.changes.flatMap(({ where }) => where.resources ?? []),
+    ],
+    labels: { ...labels, ...(expression.op === 'state' && subjectLabels[expression.state]?.(labels)) },
+  }
+}
+
+/** A resource that was unreadable all along cannot be the reason, and neither can one that failed after the end. */
+function isAnyUnreadable(
+  resources: readonly string[],
+  namespace: string | null,
+  { unreadable = [] }: Cluster,
+  { startsMs, activeMs = startsMs, endsMs }: NotifiedAlert,
+): boolean {
+  const names = unreadable
+    .filter(({ since }) => Date.parse(since) >= activeMs && Date.parse(since) <= (endsMs ?? Infinity))
+    .map(({ resource }) => resource.split('/').reverse())
+    .flatMap(([name = '', within = namespace]) => (namespace === null || within === namespace ? name : []))
+  return resources.some((typed) => resolveTypedResource(typed, names).some((name) => names.includes(name)))
+}
