@@ -1,3 +1,4 @@
+import { hourMs } from '../core/time/lengths'
 import type { ClusterRef, StoreWriter } from '../store'
 import { type Cutoffs, cutoffsOf, type RemovalKind, type RemovalStep } from '../store/interfaces/retention'
 import { planRemoval } from './removalPlan'
@@ -8,6 +9,8 @@ const stepShare = 0.5
 /** These bound the number of steps, because each reads whole tables. */
 const minStepShare = 0.2
 const minStepBytes = 32 * 1024
+/** Other clusters wait this long for a cluster that has no collector, or whose runs stop early. */
+export const maxWaitMs = 3 * hourMs
 
 /** A cluster whose data another run will remove. */
 export interface OtherCluster {
@@ -21,6 +24,8 @@ interface Removal {
   readonly runs: readonly RetentionRun[]
   /** The runs remove nothing while the oldest data belongs to these. */
   readonly others?: readonly OtherCluster[]
+  /** The part of each step that these runs take, because other collectors can remove at the same time. */
+  readonly share?: number
   readonly canBeMet?: () => Promise<boolean>
 }
 
@@ -39,10 +44,10 @@ export class OldestFirst {
     this.#untilMs = untilMs
   }
 
-  /** Removes data of one kind until the database fits. A run that meets a problem takes no further part. */
+  /** Removes data of one kind until the database fits. A run that stops takes no further part. */
   async remove(
     kind: RemovalKind,
-    { bytes, runs, others = [], canBeMet }: Removal,
+    { bytes, runs, others = [], share = 1, canBeMet }: Removal,
   ): Promise<'met' | 'waiting' | 'unmet'> {
     const untilMs = this.#untilMs
     const excess = async () => (await this.#writer.usage()).usedBytes - bytes
@@ -57,9 +62,11 @@ export class OldestFirst {
     ].sort((a, b) => a.cluster.id - b.cluster.id)
     const firstExcess = await excess()
     for (let left = firstExcess; left > 0; ) {
+      const isRoutine = kind !== 'rare' && kind !== 'configuration'
+      if (!isRoutine && runs.some((run) => this.isAwaited(run))) return 'waiting'
       positions = positions.filter(({ run }) => run === null || run.problem === null)
       if (positions.every(({ run }) => run === null)) return 'unmet'
-      const stepBytes = Math.max(minStepBytes, firstExcess * minStepShare, left * stepShare)
+      const stepBytes = Math.max(minStepBytes, share * Math.max(firstExcess * minStepShare, left * stepShare))
       const { steps, withData } = await planRemoval(this.#writer, positions, { kind, bytes: stepBytes, untilMs })
       if (withData.every(({ run }) => run === null)) {
         if (kind !== 'rare' && kind !== 'derived')
@@ -85,10 +92,13 @@ export class OldestFirst {
     return this.#configurationRemovedMs.get(run)
   }
 
-  async removableBytes(clusters: readonly ClusterRef[], what: 'routine' | 'configuration'): Promise<number> {
-    let total = 0
-    for (const cluster of clusters) total += await this.#writer.removableBytes(cluster, this.#untilMs, what)
-    return total
+  /** Whether the run has stopped, but may continue soon. */
+  isAwaited({ problem, stoppedSinceMs }: RetentionRun): boolean {
+    return problem !== null && this.#nowMs - stoppedSinceMs < maxWaitMs
+  }
+
+  removableBytes(clusters: readonly ClusterRef[], what: 'routine' | 'configuration'): Promise<number> {
+    return this.#writer.removableBytes(clusters, this.#untilMs, what)
   }
 
   async #apply(run: RetentionRun, step: RemovalStep): Promise<void> {

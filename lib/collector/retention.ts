@@ -12,16 +12,18 @@ import { enforceSizeLimits } from './sizeLimit'
  */
 
 const runIntervalMs = 3_600_000
+/** The wait after an error of the size limit. Its retry includes all clusters that have a limit. */
+const retryMs = 60_000
 const policyPollMs = 4_000
 
 /** Resolves when the signal aborts. A failure in one cluster does not affect the others. */
 export async function superviseRetention(options: RetentionOptions): Promise<void> {
   const { clock, signal, log } = options
   const failureLog = new FailureLog(log)
-  const ran = new Map<number, { atMs: number; policy: string }>()
+  const ran = new Map<number, { nextMs: number; policy: string }>()
   const isDue = ({ cluster, policy }: ClusterPolicy) => {
     const last = ran.get(cluster.id)
-    return last?.policy !== JSON.stringify(policy) || clock.nowMs() - last.atMs >= runIntervalMs
+    return last?.policy !== JSON.stringify(policy) || clock.nowMs() >= last.nextMs
   }
   const operationOf = ({ cluster }: RetentionRun) => `${cluster.name}: retention`
   /** Returns null if another collector holds the cluster's lease, or the run failed. */
@@ -40,8 +42,10 @@ export async function superviseRetention(options: RetentionOptions): Promise<voi
   }
   async function finish(run: RetentionRun) {
     if ((await attempt(run, () => run.finish())) === null) return
-    failureLog.succeeded(operationOf(run))
-    ran.set(run.cluster.id, { atMs: clock.nowMs(), policy: JSON.stringify(run.policy) })
+    if (run.error === undefined) failureLog.succeeded(operationOf(run))
+    else failureLog.failed(operationOf(run), run.error)
+    const nextMs = clock.nowMs() + (run.error === undefined ? runIntervalMs : retryMs)
+    ran.set(run.cluster.id, { nextMs, policy: JSON.stringify(run.policy) })
   }
   for (; !signal.aborted; await nextTick(clock, policyPollMs, signal)) {
     await failureLog.run('retention', async () => {

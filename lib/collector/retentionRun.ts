@@ -31,7 +31,8 @@ export interface ClusterPolicy {
 const storedState = z.object({ rare: z.object({ epoch: z.number(), through: z.string().regex(/^\d+$/) }) })
 export type RarePosition = z.infer<typeof storedState>['rare']
 export const rarePositionIn = (state: unknown) => storedState.safeParse(state).data?.rare
-export const isStoppedIn = (state: unknown) => z.object({ isStopped: z.literal(true) }).safeParse(state).success
+export const stoppedSinceMsIn = (state: unknown) =>
+  z.object({ stoppedSinceMs: z.number() }).safeParse(state).data?.stoppedSinceMs
 
 /** One run of retention for one cluster. Each method takes the cluster's lease for its own duration. */
 export class RetentionRun {
@@ -45,6 +46,12 @@ export class RetentionRun {
   sizeLimit: SizeLimitState | undefined
   /** How far the size limit has removed rare writes, which have no horizon. */
   rare: RarePosition | undefined
+  /** The error that stopped the removal for the size limit. */
+  error: unknown
+  /** When the previous run began, or this one if there is none. */
+  previousMs: number
+  /** Since when every run has stopped early, if this one does too. */
+  stoppedSinceMs: number
   readonly #options: RetentionOptions
   readonly #startedMs: number
   #cleanup: ReturnType<typeof lastCleanupIn>
@@ -58,6 +65,8 @@ export class RetentionRun {
     this.policy = policy
     this.#options = options
     this.#startedMs = options.clock.nowMs()
+    this.previousMs = this.#startedMs
+    this.stoppedSinceMs = this.#startedMs
   }
 
   /** Removes what has expired. Returns false if another collector holds the cluster's lease. */
@@ -65,7 +74,10 @@ export class RetentionRun {
     const { policy } = this
     const { writer } = this.#options
     const lastState = await writer.retentionState(this.cluster)
-    const lastSizeLimit = retentionRun.safeParse(lastState).data?.sizeLimit
+    const lastRun = retentionRun.safeParse(lastState).data
+    const lastSizeLimit = lastRun?.sizeLimit
+    if (lastRun !== undefined) this.previousMs = Date.parse(lastRun.startedAt)
+    this.stoppedSinceMs = stoppedSinceMsIn(lastState) ?? this.#startedMs
     // After its size limit was lifted, a cluster needs one more run to end the alert.
     if (Object.values(policy).every((limit) => limit === null) && lastSizeLimit === undefined) return true
     return this.#withLease(async (ownership, signal) => {
@@ -87,8 +99,13 @@ export class RetentionRun {
 
   /** Removes more, for the size limit. Sets `problem` if it stops early. */
   async remove(cutoffs: Cutoffs): Promise<void> {
-    if (!(await this.#withLease((ownership, signal) => this.#retain(cutoffs, ownership, signal))))
-      this.problem = stopped
+    try {
+      const isOwner = await this.#withLease((ownership, signal) => this.#retain(cutoffs, ownership, signal))
+      if (!isOwner) this.problem = stopped
+    } catch (error) {
+      this.problem = errorMessage(error)
+      this.error = error
+    }
   }
 
   /** Stores the result and takes the census. Returns false if another collector holds the cluster's lease. */
@@ -163,7 +180,7 @@ export class RetentionRun {
       cleanup: this.#cleanup,
       rare: this.rare,
       problem: this.problem ?? this.notice,
-      isStopped: this.problem !== null,
+      stoppedSinceMs: this.problem === null ? undefined : this.stoppedSinceMs,
       sizeLimit: this.sizeLimit,
     }
     await writer.writeRetentionState(this.cluster, state, clock.nowMs())

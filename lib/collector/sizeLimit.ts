@@ -3,8 +3,8 @@ import type { Clock } from '../core/clock'
 import { timeOf } from '../core/time/instant'
 import { dayMs, hourMs } from '../core/time/lengths'
 import type { ClusterRef, StoreWriter } from '../store'
-import { OldestFirst, type OtherCluster } from './oldestFirst'
-import { type ClusterPolicy, isStoppedIn, type RetentionRun, rarePositionIn } from './retentionRun'
+import { maxWaitMs, OldestFirst, type OtherCluster } from './oldestFirst'
+import { type ClusterPolicy, type RetentionRun, rarePositionIn, stoppedSinceMsIn } from './retentionRun'
 
 /** Enforces `maxDatabaseSize`. Configuration is removed last, after a warning, and only if that helps (ADR 0090). */
 
@@ -12,8 +12,6 @@ import { type ClusterPolicy, isStoppedIn, type RetentionRun, rarePositionIn } fr
 const keptForSizeMs = hourMs
 /** The time that users have to raise the limit before configuration is removed. */
 const noticeMs = dayMs
-/** A cluster whose last run is older than this has no collector that could remove its data. */
-const maxRunAgeMs = 3 * hourMs
 /** Configuration is kept while the routine data of other clusters has at least this share of the missing space. */
 const minShareOfOthers = 0.1
 const routineKinds = ['heartbeats', 'events', 'status', 'derived'] as const
@@ -39,6 +37,7 @@ interface Outcome {
 
 const mib = (bytes: number) => `${Math.ceil(bytes / 2 ** 20)} MiB`
 const limitOf = ({ policy }: RetentionRun) => policy.maxDatabaseBytes ?? Number.POSITIVE_INFINITY
+const metOutcome = (bytes: number): Outcome => ({ problem: null, sizeLimit: { bytes, state: 'met' } })
 const isRunning = ({ problem }: RetentionRun) => problem === null
 
 /** Removes the oldest data of all runs, least important kind first, until the size fits. Sets the result of each run. */
@@ -46,17 +45,23 @@ export async function enforceSizeLimits(runs: readonly RetentionRun[], shrinking
   const { writer, clock } = shrinking
   const removal = new OldestFirst(writer, clock.nowMs(), clock.nowMs() - keptForSizeMs)
   const limits = [...new Set(runs.map(limitOf))].sort((a, b) => a - b)
+  const met = new Set<number>()
   if ((await writer.usage()).tellsFreed !== false) {
+    const limited = shrinking.policies.filter(({ policy }) => policy.maxDatabaseBytes !== null)
+    const share = runs.length / Math.max(runs.length, limited.length)
     for (const kind of routineKinds) {
-      for (const bytes of limits.toReversed())
-        await removal.remove(kind, { bytes, runs: runs.filter((run) => limitOf(run) <= bytes) })
+      for (const bytes of limits.toReversed().filter((bytes) => !met.has(bytes))) {
+        const result = await removal.remove(kind, { bytes, share, runs: runs.filter((run) => limitOf(run) <= bytes) })
+        if (result === 'met') met.add(bytes)
+      }
     }
   }
   const outcomes = new Map<RetentionRun, Outcome>()
   for (const bytes of limits) {
     const group = { ...shrinking, bytes, removal, runs: runs.filter((run) => limitOf(run) === bytes && isRunning(run)) }
     if (group.runs.length === 0) continue
-    const outcomeOf = await removeAuditTrail(group, runs)
+    // The database can have grown again, but the next run has routine data to remove for that.
+    const outcomeOf = met.has(bytes) ? () => metOutcome(bytes) : await removeAuditTrail(group, runs)
     for (const run of group.runs) outcomes.set(run, outcomeOf(run))
   }
   for (const [run, { problem, sizeLimit }] of outcomes) {
@@ -69,7 +74,7 @@ export async function enforceSizeLimits(runs: readonly RetentionRun[], shrinking
 async function removeAuditTrail(group: Group, all: readonly RetentionRun[]): Promise<(run: RetentionRun) => Outcome> {
   const { bytes, runs, removal, writer, clock } = group
   const outcome = (state: SizeLimitState['state'], problem: string | null) => ({ problem, sizeLimit: { bytes, state } })
-  const met = () => outcome('met', null)
+  const met = () => metOutcome(bytes)
   const { usedBytes, tellsFreed } = await writer.usage()
   if (usedBytes <= bytes) return met
   if (tellsFreed === false) {
@@ -143,28 +148,32 @@ async function removeAuditTrail(group: Group, all: readonly RetentionRun[]): Pro
 }
 
 /** All clusters share the database, so their routine data goes before the configuration of any of them. */
-async function otherClusters(
-  { bytes, policies, writer, clock }: Group,
-  all: readonly RetentionRun[],
-  usedBytes: number,
-) {
+async function otherClusters(group: Group, all: readonly RetentionRun[], usedBytes: number) {
+  const { bytes, policies, removal, writer, clock } = group
+  // After a pause of all collectors, the others get until this one's next run.
+  const awakeMs = Math.min(clock.nowMs(), ...group.runs.map(({ previousMs }) => previousMs + hourMs))
   const found = { canShrink: false, unlimited: [] as ClusterRef[], withSameLimit: [] as OtherCluster[] }
   for (const { cluster } of await writer.uiPolicies()) {
     const own = all.find((run) => run.cluster.id === cluster.id)
     if (own !== undefined) {
       if (limitOf(own) >= usedBytes) found.unlimited.push(cluster)
+      else found.canShrink ||= removal.isAwaited(own)
       continue
     }
     const stored = await writer.retentionState(cluster)
     const run = retentionRun.safeParse(stored).data
-    const isRecent = run !== undefined && clock.nowMs() - Date.parse(run.endedAt ?? run.startedAt) < maxRunAgeMs
-    const state = isRecent ? run.sizeLimit : undefined
-    const limit = policies.find((known) => known.cluster.id === cluster.id)?.policy.maxDatabaseBytes ?? state?.bytes
-    const isDone = isRecent && run.problem !== null
-    if (limit === undefined || limit >= usedBytes) found.unlimited.push(cluster)
-    else found.canShrink ||= !isDone
-    if (limit === bytes && state !== undefined && state.state !== 'unreachable' && !isStoppedIn(stored))
-      found.withSameLimit.push({ cluster, rare: rarePositionIn(stored) })
+    const endedMs = run === undefined ? Number.NEGATIVE_INFINITY : Date.parse(run.endedAt ?? run.startedAt)
+    const storedLimit = awakeMs - endedMs < maxWaitMs ? run?.sizeLimit?.bytes : undefined
+    const limit = policies.find((known) => known.cluster.id === cluster.id)?.policy.maxDatabaseBytes ?? storedLimit
+    if (limit === undefined || limit >= usedBytes) {
+      found.unlimited.push(cluster)
+      continue
+    }
+    const stoppedSinceMs = stoppedSinceMsIn(stored)
+    if (stoppedSinceMs !== undefined && clock.nowMs() - stoppedSinceMs >= maxWaitMs) continue
+    const isDone = clock.nowMs() - endedMs < maxWaitMs && run?.problem !== null && stoppedSinceMs === undefined
+    found.canShrink ||= !isDone
+    if (limit === bytes) found.withSameLimit.push({ cluster, rare: rarePositionIn(stored) })
   }
   return found
 }

@@ -87,7 +87,7 @@ export function fieldsOfCreation({ resource, object }: NamedObject): string {
     if (Array.isArray(value)) for (const item of value) visit(item, path)
     else if (isJsonObject(value)) {
       for (const [name, inner] of Object.entries(value))
-        visit(inner, `${path}.${name}=${namePattern(identifyingValue(name, inner))}`)
+        visit(inner, `${path}.${name}=${identifyingValue(name, inner)}`)
     }
     // Protobuf also stores the fields that are not set.
     else if (value) paths.add(path)

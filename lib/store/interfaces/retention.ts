@@ -138,7 +138,7 @@ export interface RetentionWriter {
    * A low estimate of the space that pruning up to this time would free. `routine` includes the counts of charts, and
    * `configuration` includes routine changes.
    */
-  removableBytes(cluster: ClusterRef, beforeMs: number, what: 'routine' | 'configuration'): Promise<number>
+  removableBytes(clusters: readonly ClusterRef[], beforeMs: number, what: 'routine' | 'configuration'): Promise<number>
   retentionState: RetentionReader['retentionState']
   /** Stores the effective policy and the last run's result as a JSON document, which `lib/query` validates. */
   writeRetentionState(cluster: ClusterRef, state: unknown, atMs: number): Promise<void>

@@ -87,14 +87,14 @@ export const writerMethods = methodTable<RemoteWriter>('writer')({
   cluster: [
     'acquire', 'release', 'setEpochClusterId', 'openEpoch', 'changeScope', 'append', 'appendResync', 'finishResync', 'liveKeys',
     'keysAround', 'lastChanged', 'newest', 'resourceCursors', 'saveResourceCursors', 'saveApiResources', 'retain', 'nextRemoval',
-    'removableBytes', 'retentionState', 'takeCensus',
+    'retentionState', 'takeCensus',
     'writeRetentionState', 'keepRawSamples', 'importSamples', 'importMemberStates', 'finishMetricImport',
     'firstSampleMs', 'derivation', 'derivationResumeState', 'objectChanges', 'writeDerived', 'rewindDerived',
     'checkpointPage', 'addProvisional', 'beginFirstRead',
   ],
   general: [
     'ensureCluster', 'applyClusterList', 'eraseDeletedClusters', 'matchesFingerprintKey', 'sweepValues', 'uiPolicies',
-    'maintainSamples', 'maintainSummaries', 'usage', 'underived',
+    'maintainSamples', 'maintainSummaries', 'usage', 'underived', 'removableBytes',
   ],
 })
 

@@ -6,6 +6,7 @@ import type { Statements } from '../engine/statements'
 import { createBitset } from './bitset'
 import { isEditSql, replacesEditSql } from './horizons'
 import { rowBytes } from './storedSizes'
+import { valueIdsOfChanges } from './valueIdsOfChanges'
 
 const rowsPerRead = 2_000
 export const countRowBytes = 20
@@ -16,7 +17,7 @@ export const countRowBytes = 20
  */
 export async function removableBytes(
   statements: Statements,
-  cluster: ClusterRef,
+  clusters: readonly ClusterRef[],
   beforeMs: number,
   what: 'routine' | 'configuration',
 ): Promise<number> {
@@ -41,8 +42,11 @@ export async function removableBytes(
   // Changes share equal values. Each is counted once, and not at all if a remaining change has it.
   const sizes = new Map<number, number>()
   const remaining = createBitset(Number.MAX_SAFE_INTEGER)
-  let total = what === 'routine' ? countRowBytes * countRowsBefore(statements, cluster, beforeMs) : 0
-  for (const epoch of epochs.all(cluster.id)) {
+  let total = 0
+  if (what === 'routine')
+    for (const cluster of clusters) total += countRowBytes * countRowsBefore(statements, cluster, beforeMs)
+  const ownEpochs = clusters.flatMap(({ id }) => epochs.all(id))
+  for (const epoch of ownEpochs) {
     const limit = epochs.revisionAt(epoch, beforeMs) ?? -1n
     let after: { revision: bigint; ordinal: number } | undefined = { revision: -1n, ordinal: 0 }
     for (; after !== undefined; await new Promise(setImmediate)) {
@@ -55,6 +59,15 @@ export async function removableBytes(
         else sizes.set(valueId, Math.min(bytes, nextBytes))
       }
       after = rows[rowsPerRead - 1]
+    }
+  }
+  // Clusters share values too. That matters only where a high estimate would remove edits.
+  if (what === 'configuration' && sizes.size > 0) {
+    const epochIds = statements.select(int('id')).from('epoch ORDER BY id').all()
+    const otherIds = epochIds.filter((id) => !ownEpochs.some((epoch) => epoch.id === id))
+    for (const page of valueIdsOfChanges(statements, otherIds)) {
+      for (const valueId of page) if (valueId !== null) remaining.set(valueId)
+      await new Promise(setImmediate)
     }
   }
   for (const [valueId, bytes] of sizes) if (!remaining.has(valueId)) total += bytes

@@ -1,10 +1,11 @@
 import { encodeValue } from '../../value/encoding'
-import { columnOf, int, int64, type SqlColumn } from '../engine/columns'
+import { columnOf, int, type SqlColumn } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { createValueReader, type ValueReader } from '../values/valueReader'
 import type { ValueWriter } from '../values/valueWriter'
 import { type Bitset, createBitset } from './bitset'
 import { createSweepLease, SweepEnded, unsweptMark } from './sweepLease'
+import { changesPerPage, valueIdsOfChanges } from './valueIdsOfChanges'
 
 /**
  * Deletes values that no change refers to, by mark and sweep. A value can be a delta against older values (its
@@ -15,7 +16,6 @@ import { createSweepLease, SweepEnded, unsweptMark } from './sweepLease'
  * - Values stored after the sweep began are not deleted.
  */
 
-const changesPerPage = 4_000
 const valuesPerPage = 4_000
 /** The number of values deleted, and re-encoded, per transaction. */
 const deleteBatchSize = 400
@@ -123,20 +123,11 @@ function createRecursiveMarker({ statements, used, newest }: Sweep): (id: number
 }
 
 async function markUsed({ statements, used, pause, signal }: Sweep): Promise<void> {
-  const page = statements
-    .select({ revision: int64, ordinal: int, valueId: int.orNull })
-    .from(`change WHERE epoch_id = ? AND (revision, ordinal) > (?, ?)
-     ORDER BY revision, ordinal LIMIT ${changesPerPage}`)
-  for (const epochId of statements.select(int('id')).from('epoch ORDER BY id').all()) {
-    let after = { revision: -1n, ordinal: 0 }
-    while (!signal.aborted) {
-      const rows = page.all(epochId, after.revision, after.ordinal)
-      for (const { valueId } of rows) if (valueId !== null) used.set(valueId)
-      const last = rows.at(-1)
-      if (last === undefined || rows.length < changesPerPage) break
-      after = last
-      await pause()
-    }
+  const epochIds = statements.select(int('id')).from('epoch ORDER BY id').all()
+  for (const page of valueIdsOfChanges(statements, epochIds)) {
+    if (signal.aborted) return
+    for (const valueId of page) if (valueId !== null) used.set(valueId)
+    if (page.length === changesPerPage) await pause()
   }
 }
 

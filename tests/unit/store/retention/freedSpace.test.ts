@@ -73,7 +73,7 @@ it.each([
     }
     await record.append([change({ ...identity, revision: BigInt(at + 2), value: valueAt(at) })])
   }
-  const estimate = await record.writer.removableBytes(record.cluster, farFutureMs, 'configuration')
+  const estimate = await record.writer.removableBytes([record.cluster], farFutureMs, 'configuration')
   expect(estimate).toBeGreaterThan(min)
   expect(estimate).toBeLessThan(max)
 })

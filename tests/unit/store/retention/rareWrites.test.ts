@@ -145,7 +145,7 @@ describe('a series', () => {
     repeat(script, 30, 5 * minuteMs, (count) => runPod(script, agent(count), ciPod(), by('ci'), deleter))
   const agentProgram = { command: ['make', 'test'] }
   const lastAgentWith = (spec: object) => (script) => {
-    const usual = { ...containers(agentProgram), serviceAccountName: 'builder' }
+    const usual = { ...containers(agentProgram), serviceAccountName: 'builder1' }
     repeat(script, 30, 5 * minuteMs, (count) => runPod(script, agent(count), ciPod(usual), by('ci')))
     return runPod(script, agent(99), ciPod({ ...usual, ...spec }), by('ci'))
   }
@@ -180,7 +180,7 @@ describe('a series', () => {
     ],
     ['a CI Pod with another image', lastAgentWith(containers({ ...agentProgram, image: 'toolbox:1' })), 'kept'],
     ['a CI Pod with another program', lastAgentWith(containers({ command: ['nsenter', '1'] })), 'kept'],
-    ['a CI Pod with another service account', lastAgentWith({ serviceAccountName: 'admin' }), 'kept'],
+    ['a CI Pod with another service account', lastAgentWith({ serviceAccountName: 'admin1' }), 'kept'],
     ['a CI Pod with another tag', lastAgentWith(containers({ ...agentProgram, image: 'web:next' })), 'removed'],
     ['a CI Pod with other arguments', lastAgentWith(containers({ command: ['make', 'docs'] })), 'removed'],
     [

@@ -126,14 +126,19 @@ async function clustersWith(agesInDays: Record<string, number[]>, significance: 
     writer: record.writer,
     usedBytes,
     states: () => Promise.all(clusters.map(({ cluster }) => record.reader.retentionState(cluster))),
-    async limitTo(limit: number, hours: number[]) {
+    /** With `hasOwnFile`, a collector knows only the policy of its own cluster. */
+    async limitTo(limit: number, hours: number[], hasOwnFile = false) {
       const limits = Object.fromEntries(clusters.map(({ name }) => [name, limit]))
       for (const hour of hours) {
         for (const { cluster, name } of clusters)
           await record.writer.acquire(cluster, ownerOf(name), hourMs, startMs + hour * hourMs)
-        for (const owner of new Set(clusters.map(({ name }) => ownerOf(name))))
-          await runRetention(record, limits, hour, owner)
+        for (const { name } of isShared ? clusters : clusters.slice(0, 1))
+          await runRetention(record, hasOwnFile ? { [name]: limit } : limits, hour, ownerOf(name))
       }
+    },
+    async losers() {
+      const removed = (await this.writes()).filter(({ isKept }) => !isKept)
+      return [...new Set(removed.map(({ name }) => name))]
     },
     /** Every write, oldest first. */
     async writes() {
@@ -162,20 +167,73 @@ it.each([
   const limit = (await record.usedBytes()) - 200_000
   await record.limitTo(limit, [0, 1, 25, 26])
   expect(await record.usedBytes()).toBeLessThanOrEqual(limit)
-  const removed = (await record.writes()).filter(({ isKept }) => !isKept)
-  expect(new Set(removed.map(({ name }) => name))).toEqual(new Set([older]))
+  expect(await record.losers()).toEqual([older])
 })
 
-it('does not wait for older edits that another collector cannot remove', async () => {
-  const record = await clustersWith({ prod: between(300, 200, 80), staging: between(9, 2, 80) }, 'spec', true)
+it.each([
+  ['stops', true, async () => ({ removedChanges: 0, removedKeys: 0, problem: 'damaged' })],
+  ['stops', false, async () => ({ removedChanges: 0, removedKeys: 0, problem: 'damaged' })],
+  ['throws', false, () => Promise.reject(new Error('damaged'))],
+])('waits three hours if the removal of older edits %s (two collectors: %s)', async (_, isShared, fail) => {
+  const record = await clustersWith({ prod: between(300, 200, 80), staging: between(9, 2, 80) }, 'spec', isShared)
   const limit = (await record.usedBytes()) - 200_000
   await record.limitTo(limit, [0, 1])
   const { retain } = record.writer
-  vi.spyOn(record.writer, 'retain').mockImplementation(async (cluster, options) =>
-    cluster.name === 'prod' ? { removedChanges: 0, removedKeys: 0, problem: 'damaged' } : retain(cluster, options),
+  vi.spyOn(record.writer, 'retain').mockImplementation((cluster, options) =>
+    cluster.name === 'prod' && options.cutoffs.step?.kind === 'configuration' ? fail() : retain(cluster, options),
   )
-  await record.limitTo(limit, [26])
+  await record.limitTo(limit, [26, 27])
+  expect(await record.losers()).toEqual([])
+  expect((await record.states()).map(({ problem }) => problem.includes('damaged'))).toEqual([true, false])
+  await record.limitTo(limit, [28, 29, 30])
   expect(await record.usedBytes()).toBeLessThanOrEqual(limit)
+})
+
+it('keeps edits whose values another cluster also has', async () => {
+  for (const staging of [null, 'same']) {
+    const record = await twoClusters(largeWrites('spec', 1))
+    const limit = staging === null ? record.limit : record.limit - 650_000
+    for (const hours of [0, 25]) await runRetention(record, { prod: limit, staging: staging && limit }, hours)
+    expect(await storedChanges(record), `the limit of staging is ${staging}`).toHaveLength(20)
+  }
+})
+
+it('does not remove rare writes for growth after routine data has met the limit', async () => {
+  const record = await clustersWith({ prod: between(3, 2, 80), staging: [5] }, 'heartbeat')
+  const limit = (await record.usedBytes()) - 100_000
+  const { usage, removableBytes } = record.writer
+  let growth = 0
+  vi.spyOn(record.writer, 'usage').mockImplementation(async () => ({ usedBytes: (await usage()).usedBytes + growth }))
+  vi.spyOn(record.writer, 'removableBytes').mockImplementation((...args) => {
+    growth = 150_000
+    return removableBytes(...args)
+  })
+  await runRetention(record, { prod: limit, staging: 1_000 }, 0)
+  expect((await record.states())[0].sizeLimit.state).toBe('met')
+})
+
+it('lets collectors with their own configuration files meet a limit together', async () => {
+  const record = await clustersWith({ prod: between(99, 2, 60), staging: between(90, 2, 60) }, 'spec', true)
+  const limit = (await record.usedBytes()) - 70 * writeBytes
+  await record.limitTo(limit, [0, 1, 2, ...between(27, 35, 8)], true)
+  expect(await record.usedBytes()).toBeLessThanOrEqual(limit)
+})
+
+it('waits for the older edits of a collector that was paused too', async () => {
+  const record = await clustersWith({ prod: between(9, 2, 80), staging: between(300, 200, 80) }, 'spec', true)
+  await record.limitTo((await record.usedBytes()) - 200_000, [0, 1, 2, 28], true)
+  expect(await record.losers()).toEqual(['staging'])
+})
+
+it('removes at most twice the excess while several collectors run at once', async () => {
+  const names = ['prod', 'a', 'b', 'c', 'd', 'e', 'f', 'g']
+  const ages = Object.fromEntries(names.map((name) => [name, between(3, 2, 40)]))
+  const record = await clustersWith(ages, 'heartbeat', true)
+  const before = await record.usedBytes()
+  const limits = Object.fromEntries(names.map((name) => [name, before - 400_000]))
+  await Promise.all(names.map((name) => runRetention(record, limits, 0, `collector-of-${name}`)))
+  expect(before - (await record.usedBytes())).toBeGreaterThanOrEqual(400_000)
+  expect(before - (await record.usedBytes())).toBeLessThanOrEqual(800_000)
 })
 
 it.each([1, 2, 3, 4])('removes only edits that are among the oldest of all clusters (seed %i)', async (seed) => {
@@ -191,7 +249,7 @@ it.each([1, 2, 3, 4])('removes only edits that are among the oldest of all clust
   const writes = await record.writes()
   const newestRemoved = writes.findLastIndex(({ isKept }) => !isKept)
   expect(newestRemoved * writeBytes).toBeLessThanOrEqual(1.5 * excess)
-  const losers = new Set(writes.filter(({ isKept }) => !isKept).map(({ name }) => name))
+  const losers = new Set(await record.losers())
   const states = (await record.states()).map(({ sizeLimit }) => sizeLimit.state)
   expect(states).toEqual(['prod', 'staging', 'east', 'west'].map((name) => (losers.has(name) ? 'removed' : 'met')))
 })
