@@ -14,3 +14,7 @@ export function guardedRollback(response: RollbackResponse): RollbackResponse {
     patch: patch && { ...patch, command: patch.guardedCommand ?? patch.command, advice: guardedAdvice(patch.advice) },
   }
 }
+
+/** Whether the commands work without the file, because they contain their patches. */
+export const isFileOptional = ({ file, commands }: Pick<RollbackResponse, 'file' | 'commands'>): boolean =>
+  file !== null && commands.length > 0 && !commands.some((command) => command.includes(file.name))

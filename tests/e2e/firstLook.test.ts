@@ -92,10 +92,20 @@ it('keeps the buttons of a change and its long rollback in the window, and says 
     .waitFor()
   await expectInWindow(page, 'Roll back…')
   await page.getByRole('button', { name: 'Roll back…' }).click()
-  for (const name of ['Copy the restart command', 'Download', 'Copy command']) await expectInWindow(page, name)
+  for (const name of ['Copy the restart command', 'Download the manifest', 'Copy command'])
+    await expectInWindow(page, name)
   expect(await page.getByText(/^Undo only revision/).count()).toBe(0)
-  await page.getByText(/use a patch instead$/).click()
-  await page.getByRole('button', { name: 'Download the patch' }).waitFor()
+
+  // This patch is too long for a command, so the rollback is applied from its file.
+  await plane.kubectl(['patch', 'cm/long', '-p', JSON.stringify({ data: { a: 'd'.repeat(20_000) } })])
+  const large = await until('the large edit', async () =>
+    (await get('kube/changes?name=long&op=update')).items.find((change) => change.revision !== revision),
+  )
+  const next = await open(`kube/history?at=${large.revision}`)
+  await next.getByRole('button', { name: 'Roll back…' }).click()
+  for (const name of ['Download', 'Copy command']) await expectInWindow(next, name)
+  await next.getByText(/use a patch instead$/).click()
+  await next.getByRole('button', { name: 'Download the patch' }).waitFor()
 })
 
 it.each([

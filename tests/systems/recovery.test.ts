@@ -156,6 +156,12 @@ it.each([
     await operator.shell('etcdscope export --lost > lost.yaml')
     const commands = (await operator.read('lost.yaml')).match(/(?<=^# {3})kubectl .*/gm)
     expect(commands).toHaveLength(3)
+    await kubectl(`-n ${ns} label configmap flags later=edit`)
+    await operator.shell(`${commands[0].replaceAll('FILE', 'lost.yaml')} || true`)
+    expect(await kubectl(`-n ${ns} get configmap flags -o jsonpath={.metadata.labels.later}`)).toBe('edit')
+    await kubectl(`-n ${ns} label configmap flags later-`)
+    await settle(epoch)
+    await operator.shell('etcdscope export --lost > lost.yaml')
     // As the file says, replace and create each report errors for the objects of the other.
     for (const command of commands) await operator.shell(`${command.replaceAll('FILE', 'lost.yaml')} || true`)
     const { [`Secret ${ns}/password`]: _, ...recoverable } = before

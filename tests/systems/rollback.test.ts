@@ -3,7 +3,7 @@
 
 import { exec, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
@@ -137,7 +137,7 @@ const read = async (object: string) => JSON.parse(await plane.kubectl(['get', ob
 
 it('restores any text with a patch, and advises the same restart as the other ways do', async () => {
   const latin1 = String.fromCharCode(...Array.from({ length: 256 }, (_, code) => code))
-  const text = `${latin1} \u2028 \u2029 \ufeff\ufffe\uffff 日本語 🚀 <a&b> `
+  const text = `${latin1} \u2028 \u2029 \ufeff\ufffe\uffff 日本語 🚀 <a&b> \u202e `
   await plane.kubectl(['create', 'configmap', 'pool', '--from-literal=size=10'])
   await plane.kubectl(['create', 'deployment', 'reader', '--image=web:1'])
   await plane.kubectl(['set', 'env', 'deployment/reader', '--from=configmap/pool'])
@@ -158,6 +158,57 @@ it('restores any text with a patch, and advises the same restart as the other wa
     expect((await rollBack('cm/default/pool', point)).err).toContain(`kubectl ${restart}`)
     expect((await read('cm/pool')).data).toEqual({ size: '10', text })
   }
+})
+
+it('fails instead of overwriting a later edit or a later object, but not because of a new status', async () => {
+  const create = (image: string) => plane.kubectl(['create', 'deployment', 'busy', `--image=web:${image}`])
+  const setImage = (image: string) =>
+    edit('deploy/busy', { spec: { template: { spec: { containers: [{ name: 'web', image }] } } } })
+  const outcome = async (command: string) => [
+    (await run(command)).code ?? 0,
+    (await read('deploy/busy')).spec.template.spec.containers[0].image,
+  ]
+  await create('1')
+  const [printed] = (await prepare('deploy/default/busy', '--undo', await setImage('web:bad'))).commands
+  await setImage('web:fixed')
+  expect(await outcome(printed)).toEqual([1, 'web:fixed'])
+
+  await setImage('web:bad')
+  await edit('deploy/busy', { spec: { replicas: 2 } })
+  await plane.kubectl(['patch', 'deploy/busy', '--subresource=status', '-p', '{"status":{"collisionCount":1}}'])
+  expect([await outcome(printed), (await read('deploy/busy')).spec.replicas]).toEqual([[0, 'web:1'], 2])
+
+  await plane.kubectl(['delete', 'deploy/busy'])
+  await create('bad')
+  expect(await outcome(printed)).toEqual([1, 'web:bad'])
+})
+
+it('reverts a Service, which keeps its assigned address and port', async () => {
+  await plane.kubectl(['create', 'service', 'nodeport', 'front', '--tcp=80:8080'])
+  const { spec } = await read('svc/front')
+  for (const bad of [
+    { ports: [{ port: 80, targetPort: 1 }] },
+    { ports: [{ port: 81, name: 'more' }] },
+    { type: 'LoadBalancer' },
+  ]) {
+    const revision = await edit('svc/front', { spec: bad })
+    expect((await rollBack('svc/default/front', '--undo', revision)).exitCodes).toEqual([0])
+    expect((await read('svc/front')).spec).toEqual(spec)
+  }
+})
+
+it('applies a large rollback from a file, which spares the objects that were written since', async () => {
+  const inBulk = (line: string) => plane.kubectl([...line.split(' '), '-n', 'bulk'])
+  await inBulk('create namespace bulk')
+  for (const name of ['edited', 'gone', 'plain', 'taken']) await inBulk(`create cm ${name} --from-literal=v=good`)
+  const at = await settle()
+  await inBulk(`patch cm edited plain -p {"data":{"v":"${'x'.repeat(20_000)}"}}`)
+  await inBulk('delete cm gone taken')
+  const { commands } = await prepare('-n', 'bulk', '--at', at)
+  await inBulk('patch cm edited -p {"data":{"v":"later"}}')
+  await inBulk('create cm taken --from-literal=v=later')
+  for (const command of commands) await run(command)
+  expect(await inBulk('get cm edited gone plain taken -o jsonpath={..v}')).toBe('later good good later')
 })
 
 it('restores a removed probe with a patch, but not into a probe that was added later', async () => {
@@ -231,7 +282,9 @@ it('patches the other fields of an object with a redacted one, and says why it c
   ])
   const resize = await edit('cm/partly', { data: { size: '1' } })
   const rotation = await edit('cm/partly', { data: { db: url('c4n4ry-2') } })
-  expect((await prepare('cm/default/partly', '--undo', resize, '--dry-run')).err).toContain('NOT APPLIED')
+  const whole = await prepare('cm/default/partly', '--undo', resize)
+  expect(whole).toMatchObject({ commands: [], err: expect.stringContaining('NOT APPLIED') })
+  expect(readFileSync(/Saved (\S+yaml)/.exec(whole.err)[1], 'utf8')).not.toContain('replace')
   const { out, exitCodes } = await rollBack('cm/default/partly', '--undo', resize, '--patch')
   expect([exitCodes, out.match(/redacted|c4n4ry/)]).toEqual([[0], null])
   expect((await read('cm/partly')).data).toEqual({ size: '10', db: url('c4n4ry-2') })

@@ -214,8 +214,10 @@ it('undoes an operation on several objects only in prod', async () => {
   await settle()
   // On a busy machine, the two writes can be too far apart to count as one operation.
   for (const name of names)
-    if ((await prodValue(name, 'default')) === 'bad')
-      await follow((await cli('named', `rollback cm/default/${name}`)).out, 1)
+    if ((await prodValue(name, 'default')) === 'bad') {
+      const { out } = await cli('named', `rollback cm/default/${name}`)
+      await follow(out, out.match(/^--- ConfigMap/gm).length)
+    }
   expect(await Promise.all(names.map((name) => prodValue(name, 'default')))).toEqual(['good', 'good'])
 })
 

@@ -9,7 +9,7 @@ import { queryState } from '@/app/_ui/States'
 import type { RollbackResponse } from '@/lib/contract'
 import { groupBy } from '@/lib/core/groupBy'
 import { contextNote } from '@/lib/format/clusterCommands'
-import { guardedRollback } from '@/lib/format/guardedRollback'
+import { guardedRollback, isFileOptional } from '@/lib/format/guardedRollback'
 import { noPatchText } from '@/lib/format/patchConflict'
 import { DiffTable } from '../history/object/DiffTable'
 import { parseUnified } from '../history/object/prepareLines'
@@ -36,6 +36,7 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
   const { file, commands, objects, unchanged, truncated, advice, patch, commandTarget } = guardedRollback(query.data)
   const targetNote = commandTarget && contextNote(commandTarget)
   const isPatchSame = patch?.isLatest === true && file !== null && objects.length === 1
+  const isOptional = isFileOptional({ file, commands })
   const { noPatchReason } = query.data
   // A patch is only missed if the rollback discards later changes, or leaves the object out.
   const isPatchMissed =
@@ -44,7 +45,12 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
   const save = ({ name, text, exportQuery }: NonNullable<typeof file>) =>
     text === null ? download(endpointHref('export', { cluster, ...exportQuery })) : saveFile(name, text)
   return (
-    <Steps onDownload={file === null ? null : () => save(file)} command={commands.join('\n')} targetNote={targetNote}>
+    <Steps
+      isFileOptional={isOptional}
+      onDownload={file === null ? null : () => save(file)}
+      command={commands.join('\n')}
+      targetNote={targetNote}
+    >
       {objects.length > 1 && (
         <p>
           {truncated && 'At least: '}
@@ -52,7 +58,9 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
         </p>
       )}
       <AdviceList label="Warnings" advice={advice} />
-      {patch && <PatchSteps hasSameResult={isPatchSame} patch={patch} targetNote={targetNote} />}
+      {patch && !(isPatchSame && isOptional) && (
+        <PatchSteps hasSameResult={isPatchSame} patch={patch} targetNote={targetNote} />
+      )}
       {isPatchMissed && <p className="mid">{noPatchText(noPatchReason)}</p>}
       {objects.map((object) => (
         <ObjectPreview key={object.title} object={object} isOpen={objects.length <= MAX_OPEN_PREVIEWS} />

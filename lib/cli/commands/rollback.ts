@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers'
 import { AppError, badRequest } from '../../core/errors'
 import { contextNote, endpointNote } from '../../format/clusterCommands'
 import { simplifiedDiffNote } from '../../format/diffNotes'
-import { guardedRollback } from '../../format/guardedRollback'
+import { guardedRollback, isFileOptional } from '../../format/guardedRollback'
 import { noPatchText, patchConflictText } from '../../format/patchConflict'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { type KeyArgument, keyArgument, resolveKey } from '../objectKey'
@@ -94,7 +94,8 @@ export const rollback = queryCommand(
       terminal.note(`To keep the later changes, use --undo ${patch.revision} --patch.`)
     if (file !== null && !more['dry-run']) {
       await save(basename(file.name), file.text ?? source.download('export', { ...file.exportQuery, cluster: name }))
-      terminal.note(visibleLines(`Saved ${file.name}. Read it before you apply it.`))
+      const use = isFileOptional({ file, commands }) ? 'The commands do not read it.' : 'Read it before you apply it.'
+      terminal.note(visibleLines(`Saved ${file.name}. ${use}`))
     }
     if (commands.length === 0) terminal.note('There is nothing to apply.')
     else await printCommands(commands.join('\n'))

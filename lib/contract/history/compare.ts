@@ -83,6 +83,10 @@ export const exportQuery = z.object({
     .describe(
       'For YAML, also exports finished Jobs and Pods, and objects that an owner or the control plane would re-create.',
     ),
+  pinned: z
+    .enum(['true', 'false'])
+    .optional()
+    .describe('For YAML, adds a `resourceVersion` to each object, so that replacing it fails after any later write.'),
   lost: z
     .enum(['true', 'false'])
     .optional()

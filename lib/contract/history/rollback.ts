@@ -5,7 +5,7 @@ import { exportQuery } from './compare'
 
 /** Schemas for a prepared rollback of Kubernetes objects: its file, its effect and its commands. */
 
-export const rollbackQuery = exportQuery.omit({ format: true, owned: true }).extend({
+export const rollbackQuery = exportQuery.omit({ format: true, owned: true, pinned: true }).extend({
   undo: int64
     .optional()
     .describe(
@@ -35,12 +35,14 @@ export const rollbackResponse = z.object({
       exportQuery: z.record(z.string(), z.string()).describe('The export parameters for the same objects.'),
     })
     .nullable()
-    .describe('The manifest that the commands name. Null if the rollback needs none, or has nothing to apply.'),
+    .describe(
+      'The manifest of the restored state. Only some commands read it. Null if the rollback needs none, or has nothing to apply.',
+    ),
   commandTarget: commandTarget.optional(),
   commands: z
     .array(z.string())
     .describe(
-      'Shell commands, to run in this order. Empty if there is nothing to apply. Without a known context, they act on the current one.',
+      'Shell commands, to run in this order. They fail instead of overwriting a later edit. Empty if there is nothing to apply. Without a known context, they act on the current one.',
     ),
   guardedCommands: z
     .array(z.string())

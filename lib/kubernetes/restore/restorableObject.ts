@@ -102,7 +102,7 @@ function whyLeftOut(recorded: JsonObject): string | null {
 }
 
 const defaultAccountRemark =
-  'Kubernetes creates an empty one first: if create reports AlreadyExists, repeat the command with replace'
+  'Kubernetes creates an empty one first: if create reports AlreadyExists, prepare the rollback or export again'
 
 const isDefaultAccount = ({ kind, metadata }: JsonObject) =>
   kind === 'ServiceAccount' && isJsonObject(metadata) && metadata.name === 'default'

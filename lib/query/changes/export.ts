@@ -29,7 +29,7 @@ export interface Export {
   readonly pieces: AsyncGenerator<string>
 }
 
-type Selection = Omit<InputOf<'export'>, 'format' | 'owned' | 'lost'>
+type Selection = Omit<InputOf<'export'>, 'format' | 'owned' | 'pinned' | 'lost'>
 
 interface Source extends ExportTarget {
   /** A label for the file name. */
@@ -50,7 +50,9 @@ export async function exportKeys(scope: Scope, typed: InputOf<'export'>): Promis
   return {
     fileName: `${fileStem(cluster.name, source)}.${input.format}`,
     mediaType: isYaml ? 'application/yaml; charset=utf-8' : 'application/x-ndjson; charset=utf-8',
-    pieces: isYaml ? restoreFile(scope, source, { owned: input.owned === 'true' }) : ndjsonPieces(scope, source),
+    pieces: isYaml
+      ? restoreFile(scope, source, { owned: input.owned === 'true', pinned: input.pinned === 'true' })
+      : ndjsonPieces(scope, source),
   }
 }
 

@@ -105,6 +105,15 @@ export function restorePart(
   return { kind: 'withheld', text: lines.map(comment).join(''), needsCompletion: true, remarks: obstacles }
 }
 
+/**
+ * Adds a precondition to a part's document, so that `replace` fails after any other write. For a deleted object, pass
+ * the revision that is restored: `create` ignores it, and `replace` cannot overwrite a later object of that name.
+ */
+export function pinnedText({ text, document }: YamlPart, revision: bigint): string {
+  if (document === undefined) return text
+  return text.replace('\nmetadata:\n', `$&  resourceVersion: "${revision}"\n`)
+}
+
 const rerunRemark = 'retention removed its status, so it may have finished and would run again if restored'
 
 const canFinish = ({ kind, spec }: JsonObject) =>

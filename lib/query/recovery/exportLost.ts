@@ -5,7 +5,7 @@ import { contextNote, kubectl } from '../../format/clusterCommands'
 import { immutableFieldsRemark } from '../../kubernetes/restore/immutableFields'
 import { restoreRank } from '../../kubernetes/restore/restoreOrder'
 import type { ChangeRow, ClusterRow, ValueRow } from '../../store/store'
-import { comment, restorePart } from '../changes/exportLines'
+import { comment, pinnedText, restorePart } from '../changes/exportLines'
 import { exactValueAt } from '../common/keptValue'
 import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import type { Scope } from '../common/scope'
@@ -112,10 +112,10 @@ async function* manifest(scope: Scope, point: RestorePoint, range: KeyBounds, he
   yield [
     ...heading,
     contextNote(target),
-    'apply it soon, because kubectl does not check whether an object has changed since this export:',
+    'replace reports a conflict for an object that was written after this export, even its status, so then export again:',
     `  ${kubectl(target)} replace -f FILE; ${kubectl(target)} create -f FILE`,
     ...(wait === null ? [] : [`  ${wait}; ${kubectl(target)} create -f FILE`]),
-    'expect "not found" errors from replace and "already exists" errors from create',
+    'expect errors from replace for the deleted objects, and "already exists" errors from create for the others',
     ...(deletions.length === 0 ? [] : ['the restore brought back these deleted objects, so delete them again:']),
     ...deletions,
     ...exceptions,
@@ -134,7 +134,7 @@ async function* manifest(scope: Scope, point: RestorePoint, range: KeyBounds, he
     const live = await latestStateOf(scope, { cluster }, row)
     const part = restorePart(row, live, false, target)
     objects += Number(part.kind === 'object')
-    yield part.text
+    yield pinnedText(part, live.revision ?? row.revision)
     // Such an object looks intact in the cluster, so nothing else shows that a change was lost.
     if (part.kind !== 'object' && live.isExisting)
       yield comment('the restore brought back its old content, which stays until you repeat the change yourself')

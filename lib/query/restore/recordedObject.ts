@@ -1,6 +1,7 @@
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
 import { belongsToApp } from '../../kubernetes/restore/belongsToApp'
+import { restorableObject } from '../../kubernetes/restore/restorableObject'
 import type { ValueRow } from '../../store/store'
 
 /** Decodes a version as a Kubernetes object. Returns null if it is not one, or if its value is not stored. */
@@ -14,3 +15,6 @@ export function isOfApp(row: ValueRow, app: string): boolean {
   const object = recordedObject(row)
   return object === null ? row.name === app : belongsToApp(object, app)
 }
+
+/** Converts a live object to the format of a rollback manifest, so that a diff shows only what the rollback changes. */
+export const manifestOf = (live: JsonObject): JsonObject => restorableObject(live, live)?.object ?? live

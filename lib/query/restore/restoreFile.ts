@@ -9,7 +9,7 @@ import { sh } from '../../format/shellQuote'
 import { parseKey } from '../../kubernetes/decode/parseKey'
 import { isShortLivedResource, restoreRank } from '../../kubernetes/restore/restoreOrder'
 import type { KeyAtRow, ValueRow } from '../../store/store'
-import { comment, restorePart, unknownPart, type YamlPart } from '../changes/exportLines'
+import { comment, pinnedText, restorePart, unknownPart, type YamlPart } from '../changes/exportLines'
 import { keptValueAt } from '../common/keptValue'
 import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import { prunedAt } from '../common/pruned'
@@ -50,10 +50,14 @@ interface Piece {
 export async function* restoreFile(
   scope: Scope,
   target: ExportTarget,
-  options: { owned: boolean },
+  options: { owned: boolean; pinned?: boolean },
 ): AsyncGenerator<string> {
-  for await (const { text } of restorePieces(scope, target, options)) yield text
+  for await (const piece of restorePieces(scope, target, options))
+    yield options.pinned ? pinnedTextOf(piece) : piece.text
 }
+
+export const pinnedTextOf = ({ text, source }: Piece): string =>
+  source === undefined ? text : pinnedText({ ...source, text }, source.live.revision ?? source.row.revision)
 
 export async function* restorePieces(
   scope: Scope,
@@ -233,11 +237,12 @@ async function headerOf(scope: Scope, target: ExportTarget, definitions: readonl
 async function commandOf(scope: Scope, target: ExportTarget): Promise<string[]> {
   const program = kubectl(commandTargetOf(target.cluster))
   if (target.row !== null) {
-    const { isExisting } = await latestStateOf(scope, target, target.row)
+    const live = await latestStateOf(scope, target, target.row)
+    if (!live.isExisting) return [`# the object no longer exists: ${program} create -f FILE`]
+    if (restorePart(target.row, live, true).document === undefined) return []
     return [
-      isExisting
-        ? `# the object still exists: ${program} replace -f FILE   (apply would keep fields that were added later)`
-        : `# the object no longer exists: ${program} create -f FILE`,
+      `# the object still exists: ${program} replace -f FILE   (apply would keep fields that were added later)`,
+      ...overwriteNote,
     ]
   }
   if (await isAllGone(scope, target)) return [`# none of these objects exist any more: ${program} create -f FILE`]
@@ -245,8 +250,14 @@ async function commandOf(scope: Scope, target: ExportTarget): Promise<string[]> 
     `# ${program} replace -f FILE; ${program} create -f FILE`,
     '#   replace reverts changes, including added fields (apply would keep them), and reports NotFound for deleted objects;',
     '#   create restores the deleted objects and reports AlreadyExists for the others (an existing Job is reported as invalid)',
+    ...overwriteNote,
   ]
 }
+
+const overwriteNote = [
+  '# WARNING: replace overwrites every later edit of an object that has no resourceVersion in this file.',
+  '#   The commands of "etcdscope rollback" and of the Roll back dialog fail instead.',
+]
 
 /** Whether none of the exported keys exist now, as after a namespace deletion. Stops at the first key that does. */
 async function isAllGone(scope: Scope, target: ExportTarget): Promise<boolean> {

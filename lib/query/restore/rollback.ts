@@ -23,7 +23,6 @@ import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { textAt } from '../../kubernetes/decode/fields'
 import { metadataOf } from '../../kubernetes/decode/identity'
 import { parseKey } from '../../kubernetes/decode/parseKey'
-import { objectIn } from '../../kubernetes/dependencies/paths'
 import { restorableObject } from '../../kubernetes/restore/restorableObject'
 import { restoreRank } from '../../kubernetes/restore/restoreOrder'
 import type { ChangeRow, ClusterRow, ValueRow } from '../../store/store'
@@ -36,20 +35,20 @@ import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import { prunedAt } from '../common/pruned'
 import { clusterOf, type Scope } from '../common/scope'
 import { unifiedDiff } from '../values/unifiedDiff'
+import { checkedCommands, replaceCommandOf, type UncheckedPlan, type Written } from './checkedCommands'
 import { deleteCommandOf, deletionOf, uidOf } from './deleteCommand'
 import { epochHistory } from './epochHistory'
 import { type ExportTarget, latestRowOf, latestStateOf } from './exportTarget'
 import { overwriteWarnings } from './overwriteWarnings'
 import { prefixOfInstances } from './prerequisites'
-import { recordedObject } from './recordedObject'
-import { restorePieces, waitCommandOf } from './restoreFile'
+import { manifestOf, recordedObject } from './recordedObject'
+import { pinnedTextOf, restorePieces, waitCommandOf } from './restoreFile'
 import { scalingWarnings } from './scalingWarnings'
 import { discardedEdits, editsAfter, patchFor } from './singleChange'
 import {
   adviceOf,
   helmCommandOf,
   helmTargetOf,
-  isAppliedByHelm,
   leftOutAdvice,
   operationAdvice,
   type Rewrite,
@@ -66,16 +65,21 @@ const maxNotes = 20
 
 type Input = InputOf<'rollback'>
 type Preview = Omit<RollbackResponse['objects'][number], 'unified'> & { readonly input: FreshnessInput }
-type Plan = Omit<RollbackResponse, 'warnings' | 'objects'> & {
-  readonly objects: Preview[]
-  readonly rewrites?: readonly Rewrite[]
-}
+type Plan = Omit<RollbackResponse, 'warnings' | 'objects'> &
+  UncheckedPlan & {
+    /** True if the file has a commented-out object that the user can complete. */
+    readonly needsCompletion?: boolean
+    readonly objects: Preview[]
+    readonly rewrites?: readonly Rewrite[]
+  }
 
 const nothingToApply = { file: null, commands: [], objects: [], unchanged: 0, truncated: false }
 
 export async function rollback(scope: Scope, input: Input): Promise<RollbackResponse> {
   const cluster = await clusterOf(scope, input.cluster)
-  const { rewrites = [], patch, ...found } = await prepare(scope, cluster, input)
+  const plan = await prepare(scope, cluster, input)
+  const { rewrites = [], patch, noPatchReason, unchanged, truncated, objects } = plan
+  const found = { objects, unchanged, truncated, noPatchReason, ...checkedCommands(plan, commandTargetOf(cluster)) }
   const status = { freshness: freshnessOf(cluster, scope.nowMs) }
   const key = keyIfGiven(input)
   const parsed =
@@ -137,7 +141,7 @@ async function undo(scope: Scope, cluster: ClusterRow, input: Input, revision: b
     found = { ...plan, advice: [...(await leftOutAdvice(history, change, writes)), ...plan.advice] }
   }
   const offer = await patchFor(scope, cluster, row, await operationAdvice(history, change))
-  if (found.commands.length === 0) return { ...found, ...offer, file: null }
+  if (found.commands.length === 0) return { ...found, ...offer, file: found.needsCompletion ? found.file : null }
   const present = epochHistory(scope, cluster, key)
   const rewrites = await Promise.all(
     firstWrites(writes).map(async (write) => ({
@@ -155,7 +159,8 @@ const firstWrites = (writes: readonly ObjectChange[]) =>
 /** Joins the rollbacks of an operation's writes into one file and one list of commands. */
 function combined(parts: readonly Plan[], name: string): Plan {
   if (parts.length === 1 && parts[0] !== undefined) return parts[0]
-  const files = parts.flatMap(({ file, commands }) => (file === null || commands.length === 0 ? [] : [file]))
+  const inFile = parts.filter(({ file, commands, needsCompletion }) => file && (commands.length > 0 || needsCompletion))
+  const files = inFile.flatMap(({ file }) => file ?? [])
   if (files.some(({ text }) => text === null))
     throw badRequest(
       'undo',
@@ -171,6 +176,9 @@ function combined(parts: readonly Plan[], name: string): Plan {
   return {
     file: files[0] === undefined ? null : { ...files[0], name, text: files.map(({ text }) => text).join('---\n') },
     commands,
+    written: inFile.flatMap(({ written = [] }) => written),
+    pinnedText: inFile.map(({ pinnedText }) => pinnedText).join('---\n'),
+    needsCompletion: inFile.some(({ needsCompletion }) => needsCompletion),
     objects: objects.slice(0, maxObjects),
     unchanged:
       commands.length === 0 && !advice.some(({ kind }) => kind === 'manual')
@@ -366,23 +374,20 @@ async function restore(scope: Scope, cluster: ClusterRow, input: Input, alsoKey?
     const message = 'This key is not a Kubernetes object. Export it in the txn format instead.'
     throw badRequest('key', message)
   }
-  const { text, changed, unchanged, notes, unknown, toFillIn, definitions } = await readFile(scope, target)
+  const { text, pinnedText, changed, unchanged, notes, unknown, toFillIn, definitions } = await readFile(scope, target)
   const listed = changed.slice(0, maxObjects)
   // A file that is too large to inline is downloaded separately, so the commands must use the download's name.
   const name = `${text === null ? fileStem(cluster.name, source) : shortStemOf(source)}.yaml`
-  const needs = (isExisting: boolean) =>
-    text === null || [...changed, ...toFillIn].some((one) => one.isExisting === isExisting)
+  // A commented-out object that still exists gets no command, which would fail or seem to have restored it.
+  const applied = [...changed, ...toFillIn.filter(({ isExisting }) => !isExisting)]
+  const needs = (isExisting: boolean) => text === null || applied.some((object) => object.isExisting === isExisting)
   const commandTarget = commandTargetOf(cluster)
   const create = sh`${kubectl(commandTarget)} create -f ${name}`.text
-  const replace = sh`${kubectl(commandTarget)} replace -f ${name}`.text
   const wait = waitCommandOf(definitions, commandTarget)
-  const hasOwners = changed.some(({ recorded }) => isAppliedByHelm(recorded))
   const commands = [
-    ...(needs(true) ? [replace] : []),
+    ...(needs(true) ? [replaceCommandOf(name, commandTarget)] : []),
     ...(needs(false) ? [create] : []),
     ...(wait === null ? [] : [wait, create]),
-    // kubectl becomes the owner of the fields that it changes. A write that changes none keeps the owners in the file.
-    ...(hasOwners && text !== null ? [replace] : []),
   ]
   const isMixed = needs(false) && (needs(true) || unchanged > 0)
   const {
@@ -396,6 +401,9 @@ async function restore(scope: Scope, cluster: ClusterRow, input: Input, alsoKey?
   return {
     file: commands.length === 0 && notes.length + unknown.length === 0 ? null : { name, text, exportQuery },
     commands,
+    written: changed,
+    pinnedText,
+    needsCompletion: toFillIn.length > 0,
     objects: listed.map(({ row, live, document }) => previewOf(row, live, document)),
     // Clients would say that the current state already matches.
     unchanged: changed.length === 0 && unknown.length > 0 ? 0 : unchanged,
@@ -420,31 +428,26 @@ async function restore(scope: Scope, cluster: ClusterRow, input: Input, alsoKey?
         ...(notes.length > maxNotes ? [`The comments in the file have ${notes.length - maxNotes} more notes.`] : []),
         ...(wait === null ? [] : [definitionWarning]),
         ...(isMixed ? [mixedWarning] : []),
-        ...(hasOwners ? [text === null ? 'Run the next Helm upgrade with --force-conflicts.' : ownershipWarning] : []),
       ),
     ],
   }
 }
 
-const mixedWarning = 'Expect "not found" errors from replace and "already exists" errors from create.'
-const ownershipWarning =
-  'The last replace returns the fields to Helm. Without it, the next upgrade fails with a conflict.'
+const mixedWarning = 'Expect "already exists" errors from create.'
+const uncommentRemark = 'no command applies it, and replacing it with the completed file overwrites any later edit'
 const definitionWarning =
   'The file re-creates a deleted CustomResourceDefinition. If the first create reports "no matches for kind", the ' +
   'second creates those objects. Expect "already exists" errors from the second.'
 
-interface Changed {
+interface Changed extends Written {
   readonly row: ValueRow
-  readonly isExisting: boolean
-  readonly live: JsonObject | null
-  readonly recorded: JsonObject
-  readonly document: JsonObject
 }
 
 /** Generates the file and groups its documents by their effect. `text` is null if the file exceeds the limit. */
 async function readFile(scope: Scope, target: ExportTarget) {
   const found = {
     text: '' as string | null,
+    pinnedText: '' as string | null,
     changed: [] as Changed[],
     unchanged: 0,
     notes: [] as string[],
@@ -456,8 +459,9 @@ async function readFile(scope: Scope, target: ExportTarget) {
   const isCurrentEpoch = target.cluster.epochs.at(-1)?.epoch === target.point.epoch
   for await (const piece of restorePieces(scope, target, { owned: false })) {
     if (piece.unknown !== undefined) found.unknown.push(piece.unknown)
-    found.text += withOwners(piece.text, piece.source?.document, piece.source && recordedObject(piece.source.row))
-    if ((found.text?.length ?? 0) > maxFileChars) return { ...found, text: null }
+    found.text += piece.text
+    found.pinnedText += pinnedTextOf(piece)
+    if ((found.text?.length ?? 0) > maxFileChars) return { ...found, text: null, pinnedText: null }
     found.definitions.push(...(piece.definitions ?? []))
     found.notes.push(...(piece.warnings ?? []))
     if (piece.source === undefined) continue
@@ -472,20 +476,11 @@ async function readFile(scope: Scope, target: ExportTarget) {
     if (document !== undefined && recorded !== null)
       found.changed.push({ row, isExisting: live.isExisting, live: live.object, recorded, document })
     else if (needsCompletion) found.toFillIn.push(live)
-    found.notes.push(...remarks.map((remark) => `${title}: ${remark}`))
+    const all = needsCompletion && live.isExisting ? [...remarks, uncommentRemark] : remarks
+    found.notes.push(...all.map((remark) => `${title}: ${remark}`))
   }
   return found
 }
-
-/** Adds the recorded field managers to the document of an object that Helm applies. */
-function withOwners(text: string, document: JsonObject | undefined, recorded: JsonObject | null | undefined): string {
-  if (document === undefined || !isAppliedByHelm(recorded)) return text
-  const metadata = { ...metadataOf(document), managedFields: objectIn(recorded, 'metadata').managedFields }
-  return text.replace(printYaml(document), () => printYaml({ ...document, metadata }))
-}
-
-/** Converts a live object to the format of a rollback manifest, so that a diff shows only what the rollback changes. */
-const manifestOf = (live: JsonObject) => restorableObject(live, live)?.object ?? live
 
 type Identity = Pick<ChangeRow, 'resource' | 'namespace'>
 

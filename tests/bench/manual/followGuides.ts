@@ -58,7 +58,7 @@ async function auditRole(page: Page): Promise<void> {
   await main.getByRole('button', { name: 'Roll back' }).first().click()
   await page
     .getByRole('dialog')
-    .getByText(/kubectl .* replace/)
+    .getByText(/kubectl .* patch/)
     .first()
     .waitFor()
   await saveScreenshot(page, 'guide-rollback')

@@ -129,7 +129,9 @@ describe('a user, within three clicks,', () => {
     await click(page.getByRole('button', { name: 'Roll back…' }))
     const dialog = page.getByRole('dialog', { name: 'Roll back' })
     await dialog.locator('.diff-row').first().waitFor()
-    await dialog.getByText(`kubectl --context "\${CONTEXT_OF_${cluster}:?}" replace -f ${changed[cluster]}`).waitFor()
+    await dialog
+      .getByText(`kubectl --context "\${CONTEXT_OF_${cluster}:?}" patch configmap/${changed[cluster]}`)
+      .waitFor()
     const saved = page.waitForEvent('download')
     // The confirmation does not count as a click.
     await dialog.getByRole('button', { name: 'Download' }).click()

@@ -2,10 +2,10 @@
 // @module-tag kubernetes
 // @module-tag helm
 
-import { execFile } from 'node:child_process'
+import { exec, execFile } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { type CollectorHarness, createCollectorHarness } from '../../support/collector/collectorHarness'
@@ -70,7 +70,9 @@ async function rollBack(object: string) {
   expect(code, err).toBe(0)
   const offer = JSON.parse(out)
   if (offer.file !== null) writeFileSync(join(folder, offer.file.name), offer.file.text)
-  for (const command of offer.commands) await run(command)
+  const PATH = [dirname(program('kubectl')), dirname(program('helm')), process.env.PATH].join(':')
+  for (const command of offer.commands)
+    await promisify(exec)(command, { cwd: folder, env: { PATH, HOME: folder, KUBECONFIG: plane.kubeconfig } })
   return offer
 }
 

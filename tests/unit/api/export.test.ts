@@ -502,6 +502,8 @@ describe('compare', () => {
 
 it('explains how to restore the default ServiceAccount of a re-created namespace', () => {
   const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default' }, imagePullSecrets: [] }
-  expect(restorableObject(account, null).remarks).toEqual([expect.stringContaining('repeat the command with replace')])
+  expect(restorableObject(account, null).remarks).toEqual([
+    expect.stringContaining('prepare the rollback or export again'),
+  ])
   expect(restorableObject(account, account).remarks).toEqual([])
 })

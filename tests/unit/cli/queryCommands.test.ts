@@ -62,7 +62,9 @@ describe('rollback', () => {
       expect.stringMatching(/^- +image: .*:2$/),
       expect.stringMatching(/^\+ +image: .*:1$/),
     ])
-    expect(out).toMatch(/\nkubectl --context "\$\{CONTEXT_OF_\w+:\?\}" replace -f thumbnailer-r\d+\.yaml\n$/)
+    expect(out).toMatch(
+      /\nkubectl --context "\$\{CONTEXT_OF_\w+:\?\}" patch deployment\.v1\.apps\/thumbnailer .*:1"}]'\n$/,
+    )
   })
 
   it('rejects a namespace without a point in time', async () => {

@@ -1,6 +1,6 @@
 // @module-tag slow
 
-import { readdirSync, statSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { parseAllDocuments } from 'yaml'
 import { limitedReader } from '@/lib/access/limitedReader'
@@ -72,13 +72,22 @@ async function recorded(changes: readonly ChangeInput[], namespaces: string[] | 
 const kindsIn = (text = '') => [...parseAllDocuments(text)].map((document) => document.get('kind'))
 
 describe('the rollback of a change', () => {
-  it('previews the document in its file, and names that file in its command', async () => {
+  it('previews the document in its file, and patches only what differs', async () => {
     const { prepare, exported } = await recorded([web(1, 'web:1', {}, created), web(2, 'web:bad')])
     const { file, commands, objects, warnings } = await prepare({ key: webKey, undo: '2' })
     expect(objects[0].unified.match(/^[-+] .*/gm)).toEqual(['-  image: web:bad', '+  image: web:1'])
     expect(file.text).toContain(objects[0].after)
     expect(await exported(file.exportQuery)).toBe(file.text)
-    expect([file.name, commands, warnings]).toEqual(['web-r1.yaml', ['kubectl replace -f web-r1.yaml'], []])
+    expect([file.name, commands, warnings]).toEqual([
+      'web-r1.yaml',
+      [expect.stringMatching(/^kubectl patch deployment.v1.apps\/web -n shop /)],
+      [],
+    ])
+    expect(JSON.parse(/ -p '(.*)'$/.exec(commands[0])[1])).toEqual([
+      { op: 'test', path: '/metadata/uid', value: 'web' },
+      { op: 'test', path: '/spec/image', value: 'web:bad' },
+      { op: 'replace', path: '/spec/image', value: 'web:1' },
+    ])
   })
 
   it('names and counts only the left-out objects in the namespaces of the viewer', async () => {
@@ -137,7 +146,7 @@ describe('the rollback of a change', () => {
     const { commands, advice } = await prepare({ key: webKey, undo: '2' })
     expect(commands.toSorted()).toEqual([
       expect.stringMatching(/delete .*prices\?uid=first&/),
-      'kubectl replace -f rollback-r2.yaml',
+      expect.stringMatching(/^kubectl patch deployment.v1.apps\/web /),
     ])
     expect(advice).toMatchObject([
       { kind: 'operation' },
@@ -304,6 +313,7 @@ it('saves a manifest that is too large to inline, can save it again, and never o
   expect([(await run()).code, (await run()).code]).toEqual([0, 0])
   const [file] = readdirSync('.')
   expect(statSync(file).size).toBeGreaterThan(4 * 1024 * 1024)
+  expect(readFileSync(file, 'utf8').match(/^ {2}resourceVersion: /gm)).toHaveLength(names.length)
   writeFileSync(file, 'edited')
   expect((await run()).err).toContain('already exists with other content')
 })
