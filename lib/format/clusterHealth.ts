@@ -2,7 +2,7 @@ import { type Cluster, hasLeader, isClusterProblem, storageFailureMessage } from
 import { limits } from '../core/cluster/limits'
 import { listText } from '../core/text/listText'
 import type { StatusTone } from './statusTone'
-import { formatBytes, formatRoundedDuration, formatTimestamp, plural } from './units'
+import { formatBytes, formatRoundedDuration, formatShare, formatTimestamp, plural } from './units'
 
 /** A cluster's health as text. It is the headline of the Overview and Members pages and of `etcdscope status`. */
 
@@ -96,6 +96,24 @@ export function memberCountBeside(label: string, cluster: Cluster): string | nul
   const { state, quorum } = cluster
   const isObserved = state !== 'stopped' && state !== 'archived' && quorum.unknown < quorum.voters
   return isObserved && !isUnreachable(cluster) && label !== memberCount(cluster) ? memberCount(cluster) : null
+}
+
+/** The member count, unless one of the labels that are shown has it. A lost quorum has its own count. */
+export function memberCountMissingFrom(shown: readonly HealthLabel[], cluster: Cluster): string | null {
+  const count = cluster.quorum.state === 'lost' ? null : memberCountBeside('', cluster)
+  return count === null || shown.some((health) => formatHealth(health).includes(count)) ? null : count
+}
+
+/** The count comes first, because a long detail is cut. */
+export function detailWithMemberCount(health: HealthLabel, cluster: Cluster): string {
+  const count = memberCountMissingFrom([health], cluster)
+  return count === null ? health.detail : `${count}, ${health.detail}`
+}
+
+/** The health for places that have only one line. */
+export function formatHealthWithCount(cluster: Cluster, nowMs: number): string {
+  const health = clusterHealth(cluster, nowMs)
+  return [formatHealth(health), memberCountMissingFrom([health], cluster)].filter(Boolean).join('. ')
 }
 
 function tolerance({ healthy, needed, unknown, tolerates, isPartial }: Cluster['quorum']): string {
@@ -269,11 +287,22 @@ export function formatQuotaUsage(cluster: Cluster): string | null {
   ].join(', ')
 }
 
+/** "Defragment m0: 94% of its file is free", after what must be done first. Null unless a file is mostly free. */
+export function defragmentAdvice({ quota: { mostlyFree } }: Cluster): string | null {
+  if (mostlyFree === undefined) return null
+  const { member, share, caution } = mostlyFree
+  return `${caution === null ? '' : `${caution} `}Defragment ${member}: ${formatShare(share)} of its file is free`
+}
+
 export function quotaProblems(cluster: Cluster, nowMs: number): HealthProblem[] {
   const forecast = timeToQuota(cluster, nowMs)
   const detail = formatQuotaUsage(cluster)
   if (forecast === null || forecast.tone === 'neutral' || detail === null) return []
   if (cluster.alarms.some(({ type }) => type === 'NOSPACE')) return []
   const { tone, left } = forecast
+  // Free pages are filled before a file grows, so the time of the forecast would be too early.
+  const advice = defragmentAdvice(cluster)
+  if (advice !== null)
+    return [{ tone, label: 'Database needs defragmenting', detail: advice, predicate: `has a large file (${advice})` }]
   return [{ tone, label: `Database full in ${left}`, detail, predicate: `reaches its quota in ${left} (${detail})` }]
 }

@@ -1,7 +1,7 @@
 import type { Cluster, HealthCounts, WorkloadsResponse } from '../contract'
 import { quotaLevel } from '../core/cluster/limits'
 import { dayMs } from '../core/time/lengths'
-import { hasFreeSpace, timeToQuota, wasNeverCompacted } from './clusterHealth'
+import { defragmentAdvice, hasFreeSpace, timeToQuota, wasNeverCompacted } from './clusterHealth'
 import type { StatusTone } from './statusTone'
 import { formatBytes, formatCount, formatLag, formatShare, formatSpan, plural } from './units'
 
@@ -37,6 +37,12 @@ function quotaOutlook(cluster: Cluster, nowMs: number): QuotaStatus {
   const forecast = timeToQuota(cluster, nowMs)
   const share = dbSizeBytes !== null && quotaBytes ? dbSizeBytes / quotaBytes : 0
   const tone = quotaLevel(share, cluster.quotaGuessed)
+  const advice = defragmentAdvice(cluster)
+  if (advice !== null)
+    return {
+      tone: tone === 'neutral' || forecast?.tone === 'critical' ? (forecast?.tone ?? tone) : tone,
+      label: advice,
+    }
   if (tone !== 'neutral' && forecast?.tone !== 'critical' && forecast?.tone !== tone)
     return { tone, label: `at ${formatShare(share)} of its quota` }
   if (forecast !== null && forecast.leftMs <= 90 * dayMs) {

@@ -126,17 +126,30 @@ const withoutWarnings: readonly CauseKind[] = [
   'fd-exhaustion',
 ]
 
+/** Spells out the advice on the first setting for one member. Other members get their own only if their values differ. */
+function adviceOf(differences: readonly Difference[]): readonly [first: string, details: string] {
+  const [first, ...others] = differences.filter(({ name, advice }) => name === differences[0]?.name && advice)
+  if (!first?.advice || others.length === 0) return [first?.advice ?? '', '']
+  const own = others.filter(({ member, advice }) => advice !== first.advice?.replaceAll(first.member, member))
+  return [
+    `${first.advice} Repeat for ${listText(others.map(({ member }) => member))}${others.length > 1 ? ', one at a time' : ''}.`,
+    own.map(({ advice }) => advice).join(' '),
+  ]
+}
+
 /** Puts the differences at the start of a cause's summary and next step. */
 export function ledByDifferences(finding: DetectorFinding): DetectorFinding {
   const named = finding.differences?.slice(0, maxNamed) ?? []
-  const advice = named.flatMap((one) => (one.name === named[0]?.name && one.advice) || []).join(' ')
+  const [advice, details] = adviceOf(finding.differences ?? [])
   const facts = named.map(({ text }) => text)
   if (!advice) return { ...finding, summary: [finding.summary, ...facts].join(' ') }
   const [first, later] = partsOf(finding.nextStep)
   return {
     ...finding,
     summary: [...facts, finding.summary].join(' '),
-    nextStep: withoutWarnings.includes(finding.kind) ? [advice, `${first} ${later}`] : [`${advice} ${first}`, later],
+    nextStep: withoutWarnings.includes(finding.kind)
+      ? [advice, [details, first, later].filter(Boolean).join(' ')]
+      : [`${advice} ${first}`, [details, later].filter(Boolean).join(' ')],
     stepKind: `${named[0]?.name} ${finding.stepKind ?? ''}`.trim(),
     // A limit is raised with a restart.
     ...((named[0]?.name === 'quota' || named[0]?.name === 'maxFiles') &&

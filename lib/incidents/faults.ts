@@ -2,7 +2,7 @@ import type { CauseKind, IncidentFault } from '../contract'
 import { groupBy } from '../core/groupBy'
 import { timeOf } from '../core/time/instant'
 import { hullOf, lengthOf, overlaps, type TimeSpan } from '../core/time/timeSpan'
-import { faultIdsOf } from '../format/incidentFaults'
+import { faultIdsOf, lastingFaults } from '../format/incidentFaults'
 import type { MemberStateInterval } from '../store'
 import { hedgedTitleOf } from './confidence'
 import type { DetectorFinding } from './finding'
@@ -39,7 +39,12 @@ const isAboutMembers = ({ kind, detector }: DetectorFinding) => kind !== 'quota-
 /** Other causes also keep their incident open in case they return, but only a loop is a fault while its member works. */
 const lastsUntil = ({ kind, toMs, holdMs = 0 }: DetectorFinding) => toMs + (kind === 'restart-loop' ? holdMs : 0)
 
-export function faultsOf(incident: IncidentGroup, observation: Observation): IncidentFault[] {
+/** A member that `known` lists as absent is followed until it works again, even if no finding names it any more. */
+export function faultsOf(
+  incident: IncidentGroup,
+  observation: Observation,
+  known: readonly IncidentFault[] = [],
+): IncidentFault[] {
   const causes = incident.causes.filter(({ opens }) => opens !== null)
   const ofMembers = [...causes, ...incident.effects.filter(({ opens }) => opens !== null)].filter(isAboutMembers)
   const mayRun = (name: string) =>
@@ -47,7 +52,8 @@ export function faultsOf(incident: IncidentGroup, observation: Observation): Inc
       ({ kind, stepKind, members }) =>
         members.includes(name) && (runningKinds.includes(kind) || stepKind === 'client port'),
     )
-  const absences = [...new Set(ofMembers.flatMap(({ members }) => members))]
+  const absent = lastingFaults(known).filter(({ kind }) => kind === 'down' || kind === 'no-leader')
+  const absences = [...new Set([...ofMembers, ...absent].flatMap(({ members }) => members))]
     .filter((name) => !mayRun(name))
     .flatMap((name) => lastAbsenceOf(name, incident, observation) ?? [])
   const standsFor = (absence: Fault, cause: DetectorFinding) =>

@@ -63,7 +63,7 @@ export function withLastSeconds(timeline: Timeline, exits: readonly MemberOutage
     return { ...suspicion, clues, ...((kill || peak >= 1.5 * usual) && { summary: `${suspicion.summary} ${memory}.` }) }
   }
   const client = heaviest(own, remoteHostOf)
-  const text = `In the seconds before ${exits.length > 1 ? `${exits.length} exits` : 'its exit'}, ${client ? `the client ${client}` : 'clients'} read at least ${formatBytes(readBytes)}${prefix ? ` of ${prefix}` : ''} through ${member}.`
+  const text = `Just before ${exits.length > 1 ? `${exits.length} exits` : 'its exit'}, ${client ? `the client ${client}` : 'clients'} read at least ${formatBytes(readBytes)}${prefix ? ` of ${prefix}` : ''} through ${member}.`
   return {
     ...suspicion,
     kind: 'expensive-reads',

@@ -39,4 +39,25 @@ it('reports the repair of the quota as an update while a member is still down', 
     '[UPDATE] prod: Writes work again. m2 is still down.',
     expect.stringMatching(/^\[RESOLVED\] prod: m2 down/),
   ])
+  const [page, , resolution] = chatMessages(run.requests)
+  expect(resolution.at - page.at, 'the update delays the resolution').toBeLessThan(300)
+})
+
+it('pages once for a partition, and sends no update just before the page about a second fault', async () => {
+  const run = await runOutages(
+    undisturbed(namesOf(3), [
+      { kind: 'partition', member: 'm2', from: 40, to: 200 },
+      { kind: 'quota', member: null, from: 130, to: 260 },
+    ]),
+  )
+  expect(violationsOf(run), transcriptOf(run)).toEqual([])
+  expect(
+    chatMessages(run.requests).map(({ title }) => title),
+    transcriptOf(run),
+  ).toEqual([
+    expect.stringMatching(/^\[warning\] prod: m2 has no leader/),
+    '[critical] prod: Database quota exceeded',
+    expect.stringMatching(/^\[UPDATE\] prod: m2 has a leader again/),
+    '[RESOLVED] prod: Database quota exceeded',
+  ])
 })

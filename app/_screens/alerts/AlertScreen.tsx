@@ -11,7 +11,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
 import type { Alert } from '@/lib/contract'
-import { clusterHealth, formatHealth } from '@/lib/format/clusterHealth'
+import { clusterHealth, formatHealthWithCount } from '@/lib/format/clusterHealth'
 import { endExplanationOf } from '@/lib/format/endReasons'
 import { withAsOf } from '@/lib/format/heldAlert'
 import { severityTone } from '@/lib/format/severity'
@@ -140,7 +140,7 @@ function CurrentHealth({ name, nowMs }: { name: string; nowMs: number }) {
   const health = cluster === undefined ? null : clusterHealth(cluster, nowMs)
   return (
     <Status tone={health?.tone ?? 'unknown'}>
-      Current health: {health === null ? 'unknown' : formatHealth(health)}
+      Current health: {cluster === undefined ? 'unknown' : formatHealthWithCount(cluster, nowMs)}
     </Status>
   )
 }

@@ -3,6 +3,7 @@ import { WithCode } from '@/app/_ui/WithCode'
 import type { Incident, IncidentCause } from '@/lib/contract'
 import { causeLabel, symptomsHeading, unexplainedLabel, unexplainedText, unhedgedTitle } from '@/lib/format/incident'
 import { unquotedLogGroups } from '@/lib/format/logGroup'
+import { type PresentStep, presentStep } from '@/lib/format/presentStep'
 import { LogGroups } from './LogGroups'
 
 /** Shows the most likely cause, its evidence and the next step. Symptoms start expanded if the cause is unknown. */
@@ -13,7 +14,7 @@ export function IncidentCauses({ incident }: { incident: Incident }) {
   const isUnknown = first?.kind === 'unknown'
   return (
     <Panel title={first === undefined ? 'Unknown cause' : causeLabel(first, 0)} className="incident-cause">
-      {first !== undefined && <Cause cause={first} />}
+      {first !== undefined && <Cause cause={first} step={presentStep(incident, first)} />}
       {observations.length + logGroups.length > 0 && (
         <details open={isUnknown}>
           <summary className="link">
@@ -32,15 +33,15 @@ export function IncidentCauses({ incident }: { incident: Incident }) {
           <summary className="link">
             {causeLabel(cause, index + 1)}: {unhedgedTitle(cause)}
           </summary>
-          <Cause cause={cause} />
+          <Cause cause={cause} step={presentStep(incident, cause)} />
         </details>
       ))}
     </Panel>
   )
 }
 
-export function Cause({ cause }: { cause: IncidentCause }) {
-  const { summary, evidence, check, nextStep } = cause
+export function Cause({ cause, step }: { cause: IncidentCause; step: PresentStep }) {
+  const { summary, evidence, check } = cause
   const supporting = evidence.filter(({ supports }) => supports)
   const unexplained = unexplainedText(cause)
   return (
@@ -69,8 +70,8 @@ export function Cause({ cause }: { cause: IncidentCause }) {
         </p>
       )}
       <p className="incident-next">
-        <b>Next step: </b>
-        <WithCode text={nextStep} />
+        <b>{step.label}: </b>
+        <WithCode text={step.text} />
       </p>
       {supporting.length > 0 && (
         <details>

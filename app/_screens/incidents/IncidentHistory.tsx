@@ -31,7 +31,9 @@ export function IncidentHistory({ incident: { precededBy, assessments } }: { inc
                 </span>{' '}
                 {title}
               </summary>
-              {first !== undefined && <Cause cause={first} />}
+              {first !== undefined && (
+                <Cause cause={first} step={{ label: 'Step at that time', text: first.nextStep }} />
+              )}
             </details>
           ))}
         </Panel>

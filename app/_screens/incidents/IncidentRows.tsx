@@ -7,6 +7,7 @@ import { WithCode } from '@/app/_ui/WithCode'
 import type { IncidentCause } from '@/lib/contract'
 import { incidentHref } from '@/lib/contract/plain'
 import { impactLabels, incidentDuration, likelyCauseLabel, noteHeading } from '@/lib/format/incident'
+import { presentStep } from '@/lib/format/presentStep'
 import { severityTone } from '@/lib/format/severity'
 import type { ReviewedIncident } from './prepareIncidentLanes'
 import './incidents.css'
@@ -21,6 +22,7 @@ export function IncidentRows({ cluster, incidents }: { cluster: string; incident
     <ul className="incident-rows">
       {incidents.map((incident) => {
         const [cause] = incident.causes
+        const step = incident.to === null && cause && presentStep(incident, cause)
         return (
           <li key={incident.id}>
             <StatusMark tone={severityTone[incident.severity]} />
@@ -29,9 +31,9 @@ export function IncidentRows({ cluster, incidents }: { cluster: string; incident
                 {incident.title}
               </a>
               <p>{incident.review ? noteHeading(incident.review) : cause && causeText(cause)}</p>
-              {incident.to === null && cause !== undefined && (
+              {step && (
                 <p>
-                  Next step: <WithCode text={cause.nextStep} />
+                  {step.label}: <WithCode text={step.text} />
                 </p>
               )}
             </div>

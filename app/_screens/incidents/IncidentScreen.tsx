@@ -15,6 +15,7 @@ import type { IncidentCause, IncidentDetail } from '@/lib/contract'
 import { incidentHref, leaderChangeHref, leaderChangeId, recoveryHref, screenHref } from '@/lib/contract/plain'
 import { incidentChartSpan, incidentDuration, noteHeading } from '@/lib/format/incident'
 import { leaderMoveText } from '@/lib/format/leaderMove'
+import { presentStep } from '@/lib/format/presentStep'
 import { needsRecovery } from '@/lib/format/recovery/needsRecovery'
 import { severityTone } from '@/lib/format/severity'
 import { SilenceIncident } from '../alerts/silences/SilenceIncident'
@@ -44,7 +45,12 @@ function Incident({ cluster, incident }: { cluster: string; incident: IncidentDe
   useRangeAround(incident)
   // A mass deletion or a storage failure is also found in a cluster whose members cannot be observed.
   const hasMembers = useHasIncidents(cluster)
-  const { faults = [] } = incident
+  const {
+    faults = [],
+    causes: [first],
+  } = incident
+  const firstStep = first ? presentStep(incident, first).text : ''
+  const remainingStep = incident.remainder?.causes[0]?.nextStep ?? ''
   const start = formatTimestamp(Date.parse(incident.from), nowMs)
   return (
     <div className="stack">
@@ -72,7 +78,7 @@ function Incident({ cluster, incident }: { cluster: string; incident: IncidentDe
         <p className="incident-next">
           The {incident.remainder.severity === incident.severity ? 'first' : 'critical'} part is over. What remains (
           {incident.remainder.severity}): {incident.remainder.title}.{' '}
-          {incident.remainder.causes[0]?.nextStep.replaceAll('`', '')}
+          {!firstStep.includes(remainingStep) && remainingStep.replaceAll('`', '')}
         </p>
       )}
       {incident.review !== null && <p className="incident-next">{noteHeading(incident.review)}</p>}

@@ -20,6 +20,11 @@ import { Lines, type ListedProcedure, ProcedureList, useOpenProcedure } from './
 import { type Advice, mergedChecks, prepareAdvice } from './prepareAdvice'
 import { useRecoveryPlan } from './useRecoveryPlan'
 
+/** The panel appears after the browser has looked for the fragment of a message's link. */
+function scrollToIfLinked(element: HTMLElement | null) {
+  if (window.location.hash === '#maintenance') element?.scrollIntoView({ block: 'center' })
+}
+
 /** One ranked list that says what to do first. Each entry takes one line until it is opened. */
 export function AdvicePanel({ cluster: name, members }: { cluster: string; members: readonly Member[] }) {
   const { nowMs } = useRange()
@@ -44,7 +49,7 @@ export function AdvicePanel({ cluster: name, members }: { cluster: string; membe
       }
     >
       <div id="checks" className="maintenance checks">
-        <span id="maintenance" />
+        <span id="maintenance" ref={scrollToIfLinked} />
         <ProcedureList
           procedures={advice.map((one) => listed(one, name, backups?.lastGood ?? null))}
           open={open}

@@ -3,7 +3,7 @@ import { formatSpan, formatTimestamp } from '@/app/_client/format'
 import type { SteadyCluster } from '@/app/_client/queries'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import { type Cluster, clusterWideMemberId, type LeaderChange, type Member } from '@/lib/contract/plain'
-import { clusterHealth, clusterProblems, formatHealth } from '@/lib/format/clusterHealth'
+import { clusterHealth, clusterProblems, formatHealth, memberCountMissingFrom } from '@/lib/format/clusterHealth'
 import { memberName } from './memberNames'
 
 /** The headline of the members screen. `sentence` states the most severe problem, and `notes` has the rest. */
@@ -39,8 +39,10 @@ export function prepareMembersSummary(input: MembersSummaryInput): MembersSummar
     const since = formatTimestamp(Date.parse(cluster.since), nowMs)
     return { ...headline, leader: null, notes: [`Member health has been unknown since ${since}`] }
   }
-  const otherProblems = clusterProblems(cluster, nowMs).slice(1).map(formatHealth)
-  return { ...headline, leader: describeLeader(input), notes: [...otherProblems, ...notesOf(input)] }
+  const otherProblems = clusterProblems(cluster, nowMs).slice(1)
+  const count = memberCountMissingFrom([health, ...otherProblems], cluster)
+  const notes = [...(count === null ? [] : [count]), ...otherProblems.map(formatHealth), ...notesOf(input)]
+  return { ...headline, leader: describeLeader(input), notes }
 }
 
 /** Returns one message per alarm type, most severe first. */

@@ -14,7 +14,7 @@ import { Status } from '@/app/_ui/StatusMark'
 import type { Cluster } from '@/lib/contract'
 import { alertsHref, screenHref } from '@/lib/contract/plain'
 import { labelCaptions } from '@/lib/core/cluster/clusterLabels'
-import { clusterHealth } from '@/lib/format/clusterHealth'
+import { clusterHealth, detailWithMemberCount } from '@/lib/format/clusterHealth'
 import { formatRecordingStatus, quotaStatus, workloadsStatus } from '@/lib/format/clusterStatus'
 import { highestSeverity, severityTone } from '@/lib/format/severity'
 import { groupClusters } from './clusterLabels'
@@ -69,6 +69,7 @@ function ClusterRow({ cluster, facts }: { cluster: Cluster; facts: OverviewFacts
   const { nowMs, outer } = useRange()
   const mayVerify = useDenialReason('verify') === null
   const health = clusterHealth(cluster, nowMs)
+  const healthDetail = detailWithMemberCount(health, cluster)
   const gaps = useMemo(() => historyGaps(cluster, outer), [cluster, outer])
   const recordingGaps = gaps.filter((gap) => gap.kind !== 'before')
   const recordingStatus = formatRecordingStatus(cluster, recordingGaps)
@@ -87,8 +88,8 @@ function ClusterRow({ cluster, facts }: { cluster: Cluster; facts: OverviewFacts
       </td>
       <td data-label="Health">
         <Status tone={health.tone}>{health.label}</Status>
-        <small className="clusters-indent" title={health.detail}>
-          {health.detail}
+        <small className="clusters-indent" title={healthDetail}>
+          {healthDetail}
         </small>
       </td>
       <td data-label="Leader">
@@ -213,7 +214,9 @@ function Database({ cluster, nowMs }: { cluster: Cluster; nowMs: number }) {
         {of === null ? '' : ` of ${of.amount} ${of.unit}`}
       </span>
       <QuotaBar sizeBytes={dbSizeBytes} inUseBytes={dbSizeInUseBytes} quotaBytes={quotaBytes} tone={quota.tone} />
-      <small className={quota.tone === 'neutral' ? undefined : `tone-${quota.tone}`}>{quota.label}</small>
+      <small className={quota.tone === 'neutral' ? undefined : `tone-${quota.tone}`} title={quota.label}>
+        {quota.label}
+      </small>
     </div>
   )
 }

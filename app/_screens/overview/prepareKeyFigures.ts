@@ -1,7 +1,7 @@
 import { classificationCounts } from '@/app/_charts/leaderChangeLabels'
 import { formatBytes, formatCount, formatTimestamp } from '@/app/_client/format'
 import type { Alert, Application, Cluster, WorkloadsResponse } from '@/lib/contract'
-import { clusterHealth, memberCountBeside } from '@/lib/format/clusterHealth'
+import { clusterHealth, detailWithMemberCount } from '@/lib/format/clusterHealth'
 import { quotaStatus, workloadsStatus } from '@/lib/format/clusterStatus'
 import type { ClusterFacts } from '@/lib/format/overviewSummary'
 import { highestSeverity, severityRank, severityTone } from '@/lib/format/severity'
@@ -35,7 +35,8 @@ export function prepareKeyFigures(
     knownMs === null || figure === loading
       ? figure
       : { ...figure, tone: 'unknown', detail: `As of ${formatTimestamp(knownMs, nowMs)}` }
-  const { tone, label, detail } = clusterHealth(cluster, nowMs)
+  const health = clusterHealth(cluster, nowMs)
+  const { tone, label, detail } = health
   // If the history is unavailable, show only that. The other figures are unknown, and no rules are evaluated.
   if (cluster.historyUnavailable) return [{ title: 'Recording', screen: 'members', tone, value: label, detail }]
   if (cluster.source === 'apiserver' && cluster.quorum.voters === 0) {
@@ -52,7 +53,7 @@ export function prepareKeyFigures(
     ]
   }
   return [
-    { title: 'etcd health', screen: 'members', tone, value: label, detail: withMemberCount(cluster, label, detail) },
+    { title: 'etcd health', screen: 'members', tone, value: label, detail: detailWithMemberCount(health, cluster) },
     { title: 'Leader changes in range', screen: 'members', ...leaderChanges(cluster, facts, nowMs) },
     cluster.contents.kubernetes === false
       ? { title: 'Applications', screen: 'workloads', ...recorded(converged(applications)) }
@@ -60,12 +61,6 @@ export function prepareKeyFigures(
     { title: 'Database size', screen: 'members', ...database(cluster, nowMs) },
     { title: 'Alerts', screen: 'alerts', ...alerts(facts, pending, asOfMs === null) },
   ]
-}
-
-/** The count comes first, because a long detail is cut. */
-function withMemberCount(cluster: Cluster, label: string, detail: string): string {
-  const count = memberCountBeside(label, cluster)
-  return count === null || cluster.quorum.state === 'lost' || detail.includes(count) ? detail : `${count}, ${detail}`
 }
 
 function leaderChanges({ leader, quorum }: Cluster, { leaderChanges: changes }: ClusterFacts, nowMs: number): Figure {

@@ -8,6 +8,7 @@ const quota = 'etcd_server_quota_backend_bytes'
 /** A negative quota disables the limit. */
 const quotaSet = compared(latest(quota), '>', number(0))
 const quotaShare = divided(latest(dbSize), quotaSet)
+const sizeWindow = { op: 'window' as const, metric: dbSize, where: [], windowMs: 4 * hour }
 
 export const quotaFullSummary = '{{ cluster }}: database full in about {{ value }}'
 
@@ -69,9 +70,9 @@ export const databaseRules: readonly BuiltInRule[] = [
   rule(
     'etcdExcessiveDatabaseGrowth',
     expression(
-      divided(
-        { op: 'window', fn: 'predict-linear', metric: dbSize, where: [], windowMs: 4 * hour, aheadMs: 4 * hour },
-        quotaSet,
+      both(
+        divided({ ...sizeWindow, fn: 'predict-linear', aheadMs: 4 * hour }, quotaSet),
+        compared(divided({ ...sizeWindow, fn: 'last' }, { ...sizeWindow, fn: 'max' }), '>', number(limits.shrinkRatio)),
       ),
     ),
     '>',
@@ -79,7 +80,7 @@ export const databaseRules: readonly BuiltInRule[] = [
     {
       summary: '{{ cluster }}: the database on {{ labels.member }} is growing toward its quota',
       meaning:
-        'At the growth rate of the last 4 hours, the database exceeds its quota within the next 4 hours. The value is the projected size as a share of the quota.',
+        'At the growth rate of the last 4 hours, the database exceeds its quota within the next 4 hours. The value is the projected size as a share of the quota. The rule is silent while the file is smaller than it was in that time, as after a defragmentation. etcdQuotaFullSoon still applies then.',
       ...quotaTexts,
     },
   ),

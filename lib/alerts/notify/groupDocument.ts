@@ -85,7 +85,7 @@ export const groupDocument = z.union([currentDocument, earlierDocument])
 /** Why an alert is muted, and when to check again. */
 export interface Mute {
   /** A `later silence` began after the change or the end of the alert, so it only delays the message. */
-  readonly by: 'silence' | 'later silence' | 'quiet hours' | 'inhibition' | 'incident' | 'aftermath'
+  readonly by: 'silence' | 'later silence' | 'quiet hours' | 'inhibition' | 'incident' | 'covered'
   readonly untilMs: number
 }
 

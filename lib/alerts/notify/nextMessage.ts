@@ -1,8 +1,8 @@
 import { severityRank } from '../../format/severity'
 import { incidentRule } from '../builtin/memberRules'
 import { defaultGroupIntervalMs, type GroupDocument, type GroupMember, type GroupRules } from './groupDocument'
-import { type Causes, isWorse, settleMs, unknownCause } from './incidents/corrections'
-import { faultNewsTime, repairSettledTime } from './incidents/faultNews'
+import { type Causes, isSameCause, isWorse, settleMs, stepSettleMs, unknownCause } from './incidents/corrections'
+import { faultNewsTime, updateAllowedTime } from './incidents/faultNews'
 import type { NotificationReason } from './notification'
 import { causesStatedFor, highestRank, knownRankOf, lastMessageOf } from './statements'
 
@@ -50,9 +50,9 @@ export function nextMessage(
     {
       reason: 'updated',
       dueMs: unmuted.some((one) => needsCorrection(one, group, situation))
-        ? Math.max(nowMs, repairSettledTime(group, unmuted, causes))
+        ? Math.max(nowMs, updateAllowedTime(group, unmuted, causes))
         : faultNewsMs,
-      isBlocked: waiting,
+      isBlocked: waiting || unmuted.some(({ alert }) => causes?.get(alert.id)?.isRising),
     },
   ]
   const due = messages.find(({ dueMs, isBlocked }) => dueMs !== null && dueMs <= nowMs && !isBlocked && !full)
@@ -76,6 +76,7 @@ function flushTime(group: GroupDocument, unsent: Members, rules: GroupRules, cau
   if (newsSinceMs === null) return null
   if (lastMs === null || isEscalation(unsent, group) || unsent.some((one) => isNews(one, group, rules, causes)))
     return newsSinceMs + rules.groupWaitMs
+  if (!members.some(({ alert }) => alert.firing) && wasPartlyRepaired(group)) return newsSinceMs
   // The alerts of an incident that is over resolve one by one. The channel gets one resolution, and no milder alert.
   const isFading = members.some(
     ({ alert }) => causes?.get(alert.id)?.hasEnded && knownRankOf(alert, group) > severityRank[alert.severity],
@@ -88,6 +89,12 @@ function flushTime(group: GroupDocument, unsent: Members, rules: GroupRules, cau
     newsSinceMs + ((isFading || isAhead) && !rules.keepAlive ? maxFadeMs : 0),
     lastMs + rules.groupIntervalMs,
   )
+}
+
+/** Whether the last message said that a part of an incident is over. Such an update must not delay the end of the rest. */
+function wasPartlyRepaired(group: GroupDocument): boolean {
+  const stated = lastMessageOf(group)
+  return stated.some(({ rule, firing }) => rule === incidentRule && firing) && stated.some(({ firing }) => !firing)
 }
 
 function isNews({ alert, told, wasCovered }: GroupMember, group: GroupDocument, rules: GroupRules, causes: Causes) {
@@ -143,6 +150,9 @@ export function needsCorrection(
   group: GroupDocument,
   { nowMs, causes }: Situation,
 ) {
-  if (outdatedSinceMs === undefined || !causes?.has(alert.id)) return false
-  return nowMs - outdatedSinceMs >= settleMs || causesStatedFor(alert, group).stated?.kind === 'unknown'
+  const current = causes?.get(alert.id)
+  if (outdatedSinceMs === undefined || current === undefined) return false
+  const { stated } = causesStatedFor(alert, group)
+  const waitMs = stated && isSameCause(stated, current) ? stepSettleMs : settleMs
+  return nowMs - outdatedSinceMs >= waitMs || stated?.kind === 'unknown'
 }

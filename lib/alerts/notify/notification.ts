@@ -84,6 +84,8 @@ export const notifiedAlert = z.object({
   faultNews: z.object({ ended: z.array(z.string()), begun: z.array(z.string()) }).optional(),
   /** True if the cluster has lost its quorum or has a damaged member. The message then links to the recovery plan. */
   needsRecovery: z.boolean().optional(),
+  /** True if the database is full. The message then links to the whole procedure, of which its step is a summary. */
+  needsSpace: z.boolean().optional(),
   acknowledged: z.object({ by: z.string(), note: z.string(), atMs: z.number() }).nullable(),
 })
 export type NotifiedAlert = z.infer<typeof notifiedAlert>

@@ -40,7 +40,7 @@ export function planGroup(stored: GroupDocument, rules: GroupRules, context: Gro
   const unsent: GroupMember[] = []
   const members = kept.map((before) => {
     const mute = mutes.get(before)
-    const isCovered = mute?.by === 'aftermath' || (!rules.keepAlive && isKnownProblem(before, covering))
+    const isCovered = mute?.by === 'covered' || (!rules.keepAlive && isKnownProblem(before, covering))
     const one = isCovered ? { ...before, wasCovered: true } : before
     if (mute !== undefined) muted.set(one, mute)
     else if (!isCovered && (one.alert.firing ? !one.told : one.told?.state !== 'resolved')) unsent.push(one)

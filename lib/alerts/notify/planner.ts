@@ -240,9 +240,9 @@ export class Planner {
         group.incidentMutes.set(alert.id, { by: 'incident', untilMs: nowMs + incidentCheckMs })
         continue
       }
-      const aftermathEndMs = await incidents.aftermathEndOf(alert, route)
-      if (aftermathEndMs !== null) {
-        group.incidentMutes.set(alert.id, { by: 'aftermath', untilMs: aftermathEndMs })
+      const coveredMs = await incidents.coveredUntil(alert, route)
+      if (coveredMs !== null) {
+        group.incidentMutes.set(alert.id, { by: 'covered', untilMs: coveredMs })
         continue
       }
       const incident = mayJoin ? await incidents.toJoin(alert, route, groupOf) : null

@@ -13,6 +13,7 @@ import {
 } from '../../format/incident'
 import { factLines, factsHeading } from '../../format/incidentFacts'
 import { logGroupsHeading, logGroupText, unquotedLogGroups } from '../../format/logGroup'
+import { presentStep } from '../../format/presentStep'
 import { formatTimestamp } from '../../format/units'
 import { timeHead } from '../changeColumns'
 import { clusterOption } from '../chosenCluster'
@@ -83,13 +84,14 @@ function describe(incident: Incident & Partial<IncidentDetail>): string {
     ),
   )
   for (const [index, cause] of causes.entries()) {
-    const { summary, evidence, unexplained = [], check, nextStep } = cause
+    const { summary, evidence, unexplained = [], check } = cause
+    const step = presentStep(incident, cause)
     lines.push('', `${index + 1}. ${causeLabel(cause, index)}: ${summary}`)
     lines.push(
       ...evidence.map(({ text, supports }) => `   ${supports ? '+' : '-'} ${text}`),
       ...unexplained.map(({ text }) => `   ${unexplainedLabel}: ${text}`),
       ...(check ? [`   To confirm: ${check}`] : []),
-      `   Next step: ${nextStep}`,
+      `   ${step.label}: ${step.text}`,
     )
   }
   const sections = {

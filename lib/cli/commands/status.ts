@@ -14,7 +14,7 @@ import { isMissing } from '../../contract/history/gaps'
 import { beganWithRestore } from '../../contract/history/kinds'
 import { scopeText } from '../../core/cluster/recordingScope'
 import { AppError } from '../../core/errors'
-import { clusterHealth, clusterProblems, formatHealth } from '../../format/clusterHealth'
+import { clusterHealth, clusterProblems, formatHealth, memberCountMissingFrom } from '../../format/clusterHealth'
 import { formatBackupStatus, formatRecordingStatus, quotaStatus, recordedSince } from '../../format/clusterStatus'
 import { etcdctlSetup } from '../../format/etcdctl'
 import { withAsOf } from '../../format/heldAlert'
@@ -141,13 +141,14 @@ function formatClusterStatus(
   const headline = incident === undefined || health.tone === 'critical' ? health : incident
   const title = `${paint('strong', cluster.name)}  ${paint(tones[headline.tone], visibleText(formatHealth(headline)))}\n`
   if (cluster.historyUnavailable) return title
+  const otherProblems = clusterProblems(cluster, nowMs).slice(1)
+  const count = memberCountMissingFrom([health, ...otherProblems], cluster)
   const lines = [
     ...(incident === undefined
       ? []
       : [headline === health ? (['incident', incident.detail] as const) : (['health', formatHealth(health)] as const)]),
-    ...clusterProblems(cluster, nowMs)
-      .slice(1)
-      .map((problem) => ['problem', formatHealth(problem)] as const),
+    ...otherProblems.map((problem) => ['problem', formatHealth(problem)] as const),
+    ...(count === null ? [] : [['members', count] as const]),
     ['leader', formatLeader(cluster, nowMs)],
     ['database', formatDatabase(cluster, nowMs)],
     ...(members.length === 0 ? [] : [['backup', formatBackupStatus(cluster, nowMs)] as const]),

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { allInputs, type Cluster, etcdInputs, type FreshnessInput, inputOfKinds } from '../../contract'
-import { clusterHealth, clusterProblems, formatHealth } from '../../format/clusterHealth'
+import { clusterProblems, formatHealth, formatHealthWithCount } from '../../format/clusterHealth'
 import { chosenCluster } from '../chosenCluster'
 import { diffWithoutManagedFields, latestChangeRange } from '../commands/diff'
 import { readClusterStatus } from '../commands/status'
@@ -89,7 +89,7 @@ function summaryOf(one: Cluster) {
   const outdated = warningsAt(one, allInputs)
   return {
     name: one.name,
-    health: formatHealth(clusterHealth(one, nowMs)),
+    health: formatHealthWithCount(one, nowMs),
     problems,
     ...(outdated.length > 0 && { outdated }),
   }

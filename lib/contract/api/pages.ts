@@ -77,6 +77,8 @@ export function workloadHref(cluster: string, item: WorkloadName & { readonly gr
 
 export const recoveryHref = (cluster: string): string => `${screenHref(cluster, 'members')}#recovery`
 
+export const maintenanceHref = (cluster: string): string => `${screenHref(cluster, 'members')}#maintenance`
+
 export function incidentHref(cluster: string, id: string): string {
   return screenHref(cluster, `incidents/${encodeURIComponent(id)}`)
 }

@@ -198,6 +198,17 @@ export const cluster = z.object({
     growthBytesPerDay: z.number().nullable(),
     mainPrefix: z.string().nullable(),
     reclaimableBytes: z.number().nullable(),
+    mostlyFree: z
+      .object({
+        member: z.string(),
+        share: z.number(),
+        caution: z
+          .string()
+          .nullable()
+          .describe('What must precede a pause of the member, if the cluster has none to spare.'),
+      })
+      .optional()
+      .describe("Present if free pages are more than half of a healthy member's large file."),
     liveBytes: z
       .number()
       .optional()

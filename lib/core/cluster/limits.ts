@@ -15,6 +15,8 @@ export const limits = {
     disarm: 0.8,
   },
   /** The hours until the database reaches its quota. */
+  /** A file that falls below this share of its size was defragmented, so its earlier growth forecasts nothing. */
+  shrinkRatio: 0.95,
   quotaHoursLeft: {
     warning: 24,
     critical: 4,
@@ -60,3 +62,7 @@ export function quotaLevel(share: number, isGuessed = false): 'critical' | 'warn
   if (share >= limits.quotaShare.critical && !isGuessed) return 'critical'
   return share >= limits.quotaShare.warning ? 'warn' : 'neutral'
 }
+
+/** A small file is not worth a pause, unless its quota is small too. */
+export const isWorthDefragmenting = (sizeBytes: number, quotaBytes: number | null): boolean =>
+  sizeBytes >= limits.freeShare.minBytes || (quotaBytes !== null && quotaBytes > 0 && sizeBytes >= quotaBytes / 4)

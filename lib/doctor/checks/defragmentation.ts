@@ -1,8 +1,8 @@
-import { limits } from '../../core/cluster/limits'
+import { isWorthDefragmenting, limits } from '../../core/cluster/limits'
 import { formatBytes, formatShare } from '../../format/units'
 import { type Check, defragmentSteps, distributionOf, etcdDocs, lackOfMetrics, passedIfSeen, warning } from '../check'
 
-const { doctor: minFreeShare, minBytes: minFileBytes } = limits.freeShare
+const { doctor: minFreeShare } = limits.freeShare
 
 export const defragmentation: Check = {
   id: 'defragmentation',
@@ -13,7 +13,7 @@ export const defragmentation: Check = {
   run(facts) {
     const wasteful = facts.members.flatMap((member) => {
       const { dbSizeBytes: size = 0, dbSizeInUseBytes = size, quotaBytes = -1 } = member
-      const isLarge = size >= minFileBytes || (quotaBytes > 0 && size >= quotaBytes / 4)
+      const isLarge = isWorthDefragmenting(size, quotaBytes)
       const free = size - dbSizeInUseBytes
       return isLarge && free >= minFreeShare * size ? { member, size, free } : []
     })

@@ -83,7 +83,7 @@ export async function reconcile(pass: Pass) {
     const around = widened(seen, chunkMs)
     const states = await reader.memberStates(cluster, around.fromMs, around.toMs)
     const sighting = withObservedEnds(seen, states)
-    const faults = faultsOf(sighting, { states, observedMs })
+    const faults = faultsOf(sighting, { states, observedMs }, record?.isOpen ? record.diagnosis.faults : [])
     const found = { ...(await diagnose(reader, cluster, sighting, analysis)), faults }
     const stored = hasRawSamples(sighting.fromMs, nowMs) ? 'raw' : await samplesAt(pass, sighting.fromMs)
     const isRaw = stored === 'raw'

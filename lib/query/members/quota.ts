@@ -1,4 +1,5 @@
 import type { Cluster } from '../../contract'
+import { limits } from '../../core/cluster/limits'
 import { timeOrNull } from '../../core/time/instant'
 import { dayMs, hourMs } from '../../core/time/lengths'
 import type { ClusterRow, StoreReader } from '../../store/store'
@@ -101,10 +102,9 @@ export async function mainPrefix(reader: StoreReader, row: ClusterRow, nowMs: nu
 
 /** Drops the points before the file last shrank, as it does after a defragmentation or a cluster replacement. */
 export function sinceLastShrink(points: Points): Points {
-  const shrinkIndex = points.findLastIndex(([, value], i) => value < (points[i - 1]?.[1] ?? 0) * shrinkRatio)
+  const shrinkIndex = points.findLastIndex(([, value], i) => value < (points[i - 1]?.[1] ?? 0) * limits.shrinkRatio)
   return shrinkIndex === -1 ? points : points.slice(shrinkIndex)
 }
-const shrinkRatio = 0.95
 
 interface Growth {
   readonly bytesPerMs: number

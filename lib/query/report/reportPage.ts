@@ -1,4 +1,4 @@
-import type { IncidentCause, IncidentDetail, LeaderChange, Member, ResponseOf } from '../../contract'
+import type { Incident, IncidentCause, IncidentDetail, LeaderChange, Member, ResponseOf } from '../../contract'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import { changedMembersOf, changedSeriesNote, changedSeriesOf, changeText } from '../../format/changedSeries'
 import {
@@ -14,6 +14,7 @@ import {
 } from '../../format/incident'
 import { factLines, factsHeading } from '../../format/incidentFacts'
 import { logGroupsHeading, logGroupText, unquotedLogGroups } from '../../format/logGroup'
+import { presentStep } from '../../format/presentStep'
 import { formatBytes, formatDuration, plural } from '../../format/units'
 import { fileSections, limitsOfInput, type ReportInput } from './fileSections'
 import { Html, html, list, table, withCode } from './html'
@@ -141,7 +142,7 @@ function incidentSection(incident: IncidentDetail, mask: Mask): Html {
 <p>${mask(impact.summary)}</p>
 ${review && html`<p><b>${mask(noteHeading(review))}</b></p>`}
 ${list(factsHeading, factLines(incident, utcTime).map(mask))}
-${causes.map((cause, rank) => causeSection(cause, rank, title, mask))}
+${causes.map((cause, rank) => causeSection(cause, rank, incident, mask))}
 ${list(logGroupsHeading, unquotedLogGroups(incident).map(logGroupText).map(mask))}
 ${list(symptomsHeading, observations.map(mask))}
 ${list(
@@ -172,16 +173,20 @@ ${table(
 }`
 }
 
-function causeSection(cause: IncidentCause, rank: number, incidentTitle: string, mask: Mask): Html {
-  const { kind, title, summary, evidence, check, nextStep } = cause
+function causeSection(cause: IncidentCause, rank: number, incident: Incident, mask: Mask): Html {
+  const { kind, title, summary, evidence, check } = cause
+  const step = presentStep(incident, cause)
   const unexplained = unexplainedText(cause)
-  const heading = [kind === 'unknown' ? [] : causeLabel(cause, rank), title === incidentTitle ? [] : mask(title)].flat()
+  const heading = [
+    kind === 'unknown' ? [] : causeLabel(cause, rank),
+    title === incident.title ? [] : mask(title),
+  ].flat()
   return html`<h3>${heading.join(': ') || 'Unknown cause'}</h3>
 <p>${mask(summary)}</p>
 <ul>${evidence.map(({ text, supports }) => html`<li>${supports ? '' : 'Against: '}${mask(text)}</li>`)}</ul>
 ${unexplained ? html`<p><b>${unexplainedLabel}:</b> ${mask(unexplained)}</p>` : null}
 ${check && html`<p><b>To confirm:</b> ${withCode(mask(check))}</p>`}
-<p><b>Next step:</b> ${withCode(mask(nextStep))}</p>`
+<p><b>${step.label}:</b> ${withCode(mask(step.text))}</p>`
 }
 
 function events({ leaderChanges, operations, mask }: ReportData): Html | null {

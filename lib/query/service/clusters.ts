@@ -22,6 +22,7 @@ import { type RecordedSnapshot, snapshotOf, stalenessMessage } from '../common/r
 import { clusterOf, type Scope } from '../common/scope'
 import { backupOf } from '../members/backup'
 import { membersOf } from '../members/members'
+import { mostlyFreeOf } from '../members/mostlyFree'
 import { liveBytesOf, quotaForecast } from '../members/quota'
 
 export async function listClusters(scope: Scope): Promise<ResponseOf<'clusters'>> {
@@ -73,6 +74,7 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
   const lagMs = isUnconfirmed && freshness.keys ? scope.nowMs - Date.parse(freshness.keys.asOf) : lastSnapshot?.lagMs
   const collector = collectorState(snapshot, staleness, epoch)
   const quorum = quorumOf(members, lastSnapshot?.healthy ?? null, isPartial)
+  const mostlyFree = staleness === null && collector.state !== 'archived' && !isPartial && mostlyFreeOf(members)
   const { lostSight, servedAt } = staleness === null && collector.state !== 'archived' ? (lastSnapshot ?? {}) : {}
   return {
     ...(isCollectorSilent && { isCollectorSilent }),
@@ -118,6 +120,7 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
       mainPrefix: null,
       ...forecast,
       reclaimableBytes: reclaimable(members),
+      ...(mostlyFree && { mostlyFree }),
     },
     alarms: lastSnapshot?.alarms ?? [],
     restrictions: lastSnapshot?.restrictions ?? [],

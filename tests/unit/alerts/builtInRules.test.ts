@@ -789,6 +789,12 @@ describe('built-in rules', () => {
     expect(await firingsOf('etcdAlarm', corrupt)).toEqual(['critical 30'])
   })
 
+  test('etcdExcessiveDatabaseGrowth does not fire once the file has shrunk', async () => {
+    const burst = (after: number) => (r) => database(r, (m) => (m < 30 ? 0.1 * gib : m < 39 ? 8 * gib : after))
+    expect(await firingsOf('etcdExcessiveDatabaseGrowth', burst(0.1 * gib))).toEqual([])
+    expect(await firingsOf('etcdExcessiveDatabaseGrowth', burst(8 * gib))).toHaveLength(1)
+  })
+
   test.each(['etcdDatabaseQuotaLowSpace', 'etcdExcessiveDatabaseGrowth', 'etcdQuotaFullSoon'])(
     '%s does not fire if the quota is disabled',
     async (name) => {

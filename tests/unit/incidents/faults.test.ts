@@ -1,5 +1,8 @@
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
+import { hullOf } from '@/lib/core/time/timeSpan'
 import { faultLine, progressText } from '@/lib/format/incidentFaults'
+import { presentStep } from '@/lib/format/presentStep'
+import { ledByDifferences } from '@/lib/incidents/differences'
 import { faultsOf } from '@/lib/incidents/faults'
 
 const span = (from: number, to: number) => ({ fromMs: from * 1_000, toMs: to * 1_000 })
@@ -58,4 +61,55 @@ it('takes a member as back although its incident stays open in case the fault re
   expect(linesOf([pause], [state('m0', 'down', 500, 570), state('m0', 'follower', 570, 600)])).toEqual([
     'm0 was down (lasted 1 min)',
   ])
+})
+
+it('keeps the fault of an absent member that no finding names any more', () => {
+  const states = [state('m0', 'no-leader', 0, 600)]
+  const known = faultsAt600([finding('member-isolated', ['m0'], 0, 600)], states)
+  expect(faultsOf({ ...span(0, 600), causes: [], effects: [] }, { states, observedMs: 600_000 }, known)).toEqual(known)
+  expect(known).toHaveLength(1)
+})
+
+describe('the step of a cause', () => {
+  const causes = [
+    { ...quota, nextStep: 'Defragment.' },
+    { ...finding('member-down', ['m0'], 0, 600), nextStep: 'Start m0.' },
+  ]
+  const stepWith = (quotaEnd: number, ofMember, kind = 'quota-exceeded') => {
+    const found = [
+      { ...causes[0], kind, members: [], ...span(60, quotaEnd) },
+      { ...causes[1], ...hullOf(ofMember.slice(0, 1)) },
+    ]
+    const faults = faultsAt600(found, [...ofMember, state('m1', 'leader', 0, 600)])
+    const { label, text } = presentStep({ causes: found, faults }, found[0])
+    return `${label}: ${text}`
+  }
+  const down = [state('m0', 'down', 0, 600)]
+
+  it('stays while its fault lasts', () => expect(stepWith(600, down)).toBe('Next step: Defragment.'))
+
+  it('gives way to the step of the fault that remains', () =>
+    expect(stepWith(300, down)).toBe('Next step: This fault is over. What remains: m0 is down. Start m0.'))
+
+  it('is marked as past once everything is repaired', () =>
+    expect(stepWith(300, [state('m0', 'down', 0, 200), state('m0', 'follower', 200, 600)])).toBe(
+      'Step while it lasted: Defragment.',
+    ))
+
+  it('stays if the damage does', () => expect(stepWith(300, down, 'mass-deletion')).toBe('Next step: Defragment.'))
+})
+
+it('advises on a setting of several members once, and keeps the values that differ for the page', () => {
+  const stepFor = (...quotas: number[]) => {
+    const differences = quotas.map((gib, index) => ({
+      name: 'quota',
+      member: `m${index}`,
+      text: '',
+      advice: `Raise m${index} to ${gib} GiB.`,
+    }))
+    return ledByDifferences({ ...quota, differences, nextStep: 'Then disarm.' }).nextStep
+  }
+  const first = 'Raise m0 to 2 GiB. Repeat for m1 and m2, one at a time. Then disarm.'
+  expect(stepFor(2, 2, 2)).toEqual([first, ''])
+  expect(stepFor(2, 2, 4)).toEqual([first, 'Raise m2 to 4 GiB.'])
 })

@@ -1,4 +1,11 @@
-import { alertHref, type ChannelInput, type ChannelTarget, recoveryHref, screenHref } from '../../../contract'
+import {
+  alertHref,
+  type ChannelInput,
+  type ChannelTarget,
+  maintenanceHref,
+  recoveryHref,
+  screenHref,
+} from '../../../contract'
 import { externalHref } from '../../../core/basePath'
 import { runbookOf } from '../../builtin'
 import type { Network } from '../network/postJson'
@@ -50,6 +57,9 @@ export function changeUrlOf(externalUrl: string, { cluster, annotations }: Notif
 
 export const recoveryUrlOf = (externalUrl: string, alert: NotifiedAlert): string | null =>
   alert.needsRecovery ? externalHref(externalUrl, recoveryHref(alert.cluster)) : null
+
+export const stepsUrlOf = (externalUrl: string, alert: NotifiedAlert): string | null =>
+  alert.needsSpace ? externalHref(externalUrl, maintenanceHref(alert.cluster)) : null
 
 /** Programs and mail filters read the titles of all other channels, so those keep the prefix `[FIRING:n]`. */
 export const isChat = ({ target }: DecryptedChannel) =>

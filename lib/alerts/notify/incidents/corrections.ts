@@ -10,6 +10,8 @@ const maxCorrections = 2
 export const causeCheckMs = 5_000
 /** A named cause is replaced only after it has been outdated for this long, so that a brief change uses no correction. */
 export const settleMs = 15_000
+/** A step changes as soon as another member fails. By this time that is a fault, and one update reports both. */
+export const stepSettleMs = 30_000
 /** A member's state counts as current if it was seen this recently. */
 const currentMs = 10_000
 
@@ -31,6 +33,8 @@ export interface CurrentCause extends StatedCause {
   readonly isOver: boolean
   /** True if nothing is left of the whole incident. */
   readonly hasEnded: boolean
+  /** True if a more severe alert of the incident is about to fire. */
+  readonly isRising?: boolean
   /** The other causes of the incident that are not rivals of this one, because they have other members or times. */
   readonly separate?: readonly Fault[]
   readonly faults?: readonly IncidentFault[] | undefined

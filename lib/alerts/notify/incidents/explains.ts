@@ -1,5 +1,6 @@
 import type { AlertMeasure, Incident } from '../../../contract'
 import { detectorOf } from '../../../incidents/detectors'
+import { lostLeader } from '../../../incidents/explainedInputs'
 import { ruleDependencies } from '../../evaluation/dependencies'
 import { expressionOf } from '../../rules/expressionOf'
 import type { StatedCause } from './corrections'
@@ -47,6 +48,9 @@ function readsOnly(measure: AlertMeasure, labels: Labels, accepts: (input: strin
 
 export const countsLeaderChanges = (measure: AlertMeasure) =>
   readsOnly(measure, {}, (name) => leaderChangeInputs.test(name))
+
+export const reportsLostLeader = (measure: AlertMeasure) =>
+  readsOnly(measure, {}, (name) => lostLeader.inputs.test(name))
 
 /** An incident explains an alert if it accounts for everything that the rule reads. This also covers custom rules. */
 export function explains(incident: Incident, measure: AlertMeasure, labels: Labels): boolean {

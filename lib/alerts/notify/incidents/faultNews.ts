@@ -7,6 +7,7 @@ import type { Causes } from './corrections'
 /** By this time after a repair, the incident has its new cause and severity, so one message can report all of it. */
 const endSettleMs = 50_000
 const startSettleMs = 20_000
+const updateGapMs = 20_000
 /** After this many updates, further ones wait for the group interval. That limits a member that keeps failing. */
 const promptUpdates = 6
 
@@ -32,19 +33,19 @@ export function faultNewsTime(
   if (times.length === 0) return null
   const isLimited = toldFaults.updates >= promptUpdates
   const allowedMs = isLimited ? Math.max(lastMs ?? 0, toldFaults.atMs) + rules.groupIntervalMs : 0
-  return Math.max(Math.min(...times), allowedMs, repairSettledTime(group, unmuted, causes))
+  return Math.max(Math.min(...times), allowedMs, updateAllowedTime(group, unmuted, causes))
 }
 
-/** Returns until when an update waits after a partial repair, because the incident still describes the old state. */
-export function repairSettledTime(
-  { toldFaults }: GroupDocument,
+/** An update waits after another one, and after a partial repair, because the incident still describes the old state. */
+export function updateAllowedTime(
+  { toldFaults, lastMs }: GroupDocument,
   unmuted: readonly GroupMember[],
   causes: Causes,
 ): number {
   const faults = faultsAmong(unmuted, causes)
   if (faults.every(({ to }) => to !== null)) return 0
   return Math.max(
-    0,
+    toldFaults && toldFaults.atMs > (lastMs ?? 0) ? toldFaults.atMs + updateGapMs : 0,
     ...faults.flatMap(({ id, to }) => (to && toldFaults?.ids.includes(id) ? Date.parse(to) + endSettleMs : [])),
   )
 }

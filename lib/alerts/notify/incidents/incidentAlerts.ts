@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
+import type { IncidentFault } from '../../../contract'
 import { lastingFaults } from '../../../format/incidentFaults'
 import { severityRank } from '../../../format/severity'
 import { findIncidents } from '../../../incidents/findIncidents'
@@ -15,8 +16,15 @@ import type { ChannelRoute } from '../routes'
 import type { Silencing } from '../silencing'
 import { causesStatedFor } from '../statements'
 import { aftermathMsOf } from './aftermath'
-import { type CurrentCause, currentCauseOf, hasCauseEnded, mayCorrect, type RecentIncident } from './corrections'
-import { countsLeaderChanges, explains, explainsAsStated } from './explains'
+import {
+  type CurrentCause,
+  causeCheckMs,
+  currentCauseOf,
+  hasCauseEnded,
+  mayCorrect,
+  type RecentIncident,
+} from './corrections'
+import { countsLeaderChanges, explains, explainsAsStated, reportsLostLeader } from './explains'
 import { presentStatus, withPresentEnds } from './presentStatus'
 
 /** The longest time that an alert waits for the notification of an incident that explains it. */
@@ -145,39 +153,80 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
     return explainsAsStated(incident, stated, rule.measure, alert.labels)
   }
 
+  /**
+   * Whether the alert is about a member without a leader, which an open incident reports to the channel as a fault.
+   * That incident can be a mere warning, because the others keep the quorum. The alert would page again if it joined.
+   */
+  async function isNamedFault(alert: NotifiedAlert, route: ChannelRoute): Promise<boolean> {
+    const { member } = alert.labels
+    const rule = await builtInNamed(alert.rule)
+    if (member === undefined || rule === undefined || !reportsLostLeader(rule.measure)) return false
+    if ((await explaining(alert)).length > 0) return false
+    const isFaultOfAlert = ({ kind, members, to }: IncidentFault) =>
+      kind === 'no-leader' &&
+      members.includes(member) &&
+      (to === null || Date.parse(to) + maxWaitMs > (alert.endsMs ?? nowMs))
+    for (const open of await alertsOf(incidentRule, 'firing')) {
+      const labels = labelsOf(open)
+      if (open.cluster.name !== alert.cluster || open.supersededBy !== null) continue
+      if (!isAudible(route, open.severity, labels) || !mayShareGroup(route, labels, alert.labels)) continue
+      const incident = (await incidentsOf(open.cluster)).find(({ id }) => id === labels.incident)
+      if (!incident?.faults?.some(isFaultOfAlert)) continue
+      if (['sent', 'waiting', undefined].includes(await deliveryOf(open, route))) return true
+    }
+    return false
+  }
+
+  /** Whether a more severe alert of an incident fires within seconds. Its page makes an update redundant. */
+  async function isIncidentRising({ cluster, labels, severity }: NotifiedAlert): Promise<boolean> {
+    return (await alertsOf(incidentRule, 'pending')).some(
+      (next) =>
+        next.cluster.name === cluster &&
+        next.labels.incident === labels.incident &&
+        severityRank[next.severity] > severityRank[severity] &&
+        Math.abs(nowMs - next.activeMs) < maxRiseMs,
+    )
+  }
+
+  /**
+   * If the alert only shows an incident that has ended and that the channel was told of, returns when that incident
+   * has left the rule's window. An alert that is still firing then has a reason of its own.
+   */
+  async function aftermathEndOf(alert: NotifiedAlert, route: ChannelRoute): Promise<number | null> {
+    const rule = await builtInNamed(alert.rule)
+    const windowMs = rule === undefined ? 0 : aftermathMsOf(rule.measure)
+    if (rule === undefined || windowMs === 0) return null
+    const activeMs = alert.startsMs - (rule.thresholds.find((one) => one.severity === alert.severity)?.forMs ?? 0)
+    for (const one of await alertsOf(incidentRule, 'resolved')) {
+      const { cluster, severity, labels, endsMs } = one
+      if (endsMs === null || endsMs < activeMs || endsMs + windowMs <= (alert.endsMs ?? nowMs)) continue
+      if (cluster.name !== alert.cluster || severityRank[severity] < severityRank[alert.severity]) continue
+      if (!mayShareGroup(route, labelsOf(one), alert.labels)) continue
+      const incident = (await incidentsOf(cluster, endsMs)).find(({ id }) => id === labels.incident)
+      if (!incident?.to || !explains(incident, rule.measure, alert.labels)) continue
+      const delivery = await deliveryOf(one, route)
+      if (delivery === 'sent' || delivery === 'waiting') return endsMs + windowMs
+    }
+    return null
+  }
+
   return {
     isAboutToRise,
 
-    /**
-     * If the alert only shows an incident that has ended and that the channel was told of, returns when that incident
-     * has left the rule's window. An alert that is still firing then has a reason of its own.
-     */
-    async aftermathEndOf(alert: NotifiedAlert, route: ChannelRoute): Promise<number | null> {
-      const rule = await builtInNamed(alert.rule)
-      const windowMs = rule === undefined ? 0 : aftermathMsOf(rule.measure)
-      if (rule === undefined || windowMs === 0) return null
-      const activeMs = alert.startsMs - (rule.thresholds.find((one) => one.severity === alert.severity)?.forMs ?? 0)
-      for (const one of await alertsOf(incidentRule, 'resolved')) {
-        const { cluster, severity, labels, endsMs } = one
-        if (endsMs === null || endsMs < activeMs || endsMs + windowMs <= (alert.endsMs ?? nowMs)) continue
-        if (cluster.name !== alert.cluster || severityRank[severity] < severityRank[alert.severity]) continue
-        if (!mayShareGroup(route, labelsOf(one), alert.labels)) continue
-        const incident = (await incidentsOf(cluster, endsMs)).find(({ id }) => id === labels.incident)
-        if (!incident?.to || !explains(incident, rule.measure, alert.labels)) continue
-        const delivery = await deliveryOf(one, route)
-        if (delivery === 'sent' || delivery === 'waiting') return endsMs + windowMs
-      }
-      return null
-    },
+    /** If the messages about an incident stand in for an alert that cannot join them, returns when to check again. */
+    coveredUntil: async (alert: NotifiedAlert, route: ChannelRoute): Promise<number | null> =>
+      (await isNamedFault(alert, route)) ? nowMs + causeCheckMs : aftermathEndOf(alert, route),
 
     /** Returns the first cause of each firing alert that stands for an incident, by the ID of the alert. */
     async causesOf(alerts: readonly NotifiedAlert[]): Promise<Map<string, CurrentCause>> {
       const causes = new Map<string, CurrentCause>()
-      for (const { id, firing, labels, cluster: name } of alerts) {
+      for (const alert of alerts) {
+        const { id, firing, labels, cluster: name } = alert
         const cluster = labels.incident !== undefined && firing ? await reader.cluster(name) : null
         const incident = cluster && (await incidentsOf(cluster)).find((one) => one.id === labels.incident)
-        if (incident)
-          causes.set(id, currentCauseOf(incident, await hasCauseEnded(reader, cluster, incident, nowMs), nowMs))
+        if (!incident) continue
+        const cause = currentCauseOf(incident, await hasCauseEnded(reader, cluster, incident, nowMs), nowMs)
+        causes.set(id, { ...cause, isRising: await isIncidentRising(alert) })
       }
       return causes
     },

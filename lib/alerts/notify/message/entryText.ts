@@ -11,11 +11,12 @@ import {
   type Delivery,
   recoveryUrlOf,
   runbookUrlOf,
+  stepsUrlOf,
 } from '../channels/decryptedChannel'
 import { closureLine, closureOf, correctionOf, heldLine, isoOf, type NotifiedAlert } from '../notification'
 import { authorOf, changeMsOf, type Entry, objectOf } from './entries'
 import type { Line, Link } from './lines'
-import { shorten } from './shorten'
+import { shortenProse } from './shorten'
 import { dateTimeIn, periodIn } from './zonedTime'
 
 export interface TextContext extends Delivery {
@@ -64,7 +65,7 @@ export function entryLines(
 ): Line[] {
   const { alert, alerts, summary } = entry
   const { channel, notification, externalUrl } = context
-  const cut = (text: string) => shorten(displayable(text), room)
+  const cut = (text: string) => shortenProse(displayable(text), room)
   const heading = headingOf(entry, channel, alert.severity === lead.severity ? undefined : alert.severity)
   const held = alert.asOfMs === undefined ? '' : heldLine(dateTimeIn(channel.timeZone)(alert.asOfMs))
   const times = timesOf(entry, channel)
@@ -142,6 +143,7 @@ function linksOf(alert: NotifiedAlert, externalUrl: string): Link[] {
     Diff: changeUrlOf(externalUrl, alert),
     Details: isChangeEvent(alert) ? null : alertUrl(externalUrl, alert),
     Recovery: recoveryUrlOf(externalUrl, alert),
+    Steps: stepsUrlOf(externalUrl, alert),
     Runbook: alert.firing ? alert.runbookUrl : null,
   }
   return Object.entries(links).flatMap(([label, url]) => (url === null ? [] : { label, url: displayable(url) }))

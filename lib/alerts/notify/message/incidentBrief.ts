@@ -5,16 +5,13 @@ import { faultIdsOf, faultLine, lastingFaults } from '../../../format/incidentFa
 import { logGroupText } from '../../../format/logGroup'
 import { severeKinds } from '../incidents/corrections'
 import type { Brief } from '../notification'
+import { fitEvidence, wordsOf } from './fitEvidence'
 import { churnLine } from './incidentText'
 
 /** A message has 70 words. Its prefix, times, labels and link take the rest. */
 const maxWords = 59
 const maxImpactWords = 10
 const maxOtherFaults = 3
-/** A shorter part of a sentence says nothing. */
-const minCutWords = 8
-
-const wordsOf = (...texts: (string | undefined)[]) => texts.join(' ').match(/\S+/g) ?? []
 
 /** Fits an incident into one message. The step is never cut, because its end can be what makes it safe (ADR 0097). */
 export function incidentBrief(incident: Incident, health: string | undefined, heading: string, nowMs: number): Brief {
@@ -34,20 +31,17 @@ export function incidentBrief(incident: Incident, health: string | undefined, he
     stated || cause.fact?.kind === 'pod-exit'
       ? []
       : evidenceOf(incident, cause).filter((text) => text !== impact && !text.startsWith(cause.title))
-  // A quoted error has its reason at the end.
-  const kept = cause.evidence[0]?.source === 'log' || cause.kind === 'unknown' ? 2 : room - 1
-  const cut = () =>
-    room < minCutWords
-      ? undefined
-      : take(
-          wordsOf(first)
-            .toSpliced(kept, wordsOf(first).length - room + 1, '…')
-            .join(' '),
-        )
-  const main = first && (take(first) ?? cut())
+  // The evidence says more than the names of the members whose requests suffered.
+  const spared =
+    impact === requestsImpact(incident.impact.members) ? wordsOf(impact).length - wordsOf(requestsImpact([])).length : 0
+  const isImpactShortened =
+    first !== undefined && wordsOf(first).length > room && wordsOf(first).length <= room + spared
+  if (isImpactShortened) room += spared
+  const isQuotation = cause.evidence[0]?.source === 'log' || cause.kind === 'unknown'
+  const main = first && take(fitEvidence(first, room, isQuotation))
   const evidence = [main, take(others[0])].filter(Boolean).join(' ')
   return {
-    impact,
+    impact: isImpactShortened ? requestsImpact([]) : impact,
     health,
     cause: stated,
     evidence,
@@ -72,8 +66,11 @@ function impactOf({ impact: { level, members, summary }, causes: [cause], facts 
   if (wordsOf(summary).length <= maxImpactWords) return summary
   if (level === 'unknown') return 'The effect on clients was not measured.'
   if (level === 'unavailable') return 'The cluster failed to serve requests.'
-  return `Requests ${members.length === 0 ? '' : `to ${listText(members)} `}were slow or failed.`
+  return requestsImpact(members)
 }
+
+const requestsImpact = (members: readonly string[]) =>
+  `Requests ${members.length === 0 ? '' : `to ${listText(members)} `}were slow or failed.`
 
 /** A line of the log or the history names the error, the client or the keys, so it follows the main evidence. */
 function evidenceOf({ logGroups = [], observations, precededBy }: Incident, cause: IncidentCause): string[] {

@@ -13,3 +13,27 @@ export function shorten(text: string, length: number): string {
   const end = link?.index ?? graphemes.segment(head).containing(room)?.index ?? 0
   return `${text.slice(0, end).trimEnd()}${mark}`.trimStart()
 }
+
+/** Like `shorten`, but ends with a whole sentence, unless that would lose over half of the room. */
+export function shortenProse(text: string, length: number): string {
+  if (text.length <= length) return text
+  const end = text.lastIndexOf('. ', length - mark.length - 1) + 1
+  return end > length / 2 ? `${text.slice(0, end)}${mark}` : shorten(text, length)
+}
+
+/** A name keeps this many characters, so that it can still be recognized. */
+const minNameLength = 15
+
+/** Shortens the longest words in their middle, because the end of a title often says what is wrong. */
+export function shortenNames(text: string, length: number): string {
+  if (text.length <= length) return text
+  const cutTo = (limit: number) =>
+    text.replace(/(?<!\S)[\w./-]+(?=[,:]?(\s|$))/g, (name) =>
+      name.length <= limit
+        ? name
+        : `${name.slice(0, Math.ceil((limit * 2) / 3))}…${name.slice(1 - Math.floor(limit / 3))}`,
+    )
+  let limit = length
+  while (limit > minNameLength && cutTo(limit).length > length) limit--
+  return cutTo(limit).length <= length ? cutTo(limit) : shorten(cutTo(limit), length)
+}

@@ -5,7 +5,7 @@ import { isChat } from '../channels/decryptedChannel'
 import { closureOf, commonLabels, isUpdate, type NotifiedAlert } from '../notification'
 import { authorOf, countsChanges, type Entry, listedAlerts } from './entries'
 import { datedSuffix, oneLine, type TextContext, templateValues } from './entryText'
-import { shorten } from './shorten'
+import { shorten, shortenNames } from './shorten'
 
 /** Returns a single line, because a line break would end an e-mail header. The count of other alerts is never cut. */
 export function titleText(lead: Entry, context: TextContext, length: number): string {
@@ -13,7 +13,9 @@ export function titleText(lead: Entry, context: TextContext, length: number): st
   const { title } = context.channel.template
   const isClosed = closureOf(lead.alert) !== undefined
   const delay = context.late ? ' (delayed)' : ''
-  const line = (text: string, end = '') => shorten(oneLine(text), length - end.length) + end
+  // The body of a template may not repeat the names.
+  const cut = context.channel.template.body === undefined ? shortenNames : shorten
+  const line = (text: string, end = '') => cut(oneLine(text), length - end.length) + end
   // A correction is marked even with a template, because it would otherwise look like a second page.
   const mark = isUpdate(context.notification) ? 'UPDATE' : isClosed ? 'CLOSED' : null
   if (title !== undefined)

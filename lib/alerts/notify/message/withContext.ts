@@ -1,6 +1,13 @@
 import { type AlertRuleInput, type Cluster, type Incident, isChangeEvent } from '../../../contract'
 import type { FailureLog } from '../../../core/failureLog'
-import { clusterHealth, clusterProblems, formatHealth, quotaProblems, timeToQuota } from '../../../format/clusterHealth'
+import {
+  clusterHealth,
+  clusterProblems,
+  formatHealth,
+  memberCountMissingFrom,
+  quotaProblems,
+  timeToQuota,
+} from '../../../format/clusterHealth'
 import { unhedgedTitle } from '../../../format/incident'
 import { progressText } from '../../../format/incidentFaults'
 import { pauseCaution } from '../../../format/pauseCaution'
@@ -154,7 +161,13 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
     const shown = isOutdated ? withoutAdvice(incident) : incident
     // A summary that the title cuts is repeated in the text.
     const isCut = `[critical] ${summary}`.length > incidentTitleLength
-    const heading = [summary, isCut && summary, correctionOf(alert), recovery && 'Recovery: URL']
+    const heading = [
+      summary,
+      isCut && summary,
+      correctionOf(alert),
+      recovery && 'Recovery: URL',
+      needsSpace(alert, cluster) && 'Steps: URL',
+    ]
       .filter(Boolean)
       .join(' ')
     const saysOver = title !== incident.title && rule.annotations.summary === incidentSummary
@@ -216,6 +229,7 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
       ...withEndReason(alert, endReason),
       health: healthLine(cluster, nowMs, explanation?.surroundings ?? '', message.timeZone),
       ...(alert.firing && cluster.quorum.state === 'lost' && { needsRecovery: true }),
+      ...(needsSpace(alert, cluster) && { needsSpace: true }),
       ...explanation,
       brief: { health, ...explanation?.brief, ...(stillFiring && { stillFiring }) },
       // Each grant has its own entry, because an operation names only some of its objects.
@@ -245,6 +259,11 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
     }
   }
 }
+
+const needsSpace = ({ firing, labels }: NotifiedAlert, { alarms }: Cluster) =>
+  firing &&
+  (labels.incident !== undefined || labels.type === 'NOSPACE') &&
+  alarms.some(({ type }) => type === 'NOSPACE')
 
 /** Adds the step of a built-in rule, and whatever a user has written into the rule. */
 function withRuleTexts(alert: NotifiedAlert, rule: AlertRuleInput | undefined, caution: string | null): Brief {
@@ -285,7 +304,8 @@ function healthLine(current: Cluster, nowMs: number, surroundings: string, timeZ
   const sentences = findings.map((one, at) =>
     findings.slice(0, at).some((earlier) => formatHealth(earlier).includes(one.label)) ? one.detail : formatHealth(one),
   )
-  return `Current health (${clockIn(timeZone)(nowMs)}): ${sentences.join('. ')}.`
+  const count = memberCountMissingFrom(findings, cluster) ?? []
+  return `Current health (${clockIn(timeZone)(nowMs)}): ${sentences.concat(count).join('. ')}.`
 }
 
 /** Reads once per key. A failure or a timeout is logged and results in null. */

@@ -1,5 +1,12 @@
 import { authorizationOf } from '../channels/channelSecrets'
-import { alertUrl, changeUrlOf, recoveryUrlOf, runbookUrlOf, type Sender } from '../channels/decryptedChannel'
+import {
+  alertUrl,
+  changeUrlOf,
+  recoveryUrlOf,
+  runbookUrlOf,
+  type Sender,
+  stepsUrlOf,
+} from '../channels/decryptedChannel'
 import { postJson } from '../network/postJson'
 import { annotationsOf, isoOf, type NotifiedAlert } from '../notification'
 import { type SendOutcome, sent } from '../sendOutcome'
@@ -46,6 +53,7 @@ function postable(alert: NotifiedAlert, externalUrl: string, nowMs: number) {
     runbook_url: runbookUrlOf(externalUrl, alert) ?? '',
     change_url: changeUrlOf(externalUrl, alert) ?? '',
     recovery_url: recoveryUrlOf(externalUrl, alert) ?? '',
+    steps_url: stepsUrlOf(externalUrl, alert) ?? '',
   }
   return {
     labels: nonEmpty(alert.labels),

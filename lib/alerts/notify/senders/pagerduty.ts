@@ -6,6 +6,7 @@ import {
   recoveryUrlOf,
   runbookUrlOf,
   type Sender,
+  stepsUrlOf,
 } from '../channels/decryptedChannel'
 import { bodyText, messageText } from '../message/messageText'
 import { shorten } from '../message/shorten'
@@ -61,6 +62,7 @@ function triggerBody(
           { href: alertUrl(externalUrl, alert), text: alert.rule },
           { href: changeUrlOf(externalUrl, alert), text: 'Diff' },
           { href: recoveryUrlOf(externalUrl, alert), text: 'Recovery plan' },
+          { href: stepsUrlOf(externalUrl, alert), text: 'Steps' },
           { href: runbookUrlOf(externalUrl, alert), text: `Runbook for ${alert.rule}` },
         ])
         .filter(({ href }) => href !== null)

@@ -9,6 +9,7 @@ import {
   recoveryUrlOf,
   runbookUrlOf,
   type Sender,
+  stepsUrlOf,
 } from '../channels/decryptedChannel'
 import { bodyText, messageText } from '../message/messageText'
 import { postJson } from '../network/postJson'
@@ -83,6 +84,7 @@ function webhookBody(channel: ChannelOf<'webhook'>, delivery: Delivery) {
       unit: alert.unit,
       ...(alert.annotations.change_id !== undefined && { changeURL: changeUrlOf(externalUrl, alert) }),
       ...(alert.needsRecovery && { recoveryURL: recoveryUrlOf(externalUrl, alert) }),
+      ...(alert.needsSpace && { stepsURL: stepsUrlOf(externalUrl, alert) }),
       runbookURL: runbookUrlOf(externalUrl, alert),
       acknowledgedBy: alert.acknowledged?.by ?? null,
     })),

@@ -19,6 +19,8 @@ export const requirements = {
   unsentEnds,
   unsafeSteps,
   extraPages,
+  hastyUpdates,
+  falseForecasts,
   wrongReceiverStates,
 }
 
@@ -155,13 +157,30 @@ function extraPages(run: Run): string[] {
   const isMilder = ({ payload }, index: number) =>
     payload.severity === 'warning' &&
     pages.slice(0, index).some((one) => one.payload.group === payload.group && one.payload.severity === 'critical')
-  // A partition pages for its incident, and again for the member without a leader, which is more severe.
-  const [fault, ...others] = run.truth.faults
-  const limit = others.length > 0 ? Infinity : fault.kind === 'partition' ? 2 : 1
+  const limit = run.truth.faults.length > 1 ? Infinity : 1
   return [
     ...(pages.length > limit ? [`one fault pages ${pages.length} times`] : []),
     ...pages.filter(isMilder).map(({ at }) => `${at}: a partial repair pages`),
   ]
+}
+
+/** Two updates about one incident are never seconds apart, unless they have waited for the receiver. */
+function hastyUpdates({ truth, requests }: Run): string[] {
+  const updates = acceptedBy('webhook', requests).filter(({ title }) => title.startsWith('[UPDATE]'))
+  const hasWaited = (at: number) => truth.receiverOutages.some(({ from, to }) => from <= at && at < to + unmarkedDelay)
+  return updates
+    .filter(({ at, groupKey }, index) =>
+      updates.slice(0, index).some((earlier) => earlier.groupKey === groupKey && at - earlier.at < 15),
+    )
+    .flatMap(({ at }) => (hasWaited(at) ? [] : `${at}: a second update follows within seconds`))
+}
+
+/** The database grows only when the quota is filled. A member that is away keeps its large file until it returns. */
+function falseForecasts({ truth, requests }: Run): string[] {
+  const repaired = Math.max(...truth.faults.map(({ to }) => to))
+  return chatMessages(requests)
+    .filter(({ title }) => !saysOver(title) && /growing toward its quota/.test(title))
+    .flatMap((message) => (periodOf(truth, message).to > repaired ? `${message.at}: a repaired database grows` : []))
 }
 
 function wrongReceiverStates(run: Run): string[] {

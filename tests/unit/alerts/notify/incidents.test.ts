@@ -28,6 +28,7 @@ const incidentOf = (kind: string, cause = {}) => ({
 const alerts = {
   incident: { rule: 'etcdIncident', labels: { incident: 'one' } },
   churn: { rule: 'etcdUnexplainedLeaderChurn', labels: {} },
+  noLeader: { rule: 'etcdNoLeader', labels: { member: 'm1' }, severity: 'critical' },
   alarm: { rule: 'etcdAlarm', labels: { type: 'NOSPACE' }, severity: 'critical' },
 }
 
@@ -297,4 +298,38 @@ it('enables one rule for leader churn in a new installation, and keeps three in 
     )
   expect(enabled([])).toEqual(['etcdUnexplainedLeaderChurn'])
   expect(enabled([{ id: 'all-leader-rules', source: 'builtin', document: {} }])).toHaveLength(3)
+})
+
+describe('the critical alert of a member without a leader', () => {
+  const isolation = {
+    ...incidentOf('member-isolated'),
+    faults: [{ id: 'member m1', kind: 'no-leader', members: ['m1'], from: '2026-01-01T00:00:00Z', to: null }],
+  }
+  async function partitioned(channel = {}, member = 'm1') {
+    const fixture = await running([fakeChannel('hook', channel)], async () => [isolation])
+    await fixture.set('incident')
+    await fixture.set('noLeader', 'firing', { labels: { member } })
+    return fixture
+  }
+
+  it('does not page after the warning about its incident', async () => {
+    const { set, sent } = await partitioned()
+    await set('noLeader', 'resolved')
+    await set('incident', 'resolved')
+    expect(sent()).toEqual(['firing [incident] []', 'resolved [] [incident]'])
+  })
+
+  it('is sent once it outlasts the incident', async () => {
+    const { set, sent, wait } = await partitioned()
+    await set('incident', 'resolved')
+    await wait(10)
+    expect(sent()).toContain('firing [noLeader] []')
+  })
+
+  it.each([
+    ['the channel receives no warnings', { minSeverity: 'critical' }, 'm1'],
+    ['the incident is about another member', {}, 'm2'],
+  ])('is sent if %s', async (_, channel, member) => {
+    expect((await partitioned(channel, member)).sent()).toContain('firing [noLeader] []')
+  })
 })
