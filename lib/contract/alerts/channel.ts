@@ -3,6 +3,7 @@ import { dayMs } from '../../core/time/lengths'
 import { time } from '../api/common'
 import { labelMatcher } from './alertExpression'
 import { severity } from './alertRule'
+import { headersProblem } from './channelHeaders'
 import { type ChannelField, type ChannelTarget, channelKindNames, fieldsOf } from './channelKinds'
 import { jsonBodyProblem } from './channelTemplate'
 
@@ -14,6 +15,13 @@ import { jsonBodyProblem } from './channelTemplate'
 const text = z.string('a value is required').min(1, 'a value is required').max(200)
 /** Converts an integer to a string, because YAML parses an unquoted ID as a number. */
 const integerAsText = (value: unknown) => (Number.isSafeInteger(value) ? String(value) : value)
+/** A mapping with anything but one line of text or an integer for each name stays as it is, and is rejected. */
+function headersAsText(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value
+  const headers = Object.entries(value).map(([name, given]) => [name, integerAsText(given)])
+  const isLine = (part: unknown) => typeof part === 'string' && !part.trim().includes('\n')
+  return headers.flat().every(isLine) ? headers.map((header) => header.join(': ')).join('\n') : value
+}
 
 const fieldSchemas: Readonly<Record<ChannelField['type'], z.ZodType>> = {
   url: z
@@ -38,6 +46,18 @@ const fieldSchemas: Readonly<Record<ChannelField['type'], z.ZodType>> = {
       .max(8_000, { abort: true })
       .superRefine((body, context) => {
         const message = jsonBodyProblem(body)
+        if (message !== null) context.addIssue({ code: 'custom', message })
+      }),
+  ),
+  headers: z.preprocess(
+    headersAsText,
+    z
+      .string('a mapping of names to text, or one "Name: value" on each line')
+      .trim()
+      .min(1, 'at least one header')
+      .max(4_000, { abort: true })
+      .superRefine((headers, context) => {
+        const message = headersProblem(headers)
         if (message !== null) context.addIssue({ code: 'custom', message })
       }),
   ),

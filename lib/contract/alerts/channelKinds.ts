@@ -27,6 +27,8 @@ interface FieldTypes {
   readonly numericId: string
   /** A JSON document with placeholders. */
   readonly json: string
+  /** HTTP headers, one on each line. */
+  readonly headers: string
   readonly host: string
   readonly port: number
   readonly encryption: 'starttls' | 'implicit' | 'none'
@@ -106,6 +108,15 @@ export const channelKinds = {
         optional: true,
       },
       ...credentialFields,
+      {
+        name: 'headers',
+        label: 'Other headers',
+        type: 'headers',
+        hint: 'One "Name: value" on each line. They are stored as a secret.',
+        description: 'Further HTTP headers, as a mapping or with one "Name: value" on each line.',
+        secret: 'sent',
+        optional: true,
+      },
     ],
   },
   alertmanager: {

@@ -68,7 +68,9 @@ interface TargetFieldProps {
 
 function TargetField({ field, value, isStored, error, onChange }: TargetFieldProps) {
   const { label, hint, type, optional, secret } = field
-  if (type === 'json') {
+  const storedNote = isStored ? 'Stored. Enter a new value to change it.' : undefined
+  if (type === 'json' || type === 'headers') {
+    const example = type === 'json' ? '{"text": "{{ title }}\\n\\n{{ text }}"}' : 'X-Api-Key: abc'
     return (
       <FormField label={`${label}, optional`} hint={hint} error={error}>
         <textarea
@@ -76,7 +78,8 @@ function TargetField({ field, value, isStored, error, onChange }: TargetFieldPro
           rows={2}
           spellCheck={false}
           aria-invalid={error !== null}
-          placeholder={'{"text": "{{ title }}\\n\\n{{ text }}"}'}
+          autoComplete="off"
+          placeholder={storedNote ?? example}
           value={value}
           onChange={(event) => onChange(event.target.value)}
         />
@@ -103,7 +106,7 @@ function TargetField({ field, value, isStored, error, onChange }: TargetFieldPro
       type={secret === undefined ? 'text' : 'password'}
       autoComplete="off"
       spellCheck={false}
-      placeholder={isStored ? 'Stored. Enter a new value to change it.' : undefined}
+      placeholder={storedNote}
       value={value}
       onText={onChange}
     />

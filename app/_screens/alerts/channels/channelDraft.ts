@@ -106,7 +106,7 @@ function targetOf({ kind, target }: ChannelDraft): Record<string, unknown> {
   const fields: Record<string, unknown> = { kind }
   for (const { name, type } of fieldsOf(kind)) {
     const text = target[name] ?? ''
-    if (text === '' || (type === 'json' && text.trim() === '')) continue
+    if (text === '' || ((type === 'json' || type === 'headers') && text.trim() === '')) continue
     fields[name] = type === 'addresses' ? listOf(text) : type === 'port' && /^\d+$/.test(text) ? Number(text) : text
   }
   return fields

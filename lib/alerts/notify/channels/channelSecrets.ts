@@ -1,4 +1,4 @@
-import { type ChannelTarget, fieldsOf } from '../../../contract'
+import { type ChannelTarget, customHeadersOf, fieldsOf } from '../../../contract'
 import type { Secrets } from './sealedSecrets'
 
 /** Splits a channel's target into public fields and secrets, and merges them again. */
@@ -108,9 +108,15 @@ export function secretsIn(target: ChannelTarget): string[] {
   // A short last segment is a word such as "send" instead of a token.
   const token = hasSecretPath(target) ? url?.pathname.match(/[^/]{12,}$/)?.[0] : undefined
   const header = authorizationOf(target).authorization?.replace(/^\S+ +/, '')
-  return [...values, ...parts, token, header].filter(
-    (text) => typeof text === 'string' && text.length >= minSecretLength,
-  )
+  // A receiver can echo one part of a value, such as the token after its scheme, or one cookie.
+  const ofHeaders = Object.values(customHeadersOf(target.kind === 'webhook' ? target.headers : '')).flatMap((value) => [
+    value,
+    ...value.split(/[\s;,="]+/),
+  ])
+  // A short secret inside a longer one would otherwise leave the rest of that one.
+  return [...values, ...parts, token, header, ...ofHeaders]
+    .filter((text) => typeof text === 'string' && text.length >= minSecretLength)
+    .sort((a, b) => b.length - a.length)
 }
 
 /** Redacting shorter strings would remove ordinary words. */

@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto'
-import { isChangeEvent } from '../../../contract'
+import { customHeadersOf, isChangeEvent } from '../../../contract'
 import { authorizationOf } from '../channels/channelSecrets'
 import {
   alertUrl,
@@ -36,6 +36,7 @@ export const sendWebhook: Sender<'webhook'> = (channel, delivery, network) => {
       url,
       body,
       headers: {
+        ...customHeadersOf(channel.target.headers),
         ...authorizationOf(channel.target),
         'idempotency-key': delivery.key,
         'x-etcdscope-timestamp': timestamp,

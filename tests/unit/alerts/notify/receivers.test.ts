@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import { keepSecrets, splitTarget } from '@/lib/alerts/notify/channels/channelSecrets'
+import { channelTarget } from '@/lib/contract'
 import { startHttpReceiver } from '@/tests/support/alerts/httpReceiver'
 import { startSmtpSink } from '@/tests/support/alerts/smtpSink'
 import { alertOf, changeOf, deliver, deliveryOf } from './messageFixture'
@@ -22,6 +23,35 @@ it.each([
   const { channel, requests, outcome } = await send(fields, [{ status: 401, body: `${'x'.repeat(185)} ${header}` }])
   expect(requests[0].headers.authorization).toBe(header)
   expect(JSON.stringify([outcome, splitTarget(channel.target).shown])).not.toMatch(/pear|sesame|QWxh/)
+})
+
+it.each([[{ 'X-Api-Key': 'Key pear-tree-70', 'X-Org': 4711 }], ['X-Api-Key: Key pear-tree-70\r\n\nx-org:4711\n']])(
+  'a webhook sends the headers %j, which stay secret',
+  async (headers) => {
+    const { channel, requests, outcome } = await send({ headers }, [
+      { status: 401, body: 'pear-tree-70 is not of 4711' },
+    ])
+    expect(requests[0].headers).toMatchObject({ 'x-api-key': 'Key pear-tree-70', 'x-org': '4711' })
+    expect(outcome.detail).toContain('… is not of …')
+    const { shown } = splitTarget(channel.target)
+    expect(JSON.stringify(shown)).not.toMatch(/pear|x-org/i)
+    expect(keepSecrets(shown, channel.target)).toEqual({ target: channel.target, moved: null })
+    expect(keepSecrets({ ...shown, url: 'https://b.example/' }, channel.target).moved).toBe('headers')
+  },
+)
+
+it.each([
+  ['pear-tree-70', 'header 1 must have the form'],
+  ['X-Key: pear-é', 'header 1 must have the form'],
+  ['X-Key: pear\rX-Other: a', 'header 1 must have the form'],
+  ['X-Key: pear\nHost: b.example', 'header 2 is set by etcdscope'],
+  ['X-Key: pear\nx-key: pear', 'header 2 repeats'],
+  [{ 'X-Key': 'pear\nX-Other: a' }, 'a mapping of names to text'],
+  [{ 'X-Key': null }, 'a mapping of names to text'],
+])('rejects the headers %j without quoting them', (headers, problem) => {
+  const { error } = channelTarget.safeParse({ kind: 'webhook', url: 'https://a.example/', headers })
+  expect(error.message).toContain(problem)
+  expect(error.message).not.toContain('pear')
 })
 
 it('keeps a credential for its own receiver, until another one replaces it', () => {
