@@ -29,8 +29,8 @@ export function highestSeverity(alerts: readonly Pick<Alert, 'severity'>[]): Sev
  */
 export function countedAlerts(firing: readonly Alert[]): Alert[] {
   const seen = new Set<string>()
-  return unsuppressed(firing).filter(({ cluster, ruleId, severity, annotations }) => {
+  return unsuppressed(firing).filter(({ cluster, ruleId, severity, changeId }) => {
     const id = `${cluster} ${ruleId} ${severity}`
-    return annotations.change_id === undefined || (!seen.has(id) && seen.add(id))
+    return changeId === undefined || (!seen.has(id) && seen.add(id))
   })
 }

@@ -51,8 +51,8 @@ export function AlertLinks({ alert, topic }: { alert: Alert; topic: AlertRule['t
       {alert.leaderChangeTerm !== null && (
         <LinkButton href={leaderChangeHref(cluster, alert.leaderChangeTerm)}>Latest leader change</LinkButton>
       )}
-      {alert.annotations.change_id !== undefined && (
-        <LinkButton href={screenHref(cluster, 'history', { at: alert.annotations.change_id })}>Diff</LinkButton>
+      {alert.changeId !== undefined && (
+        <LinkButton href={screenHref(cluster, 'history', { at: alert.changeId })}>Diff</LinkButton>
       )}
       {topic === 'database' && cause?.label !== 'Growth' && (
         <LinkButton href={screenHref(cluster, 'revisions')}>Growth</LinkButton>

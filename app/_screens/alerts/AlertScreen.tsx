@@ -94,13 +94,12 @@ function AlertDetails({ alert }: { alert: Alert }) {
                 {alert.comparison !== 'any' &&
                   `, threshold ${alert.comparison} ${formatMetric(alert.threshold, alert.unit)}`}
               </dd>
-              {alert.annotations.change_at !== undefined && (
+              {alert.change !== undefined && (
                 <>
                   <dt>Changed</dt>
                   <dd>
-                    {alert.annotations.change_at_source === 'bound' && 'about '}
-                    <Time value={alert.annotations.change_at} /> by{' '}
-                    <bdi>{alert.annotations.change_author || 'an unknown author'}</bdi>
+                    {alert.change.atSource === 'bound' && 'about '}
+                    <Time value={alert.change.at} /> by <bdi>{alert.change.author || 'an unknown author'}</bdi>
                   </dd>
                 </>
               )}

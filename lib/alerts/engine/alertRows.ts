@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
-import type { AlertRuleInput } from '../../contract'
+import { type AlertRuleInput, type ChangeRecord, changeAnnotations, changesOfEarlierRelease } from '../../contract'
 import { compileTemplate } from '../../promql/goTemplate'
-import type { AlertInput, AlertTransitionInput, ClusterRef } from '../../store'
+import type { AlertInput, AlertTransitionInput, ClusterRef, QueuedChanges } from '../../store'
 import { type Labels, labelsKey } from '../evaluation/measured'
 import type { AlertState, RuleState } from '../evaluation/ruleState'
 import { annotationPlaceholders } from '../rules/checkRule'
@@ -58,12 +58,8 @@ export function openAlert(
   for (const name of ['run', 'reminders'])
     if (state.details[name] !== undefined) annotations[name] = state.details[name]
   if (state.details.changeId !== undefined) annotations.change_id = state.details.changeId
-  if (state.details.changeAt !== undefined) {
-    annotations.change_at = state.details.changeAt
-    annotations.change_at_source = state.details.changeAtSource ?? ''
-    annotations.change_author = state.details.author ?? ''
-    if (state.details.changeIds !== undefined) annotations.change_ids = state.details.changeIds
-    if (state.details.changeCount !== undefined) annotations.change_count = state.details.changeCount
+  if (state.changes !== undefined) {
+    Object.assign(annotations, changeAnnotations(state.changes.recent, state.changes.counts !== undefined))
     // A custom summary describes one change, and would hide that others are left out.
     if (state.labels.omitted !== undefined) annotations.summary = defaultSummary(rule, cluster.name, state, unit)
   }
@@ -96,7 +92,7 @@ export function openAlert(
         : JSON.stringify(['problem', cluster.name, group]),
     supersededBy: inhibitingAlertId(subject, state, all),
     leaderChangeTerm: termOf(state),
-    state: { ...state, condition: conditionOf(rule, state.severity) },
+    state: { ...state, changes: state.changes ?? null, condition: conditionOf(rule, state.severity) },
   }
 }
 
@@ -154,11 +150,37 @@ export function transitionRow(
   return { alertId: alert.id, kind, atMs, value: alert.value, summary: alert.summary }
 }
 
+/** Limits the size of a row in a flood. */
+const changesPerRow = 500
+
+export function queuedChanges(
+  subject: AlertSubject,
+  alert: AlertState,
+  changes: readonly ChangeRecord[],
+  atMs: number,
+): QueuedChanges[] {
+  const alertId = alertIdOf(subject, alert)
+  return Array.from({ length: Math.ceil(changes.length / changesPerRow) }, (_, at) => ({
+    alertId,
+    kind: 'changes',
+    atMs,
+    changes: changes.slice(at * changesPerRow, (at + 1) * changesPerRow),
+  }))
+}
+
 /** Restores a rule's state from its open alerts. Returns null if it has none. */
 export function restoreRuleState(alerts: readonly AlertInput[]): RuleState | null {
-  const states = alerts.flatMap(({ state }) => (isAlertState(state) ? [state] : []))
+  const states = alerts.flatMap((alert) => (isAlertState(alert.state) ? withRecords(alert.state, alert) : []))
   if (states.length === 0) return null
   return { evaluatedMs: Math.max(...alerts.map((alert) => alert.evaluatedMs)), alerts: states, known: [] }
+}
+
+/** A condition is stored with `changes: null`. Releases up to 1.5 stored no such field, and had texts in `details`. */
+function withRecords({ changes, ...state }: AlertState, { annotations, activeMs }: AlertInput): AlertState {
+  if (changes !== undefined) return changes === null ? state : { ...state, changes }
+  const { recentChanges: recent } = changesOfEarlierRelease(annotations, activeMs)
+  const { changeAt, changeAtSource, changeIds, changeCount, counts, ...details } = state.details
+  return recent ? { ...state, details, changes: { recent, ...(counts && { counts: JSON.parse(counts) }) } } : state
 }
 
 /** Another etcdscope release may have stored the state, so its shape is checked. An incompatible one is discarded. */

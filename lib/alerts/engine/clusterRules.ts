@@ -1,20 +1,21 @@
 import { isDeepStrictEqual } from 'node:util'
-import { hasAlertPerChange, isChangeEvent } from '../../contract'
 import { errorMessage } from '../../core/errors'
 import { groupBy } from '../../core/groupBy'
-import type { AlertInput, AlertTransitionInput, ClusterRef, RuleError, RuleFeed } from '../../store'
+import type { AlertInput, AlertTransitionInput, ClusterRef, QueuedChanges, RuleError, RuleFeed } from '../../store'
 import { eventSourceOf } from '../evaluation/changeSource'
-import { countedSeries, eventSeries, withChangeTimes } from '../evaluation/eventSeries'
 import { lostSamplesOf } from '../evaluation/lostSamples'
 import { evaluateWithHolds, lacksSamples, type PreparedRule, prepareRule } from '../evaluation/preparedRule'
-import type { AlertTransition, RuleState } from '../evaluation/ruleState'
-import { advanceRuleState, nextFiringMs } from '../evaluation/stateMachine'
+import type { RuleState } from '../evaluation/ruleState'
+import { nextFiringMs } from '../evaluation/stateMachine'
 import type { ChangeCounters, ClusterView, MetricView } from '../evaluation/view'
 import type { EffectiveRule } from '../rules/effectiveRules'
 import type { EndReason } from '../rules/endReasons'
-import { endedAlert, openAlert, restoreRuleState, transitionRow, wasRuleEdited } from './alertRows'
+import { endedAlert, openAlert, queuedChanges, restoreRuleState, transitionRow, wasRuleEdited } from './alertRows'
+import { type AnnouncedUpdate, AnnouncingRule } from './announcingRule'
 import type { EventFeeds } from './eventFeeds'
 import type { SourceCheck } from './sourceCheck'
+
+type Step = AlertTransitionInput | QueuedChanges
 
 /**
  * The result of evaluating all rules of one cluster once. It lists the rows to write. The in-memory state advances only
@@ -24,7 +25,7 @@ import type { SourceCheck } from './sourceCheck'
 export interface EvaluationCycle {
   readonly nowMs: number
   readonly alerts: readonly AlertInput[]
-  readonly steps: readonly AlertTransitionInput[]
+  readonly steps: readonly Step[]
   readonly faults: readonly RuleError[]
   readonly feeds: readonly RuleFeed[] | undefined
   /** When the next pending period ends, or a waiting change is checked again. Infinite if there is neither. */
@@ -43,8 +44,8 @@ export interface CycleOptions {
 interface RuleEntry {
   readonly effective: EffectiveRule
   readonly prepared: PreparedRule
-  /** True if one change fires the rule. Its changes then come from a feed instead of the view. */
-  readonly isFed: boolean
+  /** Set if one change fires the rule. Its changes then come from a feed instead of the view. */
+  readonly announcing: AnnouncingRule | null
   state: RuleState | null
   /** When this process first evaluated the rule's current measure. */
   firstCycleMs: number | null
@@ -90,18 +91,16 @@ export class ClusterRules {
       const isSameMeasure = isDeepStrictEqual(last?.effective.rule.measure, effective.rule.measure)
       const prepared = preparedRules.get(effective) ?? prepareRule(effective.rule)
       preparedRules.set(effective, prepared)
-      const isFed = eventSourceOf(effective.rule) !== null
-      const state = last?.state ?? restoreRuleState(this.#open.get(effective.id) ?? [])
       return {
         effective,
         prepared,
-        isFed,
-        state: isFed ? withChangeTimes(state) : state,
+        announcing: eventSourceOf(effective.rule) === null ? null : new AnnouncingRule(effective.rule),
+        state: last?.state ?? restoreRuleState(this.#open.get(effective.id) ?? []),
         firstCycleMs: isSameMeasure ? (last?.firstCycleMs ?? null) : null,
       }
     })
-    const measured = this.#entries.filter(({ isFed }) => !isFed)
-    this.#view.setDependencies(measured.map((entry) => entry.prepared.dependencies))
+    const measured = this.#entries.map(({ announcing, prepared }) => (announcing ? announcing.burst : prepared))
+    this.#view.setDependencies(measured.flatMap((prepared) => prepared?.dependencies ?? []))
   }
 
   /** Evaluates every rule. Unchanged open alerts are rewritten with their current value every `refreshAfterMs`. */
@@ -116,17 +115,21 @@ export class ClusterRules {
     const open = new Map<string, readonly AlertInput[]>()
     const states: RuleState[] = []
     const alerts: AlertInput[] = []
-    const steps: AlertTransitionInput[] = []
+    const steps: Step[] = []
     const faults: RuleError[] = []
     const end = (left: readonly AlertInput[], reason: EndReason) => {
       const ended = left.map((alert) => endedAlert(alert, nowMs, reason))
       alerts.push(...ended)
       steps.push(...ended.map((alert) => transitionRow(alert, alert.phase, nowMs)))
     }
+    const fail = (ruleId: string, error: unknown) => {
+      const sinceMs = this.#failingSinceMs.get(ruleId) ?? nowMs
+      faults.push({ ruleId, clusterId: this.cluster.id, error: errorMessage(error), sinceMs })
+    }
     let firingMs = events?.dueMs ?? Number.POSITIVE_INFINITY
     let yieldAtMs = performance.now() + yieldEveryMs
     for (const [index, current] of this.#entries.entries()) {
-      const { effective, prepared } = current
+      const { effective, prepared, announcing } = current
       const last = this.#open.get(effective.id)
       current.firstCycleMs = Math.min(nowMs, current.firstCycleMs ?? nowMs)
       if (await this.#lacksSource?.(effective.rule, nowMs)) {
@@ -140,28 +143,23 @@ export class ClusterRules {
       }
       try {
         if (events?.errors.has(effective.id)) throw events.errors.get(effective.id)
-        const { source, changes = [] } = events?.rules.get(effective.id) ?? {}
-        const seriesOf = hasAlertPerChange(effective.rule) ? eventSeries : countedSeries
-        const series = current.isFed && (source ? seriesOf(source, current.state, changes, nowMs) : [])
-        const result = series
-          ? advanceRuleState(effective.rule, series, current.state, nowMs, { maxStepMs })
-          : await evaluateWithHolds(prepared, view, current.state, { maxStepMs })
+        const fed = events?.rules.get(effective.id)
+        const result: AnnouncedUpdate = announcing
+          ? await announcing.advance(fed, view, current.state, { maxStepMs })
+          : { ...(await evaluateWithHolds(prepared, view, current.state, { maxStepMs })), records: [] }
         states[index] = result.state
         firingMs = Math.min(firingMs, nextFiringMs(effective.rule, result.state))
-        const found = this.#rowsOf(current, result.state, result.steps, view)
+        const found = this.#rowsOf(current, result, view)
         if (found.open.length > 0) open.set(effective.id, found.open)
-        // The alert of a single change stays as it was first written.
-        const isWritten = (alert: AlertInput) =>
-          isChangeEvent(alert) && seriesOf === eventSeries && alert.value === 1 && alert.activeMs !== nowMs
-        if (found.steps.length + changes.length > 0 || refresh)
-          alerts.push(...found.open.filter((alert) => !isWritten(alert)))
+        if (found.steps.length > 0 || fed?.changes.length || refresh)
+          alerts.push(...found.open.filter((alert) => !announcing?.isFinal(alert, nowMs)))
         alerts.push(...found.ended)
         steps.push(...found.steps)
+        if (result.error !== undefined) fail(effective.id, result.error)
       } catch (error) {
         // A rule that cannot be evaluated keeps its open alerts.
         if (last !== undefined) open.set(effective.id, last)
-        const sinceMs = this.#failingSinceMs.get(effective.id) ?? nowMs
-        faults.push({ ruleId: effective.id, clusterId: this.cluster.id, error: errorMessage(error), sinceMs })
+        fail(effective.id, error)
       }
       if (performance.now() < yieldAtMs) continue
       await new Promise(setImmediate)
@@ -191,10 +189,9 @@ export class ClusterRules {
 
   #rowsOf(
     { effective, prepared }: RuleEntry,
-    state: RuleState,
-    transitions: readonly AlertTransition[],
+    { state, steps: transitions, records }: AnnouncedUpdate,
     view: MetricView,
-  ): { open: AlertInput[]; ended: AlertInput[]; steps: AlertTransitionInput[] } {
+  ): { open: AlertInput[]; ended: AlertInput[]; steps: Step[] } {
     const { nowMs } = view
     const subject = { cluster: this.cluster, effective, unit: prepared.unit }
     const open = state.alerts.map((alert) => openAlert(subject, alert, state.alerts, nowMs))
@@ -211,6 +208,7 @@ export class ClusterRules {
       ended.push(last)
       return transitionRow(last, kind, nowMs)
     })
-    return { open, ended, steps }
+    const queued = records.flatMap(({ alert, changes }) => queuedChanges(subject, alert, changes, nowMs))
+    return { open, ended, steps: [...steps, ...queued] }
   }
 }

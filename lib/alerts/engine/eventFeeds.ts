@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
-import { hasAlertPerChange } from '../../contract'
+import { hasAlertPerChange, measuresRate } from '../../contract'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { dayMs, minuteMs } from '../../core/time/lengths'
 import { Pauses } from '../../core/time/pauses'
@@ -34,9 +34,14 @@ type Source = ReturnType<ChangeSource>
 /** Release 1.4 stored the cursors of rules that count in shared rows, by their measure. */
 const bookmarks = z.record(z.string(), feedDocument.extend({ isContinued: z.boolean().default(true) })).catch({})
 
+export interface FedRule {
+  readonly source: Source
+  readonly changes: readonly FedChange[]
+}
+
 export interface EventCycle {
   /** The new changes by rule ID. */
-  readonly rules: ReadonlyMap<string, { readonly source: Source; readonly changes: readonly FedChange[] }>
+  readonly rules: ReadonlyMap<string, FedRule>
   /** Why a feed could not be read, by rule ID. */
   readonly errors: ReadonlyMap<string, unknown>
   /** Set if the feeds must be stored with this cycle. */
@@ -88,14 +93,14 @@ export class EventFeeds {
     const skip = await skipperOf(reader, this.#cluster, last.head, head)
     this.#pauses.note(nowMs)
     const documents = new Map<string, FeedDocument>()
-    const rules = new Map<string, { source: Source; changes: FedChange[] }>()
+    const rules = new Map<string, FedRule>()
     const errors = new Map<string, unknown>()
     let cluster: FeedScope['cluster'] | null = null
     let isHeld = !mayAdvance
     for (const effective of all) {
       const source = eventSourceOf(effective.rule)?.(reader, this.#cluster)
       if (source === undefined) continue
-      const { cursor: stored, ...start } = this.#resume(effective, source, nowMs)
+      const { cursor: stored, ...start } = await this.#resume(effective, source, nowMs)
       const document = { ...start, cursor: skip(stored, source) }
       const isDue = !start.caughtUp || awaitsAuthors(stored, nowMs) || !hasReached(document.cursor, head)
       if (isDue) cluster ??= await reader.cluster(this.#cluster.name)
@@ -136,7 +141,21 @@ export class EventFeeds {
     return this.#backfillSinceMs !== null && nowMs - this.#backfillSinceMs < backfillWaitMs
   }
 
-  #resume({ id, rule, source, updatedMs }: EffectiveRule, { windowMs }: Source, nowMs: number): FeedDocument {
+  /**
+   * Up to release 1.5, a rule with a second threshold had no feed. Every change that it counted has had an alert, so
+   * those before the window of its last transition are done with. The open alerts know which later ones they counted.
+   */
+  async #talliedUntilMs({ name }: EffectiveRule['rule'], windowMs: number): Promise<number> {
+    const page = { limit: 1, beforeSeq: null }
+    const [last] = await this.#reader.alertHistory({ clusterId: this.#cluster.id, rule: name }, page)
+    return last === undefined ? 0 : last.atMs - windowMs + 1
+  }
+
+  async #resume(
+    { id, rule, source, updatedMs }: EffectiveRule,
+    { windowMs }: Source,
+    nowMs: number,
+  ): Promise<FeedDocument> {
     const [, bookmark] = this.#bookmarks.find(([key]) => isBookmarkOf(key, rule, windowMs)) ?? []
     // The newest changes may still have waited for their authors.
     const known = this.#documents.get(id) ?? (bookmark && { ...bookmark, examinedMs: this.#fromMs - 5 * minuteMs })
@@ -144,10 +163,11 @@ export class EventFeeds {
       // A rule that counts includes a backfill, which can be stored before the rules of the configuration file are.
       const counts = !hasAlertPerChange(rule)
       const savedMs = updatedMs && updatedMs - (counts && source === 'settings' ? minuteMs : 0)
+      const talliedMs = measuresRate(rule) ? await this.#talliedUntilMs(rule, windowMs) : 0
       // A rule can come into use long after it was saved, as when another of the same name is removed.
       const sinceMs = Math.min(
         nowMs,
-        Math.max(savedMs ?? nowMs - windowMs, this.#fromMs, this.#read.atMs - minuteMs, nowMs - dayMs),
+        Math.max(savedMs ?? nowMs - windowMs, this.#fromMs, this.#read.atMs - minuteMs, nowMs - dayMs, talliedMs),
       )
       return { sinceMs, isContinued: counts || sinceMs === this.#fromMs, cursor: startFeed(sinceMs) }
     }

@@ -85,7 +85,7 @@ export async function backtest(options: BacktestOptions): Promise<BacktestRespon
     const measured =
       events === null
         ? evaluate(expression, now)
-        : eventSeries(events, runs[0]?.state ?? null, takeChanges(nowMs), nowMs, Infinity)
+        : eventSeries(events, runs[0]?.state ?? null, takeChanges(nowMs), nowMs, Infinity).series
     for (const metric of withoutData) if (now.series(metric).length > 0) withoutData.delete(metric)
     const stepOptions = stepOptionsAt(prepared, now, { maxStepMs: maxStepOf(intervalMs) })
     for (const run of runs) run.advance(conditionAt(run.rule, prepared.dependencies, now), measured, nowMs, stepOptions)

@@ -23,8 +23,8 @@ export function changeSourceOf({ where, by, windowMs }: Dependencies['changes'][
 }
 
 /**
- * Returns the source of a rule that one change fires, or null. A rule with a higher threshold measures a rate, and
- * would take the backlog of a whole night for a burst.
+ * Returns the source of a rule that one change fires, or null. A rule with only higher thresholds measures a
+ * rate, and would take the backlog of a whole night for a burst.
  */
 export function eventSourceOf(rule: AlertRuleInput): ChangeSource | null {
   const node = firesAtFirstChange(rule) ? expressionOf(rule.measure) : null

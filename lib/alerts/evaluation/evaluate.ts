@@ -21,7 +21,7 @@ import { windowValue } from './windowFunctions'
  */
 
 /** More series than this indicate a mistake in the rule, and each one would become an alert. */
-const seriesLimit = 1_000
+export const seriesLimit = 1_000
 /** A state (a computed rule input) can have one series per failing workload, so thousands of series are plausible. */
 const stateSeriesLimit = 20_000
 

@@ -79,14 +79,16 @@ export class FiringLog {
   }
 
   #firing(alert: AlertState, firedMs: number, endMs: number | null): Firing {
-    const { changeId: id, changeAt: at } = alert.details
+    const change = alert.changes?.recent.at(-1)
     return {
       labels: { ...alert.labels, ...this.#rule.labels, severity: alert.severity },
       severity: alert.severity,
       from: new Date(Math.max(firedMs, this.#range.fromMs)).toISOString(),
       to: endMs === null ? null : new Date(endMs).toISOString(),
       peak: alert.peak,
-      ...(id && at && { change: { id, at, text: changeSentence(alert.details) ?? '' } }),
+      ...(change && {
+        change: { id: change.id, at: new Date(change.atMs).toISOString(), text: changeSentence(alert.details) ?? '' },
+      }),
       activeFrom: new Date(alert.activeMs).toISOString(),
     }
   }

@@ -1,3 +1,5 @@
+import type { ChangeRecord } from '../../contract'
+
 /** Evaluation results are labelled values, like Prometheus instant vectors. */
 
 export type Labels = Readonly<Record<string, string>>
@@ -9,6 +11,17 @@ export interface Measured {
   readonly value: number
   /** Extra labels for templates, such as the newest term. They can change without changing the series' identity. */
   readonly details?: Labels
+  readonly changes?: AnnouncedChanges | undefined
+}
+
+/** What a series that announces changes remembers of them. */
+export interface AnnouncedChanges {
+  /** Oldest first. */
+  readonly recent: readonly ChangeRecord[]
+  /** If the rule counts, how many changes it found in each part of its window. */
+  readonly counts?: readonly (readonly [atMs: number, count: number])[]
+  /** The ID of the last change that was counted before the rule had a feed. The feed can deliver those again. */
+  readonly talliedThrough?: string
 }
 
 const keys = new WeakMap<Labels, string>()

@@ -1,5 +1,5 @@
 import type { Severity } from '../../contract'
-import type { Labels } from './measured'
+import type { AnnouncedChanges, Labels } from './measured'
 
 /** One pending or firing alert: one severity of one series. It is JSON-safe, because it is stored across restarts. */
 export interface AlertState {
@@ -7,6 +7,8 @@ export interface AlertState {
   /** The labels of the series. Together with the severity, they identify the alert within its rule. */
   readonly labels: Labels
   readonly details: Labels
+  /** Set if the alert announces changes instead of a condition. */
+  readonly changes?: AnnouncedChanges | undefined
   readonly phase: 'pending' | 'firing'
   readonly threshold: number
   /** Null while data is missing or the value is NaN. */

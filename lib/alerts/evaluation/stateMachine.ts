@@ -143,10 +143,12 @@ function nextAlertState(
   const heldMs = previousAlert === undefined ? 0 : previousAlert.heldMs + countedMs
   const firing = previousAlert?.phase === 'firing' || heldMs >= threshold.forMs
   const value = measured === null || Number.isNaN(measured.value) ? null : measured.value
+  const { details = {}, changes } = (measured?.details ? measured : previousAlert) ?? {}
   return {
     severity: threshold.severity,
     labels,
-    details: measured?.details ?? previousAlert?.details ?? {},
+    details,
+    ...(changes && { changes }),
     phase: firing ? 'firing' : 'pending',
     threshold: threshold.value,
     value,

@@ -4,7 +4,7 @@ import type { AcknowledgeableAlert, AlertTransitionRow } from '../../store'
 import type { AlertContext } from './alertContext'
 
 export function alertItem(row: AcknowledgeableAlert, context: AlertContext): Alert {
-  const { acknowledged } = row
+  const { acknowledged, changeId, change } = row
   return {
     id: row.id,
     fingerprint: row.fingerprint,
@@ -26,6 +26,8 @@ export function alertItem(row: AcknowledgeableAlert, context: AlertContext): Ale
     ...(row.asOfMs !== undefined && row.endsMs === null && { asOf: timeOf(row.asOfMs) }),
     summary: row.summary,
     annotations: row.annotations,
+    ...(changeId !== undefined && { changeId }),
+    ...(change && { change: { at: timeOf(change.atMs), atSource: change.atSource, author: change.author } }),
     runbookUrl: row.runbookUrl,
     groupKey: row.groupKey,
     ...context,

@@ -1,23 +1,35 @@
 import { z } from 'zod'
-import { channelInput } from '../../contract'
+import { changeRecord, changesOfEarlierRelease, channelInput } from '../../contract'
 import { statedCause, unknownCause } from './incidents/corrections'
-import { notifiedAlert } from './notification'
+import { notifiedAlert, storedAlert } from './notification'
 
 /** What is stored about one alert group on one channel, and the settings by which it is planned. */
 
 export const defaultGroupIntervalMs = channelInput.shape.groupIntervalMs.parse(undefined)
 
 const member = z.object({
-  alert: notifiedAlert,
+  alert: storedAlert,
   /** How the channel last received this alert, or null if it has not. `over` is a firing alert whose trouble had ended. */
   told: z
     .object({
       state: z.enum(['firing', 'over', 'acknowledged', 'resolved']),
       summary: z.string().optional(),
-      /** How many changes the alert had counted. */
+      /** Releases up to 1.5 stored how many changes the alert had counted. */
       changes: z.number().optional(),
     })
     .nullable(),
+  /** The changes of the alert that are meant for the channel. Those that are silenced or filtered are left out. */
+  changes: z
+    .object({
+      /** The number of the last change that was judged. */
+      through: z.number(),
+      /** The last ones, oldest first. */
+      recent: z.array(changeRecord),
+      total: z.number(),
+      /** How many of the newest have not been sent. It can exceed the length of `recent`. */
+      unsent: z.number(),
+    })
+    .optional(),
   /** Since when the alert's incident has had a better cause than the stated one. */
   outdatedSinceMs: z.number().optional(),
   /** The ID of the more severe alert of the same series that inhibits this one. */
@@ -80,7 +92,19 @@ const earlierDocument = currentDocument
     return { ...group, members: converted, statements }
   })
 
-export const groupDocument = z.union([currentDocument, earlierDocument])
+/** Releases up to 1.5 stored the changes of a member only as annotations. */
+function withChangeRecords(stored: GroupMember): GroupMember {
+  const { alert, told, changes } = stored
+  if (changes !== undefined || alert.change === undefined) return stored
+  const { recentChanges: recent = [] } = changesOfEarlierRelease(alert.annotations, alert.activeMs ?? alert.startsMs)
+  const total = alert.change.number
+  const unsent = Math.max(0, total - (told ? (told.changes ?? 1) : 0))
+  return { ...stored, changes: { through: total, recent, total, unsent } }
+}
+
+export const groupDocument = z
+  .union([currentDocument, earlierDocument])
+  .transform((group): GroupDocument => ({ ...group, members: group.members.map(withChangeRecords) }))
 
 /** Why an alert is muted, and when to check again. */
 export interface Mute {

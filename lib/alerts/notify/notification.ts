@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { isChangeEvent, severity } from '../../contract'
+import { changeRecord, changesOfEarlierRelease, isChangeEvent, severity } from '../../contract'
 import { endExplanationOf } from '../../format/endReasons'
 import type { AcknowledgeableAlert } from '../../store'
 import { runbookOf } from '../builtin'
@@ -30,6 +30,23 @@ const brief = z.object({
   stillFiring: z.string().optional(),
 })
 export type Brief = z.infer<typeof brief>
+
+const changeFields = {
+  /** The change that the alert's texts describe and link to. */
+  changeId: z.string().optional(),
+  /** The same change, if the alert announces it. */
+  change: changeRecord.optional(),
+}
+
+/** Converts a copy that an earlier release stored in a group or in the outbox. */
+function withChangeFields<Copy extends Pick<NotifiedAlert, 'annotations' | 'changeId' | 'change'>>(
+  copy: Copy,
+  atMs = 0,
+): Copy {
+  if (copy.changeId !== undefined || copy.change !== undefined) return copy
+  const { recentChanges: _, ...fields } = changesOfEarlierRelease(copy.annotations, atMs)
+  return { ...copy, ...fields }
+}
 
 export const notifiedAlert = z.object({
   id: z.string(),
@@ -72,10 +89,11 @@ export const notifiedAlert = z.object({
   operation: z
     .object({ id: z.string(), title: z.string(), rank: z.number().optional(), lead: z.string().optional() })
     .optional(),
-  /** Set if an alert that counts has more than one change that the channel has not received. */
-  newChanges: z.number().optional(),
-  /** Those changes, without the newest. */
-  earlierChanges: z.array(z.object({ summary: z.string(), labels, annotations: labels })).optional(),
+  ...changeFields,
+  /** True if the texts do not describe `change` yet, because the stored alert is about a later one. */
+  needsDescription: z.boolean().optional(),
+  /** The other changes of the alert that the channel has not received. */
+  earlierChanges: z.array(z.object({ summary: z.string(), labels, annotations: labels, ...changeFields })).optional(),
   /** In a correction, the title of the cause that the previous message gave. */
   earlierCause: z.string().optional(),
   /** True if `earlierCause` is still a cause, and the message reports another one. */
@@ -89,6 +107,10 @@ export const notifiedAlert = z.object({
   acknowledged: z.object({ by: z.string(), note: z.string(), atMs: z.number() }).nullable(),
 })
 export type NotifiedAlert = z.infer<typeof notifiedAlert>
+export const storedAlert = notifiedAlert.transform((alert): NotifiedAlert => {
+  const earlierChanges = alert.earlierChanges?.map((entry) => withChangeFields(entry, alert.startsMs))
+  return { ...withChangeFields(alert, alert.startsMs), ...(earlierChanges && { earlierChanges }) }
+})
 /** The fields of an alert that are set or replaced once its likely cause is known. */
 export type Context = Partial<
   Pick<NotifiedAlert, 'surroundings' | 'brief' | 'summary' | 'annotations' | 'needsRecovery'>
@@ -118,7 +140,7 @@ export const notification = z.object({
   /** True if the texts were built for a channel without `quoteValues`. */
   withholdsValues: z.boolean().optional(),
   /** The firing alerts and those that ended since the last message. */
-  alerts: z.array(notifiedAlert).min(1),
+  alerts: z.array(storedAlert).min(1),
 })
 export type Notification = z.infer<typeof notification>
 
@@ -159,6 +181,8 @@ export function notifiedAlertOf(alert: AcknowledgeableAlert): NotifiedAlert {
     labels: labelsOf(alert),
     annotations: { ...alert.annotations },
     summary: alert.summary,
+    ...(alert.changeId !== undefined && { changeId: alert.changeId }),
+    ...(alert.change && { change: alert.change }),
     quotedSummary: alert.newestChange?.summary ?? null,
     quotedError: alert.quotedError ?? null,
     value: alert.value,

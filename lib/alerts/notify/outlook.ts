@@ -2,8 +2,8 @@ import type { Alert } from '../../contract'
 import { timeOrNull } from '../../core/time/instant'
 import type { AcknowledgeableAlert, StoreReader } from '../../store'
 import type { DecryptedChannel } from './channels/decryptedChannel'
-import { changeMsOf, isSingleChange } from './message/entries'
-import { labelsOf, notifiedAlertOf } from './notification'
+import { labelsOfChange } from './events/memberChanges'
+import { labelsOf } from './notification'
 import { quietUntil } from './quietHours'
 import { documentOf, routesOf } from './routes'
 import { compileSilences, endedSilencesMs, type Silencing } from './silencing'
@@ -24,16 +24,22 @@ export function deliveryOutlook(reader: StoreReader, channels: readonly Decrypte
 
   return async (alert: AcknowledgeableAlert, notified: readonly { channelId: string; state: string }[]) => {
     const labels = labelsOf(alert)
-    const matching = routes.filter((route) => route.accepts(alert.severity, labels))
+    const changes = (alert.recentChanges ?? []).map((change) => ({
+      ...change,
+      labels: labelsOfChange({ labels }, change),
+    }))
+    const subjects = changes.length > 0 ? changes : [{ labels }]
+    const matching = routes.filter((route) => subjects.some((subject) => route.accepts(alert.severity, subject.labels)))
     const unsent: Unsent = []
     if (matching.length === 0 && notified.length === 0) {
       unsent.push({ channel: null, reason: routes.length === 0 ? 'no-channel' : 'no-match', at: null })
     }
-    if (isSingleChange(alert) && matching.length > 0 && notified.length === 0) {
+    if (changes.length > 0 && matching.length > 0 && notified.length === 0) {
       silencing ??= reader.silences(nowMs - endedSilencesMs).then(compileSilences)
-      const silence = (await silencing).of(labels, changeMsOf(notifiedAlertOf(alert)))
-      if (silence !== null)
-        return [{ channel: null, reason: 'silence', at: timeOrNull(silence.endsMs) }] satisfies Unsent
+      const { of: silenceAt } = await silencing
+      const silences = changes.map((change) => silenceAt(change.labels, change.atMs))
+      if (!silences.includes(null))
+        return [{ channel: null, reason: 'silence', at: timeOrNull(silences.at(-1)?.endsMs ?? null) }] satisfies Unsent
     }
     for (const { channel } of matching) {
       const add = (reason: Unsent[number]['reason'], atMs: number | null) =>

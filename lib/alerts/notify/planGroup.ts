@@ -1,6 +1,7 @@
 import { severityRank } from '../../format/severity'
 import { runbookOf } from '../builtin'
 import { incidentRule } from '../builtin/memberRules'
+import { asSeen, unsentCountOf, withChangesSent } from './events/memberChanges'
 import type { GroupDocument, GroupMember, GroupRules, Mute } from './groupDocument'
 import { causeCheckMs, isAddedTo, isBetter, isSameCause, isWorse } from './incidents/corrections'
 import { tellFaults } from './incidents/faultNews'
@@ -61,7 +62,7 @@ export function sortOut(group: GroupDocument, sendResolved: boolean, { muteOf }:
     const mute = muteOf(one)
     if (mute !== null) muted.set(one, mute)
     if (one.alert.firing) return true
-    if (one.told) return untoldChangesOf(one) > 0 || (sendResolved && one.told.state !== 'over')
+    if (one.told) return unsentCountOf(one) > 0 || (sendResolved && one.told.state !== 'over')
     if (one.wasCovered && !sendResolved) return false
     // This was only the last stage of a more severe alert that the channel knows.
     if (one.wasSuperseded && knownRankOf(one.alert, group) > severityRank[one.alert.severity]) return false
@@ -71,11 +72,6 @@ export function sortOut(group: GroupDocument, sendResolved: boolean, { muteOf }:
   })
   return { members, muted }
 }
-
-export const changeCountOf = ({ annotations }: GroupMember['alert']) => Number(annotations.change_count ?? 1)
-
-export const untoldChangesOf = ({ alert, told }: GroupMember) =>
-  Math.max(0, changeCountOf(alert) - (told ? (told.changes ?? 1) : 0))
 
 function withCausesCompared(group: GroupDocument, { causes, nowMs }: GroupContext): GroupDocument {
   let { statements } = group
@@ -185,13 +181,13 @@ function planMessage(
   const members = group.members
     .filter((one) => muted.has(one) || one.alert.firing || resendsResolution(one))
     .map((one): GroupMember => {
-      const told = { ...one.told, state: stateOf(one), changes: changeCountOf(one.alert) } as const
-      return muted.has(one) ? one : { ...one, told, outdatedSinceMs: undefined }
+      const told = { ...one.told, state: stateOf(one) } as const
+      return muted.has(one) ? one : { ...withChangesSent(one), told, outdatedSinceMs: undefined }
     })
   const { toldFaults, faultNews } = tellFaults(group, included, causes, nowMs)
   // Firing alerts come first, then an incident, then higher severities.
   const alerts = included
-    .map((one) => asSent(one, rules))
+    .map((one) => asSent({ ...one, alert: asSeen(one) }, rules))
     .map((alert) => (faultNews && alert.firing && alert.rule === incidentRule ? { ...alert, faultNews } : alert))
     .sort((a, b) => rank(a) - rank(b) || a.startsMs - b.startsMs)
   const wasCritical = openSeveritiesOf(group).includes('critical')
@@ -230,9 +226,8 @@ export function planWait(
 ): GroupPlan {
   const forgetMs = group.lastMs === null ? nowMs : group.lastMs + rules.groupIntervalMs
   if (group.members.length === 0 && forgetMs <= nowMs) return { group: null, dueMs: null, message: null }
-  // No transition marks a new cause or a further change.
-  const canChange = ({ alert: { firing, labels, annotations } }: GroupMember) =>
-    firing && (labels.incident ?? (annotations.change_id && !labels.revision && !labels.omitted))
+  // No transition marks a new cause.
+  const canChange = ({ alert: { firing, labels } }: GroupMember) => firing && labels.incident
   const due = [
     ...times.filter((timeMs) => timeMs !== null).map((timeMs) => (timeMs <= nowMs ? nowMs + outboxRetryMs : timeMs)),
     ...[...muted.values()].map((mute) => mute.untilMs),

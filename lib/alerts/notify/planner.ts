@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { isChangeEvent } from '../../contract'
+import { type ChangeRecord, isChangeEvent } from '../../contract'
 import { dayMs, minuteMs } from '../../core/time/lengths'
 import { Pauses } from '../../core/time/pauses'
 import type { AcknowledgeableAlert, NotifyGroupRow, NotifyWriter, Ownership, StoreReader } from '../../store'
@@ -8,11 +8,12 @@ import { firingAlerts } from '../handlers/firingAlerts'
 import { withEndReason } from '../rules/endReasons'
 import type { DecryptedChannel } from './channels/decryptedChannel'
 import { allowancesAt } from './events/allowance'
+import { labelsOfChange, unsentChangesOf, withChanges, withoutChanges } from './events/memberChanges'
 import { eventRuleOf, planEvents } from './events/planEvents'
 import type { GroupDocument, GroupMember, Mute } from './groupDocument'
 import type { CurrentCause } from './incidents/corrections'
 import { type IncidentAlerts, incidentAlertsAt, type recentIncidents } from './incidents/incidentAlerts'
-import { changeMsOf, isSingleChange } from './message/entries'
+import { countsChanges } from './message/entries'
 import type { WithContext } from './message/withContext'
 import { commonLabels, labelsOf, type Notification, notifiedAlertOf } from './notification'
 import { planGroup } from './planGroup'
@@ -62,6 +63,12 @@ interface TouchedGroup {
   causes?: ReadonlyMap<string, CurrentCause>
 }
 
+/** Why an alert is routed. It is absent if the planner has read the alert by itself. */
+interface Step {
+  readonly kind: string
+  readonly changes?: readonly ChangeRecord[]
+}
+
 export class Planner {
   readonly #options: PlannerOptions
   readonly #pauses = new Pauses()
@@ -97,14 +104,17 @@ export class Planner {
       await this.#reload(nowMs)
       await this.#reconcile(touched)
     }
-    for (const { kind, alert } of transitions) {
-      if (kind !== 'pending' && kind !== 'cancelled') await this.#routeAlert(touched, alert, kind !== 'firing')
+    for (const step of transitions) {
+      if (step.kind === 'pending' || step.kind === 'cancelled') continue
+      await this.#routeAlert(touched, step.alert, step.kind === 'resolved' || step.kind === 'acknowledged', step)
     }
     // When an incident starts, the alerts that wait for it go into its first message.
     const hasIncident = transitions.some(({ kind, alert }) => kind === 'firing' && alert.rule === incidentRule)
     await this.#addDue(touched, hasIncident ? nowMs + incidentCheckMs : nowMs)
     for (const group of touched.values())
       await this.#refresh(group, (member) => isOutdatedCopy(member.alert, nowMs) || hasLostInhibitor(member, group))
+    for (const group of touched.values()) await this.#separateChanges(touched, group)
+    for (const group of touched.values()) this.#dropSilencedChanges(group)
     const incidents = incidentAlertsAt(reader, this.#silencing, nowMs, this.#options.readIncidents)
     for (const group of touched.values()) await this.#applyIncidents(touched, group, incidents, nowMs)
     for (const group of touched.values())
@@ -162,19 +172,62 @@ export class Planner {
   }
 
   /** Updates the alert in its group for every channel that it is routed to. */
-  async #routeAlert(touched: Map<string, TouchedGroup>, alert: AcknowledgeableAlert, isUpdate = false): Promise<void> {
+  async #routeAlert(
+    touched: Map<string, TouchedGroup>,
+    alert: AcknowledgeableAlert,
+    isUpdate = false,
+    step?: Step,
+  ): Promise<void> {
     if (alert.phase === 'pending' || alert.phase === 'cancelled') return
     const labels = labelsOf(alert)
     for (const route of this.#routes) {
       const known = await this.#groupOf(touched, route, alert)
       const member = known.document.members.some((one) => one.alert.id === alert.id)
       // An alert stays in its group after the channel's filters change. Otherwise its resolution would never be sent.
-      if (!member && !route.accepts(alert.severity, labels)) continue
+      // The changes of an overflow have labels of their own, by which they are filtered.
+      if (!member && !countsChanges(alert) && !route.accepts(alert.severity, labels)) continue
       // This channel may already be done with an alert that ends or is acknowledged. It must not return as a new one.
       if (!member && isUpdate) continue
-      merge(known, notifiedAlertOf(alert), alert.supersededBy)
+      this.#update(known, alert, step)
       touched.set(`${route.channel.id}\n${known.groupKey}`, known)
     }
+  }
+
+  /** Merges the stored alert into its group, with those of its new changes that are meant for the channel. */
+  #update(group: TouchedGroup, alert: AcknowledgeableAlert, step?: Step): void {
+    const copy = notifiedAlertOf(alert)
+    merge(group, copy, alert.supersededBy)
+    const { recentChanges: recent } = alert
+    if (recent === undefined) return
+    const offered = { recent, queued: step?.changes ?? [], isLast: step?.kind === 'resolved' }
+    const isWanted = (change: ChangeRecord) =>
+      !this.#wasSilenced(copy, change) && group.route.accepts(alert.severity, labelsOfChange(copy, change))
+    mapMembers(group, (member) => (member.alert.id === alert.id ? withChanges(member, offered, isWanted) : member))
+  }
+
+  #wasSilenced(alert: GroupMember['alert'], change: ChangeRecord): boolean {
+    return this.#silencing.covers(labelsOfChange(alert, change), change.atMs)
+  }
+
+  #dropSilencedChanges(group: TouchedGroup): void {
+    mapMembers(group, (member) => withoutChanges(member, (change) => this.#wasSilenced(member.alert, change)))
+  }
+
+  /**
+   * A rule with a second threshold has alerts that announce changes, and others about a burst of them. They are planned
+   * differently, so one kind moves to a group of its own. A burst that was sent stays, because a pager knows its group.
+   */
+  async #separateChanges(touched: Map<string, TouchedGroup>, group: TouchedGroup): Promise<void> {
+    const { route, groupKey, document } = group
+    const events = document.members.filter(({ alert }) => isChangeEvent(alert))
+    const bursts = document.members.filter(({ alert }) => !isChangeEvent(alert))
+    if (route.rules.keepAlive || events.length === 0 || bursts.length === 0) return
+    const isBurstSent = bursts.some(({ told }) => told)
+    const targetKey = boundedKey(JSON.stringify([groupKey, isBurstSent ? 'changes' : 'burst']))
+    const target = await this.#groupWithKey(touched, route, targetKey)
+    target.document = { ...target.document, members: [...target.document.members, ...(isBurstSent ? events : bursts)] }
+    touched.set(`${route.channel.id}\n${targetKey}`, target)
+    group.document = { ...document, members: isBurstSent ? bursts : events }
   }
 
   async #groupOf(
@@ -184,6 +237,14 @@ export class Planner {
   ): Promise<TouchedGroup> {
     const groupKey =
       this.#groupKeys.get(`${route.channel.id}\n${alert.id}`) ?? groupKeyOf(alert, labelsOf(alert), route.channel)
+    return this.#groupWithKey(touched, route, groupKey)
+  }
+
+  async #groupWithKey(
+    touched: ReadonlyMap<string, TouchedGroup>,
+    route: ChannelRoute,
+    groupKey: string,
+  ): Promise<TouchedGroup> {
     const known = touched.get(`${route.channel.id}\n${groupKey}`)
     if (known !== undefined) return known
     const row = await this.#options.writer.group(route.channel.id, groupKey)
@@ -210,7 +271,7 @@ export class Planner {
   async #refresh(group: TouchedGroup, isWanted: (member: GroupMember) => boolean): Promise<void> {
     for (const member of group.document.members) {
       const now = isWanted(member) ? await this.#options.reader.alert(member.alert.id) : null
-      if (now !== null) merge(group, notifiedAlertOf(now), now.supersededBy)
+      if (now !== null) this.#update(group, now)
     }
   }
 
@@ -335,13 +396,28 @@ export class Planner {
     }
   }
 
-  #muteOf({ alert, told, supersededBy }: GroupMember, channel: DecryptedChannel, nowMs: number): Mute | null {
-    // What is already over is silenced by its own time, and stays muted until its group drops it.
-    const overMs = told ? null : isSingleChange(alert) ? changeMsOf(alert) : alert.endsMs
-    if (overMs !== null && this.#silencing.covers(alert.labels, overMs))
+  #silenceOf(member: GroupMember, nowMs: number): Mute | null {
+    const { alert, told } = member
+    const unsent = unsentChangesOf(member)
+    if (unsent.length > 0) {
+      const endTimes = unsent.map((change) => this.#silencing.of(labelsOfChange(alert, change), nowMs)?.endsMs ?? nowMs)
+      const untilMs = Math.min(...endTimes)
+      return untilMs > nowMs ? { by: 'later silence', untilMs } : null
+    }
+    // What is already over is silenced by its own time. It stays muted until its group drops it, and so does an alert
+    // whose changes were all left out.
+    const overMs = told ? null : alert.endsMs
+    const isLeftOut = isChangeEvent(alert) && !told
+    if (isLeftOut || (overMs !== null && this.#silencing.covers(alert.labels, overMs)))
       return { by: 'silence', untilMs: nowMs + dayMs }
     const silence = this.#silencing.of(alert.labels, nowMs)
-    if (silence !== null) return { by: overMs === null ? 'silence' : 'later silence', untilMs: silence.endsMs }
+    return silence && { by: overMs === null ? 'silence' : 'later silence', untilMs: silence.endsMs }
+  }
+
+  #muteOf(member: GroupMember, channel: DecryptedChannel, nowMs: number): Mute | null {
+    const { alert, told, supersededBy } = member
+    const silence = this.#silenceOf(member, nowMs)
+    if (silence !== null) return silence
     if (supersededBy !== null && (alert.firing || !told)) {
       return { by: 'inhibition', untilMs: nowMs + inhibitionCheckMs }
     }
@@ -375,6 +451,10 @@ function hasLostInhibitor({ alert, supersededBy }: GroupMember, { document }: To
   return alert.firing && supersededBy !== null && !document.members.some(inhibits)
 }
 
+function mapMembers(group: TouchedGroup, change: (member: GroupMember) => GroupMember): void {
+  group.document = { ...group.document, members: group.document.members.map(change) }
+}
+
 /** Adds or updates a group member. An ended alert stays ended, so that a late transition cannot revive it. */
 function merge(group: TouchedGroup, alert: GroupMember['alert'], supersededBy: string | null): void {
   const { members } = group.document
@@ -397,10 +477,12 @@ function groupKeyOf(
   { groupBy }: DecryptedChannel,
 ): string {
   const values = groupBy.toSorted().map((name) => [name, labels[name] ?? ''])
-  const key = values.length === 0 ? alert.groupKey : JSON.stringify([alert.groupKey, ...values])
-  // A long group key is hashed, because labels have any length and PostgreSQL limits an index entry to 2,704 bytes.
-  return Buffer.byteLength(key) <= 2_000 ? key : createHash('sha256').update(key).digest('hex')
+  return boundedKey(values.length === 0 ? alert.groupKey : JSON.stringify([alert.groupKey, ...values]))
 }
+
+/** A long group key is hashed, because labels have any length and PostgreSQL limits an index entry to 2,704 bytes. */
+const boundedKey = (key: string) =>
+  Buffer.byteLength(key) <= 2_000 ? key : createHash('sha256').update(key).digest('hex')
 
 /** Lists the label names in a group key, which is JSON with `[name, value]` pairs. A hashed key gives an empty list. */
 function labelNamesIn(groupKey: string): string[] {

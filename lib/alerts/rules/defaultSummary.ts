@@ -16,7 +16,8 @@ export function defaultSummary(
     threshold,
     labels,
     details,
-  }: Pick<AlertState, 'value' | 'threshold' | 'labels'> & Partial<Pick<AlertState, 'details'>>,
+    changes: announced,
+  }: Pick<AlertState, 'value' | 'threshold' | 'labels'> & Partial<Pick<AlertState, 'details' | 'changes'>>,
   unit: string,
 ): string {
   const series = Object.entries(labels)
@@ -32,15 +33,14 @@ export function defaultSummary(
   const where = series.length === 0 ? '' : ` for ${series.join(', ')}`
   if (value === null) return `${cluster}: ${name}: no data${where}`
   const latest = measure.kind === 'changes' && details !== undefined ? changeSentence(details) : null
-  if (latest !== null && labels.omitted !== undefined)
-    return `${cluster}: ${name}: at least ${plural(value, 'more change')} by ${labels.author}, which only History lists`
+  if (announced && labels.omitted !== undefined) return overflowSummary(cluster, name, value, labels.author)
   if (latest !== null && labels.revision !== undefined) return `${cluster}: ${name}: ${latest}`
   if (latest !== null && labels.author === unknownAuthor) {
     const counted = `${plural(value, 'change')} without a single known author in the last ${windowText(measure)}`
     return `${cluster}: ${name}: ${counted}. Latest: ${latest}`
   }
   // A rule that announces each change starts with the change.
-  if (latest !== null && details?.changeCount !== undefined)
+  if (latest !== null && announced?.counts !== undefined)
     return `${cluster}: ${name}: ${latest}${value > 1 ? ` (one of ${plural(value, 'change')})` : ''}`
   const event = countedEvent(measure)
   // `details.changes` is preferred, because its text also says how many leader changes have an unknown type.
@@ -54,6 +54,9 @@ export function defaultSummary(
   const limit = comparison === 'any' ? '' : ` (threshold ${valueText(threshold, unit)})`
   return `${cluster}: ${subject}${finding}${where}${limit}${latest === null ? '' : `. Latest: ${latest}`}`
 }
+
+export const overflowSummary = (cluster: string, rule: string, count: number, author = '') =>
+  `${cluster}: ${rule}: at least ${plural(count, 'more change')} by ${author}, which only History lists`
 
 const verbs: Labels = { create: 'created', update: 'changed', delete: 'deleted' }
 

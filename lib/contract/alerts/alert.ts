@@ -35,6 +35,11 @@ export const alert = z.object({
   asOf: time.optional().describe('Set while the alert is held open, because its data is known only until this time.'),
   summary: z.string(),
   annotations: z.record(z.string(), z.string()),
+  changeId: z.string().optional().describe('For a rule about changes, the ID of the newest change that it counted.'),
+  change: z
+    .object({ at: time, atSource: z.string(), author: z.string() })
+    .optional()
+    .describe('Set if the alert announces changes instead of a condition. It describes the newest one.'),
   runbookUrl: z.string().nullable(),
   groupKey: z.string().describe('Alerts with the same key are sent in one notification.'),
   silencedBy: z.string().nullable().describe('ID of the silence that mutes this alert.'),

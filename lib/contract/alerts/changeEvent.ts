@@ -1,12 +1,7 @@
 import type { AlertRuleInput } from './alertRule'
 
-/**
- * Tests whether an alert reports a change instead of a condition. Such an alert has the annotations `change_id`,
- * `change_at` and `change_author`. It ends only because its rule's window has passed.
- */
-export function isChangeEvent({ annotations }: { readonly annotations: Readonly<Record<string, string>> }): boolean {
-  return annotations.change_at !== undefined
-}
+/** Tests whether an alert announces a change instead of a condition. It ends only because its rule's window has passed. */
+export const isChangeEvent = ({ change }: { readonly change?: object | undefined }): boolean => change !== undefined
 
 /** A user's rule with the same measure keeps one alert per object, because its labels must not change. */
 const builtInEventRules = ['ConfigurationChanged', 'RBACWidened', 'WriteOutsideApiserver']
@@ -14,14 +9,24 @@ const builtInEventRules = ['ConfigurationChanged', 'RBACWidened', 'WriteOutsideA
 /** Whether each change is an alert of its own, with the label `revision`. */
 export function hasAlertPerChange(rule: AlertRuleInput): boolean {
   const { name, measure, missingData } = rule
-  if (missingData !== 'resolve' || !firesAtFirstChange(rule)) return false
+  if (missingData !== 'resolve' || measuresRate(rule)) return false
   return builtInEventRules.includes(name) || (measure.kind === 'changes' && measure.by.includes('revision'))
 }
 
-/** Whether a single change is enough for a rule that counts changes. */
-export function firesAtFirstChange({ comparison, thresholds }: AlertRuleInput): boolean {
-  return thresholds.every(
-    ({ value, forMs }) =>
-      forMs === 0 && (comparison === 'any' || (comparison === '>' && value < 1) || (comparison === '>=' && value <= 1)),
-  )
+type Condition = Pick<AlertRuleInput, 'comparison' | 'thresholds'>
+
+/** Whether a single change reaches the threshold of a rule that counts changes. */
+export function isReachedByOneChange(
+  comparison: Condition['comparison'],
+  { value, forMs }: Condition['thresholds'][number],
+): boolean {
+  if (forMs !== 0) return false
+  return comparison === 'any' || (comparison === '>' && value < 1) || (comparison === '>=' && value <= 1)
 }
+
+export const firesAtFirstChange = ({ comparison, thresholds }: Condition): boolean =>
+  thresholds.some((threshold) => isReachedByOneChange(comparison, threshold))
+
+/** Whether one of the rule's thresholds needs more than a single change. */
+export const measuresRate = ({ comparison, thresholds }: Condition): boolean =>
+  thresholds.some((threshold) => !isReachedByOneChange(comparison, threshold))

@@ -1,4 +1,4 @@
-import type { Severity } from '../../contract'
+import type { ChangeRecord, Severity } from '../../contract'
 import type { ClusterRef, Ownership } from './identity'
 
 /**
@@ -59,6 +59,12 @@ export interface AcknowledgeableAlert extends AlertRow {
   readonly asOfMs?: number | undefined
   /** The newest change that counted towards the alert. The alert's texts can quote that change's summary. */
   readonly newestChange: { readonly key: string; readonly revision: bigint; readonly summary: string } | null
+  /** The ID of that change. */
+  readonly changeId?: string | undefined
+  /** Set if the alert announces changes, to the newest one. */
+  readonly change?: ChangeRecord | undefined
+  /** Its last changes, oldest first. They include `change`. */
+  readonly recentChanges?: readonly ChangeRecord[] | undefined
   /** The error that the alert's texts can quote, and its form without values. Releases before 1.5 stored no such form. */
   readonly quotedError?: { readonly message: string; readonly safeMessage?: string | undefined } | undefined
 }
@@ -70,6 +76,16 @@ export interface AlertTransitionInput {
   readonly value: number | null
   readonly summary: string
 }
+
+/** New changes of a firing alert. They are queued in order with the transitions, and deleted once the notifier has them. */
+export interface QueuedChanges {
+  readonly alertId: string
+  readonly kind: 'changes'
+  readonly atMs: number
+  readonly changes: readonly ChangeRecord[]
+}
+
+export type QueuedChangesRow = QueuedChanges & Pick<AlertTransitionRow, 'seq' | 'alert'>
 
 /** A transition and the current state of its alert, which may have changed again since. */
 export interface AlertTransitionRow extends AlertTransitionInput {
@@ -132,8 +148,8 @@ export interface AlertReader {
     filter: { within?: AlertScope; clusterId?: number; rule?: string; alertId?: string },
     page: { limit: number; beforeSeq: number | null },
   ): Promise<AlertTransitionRow[]>
-  /** The transitions after `seq`, in order. The notifier reads these. */
-  alertTransitionsAfter(seq: number, limit: number): Promise<AlertTransitionRow[]>
+  /** The transitions and queued changes after `seq`, in order. The notifier reads these. */
+  alertTransitionsAfter(seq: number, limit: number): Promise<(AlertTransitionRow | QueuedChangesRow)[]>
   alertRules(): Promise<AlertRuleRow[]>
   alertEngine(): Promise<AlertEngineRow>
   ruleErrors(): Promise<RuleError[]>
@@ -182,7 +198,7 @@ export interface AlertWriter {
     ownership: Ownership | AlertLease,
     outcome: {
       alerts: readonly AlertInput[]
-      steps: readonly AlertTransitionInput[]
+      steps: readonly (AlertTransitionInput | QueuedChanges)[]
       /**
        * Replaces the rule errors of the lease's cluster, or of all clusters with the coordinator's lease.
        * Null leaves the stored errors unchanged.

@@ -44,7 +44,7 @@ export async function startAlerts(
     openView: (cluster) => openClusterView(reader, cluster),
     log: (message) => log.push(message),
   })
-  const steps = () => reader.alertTransitionsAfter(0, 10_000)
+  const steps = async () => (await reader.alertTransitionsAfter(0, 10_000)).filter(({ kind }) => kind !== 'changes')
   return {
     log,
     steps,

@@ -13,15 +13,20 @@ export async function plannedMessages(reader, options, ownership, settings = {})
   const channel = { ...channelInput.parse({ name: 'chat', target, ...settings }), id: 'chat', fault: null }
   const writer = await openNotifyStore(options)
   const failures: string[] = []
-  const planner = new Planner({
-    reader,
-    writer,
-    loadChannels: async () => [channel],
-    newKey: randomUUID,
-    contextAt: (nowMs) => contextAt(reader, nowMs, new FailureLog((line) => failures.push(line))),
-  })
+  const start = () =>
+    new Planner({
+      reader,
+      writer,
+      loadChannels: async () => [channel],
+      newKey: randomUUID,
+      contextAt: (nowMs) => contextAt(reader, nowMs, new FailureLog((line) => failures.push(line))),
+    })
+  let planner = start()
   return {
     close: () => writer.close(),
+    restart() {
+      planner = start()
+    },
     async at(nowMs: number) {
       await planner.plan(nowMs, ownership)
       if (failures.length > 0) throw new Error(failures[0])

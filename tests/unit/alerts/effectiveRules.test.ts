@@ -70,7 +70,8 @@ describe('restoreRuleState', () => {
     firedMs: 5,
     supersededBy: null,
   }
-  const alert = (stored: unknown, evaluatedMs: number) => ({ state: stored, evaluatedMs }) as AlertInput
+  const alert = (stored: unknown, evaluatedMs: number) =>
+    ({ state: stored, annotations: {}, evaluatedMs }) as AlertInput
 
   it('restores the stored states with the latest evaluation time', () => {
     expect(restoreRuleState([alert(state, 10), alert(state, 12)])).toMatchObject({

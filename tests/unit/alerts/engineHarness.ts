@@ -122,7 +122,7 @@ export async function engineHarness(
       }
     },
     async transitions() {
-      const all = await record.reader.alertTransitionsAfter(0, 1_000)
+      const all = (await record.reader.alertTransitionsAfter(0, 1_000)).filter(({ kind }) => kind !== 'changes')
       return all.map(({ kind, alert }) => `${kind} ${Object.values(alert.labels).join(' ')}`.trim())
     },
   }

@@ -106,6 +106,21 @@ describe.each([false, true])('after a night, with restarts: %s', (restarts) => {
     expect(await night('ConfigurationChanged', history, { thresholds })).toEqual(expected)
   })
 
+  it('holds the alert of a second threshold while nothing is recorded', async () => {
+    const night = (thresholds) => {
+      const history = empty()
+      const object = { resource: 'configmaps', namespace: 'kube-system', name: 'dns', significance: 'spec' }
+      for (const at of [1, 2, 3]) history.record.rows.push(changeRow('dns', at, { ...object, atMs: atMinute(29) }))
+      return live('ConfigurationChanged', history, overnight, { restarts, edits: { thresholds } })
+    }
+    const critical = { severity: 'critical', value: 2, forMs: 0 }
+    const alone = await night([critical])
+    expect(alone).toEqual(['firing 29', 'as of 30', 'resolved 130'])
+    // The announcement of the changes ends with its window.
+    const both = await night([{ severity: 'info', value: 0, forMs: 0 }, critical])
+    expect(both.sort()).toEqual([...alone, 'resolved 120'].sort())
+  })
+
   it.each([
     ['reports a deletion that began to hang in the night', 40, null, ['firing 145']],
     ['does not report a deletion that was about to alert, and ended in the night', 15.25, 40, []],

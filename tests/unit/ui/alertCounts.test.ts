@@ -5,7 +5,7 @@ import { alertsSummary } from '@/app/_screens/alerts/prepareAlerts'
 import { countedAlerts } from '@/lib/format/severity'
 import { alertOf } from './alertFixtures'
 
-const changes = Array.from({ length: 50 }, (_, at) => alertOf({ ruleId: 'r2', annotations: { change_id: `${at}` } }))
+const changes = Array.from({ length: 50 }, (_, at) => alertOf({ ruleId: 'r2', changeId: `${at}` }))
 
 it('counts a rule about changes once per cluster, and no suppressed alert', () => {
   const firing = [{ ...changes[0], silencedBy: 's' }, ...changes, alertOf(), alertOf(), alertOf({ supersededBy: 'a' })]

@@ -50,8 +50,7 @@ export function runbookUrlOf(externalUrl: string, alert: NotifiedAlert): string 
 }
 
 /** The diff of the newest change that the alert counts. */
-export function changeUrlOf(externalUrl: string, { cluster, annotations }: NotifiedAlert): string | null {
-  const at = annotations.change_id
+export function changeUrlOf(externalUrl: string, { cluster, changeId: at }: NotifiedAlert): string | null {
   return at === undefined ? null : externalHref(externalUrl, screenHref(cluster, 'history', { at }))
 }
 

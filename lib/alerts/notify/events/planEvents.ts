@@ -1,17 +1,9 @@
 import { isChangeEvent } from '../../../contract'
 import type { GroupDocument, GroupMember, GroupRules } from '../groupDocument'
-import { changeMsOf } from '../message/entries'
 import { isNewlyAcknowledged } from '../nextMessage'
 import type { NotificationReason } from '../notification'
-import {
-  changeCountOf,
-  clampTimes,
-  type GroupContext,
-  type GroupPlan,
-  planWait,
-  sortOut,
-  untoldChangesOf,
-} from '../planGroup'
+import { clampTimes, type GroupContext, type GroupPlan, planWait, sortOut } from '../planGroup'
+import { asNew, asSeen, unsentCountOf, withChangesSent } from './memberChanges'
 
 /**
  * Plans a group whose alerts report changes. A change is sent once, and is never repeated. Its resolution only closes
@@ -39,7 +31,7 @@ export function planEvents(stored: GroupDocument, rules: GroupRules, context: Ev
   if (isBehind) return { group: stored, dueMs: nowMs, message: null }
   const { members, muted } = sortOut(stored, rules.sendResolved && rules.tracksAlerts, context)
   const unmuted = members.filter((one) => !muted.has(one))
-  const unsent = new Set(unmuted.filter(untoldChangesOf))
+  const unsent = new Set(unmuted.filter(unsentCountOf))
   const newsSinceMs = unsent.size === 0 ? null : (stored.newsSinceMs ?? nowMs)
   const clamped = clampTimes({ ...stored, members, newsSinceMs }, nowMs)
   const flushMs = sendTime(clamped, [...unsent], rules, context)
@@ -49,7 +41,7 @@ export function planEvents(stored: GroupDocument, rules: GroupRules, context: Ev
   // A pager resolves only a whole group. Any other receiver would close a newer alert with the same fingerprint.
   const isResolvable = ({ alert }: GroupMember) =>
     !left.some((one) => (one.told || unsent.has(one)) && (rules.isPager || one.alert.fingerprint === alert.fingerprint))
-  const resolutions = () => [...ended].filter(isResolvable).map(({ alert }) => alert)
+  const resolutions = () => [...ended].filter(isResolvable).map((member) => asSeen(member))
 
   function send(reason: NotificationReason, members: GroupMember[], alerts: GroupMember['alert'][]): GroupPlan {
     const firingSeverities = [...new Set(members.flatMap(({ told, alert }) => (told ? alert.severity : [])))]
@@ -59,9 +51,9 @@ export function planEvents(stored: GroupDocument, rules: GroupRules, context: Ev
     return { group: { ...group, members, lastMs: nowMs, newsSinceMs: null, flushMs: null }, dueMs: nowMs, message }
   }
   const marked = (one: GroupMember, state: 'firing' | 'acknowledged') => ({
-    ...one,
+    ...withChangesSent(one),
     // An earlier acknowledgement must not be passed on again for a further change.
-    told: { state: one.told?.state === 'acknowledged' ? one.told.state : state, changes: changeCountOf(one.alert) },
+    told: { state: one.told?.state === 'acknowledged' ? one.told.state : state },
   })
 
   if (flushMs !== null && flushMs <= nowMs && !full) {
@@ -72,7 +64,7 @@ export function planEvents(stored: GroupDocument, rules: GroupRules, context: Ev
   // Only a change may overtake a message in the outbox.
   const isClear = !waiting && !full && unsent.size === 0
   if (isAcknowledged && isClear) {
-    const alerts = unmuted.flatMap(({ alert }) => (alert.firing ? alert : []))
+    const alerts = unmuted.flatMap((member) => (member.alert.firing ? asSeen(member) : []))
     const next = members.map((one) => (muted.has(one) ? one : marked(one, 'acknowledged')))
     return send('acknowledged', next, alerts)
   }
@@ -82,12 +74,6 @@ export function planEvents(stored: GroupDocument, rules: GroupRules, context: Ev
   return planWait(group, unsent.size > 0 ? [flushMs] : [isAcknowledged ? nowMs : null, resolveMs], muted, rules, nowMs)
 }
 
-/** A change is no less new because its rule's window has passed while it waited. */
-function asNew(one: GroupMember): GroupMember['alert'] {
-  const newChanges = untoldChangesOf(one)
-  return { ...one.alert, firing: true, endsMs: null, ...(newChanges > 1 && { newChanges }) }
-}
-
 function sendTime(
   { newsSinceMs }: GroupDocument,
   unsent: readonly GroupMember[],
@@ -95,7 +81,10 @@ function sendTime(
   context: EventContext,
 ) {
   if (newsSinceMs === null) return null
-  const foundMs = ({ alert }: GroupMember) => Math.max(alert.startsMs, changeCountOf(alert) > 1 ? changeMsOf(alert) : 0)
+  const foundMs = ({ alert, changes }: GroupMember) => {
+    const newest = changes?.recent.at(-1)
+    return Math.max(alert.startsMs, newest !== undefined && newest.number > 1 ? newest.atMs : 0)
+  }
   const newestMs = unsent.reduce((ms, one) => Math.max(ms, foundMs(one)), 0)
   const gatheredMs = Math.min(newestMs + quietMs, newsSinceMs + maxGatherMs)
   return Math.max(gatheredMs, newsSinceMs + rules.groupWaitMs, context.availableMs)

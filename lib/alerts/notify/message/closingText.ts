@@ -20,11 +20,11 @@ export function omissionLines(
   const authors = [...new Set(omitted.flatMap((alert) => authorOf(alert) ?? []))]
   const names = authors.slice(0, maxAuthors).map(oneLine)
   if (names.length < authors.length) names.push(`${plural(authors.length - names.length, 'author')} not named here`)
-  const { cluster, firing, annotations, isStored } = first
+  const { cluster, firing, changeId, isStored } = first
   const range = rangeOf(alerts.filter(isChangeEvent))
   // The alert of a change ends after minutes, but the change stays in History.
   const list = isChangeEvent(first)
-    ? screenHref(cluster, 'history', range === null ? { at: annotations.change_id } : { range })
+    ? screenHref(cluster, 'history', range === null ? { at: changeId } : { range })
     : alertsHref(cluster, firing ? 'firing' : 'history')
   const links = isStored === false ? [] : [{ label: 'Full list', url: externalHref(externalUrl, list) }]
   return [{ text: `and ${omitted.length} more${names.length === 0 ? '' : `, by ${names.join(', ')}`}.`, links }]

@@ -14,23 +14,18 @@ export interface Entry {
 }
 
 export const authorOf = (alert: NotifiedAlert): string | undefined =>
-  isChangeEvent(alert) ? alert.annotations.change_author || 'an unknown author' : undefined
+  alert.change && (alert.change.author || 'an unknown author')
 
 /** Whether the alert stands for the changes that exceeded a rule's limit. Only its summary has their number. */
-export const countsChanges = (alert: NotifiedAlert) => isChangeEvent(alert) && alert.labels.omitted !== undefined
+export const countsChanges = (alert: Pick<NotifiedAlert, 'change' | 'labels'>) =>
+  isChangeEvent(alert) && alert.labels.omitted !== undefined
 
-/** An alert that counts changes lasts, so a silence only delays it. */
-export const isSingleChange = (alert: Pick<NotifiedAlert, 'annotations'>) =>
-  isChangeEvent(alert) && alert.annotations.change_count === undefined
-
-export const changeMsOf = ({ annotations, startsMs }: NotifiedAlert): number =>
-  Date.parse(annotations.change_at ?? '') || startsMs
+export const changeMsOf = ({ change, startsMs }: NotifiedAlert): number => change?.atMs ?? startsMs
 
 /** Changes that arrive together can have the same time, so the revision decides within the second that is displayed. */
 function newestFirst(a: NotifiedAlert, b: NotifiedAlert): number {
   const second = (alert: NotifiedAlert) => Math.floor(changeMsOf(alert) / 1_000)
-  const revision = ({ labels, annotations }: NotifiedAlert) =>
-    Number(labels.revision ?? annotations.change_id?.split('-')[1]) || 0
+  const revision = ({ labels, changeId }: NotifiedAlert) => Number(labels.revision ?? changeId?.split('-')[1]) || 0
   return second(b) - second(a) || revision(b) - revision(a) || changeMsOf(b) - changeMsOf(a)
 }
 
@@ -51,7 +46,7 @@ export function listedAlerts(alerts: readonly NotifiedAlert[]): NotifiedAlert[] 
 
 /** Returns the entries in reading order. A message about changes starts with the newest, and others keep their order. */
 export function entriesOf(alerts: readonly NotifiedAlert[]): Entry[] {
-  const ordered = alerts.every(({ annotations }) => annotations.change_id !== undefined)
+  const ordered = alerts.every(({ changeId }) => changeId !== undefined)
     ? alerts.toSorted((a, b) => Number(b.firing) - Number(a.firing) || newestFirst(a, b))
     : alerts
   const groups = groupBy(ordered, (one) =>

@@ -153,7 +153,7 @@ function linksOf(alert: NotifiedAlert, externalUrl: string): Link[] {
 function timesOf({ alert, alerts }: Entry, { timeZone }: DecryptedChannel, summary = ''): string {
   if (isChangeEvent(alert)) {
     const times = alerts.map(changeMsOf)
-    const about = alerts.some(({ annotations }) => annotations.change_at_source === 'bound') ? 'About ' : ''
+    const about = alerts.some(({ change }) => change?.atSource === 'bound') ? 'About ' : ''
     const author = authorOf(alert) ?? ''
     const by = summary.includes(`: ${author} `) ? '' : `, by ${oneLine(author)}`
     return `${about}${periodIn(timeZone, Math.min(...times), Math.max(...times))}${by}`

@@ -29,7 +29,7 @@ import { countsLeaderChanges, explains } from '../incidents/explains'
 import { recentIncidents } from '../incidents/incidentAlerts'
 import { presentStatus } from '../incidents/presentStatus'
 import { type Brief, type Context, correctionOf, type NotificationReason, type NotifiedAlert } from '../notification'
-import { earlierChangesOf } from './earlierChanges'
+import { type DescribedChanges, describedChanges } from './describedChanges'
 import { type EventTimes, eventTimes } from './eventTimes'
 import { explain } from './explain'
 import { incidentBrief } from './incidentBrief'
@@ -87,15 +87,15 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
   )
   // Listing the IDs for each alert would take quadratic time. All alerts of a message belong to one cluster.
   const byMessage = new Map<Message, ReturnType<typeof operations>>()
-  const operationOf = async ({ cluster, annotations }: NotifiedAlert, message: Message) => {
+  const operationOf = async ({ cluster, changeId }: NotifiedAlert, message: Message) => {
     if (!byMessage.has(message)) {
-      const ids = message.alerts.flatMap((one) => one.annotations.change_id ?? [])
+      const ids = message.alerts.flatMap((one) => one.changeId ?? [])
       byMessage.set(
         message,
         operations(`${cluster} ${ids}`, () => operationsOfChanges(scope, cluster, ids)),
       )
     }
-    return (await byMessage.get(message))?.get(annotations.change_id ?? '')
+    return (await byMessage.get(message))?.get(changeId ?? '')
   }
   const explained = async (
     alert: NotifiedAlert,
@@ -234,17 +234,17 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
       brief: { health, ...explanation?.brief, ...(stillFiring && { stillFiring }) },
       // Each grant has its own entry, because an operation names only some of its objects.
       ...(isChange ? { operation: kind ? undefined : await operationOf(alert, message) } : await timesOf(alert)),
-      ...(alert.newChanges && { earlierChanges: (await earlierOf(alert)) ?? [] }),
+      ...((alert.earlierChanges || alert.needsDescription) && (await changesOf(alert))),
     }
   }
-  const earlier = bestEffort<NotifiedAlert['earlierChanges']>(failureLog, 'cannot list the changes of a notification')
-  const earlierOf = (alert: NotifiedAlert) =>
-    earlier(`${alert.id} ${alert.newChanges}`, async () =>
-      earlierChangesOf(reader, await clusterOf(scope, alert.cluster), alert),
+  const changes = bestEffort<DescribedChanges>(failureLog, 'cannot list the changes of a notification')
+  const changesOf = (alert: NotifiedAlert) =>
+    changes(JSON.stringify([alert.id, alert.changeId, alert.earlierChanges]), async () =>
+      describedChanges(reader, await clusterOf(scope, alert.cluster), alert, await ruleOf(alert)),
     )
   const rows = bestEffort<ClusterRow | null>(failureLog, 'cannot read the cluster of a notification')
   const descriptions = bestEffort<string | null>(failureLog, 'cannot describe a change in a notification')
-  const descriptionOf = ({ cluster, annotations: { change_id: id } }: NotifiedAlert) =>
+  const descriptionOf = ({ cluster, changeId: id }: NotifiedAlert) =>
     descriptions(`${cluster} ${id}`, async () =>
       describeChange(reader, await rows(cluster, () => reader.cluster(cluster)), id),
     )

@@ -18,7 +18,7 @@ export async function describeChange(reader: StoreReader, cluster: ClusterRow | 
 
 /** An earlier release did not note what a copy quotes, so such a copy gets the texts of the stored alert. */
 export async function withKnownQuote(reader: StoreReader, alert: NotifiedAlert): Promise<NotifiedAlert> {
-  const mayQuote = alert.annotations.change_id !== undefined || isAboutObject(alert)
+  const mayQuote = alert.changeId !== undefined || isAboutObject(alert)
   if (alert.quotedSummary !== undefined || !mayQuote) return alert
   const stored = await reader.alert(alert.id).catch(() => null)
   if (stored !== null) {
@@ -54,13 +54,13 @@ export async function withholdQueuedValues(reader: StoreReader, queued: Notifica
   const cluster = await reader.cluster(queued.alerts[0]?.cluster ?? '')
   const alerts = await mapInBatches(queued.alerts, async (one) => {
     // The cause of an object's failure quotes changes that the message does not identify.
-    const brief = isAboutObject(one) || one.annotations.change_id ? undefined : one.brief
+    const brief = isAboutObject(one) || one.changeId ? undefined : one.brief
     const alert = await withKnownQuote(reader, {
       ...one,
       brief,
       ...(isAboutObject(one) && { surroundings: undefined }),
     })
-    return withholdValues(alert, await describeChange(reader, cluster, alert.annotations.change_id).catch(() => null))
+    return withholdValues(alert, await describeChange(reader, cluster, alert.changeId).catch(() => null))
   })
   return { ...queued, alerts }
 }

@@ -83,7 +83,7 @@ function webhookBody(channel: ChannelOf<'webhook'>, delivery: Delivery) {
       threshold: alert.threshold,
       comparison: alert.comparison,
       unit: alert.unit,
-      ...(alert.annotations.change_id !== undefined && { changeURL: changeUrlOf(externalUrl, alert) }),
+      ...(alert.changeId !== undefined && { changeURL: changeUrlOf(externalUrl, alert) }),
       ...(alert.needsRecovery && { recoveryURL: recoveryUrlOf(externalUrl, alert) }),
       ...(alert.needsSpace && { stepsURL: stepsUrlOf(externalUrl, alert) }),
       runbookURL: runbookUrlOf(externalUrl, alert),

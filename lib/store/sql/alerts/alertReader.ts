@@ -2,7 +2,7 @@ import type { AlertFilter, AlertReader } from '../../interfaces/alerts'
 import type { MetadataReader } from '../../metadata/metadataReader'
 import { int, mapped, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import { alertColumns, alertTables, transitionColumns, transitionTables } from './alertRows'
+import { alertColumns, alertTables, queueColumns, transitionColumns, transitionTables } from './alertRows'
 
 export function createAlertReader(statements: Statements): Omit<AlertReader, keyof MetadataReader> {
   return {
@@ -29,6 +29,7 @@ export function createAlertReader(statements: Statements): Omit<AlertReader, key
         ...(clusterId === undefined ? {} : { clusterId }),
         ...(rule === undefined ? {} : { rule }),
       })
+      where.push(`step.kind <> 'changes'`)
       if (alertId !== undefined) {
         where.push('step.alert_id = ?')
         values.push(alertId)
@@ -44,7 +45,7 @@ export function createAlertReader(statements: Statements): Omit<AlertReader, key
     },
     alertTransitionsAfter: async (seq, limit) =>
       statements
-        .select(transitionColumns)
+        .select(queueColumns)
         .from(`${transitionTables} WHERE step.seq > ? ORDER BY step.seq LIMIT ?`)
         .all(seq, limit),
     alertEngine: async () =>

@@ -1,5 +1,6 @@
+import { type ChangeRecord, changesOfEarlierRelease } from '@/lib/contract/alerts/changeRecord'
 import { severities } from '@/lib/contract/api/constants'
-import type { AcknowledgeableAlert, AlertInput } from '../../interfaces/alerts'
+import type { AcknowledgeableAlert, AlertInput, AlertTransitionRow, QueuedChangesRow } from '../../interfaces/alerts'
 import { int, int64, json, mapped, ofTable, optional, real, sqlOf, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
@@ -43,29 +44,40 @@ const common = { ...ofTable('alert', stored), cluster: ofTable('cluster', { id: 
 
 /** `openAlertColumns` and `alertColumns` are selected from {@link alertTables}. */
 export const openAlertColumns = { ...common, state: json('alert.state') }
-export const alertColumns = {
-  ...common,
-  newestChange: mapped(json('alert.state'), newestChangeOf),
-  quotedError: mapped(json('alert.state'), quotedErrorOf),
-  asOfMs: mapped(json('alert.state'), asOfMsOf),
-  acknowledged: optional(ofTable('acked', { atMs: int, by: text, note: text })),
-}
+export const alertColumns = mapped(
+  { ...openAlertColumns, acknowledged: optional(ofTable('acked', { atMs: int, by: text, note: text })) },
+  ({ state, ...alert }): AcknowledgeableAlert => ({
+    ...alert,
+    ...(changesOf(state) ?? changesOfEarlierRelease(alert.annotations, alert.activeMs)),
+    newestChange: newestChangeOf(state),
+    quotedError: quotedErrorOf(state),
+    asOfMs: asOfMsOf(state),
+  }),
+)
 export const alertTables = `alert JOIN cluster ON cluster.id = alert.cluster_id AND NOT cluster.deleted
   LEFT JOIN alert_acknowledgement AS acked ON acked.alert_id = alert.id`
 
-export const transitionColumns = {
-  alert: alertColumns,
-  ...ofTable('step', {
-    alertId: text,
-    seq: int,
-    kind: oneOf([...phases, 'acknowledged']),
-    atMs: int,
-    value: real.orNull,
-    summary: text,
-    by: text.orNull,
-    note: text.orNull,
-  }),
+const kinds = [...phases, 'acknowledged'] as const
+const step = {
+  alertId: text,
+  seq: int,
+  atMs: int,
+  value: real.orNull,
+  summary: text,
+  by: text.orNull,
+  note: text.orNull,
 }
+export const transitionColumns = { alert: alertColumns, ...ofTable('step', { ...step, kind: oneOf(kinds) }) }
+/** A row of the kind `changes` has its records in `note`. */
+export const queueColumns = mapped(
+  { alert: alertColumns, ...ofTable('step', { ...step, kind: oneOf([...kinds, 'changes']) }) },
+  ({ kind, ...row }): AlertTransitionRow | QueuedChangesRow => {
+    const { alertId, seq, atMs, alert, note } = row
+    return kind === 'changes'
+      ? { alertId, seq, atMs, alert, kind, changes: JSON.parse(note ?? '[]') }
+      : { ...row, kind }
+  },
+)
 export const transitionTables = `alert_transition AS step JOIN alert ON alert.id = step.alert_id
   JOIN cluster ON cluster.id = alert.cluster_id AND NOT cluster.deleted
   LEFT JOIN alert_acknowledgement AS acked ON acked.alert_id = alert.id`
@@ -81,6 +93,18 @@ export function saveAlert(statements: Statements, alert: AlertInput): void {
     annotations: JSON.stringify(alert.annotations),
     state: JSON.stringify(alert.state),
   })
+}
+
+function changesOf(state: unknown): Pick<AcknowledgeableAlert, 'changeId' | 'change' | 'recentChanges'> | null {
+  const { details, changes } = (state ?? {}) as {
+    details?: { changeId?: string }
+    changes?: { recent: ChangeRecord[] } | null
+  }
+  // Releases up to 1.5 stored no field `changes`.
+  if (changes === undefined) return null
+  const change = changes?.recent.at(-1)
+  if (change !== undefined) return { changeId: change.id, change, recentChanges: changes?.recent }
+  return details?.changeId === undefined ? {} : { changeId: details.changeId }
 }
 
 function newestChangeOf(state: unknown): AcknowledgeableAlert['newestChange'] {

@@ -71,8 +71,11 @@ export function createAlertWriter(parts: OperatorParts): AlertWriter {
       write(() => {
         check(ownership)
         for (const alert of alerts) saveAlert(statements, alert)
-        const insertStep = statements.insert('alert_transition', 'alert_id, kind, at_ms, value, summary')
-        for (const step of steps) insertStep.save(step)
+        const insertStep = statements.insert('alert_transition', 'alert_id, kind, at_ms, value, summary, note')
+        for (const step of steps) {
+          const note = step.kind === 'changes' ? JSON.stringify(step.changes) : null
+          insertStep.save({ value: null, summary: '', ...step, note })
+        }
         if (feeds !== undefined && 'clusterId' in ownership) {
           statements.run('DELETE FROM alert_feed WHERE cluster_id = ?').run(ownership.clusterId)
           const insert = statements.run('INSERT INTO alert_feed VALUES (?, ?, ?)')

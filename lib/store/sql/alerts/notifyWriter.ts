@@ -45,6 +45,11 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
           .run('UPDATE notify_state SET cursor = ? WHERE cursor = ?')
           .run(cursor, fromCursor)
         if (changes !== 1) throw notOwnerError()
+        if (cursor > fromCursor) {
+          statements
+            .run(`DELETE FROM alert_transition WHERE seq > ? AND seq <= ? AND kind = 'changes'`)
+            .run(fromCursor, cursor)
+        }
         for (const { channelId, groupKey } of removedGroups) {
           statements.run('DELETE FROM notify_group WHERE channel_id = ? AND group_key = ?').run(channelId, groupKey)
         }

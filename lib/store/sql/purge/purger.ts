@@ -170,6 +170,7 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
         for (const column of ['labels', 'annotations', 'state']) replace('alert', column, inJson, 'AND id = ?', alertId)
         replace('alert', 'summary', [before, after], 'AND id = ?', alertId)
         replace('alert_transition', 'summary', [before, after], 'AND alert_id = ?', alertId)
+        replace('alert_transition', 'note', inJson, `AND alert_id = ? AND kind = 'changes'`, alertId)
         for (const table of ['notification', 'notify_group'])
           replace(table, 'document', inJson, 'AND instr(document, ?) > 0', alertId)
       })

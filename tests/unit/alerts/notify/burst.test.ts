@@ -21,8 +21,8 @@ it('turns 1,000 recorded changes into one request with their context', async () 
     ),
   )
   for (const id of ids) {
-    const { rule, labels, annotations, summary } = changeOf(id, 'ada', 0)
-    await alert(id, 'firing', { rule, labels, annotations, summary, groupKey: 'prod' })
+    const { rule, labels, summary, change: record } = changeOf(id, 'ada', 0)
+    await alert(id, 'firing', { rule, labels, summary, state: { changes: { recent: [record] } }, groupKey: 'prod' })
   }
   const writer = await openNotifyStore({ databaseUrl, clock })
   onTestFinished(() => writer.close())

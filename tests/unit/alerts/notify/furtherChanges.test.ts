@@ -1,58 +1,9 @@
 // @module-tag slow
 
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it } from 'vitest'
 import { builtInNamed } from '@/lib/alerts/builtin'
 import { incidentSteps } from '@/lib/alerts/notify/senders/incident'
-import { openOperatorWriter } from '@/lib/store'
-import { plannedMessages } from '@/tests/support/alerts/plannedMessages'
-import { eachChangeRule, feedHistory } from '@/tests/support/history/feedHistory'
-
-const each = eachChangeRule('Edits', {})
-const counting = { ...each, measure: { ...each.measure, by: ['name'] } }
-const webhook = { kind: 'webhook', url: 'http://receiver.test/' }
-const pager = { kind: 'pagerduty', routingKey: 'k' }
-
-/** Takes changes through the engine and the planner, in steps of five seconds. */
-async function watching(rule, settings = {}) {
-  const history = await feedHistory()
-  history.save(rule)
-  const options = { databaseUrl: history.databaseUrl, clock: history.clock }
-  const planner = await plannedMessages(
-    history.reader,
-    options,
-    await history.alerts.acquireAlerts('test', 3_600_000),
-    settings,
-  )
-  const operator = await openOperatorWriter(options)
-  onTestFinished(async () => void (await Promise.all([planner.close(), operator.close()])))
-  const messages = []
-  async function wait(seconds: number) {
-    for (let at = 0; at < seconds; at += 5) {
-      await history.evaluate(5_000)
-      messages.push(...(await planner.at(history.nowMs)))
-    }
-  }
-  return {
-    history,
-    messages,
-    wait,
-    authors: () => messages.map(({ title, text }) => [...new Set(`${title} ${text}`.match(/\buser\d+/g))].sort()),
-    async edit(manager: string, seconds: number, given = {}) {
-      await history.append([history.write({ name: 'prices', manager, ...given })])
-      await wait(seconds)
-    },
-    silence(seconds: number) {
-      const times = { startsMs: history.nowMs, endsMs: history.nowMs + seconds * 1_000, createdMs: 0, updatedMs: 0 }
-      return operator.saveSilence({
-        id: 's',
-        author: 'a',
-        reason: 'r',
-        matchers: [{ name: 'name', op: '=', value: 'prices' }],
-        ...times,
-      })
-    },
-  }
-}
+import { counting, each, pager, watching, webhook } from '@/tests/support/alerts/watchedChanges'
 
 it('announces each grant on one binding, and no resolution', async () => {
   const { edit, wait, messages } = await watching(builtInNamed('RBACWidened').rule)
@@ -101,15 +52,15 @@ it('announces nothing further for a rule that measures a rate', async () => {
 })
 
 it.each([
-  ['drops', each, []],
-  ['delays', counting, [['user2']]],
-])('a silence %s a change', async (_, rule, late) => {
+  ['per change', each],
+  ['per object', counting],
+])('a silence drops the changes that were made during it: %s', async (_, rule) => {
   const { edit, silence, authors } = await watching(rule)
   await edit('user1', 20)
   await silence(30)
   await edit('user2', 60)
   await edit('user3', 30)
-  expect(authors()).toEqual([['user1'], ...late, ['user3']])
+  expect(authors()).toEqual([['user1'], ['user3']])
 })
 
 it.each([
@@ -198,5 +149,41 @@ it('only delays a further change that was made before a silence', async () => {
   await silence(60)
   await edit('user3', 20)
   await edit('user4', 90)
-  expect(authors().flat()).toContain('user2')
+  expect(authors()).toEqual([['user1'], ['user2']])
+})
+
+it("describes a delayed change with the rule's own texts, although its alert has ended with a silenced one", async () => {
+  const annotations = { summary: '{{ labels.author }} edited {{ labels.name }}', team: 'shop' }
+  const rule = { ...counting, annotations }
+  const { operator, edit, silence, wait, messages } = await watching(rule, { target: webhook })
+  await operator.saveAlertRule({ id: rule.name, name: rule.name, source: 'database', document: rule })
+  await edit('user1', 5)
+  await silence(400)
+  await edit('user2', 420)
+  await wait(320)
+  expect(messages.map(({ reason }) => reason)).toEqual(['firing', 'resolved'])
+  for (const { alerts } of messages) {
+    const expected = { summary: 'user1 edited prices', team: 'shop', change_ids: 'e1-1', change_author: 'user1' }
+    expect(alerts[0].annotations).toMatchObject(expected)
+  }
+})
+
+it('shows Alertmanager no change that was made during a silence', async () => {
+  const { edit, silence, messages } = await watching(counting, { target: { ...webhook, kind: 'alertmanager' } })
+  await edit('user1', 5)
+  await silence(30)
+  await edit('user2', 400)
+  expect(messages.map(({ reason }) => reason)).toEqual(expect.arrayContaining(['firing', 'repeat', 'resolved']))
+  expect(JSON.stringify(messages)).not.toContain('user2')
+})
+
+it('keeps the records of changes out of the history of alerts, and deletes them once they are planned', async () => {
+  const { history, edit, wait } = await watching(counting)
+  const kindsOf = (steps) => steps.map(({ kind }) => kind)
+  await edit('user1', 0)
+  await history.evaluate()
+  expect(kindsOf(await history.reader.alertTransitionsAfter(0, 10))).toEqual(['firing', 'changes'])
+  expect(kindsOf(await history.reader.alertHistory({}, { limit: 10, beforeSeq: null }))).toEqual(['firing'])
+  await wait(5)
+  expect(kindsOf(await history.reader.alertTransitionsAfter(0, 10))).toEqual(['firing'])
 })

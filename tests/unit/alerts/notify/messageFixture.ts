@@ -29,11 +29,8 @@ export const changeOf = (id: string, author: string, secondsAgo: number, overrid
   alertOf(id, {
     summary: `prod: Custom: ${author} changed ConfigMap shop/${id}`,
     labels: { resource: 'configmaps', namespace: 'shop', name: id },
-    annotations: {
-      change_id: id,
-      change_author: author,
-      change_at: new Date(firedMs - secondsAgo * 1_000).toISOString(),
-    },
+    changeId: id,
+    change: { id, number: 1, atMs: firedMs - secondsAgo * 1_000, atSource: 'observed', author },
     ...overrides,
   })
 

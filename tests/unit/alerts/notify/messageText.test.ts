@@ -106,7 +106,7 @@ describe('a message about changes', () => {
   })
 
   it('marks an estimated time', () => {
-    const estimated = { ...edit, annotations: { ...edit.annotations, change_at_source: 'bound' } }
+    const estimated = { ...edit, change: { ...edit.change, atSource: 'bound' } }
     expect(bodyText(write([estimated]))).toContain('About 2026-03-01 03:19 UTC')
   })
 

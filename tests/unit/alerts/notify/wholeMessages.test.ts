@@ -152,9 +152,7 @@ it.each(cases.flatMap((kind) => seeds.map((seed) => [kind, seed])))('%s is whole
     /^https:\/\/scope\.example\/c\/prod\/(alerts(\/history|\/firing\/item\d+x(#runbook)?)?|history\?(at=item\d+x|range=\S+Z\.\.\S+Z))$/
   expect(`${title} ${text}`.match(/\bht\S*/g).filter((one) => one !== wiki && !ownLink.test(one))).toEqual([])
   expect(title + text).not.toMatch(/\p{Cs}|\ufffd|\u200d …/u)
-  const required = alerts.flatMap(
-    ({ rule, annotations }) => annotations.change_author ?? (rule === leaderChurnRule ? churn : []),
-  )
+  const required = alerts.flatMap(({ rule, change }) => change?.author ?? (rule === leaderChurnRule ? churn : []))
   expect(required.filter((one) => !text.includes(one))).toEqual([])
 })
 

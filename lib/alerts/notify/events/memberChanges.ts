@@ -1,0 +1,111 @@
+import { type ChangeRecord, changeAnnotations, maxRecentChanges } from '../../../contract'
+import { plural } from '../../../format/units'
+import { overflowSummary } from '../../rules/defaultSummary'
+import type { GroupMember } from '../groupDocument'
+import { countsChanges } from '../message/entries'
+import { type NotifiedAlert, withSummary } from '../notification'
+
+/** Keeps track of the changes of one alert that are meant for one channel. */
+
+/** Returns the labels that silences and channel filters match a change against. */
+export function labelsOfChange({ labels }: Pick<NotifiedAlert, 'labels'>, change: ChangeRecord) {
+  if (change.labels === undefined) return labels
+  const { alertname = '', severity = '', cluster = '' } = labels
+  return { ...labels, ...change.labels, alertname, severity, cluster }
+}
+
+export interface OfferedChanges {
+  /** The alert's last changes. They can be ahead of the queue. */
+  readonly recent: readonly ChangeRecord[]
+  /** The next changes in the queue. */
+  readonly queued: readonly ChangeRecord[]
+  /** True if the queue has no more changes of this alert. */
+  readonly isLast: boolean
+}
+
+/** Adds the changes that the member has not seen, in the order of their numbers, so that each is judged once. */
+export function withChanges(
+  member: GroupMember,
+  { recent, queued, isLast }: OfferedChanges,
+  isWanted: (change: ChangeRecord) => boolean,
+): GroupMember {
+  // An alert that was sent while its rule measured a rate has named one change.
+  const told = member.told ? recent.filter(({ number }) => number === 1) : []
+  const known = member.changes ?? { through: member.told ? 1 : 0, recent: told, total: told.length, unsent: 0 }
+  const firstQueued = queued[0]?.number ?? Number.POSITIVE_INFINITY
+  const fresh = [...recent.filter(({ number }) => number < firstQueued), ...queued].filter(
+    ({ number }) => number > known.through,
+  )
+  const skipped = (fresh[0]?.number ?? 0) - known.through - 1
+  if (fresh.length === 0 || (skipped > 0 && queued.length === 0 && !isLast)) return { ...member, changes: known }
+  const wanted = fresh.filter(isWanted)
+  // The skipped changes precede the channel or this release. Those of an overflow may be meant for other channels.
+  const added = wanted.length + (wanted.length === 0 || countsChanges(member.alert) ? 0 : skipped)
+  const changes = {
+    through: fresh.at(-1)?.number ?? known.through,
+    recent: [...known.recent, ...wanted].slice(-maxRecentChanges),
+    total: known.total + added,
+    unsent: known.unsent + added,
+  }
+  return { ...member, changes }
+}
+
+export const unsentCountOf = ({ changes }: GroupMember) => changes?.unsent ?? 0
+
+/** The newest of the unsent changes, oldest first. */
+export const unsentChangesOf = ({ changes }: GroupMember) =>
+  changes?.unsent ? changes.recent.slice(-changes.unsent) : []
+
+/** A silence can be saved after the changes that it covers have been found. */
+export function withoutChanges(member: GroupMember, isDropped: (change: ChangeRecord) => boolean): GroupMember {
+  const dropped = unsentChangesOf(member).filter(isDropped)
+  if (member.changes === undefined || dropped.length === 0) return member
+  const recent = member.changes.recent.filter((change) => !dropped.includes(change))
+  const count = recent.length === 0 ? member.changes.unsent : dropped.length
+  const { through, total, unsent } = member.changes
+  return { ...member, changes: { through, recent, total: total - count, unsent: unsent - count } }
+}
+
+export const withChangesSent = (member: GroupMember): GroupMember =>
+  member.changes === undefined ? member : { ...member, changes: { ...member.changes, unsent: 0 } }
+
+/** The text of a change until `withContext` has read it from the history. */
+const undescribed = ({ author }: ChangeRecord) => `a change by ${author || 'an unknown author'}, which History lists`
+
+/** Returns the alert as its channel may see it. The stored alert can describe a change that was silenced or filtered. */
+export function asSeen({ alert, changes }: GroupMember, count = changes?.total ?? 0): NotifiedAlert {
+  const change = changes?.recent.at(-1)
+  if (changes === undefined || change === undefined || alert.change === undefined) return alert
+  if (alert.change.number === 1 && change.number === 1) return alert
+  const isOverflow = countsChanges(alert)
+  const isDescribed = isOverflow || change.id === alert.change.id
+  const annotations = { ...(isDescribed && alert.annotations), ...changeAnnotations(changes.recent, true) }
+  const seen = { ...alert, annotations, change, changeId: change.id }
+  if (isOverflow) return withSummary(seen, overflowSummary(alert.cluster, alert.rule, count, alert.labels.author))
+  if (isDescribed) return seen
+  const summary = `${alert.cluster}: ${alert.rule}: ${undescribed(change)}`
+  return { ...seen, summary, quotedSummary: null, needsDescription: true }
+}
+
+/** Announces the unsent changes. A change is no less new because its rule's window has passed while it waited. */
+export function asNew(member: GroupMember): NotifiedAlert {
+  const count = unsentCountOf(member)
+  const alert = { ...asSeen(member, count), firing: true, endsMs: null }
+  const earlier = unsentChangesOf(member).slice(0, -1)
+  if (count === 1 || alert.change === undefined || countsChanges(alert)) return alert
+  const entryOf = (change: ChangeRecord, summary: string, labels = {}) => ({
+    summary,
+    labels,
+    annotations: changeAnnotations([change], false),
+    change,
+    changeId: change.id,
+  })
+  const earlierChanges = earlier.map((change) => entryOf(change, `${alert.cluster}: ${undescribed(change)}`))
+  const omitted = count - 1 - earlier.length
+  if (omitted > 0) {
+    const oldest = { ...(earlier[0] ?? alert.change), author: 'authors that History names' }
+    const summary = `${plural(omitted, 'earlier change')}, which only History lists`
+    earlierChanges.push(entryOf(oldest, summary, { omitted: String(omitted) }))
+  }
+  return { ...alert, earlierChanges }
+}

@@ -1,0 +1,59 @@
+import type { AlertRuleInput, ChangeRecord } from '../../../contract'
+import { authorsOf } from '../../../query/audit/auditItem'
+import { changeWithId } from '../../../query/changes/changeWithId'
+import { messageSummaryOf } from '../../../query/changes/messageSummaryOf'
+import type { ClusterRow, StoreReader } from '../../../store'
+import { detailsOf } from '../../evaluation/changeLabels'
+import type { Labels } from '../../evaluation/measured'
+import { changeSentence } from '../../rules/defaultSummary'
+import { windowText } from '../../rules/ruleWindow'
+import { fillTemplate, valueText } from '../../rules/template'
+import type { NotifiedAlert } from '../notification'
+
+export type DescribedChanges = Partial<Pick<NotifiedAlert, 'summary' | 'annotations' | 'earlierChanges'>>
+
+/**
+ * A stored alert describes only its newest change. This describes the other changes of a message, without their values.
+ * One that is no longer stored keeps the text that it has.
+ */
+export async function describedChanges(
+  reader: StoreReader,
+  cluster: ClusterRow,
+  alert: NotifiedAlert,
+  rule: AlertRuleInput | undefined,
+): Promise<DescribedChanges> {
+  async function detailsOfRecord(change: ChangeRecord | undefined): Promise<Labels | null> {
+    const row = change && (await changeWithId(reader, cluster, change.id))
+    if (!row) return null
+    const by = (await authorsOf({ reader }, cluster, [row]))(row)
+    const summary = await messageSummaryOf(reader, cluster, row)
+    const details = detailsOf({ ...row, summary, by, isUncertain: false, hasWaited: false })
+    return change.author === '' ? details : { ...details, author: change.author }
+  }
+  const earlierChanges = await Promise.all(
+    (alert.earlierChanges ?? []).map(async (entry) => {
+      const labels = entry.labels.omitted === undefined ? await detailsOfRecord(entry.change) : null
+      if (labels === null) return entry
+      const change = entry.change && { ...entry.change, author: labels.author ?? '' }
+      return { ...entry, summary: `${cluster.name}: ${changeSentence(labels)}`, labels, change }
+    }),
+  )
+  const details = alert.needsDescription ? await detailsOfRecord(alert.change) : null
+  return { ...(alert.earlierChanges && { earlierChanges }), ...(details && textsOf(alert, details, rule)) }
+}
+
+function textsOf(alert: NotifiedAlert, details: Labels, rule: AlertRuleInput | undefined) {
+  const { cluster, severity, unit } = alert
+  const plain = {
+    value: valueText(alert.value, unit),
+    threshold: valueText(alert.threshold, unit),
+    window: rule === undefined ? '' : windowText(rule.measure),
+    cluster,
+    severity,
+    rule: alert.rule,
+  }
+  const values = { plain, labels: { ...details, ...alert.labels } }
+  const filled = Object.entries(rule?.annotations ?? {}).map(([name, text]) => [name, fillTemplate(text, values)])
+  const annotations: Record<string, string> = { ...Object.fromEntries(filled), ...alert.annotations }
+  return { annotations, summary: annotations.summary ?? `${cluster}: ${alert.rule}: ${changeSentence(details)}` }
+}

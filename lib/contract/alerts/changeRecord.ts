@@ -1,0 +1,60 @@
+import { z } from 'zod'
+import { timeOf } from '../../core/time/instant'
+
+/** One change that a rule announces. It has no text about the change, which a message reads from the history. */
+export const changeRecord = z.object({
+  id: z.string(),
+  /** Its position among the changes of its alert, from 1. */
+  number: z.number(),
+  atMs: z.number(),
+  atSource: z.string(),
+  author: z.string(),
+  /** The labels that an alert of its own would have. Only a change beyond the limit of series has them. */
+  labels: z.record(z.string(), z.string()).optional(),
+})
+export type ChangeRecord = z.infer<typeof changeRecord>
+
+/** An alert keeps the records of this many changes, and a message describes as many of them. */
+export const maxRecentChanges = 20
+
+/** The public annotations of an alert that announces these changes. */
+export function changeAnnotations(recent: readonly ChangeRecord[], isCounted: boolean): Record<string, string> {
+  const newest = recent.at(-1)
+  if (newest === undefined) return {}
+  return {
+    change_id: newest.id,
+    change_at: timeOf(newest.atMs),
+    change_at_source: newest.atSource,
+    change_author: newest.author,
+    ...(isCounted && { change_ids: recent.map(({ id }) => id).join(' '), change_count: String(newest.number) }),
+  }
+}
+
+/**
+ * Releases up to 1.5 stored changes only as annotations. This is the only code that reads them. They have no time for
+ * any change but the newest, so the others get the start of their alert.
+ */
+export function changesOfEarlierRelease(
+  annotations: Readonly<Record<string, string>>,
+  activeMs: number,
+): { changeId?: string; change?: ChangeRecord; recentChanges?: ChangeRecord[] } {
+  const {
+    change_id: changeId,
+    change_at: at,
+    change_at_source: atSource = '',
+    change_author: author = '',
+  } = annotations
+  const link = changeId === undefined ? {} : { changeId }
+  if (at === undefined) return link
+  const number = Number(annotations.change_count) || 1
+  const change = { id: changeId ?? '', number, atMs: Date.parse(at) || activeMs, atSource, author }
+  const ids = annotations.change_ids?.split(' ').slice(0, -1) ?? []
+  const earlier = ids.map((id, index) => ({
+    id,
+    number: number - ids.length + index,
+    atMs: activeMs,
+    atSource: 'bound',
+    author: '',
+  }))
+  return { ...link, change, recentChanges: [...earlier, change] }
+}
