@@ -24,7 +24,10 @@ export interface QuotaStatus {
 
 export function quotaStatus(cluster: Cluster, nowMs: number): QuotaStatus {
   const { tone, label } = quotaOutlook(cluster, nowMs)
-  const notes = [cluster.quotaAssumed && 'quota assumed', wasNeverCompacted(cluster) && 'never compacted']
+  const notes = [
+    cluster.quotaAssumed && 'quota assumed',
+    wasNeverCompacted(cluster) && !cluster.quota.mostlyFree && 'never compacted',
+  ]
   return { tone, label: [label, ...notes].filter(Boolean).join(', ') }
 }
 

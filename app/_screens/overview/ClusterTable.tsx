@@ -214,9 +214,7 @@ function Database({ cluster, nowMs }: { cluster: Cluster; nowMs: number }) {
         {of === null ? '' : ` of ${of.amount} ${of.unit}`}
       </span>
       <QuotaBar sizeBytes={dbSizeBytes} inUseBytes={dbSizeInUseBytes} quotaBytes={quotaBytes} tone={quota.tone} />
-      <small className={quota.tone === 'neutral' ? undefined : `tone-${quota.tone}`} title={quota.label}>
-        {quota.label}
-      </small>
+      <small className={quota.tone === 'neutral' ? undefined : `tone-${quota.tone}`}>{quota.label}</small>
     </div>
   )
 }

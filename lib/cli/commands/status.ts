@@ -14,7 +14,13 @@ import { isMissing } from '../../contract/history/gaps'
 import { beganWithRestore } from '../../contract/history/kinds'
 import { scopeText } from '../../core/cluster/recordingScope'
 import { AppError } from '../../core/errors'
-import { clusterHealth, clusterProblems, formatHealth, memberCountMissingFrom } from '../../format/clusterHealth'
+import {
+  clusterHealth,
+  clusterProblems,
+  defragmentAdvice,
+  formatHealth,
+  memberCountMissingFrom,
+} from '../../format/clusterHealth'
 import { formatBackupStatus, formatRecordingStatus, quotaStatus, recordedSince } from '../../format/clusterStatus'
 import { etcdctlSetup } from '../../format/etcdctl'
 import { withAsOf } from '../../format/heldAlert'
@@ -211,7 +217,8 @@ function formatDatabase(cluster: Cluster, nowMs: number): string {
   const { label: text } = quotaStatus(cluster, nowMs)
   if (dbSizeBytes === null) return text
   const size = formatBytes(dbSizeBytes)
-  return `${quotaBytes === null ? size : `${size} of ${formatBytes(quotaBytes)}`}, ${text}`
+  const separator = text === defragmentAdvice(cluster) ? '.' : ','
+  return `${quotaBytes === null ? size : `${size} of ${formatBytes(quotaBytes)}`}${separator} ${text}`
 }
 
 function formatHistory(cluster: Cluster): string {

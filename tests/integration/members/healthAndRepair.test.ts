@@ -161,6 +161,7 @@ describeNewestEtcd('maintenance on etcd %s', (version) => {
     )
     expect(full.backup?.lastSnapshotAt ?? null).toBeNull()
     await expect.poll(async () => (await status()).out).toContain('its history has never been compacted')
+    expect((await status()).out).toMatch(/^ +members +1 of 1 member healthy$/m)
 
     const startedMs = Date.now()
     const commands = await advice()
