@@ -112,7 +112,7 @@ export const channelKinds = {
         name: 'headers',
         label: 'Other headers',
         type: 'headers',
-        hint: 'One "Name: value" on each line. They are stored as a secret.',
+        hint: 'One on each line, such as "X-Api-Key: abc". They are stored encrypted.',
         description: 'Further HTTP headers, as a mapping or with one "Name: value" on each line.',
         secret: 'sent',
         optional: true,
