@@ -157,7 +157,7 @@ describe('a channel', () => {
 })
 
 describe('a silence', () => {
-  it("is prefilled with the alert's labels, and suppresses the notification until it ends", async () => {
+  it("is prefilled with the alert's labels, and drops the changes that are made until it ends", async () => {
     const labels = encodeURIComponent(JSON.stringify({ alertname: 'LiveKey', key: '/live/second' }))
     const { page } = await openPage(`/c/default/alerts/silences?new=${labels}`)
     const form = page.getByRole('complementary', { name: 'Silence' })
@@ -178,7 +178,11 @@ describe('a silence', () => {
     await page.getByText('rack move').click()
     await form.getByRole('button', { name: 'End now' }).click()
     await page.getByRole('heading', { name: 'Nothing is silenced' }).waitFor()
-    await until('the suppressed notification', () => firingKeys().includes('/live/second'))
+    await etcd.etcdctl('put', '/live/fourth', 'x')
+    await until('a change after the silence', () => firingKeys().includes('/live/fourth'))
+    expect(firingKeys()).not.toContain('/live/second')
+    await etcd.etcdctl('put', '/live/second', 'y')
+    await until('a further change of the silenced key', () => firingKeys().includes('/live/second'))
   })
 
   it('repeats weekly until it is ended', async () => {
