@@ -431,7 +431,8 @@ function withSubjects(group: GroupDocument, sent: Notification['alerts']): Group
   const byId = new Map(sent.map((alert) => [alert.id, alert]))
   const members = group.members.map((one): GroupMember => {
     const [{ told, alert }, { summary, brief } = {}] = [one, byId.get(one.alert.id)]
-    if (!told || !summary || alert.quotedSummary || alert.quotedError) return one
+    // A resolution links to the newest change, so its summary must be about that one too.
+    if (!told || !summary || alert.changeId || alert.quotedSummary || alert.quotedError) return one
     // A user's own summary does not say that an incident is over, so the resolution is still needed.
     const state = told.state === 'over' && brief && !brief.saysOver ? 'firing' : told.state
     return { ...one, told: { ...told, summary, state } }

@@ -55,3 +55,12 @@ it('announces the changes of a long pause without taking them for a burst', asyn
   expect(authors()).toEqual([users])
   expect((await history.fired()).map(({ severity }) => severity)).toEqual(['warning'])
 })
+
+it.each(['n 1 → 2', null])('links the end of a burst to the change that its title names (%s)', async (summary) => {
+  const { edit, wait, messages } = await watching(escalating)
+  for (const user of users.slice(0, 3)) await edit(user, 0, { summary })
+  for (const user of users.slice(3)) await edit(user, 20, { summary })
+  await wait(600)
+  const { title, text } = withSeverity(messages, 'critical').at(-1)
+  expect(text).toContain(`at=e1-${/^\[RESOLVED\].* user(\d)/.exec(title)[1]}`)
+})
