@@ -197,6 +197,18 @@ it('reverts a Service, which keeps its assigned address and port', async () => {
   }
 })
 
+it.each([
+  ['whole', []],
+  ['patched', ['--patch']],
+])('returns an assigned node port that was edited (%s)', async (name, flags) => {
+  await plane.kubectl(['create', 'service', 'nodeport', name, '--tcp=80:8080'])
+  const { spec } = await read(`svc/${name}`)
+  // The API server assigns the lowest ports last.
+  const revision = await edit(`svc/${name}`, { spec: { ports: [{ port: 80, nodePort: 30_000 + name.length }] } })
+  expect((await rollBack(`svc/default/${name}`, '--undo', revision, ...flags)).exitCodes).toEqual([0])
+  expect((await read(`svc/${name}`)).spec).toEqual(spec)
+})
+
 it('applies a large rollback from a file, which spares the objects that were written since', async () => {
   const inBulk = (line: string) => plane.kubectl([...line.split(' '), '-n', 'bulk'])
   await inBulk('create namespace bulk')
@@ -209,6 +221,63 @@ it('applies a large rollback from a file, which spares the objects that were wri
   await inBulk('create cm taken --from-literal=v=later')
   for (const command of commands) await run(command)
   expect(await inBulk('get cm edited gone plain taken -o jsonpath={..v}')).toBe('later good good later')
+
+  await rollBack('-n', 'bulk', '--at', at)
+  expect(await inBulk('get cm edited gone plain taken -o jsonpath={..v}')).toBe('good good good good')
+})
+
+it.each([
+  ['patches', 'small', 'bad'],
+  ['a file', 'large', 'x'.repeat(20_000)],
+])('does not bring back an object that was deleted after the preview, with %s', async (_, namespace, bad) => {
+  const inNamespace = (line: string) => plane.kubectl([...line.split(' '), '-n', namespace])
+  await inNamespace(`create namespace ${namespace}`)
+  for (const name of ['edited', 'gone']) await inNamespace(`create cm ${name} --from-literal=v=good`)
+  await inNamespace('create rolebinding revoked --clusterrole=admin --user=bob')
+  const at = await settle()
+  await inNamespace(`patch cm edited -p {"data":{"v":"${bad}"}}`)
+  await inNamespace('delete cm gone')
+  const { commands } = await prepare('-n', namespace, '--at', at)
+  await inNamespace('delete rolebinding revoked')
+  for (const command of commands) await run(command)
+  expect(await inNamespace('get cm edited gone -o jsonpath={..v}')).toBe('good good')
+  expect(await inNamespace('get rolebindings -o name')).toBe('')
+})
+
+it('restores a completed Secret, but not over one that was created after the preview', async () => {
+  const inVault = (line: string) => plane.kubectl([...line.split(' '), '-n', 'vault'])
+  await inVault('create namespace vault')
+  await inVault('create cm large --from-literal=v=good')
+  for (const name of ['lost', 'rotated']) await inVault(`create secret generic ${name} --from-literal=v=old`)
+  const at = await settle()
+  await inVault(`patch cm large -p {"data":{"v":"${'x'.repeat(20_000)}"}}`)
+  await inVault('delete secret lost rotated')
+  const { commands, err } = await prepare('-n', 'vault', '--at', at)
+  const [, file] = /Saved (\S+yaml)/.exec(err)
+  const uncommented = readFileSync(file, 'utf8').replace(/^# ---\n(# .*\n)+?.*FILL IN.*\n/gm, (template) =>
+    template.replace(/^# /gm, '').replace('FILL IN', 'old'),
+  )
+  writeFileSync(file, uncommented)
+  await inVault('create secret generic rotated --from-literal=v=new')
+  for (const command of commands) await run(command)
+  expect(await inVault('get secret lost rotated -o jsonpath={..v}')).toBe(`${btoa('old')} ${btoa('new')}`)
+})
+
+it("returns a re-created object to Helm, but not another person's object of that name", async () => {
+  const managers = () => plane.kubectl(['get', 'cm/charted', '--show-managed-fields', '-o', 'jsonpath={..manager}'])
+  const metadata = { name: 'charted', annotations: { 'meta.helm.sh/release-name': 'shop' } }
+  const manifest = JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { v: '1' } })
+  await plane.kubectl(['apply', '--server-side', '--field-manager=helm', '-f', '-'], manifest)
+  const at = await settle()
+  await plane.kubectl(['delete', 'cm/charted'])
+  const { commands } = await prepare('cm/default/charted', '--at', at)
+  await plane.kubectl(['create', 'cm', 'charted', '--from-literal=v=theirs'])
+  for (const command of commands) await run(command)
+  expect(await managers()).toBe('kubectl-create')
+
+  await plane.kubectl(['delete', 'cm/charted'])
+  for (const command of commands) await run(command)
+  expect(await managers()).toBe('helm')
 })
 
 it('restores a removed probe with a patch, but not into a probe that was added later', async () => {

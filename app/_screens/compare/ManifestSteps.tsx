@@ -70,7 +70,7 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
         <p className="mid">
           {objects.length === 0 && !truncated
             ? 'Nothing to roll back. The current state already matches.'
-            : `The file also has ${plural(unchanged, 'unchanged object')}.`}
+            : `The file leaves out ${plural(unchanged, 'unchanged object')}.`}
         </p>
       )}
     </Steps>

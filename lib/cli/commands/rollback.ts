@@ -1,6 +1,4 @@
-import { readFile, writeFile } from 'node:fs/promises'
 import { basename } from 'node:path'
-import { text } from 'node:stream/consumers'
 import { AppError, badRequest } from '../../core/errors'
 import { contextNote, endpointNote } from '../../format/clusterCommands'
 import { simplifiedDiffNote } from '../../format/diffNotes'
@@ -10,6 +8,7 @@ import { chosenCluster, clusterOption } from '../chosenCluster'
 import { type KeyArgument, keyArgument, resolveKey } from '../objectKey'
 import { plainRollback } from '../plainRollback'
 import { queryCommand } from '../queryCommand'
+import { saveManifest, saveOnce } from '../saveRollback'
 import type { Source } from '../source/source'
 import { visibleLines } from '../terminal/visibleText'
 import { parseRevisionOrTime } from '../timeOptions'
@@ -80,7 +79,7 @@ export const rollback = queryCommand(
           patch ? patchConflictText(patch) : noPatchText(plain ? plainKeyReason : response.noPatchReason),
         )
       if (!more['dry-run']) {
-        await save(patch.file.name, patch.file.text)
+        await saveOnce(patch.file.name, patch.file.text)
         terminal.note(`Saved ${patch.file.name}. Read it before you apply it.`)
       }
       return printCommands(patch.command)
@@ -93,7 +92,8 @@ export const rollback = queryCommand(
     if (patch?.file && advice.some(({ kind }) => kind === 'later-changes'))
       terminal.note(`To keep the later changes, use --undo ${patch.revision} --patch.`)
     if (file !== null && !more['dry-run']) {
-      await save(basename(file.name), file.text ?? source.download('export', { ...file.exportQuery, cluster: name }))
+      const content = file.text ?? source.download('export', { ...file.exportQuery, cluster: name })
+      await (plain ? saveOnce : saveManifest)(basename(file.name), content)
       const use = isFileOptional({ file, commands }) ? 'The commands do not read it.' : 'Read it before you apply it.'
       terminal.note(visibleLines(`Saved ${file.name}. ${use}`))
     }
@@ -110,12 +110,4 @@ async function latestEdit(source: Source, cluster: string, keyName: KeyArgument)
   )
   if (latest === undefined) throw new AppError('NOT_FOUND', 'No configuration change of this key is recorded.')
   return { undo: latest.revision, epoch: latest.epoch }
-}
-
-/** Fails if the file exists with other content, because the user may have added the values of Secrets to it. */
-async function save(name: string, content: string | AsyncIterable<string | Uint8Array>): Promise<void> {
-  const existing = await readFile(name, 'utf8').catch(() => null)
-  if (existing === null) await writeFile(name, content, { flag: 'wx' })
-  else if (existing !== (typeof content === 'string' ? content : await text(content)))
-    throw new AppError('BAD_REQUEST', `${name} already exists with other content. Move or delete it, then try again.`)
 }

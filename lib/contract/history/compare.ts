@@ -84,9 +84,13 @@ export const exportQuery = z.object({
       'For YAML, also exports finished Jobs and Pods, and objects that an owner or the control plane would re-create.',
     ),
   pinned: z
-    .enum(['true', 'false'])
+    .string()
+    .regex(/^\d{1,9}:\d{1,19}$/, 'Expected EPOCH:REVISION, such as 1:5901.')
     .optional()
-    .describe('For YAML, adds a `resourceVersion` to each object, so that replacing it fails after any later write.'),
+    .describe(
+      'For YAML, exports only the objects that differ at this EPOCH:REVISION, each with its `resourceVersion` there. ' +
+        'Replacing an object then fails after any later write.',
+    ),
   lost: z
     .enum(['true', 'false'])
     .optional()

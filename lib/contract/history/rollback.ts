@@ -42,7 +42,7 @@ export const rollbackResponse = z.object({
   commands: z
     .array(z.string())
     .describe(
-      'Shell commands, to run in this order. They fail instead of overwriting a later edit. Empty if there is nothing to apply. Without a known context, they act on the current one.',
+      'Shell commands, to run in this order. A patch or a replacement fails instead of overwriting a later edit. Empty if there is nothing to apply. Without a known context, they act on the current one.',
     ),
   guardedCommands: z
     .array(z.string())

@@ -1,4 +1,6 @@
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
+import { objectAt, objectsAt } from '../decode/fields'
+import { metadataOf } from '../decode/identity'
 import { managersOf } from '../describe/managedFields'
 import { withoutField } from './boundFields'
 
@@ -12,10 +14,17 @@ export function restorableService(service: JsonObject, live: JsonObject | null):
   if (spec.clusterIP !== 'None' && !isChosen('clusterIP'))
     spec = withoutField(withoutField(spec, ['clusterIP']), ['clusterIPs'])
 
+  // The API server keeps the present port if a manifest has none, so an assigned port that was edited must be named.
+  const liveSpec = live !== null && metadataOf(live).uid === metadataOf(service).uid ? objectAt(live, 'spec') : null
+  const livePorts = liveSpec && [
+    liveSpec.healthCheckNodePort,
+    ...objectsAt(liveSpec, 'ports').map((port) => port.nodePort),
+  ]
   const assigned: unknown[] = []
   const withoutAssigned = (object: JsonObject, field: string, isKept: boolean) => {
     // Without managedFields, an assigned port cannot be distinguished from a chosen one, so the port is kept.
     if (object[field] === undefined || isKept || fieldSets.length === 0) return object
+    if (livePorts?.includes(object[field]) === false) return object
     assigned.push(object[field])
     return withoutField(object, [field])
   }

@@ -51,7 +51,7 @@ export async function exportKeys(scope: Scope, typed: InputOf<'export'>): Promis
     fileName: `${fileStem(cluster.name, source)}.${input.format}`,
     mediaType: isYaml ? 'application/yaml; charset=utf-8' : 'application/x-ndjson; charset=utf-8',
     pieces: isYaml
-      ? restoreFile(scope, source, { owned: input.owned === 'true', pinned: input.pinned === 'true' })
+      ? restoreFile(scope, source, { owned: input.owned === 'true', pinned: input.pinned })
       : ndjsonPieces(scope, source),
   }
 }

@@ -109,7 +109,8 @@ export function restorePart(
  * Adds a precondition to a part's document, so that `replace` fails after any other write. For a deleted object, pass
  * the revision that is restored: `create` ignores it, and `replace` cannot overwrite a later object of that name.
  */
-export function pinnedText({ text, document }: YamlPart, revision: bigint): string {
+export function pinnedText({ text, document, needsCompletion }: YamlPart, revision: bigint): string {
+  if (needsCompletion) return text.replace('\n# metadata:\n', `$&#   resourceVersion: "${revision}"\n`)
   if (document === undefined) return text
   return text.replace('\nmetadata:\n', `$&  resourceVersion: "${revision}"\n`)
 }

@@ -1,13 +1,15 @@
-import type { RollbackAdvice, RollbackResponse } from '../../contract'
+import { commandTargetOf, type RollbackAdvice, type RollbackResponse } from '../../contract'
 import { stringifyExactJson } from '../../core/json/exactJson'
 import { yamlSafeJson } from '../../core/text/printYaml'
 import { type ContextTarget, kubectl } from '../../format/clusterCommands'
 import { sh } from '../../format/shellQuote'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
-import { textAt } from '../../kubernetes/decode/fields'
+import { objectAt, textAt } from '../../kubernetes/decode/fields'
 import { metadataOf } from '../../kubernetes/decode/identity'
 import { obstacleOfPatch } from '../../kubernetes/restore/obstacles'
 import { type PatchOperation, undoPatch } from '../../kubernetes/restore/undoPatch'
+import type { ClusterRow } from '../../store/store'
+import { previewPointOf } from './exportTarget'
 import { patchCommandOf } from './patchCommand'
 import { manifestOf } from './recordedObject'
 import { adviceOf, isAppliedByHelm } from './undoAdvice'
@@ -38,15 +40,16 @@ export const replaceCommandOf = (fileName: string, target: ContextTarget): strin
 /** Turns the plan's `replace` into a patch for each object. If that is not possible, its file gets preconditions. */
 export function checkedCommands(
   { file, commands, advice, written = [], pinnedText = null }: UncheckedPlan,
-  target: ContextTarget,
+  cluster: ClusterRow,
 ): Pick<RollbackResponse, 'file' | 'commands' | 'advice'> {
+  const target = commandTargetOf(cluster)
   if (file === null) return { file, commands, advice }
   const ofHelm = written.filter(({ recorded }) => isAppliedByHelm(recorded))
   const others = commands.filter((command) => command !== replaceCommandOf(file.name, target))
   const existing = written.filter(({ isExisting }) => isExisting)
   const reverts = file.text === null || existing.length > maxPatchedObjects ? null : revertsOf(existing, target)
   if (reverts === null) {
-    const pinned = { ...file, text: pinnedText, exportQuery: { ...file.exportQuery, pinned: 'true' } }
+    const pinned = { ...file, text: pinnedText, exportQuery: { ...file.exportQuery, pinned: previewPointOf(cluster) } }
     const warnings = adviceOf('manifest', pinnedWarning, ...(ofHelm.length > 0 ? [forceWarning] : []))
     return { file: pinned, commands, advice: [...advice, ...warnings] }
   }
@@ -63,8 +66,8 @@ export function checkedCommands(
 }
 
 const pinnedWarning =
-  'replace reports an error for an object that was deleted, or written after this preview, even if only its status ' +
-  'changed. After a conflict, prepare the rollback again.'
+  'replace reports an error for an object that was written after this preview, even if only its status changed. ' +
+  'After a conflict, prepare the rollback again.'
 const forceWarning = 'Run the next Helm upgrade with --force-conflicts.'
 const handoverWarning =
   'The patch of managedFields returns the fields to Helm. Without it, the next upgrade fails with a conflict.'
@@ -90,10 +93,17 @@ function revertsOf(objects: readonly Written[], target: ContextTarget): Map<Writ
 
 /** kubectl becomes the owner of the fields that it writes, so a second write restores the recorded owners. */
 function handoverOf({ isExisting, recorded, document }: Written, target: ContextTarget): string | null {
-  const path = '/metadata/managedFields'
-  // Entries of server-side apply come first, so this fails if Helm has re-created the object in the meantime.
-  const tests: PatchOperation[] = isExisting ? [] : [{ op: 'test', path: `${path}/0/operation`, value: 'Update' }]
-  return inlinePatchOf(document, [...tests, { op: 'add', path, value: metadataOf(recorded).managedFields }], target)
+  const handover = { op: 'add', path: '/metadata/managedFields', value: metadataOf(recorded).managedFields } as const
+  if (isExisting) return inlinePatchOf(document, [handover], target)
+  const release = textAt(objectAt(metadataOf(document), 'annotations'), 'meta.helm.sh/release-name')
+  if (release === null) return null
+  // This also runs if `create` has failed, because Helm or someone else has taken the name.
+  const tests: PatchOperation[] = [
+    { op: 'test', path: '/metadata/annotations/meta.helm.sh~1release-name', value: release },
+    // Entries of server-side apply come first.
+    { op: 'test', path: '/metadata/managedFields/0/operation', value: 'Update' },
+  ]
+  return inlinePatchOf(document, [...tests, handover], target)
 }
 
 function inlinePatchOf(object: JsonObject, operations: readonly PatchOperation[], target: ContextTarget) {

@@ -1,4 +1,4 @@
-import { AppError } from '../../core/errors'
+import { AppError, badRequest } from '../../core/errors'
 import { prefixRange } from '../../core/text/keyBytes'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { parseKey } from '../../kubernetes/decode/parseKey'
@@ -60,6 +60,21 @@ export async function readRow(
   if (row === null)
     throw new AppError('INTERNAL', `A key modified at revision ${modRevision} has no stored version at that revision.`)
   return row
+}
+
+/** Names the latest recorded point, as the export's parameter `pinned` takes it. */
+export function previewPointOf({ epochs }: ClusterRow): string {
+  return `${epochs.at(-1)?.epoch}:${epochs.at(-1)?.storedRevision}`
+}
+
+/** The cluster as if its recording ended at that point. */
+export function asPreviewed(cluster: ClusterRow, pinned: string): ClusterRow {
+  const [epoch = '', revision = ''] = pinned.split(':')
+  const last = cluster.epochs.find((known) => known.epoch === Number(epoch))
+  if (last === undefined || BigInt(revision) > last.storedRevision)
+    throw badRequest('pinned', `Revision ${revision} of epoch ${epoch} is not recorded.`)
+  const earlier = cluster.epochs.filter((known) => known.epoch < last.epoch)
+  return { ...cluster, epochs: [...earlier, { ...last, storedRevision: BigInt(revision) }] }
 }
 
 interface LatestState {

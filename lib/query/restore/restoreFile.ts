@@ -1,4 +1,5 @@
 import { commandTargetOf } from '../../contract'
+import { isEqualJson } from '../../core/json/isEqualJson'
 import { byteText } from '../../core/text/byteText'
 import { textOfBytes } from '../../core/text/keyBytes'
 import { timeOf } from '../../core/time/instant'
@@ -17,9 +18,16 @@ import { recordedIn, scopeNotice } from '../common/recordedScope'
 import type { Scope } from '../common/scope'
 import { type AppMembers, appMembersOf, isMember, isSelected } from './appMembers'
 import { deleteCommandOf } from './deleteCommand'
-import { type ExportSelection, type ExportTarget, latestStateOf, listKeysIn, readRow } from './exportTarget'
+import {
+  asPreviewed,
+  type ExportSelection,
+  type ExportTarget,
+  latestStateOf,
+  listKeysIn,
+  readRow,
+} from './exportTarget'
 import { definitionsOfApp, deletedVersionOf, prefixOfInstances, prerequisiteKeysOf } from './prerequisites'
-import { isOfApp } from './recordedObject'
+import { isOfApp, manifestOf } from './recordedObject'
 import { titleOf } from './undoAdvice'
 
 /** The maximum number of objects listed as created after the target revision. */
@@ -35,7 +43,12 @@ type Listed = { readonly key: Uint8Array } & (
 interface Piece {
   readonly text: string
   /** The recorded version that this part restores, and the current state of its key. */
-  readonly source?: YamlPart & { readonly row: ValueRow; readonly live: Awaited<ReturnType<typeof latestStateOf>> }
+  readonly source?: YamlPart & {
+    readonly row: ValueRow
+    readonly live: Awaited<ReturnType<typeof latestStateOf>>
+    /** Only a rollback compares the two. */
+    readonly isUnchanged: boolean
+  }
   /** The deleted CustomResourceDefinitions that other objects in the file need. */
   readonly definitions?: readonly ValueRow[]
   readonly warnings?: readonly string[]
@@ -47,13 +60,16 @@ interface Piece {
  * Generates a rollback manifest, with dependencies first. Objects that should not be re-created are listed in comments
  * only. The last line contains the totals, so its absence shows that a download was truncated.
  */
-export async function* restoreFile(
+export function restoreFile(
   scope: Scope,
   target: ExportTarget,
-  options: { owned: boolean; pinned?: boolean },
+  { owned, pinned }: { owned: boolean; pinned?: string | undefined },
 ): AsyncGenerator<string> {
-  for await (const piece of restorePieces(scope, target, options))
-    yield options.pinned ? pinnedTextOf(piece) : piece.text
+  const cluster = pinned === undefined ? target.cluster : asPreviewed(target.cluster, pinned)
+  return (async function* () {
+    for await (const piece of restorePieces(scope, { ...target, cluster }, { owned, isRollback: pinned !== undefined }))
+      yield pinned === undefined ? piece.text : pinnedTextOf(piece)
+  })()
 }
 
 export const pinnedTextOf = ({ text, source }: Piece): string =>
@@ -62,12 +78,13 @@ export const pinnedTextOf = ({ text, source }: Piece): string =>
 export async function* restorePieces(
   scope: Scope,
   target: ExportTarget,
-  options: { owned: boolean },
+  options: { owned: boolean; isRollback: boolean },
 ): AsyncGenerator<Piece> {
   const owned = options.owned || target.row !== null
   const members = await appMembersOf(scope, target, owned)
   const prefixes = kubernetesPrefixesOf(scope, target.cluster)
   const commandTarget = commandTargetOf(target.cluster)
+  const isCurrentEpoch = target.cluster.epochs.at(-1)?.epoch === target.point.epoch
   const counts = { object: 0, withheld: 0, other: 0, leftOut: 0 }
   function unknownPiece(key: Uint8Array): Piece {
     counts.other += 1
@@ -109,10 +126,20 @@ export async function* restorePieces(
     else if ('row' in one || isSelected(row, one.selection, members)) {
       const live = await latestStateOf(scope, target, row)
       const part = restorePart(row, live, owned, commandTarget)
+      const isSameVersion = isCurrentEpoch && live.revision === row.revision
+      const isUnchanged =
+        options.isRollback &&
+        (isSameVersion || (!!part.document && !!live.object && isEqualJson(manifestOf(live.object), part.document)))
+      // Otherwise, `create` would bring the object back if someone deletes it after the preview.
+      if (isUnchanged && part.kind === 'object' && target.row === null) {
+        counts.leftOut += 1
+        yield { text: comment(`unchanged: ${titleOf(row)}`), source: { ...part, row, live, isUnchanged } }
+        continue
+      }
       counts[part.kind] += 1
       const caveat =
         row.isApproximate && part.kind === 'object' ? comment(`${row.name}: ${approximateUndoWarning}`) : ''
-      yield { text: part.text + caveat, source: { ...part, row, live } }
+      yield { text: part.text + caveat, source: { ...part, row, live, isUnchanged } }
     }
   }
   for (const { key, name } of ofApp) {

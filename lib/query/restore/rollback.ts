@@ -79,7 +79,7 @@ export async function rollback(scope: Scope, input: Input): Promise<RollbackResp
   const cluster = await clusterOf(scope, input.cluster)
   const plan = await prepare(scope, cluster, input)
   const { rewrites = [], patch, noPatchReason, unchanged, truncated, objects } = plan
-  const found = { objects, unchanged, truncated, noPatchReason, ...checkedCommands(plan, commandTargetOf(cluster)) }
+  const found = { objects, unchanged, truncated, noPatchReason, ...checkedCommands(plan, cluster) }
   const status = { freshness: freshnessOf(cluster, scope.nowMs) }
   const key = keyIfGiven(input)
   const parsed =
@@ -389,7 +389,7 @@ async function restore(scope: Scope, cluster: ClusterRow, input: Input, alsoKey?
     ...(needs(false) ? [create] : []),
     ...(wait === null ? [] : [wait, create]),
   ]
-  const isMixed = needs(false) && (needs(true) || unchanged > 0)
+  const isMixed = needs(false) && needs(true)
   const {
     cluster: _cluster,
     undo: _undo,
@@ -456,8 +456,7 @@ async function readFile(scope: Scope, target: ExportTarget) {
     toFillIn: [] as { isExisting: boolean }[],
     definitions: [] as ValueRow[],
   }
-  const isCurrentEpoch = target.cluster.epochs.at(-1)?.epoch === target.point.epoch
-  for await (const piece of restorePieces(scope, target, { owned: false })) {
+  for await (const piece of restorePieces(scope, target, { owned: false, isRollback: true })) {
     if (piece.unknown !== undefined) found.unknown.push(piece.unknown)
     found.text += piece.text
     found.pinnedText += pinnedTextOf(piece)
@@ -465,11 +464,10 @@ async function readFile(scope: Scope, target: ExportTarget) {
     found.definitions.push(...(piece.definitions ?? []))
     found.notes.push(...(piece.warnings ?? []))
     if (piece.source === undefined) continue
-    const { row, live, document, needsCompletion, remarks = [] } = piece.source
+    const { row, live, document, needsCompletion, isUnchanged, remarks = [] } = piece.source
     const recorded = recordedObject(row)
     const title = [row.resource, [row.namespace, row.name].filter(Boolean).join('/')].join(' ')
-    const isSameVersion = isCurrentEpoch && live.revision === row.revision
-    if (isSameVersion || (document && live.object && isEqualJson(manifestOf(live.object), document))) {
+    if (isUnchanged) {
       if (document !== undefined || target.row !== null) found.unchanged += 1
       continue
     }

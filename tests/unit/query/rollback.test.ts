@@ -1,6 +1,7 @@
 // @module-tag slow
 
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { text } from 'node:stream/consumers'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { parseAllDocuments } from 'yaml'
 import { limitedReader } from '@/lib/access/limitedReader'
@@ -296,24 +297,32 @@ describe('a tool that would undo the rollback', () => {
 })
 
 it('saves a manifest that is too large to inline, can save it again, and never overwrites an edited file', async () => {
-  const { append, databaseUrl } = await testDatabase()
+  const { append, databaseUrl, reader } = await testDatabase()
   const data = { text: 'a'.repeat(900_000) }
   const names = ['a', 'b', 'c', 'd', 'e']
   await append([
     ...names.map((name, index) =>
       change(index + 1, 'configmaps', object('v1', 'ConfigMap', name, { data }), name, created),
     ),
-    change(6, 'configmaps', null, 'a'),
+    ...names.map((name, index) => change(index + 6, 'configmaps', null, name)),
   ])
   const startFolder = process.cwd()
   process.chdir(temporaryFolder())
   onTestFinished(() => process.chdir(startFolder))
-  const run = () => runCli(['rollback', '-n', 'shop', '--at', '5'], { env: { DATABASE_URL: databaseUrl } })
+  const run = (...flags) =>
+    runCli(['rollback', '-n', 'shop', '--at', '5', ...flags], { env: { DATABASE_URL: databaseUrl } })
 
   expect([(await run()).code, (await run()).code]).toEqual([0, 0])
   const [file] = readdirSync('.')
   expect(statSync(file).size).toBeGreaterThan(4 * 1024 * 1024)
   expect(readFileSync(file, 'utf8').match(/^ {2}resourceVersion: /gm)).toHaveLength(names.length)
+
+  const { file: previewed } = JSON.parse((await run('--json')).out)
+  await append([change(11, 'configmaps', object('v1', 'ConfigMap', 'b', {}), 'b', created)])
+  const scope = { reader, nowMs: Date.now(), version: 'test', signal: new AbortController().signal }
+  const { pieces } = await exportKeys(scope, { cluster: 'prod', format: 'yaml', ...previewed.exportQuery, epoch: 1 })
+  expect((await text(pieces)).match(/(?<=^ {2}resourceVersion: ")\d+/gm)).toEqual(['1', '2', '3', '4', '5'])
+
   writeFileSync(file, 'edited')
   expect((await run()).err).toContain('already exists with other content')
 })

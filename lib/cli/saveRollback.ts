@@ -1,0 +1,42 @@
+import { createHash } from 'node:crypto'
+import { readFile, writeFile } from 'node:fs/promises'
+import { text } from 'node:stream/consumers'
+import { AppError } from '../core/errors'
+
+/** Saves the file of a rollback. An edited file is never overwritten, because it can have the values of Secrets. */
+
+type Content = string | AsyncIterable<string | Uint8Array>
+
+const checksumPrefix = '# sha256 '
+const checksumLine = (digest: string) => `${checksumPrefix}${digest}\n`
+const existsError = (name: string) =>
+  new AppError('BAD_REQUEST', `${name} already exists with other content. Move or delete it, then try again.`)
+
+export async function saveOnce(name: string, content: Content): Promise<void> {
+  const existing = await readFile(name, 'utf8').catch(() => null)
+  if (existing === null) await writeFile(name, content, { flag: 'wx' })
+  else if (existing !== (typeof content === 'string' ? content : await text(content))) throw existsError(name)
+}
+
+/** A manifest changes with the cluster's present state, so it ends with a checksum that shows whether it was edited. */
+export async function saveManifest(name: string, content: Content): Promise<void> {
+  const existing = await readFile(name).catch(() => null)
+  if (existing !== null && !isUnedited(existing)) return saveOnce(name, content)
+  await writeFile(name, withChecksum(content), { flag: existing === null ? 'wx' : 'w' })
+}
+
+function isUnedited(file: Buffer): boolean {
+  const end = Math.max(0, file.lastIndexOf(checksumPrefix))
+  return (
+    file.subarray(end).toString() === checksumLine(createHash('sha256').update(file.subarray(0, end)).digest('hex'))
+  )
+}
+
+async function* withChecksum(content: Content): AsyncGenerator<string | Uint8Array> {
+  const hash = createHash('sha256')
+  for await (const chunk of typeof content === 'string' ? [content] : content) {
+    hash.update(chunk)
+    yield chunk
+  }
+  yield checksumLine(hash.digest('hex'))
+}
