@@ -65,7 +65,8 @@ export class AnnouncingRule {
     const withBursts = (alerts: readonly AlertState[] = []) => ({ ...state, alerts: [...state.alerts, ...alerts] })
     try {
       const update = await evaluateWithHolds(this.burst, withoutRareSeries(view, this.burst.rule), bursts, options)
-      return { state: withBursts(update.state.alerts), steps: [...steps, ...update.steps], records }
+      const timed = update.state.alerts.map((alert) => withLastChange(alert, state.alerts))
+      return { state: withBursts(timed), steps: [...steps, ...update.steps], records }
     } catch (error) {
       return { state: withBursts(bursts?.alerts), steps, records, error }
     }
@@ -79,8 +80,19 @@ const hasThresholdOf = ({ thresholds }: AlertRuleInput, alert: AlertState) =>
 function asEvent(alert: AlertState): AlertState {
   const { changeId: id, author = '' } = alert.details
   if (alert.changes !== undefined || id === undefined) return alert
-  const recent = [{ id, number: 1, atMs: alert.activeMs, atSource: 'bound', author }]
+  const { lastAnnounced } = alert
+  const number = (lastAnnounced?.number ?? 0) + 1
+  const recent = [
+    lastAnnounced?.id === id ? lastAnnounced : { id, number, atMs: alert.activeMs, atSource: 'bound', author },
+  ]
   return { ...alert, changes: { recent, talliedThrough: id } }
+}
+
+/** A burst has the labels of the alert that announces its changes, unless that is an overflow. */
+function withLastChange(burst: AlertState, announcing: readonly AlertState[]): AlertState {
+  const own = announcing.find(({ labels }) => labelsKey(labels) === labelsKey(burst.labels))
+  const lastChangeMs = own?.changes?.recent.at(-1)?.atMs
+  return lastChangeMs === undefined ? burst : { ...burst, lastChangeMs }
 }
 
 /** In a flood, the series that reach no threshold would exceed the limit, and hide a burst among them. */

@@ -53,7 +53,10 @@ export function countedSeries(
     const counts = [...(known?.changes?.counts ?? [])]
     const [, count = 0] = (partOf(counts.at(-1)?.[0] ?? 0) === partOf(nowMs) && counts.pop()) || []
     counts.push([nowMs, count + 1])
-    const recent = recorded.add(labels, known?.changes?.recent ?? [], change, details, own)
+    // The changes of an unknown author share a series, but silences and channels still match their own labels.
+    const ofChange = options.groupOf(change, details.author ?? '')
+    const isShared = labelsKey(ofChange) !== labelsKey(labels)
+    const recent = recorded.add(labels, known?.changes?.recent ?? [], change, details, isShared ? ofChange : labels)
     series.set(labelsKey(labels), {
       labels,
       // Each channel hears of other changes of an overflow, so its texts must not describe any of them.

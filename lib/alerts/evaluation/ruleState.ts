@@ -1,4 +1,4 @@
-import type { Severity } from '../../contract'
+import type { ChangeRecord, Severity } from '../../contract'
 import type { AnnouncedChanges, Labels } from './measured'
 
 /** One pending or firing alert: one severity of one series. It is JSON-safe, because it is stored across restarts. */
@@ -9,6 +9,10 @@ export interface AlertState {
   readonly details: Labels
   /** Set if the alert announces changes instead of a condition. */
   readonly changes?: AnnouncedChanges | undefined
+  /** The last change that it announced, if its rule was then edited to measure a rate. Numbering continues from it. */
+  readonly lastAnnounced?: ChangeRecord
+  /** For a burst, the time of the newest change that its rule has announced. */
+  readonly lastChangeMs?: number
   readonly phase: 'pending' | 'firing'
   readonly threshold: number
   /** Null while data is missing or the value is NaN. */

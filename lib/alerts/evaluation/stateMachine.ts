@@ -144,11 +144,12 @@ function nextAlertState(
   const firing = previousAlert?.phase === 'firing' || heldMs >= threshold.forMs
   const value = measured === null || Number.isNaN(measured.value) ? null : measured.value
   const { details = {}, changes } = (measured?.details ? measured : previousAlert) ?? {}
+  const lastAnnounced = previousAlert?.changes?.recent.at(-1) ?? previousAlert?.lastAnnounced
   return {
     severity: threshold.severity,
     labels,
     details,
-    ...(changes && { changes }),
+    ...(changes ? { changes } : lastAnnounced && { lastAnnounced }),
     phase: firing ? 'firing' : 'pending',
     threshold: threshold.value,
     value,

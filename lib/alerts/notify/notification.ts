@@ -36,6 +36,8 @@ const changeFields = {
   changeId: z.string().optional(),
   /** The same change, if the alert announces it. */
   change: changeRecord.optional(),
+  /** For a burst of changes, the time of the newest one. */
+  lastChangeMs: z.number().optional(),
 }
 
 /** Converts a copy that an earlier release stored in a group or in the outbox. */
@@ -183,6 +185,7 @@ export function notifiedAlertOf(alert: AcknowledgeableAlert): NotifiedAlert {
     summary: alert.summary,
     ...(alert.changeId !== undefined && { changeId: alert.changeId }),
     ...(alert.change && { change: alert.change }),
+    ...(alert.lastChangeMs !== undefined && { lastChangeMs: alert.lastChangeMs }),
     quotedSummary: alert.newestChange?.summary ?? null,
     quotedError: alert.quotedError ?? null,
     value: alert.value,

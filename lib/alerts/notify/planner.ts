@@ -63,7 +63,7 @@ interface TouchedGroup {
   causes?: ReadonlyMap<string, CurrentCause>
 }
 
-/** Why an alert is routed. It is absent if the planner has read the alert by itself. */
+/** Why an alert is routed. It is absent if the planner has read the alert by itself, or `planned` if nothing is queued. */
 interface Step {
   readonly kind: string
   readonly changes?: readonly ChangeRecord[]
@@ -102,7 +102,7 @@ export class Planner {
     const touched = new Map<string, TouchedGroup>()
     if (revision !== this.#revision) {
       await this.#reload(nowMs)
-      await this.#reconcile(touched)
+      await this.#reconcile(touched, cursor)
     }
     for (const step of transitions) {
       if (step.kind === 'pending' || step.kind === 'cancelled') continue
@@ -144,7 +144,7 @@ export class Planner {
   }
 
   /** Reconciles the firing alerts with the stored groups of every channel. */
-  async #reconcile(touched: Map<string, TouchedGroup>): Promise<void> {
+  async #reconcile(touched: Map<string, TouchedGroup>, cursor: number): Promise<void> {
     const firing = await firingAlerts(this.#options.reader)
     const ids = new Set(firing.map((alert) => alert.id))
     const unlisted: AcknowledgeableAlert[] = []
@@ -168,7 +168,13 @@ export class Planner {
     }
     // Routing comes last, because it needs the group keys of all channels.
     for (const alert of unlisted) await this.#routeAlert(touched, alert, true)
-    for (const alert of firing) await this.#routeAlert(touched, alert)
+    // The queue is read after the alerts, so that it has every change that they know and that is still to be planned.
+    const queue = await this.#options.reader.alertTransitionsAfter(cursor, transitionsPerCycle)
+    const queuedIds = new Set(queue.map(({ alert }) => alert.id))
+    for (const alert of firing) {
+      const isQueued = queue.length === transitionsPerCycle || queuedIds.has(alert.id)
+      await this.#routeAlert(touched, alert, false, isQueued ? undefined : { kind: 'planned' })
+    }
   }
 
   /** Updates the alert in its group for every channel that it is routed to. */
@@ -184,8 +190,9 @@ export class Planner {
       const known = await this.#groupOf(touched, route, alert)
       const member = known.document.members.some((one) => one.alert.id === alert.id)
       // An alert stays in its group after the channel's filters change. Otherwise its resolution would never be sent.
-      // The changes of an overflow have labels of their own, by which they are filtered.
-      if (!member && !countsChanges(alert) && !route.accepts(alert.severity, labels)) continue
+      // Changes that have labels of their own are filtered by those.
+      const hasOwnLabels = countsChanges(alert) || alert.change?.labels !== undefined
+      if (!member && !hasOwnLabels && !route.accepts(alert.severity, labels)) continue
       // This channel may already be done with an alert that ends or is acknowledged. It must not return as a new one.
       if (!member && isUpdate) continue
       this.#update(known, alert, step)
@@ -199,7 +206,11 @@ export class Planner {
     merge(group, copy, alert.supersededBy)
     const { recentChanges: recent } = alert
     if (recent === undefined) return
-    const offered = { recent, queued: step?.changes ?? [], isLast: step?.kind === 'resolved' }
+    const offered = {
+      recent,
+      queued: step?.changes ?? [],
+      isLast: step?.kind === 'resolved' || step?.kind === 'planned',
+    }
     const isWanted = (change: ChangeRecord) =>
       !this.#wasSilenced(copy, change) && group.route.accepts(alert.severity, labelsOfChange(copy, change))
     mapMembers(group, (member) => (member.alert.id === alert.id ? withChanges(member, offered, isWanted) : member))
@@ -410,6 +421,10 @@ export class Planner {
     const isLeftOut = isChangeEvent(alert) && !told
     if (isLeftOut || (overMs !== null && this.#silencing.covers(alert.labels, overMs)))
       return { by: 'silence', untilMs: nowMs + dayMs }
+    // A burst that a silence covered from its start is sent only if it goes on afterwards.
+    const burstTimes = told || alert.lastChangeMs === undefined ? [] : [alert.activeMs, alert.lastChangeMs]
+    if (burstTimes.length > 0 && burstTimes.every((atMs) => this.#silencing.covers(alert.labels, atMs)))
+      return { by: 'silence', untilMs: nowMs + inhibitionCheckMs }
     const silence = this.#silencing.of(alert.labels, nowMs)
     return silence && { by: overMs === null ? 'silence' : 'later silence', untilMs: silence.endsMs }
   }

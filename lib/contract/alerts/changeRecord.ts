@@ -9,7 +9,7 @@ export const changeRecord = z.object({
   atMs: z.number(),
   atSource: z.string(),
   author: z.string(),
-  /** The labels that an alert of its own would have. Only a change beyond the limit of series has them. */
+  /** The labels that an alert of its own would have. They are set beyond the limit of series, or for an unknown author. */
   labels: z.record(z.string(), z.string()).optional(),
 })
 export type ChangeRecord = z.infer<typeof changeRecord>

@@ -65,6 +65,8 @@ export interface AcknowledgeableAlert extends AlertRow {
   readonly change?: ChangeRecord | undefined
   /** Its last changes, oldest first. They include `change`. */
   readonly recentChanges?: readonly ChangeRecord[] | undefined
+  /** For a burst of changes, the time of the newest one. */
+  readonly lastChangeMs?: number | undefined
   /** The error that the alert's texts can quote, and its form without values. Releases before 1.5 stored no such form. */
   readonly quotedError?: { readonly message: string; readonly safeMessage?: string | undefined } | undefined
 }

@@ -54,6 +54,9 @@ export function copyTables(from: Database, to: Database, name: string, copyRest?
   copyRest?.()
   to.writeTransaction(() => {
     to.prepare('DELETE FROM upkeep WHERE name = ?').run(marker)
+    // The newest transitions can have been deleted. Their numbers are used again, and the notifier must not skip them.
+    const lastSeq = '(SELECT coalesce(max(seq), 0) FROM alert_transition)'
+    to.prepare(`UPDATE notify_state SET cursor = ${lastSeq} WHERE cursor > ${lastSeq}`).run()
     to.syncSequences()
   })
 }

@@ -109,3 +109,15 @@ it('starts over if the source changed in any way other than by appends', async (
   expect(inserted.get('change')).toBe(2 * (many - 1))
   expect(await headsOf(target)).toEqual(await headsOf(record.databaseUrl))
 })
+
+it('moves the cursor of the notifier back to the last copied transition, because the copy numbers on from there', async () => {
+  const record = await testDatabase()
+  const source = openForWriting(databasePath(record.databaseUrl))
+  source.writeTransaction(() => source.prepare('UPDATE notify_state SET cursor = 6').run())
+  source.close()
+  const target = await emptyDatabase()
+  await copied(record.databaseUrl, target)
+  const reader = await openReader({ databaseUrl: target, clock: systemClock })
+  expect((await reader.notifyState()).cursor).toBe(0)
+  await reader.close()
+})

@@ -40,7 +40,9 @@ export function withChanges(
   if (fresh.length === 0 || (skipped > 0 && queued.length === 0 && !isLast)) return { ...member, changes: known }
   const wanted = fresh.filter(isWanted)
   // The skipped changes precede the channel or this release. Those of an overflow may be meant for other channels.
-  const added = wanted.length + (wanted.length === 0 || countsChanges(member.alert) ? 0 : skipped)
+  // A channel that comes after all of them would not know which were silenced.
+  const isCounted = wanted.length > 0 && !countsChanges(member.alert) && !(isLast && member.changes === undefined)
+  const added = wanted.length + (isCounted ? skipped : 0)
   const changes = {
     through: fresh.at(-1)?.number ?? known.through,
     recent: [...known.recent, ...wanted].slice(-maxRecentChanges),

@@ -52,6 +52,7 @@ export const alertColumns = mapped(
     newestChange: newestChangeOf(state),
     quotedError: quotedErrorOf(state),
     asOfMs: asOfMsOf(state),
+    lastChangeMs: (state as { lastChangeMs?: number } | null)?.lastChangeMs,
   }),
 )
 export const alertTables = `alert JOIN cluster ON cluster.id = alert.cluster_id AND NOT cluster.deleted

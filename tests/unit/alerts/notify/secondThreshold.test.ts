@@ -1,8 +1,10 @@
 // @module-tag slow
 
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import { incidentSteps } from '@/lib/alerts/notify/senders/incident'
+import { plannedMessages } from '@/tests/support/alerts/plannedMessages'
 import { authorsIn, counting, each, pager, twoThresholds, watching } from '@/tests/support/alerts/watchedChanges'
+import { eachChangeRule } from '@/tests/support/history/feedHistory'
 
 const escalating = { ...counting, thresholds: twoThresholds }
 const users = ['user1', 'user2', 'user3', 'user4', 'user5']
@@ -63,4 +65,56 @@ it.each(['n 1 → 2', null])('links the end of a burst to the change that its ti
   await wait(600)
   const { title, text } = withSeverity(messages, 'critical').at(-1)
   expect(text).toContain(`at=e1-${/^\[RESOLVED\].* user(\d)/.exec(title)[1]}`)
+})
+
+it('does not page for the changes of a silence when it ends, but for a burst that goes on', async () => {
+  const { edit, wait, silence, messages } = await watching(escalating)
+  await wait(5)
+  await silence(60)
+  for (const user of users) await edit(user, 5)
+  await wait(90)
+  expect(messages).toEqual([])
+  await edit('user6', 30)
+  expect(withSeverity(messages, 'critical').map(authorsIn)).toEqual([['user6']])
+})
+
+it('announces further changes after a rule has measured a rate for a while', async () => {
+  const { history, edit, wait, authors } = await watching(counting, { groupIntervalMs: 10_000 })
+  for (const user of users) await edit(user, 15)
+  for (const rule of [{ ...counting, thresholds: [{ severity: 'warning', value: 3, forMs: 0 }] }, counting]) {
+    history.save(rule)
+    await wait(15)
+  }
+  await edit('user6', 30)
+  expect(authors().flat()).toEqual([...users, 'user6'])
+})
+
+it.each([
+  ['shop', 1],
+  ['bank', 0],
+])('filters an edit with an unknown author by its own labels, for a channel of %s', async (value, count) => {
+  const rule = { ...eachChangeRule('Edits', { people: true }), thresholds: twoThresholds }
+  const { history, edit, messages } = await watching(rule, { matchers: [{ name: 'namespace', op: '=', value }] })
+  await history.audit([{ user: 'ada', atMs: history.nowMs }])
+  await edit('kubectl', 150)
+  expect(messages).toHaveLength(count)
+})
+
+it('tells a new channel of the last changes at once, and does not count those that it cannot judge', async () => {
+  const { history, edit, wait, silence } = await watching(counting, { enabled: false })
+  await silence(20)
+  for (const user of users) await edit(user, 0)
+  await wait(30)
+  for (let count = 0; count < 20; count++) await edit('user6', 0)
+  await wait(10)
+  const options = { databaseUrl: history.databaseUrl, clock: history.clock }
+  const planner = await plannedMessages(history.reader, options, await history.alerts.acquireAlerts('test', 3_600_000))
+  onTestFinished(() => planner.close())
+  const messages = []
+  for (let step = 0; step < 6; step++) {
+    await history.evaluate(5_000)
+    messages.push(...(await planner.at(history.nowMs)))
+  }
+  expect(messages.map(authorsIn)).toEqual([['user6']])
+  expect(messages[0].title).toContain('20')
 })
