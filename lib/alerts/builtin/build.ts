@@ -46,7 +46,7 @@ export const stateMeasure = (name: AlertStateName, windowMs?: number): AlertMeas
   return { kind: 'state', state: name, ...(windowMs === undefined ? {} : { windowMs }) }
 }
 
-type Threshold = readonly [severity: Severity, value: number, forMs: number]
+type Threshold = readonly [severity: Severity, value: number, forMs: number, keepFiringForMs?: number]
 
 /** Only `summary` and `description` may contain placeholders, because the runbook is also shown without an alert. */
 interface Texts extends Runbook {
@@ -78,7 +78,12 @@ export function rule(
     enabled: true,
     measure,
     comparison,
-    thresholds: thresholds.map(([severity, value, forMs]) => ({ severity, value, forMs })),
+    thresholds: thresholds.map(([severity, value, forMs, keepFiringForMs]) => ({
+      severity,
+      value,
+      forMs,
+      ...(keepFiringForMs && { keepFiringForMs }),
+    })),
     groupBy: [],
     clusters: [],
     missingData: 'resolve',

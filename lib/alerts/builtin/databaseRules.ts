@@ -9,6 +9,8 @@ const quota = 'etcd_server_quota_backend_bytes'
 const quotaSet = compared(latest(quota), '>', number(0))
 const quotaShare = divided(latest(dbSize), quotaSet)
 const sizeWindow = { op: 'window' as const, metric: dbSize, where: [], windowMs: 4 * hour }
+const forecastFrom = (windowMs: number) =>
+  divided({ ...sizeWindow, windowMs, fn: 'predict-linear', aheadMs: 4 * hour }, quotaSet)
 
 export const quotaFullSummary = '{{ cluster }}: database full in about {{ value }}'
 
@@ -70,17 +72,23 @@ export const databaseRules: readonly BuiltInRule[] = [
   rule(
     'etcdExcessiveDatabaseGrowth',
     expression(
-      both(
-        divided({ ...sizeWindow, fn: 'predict-linear', aheadMs: 4 * hour }, quotaSet),
-        compared(divided({ ...sizeWindow, fn: 'last' }, { ...sizeWindow, fn: 'max' }), '>', number(limits.shrinkRatio)),
-      ),
+      both(forecastFrom(4 * hour), {
+        op: 'or',
+        left: compared(
+          divided({ ...sizeWindow, fn: 'last' }, { ...sizeWindow, fn: 'max' }),
+          '>',
+          number(limits.shrinkRatio),
+        ),
+        right: compared(forecastFrom(10 * minute), '>', number(1)),
+      }),
     ),
     '>',
-    [['warning', 1, 10 * minute]],
+    // It keeps firing until the short forecast no longer includes a defragmentation.
+    [['warning', 1, 10 * minute, 15 * minute]],
     {
       summary: '{{ cluster }}: the database on {{ labels.member }} is growing toward its quota',
       meaning:
-        'At the growth rate of the last 4 hours, the database exceeds its quota within the next 4 hours. The value is the projected size as a share of the quota. The rule is silent while the file is smaller than it was in that time, as after a defragmentation. etcdQuotaFullSoon still applies then.',
+        'At the growth rate of the last 4 hours, the database exceeds its quota within the next 4 hours. The value is the projected size as a share of the quota. After a defragmentation, the growth of the last 10 minutes must give the same result.',
       ...quotaTexts,
     },
   ),

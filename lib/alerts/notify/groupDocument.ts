@@ -63,7 +63,14 @@ const currentDocument = z.object({
   /** Only the row of an allowance has this. It is the time at which all messages are regained. */
   allowanceFullMs: z.number().optional(),
   /** The faults of an incident that lasted when it was last sent, and how many messages have reported a change of them. */
-  toldFaults: z.object({ ids: z.array(z.string()), atMs: z.number(), updates: z.number() }).optional(),
+  toldFaults: z
+    .object({
+      ids: z.array(z.string()),
+      downIds: z.array(z.string()).optional(),
+      atMs: z.number(),
+      updates: z.number(),
+    })
+    .optional(),
   /** True if a pager's critical incident stays open for the milder rest, because a new one would page. */
   keepsCriticalPage: z.boolean().optional(),
   /** See `Notification.relapses`. */

@@ -312,7 +312,7 @@ export class Planner {
         group.incidentMutes.set(alert.id, { by: 'incident', untilMs: nowMs + incidentCheckMs })
         continue
       }
-      const coveredMs = await incidents.coveredUntil(alert, route)
+      const coveredMs = await incidents.coveredUntil(alert, route, groupOf)
       if (coveredMs !== null) {
         group.incidentMutes.set(alert.id, { by: 'covered', untilMs: coveredMs })
         continue
@@ -422,8 +422,8 @@ export class Planner {
     if (isLeftOut || (overMs !== null && this.#silencing.covers(alert.labels, overMs)))
       return { by: 'silence', untilMs: nowMs + dayMs }
     // A burst that a silence covered from its start is sent only if it goes on afterwards.
-    const burstTimes = told || alert.lastChangeMs === undefined ? [] : [alert.activeMs, alert.lastChangeMs]
-    if (burstTimes.length > 0 && burstTimes.every((atMs) => this.#silencing.covers(alert.labels, atMs)))
+    const isCovered = (atMs: number) => this.#silencing.covers(alert.labels, atMs)
+    if (!told && alert.lastChangeMs !== undefined && isCovered(alert.activeMs) && isCovered(alert.lastChangeMs))
       return { by: 'silence', untilMs: nowMs + inhibitionCheckMs }
     const silence = this.#silencing.of(alert.labels, nowMs)
     return silence && { by: overMs === null ? 'silence' : 'later silence', untilMs: silence.endsMs }

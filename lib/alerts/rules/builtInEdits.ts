@@ -10,7 +10,7 @@ import releasedDefaults from './releasedDefaults.json'
 const storedEdit = z.looseObject({ annotations: z.record(z.string(), z.string().nullable()).optional() })
 type Edit = z.infer<typeof storedEdit>
 
-/** The file has the hashes of the defaults of all releases that stored whole copies, so it never changes. */
+/** The file has the hashes of earlier defaults. Add the old one when a default changes, because exports are whole copies. */
 const wasDefault = (...ruleFieldAndValue: unknown[]) =>
   releasedDefaults.includes(createHash('sha256').update(JSON.stringify(ruleFieldAndValue)).digest('hex').slice(0, 12))
 

@@ -10,7 +10,7 @@ const effectiveWith = (document) =>
     ({ modified }) => modified,
   )
 
-// The copies are the defaults of releases 1.3.0 and 1.4.0.
+// The copies are the defaults of releases 1.3.0 to 1.5.0.
 it.each(released)('corrects a copy of $name that was only switched off', (copy) => {
   const current = builtInNamed(copy.name).rule
   expect(copy).not.toEqual(current)

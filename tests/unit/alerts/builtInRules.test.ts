@@ -795,6 +795,11 @@ describe('built-in rules', () => {
     expect(await firingsOf('etcdExcessiveDatabaseGrowth', burst(8 * gib))).toHaveLength(1)
   })
 
+  test('etcdExcessiveDatabaseGrowth goes on if the growth continues after a defragmentation', async () => {
+    const defragmentedAt = (minute: number) => (r) => database(r, (m) => (1 + 0.05 * m - (m >= minute ? 0.7 : 0)) * gib)
+    expect(await firingsOf('etcdExcessiveDatabaseGrowth', defragmentedAt(60))).toHaveLength(1)
+  })
+
   test.each(['etcdDatabaseQuotaLowSpace', 'etcdExcessiveDatabaseGrowth', 'etcdQuotaFullSoon'])(
     '%s does not fire if the quota is disabled',
     async (name) => {

@@ -62,9 +62,10 @@ export function tellFaults(
   const ids = faults.flatMap(({ id, to }) => (to === null ? id : []))
   const ended = faults.flatMap(({ id, to }) => (to !== null && toldFaults?.ids.includes(id) ? id : []))
   const begun = ids.filter((id) => toldFaults !== undefined && !toldFaults.ids.includes(id))
+  const downIds = faults.flatMap(({ id, kind, to }) => (to === null && kind === 'down' ? id : []))
   const hasNews = faults.length > 1 && ids.length > 0 && ended.length + begun.length > 0
   return {
-    toldFaults: { ids, atMs: nowMs, updates: (toldFaults?.updates ?? 0) + Number(hasNews) },
+    toldFaults: { ids, downIds, atMs: nowMs, updates: (toldFaults?.updates ?? 0) + Number(hasNews) },
     faultNews: hasNews ? { ended, begun } : undefined,
   }
 }

@@ -50,6 +50,7 @@ export async function recentIncidents(
 }
 
 type Labels = NotifiedAlert['labels']
+type GroupOf = (incident: AcknowledgeableAlert) => Promise<GroupDocument>
 
 const mayShareGroup = ({ channel }: ChannelRoute, a: Labels, b: Labels) =>
   channel.groupBy.every((name) => a[name] === b[name])
@@ -153,25 +154,39 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
     return explainsAsStated(incident, stated, rule.measure, alert.labels)
   }
 
-  /**
-   * Whether the alert is about a member without a leader, which an open incident reports to the channel as a fault.
-   * That incident can be a mere warning, because the others keep the quorum. The alert would page again if it joined.
-   */
-  async function isNamedFault(alert: NotifiedAlert, route: ChannelRoute): Promise<boolean> {
+  /** If the alert is about a member without a leader, returns the open incidents' alerts that have it as a fault. */
+  async function namingFault(alert: NotifiedAlert): Promise<{ open: AcknowledgeableAlert; faultId: string }[]> {
     const { member } = alert.labels
     const rule = await builtInNamed(alert.rule)
-    if (member === undefined || rule === undefined || !reportsLostLeader(rule.measure)) return false
-    if ((await explaining(alert)).length > 0) return false
+    if (member === undefined || rule === undefined || !reportsLostLeader(rule.measure)) return []
     const isFaultOfAlert = ({ kind, members, to }: IncidentFault) =>
       kind === 'no-leader' &&
       members.includes(member) &&
       (to === null || Date.parse(to) + maxWaitMs > (alert.endsMs ?? nowMs))
+    const found = []
     for (const open of await alertsOf(incidentRule, 'firing')) {
-      const labels = labelsOf(open)
       if (open.cluster.name !== alert.cluster || open.supersededBy !== null) continue
-      if (!isAudible(route, open.severity, labels) || !mayShareGroup(route, labels, alert.labels)) continue
-      const incident = (await incidentsOf(open.cluster)).find(({ id }) => id === labels.incident)
-      if (!incident?.faults?.some(isFaultOfAlert)) continue
+      const incident = (await incidentsOf(open.cluster)).find(({ id }) => id === open.labels.incident)
+      const fault = incident?.faults?.find(isFaultOfAlert)
+      if (fault !== undefined) found.push({ open, faultId: fault.id })
+    }
+    return found
+  }
+
+  /**
+   * Whether an open incident reports the alert to the channel as a fault. That incident can be a mere warning, because
+   * the others keep the quorum. The alert would page again if it joined.
+   */
+  async function isNamedFault(alert: NotifiedAlert, route: ChannelRoute, groupOf: GroupOf): Promise<boolean> {
+    const naming = await namingFault(alert)
+    if (naming.length === 0 || (await explaining(alert)).length > 0) return false
+    for (const { open, faultId } of naming) {
+      const labels = labelsOf(open)
+      if (!mayShareGroup(route, labels, alert.labels)) continue
+      const { toldFaults } = await groupOf(open)
+      // No update says that a member which was down has returned without a leader.
+      if (toldFaults?.downIds?.includes(faultId)) continue
+      if (!toldFaults?.ids.includes(faultId) && !isAudible(route, open.severity, labels)) continue
       if (['sent', 'waiting', undefined].includes(await deliveryOf(open, route))) return true
     }
     return false
@@ -213,9 +228,9 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
   return {
     isAboutToRise,
 
-    /** If the messages about an incident stand in for an alert that cannot join them, returns when to check again. */
-    coveredUntil: async (alert: NotifiedAlert, route: ChannelRoute): Promise<number | null> =>
-      (await isNamedFault(alert, route)) ? nowMs + causeCheckMs : aftermathEndOf(alert, route),
+    /** If the messages about an incident replace an alert that cannot join them, returns when to check again. */
+    coveredUntil: async (alert: NotifiedAlert, route: ChannelRoute, groupOf: GroupOf): Promise<number | null> =>
+      (await isNamedFault(alert, route, groupOf)) ? nowMs + causeCheckMs : aftermathEndOf(alert, route),
 
     /** Returns the first cause of each firing alert that stands for an incident, by the ID of the alert. */
     async causesOf(alerts: readonly NotifiedAlert[]): Promise<Map<string, CurrentCause>> {
@@ -234,14 +249,15 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
     /** Returns the silence of an incident that explains the alert. */
     async silenceOf(alert: NotifiedAlert): Promise<SilenceRow | null> {
       if (!silencing.hasIncidents) return null
-      return (await explaining(alert)).flatMap((one) => silencing.ofIncident(labelsOf(one), nowMs) ?? [])[0] ?? null
+      const related = [...(await explaining(alert)), ...(await namingFault(alert)).map(({ open }) => open)]
+      return related.flatMap((open) => silencing.ofIncident(labelsOf(open), nowMs) ?? [])[0] ?? null
     },
 
     /** Returns the incident's alert whose notification an alert joins, `wait` if one is expected shortly, or null. */
     async toJoin(
       alert: NotifiedAlert,
       route: ChannelRoute,
-      groupOf: (incident: AcknowledgeableAlert) => Promise<GroupDocument>,
+      groupOf: GroupOf,
     ): Promise<AcknowledgeableAlert | 'wait' | null> {
       const effective = await effectiveNamed(alert.rule)
       if (effective !== undefined && isUsersRule(effective)) return null

@@ -319,6 +319,24 @@ describe('the critical alert of a member without a leader', () => {
     expect(sent()).toEqual(['firing [incident] []', 'resolved [] [incident]'])
   })
 
+  it('stays muted when its incident is silenced', async () => {
+    const { silence, sent, wait } = await partitioned()
+    await silence({ forMs: 60 * minuteMs, label: ['incident', 'one'] })
+    await wait(10)
+    expect(sent()).toEqual(['firing [incident] []'])
+  })
+
+  it('is sent if the channel last heard that the member is down', async () => {
+    const [fault] = isolation.faults
+    let incident = { ...incidentOf('member-crash'), faults: [{ ...fault, kind: 'down' }] }
+    const { set, sent, wait } = await running([fakeChannel('hook')], async () => [incident])
+    await set('incident')
+    incident = { ...incident, faults: [fault] }
+    await set('noLeader')
+    await wait(30)
+    expect(sent()).toEqual(['firing [incident] []', 'firing [noLeader] []'])
+  })
+
   it('is sent once it outlasts the incident', async () => {
     const { set, sent, wait } = await partitioned()
     await set('incident', 'resolved')
