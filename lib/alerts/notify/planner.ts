@@ -423,7 +423,12 @@ export class Planner {
       return { by: 'silence', untilMs: nowMs + dayMs }
     // A burst that a silence covered from its start is sent only if it goes on afterwards.
     const isCovered = (atMs: number) => this.#silencing.covers(alert.labels, atMs)
-    if (!told && alert.lastChangeMs !== undefined && isCovered(alert.activeMs) && isCovered(alert.lastChangeMs))
+    if (
+      !told &&
+      alert.lastChangeMs !== undefined &&
+      isCovered(alert.activeMs ?? alert.startsMs) &&
+      isCovered(alert.lastChangeMs)
+    )
       return { by: 'silence', untilMs: nowMs + inhibitionCheckMs }
     const silence = this.#silencing.of(alert.labels, nowMs)
     return silence && { by: overMs === null ? 'silence' : 'later silence', untilMs: silence.endsMs }
