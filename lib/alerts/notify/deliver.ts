@@ -26,12 +26,18 @@ export function createDeliver(network: Network): Deliver {
   return (channel, delivery) =>
     traced(`notify ${channel.target.kind}`, { kind: 'client' }, async (span) => {
       // A receiver may echo the request in its response.
-      const redact = (text: string) =>
-        secretsIn(channel.target).reduce((rest, secret) => rest.replaceAll(secret, '…'), text)
+      const redact = (text: string) => secretsIn(channel.target).reduce(withoutSecret, text)
       const outcome = await send(channel, withoutBidi(delivery), { ...network, redact })
       span.add({ 'etcdscope.sent': outcome.ok })
       return { ...outcome, detail: redact(outcome.detail) }
     })
+}
+
+/** A JSON encoder may escape any character of a secret, as PHP does with `/` and Go with `&`. */
+function withoutSecret(text: string, secret: string): string {
+  const rest = text.replaceAll(secret, '…')
+  const unescaped = rest.replace(/\\(["\\/t]|u00[2-7][\da-fA-F])/g, (escaped) => JSON.parse(`"${escaped}"`))
+  return unescaped.includes(secret) ? unescaped.replaceAll(secret, '…') : rest
 }
 
 const senders: { readonly [K in ChannelKind]: Sender<K> } = {

@@ -54,7 +54,6 @@ const fieldSchemas: Readonly<Record<ChannelField['type'], z.ZodType>> = {
     z
       .string('a mapping of names to text, or one "Name: value" on each line')
       .trim()
-      .min(1, 'at least one header')
       .max(4_000, { abort: true })
       .superRefine((headers, context) => {
         const message = headersProblem(headers)

@@ -20,7 +20,8 @@ export function splitTarget(target: ChannelTarget): SplitTarget {
   const shown: Record<string, unknown> = {}
   const secrets: Record<string, string> = {}
   for (const [name, value] of Object.entries(target)) {
-    if (value === undefined) continue
+    // Empty headers remove the stored ones.
+    if (value === undefined || (name === 'headers' && value === '')) continue
     if (names.includes(name)) secrets[name] = String(value)
     else if (name === 'url' && shownUrl(String(value), target) !== value) {
       secrets.url = String(value)

@@ -40,6 +40,24 @@ it.each([[{ 'X-Api-Key': 'Key pear-tree-70', 'X-Org': 4711 }], ['X-Api-Key: Key 
   },
 )
 
+it.each([[{}], ['']])('removes the stored headers of a webhook with %j', (headers) => {
+  const target = { kind: 'webhook', url: 'https://b.example/' }
+  const stored = { kind: 'webhook', url: 'https://a.example/', headers: 'X-Key: pear' }
+  const kept = keepSecrets(channelTarget.parse({ ...target, headers }), stored)
+  expect(kept.moved).toBeNull()
+  expect(splitTarget(channelTarget.parse(kept.target))).toEqual({ shown: target, secrets: {} })
+})
+
+it.each([
+  ['pear/tree', String.raw`pear\/tree`],
+  ['pear<tree>', String.raw`pear\u003ctree\u003E`],
+  [String.raw`pear\tree+(7)`, String.raw`pear\\tree\u002B(7)`],
+  [String.raw`pear\tree+(7)`, String.raw`pear\tree+(7)`],
+])('redacts the header value %s where JSON echoes it as %s', async (value, echo) => {
+  const { outcome } = await send({ headers: { 'X-Key': value } }, [{ status: 401, body: `{"bad":"${echo}"}` }])
+  expect(outcome.detail).toContain('{"bad":"…"}')
+})
+
 it.each([
   ['pear-tree-70', 'header 1 must have the form'],
   ['X-Key: pear-é', 'header 1 must have the form'],
