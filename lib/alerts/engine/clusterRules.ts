@@ -5,13 +5,23 @@ import type { AlertInput, AlertTransitionInput, ClusterRef, QueuedChanges, RuleE
 import { eventSourceOf } from '../evaluation/changeSource'
 import { lostSamplesOf } from '../evaluation/lostSamples'
 import { evaluateWithHolds, lacksSamples, type PreparedRule, prepareRule } from '../evaluation/preparedRule'
-import type { RuleState } from '../evaluation/ruleState'
+import type { AlertState, RuleState } from '../evaluation/ruleState'
 import { nextFiringMs } from '../evaluation/stateMachine'
 import type { ChangeCounters, ClusterView, MetricView } from '../evaluation/view'
 import type { EffectiveRule } from '../rules/effectiveRules'
-import type { EndReason } from '../rules/endReasons'
-import { endedAlert, openAlert, queuedChanges, restoreRuleState, transitionRow, wasRuleEdited } from './alertRows'
+import type { EndReason, EndVerdict } from '../rules/endReasons'
+import {
+  alertIdOf,
+  endedAlert,
+  openAlert,
+  queuedChanges,
+  restoreRuleState,
+  transitionRow,
+  wasRuleEdited,
+} from './alertRows'
 import { type AnnouncedUpdate, AnnouncingRule } from './announcingRule'
+import { type CheckedUpdate, withCheckedEnds } from './checkedEnds'
+import type { EndCheck } from './endCheck'
 import type { EventFeeds } from './eventFeeds'
 import type { SourceCheck } from './sourceCheck'
 
@@ -62,6 +72,7 @@ export class ClusterRules {
   readonly #view: ClusterView
   readonly #feeds: Pick<EventFeeds, 'read'> | undefined
   readonly #lacksSource: SourceCheck | undefined
+  readonly #checkEnd: EndCheck | undefined
   #entries: readonly RuleEntry[] = []
   /** The stored open alerts by rule ID. Alerts of removed rules stay here until the next cycle ends them. */
   #open: Map<string, readonly AlertInput[]>
@@ -75,7 +86,9 @@ export class ClusterRules {
     open: readonly AlertInput[],
     feeds?: Pick<EventFeeds, 'read'>,
     lacksSource?: SourceCheck,
+    checkEnd?: EndCheck,
   ) {
+    this.#checkEnd = checkEnd
     this.#lacksSource = lacksSource
     this.#feeds = feeds
     this.cluster = cluster
@@ -144,12 +157,13 @@ export class ClusterRules {
       try {
         if (events?.errors.has(effective.id)) throw events.errors.get(effective.id)
         const fed = events?.rules.get(effective.id)
-        const result: AnnouncedUpdate = announcing
+        const update: AnnouncedUpdate = announcing
           ? await announcing.advance(fed, view, current.state, { maxStepMs })
           : { ...(await evaluateWithHolds(prepared, view, current.state, { maxStepMs })), records: [] }
+        const result = await withCheckedEnds(update, nowMs, this.#verdictsOf(current, view))
         states[index] = result.state
         firingMs = Math.min(firingMs, nextFiringMs(effective.rule, result.state))
-        const found = this.#rowsOf(current, result, view)
+        const found = this.#rowsOf(current, result, nowMs)
         if (found.open.length > 0) open.set(effective.id, found.open)
         if (found.steps.length > 0 || fed?.changes.length || refresh)
           alerts.push(...found.open.filter((alert) => !announcing?.isFinal(alert, nowMs)))
@@ -187,24 +201,37 @@ export class ClusterRules {
     }
   }
 
+  #verdictsOf({ effective, prepared }: RuleEntry, view: MetricView) {
+    const { rule } = effective
+    const subject = { cluster: this.cluster, effective, unit: prepared.unit }
+    let before: Map<string, AlertInput> | undefined
+    return async (alert: AlertState, endsMs: number): Promise<EndVerdict> => {
+      before ??= new Map(this.#open.get(effective.id)?.map((row) => [row.id, row]))
+      const stored = before.get(alertIdOf(subject, alert))
+      if (stored && wasRuleEdited(rule, stored)) return 'rule-changed'
+      if (alert.phase === 'pending') return null
+      const lost = lostSamplesOf(prepared, alert, endsMs, view)
+      // The end of an announcement is not sent as a recovery.
+      if (lost !== null || alert.changes !== undefined || this.#checkEnd === undefined) return lost
+      const { activeMs, firedMs } = alert
+      const labels = stored?.labels ?? alert.labels
+      return this.#checkEnd(rule, { labels, activeMs, startsMs: firedMs ?? activeMs, endsMs }, view.nowMs)
+    }
+  }
+
   #rowsOf(
     { effective, prepared }: RuleEntry,
-    { state, steps: transitions, records }: AnnouncedUpdate,
-    view: MetricView,
+    { state, steps: transitions, records, reasons }: CheckedUpdate,
+    nowMs: number,
   ): { open: AlertInput[]; ended: AlertInput[]; steps: Step[] } {
-    const { nowMs } = view
     const subject = { cluster: this.cluster, effective, unit: prepared.unit }
     const open = state.alerts.map((alert) => openAlert(subject, alert, state.alerts, nowMs))
     const ended: AlertInput[] = []
-    const before = new Map(transitions.length === 0 ? [] : this.#open.get(effective.id)?.map((row) => [row.id, row]))
     const steps = transitions.map(({ kind, alert }) => {
       if (kind !== 'resolved' && kind !== 'cancelled') {
         return transitionRow(openAlert(subject, alert, state.alerts, nowMs), kind, nowMs)
       }
-      const row = openAlert(subject, alert, [], nowMs)
-      const stored = before.get(row.id)
-      const lost = kind === 'resolved' ? lostSamplesOf(prepared, alert.labels, view) : null
-      const last = endedAlert(row, nowMs, stored && wasRuleEdited(effective.rule, stored) ? 'rule-changed' : lost)
+      const last = endedAlert(openAlert(subject, alert, [], nowMs), nowMs, reasons.get(alert))
       ended.push(last)
       return transitionRow(last, kind, nowMs)
     })

@@ -6,6 +6,7 @@ import type { EffectiveRule } from '../rules/effectiveRules'
 import type { LeasedCluster } from './clusterLeases'
 import { ClusterRules, type CycleOptions } from './clusterRules'
 import { readChangeCounters, watchCommits } from './commitWatcher'
+import { endCheckOf } from './endCheck'
 import { EventFeeds } from './eventFeeds'
 import type { EngineOptions } from './options'
 import type { RuleCache, RuleGroup } from './ruleCache'
@@ -134,7 +135,14 @@ async function resume(options: LoopOptions, { cluster }: LeasedCluster): Promise
   const feeds =
     group === 'events' ? new EventFeeds(options.reader, cluster, await store.ruleFeeds(cluster.id)) : undefined
   return {
-    rules: new ClusterRules(cluster, openView(cluster), open, feeds, sourceCheckOf(options.reader, cluster)),
+    rules: new ClusterRules(
+      cluster,
+      openView(cluster),
+      open,
+      feeds,
+      sourceCheckOf(options.reader, cluster),
+      endCheckOf(options.reader, cluster),
+    ),
     appliedRules: null,
     evaluated: null,
     tookMs: 0,

@@ -14,6 +14,8 @@ export interface Dependencies {
   readonly states: (Window & { readonly state: AlertStateName })[]
   /** True if the expression is PromQL, which needs the labels and member addresses of the cluster. */
   readsTarget?: true
+  /** True if the expression reads more than the latest samples. Its value then changes without a new one. */
+  readsPast?: true
 }
 
 /** The maximum age of a sample that still counts as the current value, as in Prometheus. */
@@ -38,6 +40,7 @@ function add(dependencies: Dependencies, node: Expression, earlierMs = 0): void 
       return
     case 'window':
     case 'quantile':
+      dependencies.readsPast = true
       metric(node.metric, node.windowMs)
       return
     case 'changes':
@@ -55,10 +58,12 @@ function add(dependencies: Dependencies, node: Expression, earlierMs = 0): void 
       if (earlierMs > 0) metric('up', lookbackMs)
       return
     case 'range':
+      dependencies.readsPast = true
       if (node.stepMs === undefined) metric(node.of.metric, node.windowMs)
       else add(dependencies, node.of, earlierMs + node.windowMs)
       return
     case 'offset':
+      dependencies.readsPast = true
       add(dependencies, node.of, earlierMs + node.offsetMs)
       return
     case 'call':

@@ -29,6 +29,8 @@ export interface AlertState {
   readonly clearedMs?: number
   /** Set while the alert stays as it is, because its input is outdated. */
   readonly hold?: Hold
+  /** Set while the condition is false for a reason that is not known yet. `failedMs` is when its check began to fail. */
+  readonly ending?: { readonly sinceMs: number; readonly failedMs?: number }
   /** The higher severity of the same series that is firing. It inhibits notifications for this alert. */
   readonly supersededBy: Severity | null
 }

@@ -6,6 +6,7 @@ import { AppError } from '@/lib/core/errors'
 import { ownerName } from '@/lib/core/system/ownerName'
 import type { AlertStore } from '@/lib/store'
 import { openForWriting } from '@/lib/store/sql/engine/openDatabase'
+import { liveStatus } from '../../support/history/liveStatus'
 import { change } from '../store/testDatabase'
 import { engineHarness, intervalMs, rule } from './engineHarness'
 
@@ -322,6 +323,31 @@ describe('an alert that ends', () => {
     await h.clock.advance(20_000)
     const [ended] = await h.record.reader.alerts({ phases: ['resolved'] }, { limit: 1, after: null })
     expect(ended.annotations.end_reason).toBe(reason)
+  })
+
+  it('with its member is stored with that reason', async () => {
+    const h = await engineHarness()
+    const unknown =
+      'version latencyMs error raftTerm raftIndex raftAppliedIndex revision dbSizeBytes dbSizeInUseBytes quotaBytes hash seenAt'
+    const member = {
+      id: 'b1',
+      name: 'b',
+      clientUrls: [],
+      peerUrls: [],
+      knownBugs: [],
+      healthy: true,
+      isLeader: true,
+      isLearner: false,
+    }
+    const members = [{ ...Object.fromEntries(unknown.split(' ').map((field) => [field, null])), ...member }]
+    h.start()
+    h.measured = [{ labels: { member: 'a', member_id: 'a1' }, value: 0 }]
+    await h.clock.advance(20_000)
+    await h.record.writer.writeStatusDocument(h.record.cluster, liveStatus(h.clock.nowMs(), { members }))
+    h.measured = []
+    await h.clock.advance(20_000)
+    const [ended] = await h.record.reader.alerts({ phases: ['resolved'] }, { limit: 1, after: null })
+    expect(ended.annotations.end_reason).toBe('subject-gone')
   })
 })
 

@@ -45,12 +45,12 @@ function historyOf(change: Change) {
   return history
 }
 
-async function endReasonsOf(rule, history: FakeHistory) {
+async function endReasonsOf(rule, history: FakeHistory, stepMinutes = 0.25) {
   const view = openClusterView(history.reader(), cluster)
   const rules = new ClusterRules(cluster, view, [])
   rules.setRules(effectiveRules([rule], []))
   const reasons = []
-  for (let minutes = 0; minutes <= history.minutes; minutes += 0.25) {
+  for (let minutes = 0; minutes <= history.minutes; minutes += stepMinutes) {
     const options = { nowMs: atMinute(minutes), maxStepMs: 60_000, signal: new AbortController().signal }
     const cycle = await rules.evaluateCycle(options, 0)
     cycle.commit()
@@ -66,6 +66,7 @@ const rules = [
   ['a comparison', promql('etcd_server_proposals_pending > 5'), true],
   ['a short window', promql('avg_over_time(etcd_server_proposals_pending[1m]) > 5'), true],
   ['a rate', promql('rate(etcd_server_proposals_failed_total[5m]) > 0.7'), true],
+  ['a rate just above its threshold', promql('rate(etcd_server_proposals_failed_total[5m]) > 1.1'), true],
   ['an aggregation', promql('max(etcd_server_proposals_pending) > 5'), false],
 ] as const
 
@@ -105,4 +106,40 @@ it('resolves an alert about missing samples once they return', async () => {
     minutes < 12 ? null : 1,
   )
   expect(await endReasonsOf(promql('absent(etcd_server_is_leader)'), history)).toEqual([undefined])
+})
+
+it('closes a rate that falls below its threshold at the first missed sample', async () => {
+  const rule = promql('rate(etcd_server_proposals_failed_total[5m]) > 1.19')
+  expect(await endReasonsOf(rule, historyOf('is no longer scraped'), 1 / 16)).toEqual(['data-missing'])
+})
+
+it('resolves a rate whose member is scraped less often after its recovery', async () => {
+  const history = historyOf('recovers')
+  for (const { samples } of history.series) {
+    const kept = samples.filter(({ atMs }) => atMs <= atMinute(changeMinute) || atMs % 60_000 === 0)
+    const spaced = kept.map((row, at) => ({
+      ...row,
+      spanMs: row.spanMs && row.atMs - (kept[at - 1]?.atMs ?? row.atMs - row.spanMs),
+    }))
+    samples.splice(0, samples.length, ...spaced)
+  }
+  expect(await endReasonsOf(promql('rate(etcd_server_proposals_failed_total[5m]) > 1.1'), history)).toEqual([undefined])
+})
+
+it.each([
+  ['max(etcd_server_proposals_pending) > 5', 7, 0, undefined],
+  ['max(etcd_server_proposals_pending) > 5', 9, 0, 'data-missing'],
+  ['sum(rate(etcd_server_proposals_failed_total[2m])) > 5', 7, 0, undefined],
+  ['sum(rate(etcd_server_proposals_failed_total[2m])) > 5', 7, 1, 'data-missing'],
+])('ends %s, if another member died at minute %d with the value %d, as %s', async (expr, diedAt, value, reason) => {
+  const ofLiving = (minutes: number) => (minutes >= 8 && minutes < 10 ? 50 : 0)
+  const ofDead = (minutes: number) => (minutes < diedAt ? value : null)
+  const history = new FakeHistory(20)
+    .gauge('up', memberLabels('a'), () => 1)
+    .gauge('up', memberLabels('c'), (minutes) => Number(minutes < diedAt))
+    .gauge('etcd_server_proposals_pending', memberLabels('a'), ofLiving)
+    .gauge('etcd_server_proposals_pending', memberLabels('c'), ofDead)
+    .counter('etcd_server_proposals_failed_total', memberLabels('a'), (minutes) => (minutes === 8 ? 50 : 0))
+    .counter('etcd_server_proposals_failed_total', memberLabels('c'), ofDead)
+  expect(await endReasonsOf(promql(expr), history)).toEqual([reason])
 })

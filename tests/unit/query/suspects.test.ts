@@ -5,6 +5,7 @@ import { limitedReader } from '@/lib/access/limitedReader'
 import { openClusterView } from '@/lib/alerts'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { ClusterRules } from '@/lib/alerts/engine/clusterRules'
+import { endCheckOf } from '@/lib/alerts/engine/endCheck'
 import { problemContext } from '@/lib/alerts/notify/message/objectContext'
 import { contextAt } from '@/lib/alerts/notify/message/withContext'
 import { notifiedAlertOf } from '@/lib/alerts/notify/notification'
@@ -112,9 +113,9 @@ it.each([
     { limit: 1, order: 'asc', after: null },
   )
   const labels = { object_kind: kind, namespace: 'infer-ingress', name }
-  const ended = alertOf('a', { labels, firing: false, startsMs: created.atMs + 1, endsMs: nowMs })
-  const { annotations } = await contextAt(reader, nowMs, new FailureLog(expect.fail))(ended)
-  expect(annotations.end_reason).toBe(reason)
+  const ended = { labels, activeMs: created.atMs + 1, startsMs: created.atMs + 1, endsMs: nowMs }
+  const rule = builtInRules.find(({ measure }) => measure.state === 'problem-route-seconds')
+  expect(await endCheckOf(reader, cluster)(rule, ended, nowMs)).toBe(reason ?? null)
 })
 
 it('quotes the value of a suspect only for a channel that has opted in', async () => {

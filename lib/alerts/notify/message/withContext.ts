@@ -21,7 +21,6 @@ import { builtInNamed, builtInRules } from '../../builtin'
 import { quotaFullSummary } from '../../builtin/databaseRules'
 import { incidentDescription, incidentSummary } from '../../builtin/memberRules'
 import { effectiveRules } from '../../rules/effectiveRules'
-import { type EndReason, withEndReason } from '../../rules/endReasons'
 import { valueText } from '../../rules/template'
 import { topicOf } from '../../rules/topicOf'
 import { hasCauseEnded } from '../incidents/corrections'
@@ -37,7 +36,6 @@ import { causeLine, incidentText } from './incidentText'
 import { incidentTitleLength } from './messageText'
 import { problemContext, workloadContext } from './objectContext'
 import { shortHealthOf, stillFiringText } from './presentState'
-import { unseenEndOf } from './unseenEnd'
 import { describeChange, withholdValues, withKnownQuote } from './withholdValues'
 import { clockIn, dateTimeIn } from './zonedTime'
 
@@ -186,7 +184,6 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
       ...recovery,
     }
   }
-  const endReasons = bestEffort<EndReason | null>(failureLog, 'cannot check why an alert has ended')
   const remainders = bestEffort<string | null>(failureLog, 'cannot add what still fires to a notification')
   const cautions = bestEffort<string | null>(failureLog, 'cannot check the fault tolerance for a step')
   const cautionFor = ({ rule, cluster }: NotifiedAlert) =>
@@ -219,14 +216,10 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
     const explanation =
       alert.firing && !isChange ? await explanations(key, () => explained(alert, cluster, isUpdate, message)) : null
     const hasEnded = !alert.firing && !isChange
-    const isUnexplainedEnd = hasEnded && alert.annotations.end_reason === undefined
-    const endReason = isUnexplainedEnd
-      ? await endReasons(alert.id, () => unseenEndOf(scope, cluster, alert, rule))
-      : null
     const isResolution = hasEnded && reason !== 'test' && !message.alerts[0]?.firing
     const stillFiring = isResolution ? await remainders(alert.cluster, () => stillFiringText(scope, cluster)) : null
     return {
-      ...withEndReason(alert, endReason),
+      ...alert,
       health: healthLine(cluster, nowMs, explanation?.surroundings ?? '', message.timeZone),
       ...(alert.firing && cluster.quorum.state === 'lost' && { needsRecovery: true }),
       ...(needsSpace(alert, cluster) && { needsSpace: true }),

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { builtInRules, builtInTopics } from '@/lib/alerts/builtin'
+import { endCheckOf } from '@/lib/alerts/engine/endCheck'
 import { runbookUrlOf } from '@/lib/alerts/notify/channels/decryptedChannel'
 import { createDeliver } from '@/lib/alerts/notify/deliver'
 import { messageText } from '@/lib/alerts/notify/message/messageText'
@@ -163,8 +164,9 @@ describe('a notification', () => {
     ['was removed', { member: 'm4', member_id: 'a4' }, 'subject-gone'],
     ['still exists', { member: 'm1', member_id: 'a1' }, undefined],
   ])('says whether the member of an ended alert %s', async (_, labels, reason) => {
-    const { annotations } = await withContext({ rule: 'etcdNoLeader', labels, firing: false, endsMs: nowMs })
-    expect(annotations.end_reason).toBe(reason)
+    const record = recordOf()
+    const ended = { labels, activeMs: nowMs, startsMs: nowMs, endsMs: nowMs }
+    expect(await endCheckOf(fakeReader(record), record.clusters[0])(churn, ended, nowMs)).toBe(reason ?? null)
   })
 
   it('dates churn by the elections that its rule counts', async () => {

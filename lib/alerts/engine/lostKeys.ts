@@ -1,20 +1,29 @@
-import type { AlertRuleInput, AlertStateName, Cluster } from '../../../contract'
-import { isSameScope, mayRecordUnder } from '../../../core/cluster/recordingScope'
-import { timeOf } from '../../../core/time/instant'
-import { keyOfKind } from '../../../explain/ownership'
-import { scopeFilter } from '../../../kubernetes/decode/scopeFilter'
-import { resolveTypedResource } from '../../../kubernetes/decode/typedResource'
-import { kubernetesPrefixesOf } from '../../../query/common/kubernetesPrefixes'
-import { clusterOf, type Scope } from '../../../query/common/scope'
-import { historyFor } from '../../../query/explain/explain'
-import { resolveTimedPoint } from '../../../query/workloads/span'
-import { ruleDependencies } from '../../evaluation/dependencies'
-import { ruleInputsOf } from '../../evaluation/ruleInputs'
-import type { EndReason } from '../../rules/endReasons'
-import { expressionOf } from '../../rules/expressionOf'
-import type { NotifiedAlert } from '../notification'
+import type { AlertRuleInput, AlertStateName } from '../../contract'
+import { isSameScope, mayRecordUnder } from '../../core/cluster/recordingScope'
+import { AppError } from '../../core/errors'
+import { timeOf } from '../../core/time/instant'
+import { keyOfKind } from '../../explain/ownership'
+import { scopeFilter } from '../../kubernetes/decode/scopeFilter'
+import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
+import { kubernetesPrefixesOf } from '../../query/common/kubernetesPrefixes'
+import { snapshotOf } from '../../query/common/recordedSnapshot'
+import type { Scope } from '../../query/common/scope'
+import { historyFor } from '../../query/explain/explain'
+import { resolveTimedPoint } from '../../query/workloads/span'
+import type { ClusterRow } from '../../store'
+import { ruleDependencies } from '../evaluation/dependencies'
+import type { Labels } from '../evaluation/measured'
+import { ruleInputsOf } from '../evaluation/ruleInputs'
+import type { EndReason } from '../rules/endReasons'
+import { expressionOf } from '../rules/expressionOf'
 
-type Labels = NotifiedAlert['labels']
+export interface EndingAlert {
+  readonly labels: Labels
+  readonly activeMs: number
+  readonly startsMs: number
+  /** When its condition became false. */
+  readonly endsMs: number
+}
 
 /** The labels of these states do not say which object they are about. */
 const subjectLabels: Partial<Record<AlertStateName, (labels: Labels) => Labels>> = {
@@ -26,17 +35,21 @@ const subjectLabels: Partial<Record<AlertStateName, (labels: Labels) => Labels>>
 /** Returns why an alert has ended, if the keys that it was about are deleted, unreadable or no longer in scope. */
 export async function lostKeysOf(
   scope: Scope,
-  cluster: Cluster,
-  alert: NotifiedAlert,
-  rule: AlertRuleInput | undefined,
+  row: ClusterRow,
+  alert: EndingAlert,
+  rule: AlertRuleInput,
 ): Promise<EndReason | null> {
   const { readsKeys, resources, labels } = keysReadBy(rule, alert.labels)
   const { object_kind: objectKind, kind = objectKind, resource, namespace = null, name, root } = labels
   if (!readsKeys && kind === undefined) return null
-  if (isAnyUnreadable([...resources, kind ?? []].flat(), namespace, cluster, alert)) return 'data-missing'
+  const { unreadable = [] } = snapshotOf(row, scope.nowMs)?.document ?? {}
+  if (isAnyUnreadable([...resources, kind ?? []].flat(), namespace, unreadable, alert)) return 'data-missing'
 
-  const row = await clusterOf(scope, cluster.name)
-  const then = await resolveTimedPoint(scope, row, timeOf(alert.startsMs), { uncovered: true })
+  const now = await pointAt(scope, row, 'now')
+  // An alert can be older than the history that retention has kept.
+  const start = await pointAt(scope, row, timeOf(alert.startsMs))
+  const then = start ?? now
+  if (then === null) return null
   const past = historyFor(scope, row, then, '')
   const keys: string[] = []
   // A key is tried without its namespace too, because a deleted object no longer shows whether it had one.
@@ -55,13 +68,20 @@ export async function lostKeysOf(
     if (!hasSubject || !prefixes.every((prefix) => mayRecordUnder(recorded, prefix))) return 'scope-changed'
   }
   // The alerts that name a resource are about a deletion that hangs, or about writes. A deletion solves both.
-  if (kind === undefined || key === undefined) return null
-  const now = await resolveTimedPoint(scope, row, 'now', { uncovered: true })
+  if (kind === undefined) return null
+  if (key === undefined) return start === null && readsKeys && name !== undefined ? 'end-unseen' : null
+  if (now === null) return 'end-unseen'
   return (await historyFor(scope, row, now, '').at(key, now.revision)) === null ? 'subject-gone' : null
 }
 
-function keysReadBy(rule: AlertRuleInput | undefined, labels: Labels) {
-  if (rule === undefined) return { readsKeys: false, resources: [], labels }
+/** Returns null if no key was recorded by that time. */
+const pointAt = (scope: Scope, row: ClusterRow, at: string) =>
+  resolveTimedPoint(scope, row, at, { uncovered: true }).catch((error: unknown) => {
+    if (error instanceof AppError && error.code === 'NOT_COVERED') return null
+    throw error
+  })
+
+function keysReadBy(rule: AlertRuleInput, labels: Labels) {
   const expression = expressionOf(rule.measure)
   const dependencies = ruleDependencies([expression])
   const parts = ruleInputsOf(rule, dependencies).inputs.map((input) => input.of(labels))
@@ -79,11 +99,11 @@ function keysReadBy(rule: AlertRuleInput | undefined, labels: Labels) {
 function isAnyUnreadable(
   resources: readonly string[],
   namespace: string | null,
-  { unreadable = [] }: Cluster,
-  { startsMs, activeMs = startsMs, endsMs }: NotifiedAlert,
+  unreadable: readonly { readonly resource: string; readonly since: string }[],
+  { activeMs, endsMs }: EndingAlert,
 ): boolean {
   const names = unreadable
-    .filter(({ since }) => Date.parse(since) >= activeMs && Date.parse(since) <= (endsMs ?? Infinity))
+    .filter(({ since }) => Date.parse(since) >= activeMs && Date.parse(since) <= endsMs)
     .map(({ resource }) => resource.split('/').reverse())
     .flatMap(([name = '', within = namespace]) => (namespace === null || within === namespace ? name : []))
   return resources.some((typed) => resolveTypedResource(typed, names).some((name) => names.includes(name)))
