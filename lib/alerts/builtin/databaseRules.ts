@@ -14,6 +14,8 @@ const forecastFrom = (windowMs: number) =>
 
 export const quotaFullSummary = '{{ cluster }}: database full in about {{ value }}'
 
+export const freeSpaceStep = 'Stop the client that causes the growth, and delete data that is not needed.'
+
 const quotaTexts = {
   description: 'At the quota, etcd raises the NOSPACE alarm and the cluster rejects writes.',
   impact: 'At the quota, etcd raises the NOSPACE alarm and the whole cluster rejects writes.',
@@ -22,7 +24,7 @@ const quotaTexts = {
     'Open Members to see how much space defragmentation would reclaim, and check that the history is compacted regularly.',
   ],
   mitigation: [
-    'Stop the client that causes the growth, and delete data that is not needed.',
+    freeSpaceStep,
     'Compact the history, then defragment one member at a time, the leader last. Compaction alone does not shrink the file.',
     'If the data is needed, raise `--quota-backend-bytes` on every member.',
     `If NOSPACE was raised, run \`${etcdctlAtMember} alarm disarm\`.`,
@@ -43,7 +45,7 @@ export const databaseRules: readonly BuiltInRule[] = [
       'For NOSPACE, compare the database size with the quota on Members. For CORRUPT, check there which member differs from the majority.',
     ],
     mitigation: [
-      'For NOSPACE, compact the history, then defragment one member at a time, the leader last.',
+      'For NOSPACE, first restore any member that is down. Compact the history, then defragment one member at a time, the leader last.',
       'For CORRUPT, replace the affected member as described for etcdHashDivergence.',
       `Then run \`${etcdctlAtMember} alarm disarm\`.`,
     ],

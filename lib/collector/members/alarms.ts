@@ -45,15 +45,20 @@ export interface ClusterAlarms {
   readonly alarmsKnown: boolean
 }
 
+/** Members answer one poll at slightly different times, so their indexes differ by a few entries. */
+const maxUsualLag = 50n
+
 export function clusterAlarms(
   members: readonly Pick<KnownMember, 'status'>[],
   scraped: readonly MemberAlarm[],
 ): ClusterAlarms {
   const reported = members.flatMap(({ status }) => (status?.errors == null ? [] : [status]))
   if (reported.length === 0) return { alarms: scraped, alarmsKnown: false }
-  // A member that is cut off keeps reporting an alarm after the others have disarmed it.
-  const isBehind = ({ hasLeader, raftAppliedIndex }: (typeof reported)[number]) =>
-    hasLeader === false && reported.some((other) => (other.raftAppliedIndex ?? 0n) > (raftAppliedIndex ?? 0n))
+  // A member that is cut off keeps reporting an alarm after the others have disarmed it. One that catches up replays it.
+  const isBehind = ({ hasLeader, raftAppliedIndex }: (typeof reported)[number]) => {
+    const currentIndex = (raftAppliedIndex ?? 0n) + (hasLeader === false ? 0n : maxUsualLag)
+    return raftAppliedIndex != null && reported.some((other) => (other.raftAppliedIndex ?? 0n) > currentIndex)
+  }
   const current = reported.filter((status) => !isBehind(status))
   return { alarms: alarmsOf(current.flatMap(({ errors }) => errors ?? [])), alarmsKnown: true }
 }

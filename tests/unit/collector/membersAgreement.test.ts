@@ -301,11 +301,12 @@ describe('clusterSamples', () => {
   const status = (errors: readonly string[] | null) => statusOf('a', 'a', { errors })
 
   it.each([
-    ['ignores an alarm that only a member reports which is cut off and behind', false, 0],
-    ['keeps an alarm that a working member still reports', true, 1],
-  ])('%s', (_, hasLeader, count) => {
+    ['ignores an alarm that only a member reports which is cut off and behind', false, 9n, 0],
+    ['ignores an old alarm that a member replays while it catches up', true, 200n, 0],
+    ['keeps an alarm that a working member still reports', true, 9n, 1],
+  ])('%s', (_, hasLeader, raftAppliedIndex, count) => {
     const behind = { ...status(['alarm:NOSPACE ']), hasLeader, raftAppliedIndex: 5n }
-    const current = { ...status([]), hasLeader: true, raftAppliedIndex: 9n }
+    const current = { ...status([]), hasLeader: true, raftAppliedIndex }
     expect(clusterAlarms([{ status: behind }, { status: current }], []).alarms).toHaveLength(count)
   })
 

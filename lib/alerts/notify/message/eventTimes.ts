@@ -1,4 +1,4 @@
-import type { AlertRuleInput } from '../../../contract'
+import type { AlertRuleInput, Incident } from '../../../contract'
 import { incidentOf } from '../../../incidents/findIncidents'
 import type { ClusterRef, StoreReader } from '../../../store'
 import { windowMsOf } from '../../rules/ruleWindow'
@@ -11,14 +11,15 @@ export type EventTimes = Pick<NotifiedAlert, 'event' | 'activeMs'>
 export async function eventTimes(
   reader: StoreReader,
   cluster: ClusterRef,
-  { labels, firing, startsMs, activeMs, endsMs, comparison, threshold, value, evaluatedMs }: NotifiedAlert,
+  { labels, firing, severity, startsMs, activeMs, endsMs, comparison, threshold, value, evaluatedMs }: NotifiedAlert,
   measure: AlertRuleInput['measure'] | undefined,
 ): Promise<EventTimes> {
   if (labels.incident !== undefined) {
     const found = await reader.incident(cluster, labels.incident)
     if (found === null) return {}
-    const { from, to, quietSince } = incidentOf(found.record)
-    const end = to ?? quietSince
+    const incident = incidentOf(found.record)
+    const from = startOfAlert(incident, { firing, severity })
+    const end = incident.to ?? incident.quietSince
     return { event: { fromMs: Date.parse(from), toMs: end === undefined ? null : Date.parse(end) } }
   }
   if (measure?.kind !== 'state' || activeMs === undefined || !comparison.startsWith('>')) return {}
@@ -31,4 +32,13 @@ export async function eventTimes(
   const changes = await reader.leaderChanges(cluster, activeMs - windowMsOf(measure), endsMs ?? startsMs)
   const times = changes.filter(({ planned }) => !planned || measure.state === 'leader-changes').map(({ atMs }) => atMs)
   return times.length === 0 ? {} : { event: { fromMs: Math.min(...times), toMs: firing ? null : Math.max(...times) } }
+}
+
+/** A critical page says that writes fail, which can have begun long after the incident's first fault. */
+export function startOfAlert(
+  { from, faults = [] }: Pick<Incident, 'from' | 'faults'>,
+  { firing, severity }: Pick<NotifiedAlert, 'firing' | 'severity'>,
+): string {
+  if (!firing || severity !== 'critical') return from
+  return faults.find(({ kind, to }) => to === null && (kind === 'quorum' || kind === 'nospace'))?.from ?? from
 }

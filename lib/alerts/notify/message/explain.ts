@@ -1,6 +1,7 @@
 import type { AlertRuleInput, Cluster } from '../../../contract'
 import { classificationOf } from '../../../contract/clusters/leaderTransition'
-import { formatHealth, formatQuotaUsage, quotaProblems } from '../../../format/clusterHealth'
+import { etcdctlAtMember } from '../../../format/clusterCommands'
+import { defragmentAdvice, formatHealth, formatQuotaUsage, quotaProblems } from '../../../format/clusterHealth'
 import { likelyCauseLabel, unhedgedTitle } from '../../../format/incident'
 import { factsHeading } from '../../../format/incidentFacts'
 import { formatBytes } from '../../../format/units'
@@ -9,6 +10,8 @@ import type { ElectionCause } from '../../../incidents/elections/rankElection'
 import { findIncidents } from '../../../incidents/findIncidents'
 import { mainPrefix } from '../../../query/members/quota'
 import type { ClusterRow, LeaderChangeInput, StoreReader } from '../../../store'
+import { builtInNamed } from '../../builtin'
+import { freeSpaceStep } from '../../builtin/databaseRules'
 import { windowMsOf } from '../../rules/ruleWindow'
 import { topicOf } from '../../rules/topicOf'
 import type { Context, NotifiedAlert } from '../notification'
@@ -39,7 +42,7 @@ export async function explain(input: ExplainInput): Promise<Context | null> {
     case 'members':
       return memberEvents(input)
     case 'database':
-      return asEvidence(await databaseUsage(input))
+      return withDefragmentStep(asEvidence(await databaseUsage(input)), input)
     case 'recording':
       // The error of a live cluster concerns single resources.
       return cluster.error === null || cluster.state === 'live'
@@ -126,6 +129,19 @@ async function memberEvents(input: ExplainInput): Promise<Context | null> {
   const evidence = sentences.join(' ')
   const surroundings = `Related events: ${evidence}${cause === null ? '' : ` ${causeText(cause)}`}`
   return evidence === '' ? null : { surroundings, brief: { evidence } }
+}
+
+/** The rules about the quota advise deleting data, which a file that is mostly free does not need. */
+function withDefragmentStep(context: Context | null, { cluster, alert }: ExplainInput): Context | null {
+  const advice = defragmentAdvice(cluster)
+  const isAboutMember = [undefined, cluster.quota.mostlyFree?.member].includes(alert.labels.member)
+  // An alarm has the steps of its incident, and a user's rule has its own.
+  const isAboutQuota = builtInNamed(alert.rule)?.nextStep === freeSpaceStep
+  if (context === null || advice === null || !isAboutMember || !isAboutQuota) return context
+  return {
+    ...context,
+    brief: { ...context.brief, next: `${advice}. Run \`${etcdctlAtMember} defrag\` for that member.` },
+  }
 }
 
 /** Returns the same quota forecast text as the overview screen, or the usage if the quota is not nearly reached. */

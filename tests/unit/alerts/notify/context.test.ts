@@ -50,7 +50,7 @@ const alert: NotifiedAlert = {
 }
 
 /** Three healthy members, after two crashes, a freeze and a planned handover. */
-function recordOf(snapshot: object = {}) {
+function recordOf(snapshot: object = {}, inUseOfM1 = 50 * mib) {
   const members = ['m1', 'm2', 'm3'].map((name, at) => ({
     id: `a${at + 1}`,
     name,
@@ -67,7 +67,7 @@ function recordOf(snapshot: object = {}) {
     raftAppliedIndex: '20',
     revision: '12',
     dbSizeBytes: 60 * mib,
-    dbSizeInUseBytes: 50 * mib,
+    dbSizeInUseBytes: name === 'm1' ? inUseOfM1 : 50 * mib,
     quotaBytes: 64 * mib,
     hash: null,
     seenAt: now,
@@ -287,6 +287,14 @@ describe('a notification', () => {
   it('gives the same time in the summary of a forecast alert as in its text', async () => {
     const stale = { rule: 'etcdQuotaFullSoon', summary: 'prod: database full in about 14 min' }
     expect((await withContext(stale, growingRecord('2'))).summary).toBe('prod: database full in about 4 min')
+  })
+
+  it.each([
+    ['m1', /^Defragment m1: 98% of its file is free\. Run `etcdctl .* defrag`/],
+    ['m2', /delete data/],
+  ])('advises deleting data only if the file of %s is not mostly free', async (member, step) => {
+    const sent = await withContext({ rule: 'etcdDatabaseQuotaLowSpace', labels: { member } }, recordOf({}, mib))
+    expect(sent.brief.next).toMatch(step)
   })
 
   it('names no prefix if none explains the growth', async () => {

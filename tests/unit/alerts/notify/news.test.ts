@@ -133,7 +133,7 @@ describe('a rule whose window still shows an incident that has ended', () => {
 })
 
 it.each([
-  [100, true, ['300 resolved critical']],
+  [100, true, ['130 resolved critical']],
   [400, true, ['430 resolved critical']],
   [400, false, ['400 changed warning critical']],
 ])('a fall in severity at %i s (trouble over: %s) sends %j', async (at, isOver, expected) => {
