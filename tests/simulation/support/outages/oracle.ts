@@ -65,13 +65,19 @@ function falseAllClears({ truth, requests }: Run): string[] {
     const isBroken = (subject: Subject) => isBrokenThroughout(subject, periodOf(truth, message))
     const isGreen = message.title.startsWith('[RESOLVED]')
     const omitted = truth.faults.map(subjectOf).filter((one) => isGreen && !namedIn(message).includes(one))
+    // A delayed message lists what still fires when it arrives.
+    const isDelayed = /^Delayed: /m.test(message.text)
+    const arrival = knownDuring(truth, { from: message.at, to: message.at })
+    const isOmitted = (subject: Subject) => (isDelayed ? isBrokenThroughout(subject, arrival) : isBroken(subject))
     // One line has room for three faults, and the lost quorum can be a fourth.
     const isCounted = /^Still firing: .* more/m.test(message.text)
     return [
       ...endedIn(message)
         .filter(isBroken)
         .map((subject) => `${message.at}: ${subject} is called resolved`),
-      ...omitted.filter((one) => isBroken(one) && !isCounted).map((one) => `${message.at}: a resolution omits ${one}`),
+      ...omitted
+        .filter((subject) => isOmitted(subject) && !isCounted)
+        .map((subject) => `${message.at}: a resolution omits ${subject}`),
     ]
   })
 }
