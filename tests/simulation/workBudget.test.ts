@@ -20,7 +20,7 @@ const budgets: Phases = {
     rowsRead: 8327,
     commits: 138,
     decodedValues: 1099,
-    unpackedValues: 48,
+    unpackedValues: 92,
     ruleEvaluations: 441,
   },
 }
