@@ -76,11 +76,15 @@ export const auditRules: readonly BuiltInRule[] = [
   }),
   rule('RBACWidened', { kind: 'state', state: 'rbac-widened', windowMs: 10 * minute }, '>', [['warning', 0, 0]], {
     summary:
-      '{{ cluster }}: {{ labels.kind }} {{ labels.namespace }}/{{ labels.name }} grants more permissions: {{ labels.summary }}',
+      '{{ cluster }}: {{ labels.kind }} {{ labels.namespace }}/{{ labels.name }} {{ labels.qualifier }}grants more permissions: {{ labels.summary }}. {{ labels.gains }}',
     description: 'Changed by {{ labels.author }} at revision {{ labels.revision }}: {{ labels.summary }}',
-    meaning: 'A role gained permissions, or a binding gained subjects.',
+    meaning:
+      'A write gave a subject a new permission, directly or through a binding or aggregation. A role that gained permissions and a binding that gained subjects are reported even if no subject can do more.',
     impact: 'A user, group or service account has more access than before.',
-    diagnosis: ['Open the object in History to compare its rules and subjects before and after the change.'],
+    diagnosis: [
+      'Open the object in History to compare its rules, labels and subjects before and after the change.',
+      'If the alert says "possibly", or its list is truncated, check a subject with `kubectl auth can-i --list --as NAME`.',
+    ],
     mitigation: ["If the change was not approved, revert it and review the subject's requests in the audit log."],
   }),
 ]

@@ -3,9 +3,8 @@ import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObj
 import { presentValue } from '../../kubernetes/decode/presentValue'
 import { keptValueAt } from '../../query/common/keptValue'
 import type { ChangeRow, ClusterRef, StoreReader } from '../../store'
-import { widensAccess } from './rbacWidening'
 
-/** Tests of a change that need its old and new value: whether a path changed, and whether RBAC access widened. */
+/** Tests of a change that need its old and new value. */
 
 type Reader = Pick<StoreReader, 'valueAt'>
 
@@ -29,15 +28,7 @@ export function changedPath(
   }
 }
 
-export function widenedAccess(reader: Reader, cluster: ClusterRef): (change: ChangeRow) => Promise<boolean> {
-  return async (change) => {
-    if (change.op === 'delete') return false
-    const [before, after] = await valuesBeforeAndAfter(reader, cluster, change)
-    return isJsonObject(after) && widensAccess(isJsonObject(before) ? before : null, after)
-  }
-}
-
-async function valuesBeforeAndAfter(
+export async function valuesBeforeAndAfter(
   reader: Reader,
   cluster: ClusterRef,
   change: ChangeRow,

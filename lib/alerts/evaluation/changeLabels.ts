@@ -6,6 +6,8 @@ import type { FedChange } from '../../query/changes/feed/readFeed'
 import type { ChangeRow } from '../../store'
 import type { Labels } from './measured'
 
+export const anUnknownAuthor = 'an unknown author'
+
 /** Describes a change for alert templates. A group uses the details of its newest change. */
 export function detailsOf(change: FedChange): Labels {
   const { resource, namespace, name, op, summary, by, isUncertain } = change
@@ -18,12 +20,12 @@ export function detailsOf(change: FedChange): Labels {
     op,
     summary,
     revision: String(change.revision),
-    author: by === undefined ? ((isUncertain ? null : manager) ?? 'an unknown author') : authorOf(by),
+    author: by === undefined ? ((isUncertain ? null : manager) ?? anUnknownAuthor) : authorOf(by),
     changeId: `e${change.epoch}-${change.revision}${change.ordinal === 0 ? '' : `.${change.ordinal}`}`,
   }
   const details: Record<string, string> = { key: keyLabel(change.key) }
   for (const [label, value] of Object.entries(known)) if (value !== null) details[label] = value
-  return details
+  return { ...details, ...change.explanation }
 }
 
 /** A client chooses the name of its field manager. */

@@ -1,10 +1,58 @@
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
-import { comparePermissions } from '../../kubernetes/describe/permissions'
+import type { Subject } from '../../kubernetes/dependencies/rbac'
+import { AccessComparison } from '../../kubernetes/dependencies/rbacAccess'
+import { type Binding, type RbacObjects, type Role, subjectId } from '../../kubernetes/dependencies/rbacObjects'
+import { comparePermissions, type Permission } from '../../kubernetes/describe/permissions'
+
+export interface Gain {
+  readonly subject: Subject
+  readonly binding: Binding
+  readonly permissions: readonly Permission[]
+}
+
+export interface Widening {
+  /** Whether a role now allows more than it did, with or without a binding. */
+  readonly widensRole: boolean
+  /** Those of cluster-wide bindings come first. */
+  readonly gains: readonly Gain[]
+  /** `gains` is incomplete unless this is `all`. */
+  readonly extent: 'all' | 'truncated' | 'too-large'
+}
+
+/** No message has room for more. */
+const maxGains = 20
+
+/** Compares what subjects can do before and after the write of one object. `objects` is the state before it. */
+export function wideningBy(objects: RbacObjects, written: Role | Binding): Widening {
+  const access = new AccessComparison(objects)
+  const byRole =
+    written.type === 'role'
+      ? access.gainsOfRoles(written)
+      : new Map([[written.roleId, access.permissionsOfRole(written.roleId)]])
+  const widensRole = written.type === 'role' && byRole.size > 0
+  const bindings = written.type === 'role' ? [...byRole.keys()].flatMap((id) => objects.bindingsOfRole(id)) : [written]
+  const gains: Gain[] = []
+  // The order must not depend on how the objects were loaded, or a backtest would name other subjects.
+  for (const binding of bindings.sort((a, b) => (a.id < b.id ? -1 : 1))) {
+    for (const subject of binding.subjects) {
+      const permissions = access.lackedBy(subject, binding, byRole.get(binding.roleId) ?? [])
+      if (access.isExhausted) return { widensRole, gains, extent: 'too-large' }
+      if (permissions.length === 0 || gains.some((gain) => repeats(gain, subject, binding))) continue
+      if (gains.length === maxGains) return { widensRole, gains, extent: 'truncated' }
+      gains.push({ subject, binding, permissions })
+    }
+  }
+  return { widensRole, gains, extent: access.isExhausted ? 'too-large' : 'all' }
+}
+
+const repeats = (gain: Gain, subject: Subject, { roleId, namespace }: Binding) =>
+  gain.binding.roleId === roleId &&
+  (gain.binding.namespace === null || gain.binding.namespace === namespace) &&
+  subjectId(gain.subject) === subjectId(subject)
 
 /**
- * Returns true if a change to a Role, ClusterRole or binding gives a subject more access. That is the case for a new
- * binding, an added subject or an added permission. A new role only counts if it aggregates into other roles. A new
- * role that an existing binding already refers to is not detected.
+ * Returns true if the object itself shows a grant: a new binding, an added subject, an added permission, or a new role
+ * with a label for aggregation. Such a write is reported even if no subject gains anything yet.
  */
 export function widensAccess(before: JsonObject | null, after: JsonObject): boolean {
   if (Array.isArray(after.rules) || isJsonObject(after.aggregationRule)) {

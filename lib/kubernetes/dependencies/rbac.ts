@@ -16,7 +16,7 @@ export interface AccessRequest {
 /** Evaluates RBAC. Pass only the bindings and roles that are cluster-wide or in the request's namespace. */
 export function isAllowed(request: AccessRequest, bindings: readonly JsonObject[], roles: readonly JsonObject[]) {
   return bindings
-    .filter((binding) => objectsIn(binding, 'subjects').some((subject) => isSubject(request, subject, binding)))
+    .filter((binding) => subjectsOf(binding).some((subject) => isSubject(request, subject)))
     .flatMap((binding) =>
       roles.filter(
         (role) =>
@@ -27,13 +27,32 @@ export function isAllowed(request: AccessRequest, bindings: readonly JsonObject[
     .some((role) => objectsIn(role, 'rules').some((rule) => covers(rule, request)))
 }
 
-function isSubject({ user, groups }: AccessRequest, subject: JsonObject, binding: JsonObject): boolean {
-  const name = textIn(subject, 'name')
-  if (subject.kind === 'Group') return groups.includes(name)
-  if (subject.kind === 'User') return name === user
-  const namespace = textIn(subject, 'namespace') || textIn(binding, 'metadata.namespace')
-  return user === `system:serviceaccount:${namespace}:${name}`
+/** A service account is the user with its name, because a binding can refer to it in both ways. */
+export interface Subject {
+  readonly kind: 'User' | 'Group'
+  readonly name: string
 }
+
+export function subjectsOf(binding: JsonObject): Subject[] {
+  return objectsIn(binding, 'subjects').map((subject) => {
+    const name = textIn(subject, 'name')
+    if (subject.kind === 'Group' || subject.kind === 'User') return { kind: subject.kind, name }
+    const namespace = textIn(subject, 'namespace') || textIn(binding, 'metadata.namespace')
+    return { kind: 'User', name: `system:serviceaccount:${namespace}:${name}` }
+  })
+}
+
+/** Returns the groups that Kubernetes puts a user, or every member of a group, into. Other groups are not stored. */
+export function impliedGroupsOf({ kind, name }: Subject): string[] {
+  if (name === (kind === 'User' ? 'system:anonymous' : 'system:unauthenticated')) return ['system:unauthenticated']
+  const [, home] =
+    (kind === 'User' ? /^system:serviceaccount:([^:]+):/ : /^system:serviceaccounts:(.+)/).exec(name) ?? []
+  const accounts = home === undefined ? [] : ['system:serviceaccounts', `system:serviceaccounts:${home}`]
+  return ['system:authenticated', ...accounts]
+}
+
+const isSubject = ({ user, groups }: AccessRequest, { kind, name }: Subject) =>
+  kind === 'Group' ? groups.includes(name) : name === user
 
 function covers(rule: JsonObject, { verb, group, resource, name }: AccessRequest): boolean {
   const lists = (field: string, ...wanted: string[]) =>
@@ -53,7 +72,5 @@ export function deniedRequestIn(message: string): AccessRequest | null {
     /User "([^"]+)" cannot (\w+) resource "([^"]+)" in API group "([^"]*)"(?: in the namespace "([^"]+)")?/
   const [, user, verb = '', resource = '', group = '', namespace = ''] = pattern.exec(message) ?? []
   if (user === undefined) return null
-  const [, home] = /^system:serviceaccount:([^:]+):/.exec(user) ?? []
-  const accounts = home === undefined ? [] : ['system:serviceaccounts', `system:serviceaccounts:${home}`]
-  return { user, groups: ['system:authenticated', ...accounts], verb, group, resource, namespace, name: '' }
+  return { user, groups: impliedGroupsOf({ kind: 'User', name: user }), verb, group, resource, namespace, name: '' }
 }

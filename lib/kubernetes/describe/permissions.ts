@@ -17,9 +17,10 @@ const [maxPermissions, maxComparisons] = [50_000, 5_000_000]
 
 const stringsOf = (list: unknown) => (Array.isArray(list) ? list.filter((one) => typeof one === 'string') : [])
 
-const idOf = ({ verb, group, target, name }: Permission) => JSON.stringify([verb, group, target, name])
+export const idOf = ({ verb, group, target, name }: Permission) => JSON.stringify([verb, group, target, name])
 
-function permissionsOf(role: JsonObject): Permission[] | null {
+/** Returns null if the role is too large. */
+export function permissionsOf(role: JsonObject): Permission[] | null {
   const found = new Map<string, Permission>()
   let count = 0
   for (const rule of Array.isArray(role.rules) ? role.rules.filter(isJsonObject) : []) {
@@ -51,9 +52,9 @@ function covers(granted: Permission, wanted: Permission): boolean {
   return allows(group, wanted.group) && (allows(target, wanted.target) || isSubresource)
 }
 
-const hasWildcard = ({ verb, group, target }: Permission) => `${verb}${group}${target}`.includes('*')
+export const hasWildcard = ({ verb, group, target }: Permission) => `${verb}${group}${target}`.includes('*')
 
-function testFor(granted: readonly Permission[]): (wanted: Permission) => boolean {
+export function testFor(granted: readonly Permission[]): (wanted: Permission) => boolean {
   const [ids, wide] = [new Set(granted.map(idOf)), granted.filter(hasWildcard)]
   return (wanted) =>
     ids.has(idOf(wanted)) || ids.has(idOf({ ...wanted, name: null })) || wide.some((one) => covers(one, wanted))

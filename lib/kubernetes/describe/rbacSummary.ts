@@ -29,7 +29,7 @@ const rulesOf = (role: JsonObject) =>
 const mergedFields = ['verbs', 'resourceNames', 'resources'] as const
 
 /** Writes single permissions as few rules. */
-function rulesFor(permissions: readonly Permission[]): string[] {
+export function rulesFor(permissions: readonly Permission[]): string[] {
   const single = permissions.map(({ verb, group, target, name }) => ({
     verbs: [verb],
     apiGroups: group === null ? [] : [group],

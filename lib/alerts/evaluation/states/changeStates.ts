@@ -1,6 +1,6 @@
 import { hasMark } from '@/lib/contract/history/kinds'
 import type { ChangeRow } from '../../../store'
-import { widenedAccess } from '../changeInspection'
+import { explainWidening, isWidening } from '../rbacChanges'
 import type { ChangeCountState } from './state'
 
 const isOutsideWrite = (change: ChangeRow) => hasMark(change, 'outside-write')
@@ -31,11 +31,13 @@ const kinds: Readonly<Record<string, string>> = {
 export const rbacWidened: ChangeCountState = {
   kind: 'changes',
   tally: (reader, cluster, windowMs) => ({
-    params: { significance: ['spec'] },
+    // A label can widen access too, so every type of change is examined.
+    params: {},
     filter: { resources: Object.keys(kinds), routine: undefined },
     mayMatch: ({ resource }) => Object.hasOwn(kinds, resource ?? ''),
     // Ignores the built-in roles, which the API server reconciles at every start.
-    accepts: (change) => change.manager !== 'kube-apiserver' && widenedAccess(reader, cluster)(change),
+    accepts: (change) => change.manager !== 'kube-apiserver' && isWidening(reader, cluster, change),
+    explain: (change) => explainWidening(reader, cluster, change),
     waitsFrom: 'change',
     groupOf: ({ resource, namespace, name }) => ({
       kind: kinds[resource ?? ''] ?? '',

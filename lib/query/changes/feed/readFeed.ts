@@ -35,6 +35,8 @@ export interface Subscription {
   readonly filter?: ChangeFilter
   /** A further test, which can read the values of a change. */
   readonly accepts?: (change: ChangeRow) => boolean | Promise<boolean>
+  /** Adds details to a change that is returned. It runs after the wait for the author. */
+  readonly explain?: (change: ChangeRow) => Promise<Readonly<Record<string, string>>>
   /** When the wait for an author starts. After a pause, the audit log is as late as the commit. Null never waits. */
   readonly waitsFrom: 'commit' | 'change' | null
   /** If true, the writes from before the recording began are included, as on History. */
@@ -46,6 +48,7 @@ export interface FedChange extends ChangeRow {
   /** Set if the filter selects by author, and the change has no single known one. */
   readonly isUncertain: boolean
   readonly hasWaited: boolean
+  readonly explanation?: Readonly<Record<string, string>> | undefined
 }
 
 export interface FeedPage {
@@ -114,8 +117,10 @@ export async function readFeed(scope: FeedScope, subscription: Subscription, cur
     const expectsAuthor = isKubernetesObject(row) && isInPeriods(connected, row.atMs)
     const forMs = hasRoom && expectsAuthor ? waitMsOf(change, isMatch, authorFilter !== undefined) : 0
     if (Math.abs(nowMs - sinceMs) < forMs) waiting.push({ ...stored(row), sinceMs, forMs })
-    else if (isMatch) changes.push({ ...change, isUncertain: isUncertain(change, authorFilter) })
-    else if (expectsAuthor && staysUndecided(change)) unmatched.push({ ...row, sinceMs })
+    else if (isMatch) {
+      const explained = subscription.explain && { explanation: await subscription.explain(row) }
+      changes.push({ ...change, isUncertain: isUncertain(change, authorFilter), ...explained })
+    } else if (expectsAuthor && staysUndecided(change)) unmatched.push({ ...row, sinceMs })
   }
   waiting.sort((a, b) => b.sinceMs + b.forMs - a.sinceMs - a.forMs)
   return { changes, cursor: { ...position, waiting, undecided: withUndecided(undecided, unmatched, nowMs) } }

@@ -1,0 +1,135 @@
+import { isEqualJson } from '../../core/json/isEqualJson'
+import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
+import { AccessComparison } from '../../kubernetes/dependencies/rbacAccess'
+import { type Role, rbacObjectOf, rbacResources } from '../../kubernetes/dependencies/rbacObjects'
+import { comparePermissions } from '../../kubernetes/describe/permissions'
+import { authorsOf } from '../../query/audit/auditItem'
+import type { ChangeRow, ClusterRef, StoreReader } from '../../store'
+import { valuesBeforeAndAfter } from './changeInspection'
+import { anUnknownAuthor, detailsOf } from './changeLabels'
+import { gainsText } from './gainsText'
+import type { Labels } from './measured'
+import { coverageOf } from './rbacCoverage'
+import { type RbacSource, withRbacAt } from './rbacHistory'
+import { type Widening, wideningBy, widensAccess } from './rbacWidening'
+
+/** Decides from the recorded history whether a write to a role or binding is reported, and says who gained what. */
+
+interface Write extends RbacSource {
+  readonly change: ChangeRow
+  readonly id: string
+  readonly before: JsonObject | null
+  /** Null if the value cannot be read. */
+  readonly after: JsonObject | null
+}
+
+interface Assessment extends Widening {
+  /** Whether every object that matters was known. */
+  readonly isExact: boolean
+  /** Whether an unknown object can hide a gain. */
+  readonly mayHideGain: boolean
+}
+
+const aggregationController = 'clusterrole-aggregation-controller'
+/** How many earlier writes to ClusterRoles are searched for the cause of a copy. */
+const maxCauses = 200
+
+export async function isWidening(reader: StoreReader, cluster: ClusterRef, change: ChangeRow): Promise<boolean> {
+  // RBAC has no rules that deny.
+  if (change.op === 'delete' || change.significance === 'none') return false
+  const write = await writeOf(reader, cluster, change)
+  if (write.after === null || showsGrant(write)) return true
+  if (!mayWidenRole(write)) return false
+  const { gains, mayHideGain } = await assess(write)
+  return gains.length > 0 || mayHideGain
+}
+
+/** Returns the details `gains` and `qualifier`, and `author` if the write only carries out that of someone else. */
+export async function explainWidening(reader: StoreReader, cluster: ClusterRef, change: ChangeRow): Promise<Labels> {
+  const write = await writeOf(reader, cluster, change)
+  const assessment = await assess(write)
+  const { isExact, gains, widensRole, extent } = assessment
+  const isCertain = showsGrant(write) || (isExact && gains.length > 0)
+  const qualifier = isCertain ? '' : 'possibly '
+  const text = gainsText(write.id, assessment)
+  if (change.manager !== aggregationController) return { qualifier, gains: text }
+  // A version that was read after a gap names only its last writer.
+  if (change.origin !== 'watch') return { qualifier, gains: text, author: anUnknownAuthor }
+  // Any client can use the controller's name, but a copy adds nothing to what the role selects.
+  if (widensRole || extent !== 'all') return { qualifier, gains: text }
+  const cause = assessment.mayHideGain ? null : await causeOfCopy(write)
+  if (cause === null) return { qualifier, author: anUnknownAuthor, gains: 'Aggregation copied these rules.' }
+  const by = (await authorsOf({ reader }, cluster, [cause]))(cause)
+  const { author = '' } = detailsOf({ ...cause, by, isUncertain: false, hasWaited: false })
+  const origin = `the write to ClusterRole ${cause.name} at revision ${cause.revision}`
+  return { qualifier, author, gains: `Aggregation copied these rules after ${origin}.` }
+}
+
+async function writeOf(reader: StoreReader, cluster: ClusterRef, change: ChangeRow): Promise<Write> {
+  const [before, after] = await valuesBeforeAndAfter(reader, cluster, change)
+  const parts = Buffer.from(change.key).toString().split('/')
+  const idLength = change.namespace === null ? 2 : 3
+  return {
+    reader,
+    cluster,
+    change,
+    epoch: change.epoch,
+    root: parts.slice(0, -idLength).join('/'),
+    id: parts.slice(-idLength).join('/'),
+    before: isJsonObject(before) ? before : null,
+    after: isJsonObject(after) ? after : null,
+  }
+}
+
+const showsGrant = ({ before, after }: Write) => after !== null && widensAccess(before, after)
+
+/** Rules out most writes without the other objects. A binding can only widen access if it shows the grant. */
+function mayWidenRole({ id, before, after }: Write): boolean {
+  const old = rbacObjectOf(id, before ?? {})
+  const role = rbacObjectOf(id, after ?? {})
+  if (role.type !== 'role' || old.type !== 'role') return false
+  if (role.rules.length + role.selectors.length === 0) return false
+  const linksOf = ({ labels, selectors }: Role) => [labels, selectors]
+  return !isEqualJson(linksOf(old), linksOf(role)) || comparePermissions(before ?? {}, after ?? {})?.gained.length !== 0
+}
+
+async function assess(write: Write): Promise<Assessment> {
+  const { reader, cluster, change, id, after, root } = write
+  const unknown = { widensRole: true, gains: [], extent: 'all', isExact: false, mayHideGain: true } as const
+  const row = await reader.cluster(cluster.name)
+  if (row === null || after === null) return unknown
+  const assessment = await withRbacAt(write, change.revision - 1n, ({ objects, unreadable }) => {
+    const widening = wideningBy(objects, rbacObjectOf(id, after))
+    const coverage = new Map(
+      rbacResources.map((resource) => [resource, coverageOf(row, change, { root, unreadable }, resource)]),
+    )
+    const lacks = (resource: (typeof rbacResources)[number]) => coverage.get(resource) !== 'complete'
+    const isClusterRole = change.resource === 'clusterroles'
+    const mayLackSubject = lacks('rolebindings') || (isClusterRole && lacks('clusterrolebindings'))
+    const mayHideGain =
+      widening.extent === 'too-large' ||
+      lacks(isClusterRole ? 'clusterroles' : 'roles') ||
+      (widening.widensRole && (mayLackSubject || [...coverage.values()].includes('outdated')))
+    return { ...widening, mayHideGain, isExact: !rbacResources.some(lacks) }
+  })
+  return assessment ?? unknown
+}
+
+/** Finds the write since which the aggregated role has waited for the first permission that it now got. */
+async function causeOfCopy(write: Write): Promise<ChangeRow | null> {
+  const { reader, cluster, change, epoch, id, before, after } = write
+  const [copied] = comparePermissions(before ?? {}, after ?? {})?.gained ?? []
+  if (copied === undefined) return null
+  const filter = { epoch, resources: ['clusterroles'], toRevision: change.revision - 1n }
+  for (const earlier of await reader.changes(cluster, filter, { order: 'desc', limit: maxCauses, after: null })) {
+    if (earlier.manager === aggregationController && earlier.origin === 'watch') continue
+    const wasAwaited = await withRbacAt(write, earlier.revision - 1n, ({ objects }) => {
+      const access = new AccessComparison(objects)
+      const awaits = access.awaits(id, copied)
+      return access.isExhausted ? null : awaits
+    })
+    // After a gap, a change can combine the writes of several authors.
+    if (wasAwaited !== true) return wasAwaited === false && earlier.origin === 'watch' ? earlier : null
+  }
+  return null
+}

@@ -1,0 +1,332 @@
+// @module-tag slow
+
+import { describe, expect, it } from 'vitest'
+import { limitedReader } from '@/lib/access/limitedReader'
+import { builtInNamed } from '@/lib/alerts/builtin'
+import { explainWidening, isWidening } from '@/lib/alerts/evaluation/rbacChanges'
+import { feedHistory } from '@/tests/support/history/feedHistory'
+import { replayedCluster } from '@/tests/support/history/replayedCluster'
+import { scriptedWrites } from '@/tests/support/history/scriptedWrites'
+
+const startMs = Date.UTC(2030, 0, 1)
+const apiVersion = 'rbac.authorization.k8s.io/v1'
+const ada = { manager: 'kubectl', user: 'ada@example.com' }
+const ben = { manager: 'kubectl', user: 'ben@example.com' }
+const controller = {
+  manager: 'clusterrole-aggregation-controller',
+  user: 'system:serviceaccount:kube-system:clusterrole-aggregation-controller',
+}
+const kinds = {
+  roles: 'Role',
+  clusterroles: 'ClusterRole',
+  rolebindings: 'RoleBinding',
+  clusterrolebindings: 'ClusterRoleBinding',
+}
+const allowing = (resource: string, more = {}) => ({
+  rules: [{ apiGroups: [''], resources: [resource], verbs: ['get'], ...more }],
+})
+const labelled = (labels: object) => ({ metadata: { labels } })
+const selecting = (matchLabels: object) => ({ aggregationRule: { clusterRoleSelectors: [{ matchLabels }] } })
+const binding = (role: string, ...subjects: string[]) => ({
+  roleRef: { kind: role.split(' ')[0], name: role.split(' ')[1] },
+  subjects: subjects.map((subject) => ({ kind: subject.split(' ')[0], name: subject.split(' ')[1] })),
+})
+const builtIn = labelled({ 'kubernetes.io/bootstrapping': 'rbac-defaults' })
+const viewers = {
+  'clusterroles/view': { ...builtIn, ...selecting({ to: 'view' }) },
+  'clusterroles/reader': allowing('secrets'),
+  'clusterrolebindings/staff': binding('ClusterRole view', 'Group staff'),
+}
+
+/** Each write creates or patches the object with that ID, or deletes it. */
+async function recorded(
+  existing: object,
+  writes: [id: string, fields: object | null, writer?: object][],
+  audited = false,
+) {
+  const script = scriptedWrites(startMs - 600_000)
+  function write(id: string, fields: object | null, writer = ada) {
+    const key = `/registry/${id}`
+    const object = { apiVersion, kind: kinds[id.split('/')[0]], ...fields }
+    if (fields === null) script.remove(key, writer.user)
+    else if (script.get(key)) script.patch(key, fields, writer)
+    else script.create(key, object, writer, !id.startsWith('cluster'))
+  }
+  for (const [id, fields] of Object.entries(existing)) write(id, fields, { manager: 'setup' })
+  const setup = script.writes.splice(0)
+  script.atMs = startMs + 5_000
+  for (const entry of writes) {
+    write(...entry)
+    script.atMs += 2_000
+  }
+  const rules = [builtInNamed('RBACWidened').rule]
+  const replay = await replayedCluster({
+    setup,
+    startMs,
+    writes: script.writes,
+    rules,
+    audit: audited ? script.audit : undefined,
+  })
+  const run = () => replay.runUntil(script.atMs + 60_000, audited ? 1_000 : 20_000)
+  return {
+    ...replay,
+    async summaries() {
+      await run()
+      return (await replay.fired()).map(({ summary }) => summary)
+    },
+    async lastChange() {
+      await run()
+      return (await replay.reader.changes(replay.cluster, {}, { order: 'desc', limit: 1, after: null }))[0]
+    },
+  }
+}
+
+const summariesOf = async (...given: Parameters<typeof recorded>) => (await recorded(...given)).summaries()
+
+describe('a write that gives a subject something new', () => {
+  it('is reported once for a label, with the subjects of the roles that aggregate it', async () => {
+    const writes = [
+      ['clusterroles/reader', labelled({ to: 'view' })],
+      ['clusterroles/view', allowing('secrets'), controller],
+    ]
+    expect(await summariesOf(viewers, writes)).toEqual([
+      expect.stringMatching(
+        /^prod: ClusterRole reader grants more permissions: .+\. Group staff gained get on secrets cluster-wide through ClusterRole view\.$/,
+      ),
+    ])
+  })
+
+  it('is reported for a role that a binding already refers to', async () => {
+    const existing = {
+      'roles/shop/local': allowing('pods'),
+      'rolebindings/shop/ci': binding('Role local', 'ServiceAccount ci'),
+    }
+    const writes = [
+      ['roles/shop/local', null],
+      ['roles/shop/local', allowing('secrets')],
+    ]
+    expect(await summariesOf(existing, writes)).toEqual([
+      expect.stringContaining('ServiceAccount shop/ci gained get on secrets in namespace shop.'),
+    ])
+  })
+
+  it('is found through a cycle of aggregation', async () => {
+    const existing = {
+      ...viewers,
+      'clusterroles/view': { ...labelled({ to: 'loop' }), ...selecting({ to: 'view' }) },
+      'clusterroles/loop': { ...labelled({ to: 'view' }), ...selecting({ to: 'loop' }) },
+    }
+    expect(await summariesOf(existing, [['clusterroles/reader', labelled({ to: 'loop' })]])).toEqual([
+      expect.stringContaining('Group staff gained get on secrets'),
+    ])
+  })
+
+  it("gives the controller's copy the author of its cause, unless it is no copy", async () => {
+    const existing = {
+      ...viewers,
+      'clusterroles/view': selecting({ to: 'view' }),
+      'clusterroles/other': allowing('pods'),
+    }
+    const writes = [
+      // Changes wait for their authors only once the audit log is connected.
+      ['clusterroles/other', labelled({ team: 'a' }), ben],
+      ['clusterroles/reader', labelled({ to: 'view' }), ada],
+      ['clusterroles/other', labelled({ team: 'b' }), ben],
+      ['clusterroles/view', allowing('secrets'), controller],
+      ['clusterroles/view', allowing('nodes'), { ...ben, manager: controller.manager }],
+    ]
+    const { summaries, fired } = await recorded(existing, writes, true)
+    await summaries()
+    const alerts = (await fired()).sort((a, b) => Number(a.labels.revision) - Number(b.labels.revision))
+    expect(alerts.map(({ labels, annotations }) => [labels.name, annotations.change_author])).toEqual([
+      ['reader', ada.user],
+      ['view', ada.user],
+      ['view', ben.user],
+    ])
+  })
+})
+
+it('follows a deletion that is stored after higher revisions', async () => {
+  const history = await feedHistory()
+  function write(resource: string, name: string, fields: object | null) {
+    const value =
+      fields && Buffer.from(JSON.stringify({ apiVersion, kind: kinds[resource], metadata: { name }, ...fields }))
+    return { ...history.write({ resource, name, value, op: fields ? 'create' : 'delete' }), epoch: 1 }
+  }
+  const early = [
+    write('roles', 'old', allowing('secrets')),
+    write('rolebindings', 'old', binding('Role old', 'User ada')),
+    write('rolebindings', 'new', binding('Role new', 'User ada')),
+  ]
+  const late = write('rolebindings', 'old', null)
+  const created = write('roles', 'new', allowing('secrets'))
+  await history.append([...early, created])
+  expect(await isWidening(history.reader, history.cluster, created)).toBe(false)
+  await history.appendLate([late])
+  expect(await isWidening(history.reader, history.cluster, created)).toBe(true)
+})
+
+it.each([
+  ['a label that no role selects', viewers, { 'clusterroles/reader': labelled({ team: 'a' }) }],
+  ['a role without a binding', viewers, { 'roles/shop/local': allowing('secrets') }],
+  [
+    'a role whose binding is in another namespace',
+    { 'rolebindings/ops/ci': binding('Role local', 'User ada') },
+    { 'roles/shop/local': allowing('secrets') },
+  ],
+  [
+    'a permission that every user has',
+    { ...viewers, 'clusterrolebindings/all': binding('ClusterRole reader', 'Group system:authenticated') },
+    { 'clusterroles/reader': labelled({ to: 'view' }) },
+  ],
+  [
+    'a URL in a namespace',
+    { 'rolebindings/shop/ci': binding('ClusterRole urls', 'User ada') },
+    { 'clusterroles/urls': { rules: [{ nonResourceURLs: ['/metrics'], verbs: ['get'] }] } },
+  ],
+])('is silent about %s', async (_, existing, writes) => {
+  expect(await summariesOf(existing, Object.entries(writes))).toEqual([])
+})
+
+describe('a message', () => {
+  it('has no token, and says when it is cut', async () => {
+    const token = 'ghp_Zx81kQ7vB2nM4pL9wR3tY6uA5sD0fG8hJ1cE'
+    const users = Array.from({ length: 100 }, (_, at) => `User person-${at}@example.com`)
+    const rules = Array.from({ length: 100 }, (_, at) => ({ apiGroups: [`g${at}`], resources: ['r'], verbs: ['get'] }))
+    const existing = {
+      ...viewers,
+      'clusterroles/reader': { rules: [...rules, ...allowing('secrets', { resourceNames: [token] }).rules] },
+      'clusterrolebindings/staff': binding('ClusterRole view', `User ${token}`, ...users),
+    }
+    const [summary] = await summariesOf(existing, [['clusterroles/reader', labelled({ to: 'view' })]])
+    expect(summary).toMatch(
+      /User …, User person-0@example.com, .* gained get on secrets named …, .*The list is truncated\.$/,
+    )
+    expect(summary).not.toContain(token)
+    expect(summary.length).toBeLessThan(800)
+  })
+
+  it('has no control character', async () => {
+    const writes = [['clusterrolebindings/odd', binding('ClusterRole reader', 'User a\u0000b')]]
+    expect(await summariesOf(viewers, writes)).toEqual([expect.stringContaining('User a\ufffdb gained')])
+  })
+
+  it('shows the viewer of a namespace no name from outside it', async () => {
+    const existing = {
+      'clusterroles/reader': allowing('secrets', { resourceNames: ['outside-secret'] }),
+      'rolebindings/ops/other': binding('ClusterRole reader', 'User outside-user'),
+    }
+    const writes = [
+      ['rolebindings/shop/ci', binding('ClusterRole reader', 'User ada')],
+      ['clusterroles/reader', allowing('pods', { resourceNames: ['outside-pod'] })],
+    ]
+    const { summaries, reader } = await recorded(existing, writes)
+    expect((await summaries()).join()).toContain('outside-user')
+    const limited = limitedReader(reader, { role: 'viewer', clusters: null, namespaces: ['shop'] })
+    const alerts = await limited.alerts({}, { limit: 10, after: null })
+    expect(alerts.map(({ summary }) => summary)).toEqual([
+      expect.stringContaining('User ada gained get on secrets named …'),
+    ])
+    expect(JSON.stringify(alerts, (_, value) => (typeof value === 'bigint' ? '' : value))).not.toContain('outside')
+  })
+})
+
+describe('with objects that are not known', () => {
+  const gap = (...keyPrefixes: string[]) => ({
+    gaps: [{ epoch: 1, kind: 'lost', fromRevision: 1n, toRevision: 99n, keyPrefixes }],
+  })
+  const scope = (lists: object) => (row) => ({
+    epochs: [
+      { ...row.epochs[0], scope: { include: [], exclude: [], namespaces: [], excludeNamespaces: [], ...lists } },
+    ],
+  })
+  const status = (fields: object) => (row) => ({
+    snapshot: { ...row.snapshot, document: { ...row.snapshot.document, ...fields } },
+  })
+  const resource = 'rolebindings.rbac.authorization.k8s.io'
+  const outdatedSince = (atMs: number) =>
+    status({ outdatedResources: [{ resource, reason: 'behind', asOf: new Date(atMs).toISOString() }] })
+  const forbidden = (name: string) =>
+    status({ unreadable: [{ resource: name, reason: 'forbidden', since: new Date(startMs).toISOString() }] })
+
+  it.each([
+    ['a gap of the bindings', () => gap('/registry/rolebindings/'), true, true],
+    ['a gap of the cluster-wide bindings', () => gap('/registry/clusterrolebindings/'), true, true],
+    ['a gap of Pods', () => gap('/registry/pods/'), false, false],
+    ['a scope without the bindings', scope({ exclude: ['/registry/rolebindings/'] }), true, true],
+    ['a scope without another namespace', scope({ excludeNamespaces: ['ops'] }), false, true],
+    ['a scope without Events', scope({ exclude: ['/registry/events/'] }), false, false],
+    ['forbidden bindings', forbidden(resource), true, true],
+    ['forbidden bindings of another namespace', forbidden(`ops/${resource}`), false, true],
+    ['bindings that were outdated', outdatedSince(startMs), true, true],
+    ['bindings that became outdated later', outdatedSince(startMs + 60_000), false, false],
+  ])('judges a new role despite %s', async (_, fieldsOf, reportsRole, reportsClusterRole) => {
+    for (const [id, isReported] of [
+      ['roles/shop/local', reportsRole],
+      ['clusterroles/new', reportsClusterRole],
+    ]) {
+      const { reader, cluster, lastChange } = await recorded(viewers, [[id, allowing('secrets')]])
+      const change = await lastChange()
+      const row = await reader.cluster(cluster.name)
+      const blind = { ...reader, cluster: async () => ({ ...row, ...fieldsOf(row) }) }
+      expect(await isWidening(blind, cluster, change), id).toBe(isReported)
+      if (isReported)
+        expect(await explainWidening(blind, cluster, change)).toEqual({
+          qualifier: 'possibly ',
+          gains: 'Who gained what is unknown, because not all roles and bindings are known.',
+        })
+    }
+  })
+
+  it('reports a new role if retention has removed the state, or a binding cannot be decoded', async () => {
+    const { reader, cluster, lastChange } = await recorded(viewers, [['clusterroles/new', allowing('secrets')]])
+    const change = await lastChange()
+    const horizons = async () => [{ epoch: 1, class: 'configuration', revision: change.revision, atMs: startMs }]
+    async function valueAt(...at) {
+      const row = await reader.valueAt(...at)
+      return row?.resource === 'clusterrolebindings' ? { ...row, value: Buffer.from('k8s:enc:aescbc:v1:key1:x') } : row
+    }
+    expect(await isWidening(reader, cluster, change)).toBe(false)
+    expect(await isWidening({ ...reader, horizons }, cluster, change)).toBe(true)
+    expect(await isWidening({ ...reader, valueAt }, cluster, change)).toBe(true)
+  })
+
+  it('reports a role that is too large to compare as a suspicion', async () => {
+    const names = Array.from({ length: 300 }, (_, at) => `n${at}`)
+    const existing = { ...viewers, 'clusterroles/reader': allowing('pods', { verbs: names, resources: names }) }
+    expect(await summariesOf(existing, [['clusterroles/reader', labelled({ to: 'view' })]])).toEqual([
+      expect.stringMatching(/reader possibly grants more permissions: .* too large to compare\.$/),
+    ])
+  })
+})
+
+it("reads 10,000 bindings once during an operator's installation", { timeout: 120_000 }, async () => {
+  const tenants = Array.from({ length: 10_000 }, (_, at) => [
+    `rolebindings/tenant-${at}/viewer`,
+    binding('ClusterRole view', `User owner-${at}`),
+  ])
+  const writes = Array.from({ length: 10 }, (_, at) => [
+    [`clusterroles/operator-${at}`, allowing(`widgets${at}`)],
+    [`clusterroles/operator-${at}`, labelled({ to: 'view' })],
+    // Every viewer already has this, which takes a look at all of them to find out.
+    [`clusterroles/again-${at}`, { ...allowing('secrets'), ...labelled({ to: 'view' }) }],
+    [`clusterroles/again-${at}`, null],
+  ]).flat()
+  const existing = {
+    ...viewers,
+    'clusterrolebindings/all': binding('ClusterRole reader', 'Group system:authenticated'),
+    ...Object.fromEntries(tenants),
+  }
+  const { reader, summaries } = await recorded(existing, writes)
+  const { valueAt } = reader
+  let reads = 0
+  reader.valueAt = (...at) => {
+    reads++
+    return valueAt(...at)
+  }
+  expect(await summaries()).toEqual(
+    Array(10).fill(expect.stringMatching(/Group staff gained get on widgets.*The list is truncated\.$/)),
+  )
+  expect(reads).toBeGreaterThan(10_000)
+  expect(reads).toBeLessThan(11_000)
+})
