@@ -96,6 +96,17 @@ describe('a write that gives a subject something new', () => {
     ])
   })
 
+  it('is reported once for a selector of a built-in role', async () => {
+    const existing = { ...viewers, 'clusterroles/nodes': { ...allowing('nodes'), ...labelled({ team: 'a' }) } }
+    const writes = [
+      ['clusterroles/view', selecting({ team: 'a' })],
+      ['clusterroles/view', allowing('nodes'), controller],
+    ]
+    expect(await summariesOf(existing, writes)).toEqual([
+      expect.stringContaining('Group staff gained get on nodes cluster-wide.'),
+    ])
+  })
+
   it('is reported for a role that a binding already refers to', async () => {
     const existing = {
       'roles/shop/local': allowing('pods'),
