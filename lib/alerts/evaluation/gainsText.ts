@@ -2,7 +2,7 @@ import { groupBy } from '../../core/groupBy'
 import type { Subject } from '../../kubernetes/dependencies/rbac'
 import type { Permission } from '../../kubernetes/describe/permissions'
 import { rulesFor } from '../../kubernetes/describe/rbacSummary'
-import { forMessage, hidden } from '../../kubernetes/redact/forMessage'
+import { forMessage, hidden, withoutUuids } from '../../kubernetes/redact/forMessage'
 import { shorten } from '../notify/message/shorten'
 import type { Gain, Widening } from './rbacWidening'
 
@@ -72,10 +72,12 @@ const shownPermission = ({ verb, group, target, name }: Permission, hidesName: b
   verb: shownName(verb),
   group: group && shownName(group),
   target: shownName(target),
-  name: name === null ? null : hidesName ? hidden : shownName(name),
+  name: name === null ? null : hidesName ? hidden : forMessage('name', shownName(name)),
 })
 
 function shownSubject({ kind, name }: Subject): string {
   const [, namespace, account] = (kind === 'User' && /^system:serviceaccount:([^:]+):(.+)$/.exec(name)) || []
-  return account === undefined ? `${kind} ${shownName(name)}` : `ServiceAccount ${shownName(`${namespace}/${account}`)}`
+  return withoutUuids(
+    account === undefined ? `${kind} ${shownName(name)}` : `ServiceAccount ${shownName(`${namespace}/${account}`)}`,
+  )
 }

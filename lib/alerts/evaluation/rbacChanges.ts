@@ -2,6 +2,7 @@ import { isEqualJson } from '../../core/json/isEqualJson'
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
 import { AccessComparison } from '../../kubernetes/dependencies/rbacAccess'
 import { type Role, rbacObjectOf, rbacResources } from '../../kubernetes/dependencies/rbacObjects'
+import { mentionsLabel } from '../../kubernetes/dependencies/selectors'
 import { comparePermissions } from '../../kubernetes/describe/permissions'
 import { authorsOf } from '../../query/audit/auditItem'
 import type { ChangeRow, ClusterRef, StoreReader } from '../../store'
@@ -33,20 +34,40 @@ interface Assessment extends Widening {
 const aggregationController = 'clusterrole-aggregation-controller'
 /** How many earlier writes to ClusterRoles are searched for the cause of a copy. */
 const maxCauses = 200
+const unknown: Assessment = { widensRole: true, gains: [], extent: 'all', isExact: false, mayHideGain: true }
 
 export async function isWidening(reader: StoreReader, cluster: ClusterRef, change: ChangeRow): Promise<boolean> {
   // RBAC has no rules that deny.
   if (change.op === 'delete' || change.significance === 'none') return false
-  const write = await writeOf(reader, cluster, change)
-  if (write.after === null || showsGrant(write)) return true
-  if (!mayWidenRole(write)) return false
-  const { gains, mayHideGain } = await assess(write)
-  return gains.length > 0 || mayHideGain
+  try {
+    const write = await writeOf(reader, cluster, change)
+    // Every write to an encrypted resource would be reported.
+    if (write.after === null) return false
+    if (showsGrant(write)) return true
+    if (!mayWidenRole(write)) return false
+    const { gains, mayHideGain } = await assess(write)
+    return gains.length > 0 || mayHideGain
+  } catch {
+    // The feed would stop at this change, so a read that keeps failing would block all later alerts.
+    return true
+  }
 }
 
 /** Returns the details `gains` and `qualifier`, and `author` if the write only carries out that of someone else. */
 export async function explainWidening(reader: StoreReader, cluster: ClusterRef, change: ChangeRow): Promise<Labels> {
-  const write = await writeOf(reader, cluster, change)
+  let qualifier = 'possibly '
+  try {
+    const write = await writeOf(reader, cluster, change)
+    if (showsGrant(write)) qualifier = ''
+    return await explanationOf(write)
+  } catch {
+    // A read that keeps failing must not block this alert and all later ones.
+    return { qualifier, gains: gainsText('', unknown) }
+  }
+}
+
+async function explanationOf(write: Write): Promise<Labels> {
+  const { reader, cluster, change } = write
   const assessment = await assess(write)
   const { isExact, gains, widensRole, extent } = assessment
   const isCertain = showsGrant(write) || (isExact && gains.length > 0)
@@ -84,22 +105,31 @@ async function writeOf(reader: StoreReader, cluster: ClusterRef, change: ChangeR
 const showsGrant = ({ before, after }: Write) => after !== null && widensAccess(before, after)
 
 /** Rules out most writes without the other objects. A binding can only widen access if it shows the grant. */
-function mayWidenRole({ id, before, after }: Write): boolean {
+function mayWidenRole({ id, before, after }: Write, labelMatters = (_label: string) => true): boolean {
   const old = rbacObjectOf(id, before ?? {})
   const role = rbacObjectOf(id, after ?? {})
   if (role.type !== 'role' || old.type !== 'role') return false
   if (role.rules.length + role.selectors.length === 0) return false
-  const linksOf = ({ labels, selectors }: Role) => [labels, selectors]
-  return !isEqualJson(linksOf(old), linksOf(role)) || comparePermissions(before ?? {}, after ?? {})?.gained.length !== 0
+  const labels = Object.keys({ ...old.labels, ...role.labels })
+  return (
+    labels.some((label) => old.labels[label] !== role.labels[label] && labelMatters(label)) ||
+    !isEqualJson(old.selectors, role.selectors) ||
+    comparePermissions(before ?? {}, after ?? {})?.gained.length !== 0
+  )
 }
+
+/** An unknown role could select any label, but tools such as Helm change a label of every role at each upgrade. */
+const mayBeSelected = (label: string, roles: readonly Role[]) =>
+  label.includes('aggregate-to-') ||
+  roles.some(({ selectors }) => selectors.some((selector) => mentionsLabel(selector, label)))
 
 async function assess(write: Write): Promise<Assessment> {
   const { reader, cluster, change, id, after, root } = write
-  const unknown = { widensRole: true, gains: [], extent: 'all', isExact: false, mayHideGain: true } as const
   const row = await reader.cluster(cluster.name)
   if (row === null || after === null) return unknown
   const assessment = await withRbacAt(write, change.revision - 1n, ({ objects, unreadable }) => {
-    const widening = wideningBy(objects, rbacObjectOf(id, after))
+    const written = rbacObjectOf(id, after)
+    const widening = wideningBy(objects, written)
     const coverage = new Map(
       rbacResources.map((resource) => [resource, coverageOf(row, change, { root, unreadable }, resource)]),
     )
@@ -108,9 +138,13 @@ async function assess(write: Write): Promise<Assessment> {
     const mayLackSubject = lacks('rolebindings') || (isClusterRole && lacks('clusterrolebindings'))
     const mayHideGain =
       widening.extent === 'too-large' ||
-      lacks(isClusterRole ? 'clusterroles' : 'roles') ||
+      (lacks(isClusterRole ? 'clusterroles' : 'roles') &&
+        mayWidenRole(write, (label) => mayBeSelected(label, objects.clusterRoles()))) ||
       (widening.widensRole && (mayLackSubject || [...coverage.values()].includes('outdated')))
-    return { ...widening, mayHideGain, isExact: !rbacResources.some(lacks) }
+    // To a viewer who is limited to namespaces, every ClusterRole looks absent.
+    const lacksClusterRole =
+      written.type === 'binding' && written.roleId.startsWith('clusterroles/') && !objects.role(written.roleId)
+    return { ...widening, mayHideGain, isExact: !lacksClusterRole && !rbacResources.some(lacks) }
   })
   return assessment ?? unknown
 }

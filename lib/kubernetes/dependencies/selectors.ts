@@ -9,6 +9,10 @@ export const matchesSelector = (selector: JsonObject, labels: JsonObject): boole
   hasLabels(objectIn(selector, 'matchLabels'), labels) &&
   objectsIn(selector, 'matchExpressions').every((one) => meetsRequirement(one, labels))
 
+export const mentionsLabel = (selector: JsonObject, label: string): boolean =>
+  Object.hasOwn(objectIn(selector, 'matchLabels'), label) ||
+  objectsIn(selector, 'matchExpressions').some((requirement) => textIn(requirement, 'key') === label)
+
 export function meetsRequirement(requirement: JsonObject, labels: JsonObject): boolean {
   const key = textIn(requirement, 'key')
   const value = Object.hasOwn(labels, key) ? labels[key] : undefined

@@ -39,6 +39,7 @@ const isImage = (text: string) =>
   !text.split(/[:/@]/).some((part) => looksLikeToken(part.replace(/\b[\da-f]{7,}\b/g, '0')))
 const credentialMap = /(keys|tokens|secrets|passwords|credentials)$/i
 const uuid = /[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/i
+export const withoutUuids = (text: string): string => text.replace(new RegExp(uuid, 'gi'), hidden)
 /** This also finds short tokens, and the parts of one that has dots. */
 const looksRandom = (name: string) => /[a-z\d]{16}/i.test(name) && /(\d+[a-z]+){2}/i.test(name)
 

@@ -200,8 +200,10 @@ it.each([
 })
 
 describe('a message', () => {
-  it('has no token, and says when it is cut', async () => {
-    const token = 'ghp_Zx81kQ7vB2nM4pL9wR3tY6uA5sD0fG8hJ1cE'
+  const uuid = '123e4567-e89b-12d3-a456-426614174000'
+  const tokens = ['ghp_Zx81kQ7vB2nM4pL9wR3tY6uA5sD0fG8hJ1cE', uuid]
+
+  it.each(tokens)('has no token such as %s, and says when it is cut', async (token) => {
     const users = Array.from({ length: 100 }, (_, at) => `User person-${at}@example.com`)
     const rules = Array.from({ length: 100 }, (_, at) => ({ apiGroups: [`g${at}`], resources: ['r'], verbs: ['get'] }))
     const existing = {
@@ -215,6 +217,17 @@ describe('a message', () => {
     )
     expect(summary).not.toContain(token)
     expect(summary.length).toBeLessThan(800)
+  })
+
+  it('has no UUID that is part of a name, but has an ordinary name', async () => {
+    const existing = {
+      ...viewers,
+      'clusterroles/reader': allowing('secrets', { resourceNames: ['shop-tls', `key-${uuid}`] }),
+      'clusterrolebindings/staff': binding('ClusterRole view', `User oidc:${uuid}`),
+    }
+    const [summary] = await summariesOf(existing, [['clusterroles/reader', labelled({ to: 'view' })]])
+    expect(summary).not.toContain(uuid)
+    expect(summary).toMatch(/User oidc:… gained get on secrets named .*shop-tls/)
   })
 
   it('has no control character', async () => {
@@ -254,6 +267,7 @@ describe('with objects that are not known', () => {
   const status = (fields: object) => (row) => ({
     snapshot: { ...row.snapshot, document: { ...row.snapshot.document, ...fields } },
   })
+  const unknownGains = 'Who gained what is unknown, because not all roles and bindings are known.'
   const resource = 'rolebindings.rbac.authorization.k8s.io'
   const outdatedSince = (atMs: number) =>
     status({ outdatedResources: [{ resource, reason: 'behind', asOf: new Date(atMs).toISOString() }] })
@@ -282,10 +296,7 @@ describe('with objects that are not known', () => {
       const blind = { ...reader, cluster: async () => ({ ...row, ...fieldsOf(row) }) }
       expect(await isWidening(blind, cluster, change), id).toBe(isReported)
       if (isReported)
-        expect(await explainWidening(blind, cluster, change)).toEqual({
-          qualifier: 'possibly ',
-          gains: 'Who gained what is unknown, because not all roles and bindings are known.',
-        })
+        expect(await explainWidening(blind, cluster, change)).toEqual({ qualifier: 'possibly ', gains: unknownGains })
     }
   })
 
@@ -300,6 +311,57 @@ describe('with objects that are not known', () => {
     expect(await isWidening(reader, cluster, change)).toBe(false)
     expect(await isWidening({ ...reader, horizons }, cluster, change)).toBe(true)
     expect(await isWidening({ ...reader, valueAt }, cluster, change)).toBe(true)
+  })
+
+  it.each([
+    ['a label that no selector mentions', labelled({ 'helm.sh/chart': 'x-2' }), false],
+    ['a label that a selector matches by value', labelled({ to: 'other' }), true],
+    ['a label in an expression of a selector', labelled({ tier: 'a' }), true],
+    ['a label for aggregation', labelled({ 'example.com/aggregate-to-monitoring': 'true' }), true],
+    ['a label and a selector', { ...labelled({ 'helm.sh/chart': 'x-2' }), ...selecting({ team: 'a' }) }, true],
+  ])('judges %s during a gap of the ClusterRoles', async (_, fields, isReported) => {
+    const clusterRoleSelectors = [{ matchExpressions: [{ key: 'tier', operator: 'Exists' }] }]
+    const existing = { ...viewers, 'clusterroles/tiers': { aggregationRule: { clusterRoleSelectors } } }
+    const { reader, cluster, lastChange } = await recorded(existing, [['clusterroles/reader', fields]])
+    const change = await lastChange()
+    const row = await reader.cluster(cluster.name)
+    const blind = { ...reader, cluster: async () => ({ ...row, ...gap('/registry/clusterroles/') }) }
+    expect(await isWidening(blind, cluster, change)).toBe(isReported)
+  })
+
+  it('is silent about an encrypted write', async () => {
+    const history = await feedHistory()
+    const value = Buffer.from('k8s:enc:aescbc:v1:key1:x')
+    const change = { ...history.write({ resource: 'roles', name: 'local', value, op: 'create' }), epoch: 1 }
+    await history.append([change])
+    expect(await isWidening(history.reader, history.cluster, change)).toBe(false)
+  })
+
+  it.each([
+    ['clusterrolebindings/new', binding('ClusterRole cluster-admin', 'User ada'), 'new grants'],
+    ['clusterroles/reader', labelled({ to: 'view' }), 'reader possibly grants'],
+    ['clusterroles/view', selecting({ team: 'a' }), 'view possibly grants'],
+  ])('reports a write to %s although every read of a role fails', async (id, fields, verdict) => {
+    const { reader, summaries } = await recorded(viewers, [[id, fields]])
+    const { valueAt } = reader
+    reader.valueAt = (...at) =>
+      Buffer.from(at[2]).toString().endsWith('clusterroles/view')
+        ? Promise.reject(new Error('damaged'))
+        : valueAt(...at)
+    expect(await summaries()).toEqual([expect.stringMatching(`${verdict} more permissions: .*${unknownGains}$`)])
+  })
+
+  it('does not tell the viewer of a namespace that a binding to a hidden ClusterRole grants nothing', async () => {
+    const writes = [['rolebindings/shop/ci', binding('ClusterRole reader', 'User ada')]]
+    const { reader, cluster, lastChange } = await recorded(viewers, writes)
+    const limited = limitedReader(reader, { role: 'viewer', clusters: null, namespaces: ['shop'] })
+    expect(await explainWidening(limited, cluster, await lastChange())).toEqual({ qualifier: '', gains: unknownGains })
+  })
+
+  it('says that a binding to a known ClusterRole adds nothing', async () => {
+    expect(await summariesOf(viewers, [['rolebindings/shop/ci', binding('ClusterRole view', 'User ada')]])).toEqual([
+      expect.stringContaining('No subject can do more yet.'),
+    ])
   })
 
   it('reports a role that is too large to compare as a suspicion', async () => {
