@@ -202,7 +202,8 @@ it('a restore notifies although the lost quorum before it has already paged', as
   }
   const titles = titlesOf(await webhooksFor(() => undefined, 260, lanes, 10, 210))
   expect(titles).toEqual([
-    expect.stringContaining('Quorum lost'),
+    expect.stringMatching(/FIRING.*Quorum lost/),
+    '[RESOLVED] Quorum lost',
     expect.stringMatching(/FIRING.*restored or replaced/),
   ])
 })
