@@ -121,6 +121,8 @@ it('records a gap and deletions for a CRD that was deleted while the collector w
   server.bookmark()
   await waitForResourceCursor(recording, 'databases.db.acme.example', model.head)
   await recording.stop()
+  // Otherwise, watches that are still closing would be counted as the new ones, and those would miss the bookmark.
+  await until('the watches to be closed', () => server.openWatches.length === 0)
   const before = model.head
   model.write(paths.databases, 'DELETED', database('orders', 1))
   model.write(paths.definitions, 'DELETED', definition())
@@ -129,8 +131,9 @@ it('records a gap and deletions for a CRD that was deleted while the collector w
   server.publishThrough(model.head)
   recording.start()
   await until('the watches to be open', () => server.openWatches.length === model.kinds.size)
-  server.bookmark()
-  await waitForResourceCursor(recording, 'pods', model.head)
+  // A real API server repeats its bookmarks too, so a watch that is opened again still gets one.
+  const bookmarks = setInterval(() => server.bookmark(), 200)
+  await waitForResourceCursor(recording, 'pods', model.head).finally(() => clearInterval(bookmarks))
   await until(
     'the kind to be forgotten',
     async () => !(await recording.writer.resourceCursors(recording.cluster, 1)).has('databases.db.acme.example'),
