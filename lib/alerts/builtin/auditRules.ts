@@ -1,3 +1,4 @@
+import { kubectl, unknownContext } from '../../format/clusterCommands'
 import { aggregated, type BuiltInRule, compared, expression, hour, minute, number, rule, state } from './build'
 
 export const auditRules: readonly BuiltInRule[] = [
@@ -83,7 +84,7 @@ export const auditRules: readonly BuiltInRule[] = [
     impact: 'A user, group or service account has more access than before.',
     diagnosis: [
       'Open the object in History to compare its rules, labels and subjects before and after the change.',
-      'If the alert says "possibly", or its list is truncated, check a subject with `kubectl auth can-i --list --as NAME`.',
+      `If the alert says "possibly", or its list is truncated, check a subject with \`${kubectl(unknownContext)} auth can-i --list --as NAME\`.`,
     ],
     mitigation: ["If the change was not approved, revert it and review the subject's requests in the audit log."],
   }),
