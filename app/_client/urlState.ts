@@ -87,8 +87,23 @@ export function dayRanges(nowMs: number): (readonly [label: string, range: Range
   ]
 }
 
-export const dayLabel = (range: Range, nowMs: number): string | undefined =>
-  dayRanges(nowMs).find(([, day]) => JSON.stringify(day) === JSON.stringify(range))?.[0]
+/** The days, and the previous week and month in the chosen time zone. A week starts on Monday, as in ISO 8601. */
+export function calendarRanges(nowMs: number): ReturnType<typeof dayRanges> {
+  // Dates are counted in UTC, where every day has 24 hours.
+  const today = new Date(`${dateTimeField(nowMs)}Z`)
+  const startOf = (month: number, day: number) =>
+    readDateTimeField(new Date(Date.UTC(today.getUTCFullYear(), month, day)).toISOString().slice(0, 19))
+  const month = today.getUTCMonth()
+  const monday = today.getUTCDate() - ((today.getUTCDay() + 6) % 7)
+  return [
+    ...dayRanges(nowMs),
+    ['Previous week', { kind: 'absolute', fromMs: startOf(month, monday - 7), toMs: startOf(month, monday) }],
+    ['Previous month', { kind: 'absolute', fromMs: startOf(month - 1, 1), toMs: startOf(month, 1) }],
+  ]
+}
+
+export const calendarLabel = (range: Range, nowMs: number): string | undefined =>
+  calendarRanges(nowMs).find(([, day]) => JSON.stringify(day) === JSON.stringify(range))?.[0]
 
 function readRange(text: string): Range | null {
   const duration = text === 'today' ? text : shortDuration(text)

@@ -6,11 +6,12 @@ import { formatTimestampShort, isRepeatedTime, zoneOffsetMs } from '@/app/_clien
 import { useRange } from '@/app/_client/range'
 import { timeFieldOf } from '@/app/_client/timeField'
 import {
-  dayLabel,
-  dayRanges,
+  calendarLabel,
+  calendarRanges,
   durationLabel,
   MIN_SPAN_MS,
   offeredDurations,
+  type Range,
   type RangeState,
   type UrlState,
 } from '@/app/_client/urlState'
@@ -23,8 +24,8 @@ import { Segmented } from '../Segmented'
 import { TimeInput } from '../TimeInput'
 
 export function rangeLabel(state: RangeState, nowMs: number): string {
-  const day = dayLabel(state.range, nowMs)
-  if (day !== undefined && state.zoom === null) return day
+  const period = calendarLabel(state.range, nowMs)
+  if (period !== undefined && state.zoom === null) return period
   const span = state.zoom ?? (state.range.kind === 'absolute' ? state.range : null)
   if (span === null) return state.range.kind === 'relative' ? durationLabel(state.range.duration) : ''
   const short = (ms: number) => formatTimestampShort(ms, nowMs)
@@ -55,6 +56,17 @@ export function RangePicker({ zone }: { zone: TimeZone }) {
     update({ zoom: null, ...change })
     setOpen(false)
   }
+  const choiceOf = ([label, offered]: readonly [string, Range]) => (
+    <button
+      key={label}
+      type="button"
+      className="menu-item"
+      aria-pressed={range.isChosen && rangeLabel(state, range.nowMs) === label}
+      onClick={() => choose({ range: offered })}
+    >
+      {label}
+    </button>
+  )
   return (
     <Popover.Root open={open} onOpenChange={setOpen}>
       <Popover.Trigger asChild>
@@ -73,25 +85,20 @@ export function RangePicker({ zone }: { zone: TimeZone }) {
       </Popover.Trigger>
       <Popover.Portal>
         <Popover.Content className="menu range-menu" align="end" sideOffset={4} collisionPadding={8} aria-label="Range">
-          <button
-            type="button"
-            className="menu-item"
-            aria-pressed={!range.isChosen}
-            onClick={() => choose({ range: null })}
-          >
-            Auto: fit the data
-          </button>
-          {[...dayRanges(range.nowMs), ...recentRanges].map(([label, offered]) => (
-            <button
-              key={label}
-              type="button"
-              className="menu-item"
-              aria-pressed={range.isChosen && rangeLabel(state, range.nowMs) === label}
-              onClick={() => choose({ range: offered })}
-            >
-              {label}
-            </button>
-          ))}
+          <div className="range-choices">
+            <div>
+              <button
+                type="button"
+                className="menu-item"
+                aria-pressed={!range.isChosen}
+                onClick={() => choose({ range: null })}
+              >
+                Auto: fit the data
+              </button>
+              {calendarRanges(range.nowMs).map(choiceOf)}
+            </div>
+            <div>{recentRanges.map(choiceOf)}</div>
+          </div>
           <div className="range-form">
             <Segmented label="Time zone" value={zone} options={zones} onChange={chooseTimeZone} />
           </div>

@@ -3,7 +3,7 @@
 import type { ReactNode } from 'react'
 import { formatCount } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
-import { dayLabel, dayRanges } from '@/app/_client/urlState'
+import { calendarLabel, dayRanges } from '@/app/_client/urlState'
 import { useHasKubernetes } from '@/app/_client/useContents'
 import { useSharedSearch, useUrlState } from '@/app/_client/useUrlState'
 import { Button, LinkButton } from '@/app/_ui/Button'
@@ -64,7 +64,7 @@ export function FilterBar({
       {dayRanges(nowMs).map(([label, range]) => (
         <ToggleChip
           key={label}
-          on={dayLabel(state.range, nowMs) === label}
+          on={calendarLabel(state.range, nowMs) === label}
           onChange={(on) => update({ range: on ? range : null, zoom: null })}
         >
           {label}

@@ -5,10 +5,11 @@ import { timeScale } from '@/app/_charts/xScale'
 import { planRefresh } from '@/app/_client/live/refresh'
 import { observeServerTime, serverNowMs } from '@/app/_client/serverClock'
 import { editTimeField, emptyTimeField, isSkipped, timeFieldOf } from '@/app/_client/timeField'
+import { calendarLabel, calendarRanges } from '@/app/_client/urlState'
 import { timeColumn } from '@/lib/cli/changeColumns'
 import { parseTimeOption } from '@/lib/cli/timeOptions'
 import { readTime } from '@/lib/core/parse/readTime'
-import { formatClock } from '@/lib/format/units'
+import { formatClock, setTimeZone } from '@/lib/format/units'
 
 const at = Date.parse
 const labels = (from: string, to: string, count: number) =>
@@ -20,6 +21,7 @@ afterEach(() => {
   observeServerTime(Date.now(), 0)
   vi.useRealTimers()
   vi.unstubAllEnvs()
+  setTimeZone('local')
 })
 beforeEach(() => {
   vi.stubEnv('TZ', 'Europe/Berlin')
@@ -94,4 +96,41 @@ describe('daylight saving time', () => {
 
 it('gives a narrow axis two labels', () => {
   expect(labels('2026-01-05T11:01Z', '2026-01-05T11:16Z', 2)).toEqual(['12:05', '12:15'])
+})
+
+describe('the calendar ranges', () => {
+  // The offsets are those of `zdump -v`.
+  it.each([
+    ['Europe/Berlin', '2026-10-26T00:30+01:00', 'Yesterday', '2026-10-25T00:00+02:00', '2026-10-26T00:00+01:00'],
+    ['Europe/Berlin', '2026-10-26T00:30+01:00', 'Previous week', '2026-10-19T00:00+02:00', '2026-10-26T00:00+01:00'],
+    ['Europe/Berlin', '2026-10-25T23:30+01:00', 'Previous week', '2026-10-12T00:00+02:00', '2026-10-19T00:00+02:00'],
+    ['Europe/Berlin', '2026-04-01T00:30+02:00', 'Previous month', '2026-03-01T00:00+01:00', '2026-04-01T00:00+02:00'],
+    ['Europe/Berlin', '2026-03-31T12:00+02:00', 'Previous month', '2026-02-01T00:00+01:00', '2026-03-01T00:00+01:00'],
+    ['America/New_York', '2026-03-09T00:10-04:00', 'Yesterday', '2026-03-08T00:00-05:00', '2026-03-09T00:00-04:00'],
+    [
+      'Pacific/Auckland',
+      '2027-01-01T00:30+13:00',
+      'Previous month',
+      '2026-12-01T00:00+13:00',
+      '2027-01-01T00:00+13:00',
+    ],
+    ['Pacific/Auckland', '2027-01-01T00:30+13:00', 'Previous week', '2026-12-21T00:00+13:00', '2026-12-28T00:00+13:00'],
+    // Santiago skips midnight, and Havana repeats it.
+    ['America/Santiago', '2026-09-07T12:00-03:00', 'Yesterday', '2026-09-06T01:00-03:00', '2026-09-07T00:00-03:00'],
+    ['America/Havana', '2026-11-10T12:00-05:00', 'Previous month', '2026-10-01T00:00-04:00', '2026-11-01T00:00-04:00'],
+  ])('in %s at %s have "%s" from %s to %s', (zone, now, label, from, to) => {
+    vi.stubEnv('TZ', zone)
+    const range = { kind: 'absolute', fromMs: at(from), toMs: at(to) } as const
+    expect(new Map(calendarRanges(at(now))).get(label)).toEqual(range)
+    expect(calendarLabel(range, at(now))).toBe(label)
+  })
+
+  it('follow the chosen zone instead of the local one', () => {
+    setTimeZone('utc')
+    const ranges = new Map(calendarRanges(at('2026-04-01T00:30+02:00')))
+    expect(ranges.get('Previous month')).toMatchObject({
+      fromMs: at('2026-02-01T00:00Z'),
+      toMs: at('2026-03-01T00:00Z'),
+    })
+  })
 })
