@@ -7,7 +7,7 @@ import { groupBy } from '../core/groupBy'
 
 export interface ChangeEntry<T extends Change = Change> {
   /** A `batch` changes the same fields of many objects once, or is a person's loop. Nothing shows that it is noise. */
-  readonly kind: 'change' | 'operation' | 'batch' | 'rewrites' | 'first-read'
+  readonly kind: 'change' | 'operation' | 'batch' | 'rewrites' | 'first-read' | 'events'
   /** The newest of `changes`, which gives the entry its place in the list. */
   readonly change: T
   /** Newest first. */
@@ -28,6 +28,10 @@ const minWrites = { helm: 2, sync: 2, command: 3 }
 const minFirstRead = 3
 
 const keyOf = (change: Change): string => change.key ?? change.keyBase64 ?? ''
+
+/** Kubernetes writes the same Event again each time that it repeats. A list of several clusters names each change's. */
+const eventIdOf = (change: Change & { readonly cluster?: string }): string | undefined =>
+  change.resource === 'events' ? `${change.cluster} ${change.epoch} ${keyOf(change)}` : undefined
 
 export const countObjects = (changes: readonly Change[]): number => new Set(changes.map(keyOf)).size
 
@@ -109,6 +113,8 @@ export function entriesOf<T extends Change>(changes: readonly T[]): ChangeEntry<
   // Rewrites come first, because each round of a script that runs kubectl is also a command.
   for (const group of rewritesIn(related)) add(isNoise(group) ? 'rewrites' : 'batch', group)
   for (const group of operationsIn(related.filter((change) => !groups.has(change)))) add('operation', group)
+  for (const group of groupsOf(changes, (change) => (groups.has(change) ? undefined : eventIdOf(change))))
+    if (group.length > 1) add('events', group)
   return changes
     .filter((change) => (groups.get(change)?.change ?? change) === change)
     .map((change) => groups.get(change) ?? { kind: 'change', change, changes: [change] })
@@ -119,6 +125,7 @@ export function mayContinue({ kind, changes }: ChangeEntry, oldest: Change | und
   const first = changes.at(-1)
   if (first === undefined || oldest === undefined) return false
   if (kind === 'first-read') return true
+  if (kind === 'events') return first.op !== 'create'
   const tool = first.grouping?.operation?.tool
   if (kind !== 'operation' || tool === undefined) return Date.parse(first.at) - Date.parse(oldest.at) <= maxPauseMs
   // A run of Helm begins with the creation of its Secret.

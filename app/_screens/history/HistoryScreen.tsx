@@ -25,6 +25,7 @@ import { ExportMenu } from './log/ExportMenu'
 import { SearchLimitNote } from './log/SearchLimitNote'
 import { useChangeLog } from './log/useChangeLog'
 import { useHistogram } from './log/useHistogram'
+import { useNamedEdits } from './log/useNamedEdits'
 import { WriteShares } from './log/WriteShares'
 import './history.css'
 
@@ -40,6 +41,7 @@ export function HistoryScreen({ cluster }: { cluster: string }) {
   const { from, to } = range.params
   const params = useMemo(() => ({ ...requestParams(filters), from, to }), [filters, from, to])
   const log = useChangeLog(cluster, params)
+  const named = useNamedEdits(cluster, params)
   const histogram = useHistogram(cluster, filters, params, log.query.data)
   const [at, setAt] = useUrlParam('at')
   const newestEpoch = clusterInfo?.epoch ?? 1
@@ -74,6 +76,7 @@ export function HistoryScreen({ cluster }: { cluster: string }) {
           cluster={cluster}
           actions={actions}
           log={log}
+          named={named}
           histogram={histogram}
           selected={at}
           newestEpoch={newestEpoch}

@@ -11,6 +11,8 @@ export interface PaletteItem {
   readonly id: string
   readonly icon: IconName
   readonly label: string
+  /** Another name that a search can match exactly. */
+  readonly alias?: string
   readonly note: string
   readonly mono?: boolean
   readonly faded?: boolean
@@ -34,6 +36,8 @@ const MAX_GROUP_ITEMS = 8
 export interface ResultGroups {
   readonly live: readonly PaletteGroup[]
   readonly gone: PaletteGroup
+  /** An Event is named after its object, so one link per cluster replaces the Events that match. */
+  readonly events: PaletteGroup
 }
 
 /** Groups search results by type. If `several` clusters were searched, each result names its cluster. */
@@ -47,16 +51,14 @@ export function groupResults(
     [...parts, several ? cluster : null].filter((part) => part !== null).join(', ')
   const group = (heading: string, itemsOf: (one: ClusterResults) => readonly PaletteItem[]): PaletteGroup => ({
     heading,
-    // Exact name matches come first.
-    items: found
-      .flatMap(itemsOf)
-      .toSorted((a, b) => Number(isExactMatch(b, text)) - Number(isExactMatch(a, text)))
-      .slice(0, MAX_GROUP_ITEMS),
+    items: found.flatMap(itemsOf).toSorted(exactMatchFirst(text)).slice(0, MAX_GROUP_ITEMS),
   })
+  const isFoldedEvent = ({ resource, name }: SearchResponse['objects'][number]) =>
+    resource === 'events' && name !== text
   const objects = (isLive: boolean) => (one: ClusterResults) => {
     const known = new Set(one.workloads?.map(({ key }) => key))
     return (one.search?.objects ?? [])
-      .filter((item) => item.isLive === isLive && !known.has(item.key ?? ''))
+      .filter((item) => item.isLive === isLive && !known.has(item.key ?? '') && !isFoldedEvent(item))
       .map((item): PaletteItem => {
         const { kind, name, where } = objectNameParts(item)
         return {
@@ -113,8 +115,31 @@ export function groupResults(
       group('Objects and keys', objects(true)),
     ],
     gone: group('Deleted', objects(false)),
+    events: group('Events', ({ cluster, search }) =>
+      search?.objects.some(isFoldedEvent)
+        ? [
+            {
+              id: `events ${cluster}`,
+              icon: 'history',
+              label: `Events with “${text}”`,
+              note: note(cluster, ['in the history']),
+              href: screenHref(cluster, 'history', { q: text, resource: 'events' }),
+            },
+          ]
+        : [],
+    ),
   }
 }
 
-const isExactMatch = ({ label }: PaletteItem, text: string) =>
-  label.toLowerCase().split('/').at(-1) === text.toLowerCase()
+function isExactMatch({ label, alias }: PaletteItem, text: string): boolean {
+  return [label, label.split('/').at(-1), alias].some((name) => name?.toLowerCase() === text.toLowerCase())
+}
+
+export const exactMatchFirst = (text: string) => (a: PaletteItem, b: PaletteItem) =>
+  Number(isExactMatch(b, text)) - Number(isExactMatch(a, text))
+
+/** Drops the empty groups, and moves those that start with an exact match to the top, where Enter opens it. */
+export function namedFirst(groups: readonly PaletteGroup[], text: string): readonly PaletteGroup[] {
+  const isNamed = ({ items: [first] }: PaletteGroup) => first !== undefined && isExactMatch(first, text)
+  return groups.filter(({ items }) => items.length > 0).sort((a, b) => Number(isNamed(b)) - Number(isNamed(a)))
+}

@@ -7,7 +7,8 @@ import { useApi, useApiItems } from '@/app/_client/useApi'
 import { useHasKubernetes, useIsManaged } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { allHistoryHref, ruleHref, screenHref } from '@/lib/contract/plain'
-import { groupResults, type PaletteGroup, type PaletteItem } from './groupResults'
+import { ruleTitle } from '@/lib/format/ruleTitle'
+import { exactMatchFirst, groupResults, namedFirst, type PaletteGroup, type PaletteItem } from './groupResults'
 import { findPages } from './pageIndex'
 
 const MAX_RULES = 8
@@ -53,7 +54,7 @@ export function usePaletteResults(
 
   const several = cluster === null && clusters.length > 1
   const inClusters = (found.data?.items ?? []).map((item) => ({ ...item, search: item }))
-  const { live, gone } = groupResults(inClusters, debouncedText, serverNowMs(), several)
+  const { live, gone, events } = groupResults(inClusters, debouncedText, serverNowMs(), several)
   const inHistory: PaletteItem = {
     id: 'everywhere',
     icon: 'search',
@@ -67,18 +68,23 @@ export function usePaletteResults(
     {
       heading: 'Alert rules',
       items: rules
-        .filter(({ name }) => name.toLowerCase().includes(lowerCaseText))
-        .slice(0, MAX_RULES)
-        .map((rule) => ({
-          id: `rule ${rule.id}`,
-          icon: 'alerts',
-          label: rule.name,
-          note: rule.enabled ? rule.state : 'disabled',
-          href: ruleHref(first, rule.id),
-        })),
+        .filter(({ name }) => [ruleTitle(name), name].some((label) => label.toLowerCase().includes(lowerCaseText)))
+        .map(
+          (rule): PaletteItem => ({
+            id: `rule ${rule.id}`,
+            icon: 'alerts',
+            label: ruleTitle(rule.name),
+            alias: rule.name,
+            note: rule.enabled ? rule.state : 'disabled',
+            href: ruleHref(first, rule.id),
+          }),
+        )
+        .sort(exactMatchFirst(text))
+        .slice(0, MAX_RULES),
     },
     gone,
+    events,
     { heading: 'Search history', items: [inHistory] },
   ]
-  return { groups: groups.filter(({ items }) => items.length > 0), isSearching }
+  return { groups: namedFirst(groups, text), isSearching }
 }

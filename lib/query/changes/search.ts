@@ -54,7 +54,10 @@ async function objectsOf(
 /** Controllers write these resources about other objects. Users rarely search for them by name. */
 const ephemeralResources = /^(events|leases|endpointslices|masterleases)\b/
 
-/** Lower is better. Existing keys rank first, then non-ephemeral ones, then exact, prefix and substring matches. */
+/**
+ * Lower is better. The named object ranks first, even if it was deleted. Among the others, existing keys rank first, then
+ * non-ephemeral ones, then prefix and substring matches.
+ */
 function rankBy(words: readonly string[]): (found: FoundKey) => number {
   const last = words.at(-1) ?? ''
   return ({ key, name, resource, isLive }) => {
@@ -62,7 +65,8 @@ function rankBy(words: readonly string[]): (found: FoundKey) => number {
     const lastSegment = last.split('/').at(-1) ?? last
     const match =
       objectName === lastSegment ? 0 : objectName.startsWith(lastSegment) ? 1 : objectName.includes(lastSegment) ? 2 : 3
-    return (isLive ? 0 : 100) + (ephemeralResources.test(resource ?? '') ? 10 : 0) + match
+    const isEphemeral = ephemeralResources.test(resource ?? '')
+    return (match === 0 && !isEphemeral ? 0 : 1000) + (isLive ? 0 : 100) + (isEphemeral ? 10 : 0) + match
   }
 }
 

@@ -6,7 +6,7 @@ import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../
 const object = (resource: string, namespace: string, name: string, more = {}) =>
   changeRow(`/registry/${resource}/${namespace}/${name}`, 7, { resource, namespace, name, ...more })
 
-function scopeOf(): Scope {
+function scopeOf(...more): Scope {
   const record = emptyRecord()
   record.clusters.push(clusterRow({ epochs: [epochRow({ storedRevision: 90n })] }))
   record.rows.push(
@@ -15,6 +15,7 @@ function scopeOf(): Scope {
     object('configmaps', 'shop', 'checkout-flags'),
     object('deployments', 'shop', 'checkout'),
     changeRow('/app/checkout.json', 12),
+    ...more,
   )
   const leader = { fromMemberId: 'a', toMemberId: 'b', leaderlessMs: 1, planned: false, elections: 1, revision: null }
   record.leaderChanges.push(
@@ -36,6 +37,12 @@ describe('search', () => {
       'pods checkout-7d9',
     ])
     expect(objects.at(-1)?.isLive).toBe(false)
+  })
+
+  it('ranks the named object above its Events, even if it was deleted', async () => {
+    const scope = scopeOf(object('events', 'shop', 'checkout-7d9.17b'))
+    const { objects } = await search(scope, { cluster: 'prod', q: 'checkout-7d9', limit: 1 })
+    expect(objects).toMatchObject([{ resource: 'pods', isLive: false }])
   })
 
   it('requires all terms, in any order', async () => {

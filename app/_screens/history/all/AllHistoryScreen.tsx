@@ -16,12 +16,14 @@ import { FilterBar } from '../filters/FilterBar'
 import { describeSearch, requestParams } from '../filters/historyFilters'
 import { useHistoryFilters } from '../filters/useHistoryFilters'
 import { changeColumns } from '../log/changeColumns'
-import { ReadPastNoise, RewritesNote } from '../log/GroupParts'
+import { ReadPastNoise } from '../log/GroupParts'
 import type { LoggedChange } from '../log/mergePages'
 import type { LogRow } from '../log/prepareRows'
 import { SearchLimitNote } from '../log/SearchLimitNote'
+import { textRowOf } from '../log/SpanningRow'
 import { useFolding } from '../log/useFolding'
 import { useLog } from '../log/useLog'
+import { useNamedEdits } from '../log/useNamedEdits'
 import { useFilledList } from '../log/useReadPastNoise'
 import '../history.css'
 
@@ -67,7 +69,7 @@ export function AllHistoryScreen() {
   )
   const items = log.query.data?.items
   const rows = useMemo(() => (items ?? []).map(rowOf), [items])
-  const { fold, toggle } = useFolding(log.query.data?.nextCursor != null)
+  const { fold, toggle } = useFolding(log.query.data?.nextCursor != null, useNamedEdits(null, params))
   const pastNoise = useFilledList(log)
   const open = (change: LoggedChange) => {
     const newest = clusters.find(({ name }) => name === change.cluster)?.epoch ?? 1
@@ -137,7 +139,7 @@ export function AllHistoryScreen() {
               deferNewRows
               hasMore={log.query.data?.nextCursor != null}
               fold={fold}
-              spanning={(row) => (row.kind === 'note' ? <RewritesNote entry={row.entry} /> : null)}
+              spanning={textRowOf}
               {...(!pastNoise.endsInNoise && { onEnd: pastNoise.readMore })}
             />
           ))}

@@ -18,12 +18,13 @@ import { queryState, StaleNote } from '@/app/_ui/States'
 import type { Change } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
 import { PrunedNote } from '../../PrunedNote'
-import { matchesChangeId, parseChangeId } from '../changeId'
+import { matchesChangeId, parseChangeId, rowIdOf } from '../changeId'
 import { hidesNoise, isClusterWide } from '../filters/historyFilters'
 import type { FilterActions } from '../filters/useHistoryFilters'
 import { changeColumns } from './changeColumns'
 import { EmptyLog } from './EmptyLog'
 import { ReadPastNoise } from './GroupParts'
+import type { NamedEdits } from './namedFirst'
 import { type ChangeHistogram, formatTotal, withPlainKeyLabels } from './prepareHistogram'
 import { type LogRow, prepareRows } from './prepareRows'
 import { SpanningRow } from './SpanningRow'
@@ -36,6 +37,7 @@ interface ChangesPanelProps {
   readonly cluster: string
   readonly actions: FilterActions
   readonly log: ChangeLogState
+  readonly named: NamedEdits | null
   readonly histogram: HistogramResult
   readonly selected: string | null
   readonly newestEpoch: number
@@ -51,21 +53,23 @@ const columnsWithAuthor = changeColumns.map((column) =>
 
 /** Shows a histogram of the changes, followed by the list of changes with leader changes and gaps between them. */
 export function ChangesPanel(props: ChangesPanelProps) {
-  const { cluster, actions, log, selected, newestEpoch, onOpen } = props
+  const { cluster, actions, log, named, selected, newestEpoch, onOpen } = props
   const hasKubernetes = useHasKubernetes(cluster)
   const { histogram, hiddenNoise, stepMs } = props.histogram
   const { query, readOlder, olderFailed } = log
   const search = useSharedSearch()
   const rows = useLogRows(cluster, log, isClusterWide(actions.filters))
   const id = parseChangeId(selected)
-  const selectedRow = id && rows.find((row) => row.kind === 'change' && matchesChangeId(row.change, id, newestEpoch))
+  const isSelected = (change: Change) => id !== null && matchesChangeId(change, id, newestEpoch)
+  const selectedChange = named?.changes.find(isSelected) ?? query.data?.items.find(isSelected)
+  const selectedId = selectedChange && rowIdOf(selectedChange)
   const membersHref = (term: string) => screenHref(cluster, 'members', { change: term }, search)
   const { span, nowMs } = useRange()
   const isToday = dayOf(span.fromMs) === dayOf(nowMs)
   const changes = query.data?.items.length ?? 0
   const hasAuthors = query.data?.items.some(({ by }) => by !== undefined) === true
   const hasMore = query.data?.nextCursor != null
-  const { fold, toggle } = useFolding(hasMore, selectedRow?.id)
+  const { fold, toggle } = useFolding(hasMore, named, selectedId)
   const pastNoise = useFilledList(log)
   const hasPanel = selected !== null
   const columns = useMemo(() => {
@@ -104,7 +108,7 @@ export function ChangesPanel(props: ChangesPanelProps) {
           columns={columns}
           fold={fold}
           rowKey={(row) => row.id}
-          selectedKey={selectedRow?.id ?? null}
+          selectedKey={selectedId ?? null}
           onOpen={(row) => {
             if (row.kind === 'change') onOpen(row.change)
             if (row.kind === 'group') toggle(row)

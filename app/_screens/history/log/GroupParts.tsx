@@ -10,7 +10,11 @@ import { objectNameParts } from '../objectNames'
 import type { useReadPastNoise } from './useReadPastNoise'
 
 const MAX_NAMED = 3
-const countedAs: Partial<Record<ChangeEntry['kind'], string>> = { rewrites: 'rewrites', 'first-read': 'keys' }
+const countedAs: Partial<Record<ChangeEntry['kind'], string>> = {
+  rewrites: 'rewrites',
+  'first-read': 'keys',
+  events: 'writes',
+}
 
 const isHelmRecord = ({ resource, name }: Change) => resource === 'secrets' && name?.startsWith('sh.helm.release.')
 

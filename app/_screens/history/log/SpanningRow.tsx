@@ -34,5 +34,11 @@ export function SpanningRow({ row, membersHref }: { row: LogRow; membersHref: (t
       </span>
     )
   }
+  return textRowOf(row)
+}
+
+/** The content of a heading or a note, or null for any other row. */
+export function textRowOf(row: LogRow) {
+  if (row.kind === 'heading') return <span className="log-heading">{row.text}</span>
   return row.kind === 'note' ? <RewritesNote entry={row.entry} /> : null
 }

@@ -4,12 +4,12 @@ import { rowIdOf } from '../changeId'
 import type { LogRow } from './prepareRows'
 
 /**
- * Replaces the rows of each operation and of repeated rewrites with one row. A group is open if `opened` has the ID of
+ * Replaces the rows of each operation and of repeated writes with one row. A group is open if `opened` has the ID of
  * any of its changes, so it stays open while it grows. `isPartial` is true if older changes are not loaded.
  */
 export function foldRows(rows: readonly LogRow[], opened: ReadonlySet<string>, isPartial: boolean): readonly LogRow[] {
   const changes = rows.flatMap((row) => (row.kind === 'change' ? row.change : []))
-  if (changes.every(({ grouping }) => grouping === undefined)) return rows
+  if (changes.every(({ grouping, resource }) => grouping === undefined && resource !== 'events')) return rows
   const entries = new Map(entriesOf(changes).map((entry) => [entry.change, entry]))
   return rows.flatMap((row): LogRow | LogRow[] => {
     if (row.kind !== 'change') return row

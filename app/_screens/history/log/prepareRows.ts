@@ -10,6 +10,7 @@ export type LogRow =
   | { readonly kind: 'change'; readonly id: string; readonly change: LoggedChange; readonly isMember?: true }
   | GroupRow
   | { readonly kind: 'note'; readonly id: string; readonly entry: ChangeEntry }
+  | { readonly kind: 'heading'; readonly id: string; readonly text: string }
   | { readonly kind: 'leader'; readonly id: string; readonly leader: LeaderChange }
   | { readonly kind: 'gap'; readonly id: string; readonly gap: ChartGap }
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { type ClusterResults, groupResults } from '@/app/_ui/frame/groupResults'
+import { type ClusterResults, groupResults, namedFirst } from '@/app/_ui/frame/groupResults'
 
 const key = (text: string) => ({ key: text, resource: null, namespace: null, name: null, isLive: true })
 const object = (name: string, isLive = true) => ({
@@ -34,5 +34,23 @@ describe('search results from several clusters', () => {
 
   it('lists deleted objects separately', () => {
     expect(gone.items.map(({ label, faded }) => [label, faded])).toEqual([['flags-old', true]])
+  })
+})
+
+describe('the order of the groups', () => {
+  const event = (name: string) => ({ ...object(name), key: `/registry/events/shop/${name}`, resource: 'events' })
+  function labelsFor(text: string, ...objects: ReturnType<typeof object>[]) {
+    const { live, gone, events } = groupResults([found('a', ...objects)], text, 0)
+    return namedFirst([...live, gone, events], text).flatMap(({ items }) => items.map(({ label }) => label))
+  }
+
+  it('puts the named object first, even if it was deleted, and folds its Events', () => {
+    const objects = [object('flags-old'), event('flags.17a'), event('flags.17b'), object('flags', false)]
+    expect(labelsFor('flags', ...objects)).toEqual(['flags', 'flags-old', 'Events with “flags”'])
+    expect(labelsFor('flag', ...objects)).toEqual(['flags-old', 'flags', 'Events with “flag”'])
+  })
+
+  it('lists an Event that is named exactly', () => {
+    expect(labelsFor('flags.17a', event('flags.17a'))).toEqual(['flags.17a'])
   })
 })
