@@ -70,7 +70,7 @@ const openPage = (route: string, width = 1440) =>
 const screens = [
   { path: '/c/default/alerts', readyText: /alerts? fires? on default|No alerts are firing on default/ },
   { path: '/c/default/alerts/firing', readyText: /firing on default/ },
-  { path: '/c/default/alerts/rules', readyText: /etcdInsufficientMembers/ },
+  { path: '/c/default/alerts/rules', readyText: /Quorum lost/ },
   { path: '/c/default/alerts/rules/new', readyText: /Would (not )?have fired/ },
   { path: '/c/default/alerts/silences', readyText: /silence/i },
   { path: '/c/default/alerts/channels', readyText: /channel/i },
@@ -148,6 +148,24 @@ describe('a channel', () => {
     expect(notification.channel).toBe('on call')
   })
 
+  it('is limited to the rule that it is added from, and is tested by the same form', async () => {
+    const { page, errors } = await openPage('/c/default/alerts/rules/etcdUnexplainedLeaderChurn')
+    await page.getByRole('button', { name: 'Add a channel' }).click()
+    const form = page.getByRole('complementary', { name: 'Channel' })
+    await form.getByText('of the rule “Leader churn” on all clusters, and no other alerts').waitFor()
+    await form.getByRole('textbox', { name: 'Name' }).fill('churn')
+    await form.getByLabel('URL').fill(receiverUrl)
+    expect(await seriousFindings(page)).toEqual([])
+    await form.getByRole('button', { name: 'Create and test' }).click()
+    await form.getByText('127.0.0.1 returned HTTP 200').waitFor()
+    expect(received.filter(({ alerts }) => alerts[0].labels.channel === 'churn')).toHaveLength(1)
+    const { items } = await (await fetch(`${product.address}/api/v1/channels`)).json()
+    expect(items.find(({ name }) => name === 'churn').matchers).toEqual([
+      { name: 'alertname', op: '=', value: 'etcdUnexplainedLeaderChurn' },
+    ])
+    expect(errors).toEqual([])
+  })
+
   it('has a form that fits a phone without horizontal scrolling', async () => {
     const { page, errors } = await openPage('/c/default/alerts/channels?channel=new', 360)
     await page.getByRole('button', { name: 'Create' }).waitFor()
@@ -183,6 +201,29 @@ describe('a silence', () => {
     expect(firingKeys()).not.toContain('/live/second')
     await etcd.etcdctl('put', '/live/second', 'y')
     await until('a further change of the silenced key', () => firingKeys().includes('/live/second'))
+  })
+
+  it('covers this cluster, or a rule by its title, without a typed matcher', async () => {
+    const { page } = await openPage('/c/default/alerts/silences')
+    await page.getByRole('button', { name: 'New silence' }).first().click()
+    const form = page.getByRole('complementary', { name: 'Silence' })
+    const values = () => form.getByLabel('Value').evaluateAll((inputs) => inputs.map(({ value }) => value))
+    expect(await values()).toEqual(['default'])
+    await form.getByRole('radio', { name: 'one rule' }).click()
+    await form.getByRole('combobox', { name: 'Rule' }).click()
+    await page.getByRole('option', { name: 'Quorum lost' }).click()
+    expect(await values()).toEqual(['etcdInsufficientMembers', 'default'])
+    await form.getByRole('radio', { name: 'this cluster' }).click()
+    await form.getByLabel('Reason').fill('upgrade')
+    await form.getByLabel('Your name').fill('ann')
+    await form.getByRole('button', { name: 'Silence' }).click()
+    await page
+      .getByText(/alerts? (is|are) silenced\./)
+      .filter({ hasNotText: 'No alert' })
+      .waitFor()
+    await page.getByText('cluster="default"', { exact: true }).click()
+    await form.getByRole('button', { name: 'End now' }).click()
+    await page.getByRole('heading', { name: 'Nothing is silenced' }).waitFor()
   })
 
   it('repeats weekly until it is ended', async () => {
@@ -301,7 +342,9 @@ describe('the rule editor', () => {
   it('edits a built-in rule and resets it to its default', async () => {
     const { page } = await openPage('/c/default/alerts/rules')
     await page.getByRole('searchbox', { name: 'Find a rule' }).fill('etcdNoLeader')
-    await page.getByRole('link', { name: 'etcdNoLeader' }).click()
+    await page.getByRole('link', { name: 'No leader' }).click()
+    await page.getByRole('heading', { name: 'No leader' }).waitFor()
+    await page.locator('.verdict').getByText('etcdNoLeader', { exact: true }).waitFor()
     await page.getByRole('textbox', { name: 'Pending period' }).first().fill('2 min')
     await page.getByRole('button', { name: 'Save rule' }).click()
     const reset = page.getByRole('button', { name: /Reset to default/ })
@@ -312,6 +355,17 @@ describe('the rule editor', () => {
       (r) => r.json() as Promise<{ items: { name: string; modified: boolean }[] }>,
     )
     expect(rules.items.find(({ name }) => name === 'etcdNoLeader')?.modified).toBe(false)
+  })
+
+  it.each(['Leader churn', 'etcdUnexplainedLeaderChurn'])('is found by the name "%s"', async (text) => {
+    const { page } = await openPage('/c/default/alerts/rules')
+    await page.getByRole('searchbox', { name: 'Find a rule' }).fill(text)
+    await page.getByRole('link', { name: 'Quorum lost' }).waitFor({ state: 'detached' })
+    await page.getByRole('link', { name: 'Leader churn', exact: true }).waitFor()
+    await page.keyboard.press('Control+k')
+    await page.getByPlaceholder(/^An object/).fill(text)
+    await page.keyboard.press('Enter')
+    await page.waitForURL(/rules\/builtin-etcdUnexplainedLeaderChurn/)
   })
 
   it('previews an imported rules file, applies it, and exports the new rule', async () => {

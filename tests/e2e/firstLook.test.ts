@@ -112,10 +112,63 @@ it.each([
   ['alerts/channels', 'New channel'],
   ['alerts/silences', 'New silence'],
   ['alerts/rules/new', 'Add a channel'],
+  ['alerts/rules/etcdUnexplainedLeaderChurn', 'Add a channel'],
 ])('keeps the main button of the form on %s in the window', async (screen, name) => {
   const page = await open(`kube/${screen}`)
   await page.getByRole('button', { name }).first().click()
   await expectInWindow(page.locator('.side-panel .panel-foot'), /^(Create|Silence|Save)/)
+})
+
+it.each([
+  ['settings/people?new=user', 'Create'],
+  ['settings/people?new=token', 'Create'],
+  ['settings/connect', 'Test connection'],
+  ['record', 'Verify'],
+  ['alerts/rules/new', 'Save rule'],
+])('has the main button of %s in the window', async (screen, name) => {
+  await expectInWindow(await open(`direct/${screen}`), name)
+})
+
+it('keeps Save rule in the window while the last field is edited, without covering it', async () => {
+  const page = await open('direct/alerts/rules/etcdUnexplainedLeaderChurn')
+  const field = page.getByLabel('Additional labels')
+  await field.fill('team=platform')
+  await expectInWindow(page, 'Save rule')
+  const { y, height } = await field.boundingBox()
+  expect(y + height).toBeLessThanOrEqual((await page.locator('.form-bar').boundingBox()).y)
+})
+
+it('keeps Apply of the time picker in the window, and selects the previous month', async () => {
+  const page = await open('direct/history')
+  await page.locator('.range-btn').click()
+  await expectInWindow(page, 'Apply')
+  await page.getByRole('button', { name: 'Previous month' }).click()
+  await page.locator('.range-btn').getByText('Previous month').first().waitFor()
+  expect(new URL(page.url()).searchParams.get('range')).toMatch(/^\d{4}-.+\.\.\d{4}-/)
+})
+
+it('lists the object that a search names above more Events than a page holds', async () => {
+  await plane.kubectl(['create', 'configmap', 'buried', '--from-literal=a=b'])
+  const items = Array.from({ length: 120 }, (_, at) => ({
+    apiVersion: 'v1',
+    kind: 'Event',
+    metadata: { name: `buried.${at}`, namespace: 'default' },
+    involvedObject: { kind: 'ConfigMap', namespace: 'default', name: 'buried' },
+    reason: 'Failed',
+  }))
+  const file = path.join(plane.etcd.folder, 'events.json')
+  writeFileSync(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }))
+  await plane.kubectl(['create', '-f', file])
+  for (const count of [2, 3]) await plane.kubectl(['patch', 'event/buried.119', '-p', JSON.stringify({ count })])
+  const page = await open('direct/history?q=buried')
+  await expect
+    .poll(async () => (await page.getByRole('row').allInnerTexts()).slice(1, 5))
+    .toEqual([
+      'Newest edits of buried',
+      expect.stringMatching(/ConfigMap buried/),
+      'Other matches, newest first',
+      expect.stringMatching(/Event buried\.119.*3 writes/s),
+    ])
 })
 
 it('asks only for a name and a channel after Alert on this', async () => {

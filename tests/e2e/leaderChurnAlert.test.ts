@@ -71,12 +71,13 @@ it('notifies a webhook and Alertmanager of leader churn, and links to the change
       (await members()).some(({ id, isLeader }) => isLeader && id === target.id),
     )
   }
+  // The default name avoids the title of the built-in rule.
   const payloadAt = (route: string) =>
     until(`a notification at ${route}`, () =>
       receiver.requests
         .filter((request) => request.path === route)
         .map(({ body }) => JSON.parse(body))
-        .find(({ groupLabels }) => groupLabels.alertname === 'Leader churn'),
+        .find(({ groupLabels }) => groupLabels.alertname === 'Leader churn 2'),
     )
   const [direct, relayed] = [await payloadAt('/direct'), await payloadAt('/alertmanager')]
   const summary = 'prod: 4 leader changes in the last 15 minutes (threshold 4)'

@@ -8,6 +8,7 @@ import { useBacktest } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { queryState } from '@/app/_ui/States'
 import type { Alert } from '@/lib/contract'
+import { ruleTitle } from '@/lib/format/ruleTitle'
 import { alertSeries, chartRequest, chartSpan } from './prepareAlertChart'
 
 /** Charts the rule's measured value around an alert, with the threshold and the firing period. */
@@ -23,7 +24,7 @@ export function AlertChart({ alert, heightPx = 64 }: { alert: Alert; heightPx?: 
     <ChartScope cluster={alert.cluster} span={span}>
       <div className="alert-chart">
         <Chart
-          label={`${alert.rule}, measured since ${formatTimestamp(span.fromMs, nowMs)}`}
+          label={`${ruleTitle(alert.rule)}, measured since ${formatTimestamp(span.fromMs, nowMs)}`}
           kind={series.length === 1 ? 'area' : 'line'}
           unit={alert.unit}
           series={series}

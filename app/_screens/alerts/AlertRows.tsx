@@ -5,6 +5,7 @@ import { useRange } from '@/app/_client/range'
 import { StatusMark, type StatusTone } from '@/app/_ui/StatusMark'
 import type { Alert } from '@/lib/contract'
 import { alertHref } from '@/lib/contract/plain'
+import { ruleTitle } from '@/lib/format/ruleTitle'
 import { alertDurationText } from './prepareAlerts'
 import './alerts.css'
 
@@ -22,7 +23,7 @@ export function AlertRows({ alerts, toneOf, noteOf }: AlertRowsProps) {
         <li key={alert.id}>
           <StatusMark tone={toneOf(alert)} />
           <div>
-            <a href={alertHref(alert)}>{alert.rule}</a>
+            <a href={alertHref(alert)}>{ruleTitle(alert.rule)}</a>
             <small>{noteOf(alert)}</small>
           </div>
           <time dateTime={alert.startsAt}>

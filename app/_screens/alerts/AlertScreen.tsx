@@ -14,6 +14,7 @@ import type { Alert } from '@/lib/contract'
 import { clusterHealth, formatHealthWithCount } from '@/lib/format/clusterHealth'
 import { endExplanationOf } from '@/lib/format/endReasons'
 import { withAsOf } from '@/lib/format/heldAlert'
+import { ruleTitle } from '@/lib/format/ruleTitle'
 import { severityTone } from '@/lib/format/severity'
 import { formatRoundedDuration } from '@/lib/format/units'
 import { AlertActions, AlertLinks } from './AlertActions'
@@ -21,6 +22,7 @@ import { AlertChart } from './AlertChart'
 import { AlertEvidence } from './AlertEvidence'
 import { chartSpan } from './prepareAlertChart'
 import { alertLabelsText, alertSummaryText } from './prepareAlerts'
+import { RuleIdentifier } from './RuleIdentifier'
 import { RunbookPanel } from './RunbookPanel'
 import './alerts.css'
 
@@ -62,9 +64,13 @@ function AlertDetails({ alert }: { alert: Alert }) {
         tone={closure ? 'unknown' : isResolved ? 'ok' : severityTone[alert.severity]}
         sentence={withAsOf(alertSummaryText(alert), alert, nowMs)}
         reasons={
-          closure
-            ? `${alert.rule}: closed after ${duration}, because ${closure}`
-            : `${alert.rule}: ${alert.state} ${isResolved ? 'after' : 'for'} ${duration}`
+          <>
+            {ruleTitle(alert.rule)}
+            <RuleIdentifier name={alert.rule} />:{' '}
+            {closure
+              ? `closed after ${duration}, because ${closure}`
+              : `${alert.state} ${isResolved ? 'after' : 'for'} ${duration}`}
+          </>
         }
       />
       <div className="panel alert-status">

@@ -10,6 +10,7 @@ import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Alert } from '@/lib/contract'
 import { alertHref, isChangeEvent } from '@/lib/contract/plain'
 import { withAsOf } from '@/lib/format/heldAlert'
+import { ruleTitle } from '@/lib/format/ruleTitle'
 import { severityTone, unsuppressed } from '@/lib/format/severity'
 import { formatCount, plural } from '@/lib/format/units'
 import { AlertActions } from './AlertActions'
@@ -54,7 +55,7 @@ const storageAlert = (
   <li>
     <StatusMark tone="critical" />
     <div>
-      <b>etcdscopeStorageFailing</b>
+      <b>{ruleTitle('etcdscopeStorageFailing')}</b>
       <p className="alert-summary">Changes are not recorded, and other alerts may not be sent.</p>
     </div>
   </li>
@@ -75,13 +76,14 @@ function FiringGroup({ group }: { group: AlertGroup }) {
   const { nowMs } = useRange()
   const { alerts } = group
   const [only] = alerts.length === 1 ? alerts : []
+  const title = ruleTitle(group.rule)
   return (
     <li>
       <StatusMark tone={severityTone[group.severity]} />
       <div>
         <div className="alert-head">
           <b>
-            <bdi>{only === undefined ? group.rule : <AlertLink alert={only}>{group.rule}</AlertLink>}</bdi>
+            <bdi title={group.rule}>{only === undefined ? title : <AlertLink alert={only}>{title}</AlertLink>}</bdi>
             {only === undefined && (
               <span className="alert-count">
                 {isChangeEvent(group.newest) ? plural(alerts.length, 'change') : formatCount(alerts.length)}

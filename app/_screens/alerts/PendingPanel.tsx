@@ -7,6 +7,7 @@ import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Alert } from '@/lib/contract'
 import { alertHref } from '@/lib/contract/plain'
 import { withAsOf } from '@/lib/format/heldAlert'
+import { ruleTitle } from '@/lib/format/ruleTitle'
 import { alertDurationText, alertSummaryText } from './prepareAlerts'
 
 /** Lists the alerts whose pending period has not ended yet. Renders nothing if there are none. */
@@ -26,7 +27,7 @@ export function PendingPanel({ alerts }: { alerts: readonly Alert[] }) {
           <li key={alert.id}>
             <StatusMark tone="progress" />
             <div>
-              <a href={alertHref(alert)}>{alert.rule}</a>
+              <a href={alertHref(alert)}>{ruleTitle(alert.rule)}</a>
               <small>
                 {alert.severity}: {withAsOf(alertSummaryText(alert), alert, nowMs)}
               </small>

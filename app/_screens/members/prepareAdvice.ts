@@ -5,6 +5,7 @@ import { formatBackupStatus } from '@/lib/format/clusterStatus'
 import { arrangeChecks, type Finding } from '@/lib/format/doctor'
 import { pauseCaution } from '@/lib/format/pauseCaution'
 import { hasAlarm, type Procedure } from '@/lib/format/procedures'
+import { ruleTitle } from '@/lib/format/ruleTitle'
 import { highestSeverity, severityTone } from '@/lib/format/severity'
 import type { StatusTone } from '@/lib/format/statusTone'
 import { formatTimestamp, plural } from '@/lib/format/units'
@@ -133,7 +134,7 @@ function alertAdvice({ alerts }: AdviceInput, findings: readonly Finding[]): Adv
   )
   const worst = highestSeverity(own)
   if (worst === null) return []
-  const lines = [[...new Set(own.map(({ rule }) => rule))].join(', ')]
+  const lines = [[...new Set(own.map(({ rule }) => ruleTitle(rule)))].join(', ')]
   return [
     { id: 'alerts', tone: severityTone[worst], title: `${plural(own.length, 'alert')} about etcd`, lines, steps: [] },
   ]

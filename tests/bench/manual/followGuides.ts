@@ -16,11 +16,10 @@ async function alertOnLeaderChurn(page: Page): Promise<void> {
     await page.getByRole('link', { name: 'Alert on this' }).first().click()
     await page.getByRole('button', { name: 'Add a channel' }).click()
     const form = page.getByRole('complementary', { name: 'Channel' })
-    await form.getByLabel('Name').fill('on call')
+    await form.getByRole('textbox', { name: 'Name' }).fill('on call')
     await form.getByLabel('URL').fill(receiver.url)
     await form.getByLabel('Allow a private address').check()
-    await form.getByRole('button', { name: 'Create' }).click()
-    await form.getByRole('button', { name: 'Send a test' }).click()
+    await form.getByRole('button', { name: 'Create and test' }).click()
     await form.getByText('returned HTTP 200').waitFor()
     const { body } = await until('the notification', async () =>
       receiver.requests.find((request) => request.body.includes('"alertname":"etcdUnexplainedLeaderChurn"')),
@@ -28,6 +27,10 @@ async function alertOnLeaderChurn(page: Page): Promise<void> {
     await page.goto(new URL(new URL(JSON.parse(body).alerts[0].generatorURL).pathname, page.url()).href)
     await page.getByRole('button', { name: 'Acknowledge' }).waitFor()
     await saveScreenshot(page, 'guide-alert')
+    // The tutorial's pictures show a demo without channels.
+    const channels = new URL('/api/v1/channels', page.url()).href
+    const [{ id }] = (await (await page.request.get(channels)).json()).items
+    await page.request.delete(`${channels}/${id}`, { failOnStatusCode: true })
   } finally {
     await stopReceiver()
   }

@@ -190,7 +190,7 @@ it('has data in every panel of every screen', async () => {
     'history/requests': 'pod-exporter',
     keys: 'registry',
     compare: 'differ',
-    alerts: 'WorkloadRolloutFailed',
+    alerts: 'Rollout failed',
     // Without the filter, alerts from the running etcd can push the older RBACWidened alert out of the rendered rows.
     'alerts/history?rule=RBACWidened': 'Alerts fired',
   }

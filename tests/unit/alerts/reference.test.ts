@@ -8,6 +8,7 @@ import { printMeasure } from '@/lib/alerts/rules/promql'
 import { unitOf } from '@/lib/alerts/rules/unitOf'
 import { alertState } from '@/lib/contract'
 import { alertStateCatalogue } from '@/lib/contract/plain'
+import { ruleTitle } from '@/lib/format/ruleTitle'
 
 const generated =
   '<!-- Generated from lib/alerts/builtin. To update: npx vitest run --project unit alerts/reference --update -->'
@@ -46,7 +47,7 @@ function ruleRow({ rule }: BuiltInRule): string[] {
   const first = allRules.find((other) => printMeasure(other.rule).text === text)?.rule.name
   const exported = promql ? `<br>Exported as ${shown}` : ''
   return [
-    rule.enabled ? link : `${link} (disabled by default)`,
+    `${ruleTitle(rule.name)}<br>${rule.enabled ? link : `${link} (disabled by default)`}`,
     state ? state + exported : first === rule.name ? shown : `As for ${first}`,
     thresholds.join('<br>'),
   ]
@@ -65,7 +66,7 @@ test('the alert reference matches the built-in rules and states', async () => {
     page([
       '# Built-in alerts',
       generated,
-      `Each rule name links to its runbook. Most measures are a [state](#states) or PromQL. The export to Prometheus adds \`${jobMatchers}\` to each selector. To change a rule or write your own, see [Alerting](../guides/alerting.md).`,
+      `Screens show a rule's title. Matchers, labels, the configuration and the API use its name, which links to its runbook here. Most measures are a [state](#states) or PromQL. The export to Prometheus adds \`${jobMatchers}\` to each selector. To change a rule or write your own, see [Alerting](../guides/alerting.md).`,
       ...topics.flatMap(([topic, rules]) => [
         `## ${topic}`,
         table(['Rule', 'Measure', 'Fires when'], rules.map(ruleRow)),
@@ -82,7 +83,7 @@ test('the runbooks in the manual match those in the product', async () => {
     const { name } = (allRules.find((other) => advice(other) === advice(builtIn)) ?? builtIn).rule
     return [
       `### ${builtIn.rule.name}`,
-      builtIn.runbook.meaning,
+      `**${ruleTitle(builtIn.rule.name)}.** ${builtIn.runbook.meaning}`,
       name === builtIn.rule.name ? advice(builtIn) : `Follow the runbook of [${name}](#${name.toLowerCase()}).`,
     ]
   }

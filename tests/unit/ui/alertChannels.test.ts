@@ -22,6 +22,7 @@ import {
   labelsOfParam,
   matchersText,
   newSilence,
+  silenceScopes,
 } from '@/app/_screens/alerts/silences/silenceDraft'
 import { errorForField } from '@/app/_ui/FormParts'
 import { type Channel, channelInput, type Silence, silenceInput } from '@/lib/contract'
@@ -187,6 +188,29 @@ describe('a silence', () => {
   it('starts now and lasts an hour when it is renewed after it expired', () => {
     const body = bodyOfSilence(draftOfSilence({ ...silence, state: 'expired' }))
     expect(body).toEqual({ matchers: silence.matchers, author: 'ann', reason: 'repair', endsAt: '+1h' })
+  })
+
+  it.each([
+    [{}, { 'one rule': 'alertname="Chosen" cluster="prod"', 'this cluster': 'cluster="prod"' }],
+    [
+      { alertname: 'etcdNoLeader', cluster: 'test', member: 'm1' },
+      {
+        'this alert': 'alertname="etcdNoLeader" cluster="test" member="m1"',
+        'this rule': 'alertname="etcdNoLeader" cluster="test"',
+        'this cluster': 'cluster="test"',
+      },
+    ],
+    [
+      { cluster: 'prod', incident: '7' },
+      {
+        'this incident': 'cluster="prod" incident="7"',
+        'one rule': 'alertname="Chosen" cluster="prod"',
+        'this cluster': 'cluster="prod"',
+      },
+    ],
+  ])('offers its scopes for the labels %j', (labels, expected) => {
+    const scopes = silenceScopes(labels, 'prod', 'Chosen')
+    expect(Object.fromEntries(scopes.map(({ label, matchers }) => [label, matchersText(matchers)]))).toEqual(expected)
   })
 
   it('matches the labels of an alert, except for empty ones and member_id', () => {

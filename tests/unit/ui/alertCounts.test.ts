@@ -25,6 +25,11 @@ it.each([
     { minSeverity: 'info', matchers: [{ name: 'cluster', op: '=', value: 'prod' }] },
     'all alerts of every enabled rule, if they match cluster="prod".',
   ],
+  [
+    { matchers: [{ name: 'alertname', op: '=', value: 'etcdUnexplainedLeaderChurn' }] },
+    'critical alerts of the rule “Leader churn” on all clusters, and no other alerts.',
+  ],
+  [{ matchers: [{ name: 'alertname', op: '!=', value: 'etcdAlarm' }] }, 'every enabled rule, if they match'],
   [{ enabled: false }, 'receives nothing'],
 ])('says what a channel with %j receives', (settings, text) => {
   expect(receivesText({ ...newChannel, ...settings })).toContain(text)

@@ -15,20 +15,27 @@ import { TextField } from '@/app/_ui/TextField'
 import { type Channel, severities } from '@/lib/contract/plain'
 import { MatcherFields } from '../MatcherFields'
 import { channelState, deliveryProblemText, lastSentText } from './channelColumns'
-import { bodyOf, type ChannelDraft, draftOf, newChannel } from './channelDraft'
+import { bodyOf, type ChannelDraft, draftOf, filterForRule, newChannel, onlyRuleOf } from './channelDraft'
 import { QuietFields } from './QuietFields'
 import { receivesText } from './receivesText'
 import { TargetFields } from './TargetFields'
-import { TestButton } from './TestButton'
+import { type ChannelTest, TestButton } from './TestButton'
 
 interface ChannelFormProps {
   /** Null when creating a channel. */
   readonly channel: Channel | null
+  /** The rule that a new channel starts limited to. */
+  readonly rule: string | null
+  readonly test: ChannelTest
   readonly onClose: () => void
   readonly onCreated: (id: string) => void
 }
 
 const severityLabels = { info: 'all', warning: 'warning and up', critical: 'critical' } as const
+const ruleScopes = [
+  { value: 'rule', label: 'only this rule' },
+  { value: 'all', label: 'all rules' },
+]
 /** The fields that display their own validation error. Other errors appear at the top of the form. */
 const inlineErrorFields =
   /^(name|target\.|matchers|groupBy|group\w+Ms|repeatIntervalMs|quietHours\.\d|timeZone|template\.)/
@@ -41,10 +48,12 @@ function reveal(form: HTMLFormElement | null) {
   if (top < 0 || top > window.innerHeight / 2) panel?.scrollIntoView({ block: 'nearest' })
 }
 
-export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
+export function ChannelForm({ channel, rule, test, onClose, onCreated }: ChannelFormProps) {
   const client = useQueryClient()
   const { nowMs } = useRange()
-  const [draft, setDraft] = useState<ChannelDraft>(() => (channel === null ? newChannel : draftOf(channel)))
+  const [draft, setDraft] = useState<ChannelDraft>(() =>
+    channel === null ? { ...newChannel, ...filterForRule(rule) } : draftOf(channel),
+  )
   const nameField = useRef<HTMLInputElement>(null)
   const isNew = channel === null
   // The panel takes the focus in its own effect, which would override `autoFocus`.
@@ -95,14 +104,14 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
       onClose={onClose}
       foot={
         <div className="form-foot">
-          {channel !== null && denialReason === null && <TestButton channel={channel} />}
+          {channel !== null && denialReason === null && <TestButton channel={channel} test={test} />}
           {channel !== null && !readOnly && (
             <Button tone="danger" disabled={remove.isPending} onClick={() => remove.mutate(channel.id)}>
               Delete
             </Button>
           )}
           <Button tone="ink" type="submit" form="channel-form" disabled={readOnly || save.isPending}>
-            {channel === null ? 'Create' : 'Save'}
+            {channel !== null ? 'Save' : rule === null ? 'Create' : 'Create and test'}
           </Button>
         </div>
       }
@@ -122,6 +131,16 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
       <form id="channel-form" ref={reveal} onSubmit={submit}>
         <fieldset className="form" disabled={readOnly}>
           <legend className="visually-hidden">The channel</legend>
+          {isNew && rule !== null && (
+            <FormGroup label="Receives">
+              <Segmented<string>
+                label="Receives"
+                value={draft.matchers.length === 0 ? 'all' : onlyRuleOf(draft) === rule ? 'rule' : ''}
+                options={ruleScopes}
+                onChange={(scope) => change(filterForRule(scope === 'rule' ? rule : null))}
+              />
+            </FormGroup>
+          )}
           <p className="mid">{receivesText(draft)}</p>
           {formError !== null && <FieldError>{problemMessage(formError)}</FieldError>}
           <TextField

@@ -2,10 +2,32 @@
 
 import { useApiItems } from '@/app/_client/useApi'
 import { ChannelForm } from './ChannelForm'
+import { useChannelTest } from './TestButton'
 
-/** Shows a channel's form, or an empty one if `id` is `new`. A created channel stays open, so that it can be tested. */
-export function ChannelSide({ id, onOpen }: { id: string; onOpen: (id: string | null) => void }) {
+interface ChannelSideProps {
+  readonly id: string
+  readonly onOpen: (id: string | null) => void
+  /** The name of the saved rule that the form is opened from. A new channel is then limited to it, and tested at once. */
+  readonly rule?: string | undefined
+}
+
+/** Shows a channel's form, or an empty one if `id` is `new`. A created channel stays open with the result of its test. */
+export function ChannelSide({ id, onOpen, rule }: ChannelSideProps) {
   const channel = useApiItems('channels', {}).data?.find((one) => one.id === id) ?? null
+  const test = useChannelTest()
   if (channel === null && id !== 'new') return null
-  return <ChannelForm key={id} channel={channel} onClose={() => onOpen(null)} onCreated={onOpen} />
+  const onCreated = (createdId: string) => {
+    onOpen(createdId)
+    if (rule !== undefined) test.mutate(createdId)
+  }
+  return (
+    <ChannelForm
+      key={id}
+      channel={channel}
+      rule={rule ?? null}
+      test={test}
+      onClose={() => onOpen(null)}
+      onCreated={onCreated}
+    />
+  )
 }

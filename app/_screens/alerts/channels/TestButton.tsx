@@ -8,32 +8,49 @@ import { Button } from '@/app/_ui/Button'
 import { Status } from '@/app/_ui/StatusMark'
 import type { Channel } from '@/lib/contract'
 
-export function TestButton({ channel, compact = false }: { channel: Channel; compact?: boolean }) {
+export function useChannelTest() {
   const client = useQueryClient()
-  const test = useMutation({
-    mutationFn: () => request('testChannel', { id: channel.id }),
+  return useMutation({
+    mutationFn: (id: string) => request('testChannel', { id }),
     onSettled: () => client.invalidateQueries({ queryKey: ['alerts', '*', 'channels'] }),
   })
-  const result = test.data
+}
+
+export type ChannelTest = ReturnType<typeof useChannelTest>
+
+export function RowTestButton({ channel }: { channel: Channel }) {
+  return <TestButton channel={channel} test={useChannelTest()} compact />
+}
+
+interface TestButtonProps {
+  readonly channel: Channel
+  /** It is ignored if it was sent to another channel. */
+  readonly test: ChannelTest
+  readonly compact?: boolean
+}
+
+export function TestButton({ channel, test: lastTest, compact = false }: TestButtonProps) {
+  const test = lastTest.variables === channel.id ? lastTest : null
+  const result = test?.data
   // The channel's state already shows the error of a failed test.
   const detail =
     !compact && result?.ok === false && channel.health.lastError === result.detail ? 'The test failed.' : result?.detail
   const message =
     result !== undefined
       ? `${detail} ${formatDuration(result.tookMs)}`
-      : test.isError
+      : test?.isError
         ? problemMessage(test.error)
         : null
   const tone = result?.ok === true ? ('ok' as const) : ('critical' as const)
   return (
     <>
       <Button
-        disabled={test.isPending}
+        disabled={test?.isPending}
         aria-label={`Send a test to ${channel.name}`}
         title={message ?? undefined}
-        onClick={() => test.mutate()}
+        onClick={() => lastTest.mutate(channel.id)}
       >
-        {test.isPending ? 'Sending' : compact ? 'Test' : 'Send a test'}
+        {test?.isPending ? 'Sending' : compact ? 'Test' : 'Send a test'}
       </Button>
       {message !== null && (
         <span className={compact ? 'visually-hidden' : 'test-answer'} role="status">

@@ -2,8 +2,9 @@ import { formatSpan, formatTimestamp, plural } from '@/app/_client/format'
 import type { Column } from '@/app/_ui/DataTable'
 import { Status, type StatusTone } from '@/app/_ui/StatusMark'
 import type { Channel } from '@/lib/contract'
-import { channelKindLabel, destinationText } from './channelDraft'
-import { TestButton } from './TestButton'
+import { ruleTitle } from '@/lib/format/ruleTitle'
+import { channelKindLabel, destinationText, onlyRuleOf } from './channelDraft'
+import { RowTestButton } from './TestButton'
 
 const states: Readonly<Record<string, { readonly label: string; readonly tone: StatusTone; readonly rank: number }>> = {
   failing: { label: 'Failing', tone: 'critical', rank: 0 },
@@ -69,16 +70,17 @@ export function channelColumns(nowMs: number): readonly Column<Channel>[] {
         </div>
       ),
     },
-    { id: 'test', head: 'Test', width: '92px', cell: (channel) => <TestButton channel={channel} compact /> },
+    { id: 'test', head: 'Test', width: '92px', cell: (channel) => <RowTestButton channel={channel} /> },
   ]
 }
 
 /** Summarizes which alerts a channel receives: "critical only, quiet hours". */
 export function channelFilterText({ minSeverity, matchers, quietHours }: Channel): string {
-  const parts = [
-    minSeverity === 'critical' ? 'critical only' : minSeverity === 'info' ? 'everything' : 'warning and up',
-  ]
-  if (matchers.length > 0) parts.push('some alerts')
+  const rule = onlyRuleOf({ matchers })
+  const parts = rule === null ? [] : [`only ${ruleTitle(rule)}`]
+  if (rule === null || minSeverity !== 'info')
+    parts.push(minSeverity === 'critical' ? 'critical only' : minSeverity === 'info' ? 'everything' : 'warning and up')
+  if (rule === null && matchers.length > 0) parts.push('some alerts')
   if (quietHours.length > 0) parts.push('quiet hours')
   return parts.join(', ')
 }

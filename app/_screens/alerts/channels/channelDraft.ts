@@ -50,6 +50,19 @@ export const newChannel: ChannelDraft = {
   body: '',
 }
 
+type ChannelFilter = Pick<ChannelDraft, 'minSeverity' | 'matchers'>
+
+/** Accepts the alerts of one rule at any severity, or with null, what a new channel accepts. */
+export function filterForRule(name: string | null): ChannelFilter {
+  if (name === null) return { minSeverity: newChannel.minSeverity, matchers: [] }
+  return { minSeverity: 'info', matchers: [{ name: 'alertname', op: '=', value: name }] }
+}
+
+/** The name of the one rule that a channel is limited to, if that is its only matcher. */
+export function onlyRuleOf({ matchers: [first, ...others] }: Pick<ChannelDraft, 'matchers'>): string | null {
+  return first?.name === 'alertname' && first.op === '=' && others.length === 0 ? first.value : null
+}
+
 export const newQuietHours: QuietHours = { days: [], from: '22:00', to: '07:00', timeZone: 'UTC', exceptCritical: true }
 
 export function draftOf(channel: Channel): ChannelDraft {

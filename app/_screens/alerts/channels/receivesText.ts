@@ -1,5 +1,6 @@
 import { listText } from '@/lib/core/text/listText'
-import type { ChannelDraft } from './channelDraft'
+import { ruleTitle } from '@/lib/format/ruleTitle'
+import { type ChannelDraft, onlyRuleOf } from './channelDraft'
 
 const severityTexts = {
   info: 'all alerts',
@@ -10,6 +11,9 @@ const severityTexts = {
 /** Says what a channel with these settings receives. */
 export function receivesText({ enabled, minSeverity, matchers }: ChannelDraft): string {
   if (!enabled) return 'This channel is disabled, and receives nothing.'
+  const rule = onlyRuleOf({ matchers })
+  if (rule !== null)
+    return `This channel receives ${severityTexts[minSeverity]} of the rule “${ruleTitle(rule)}” on all clusters, and no other alerts.`
   const labels = matchers.filter(({ name }) => name !== '').map(({ name, op, value }) => `${name}${op}"${value}"`)
   const scope = labels.length === 0 ? 'on all clusters' : `if they match ${listText(labels)}`
   return `This channel receives ${severityTexts[minSeverity]} of every enabled rule, ${scope}. That includes the built-in rules, and alerts that are already firing.`

@@ -10,6 +10,7 @@ import { DataTable } from '@/app/_ui/DataTable'
 import { Headline } from '@/app/_ui/Headline'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
+import { ruleTitle } from '@/lib/format/ruleTitle'
 import { eventColumns } from './eventColumns'
 import '../alerts.css'
 
@@ -26,7 +27,10 @@ export function AlertHistoryScreen({ cluster }: { cluster: string }) {
     failed: 'The alert history could not be loaded',
     isEmpty: events.length === 0,
     empty: {
-      title: rule === null ? 'No alert has been pending or firing yet' : `${rule} has not been pending or firing yet`,
+      title:
+        rule === null
+          ? 'No alert has been pending or firing yet'
+          : `${ruleTitle(rule)} has not been pending or firing yet`,
     },
   })
   const fired = events.filter(({ kind }) => kind === 'firing').length
@@ -40,7 +44,7 @@ export function AlertHistoryScreen({ cluster }: { cluster: string }) {
       />
       {rule !== null && (
         <Chips>
-          <FilterChip name="rule" value={rule} onRemove={() => setRule(null)} />
+          <FilterChip name="rule" value={ruleTitle(rule)} onRemove={() => setRule(null)} />
         </Chips>
       )}
       <Panel title="History" flush>

@@ -2,6 +2,7 @@ import type { Column } from '@/app/_ui/DataTable'
 import { Time } from '@/app/_ui/Figures'
 import { Status, type StatusTone } from '@/app/_ui/StatusMark'
 import type { AlertEvent } from '@/lib/contract'
+import { ruleTitle } from '@/lib/format/ruleTitle'
 import { severityTone } from '@/lib/format/severity'
 import { alertLabelsText } from '../prepareAlerts'
 
@@ -41,7 +42,7 @@ export function eventColumns(nowMs: number, onRule: (rule: string) => void): rea
       cell: ({ rule, labels }) => (
         <div>
           <button type="button" className="link" title={`Only ${rule}`} onClick={() => onRule(rule)}>
-            {rule}
+            {ruleTitle(rule)}
           </button>
           <small title={alertLabelsText(labels)}>{alertLabelsText(labels)}</small>
         </div>

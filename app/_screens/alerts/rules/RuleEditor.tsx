@@ -54,36 +54,14 @@ export function RuleEditor({ cluster, rule, original, otherNames, startsBrief }:
   // Channels open in a side panel, because navigating to them would discard the draft.
   const [channelId, setChannelId] = useState<string | null>(null)
   return (
-    <WithSide side={channelId !== null && <ChannelSide id={channelId} onOpen={setChannelId} />} wide>
+    <WithSide side={channelId !== null && <ChannelSide id={channelId} onOpen={setChannelId} rule={rule?.name} />} wide>
       {rule === null && !readOnly && !isBrief && <TemplatePicker {...fieldProps} cluster={cluster} />}
       <Panel
         title="Condition"
         note={readOnly ? (denialReason ?? 'Defined in the configuration file') : undefined}
         flush
-        actions={
-          <>
-            {rule !== null && !readOnly && (
-              <RemoveButton rule={rule} onRemove={() => saving.remove()} busy={saving.busy} />
-            )}
-            {isBrief ? (
-              <Button onClick={() => setBrief(false)}>More options</Button>
-            ) : (
-              <Button disabled={!changed || readOnly} onClick={() => setDraft(original)}>
-                Discard
-              </Button>
-            )}
-            <Button tone="ink" disabled={!changed || readOnly || saving.busy} onClick={() => saving.save(named)}>
-              Save rule
-            </Button>
-          </>
-        }
       >
         {rule?.error && <p className="rule-problem">{rule.error}</p>}
-        {saving.error !== null && !hasInlineError && (
-          <p className="rule-problem" role="alert">
-            {problemMessage(saving.error)}
-          </p>
-        )}
         <fieldset className="rule-sentence" disabled={readOnly}>
           <legend className="visually-hidden">When the rule fires</legend>
           {isBrief ? (
@@ -125,11 +103,29 @@ export function RuleEditor({ cluster, rule, original, otherNames, startsBrief }:
       </Panel>
       {!isBrief && <DetailFields {...fieldProps} namePlaceholder={named.name} />}
       {rule?.runbook && <RunbookPanel runbook={rule.runbook} />}
+      <div className="panel form-bar">
+        {saving.error !== null && (
+          <p className="rule-problem" role="alert">
+            {hasInlineError ? 'The rule was not saved. Correct the marked field.' : problemMessage(saving.error)}
+          </p>
+        )}
+        {rule !== null && !readOnly && <RemoveButton rule={rule} onRemove={() => saving.remove()} busy={saving.busy} />}
+        {isBrief ? (
+          <Button onClick={() => setBrief(false)}>More options</Button>
+        ) : (
+          <Button disabled={!changed || readOnly} onClick={() => setDraft(original)}>
+            Discard
+          </Button>
+        )}
+        <Button tone="ink" disabled={!changed || readOnly || saving.busy} onClick={() => saving.save(named)}>
+          Save rule
+        </Button>
+      </div>
     </WithSide>
   )
 }
 
-/** The fields that display their own validation error. Other errors appear at the top of the form. */
+/** The fields that display their own validation error. Other errors appear beside the buttons. */
 const inlineErrorFields = ['name', 'annotations', 'runbookUrl', 'clusters', 'groupBy', 'labels', 'thresholds']
 
 function RemoveButton({ rule, onRemove, busy }: { rule: AlertRule; onRemove: () => void; busy: boolean }) {

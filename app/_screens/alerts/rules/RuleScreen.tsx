@@ -5,6 +5,8 @@ import { useApiItems } from '@/app/_client/useApi'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { Headline } from '@/app/_ui/Headline'
 import { queryState, UnknownState } from '@/app/_ui/States'
+import { ruleTitle } from '@/lib/format/ruleTitle'
+import { RuleIdentifier } from '../RuleIdentifier'
 import { draftOf, newRuleFrom } from './draft'
 import { RuleEditor } from './RuleEditor'
 import '../alerts.css'
@@ -22,8 +24,14 @@ export function RuleScreen({ cluster, parts: [id = 'new'] }: ScreenProps) {
   return (
     <div className="stack">
       <Headline
-        sentence={id === 'new' ? 'New rule' : (rule?.name ?? 'Rule')}
-        reasons={rule === undefined ? undefined : shortExpression(rule.expression)}
+        sentence={id === 'new' ? 'New rule' : rule === undefined ? 'Rule' : ruleTitle(rule.name)}
+        reasons={
+          rule && (
+            <>
+              <RuleIdentifier name={rule.name} /> {shortExpression(rule.expression)}
+            </>
+          )
+        }
       />
       {blocked !== null ? (
         <div className="panel">{blocked}</div>
@@ -32,7 +40,7 @@ export function RuleScreen({ cluster, parts: [id = 'new'] }: ScreenProps) {
           key={rule?.id ?? 'new'}
           cluster={cluster}
           rule={rule ?? null}
-          otherNames={(query.data ?? []).filter((one) => one !== rule).map(({ name }) => name)}
+          otherNames={(query.data ?? []).filter((one) => one !== rule).flatMap(({ name }) => [name, ruleTitle(name)])}
           startsBrief={
             rule === undefined && (search.has('where') || search.get('for') === churnStates.applications.all)
           }

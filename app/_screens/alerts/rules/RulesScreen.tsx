@@ -15,6 +15,7 @@ import { queryState } from '@/app/_ui/States'
 import type { AlertRule } from '@/lib/contract'
 import { ruleHref } from '@/lib/contract/plain'
 import { foldCase } from '@/lib/core/text/foldCase'
+import { ruleTitle } from '@/lib/format/ruleTitle'
 import { ImportRules } from './ImportRules'
 import { ruleColumns } from './ruleColumns'
 import { useClusterRules } from './useClusterRules'
@@ -91,7 +92,7 @@ export function RulesScreen({ cluster }: { cluster: string }) {
 
 function matchesSearch(rule: AlertRule, text: string): boolean {
   const terms = foldCase(text).split(/\s+/)
-  const searchable = foldCase(`${rule.name} ${rule.group} ${rule.expression} ${rule.source}`)
+  const searchable = foldCase(`${ruleTitle(rule.name)} ${rule.name} ${rule.group} ${rule.expression} ${rule.source}`)
   return terms.every((term) => searchable.includes(term))
 }
 
@@ -105,7 +106,7 @@ function rulesSummary(rules: readonly AlertRule[] | undefined) {
     `${plural(firing, 'rule')} firing`,
     ...(blind > 0 ? [`${blind} without data`] : []),
     ...(off > 0 ? [`${off} disabled`] : []),
-    ...broken.map(({ name, error }) => `${name}: ${error}`),
+    ...broken.map(({ name, error }) => `${ruleTitle(name)}: ${error}`),
   ]
   return {
     tone: broken.length > 0 ? ('warn' as const) : ('ok' as const),

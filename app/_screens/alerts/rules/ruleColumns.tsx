@@ -2,6 +2,7 @@ import type { Column } from '@/app/_ui/DataTable'
 import { Status, type StatusTone } from '@/app/_ui/StatusMark'
 import type { Alert, AlertRule } from '@/lib/contract'
 import { ruleHref } from '@/lib/contract/plain'
+import { ruleTitle } from '@/lib/format/ruleTitle'
 import { highestSeverity, severityTone } from '@/lib/format/severity'
 import { measureText, templatePreview, thresholdsText } from './ruleText'
 
@@ -25,11 +26,12 @@ export function ruleColumns(cluster: string, firing: readonly Alert[] = []): rea
       narrow: 'title',
       head: 'Rule',
       width: 'minmax(220px, 3.4fr)',
-      sort: ({ name }) => name,
+      sort: ({ name }) => ruleTitle(name),
+      text: ({ name }) => name,
       cell: (rule) => (
         <div>
           <a className="link" href={ruleHref(cluster, rule.id)} title={rule.name}>
-            {rule.name}
+            {ruleTitle(rule.name)}
           </a>
           <small title={purposeOf(rule)}>{rule.missingInput ?? purposeOf(rule)}</small>
         </div>

@@ -15,20 +15,19 @@ import { TimeInput } from '@/app/_ui/TimeInput'
 import type { Silence } from '@/lib/contract'
 import { MatcherFields } from '../MatcherFields'
 import { WeeklyPeriodFields } from '../WeeklyPeriodFields'
+import { ScopeFields } from './ScopeFields'
 import {
   bodyOf,
   draftOf,
-  matchersFor,
   newSilence,
   type SilenceDraft,
-  type SilenceScope,
   silenceDurations,
-  silenceScopes,
   withoutPeriod,
   withPeriod,
 } from './silenceDraft'
 
 interface SilenceFormProps {
+  readonly cluster: string
   /** Null when creating a silence. */
   readonly silence: Silence | null
   readonly labels: Readonly<Record<string, string>>
@@ -36,19 +35,15 @@ interface SilenceFormProps {
 }
 
 const durationLabels = { '1h': '1 h', '4h': '4 h', '1d': '1 day', '1w': '1 week' } as const
-const scopeLabels: Readonly<Record<SilenceScope, string>> = {
-  alert: 'this alert',
-  rule: 'this rule',
-  cluster: 'the whole cluster',
-}
 const fields = ['matchers', 'author', 'reason', 'startsAt', 'endsAt', 'schedule']
 
-export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
+export function SilenceForm({ cluster, silence, labels, onClose }: SilenceFormProps) {
   const client = useQueryClient()
   const denialReason = useDenialReason('changeSilence')
   const isSignedIn = useSession().data?.user?.name != null
-  const [draft, setDraft] = useState<SilenceDraft>(() => (silence === null ? newSilence(labels) : draftOf(silence)))
-  const [scope, setScope] = useState<SilenceScope>('alert')
+  const [draft, setDraft] = useState<SilenceDraft>(() =>
+    silence === null ? newSilence(Object.keys(labels).length === 0 ? { cluster } : labels) : draftOf(silence),
+  )
   const change = (part: Partial<SilenceDraft>) => setDraft((before) => ({ ...before, ...part }))
   const done = async () => {
     await client.invalidateQueries({ queryKey: ['alerts'] })
@@ -101,18 +96,13 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
         <fieldset className="form" disabled={denialReason !== null}>
           <legend className="visually-hidden">The silence</legend>
           {formError !== undefined && formError !== null && <FieldError>{problemMessage(formError)}</FieldError>}
-          {silence === null && matchersFor(labels, scope) !== null && (
-            <FormGroup label="Silence">
-              <Segmented
-                label="Scope"
-                value={scope}
-                options={silenceScopes.map((value) => ({ value, label: scopeLabels[value] }))}
-                onChange={(next) => {
-                  setScope(next)
-                  change({ matchers: matchersFor(labels, next) ?? draft.matchers })
-                }}
-              />
-            </FormGroup>
+          {silence === null && (
+            <ScopeFields
+              cluster={cluster}
+              labels={labels}
+              matchers={draft.matchers}
+              onChange={(matchers) => change({ matchers })}
+            />
           )}
           <FormGroup
             label="Alerts with these labels"
@@ -141,6 +131,33 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
               onText={(text) => change({ author: text })}
             />
           )}
+          <FormGroup label="For" error={errorOf('endsAt')} hint="Alerts that are still firing afterwards are sent.">
+            <Segmented
+              label="Duration"
+              value={draft.lasts}
+              options={[
+                ...silenceDurations.map((value) => ({ value, label: durationLabels[value] })),
+                { value: 'until', label: 'until' },
+              ]}
+              onChange={(lasts) => change({ lasts })}
+            />
+            {draft.lasts === 'until' && (
+              <TimeInput
+                label="Until"
+                isInvalid={errorOf('endsAt') !== null}
+                value={draft.until}
+                onChange={(until) => change({ until })}
+              />
+            )}
+          </FormGroup>
+          <FormGroup label="From" hint="Leave empty to start now." error={errorOf('startsAt')}>
+            <TimeInput
+              label="From"
+              isInvalid={errorOf('startsAt') !== null}
+              value={draft.starts}
+              onChange={(starts) => change({ starts })}
+            />
+          </FormGroup>
           <FormGroup
             label="Repeat weekly"
             error={errorOf('schedule')}
@@ -166,33 +183,6 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
                 Add weekly hours
               </Button>
             </div>
-          </FormGroup>
-          <FormGroup label="From" hint="Leave empty to start now." error={errorOf('startsAt')}>
-            <TimeInput
-              label="From"
-              isInvalid={errorOf('startsAt') !== null}
-              value={draft.starts}
-              onChange={(starts) => change({ starts })}
-            />
-          </FormGroup>
-          <FormGroup label="For" error={errorOf('endsAt')} hint="Alerts that are still firing afterwards are sent.">
-            <Segmented
-              label="Duration"
-              value={draft.lasts}
-              options={[
-                ...silenceDurations.map((value) => ({ value, label: durationLabels[value] })),
-                { value: 'until', label: 'until' },
-              ]}
-              onChange={(lasts) => change({ lasts })}
-            />
-            {draft.lasts === 'until' && (
-              <TimeInput
-                label="Until"
-                isInvalid={errorOf('endsAt') !== null}
-                value={draft.until}
-                onChange={(until) => change({ until })}
-              />
-            )}
           </FormGroup>
         </fieldset>
       </form>

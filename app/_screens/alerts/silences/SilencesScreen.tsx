@@ -21,7 +21,7 @@ import '../alerts.css'
 
 const none: readonly Silence[] = []
 
-export function SilencesScreen() {
+export function SilencesScreen({ cluster }: { cluster: string }) {
   const { nowMs } = useRange()
   const query = useApiItems('silences', {})
   const [open, setOpen] = useUrlParam('silence')
@@ -49,9 +49,15 @@ export function SilencesScreen() {
   })
   const side =
     newLabels !== null ? (
-      <SilenceForm key={`new ${newLabels}`} silence={null} labels={labelsOfParam(newLabels)} onClose={close} />
+      <SilenceForm
+        key={`new ${newLabels}`}
+        cluster={cluster}
+        silence={null}
+        labels={labelsOfParam(newLabels)}
+        onClose={close}
+      />
     ) : chosen !== null ? (
-      <SilenceForm key={chosen.id} silence={chosen} labels={{}} onClose={close} />
+      <SilenceForm key={chosen.id} cluster={cluster} silence={chosen} labels={{}} onClose={close} />
     ) : null
   return (
     <WithSide side={side} wide>

@@ -20,9 +20,8 @@ export interface SilenceDraft {
 /** Creates a draft that matches the given labels, except for empty ones and `member_id`. */
 export function newSilence(labels: Readonly<Record<string, string>>): SilenceDraft {
   const named = Object.entries(labels).filter(([name, value]) => value !== '' && name !== 'member_id')
-  const matchers = named.map(([name, value]) => ({ name, op: '=' as const, value }))
   return {
-    matchers: matchers.length === 0 ? [{ name: 'alertname', op: '=', value: '' }] : matchers,
+    matchers: named.map(([name, value]) => ({ name, op: '=', value })),
     author: '',
     reason: '',
     starts: emptyTimeField,
@@ -31,19 +30,34 @@ export function newSilence(labels: Readonly<Record<string, string>>): SilenceDra
   }
 }
 
-/** The possible scopes of a silence that is created from an alert. */
-export const silenceScopes = ['alert', 'rule', 'cluster'] as const
-export type SilenceScope = (typeof silenceScopes)[number]
+export interface SilenceScope {
+  readonly value: 'alert' | 'rule' | 'cluster'
+  readonly label: string
+  readonly matchers: readonly LabelMatcher[]
+}
 
-/** Returns the matchers for a scope, or null if the labels lack `alertname` or `cluster`. */
-export function matchersFor(
+/**
+ * The scopes of a new silence, narrowest first. `labels` are those of an alert or an incident, or are empty. If they name
+ * no rule, the user chooses one, which is `chosenRule`.
+ */
+export function silenceScopes(
   labels: Readonly<Record<string, string>>,
-  scope: SilenceScope,
-): readonly LabelMatcher[] | null {
-  const { alertname, cluster } = labels
-  if (alertname === undefined || cluster === undefined) return null
-  const kept = { alert: labels, rule: { alertname, cluster }, cluster: { cluster } }[scope]
-  return newSilence(kept).matchers
+  screenCluster: string,
+  chosenRule: string,
+): readonly SilenceScope[] {
+  const { alertname, cluster = screenCluster, ...others } = labels
+  const scope = (value: SilenceScope['value'], label: string, kept: Readonly<Record<string, string>>) => ({
+    value,
+    label,
+    matchers: newSilence(kept).matchers,
+  })
+  return [
+    ...(Object.keys(others).length > 0
+      ? [scope('alert', alertname === undefined && 'incident' in others ? 'this incident' : 'this alert', labels)]
+      : []),
+    scope('rule', alertname === undefined ? 'one rule' : 'this rule', { alertname: alertname ?? chosenRule, cluster }),
+    scope('cluster', 'this cluster', { cluster }),
+  ]
 }
 
 /** Parses the labels in a URL parameter. An invalid value gives no labels. */

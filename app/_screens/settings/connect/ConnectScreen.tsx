@@ -76,7 +76,7 @@ export function ConnectScreen() {
                 onText={(text) => setDraft((before) => ({ ...before, [name]: text }))}
               />
             ))}
-            <div className="form-foot">
+            <div className="form-bar">
               <Button type="submit" tone="ink" icon="check" disabled={check.isPending || draft.endpoints.trim() === ''}>
                 Test connection
               </Button>

@@ -89,7 +89,7 @@ function RecordForm({ draft }: { draft: ConnectionInput }) {
           <CopyButton label="Copy" text={() => connectCommand(name, draft)} />
         </div>
       ) : (
-        <div>
+        <div className="form-bar">
           <Button
             tone="ink"
             disabled={isPending}

@@ -1,6 +1,7 @@
 // @module-tag slow
 
 import { describe, expect, it } from 'vitest'
+import { bodyOf, filterForRule, newChannel } from '@/app/_screens/alerts/channels/channelDraft'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { explains } from '@/lib/alerts/notify/incidents/explains'
 import { startOfAlert } from '@/lib/alerts/notify/message/eventTimes'
@@ -198,6 +199,45 @@ describe('an alert that an incident explains', () => {
     await set('incident')
     await set('churn')
     expect(sent()).toEqual(['firing [churn] []'])
+  })
+})
+
+describe('the channel that the form of the churn rule creates', () => {
+  const draft = {
+    ...newChannel,
+    ...filterForRule(alerts.churn.rule),
+    name: 'churn',
+    target: { url: 'http://receiver.test/' },
+  }
+  const churnOnly = () => fakeChannel('churn', bodyOf(draft))
+  const linesOf = (lines: string[], channel: string) => lines.filter((line) => line.startsWith(`${channel} `))
+
+  it('gets the churn that an incident explains to other channels, and no other alert', async () => {
+    const { set, sent, wait } = await running([fakeChannel('all'), churnOnly()])
+    await set('incident')
+    await set('churn')
+    await set('noLeader')
+    await set('alarm')
+    await wait(30)
+    expect(linesOf(sent(), 'all').join()).toMatch(/incident.*noLeader.*alarm/)
+    expect(linesOf(sent(), 'all').join()).not.toContain('churn')
+    expect(linesOf(sent(), 'churn')).toEqual(['churn firing [churn] []'])
+    for (const id of ['incident', 'noLeader', 'alarm', 'churn'] as const) await set(id, 'resolved')
+    await wait(300)
+    expect(linesOf(sent(), 'churn')).toEqual(['churn firing [churn] []', 'churn resolved [] [churn]'])
+  })
+
+  it('gets the critical churn that supersedes the warning, and the warning that outlasts it', async () => {
+    const { set, sent, alert, refresh, wait } = await running([churnOnly()])
+    const series = { ...alerts.churn, groupKey: 'churn' }
+    await set('incident', 'firing', { severity: 'critical' })
+    await alert('critical', 'firing', { ...series, severity: 'critical' })
+    await set('churn', 'firing', { ...series, supersededBy: 'critical' })
+    expect(sent()).toEqual(['churn firing [critical] []'])
+    await refresh('churn', { supersededBy: null })
+    await alert('critical', 'resolved')
+    await wait(300)
+    expect(sent().slice(1)).toEqual([expect.stringMatching(/^churn \w+ \[churn\]/)])
   })
 })
 
