@@ -1,6 +1,5 @@
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { kindConditions } from '@/app/_screens/alerts/rules/templates'
-import type { Alert, Change, Cluster } from '@/lib/contract'
+import { type Alert, type Change, type Cluster, leaderChurnCondition, leaderChurnRule } from '@/lib/contract'
 import { type Product, startProduct } from '../support/product/product'
 import { until } from '../support/until'
 
@@ -37,18 +36,18 @@ it('shows the change that broke a workload, with its author', async () => {
     })
 })
 
-it('fires an alert from the template for leader churn', async () => {
-  // The template's pending period would only make the test wait.
-  const thresholds = kindConditions.state.thresholds.map((one) => ({ ...one, forMs: 0 }))
-  const created = await fetch(`${product.address}/api/v1/alert-rules`, {
-    method: 'POST',
+it('fires the built-in rule for leader churn with the window of the tutorial', async () => {
+  // The pending period would only make the test wait.
+  const thresholds = leaderChurnCondition.thresholds.map((one) => ({ ...one, forMs: 0 }))
+  const measure = { ...leaderChurnCondition.measure, windowMs: 86_400_000 }
+  const saved = await fetch(`${product.address}/api/v1/alert-rules/builtin-${leaderChurnRule}`, {
+    method: 'PUT',
     headers: { 'content-type': 'application/json' },
-    body: JSON.stringify({ name: 'Churn', ...kindConditions.state, thresholds }),
+    body: JSON.stringify({ name: leaderChurnRule, ...leaderChurnCondition, measure, thresholds }),
   })
-  expect(created.status, await created.text()).toBe(200)
-  const alert = await until('the alert', async () => (await list<Alert>('alerts?rule=Churn'))[0])
-  expect(alert).toMatchObject({
-    state: 'firing',
-    summary: expect.stringMatching(/^demo: \d+ unplanned leader changes/),
-  })
+  expect(saved.status, await saved.text()).toBe(200)
+  // The wider window adds the crash of the generated history to the three elections of its slow disk.
+  await expect
+    .poll(async () => (await list<Alert>(`alerts?rule=${leaderChurnRule}&state=firing`)).at(0)?.value)
+    .toBeGreaterThanOrEqual(4)
 })
