@@ -6,7 +6,8 @@ import { controllerOf } from '../kubernetes/decode/identity'
 import { resolveTypedResource } from '../kubernetes/decode/typedResource'
 import { isSame, labelsOf, objectIn, textIn } from '../kubernetes/dependencies/paths'
 import { templateOf } from '../kubernetes/dependencies/podSpec'
-import type { PodStepRow, WorkloadStepRow } from '../store/interfaces/workloads'
+import { type PodStepRow, stepAt, type WorkloadStepRow } from '../store/interfaces/workloads'
+import { derivedUntil } from '../workloads/derivedUntil'
 import { descendantsOf, textOfKey } from '../workloads/descendants'
 import type { KeySource } from './lastBreak'
 import type { ObjectHistory } from './objectHistory'
@@ -118,6 +119,16 @@ export async function healthStepsOf(
   return history.cached(`steps ${to} ${workload.key}`, () =>
     scope.reader.workloadSteps(cluster, now.epoch, tracked.keyId, { from: 0n, to, limit: 200 }),
   )
+}
+
+/** Returns a workload's state with its insights, including a run that has become overdue since its last transition. */
+export async function currentStepOf(history: ObjectHistory, workload: ObjectVersion, at: bigint) {
+  const { scope, cluster, now } = history
+  const tracked = await findTracked(history, workload)
+  const step = tracked && (await scope.reader.trackedStep(cluster, now.epoch, tracked.keyId, at))
+  if (step === null) return null
+  const atMs = at === now.revision ? now.atMs : ((await scope.reader.timeOf(cluster, now.epoch, at)) ?? step.atMs)
+  return stepAt(step, await derivedUntil(scope.reader, cluster, { epoch: now.epoch, revision: at, atMs }))
 }
 
 /** The newest Pods that the workload owned in [from, to], oldest first. */

@@ -109,6 +109,7 @@ export const insightCodes = [
   'HealthCheckFailed',
   'PodsEvicted',
   'PodsTerminating',
+  'JobOverdue',
 ] as const satisfies readonly InsightKind[]
 export const certaintyCodes = ['exact', 'likely', 'oneOf'] as const satisfies readonly AuditCertainty[]
 /** The retention classes, from least to most important. */

@@ -51,6 +51,7 @@ interface Track {
   insightRevision: bigint
   departures: number[]
   runs: number[]
+  succeededMs: number | null
   crashLoop: CrashLoop | null
 }
 
@@ -102,6 +103,7 @@ export class Derivation {
       track.crashLoop = continuous.reduce(nextCrashLoop, null)
       if (entry !== undefined && track.last !== null) this.#series.set(entry, track.last)
       track.runs = [...known.runs]
+      track.succeededMs = known.succeededMs
       const from = known.open?.fromRevision
       if (from !== undefined && relevantGaps.some((gap) => gap.fromRevision > from)) track.rollouts?.interrupt()
       if (this.#model.unrecorded.has(resource ?? '')) resetAfterGap(track)
@@ -177,8 +179,11 @@ export class Derivation {
       const track = this.#tracks.get(keyId)
       this.#timed.add(keyId)
       if (entry === undefined || track === undefined || this.#isLost(entry)) this.#dueMs.delete(keyId)
-      // Overwrite the last insight row. That is safe, because each insight states the time from which it applies.
-      else this.#updateInsights(entry, track, null, { revision: track.insightRevision, atMs: toMs })
+      else {
+        // Overwrite the last insight row. That is safe, because each insight states the time from which it applies.
+        const insights = this.#updateInsights(entry, track, null, { revision: track.insightRevision, atMs: toMs })
+        track.last &&= { ...track.last, insights }
+      }
     }
     this.#nextDueMs = Number.POSITIVE_INFINITY
     for (const dueMs of this.#dueMs.values()) this.#nextDueMs = Math.min(this.#nextDueMs, dueMs)
@@ -311,7 +316,9 @@ export class Derivation {
       },
     ])
     const track = this.#tracks.get(workload.keyId)
-    if (complete && track !== undefined) track.runs = [...track.runs, convergedMs].slice(-maxRuns)
+    if (!complete || track === undefined) return
+    track.runs = [...track.runs, convergedMs].slice(-maxRuns)
+    track.succeededMs = job.endedMs
   }
 
   #evaluate(touched: Iterable<Entry>, at: RevisionTime): void {
@@ -365,6 +372,7 @@ export class Derivation {
     const { insights, nextMs } = insightsOf(entry, {
       model: this.#model,
       runs: track.runs,
+      succeededMs: track.succeededMs,
       crashLoop: track.crashLoop,
       departures,
       previous: track.insights,
@@ -452,6 +460,7 @@ export class Derivation {
       insightRevision: firstRevision,
       departures: [],
       runs: [],
+      succeededMs: null,
       crashLoop: null,
     }
     this.#tracks.set(keyId, track)

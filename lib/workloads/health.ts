@@ -3,6 +3,7 @@ import { countHealth } from '../kubernetes/kinds/health/conventions'
 import { noStatus } from '../kubernetes/kinds/health/customHealth'
 import type { PodCounts } from '../kubernetes/kinds/kind'
 import type { StoredInsight } from '../store'
+import { passedDeadline } from '../store/interfaces/workloads'
 import { type Entry, podsUnder, type WorkloadModel } from './model'
 
 /** Assesses a workload's health from its own status, its Pods and, for a custom resource, its definition. */
@@ -20,6 +21,16 @@ export function effectiveReplicaCounts({ resource, facts }: Entry, model: Worklo
 }
 
 export function healthOf(entry: Entry, counts: PodCounts | null, insights: readonly StoredInsight[]): HealthAssessment {
+  const found = reportedHealthOf(entry, counts, insights)
+  const passed = passedDeadline({ ...found, status: entry.facts.status.status }, insights)
+  return passed === undefined ? found : assessment('Degraded', [passed.kind])
+}
+
+function reportedHealthOf(
+  entry: Entry,
+  counts: PodCounts | null,
+  insights: readonly StoredInsight[],
+): HealthAssessment {
   const { health: own, integers, cron, job, run } = entry.facts
   if (own.health === 'Suspended' || own.health === 'Degraded' || own.reason === 'Terminating') return own
   if (own.isScripted && own.health === 'Unknown') return own
@@ -31,7 +42,7 @@ export function healthOf(entry: Entry, counts: PodCounts | null, insights: reado
   if (isBlocked && (cron !== null || (run !== null && run.phase !== 'finished')))
     return assessment('Degraded', ['PodsNotReady'])
   if (cron !== null) {
-    const stall = (['CronJobFailing', ...degradingInsights, 'CronJobMissed'] as const).find(has)
+    const stall = (['CronJobFailing', ...degradingInsights] as const).find(has)
     return stall === undefined ? own : assessment('Degraded', [stall])
   }
 

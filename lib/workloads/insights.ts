@@ -1,47 +1,34 @@
-import { median } from '../core/median'
 import { shortenError } from '../core/text/shortenError'
-import { isTimeZoneKnown, timeZoneWarning } from '../kubernetes/kinds/cronJob'
-import { isTimeZone, nextRunMs } from '../kubernetes/kinds/cronSchedule'
-import type { CronFacts } from '../kubernetes/kinds/kind'
 import type { PodProblem } from '../kubernetes/kinds/podState'
 import type { StoredInsight } from '../store'
+import { deadlineInsights } from '../store/interfaces/workloads'
 import { type CrashLoop, relapseSinceMs } from './crashLoops'
 import { evictionInsights } from './evictions'
+import { insight, sorted } from './insight'
 import type { Entry, WorkloadModel } from './model'
+import { type RunContext, runInsights } from './runInsights'
 import { byStartOfRun } from './series'
 
 /**
  * Computes the insights of one workload at a point in time. An insight is a detected problem, such as crashing Pods.
- * Time-based ones, such as a late run, are omitted until they are due. `nextMs` is the time to evaluate again.
+ * Time-based ones are omitted until they are due, except for `deadlineInsights`. `nextMs` is the time to evaluate again.
  */
 
 /** The time allowed for provisioning a load balancer or a volume. */
 const provisionWindowMs = 60_000
-/** A run counts as missed if it has not started this long after its schedule. */
-export const missedAfterMs = 60_000
-/** A run is long if it exceeds both `longFactor` times the median and one minute. The median needs `minRuns` runs. */
-const longFactor = 3
-const minRuns = 3
-const minLongRunMs = 60_000
+/** A working cluster writes every few seconds, so a shorter silence says little about one of its schedules. */
+const silenceMs = 1_800_000
 /** A workload is flapping if it leaves Current `flapDepartures` times within this window without a spec change. */
 export const flapWindowMs = 1_800_000
 const flapDepartures = 3
 
-const maxKeyIds = 10
-const maxDetailLength = 140
 /** A health script's message gets a higher limit, because nothing else explains the result of the script. */
 const maxScriptMessageLength = 500
 
-export interface InsightContext {
-  readonly model: WorkloadModel
-  /** The durations of a CronJob's earlier runs, oldest first. */
-  readonly runs: readonly number[]
+export interface InsightContext extends RunContext {
   /** The times at which the status left Current since the last spec change. Null on a timer-driven evaluation. */
   readonly departures: readonly number[] | null
   readonly crashLoop: CrashLoop | null
-  /** The workload's previous insights. */
-  readonly previous: readonly StoredInsight[]
-  readonly atMs: number
 }
 
 export interface InsightResult {
@@ -64,8 +51,7 @@ export function insightsOf(workload: Entry, context: InsightContext): InsightRes
     ...serviceInsights(workload, model),
     ...claimInsights(workload, model),
     ...(workload.facts.desired?.paused ? [insight('RolloutPaused', '', [])] : []),
-    ...cronInsights(workload, context),
-    ...jobInsights(workload, context.runs),
+    ...runInsights(workload, context),
     ...flapInsights(context),
   ]
   const isLater = ({ fromMs }: StoredInsight) => fromMs !== null && fromMs > atMs
@@ -74,7 +60,7 @@ export function insightsOf(workload: Entry, context: InsightContext): InsightRes
     ...evictions.map(({ untilMs }) => untilMs),
     ...found.filter(isLater).map(({ fromMs }) => fromMs),
   ].filter((ms) => ms !== null)
-  const current = [...pods.insights, ...found.filter((one) => !isLater(one))]
+  const current = [...pods.insights, ...found.flatMap((one) => (isLater(one) ? inAdvance(one) : one))]
   // A timer rewrites the last stored row, which must keep what applied until then.
   const expired = (context.departures === null ? context.previous : []).filter(
     (one) => one.untilMs !== null && one.untilMs <= atMs && !current.some(({ kind }) => kind === one.kind),
@@ -83,6 +69,12 @@ export function insightsOf(workload: Entry, context: InsightContext): InsightRes
     insights: [...current, ...expired].filter((one) => isRecorded(one, model)),
     nextMs: later.length === 0 ? null : Math.min(...later),
   }
+}
+
+/** Returns what to store of an insight that is not due yet. The first write after its time replaces that. */
+function inAdvance(later: StoredInsight): StoredInsight | [] {
+  if (!deadlineInsights.includes(later.kind)) return []
+  return later.kind === 'CronJobMissed' ? { ...later, fromMs: (later.fromMs ?? 0) + silenceMs } : later
 }
 
 const previousOf = ({ previous }: InsightContext, kind: StoredInsight['kind']) =>
@@ -203,71 +195,6 @@ function claimInsights(workload: Entry, model: WorkloadModel): StoredInsight[] {
   return [insight('VolumePending', namesOf(claims), claims, Math.min(...startTimes))]
 }
 
-function cronInsights({ facts, children }: Entry, context: InsightContext): StoredInsight[] {
-  const { cron } = facts
-  if (cron === null) return []
-  const found: StoredInsight[] = []
-  const ended = [...(children ?? [])]
-    .filter((job) => job.facts.job?.endedMs != null)
-    .sort((a, b) => (a.facts.job?.endedMs ?? 0) - (b.facts.job?.endedMs ?? 0) || a.keyId - b.keyId)
-  const last = ended.at(-1)
-  const failure = previousOf(context, 'CronJobFailing')
-  if (cron.timeZone !== null && !isTimeZone(cron.timeZone)) {
-    found.push(insight('CronJobMissed', timeZoneWarning(cron) ?? '', []))
-  } else if (!cron.suspended && !cron.isBlocked) {
-    const next = expectedStartMs(cron, facts.createdMs, Math.max(cron.unblockedMs ?? 0, last?.facts.job?.endedMs ?? 0))
-    if (next !== null) found.push(insight('CronJobMissed', '', [], next + missedAfterMs))
-  }
-  if (last?.facts.job?.outcome === 'failed') {
-    const endedMs = cron.prunesFailures ? Math.min(context.atMs, last.facts.job.endedMs ?? 0) : null
-    const known = failure?.keyIds[0] === last.keyId ? failure : null
-    found.push(insight('CronJobFailing', last.facts.status.message ?? '', [last], known?.fromMs ?? endedMs))
-    return found
-  }
-  const isUnanswered = failure?.fromMs != null && failure.fromMs > (last?.facts.job?.endedMs ?? 0)
-  if (cron.prunesFailures && isUnanswered && !context.model.entries.has(failure.keyIds[0] ?? -1))
-    return [...found, failure]
-  // A Job whose Pods are rejected never fails. It stays active without a Pod.
-  const [empty] = sorted(children ?? []).filter(
-    ({ facts: { job, replicaCounts: counts }, children: pods }) =>
-      job?.outcome === 'running' && !pods?.size && counts?.current === 0 && counts.available === 0,
-  )
-  const startedMs = empty?.facts.job?.startedMs ?? empty?.facts.createdMs
-  if (empty && startedMs)
-    found.push(insight('CronJobFailing', 'The Job has no Pods', [empty], startedMs + missedAfterMs))
-  return found
-}
-
-/** The largest offset of any time zone west of UTC. */
-const maxZoneOffsetMs = 12 * 3_600_000
-
-/**
- * Returns when the controller should start the next run. A run that was due while the CronJob was suspended or blocked
- * starts when it is unblocked, unless its deadline has passed. A schedule without a time zone uses the controller
- * manager's zone. That zone is usually UTC, but the first run gets extra time in case the zone is west of UTC.
- */
-function expectedStartMs(cron: CronFacts, createdMs: number | null, unblockedMs: number): number | null {
-  const { schedule, timeZone, lastScheduledMs, deadlineMs } = cron
-  const baseMs = lastScheduledMs ?? createdMs
-  if (baseMs === null || !isTimeZoneKnown(cron)) return null
-  const due = nextRunMs(schedule, timeZone, deadlineMs === null ? baseMs : Math.max(baseMs, unblockedMs - deadlineMs))
-  const next = due === null ? null : Math.max(due, unblockedMs)
-  if (lastScheduledMs !== null) return next
-  const isOfAnyHour = timeZone !== null || /^(@every|@hourly|\S+\s+\*\s)/.test(schedule.trim())
-  return next === null || isOfAnyHour ? next : next + maxZoneOffsetMs
-}
-
-function jobInsights(workload: Entry, runs: readonly number[]): StoredInsight[] {
-  const medianMs = runs.length < minRuns ? null : median(runs)
-  if (medianMs === null) return []
-  const jobs = workload.facts.job === null ? [...(workload.children ?? [])] : [workload]
-  const running = sorted(jobs.filter(({ facts }) => facts.job?.outcome === 'running' && facts.job.startedMs !== null))
-  if (running.length === 0) return []
-  const longAfterMs = Math.max(medianMs * longFactor, minLongRunMs)
-  const startTimes = running.map(({ facts }) => (facts.job?.startedMs ?? 0) + longAfterMs)
-  return [insight('JobLong', String(medianMs), running, Math.min(...startTimes))]
-}
-
 /** Detects flapping. An existing insight is reused for half of its window, to avoid a new row per status change. */
 function flapInsights(context: InsightContext): StoredInsight[] {
   const { departures, atMs } = context
@@ -281,26 +208,6 @@ function flapInsights(context: InsightContext): StoredInsight[] {
   return [{ ...insight('Flapping', '', []), count: flapDepartures, untilMs: oldest + flapWindowMs }]
 }
 
-function sorted(entries: Iterable<Entry>): Entry[] {
-  return [...entries].sort((a, b) => a.keyId - b.keyId)
-}
-
 function namesOf(entries: readonly Entry[]): string {
   return entries.map(({ name }) => name).join(', ')
-}
-
-function insight(
-  kind: StoredInsight['kind'],
-  detail: string,
-  about: readonly Entry[],
-  fromMs: number | null = null,
-): StoredInsight {
-  return {
-    kind,
-    fromMs,
-    untilMs: null,
-    count: about.length,
-    detail: shortenError(detail, maxDetailLength),
-    keyIds: about.slice(0, maxKeyIds).map(({ keyId }) => keyId),
-  }
 }

@@ -3,7 +3,7 @@ import { needsAttention } from '../core/cluster/healthRule'
 import { isTroubled, type Run } from '../core/cluster/runs'
 import type { ObjectFacts } from '../kubernetes/kinds/facts'
 import type { PodStepRow, StepStatus, StoredInsight, TrackedRole, WorkloadStepRow } from '../store'
-import { insightsAt } from '../store/interfaces/workloads'
+import { insightsAt, stepAt } from '../store/interfaces/workloads'
 import { effectiveReplicaCounts, healthOf } from './health'
 import type { Entry, WorkloadModel } from './model'
 import type { RevisionTime } from './rollouts'
@@ -17,9 +17,10 @@ export function stepOf(
   role: TrackedRole,
   model: WorkloadModel,
   insights: readonly StoredInsight[],
-  last: WorkloadStepRow | null,
+  stored: WorkloadStepRow | null,
   { revision, atMs }: RevisionTime,
 ): WorkloadStepRow {
+  const last = stored && stepAt(stored, atMs)
   const { status, generation, observedGeneration } = entry.facts
   const counts = effectiveReplicaCounts(entry, model)
   const current = insightsAt(insights, atMs)

@@ -61,6 +61,7 @@ export const insightLabels: Readonly<Record<InsightKind, string>> = {
   CronJobMissed: 'Schedule missed',
   CronJobFailing: 'Jobs failing',
   JobLong: 'Running longer than usual',
+  JobOverdue: 'Job overdue',
   Flapping: 'Flapping',
   StaleConfig: 'Stale config',
   HealthCheck: 'Health check',

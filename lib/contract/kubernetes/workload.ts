@@ -55,6 +55,7 @@ export const insightKind = z.enum([
   'HealthCheckFailed',
   'PodsEvicted',
   'PodsTerminating',
+  'JobOverdue',
 ])
 export type InsightKind = z.infer<typeof insightKind>
 

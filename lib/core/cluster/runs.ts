@@ -26,8 +26,11 @@ export interface RunHealth {
   readonly run: Run | null
 }
 
+/** A run without a deadline may work for at least this long. */
+export const overdueRunMs = 6 * 3_600_000
+
 /** Progressing is the normal state of a run until it has waited or worked for this long. */
-const overdueMs: Partial<Record<RunState, number>> = { pending: 600_000, running: 6 * 3_600_000, latest: 600_000 }
+const overdueMs: Partial<Record<RunState, number>> = { pending: 600_000, running: overdueRunMs, latest: 600_000 }
 
 export const earliestOverdueMs = Math.min(...Object.values(overdueMs))
 

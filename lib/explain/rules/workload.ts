@@ -12,7 +12,7 @@ import { type Chain, chainTo, firstRooted, noCause, type ObjectFinding, problem,
 import { originOf } from '../follow'
 import { lastBreakOf, onsetOf, readObjectChange, specOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
-import { createdAt, healthStepsOf, livePodsOf, type PodLifetime, podsOf, workloadOf } from '../ownership'
+import { createdAt, currentStepOf, healthStepsOf, livePodsOf, type PodLifetime, podsOf, workloadOf } from '../ownership'
 import { suspecting, suspectsIn } from '../suspects'
 import type { ObjectVersion } from '../version'
 import { admissionCause, obstacleIn } from './admission'
@@ -98,10 +98,14 @@ async function lastJobFinding(
         : `has a Job that fails${blocks ? ' and blocks further runs' : ''}`
     return problem(cronJob, finding.since, finding.reason, summary, () => chainTo(finding))
   }
-  const step = (await healthStepsOf(history, cronJob, at)).at(-1)
+  const step = await currentStepOf(history, cronJob, at)
   if (step?.health !== 'Degraded') return null
-  if (step.healthReason !== 'CronJobMissed')
-    return problem(cronJob, step.revision, step.healthReason ?? step.health, 'has a Job that fails')
+  if (step.healthReason === 'JobOverdue') return overdueFinding(history, cronJob, at)
+  if (step.healthReason !== 'CronJobMissed') {
+    const isGone = step.insights.some(({ kind, count }) => kind === 'CronJobFailing' && count === 0)
+    const summary = isGone ? 'has a run that did not succeed and left no Job' : 'has a Job that fails'
+    return problem(cronJob, step.revision, step.healthReason ?? step.health, summary)
+  }
   return problem(cronJob, step.revision, step.healthReason, 'has missed a scheduled run', async () => {
     const timingOf = (object: JsonObject | null) =>
       Object.fromEntries(timingFields.map((field) => [field, objectIn(object, 'spec')[field]]))
@@ -109,6 +113,20 @@ async function lastJobFinding(
     const edits = await suspectsIn(history, cronJob.key, lastRun, step.revision, timingOf)
     return unproven(suspecting(edits, [3, 'It changed when a run may start, and none has started since.']))
   })
+}
+
+async function overdueFinding(
+  history: ObjectHistory,
+  workload: ObjectVersion,
+  at: bigint,
+): Promise<ObjectFinding | null> {
+  if (!['jobs', 'cronjobs'].includes(workload.resource) && !workload.resource.includes('.')) return null
+  const step = await currentStepOf(history, workload, at)
+  if (step?.healthReason !== 'JobOverdue') return null
+  const blocks = objectIn(workload.object, 'spec').concurrencyPolicy === 'Forbid' ? ' and blocks further runs' : ''
+  const summary =
+    workload.resource === 'jobs' ? 'has not finished in time' : `has a Job that has not finished in time${blocks}`
+  return problem(workload, step.revision, step.healthReason, summary)
 }
 
 /** The problem that keeps a workload from having all of its Pods ready. */
@@ -121,7 +139,7 @@ export async function podsFinding(
   if (isJob && conditionIn(workload.object, 'Complete', 'True')) return null
   const steps = await healthStepsOf(history, workload, at)
   const step = steps.at(-1)
-  if (!isJob && step?.health === 'Healthy') return null
+  if (!isJob && step?.health === 'Healthy') return overdueFinding(history, workload, at)
   const loop = step?.healthReason === 'PodsEvicted' ? await evictionLoopFinding(history, workload, at) : null
   if (loop !== null) return loop
   const pods = await livePodsOf(history, workload, at)
@@ -177,7 +195,8 @@ export async function podsFinding(
       `has failed: ${textIn(conditionIn(workload.object, 'Failed', 'True'), 'message')}`,
     )
   }
-  if (step === undefined || !needsAttention(step.health)) return null
+  const overdue = await overdueFinding(history, workload, at)
+  if (overdue !== null || step === undefined || !needsAttention(step.health)) return overdue
   const isStalled = step.health === 'Degraded'
   // The message of a custom resource's health script is not in `steps`, so read it from the database.
   const { scope, cluster, now } = history

@@ -17,7 +17,7 @@ export const cronJob: Kind = {
 
 function cronFactsOf(object: JsonObject, spec: JsonObject, status: JsonObject): CronFacts {
   const deadline = integerAt(spec, 'startingDeadlineSeconds')
-  const unblockTimes = [editedMs(object), timeAt(status, 'lastSuccessfulTime')].filter((ms) => ms !== null)
+  const ttlSeconds = integerAt(objectAt(objectAt(spec, 'jobTemplate'), 'spec'), 'ttlSecondsAfterFinished')
   // A zone in the schedule takes precedence. Newer API servers allow it only in existing CronJobs.
   const [, zone, schedule = ''] = /^(?:(?:CRON_)?TZ=(\S+) +)?(.*)/s.exec(textAt(spec, 'schedule') ?? '') ?? []
   return {
@@ -26,11 +26,13 @@ function cronFactsOf(object: JsonObject, spec: JsonObject, status: JsonObject): 
     suspended: spec.suspend === true,
     lastScheduledMs: timeAt(status, 'lastScheduleTime'),
     isBlocked: textAt(spec, 'concurrencyPolicy') === 'Forbid' && objectsAt(status, 'active').length > 0,
-    prunesFailures:
-      spec.failedJobsHistoryLimit === 0 ||
-      integerAt(objectAt(objectAt(spec, 'jobTemplate'), 'spec'), 'ttlSecondsAfterFinished') !== null,
+    prunesFailures: spec.failedJobsHistoryLimit === 0 || ttlSeconds !== null,
     deadlineMs: deadline === null ? null : deadline * 1000,
-    unblockedMs: unblockTimes.length === 0 ? null : Math.max(...unblockTimes),
+    editedMs: editedMs(object),
+    lastSuccessMs: timeAt(status, 'lastSuccessfulTime'),
+    // The field is as old as batch/v1. A Job with a short time to live can be gone before the controller has seen it.
+    recordsSuccess: object.apiVersion === 'batch/v1' && (ttlSeconds === null || ttlSeconds >= 60),
+    replacesRuns: textAt(spec, 'concurrencyPolicy') === 'Replace',
   }
 }
 
@@ -54,7 +56,18 @@ export function timeZoneWarning(cron: CronFacts): string | null {
  * Whether the schedule's time zone is known. A CronJob without a zone uses the controller's zone. That is assumed to be
  * UTC, unless the last run does not match the schedule in UTC.
  */
-export function isTimeZoneKnown({ schedule, timeZone, lastScheduledMs }: CronFacts): boolean {
+function isTimeZoneKnown({ schedule, timeZone, lastScheduledMs }: CronFacts): boolean {
   if (timeZone !== null || lastScheduledMs === null || schedule.startsWith('@every')) return true
   return nextRunMs(schedule, null, lastScheduledMs) === null || isDueAt(schedule, null, lastScheduledMs)
+}
+
+/** The largest offset of any time zone west of UTC. */
+const maxZoneOffsetMs = 12 * 3_600_000
+
+/** Returns the latest time at which the first run after `afterMs` can be due. Null if it cannot be determined. */
+export function latestDueMs(cron: CronFacts, afterMs: number): number | null {
+  const { schedule, timeZone, lastScheduledMs } = cron
+  const dueMs = isTimeZoneKnown(cron) ? nextRunMs(schedule, timeZone, afterMs) : null
+  const isOfAnyHour = timeZone !== null || /^(@every|@hourly|\S+\s+\*\s)/.test(schedule.trim())
+  return dueMs === null || lastScheduledMs !== null || isOfAnyHour ? dueMs : dueMs + maxZoneOffsetMs
 }

@@ -44,7 +44,9 @@ function jobFactsOf(spec: JsonObject, status: JsonObject, conditions: readonly C
     (one) => (one.type === 'Complete' || one.type === 'Failed') && one.status === 'True',
   )
   const endedMs = timeAt(status, 'completionTime') ?? (ended === undefined ? null : timeAt(ended, 'lastTransitionTime'))
-  if (is('Complete')) return { startedMs, endedMs, outcome: 'complete' }
-  if (is('Failed')) return { startedMs, endedMs, outcome: 'failed' }
-  return { startedMs, endedMs: null, outcome: spec.suspend === true ? 'suspended' : 'running' }
+  const deadline = integerAt(spec, 'activeDeadlineSeconds')
+  const start = { startedMs, deadlineMs: deadline === null ? null : deadline * 1000 }
+  if (is('Complete')) return { ...start, endedMs, outcome: 'complete' }
+  if (is('Failed')) return { ...start, endedMs, outcome: 'failed' }
+  return { ...start, endedMs: null, outcome: spec.suspend === true ? 'suspended' : 'running' }
 }

@@ -83,6 +83,8 @@ export interface JobFacts {
   readonly startedMs: number | null
   readonly endedMs: number | null
   readonly outcome: 'running' | 'complete' | 'failed' | 'suspended'
+  /** The time after its start at which the controller fails it. Null if there is no deadline. */
+  readonly deadlineMs: number | null
 }
 
 export interface CronFacts {
@@ -96,8 +98,11 @@ export interface CronFacts {
   readonly prunesFailures: boolean
   /** A run is skipped if it cannot start within this time of its schedule. Null if there is no deadline. */
   readonly deadlineMs: number | null
-  /** The later of the last edit and the last successful run. A suspended or blocked run may have waited until then. */
-  readonly unblockedMs: number | null
+  readonly editedMs: number | null
+  readonly lastSuccessMs: number | null
+  /** False if the controller may not have recorded a success in `lastSuccessMs`. */
+  readonly recordsSuccess: boolean
+  readonly replacesRuns: boolean
 }
 
 export interface ServiceFacts {

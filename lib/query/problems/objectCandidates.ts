@@ -7,6 +7,7 @@ import { releasePrefix } from '../../explain/rules/release'
 import type { TrackedRow } from '../../store/interfaces/workloads'
 import { releaseStatusOf } from '../delivery/releases'
 import { historyFor } from '../explain/explain'
+import { overdueWorkloads } from '../workloads/deadlines'
 import { type CandidateSource, objectCandidate } from './candidate'
 import type { Tail } from './changeTails'
 import { isIdleService } from './idleService'
@@ -27,10 +28,12 @@ const newestFirst = (a: TrackedRow, b: TrackedRow) => Number(b.step.revision - a
 
 export const workloadCandidates: CandidateSource = async (search) => {
   const { epoch, revision, atMs } = search.point
-  const rows = await search.scope.reader.trackedAt(search.cluster, epoch, revision, 'workload', {
+  const stored = await search.scope.reader.trackedAt(search.cluster, epoch, revision, 'workload', {
     that: 'needAttention',
     newest: maxUnhealthy,
   })
+  const overdue = await overdueWorkloads(search.scope.reader, search.cluster, search.point)
+  const rows = [...new Map([...stored, ...overdue].map((row) => [row.keyId, row])).values()]
   const isSuspect = ({ step }: TrackedRow) =>
     isTroubled(step, atMs) && (step.health === 'Degraded' || atMs - step.healthSinceMs >= rolloutMs)
   const isDown = ({ kind, step }: TrackedRow) => hasNoneAvailable(kind, step)

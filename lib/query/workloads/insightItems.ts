@@ -69,6 +69,8 @@ export function insightMessage({ kind, count, detail, fromMs }: StoredInsight): 
       return `The last run has not succeeded${because}`
     case 'JobLong':
       return `A run takes far longer than the usual ${secondsOf(Number(detail))}`
+    case 'JobOverdue':
+      return `A run has not finished within ${secondsOf(Number(detail))}`
     case 'Flapping':
       return `It lost its desired state at least ${count} times within 30 minutes`
     case 'HealthCheck':
@@ -81,5 +83,6 @@ export function insightMessage({ kind, count, detail, fromMs }: StoredInsight): 
 }
 
 function secondsOf(ms: number): string {
+  if (ms >= 6 * 3_600_000) return `${Math.round(ms / 360_000) / 10} h`
   return ms < 120_000 ? `${Math.round(ms / 1000)} s` : `${Math.round(ms / 60_000)} min`
 }

@@ -12,11 +12,18 @@ import { degradingInsights } from '../../kubernetes/kinds/health/assessment'
 import { statusConditions } from '../../kubernetes/kinds/health/conventions'
 import { rejectionCondition } from '../../kubernetes/kinds/podRejection'
 import { statusOf } from '../../kubernetes/kinds/statusOf'
-import { insightsAt, type StoredInsight, type TrackedRow, type WorkloadStepRow } from '../../store/interfaces/workloads'
+import {
+  insightsAt,
+  type StoredInsight,
+  stepAt,
+  type TrackedRow,
+  type WorkloadStepRow,
+} from '../../store/interfaces/workloads'
 import type { ClusterRow } from '../../store/store'
 import { keptValueAt } from '../common/keptValue'
 import { readInBatches } from '../common/readInBatches'
 import type { Scope } from '../common/scope'
+import { knownUntil } from './deadlines'
 import { insightItem, insightMessage } from './insightItems'
 import { convergedBy, isScaling, rolloutsAsOf, spanOfRollout, usualDuration } from './rolloutSpans'
 import type { TimedPoint } from './span'
@@ -27,12 +34,14 @@ export async function workloadItems(
   scope: Scope,
   cluster: ClusterRow,
   point: TimedPoint,
-  rows: readonly TrackedRow[],
+  storedRows: readonly TrackedRow[],
   stepsFrom: bigint | null,
   runCounts?: ReadonlyMap<number, number>,
 ): Promise<WorkloadItem[]> {
   const { reader } = scope
   const { epoch, revision, atMs } = point
+  const knownUntilMs = await knownUntil(reader, cluster, point)
+  const rows = storedRows.map((row) => ({ ...row, step: stepAt(row.step, knownUntilMs) }))
   const relatedKeyIds = rows.flatMap(({ step }) => insightsAt(step.insights, atMs).flatMap(({ keyIds }) => keyIds))
   const names = await reader.keyNames(cluster, relatedKeyIds)
   const rollouts = await reader.latestRollouts(

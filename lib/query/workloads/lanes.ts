@@ -6,6 +6,7 @@ import { timeOf } from '../../core/time/instant'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { StatusLane } from '../../store/interfaces/workloads'
 import { clusterOf, type Scope } from '../common/scope'
+import { overdueWorkloads, withOverdue } from './deadlines'
 import { derivedSpanOf } from './span'
 
 /** Says which workloads differed from their desired state, and when. A sum of replicas hides a stuck rollout. */
@@ -35,7 +36,10 @@ export async function workloadLanes(
   const derivedThrough = String((await scope.reader.derivedThrough(cluster, range.epoch)) ?? 0n)
   const query = { from: range.from, to: range.to, withoutBriefRuns: true }
   const stored = await scope.reader.troubledLanes(cluster, range.epoch, 'workload', query)
-  const lanes = stored.map((one) => laneOf(one, range)).filter(({ spans }) => spans.length > 0)
+  const overdue = await overdueWorkloads(scope.reader, cluster, { ...range, revision: range.to, atMs: range.toMs })
+  const lanes = withOverdue(stored, overdue)
+    .map((one) => laneOf(one, range))
+    .filter(({ spans }) => spans.length > 0)
   const ranked = [
     ...groupBy(lanes, (lane) => (lane.run ? seriesId(lane.kind, lane.namespace, lane.run) : lane)).values(),
   ]

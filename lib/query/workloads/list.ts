@@ -11,6 +11,7 @@ import type { ClusterRow } from '../../store/store'
 import { digits, readCursor, writeCursor } from '../common/pageCursor'
 import { cacheFor } from '../common/readerCache'
 import { clusterOf, type Scope } from '../common/scope'
+import { knownUntil } from './deadlines'
 import { workloadItems } from './items'
 import { labelsAndImages } from './labelsAndImages'
 import { addInsights, allPodRejections } from './podRejections'
@@ -83,9 +84,11 @@ async function derivedList(scope: Scope, cluster: ClusterRow, { at, role, query,
   const derivedThrough = (await scope.reader.derivedThrough(cluster, epoch)) ?? 0n
   const scanned = derivedThrough === 0n ? revision : minBigInt(revision, derivedThrough)
   const addedInsights = role === 'node' ? new Map() : await allPodRejections(scope.reader, cluster, point)
+  const knownUntilMs = await knownUntil(scope.reader, cluster, point)
   const page = await searchedPage(
     search,
-    (more) => scope.reader.trackedPage(cluster, epoch, scanned, role, { ...query, atMs, addedInsights, ...more }),
+    (more) =>
+      scope.reader.trackedPage(cluster, epoch, scanned, role, { ...query, atMs, knownUntilMs, addedInsights, ...more }),
     async () => {
       const filter = { namespaces: query.namespaces, keys: query.keys }
       const versions = await scope.reader.trackedVersions(cluster, epoch, scanned, role, filter)
@@ -123,10 +126,12 @@ export async function workloadCounts(scope: Scope, cluster: ClusterRow, changeCo
   const newest = cluster.epochs.at(-1)
   const derivedThrough = newest && (await scope.reader.derivedThrough(cluster, newest.epoch))
   if (newest === undefined || !derivedThrough) return null
+  const point = { epoch: newest.epoch, revision: newest.storedRevision, atMs: scope.nowMs }
   const query = { atMs: scope.nowMs, groupsRuns: true, offset: 0, limit: 0 }
-  const page = await cachedCounts(scope.reader, cluster, `${newest.epoch} ${changeCounter}`, scope.nowMs, () =>
-    scope.reader.trackedPage(cluster, newest.epoch, derivedThrough, 'workload', query),
-  )
+  const page = await cachedCounts(scope.reader, cluster, `${newest.epoch} ${changeCounter}`, scope.nowMs, async () => {
+    const knownUntilMs = await knownUntil(scope.reader, cluster, point)
+    return scope.reader.trackedPage(cluster, newest.epoch, derivedThrough, 'workload', { ...query, knownUntilMs })
+  })
   return { byStatus: page.counts, byHealth: page.healthCounts }
 }
 

@@ -9,7 +9,7 @@ import type {
   WorkloadHealth,
   WorkloadStatus,
 } from '../../contract'
-import type { Run } from '../../core/cluster/runs'
+import { isTroubled, type Run } from '../../core/cluster/runs'
 import type { WorkloadSection, WorkloadSort } from '../../core/cluster/workloadOrder'
 import type { ClusterRef, Ownership } from './identity'
 
@@ -40,6 +40,34 @@ export function insightsAt(insights: readonly StoredInsight[], atMs: number): St
   return insights.filter(
     ({ fromMs, untilMs }) => (fromMs === null || fromMs <= atMs) && (untilMs === null || atMs < untilMs),
   )
+}
+
+/** These insights are stored before they apply, because no write announces that a run is overdue (ADR 0095). */
+export const deadlineInsights: readonly InsightKind[] = ['JobOverdue', 'CronJobMissed']
+
+type JudgedStep = StepHealth & Pick<WorkloadStepRow, 'status' | 'insights'>
+
+const isDeadline = ({ kind }: StoredInsight) => deadlineInsights.includes(kind)
+
+/** Returns the first of the current insights that makes a workload in this state Degraded by its deadline. */
+export function passedDeadline(
+  { health, status }: Pick<JudgedStep, 'health' | 'status'>,
+  current: readonly StoredInsight[],
+) {
+  // The status of an unreadable object is Unknown, and its insights are those of an earlier version.
+  if (health === 'Degraded' || health === 'Suspended' || status === 'Unknown') return undefined
+  return current.filter(isDeadline).sort((a, b) => (a.fromMs ?? 0) - (b.fromMs ?? 0))[0]
+}
+
+/** Returns a stored state as it is at a later time, if nothing has been written by then. */
+export function stepAt<Step extends JudgedStep>(step: Step, atMs: number): Step {
+  if (!step.insights.some(isDeadline)) return step
+  const insights = step.insights.filter((insight) => !isDeadline(insight) || (insight.fromMs ?? atMs) <= atMs)
+  const passed = passedDeadline(step, insights)
+  if (passed === undefined) return { ...step, insights }
+  const dueMs = passed.fromMs ?? atMs
+  const healthSinceMs = isTroubled(step, dueMs - 1) ? step.healthSinceMs : Math.max(dueMs, step.healthSinceMs)
+  return { ...step, insights, health: 'Degraded', healthReason: passed.kind, healthSinceMs }
 }
 
 /** The object's Pod counts. For a Service, `current` counts all endpoints and `ready` counts the ready endpoints. */
@@ -208,6 +236,8 @@ export interface TrackedResumeState extends TrackedInput {
   readonly templates: readonly number[]
   /** The durations of the latest runs of a Job or CronJob, oldest first. */
   readonly runs: readonly number[]
+  /** When the last of those runs ended. */
+  readonly succeededMs: number | null
 }
 
 /** The state from which an interrupted derivation resumes, in addition to the objects themselves. */
@@ -377,7 +407,7 @@ export interface TrackedFilter {
   /** An alternative to `keyIds`. */
   readonly keys?: readonly Uint8Array[] | undefined
   /** `lackPods` selects the objects that have fewer Pods than desired, and have neither failed nor been deleted. */
-  readonly that?: 'needAttention' | 'haveNoneReady' | 'lackPods'
+  readonly that?: 'needAttention' | 'haveNoneReady' | 'lackPods' | 'haveDeadline'
   /** Keeps only this many objects: those with the newest transitions. */
   readonly newest?: number
 }
@@ -385,6 +415,8 @@ export interface TrackedFilter {
 /** Selects a page of a list. `statuses`, `healths` and `withInsight` affect only the rows and `sectionCounts`. */
 export interface TrackedQuery {
   readonly atMs: number
+  /** Only the deadlines up to this time have passed. Defaults to `atMs`. */
+  readonly knownUntilMs?: number
   readonly namespaces?: readonly string[] | undefined
   readonly keys?: readonly Uint8Array[] | undefined
   readonly notNamespaces?: readonly string[] | undefined

@@ -3,6 +3,7 @@ import { isTroubled } from '@/lib/core/cluster/runs'
 import { AppError } from '@/lib/core/errors'
 import { shortenError } from '@/lib/core/text/shortenError'
 import { forMessage } from '@/lib/kubernetes/redact/forMessage'
+import { overdueWorkloads, withOverdue } from '@/lib/query/workloads/deadlines'
 import { insightMessage } from '@/lib/query/workloads/insightItems'
 import { withPodRejections } from '@/lib/query/workloads/podRejections'
 import type {
@@ -67,6 +68,7 @@ function hasFailedOnce(
   insights: readonly StoredInsight[],
   nowMs: number,
 ): boolean {
+  if (healthReason === 'JobOverdue' && run !== null) return true
   if (healthReason !== 'CronJobFailing') return run?.state === 'latest'
   if (insightsAt(insights, nowMs).some(({ kind }) => kind !== 'CronJobFailing' && kind !== 'PodsFailed')) return false
   const last = rollouts.findLast(({ cause, endedMs }) => cause === 'run' && (endedMs ?? Infinity) <= nowMs)
@@ -154,7 +156,9 @@ async function readEpochStatuses(
     const to = isNow ? storedRevision : await reader.revisionAt(cluster, epoch, toMs)
     if (to === null) continue
     const from = (await reader.revisionAt(cluster, epoch, fromMs, isNow ? undefined : 'workloads')) ?? 0n
-    const stored = await reader.troubledLanes(cluster, epoch, role, { from, to })
+    const point = { epoch, revision: to, atMs: toMs }
+    const overdue = row === null || role === 'node' ? [] : await overdueWorkloads(reader, row, point)
+    const stored = withOverdue(await reader.troubledLanes(cluster, epoch, role, { from, to }), overdue)
     const lanes = isNow
       ? stored.map((lane) => ({ ...lane, steps: lane.steps.map((step) => clampTimes(step, fromMs)) }))
       : stored
@@ -223,6 +227,7 @@ const kindsWithoutErrors: readonly StoredInsight['kind'][] = [
   'VolumePending',
   'CronJobMissed',
   'JobLong',
+  'JobOverdue',
 ]
 
 /** A template truncates a much longer message, which the notifier would then fail to find and replace. */

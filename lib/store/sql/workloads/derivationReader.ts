@@ -167,12 +167,13 @@ export function createDerivationReader(parts: {
 
   function rolloutResumeState(
     rows: readonly RowOf<typeof rolloutColumns>[],
-  ): Pick<TrackedResumeState, 'open' | 'templates' | 'runs'> {
+  ): Pick<TrackedResumeState, 'open' | 'templates' | 'runs' | 'succeededMs'> {
     const runs = rows.flatMap((row) => (row.cause === 'run' && row.convergedMs !== null ? [row.convergedMs] : []))
     return {
       open: rows.find((row) => row.endedRevision === null) ?? null,
       templates: [...new Set(rows.flatMap(({ template }) => (template === null ? [] : [template])))],
       runs: runs.slice(-maxRuns),
+      succeededMs: rows.findLast((row) => row.cause === 'run' && row.convergedMs !== null)?.endedMs ?? null,
     }
   }
 

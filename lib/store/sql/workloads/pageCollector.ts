@@ -5,6 +5,7 @@ import {
   insightsAt,
   type StepStatus,
   type StoredInsight,
+  stepAt,
   type TrackedPage,
   type TrackedQuery,
 } from '../../interfaces/workloads'
@@ -50,8 +51,9 @@ export class PageCollector {
   constructor(private readonly query: TrackedQuery) {}
 
   add(rows: readonly Listed[]): void {
-    const { groupsRuns, series, offset, limit } = this.query
-    for (const row of rows) {
+    const { groupsRuns, series, offset, limit, atMs, knownUntilMs = atMs } = this.query
+    for (const stored of rows) {
+      const row = stepAt(stored, knownUntilMs)
       const insights = this.#insightsOf(row)
       if (!this.#isCounted(row, insights) || (series !== undefined && row.run?.series !== series)) continue
       if (groupsRuns && row.run !== null) this.#addRun(row, row.run)

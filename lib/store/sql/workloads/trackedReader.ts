@@ -1,8 +1,15 @@
 import type { WorkloadSort } from '@/lib/core/cluster/workloadOrder'
 import { median } from '@/lib/core/median'
 import type { SortValue } from '@/lib/core/text/compareValues'
-import { codeOf, FIRST_NO_STATUS, roleCodes, stepStatusCodes } from '../../codes'
-import type { TrackedFilter, TrackedRole, TrackedRow, TrackedVersion, WorkloadReader } from '../../interfaces/workloads'
+import { codeOf, FIRST_NO_STATUS, insightCodes, roleCodes, stepStatusCodes } from '../../codes'
+import {
+  deadlineInsights,
+  type TrackedFilter,
+  type TrackedRole,
+  type TrackedRow,
+  type TrackedVersion,
+  type WorkloadReader,
+} from '../../interfaces/workloads'
 import type { ClusterRef } from '../../store'
 import type { ReadParts } from '../changes/changeColumns'
 import {
@@ -39,6 +46,10 @@ const batchSize = 2_000
 
 const conditions: Readonly<Record<NonNullable<TrackedFilter['that']>, string>> = {
   needAttention: needsAttentionSql,
+  // The stored text has a list for each insight, which starts with its code.
+  haveDeadline: `(SELECT ${deadlineInsights.map((kind) => `insights LIKE '%[${codeOf(insightCodes, kind)},%'`).join(' OR ')}
+    FROM workload_insight WHERE key_id = w.key_id AND epoch_id = w.epoch_id AND revision <= point.revision
+    ORDER BY revision DESC LIMIT 1)`,
   haveNoneReady: 's.ready = 0',
   lackPods: `coalesce(s.current, 0) < s.desired AND coalesce(s.available, 0) < s.desired
     AND s.status NOT IN (${codeOf(stepStatusCodes, 'Failed')}, ${codeOf(stepStatusCodes, 'Terminating')})`,

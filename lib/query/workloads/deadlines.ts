@@ -1,0 +1,49 @@
+import { groupBy } from '../../core/groupBy'
+import { type StatusLane, stepAt, type TrackedRow } from '../../store/interfaces/workloads'
+import type { ClusterRow, StoreReader } from '../../store/store'
+import { derivedUntil } from '../../workloads/derivedUntil'
+import { stateCoverage } from '../common/coverage'
+import { snapshotOf } from '../common/recordedSnapshot'
+
+/** Finds the workloads whose run has become overdue since their last transition (ADR 0095). */
+
+interface Point {
+  readonly epoch: number
+  readonly revision: bigint
+  readonly atMs: number
+}
+
+/** Returns the time up to which the absence of a run is evidence. Later writes may not be recorded or derived yet. */
+export async function knownUntil(reader: StoreReader, cluster: ClusterRow, { epoch, revision, atMs }: Point) {
+  const covered = stateCoverage(cluster, snapshotOf(cluster, atMs)).findLast(
+    (range) => range.epoch === epoch && range.fromRevision <= revision,
+  )
+  return Math.min(covered?.toMs ?? 0, await derivedUntil(reader, cluster, { epoch, revision, atMs }))
+}
+
+/** Returns the workloads that are Degraded at the point, although their stored transition is not. */
+export async function overdueWorkloads(reader: StoreReader, cluster: ClusterRow, point: Point): Promise<TrackedRow[]> {
+  const rows = await reader.trackedAt(cluster, point.epoch, point.revision, 'workload', { that: 'haveDeadline' })
+  if (rows.length === 0) return []
+  const untilMs = await knownUntil(reader, cluster, point)
+  return rows.flatMap((row) => {
+    const step = stepAt(row.step, untilMs)
+    const atMs = Math.max(step.atMs, step.healthSinceMs)
+    return step.health === row.step.health ? [] : { ...row, step: { ...step, atMs } }
+  })
+}
+
+/** Ends the lane of each overdue workload with that state. */
+export function withOverdue(lanes: readonly StatusLane[], overdue: readonly TrackedRow[]): readonly StatusLane[] {
+  if (overdue.length === 0) return lanes
+  const added = overdue.map(({ keyId, kind, namespace, name, step }) => ({
+    keyId,
+    kind,
+    namespace,
+    name: name ?? '',
+    steps: [step],
+  }))
+  return [...groupBy<StatusLane, number>([...lanes, ...added], ({ keyId }) => keyId).values()].flatMap((parts) =>
+    parts[0] === undefined ? [] : { ...parts[0], steps: parts.flatMap(({ steps }) => steps) },
+  )
+}

@@ -1,0 +1,167 @@
+// @module-tag slow
+
+import { describe, expect, it } from 'vitest'
+import { overdueWorkloads } from '@/lib/query/workloads/deadlines'
+import { seededRandom } from '../../support/generators/seededRandom'
+import { hourMs, minuteMs, played, startMs } from '../../support/history/playedRuns'
+import {
+  createCronJob,
+  type Fate,
+  finishJob,
+  type PlayedRun,
+  playSchedules,
+  type Schedule,
+  startJob,
+} from '../../support/history/scheduledRuns'
+import { shortOrLong } from '../../support/longRun'
+
+const stepMs = 10 * minuteMs
+const itemsAt = async (cluster, atMs?: number) =>
+  (await cluster.request('workloads', atMs === undefined ? {} : { at: new Date(atMs).toISOString() })).items
+
+/** Every combination of a policy and a fate, with a random time to live, and random good runs before and after. */
+function randomSchedules(seed: number): Schedule[] {
+  const random = seededRandom(seed)
+  const pick = <T>(values: readonly T[]) => values[Math.floor(random() * values.length)]
+  return (['Allow', 'Forbid', 'Replace'] as const).flatMap((policy) =>
+    (['succeeds', 'fails', 'hangs', 'skipped'] as const).flatMap((fate) =>
+      ['first', 'later', 'brief'].map((when) => {
+        const before = Array<Fate>(when === 'first' ? 0 : pick([1, 3])).fill('succeeds')
+        const after: Fate[] = when === 'brief' ? [fate, 'succeeds'] : []
+        return {
+          name: `${policy}-${fate}-${when}`.toLowerCase(),
+          minute: 1 + Math.floor(random() * 59),
+          policy,
+          ttlSeconds: pick([undefined, 0, 100]),
+          workMinutes: pick([1, 5, 25]),
+          fates: [...before, fate, ...after],
+        }
+      }),
+    ),
+  )
+}
+
+/** The oracle: from when the work that has not succeeded by `atMs` is overdue. Infinite if there is no such work. */
+function overdueFromMs(runs: readonly PlayedRun[], atMs: number): number {
+  const lastGood = runs.findLastIndex(({ fate, endedMs = Infinity }) => fate === 'succeeds' && endedMs <= atMs)
+  const owed = runs.slice(lastGood + 1).filter(({ fate, dueMs }) => fate !== 'succeeds' && dueMs <= atMs)
+  // Runs that a hanging one forbids are overdue only with it.
+  const [first] = owed
+  if (first === undefined) return Infinity
+  if (first.fate !== 'skipped') return first.endedMs ?? first.dueMs + 6 * hourMs
+  // A run that has started after all ends the lateness.
+  const hasStarted = runs.some(({ fate, dueMs }) => fate !== 'skipped' && dueMs > first.dueMs && dueMs <= atMs)
+  return hasStarted ? Infinity : first.dueMs + minuteMs
+}
+
+it.each(shortOrLong([1, 2], [1, 2, 3, 4, 5, 6, 7, 8]))(
+  'shows no overdue work as green, and notifies once for it and never for other work (seed %i)',
+  async (seed) => {
+    const schedules = randomSchedules(seed)
+    let runs: Map<string, PlayedRun[]>
+    const play = (script) => {
+      runs = playSchedules(script, schedules, 11)
+    }
+    const cluster = await played(play, { forMs: 0, stepMs, restarts: seed % 2 === 0 })
+    const endMs = cluster.nowMs()
+    const wrong: string[] = []
+    for (let atMs = startMs + 30_000 + stepMs; atMs < endMs; atMs += 17 * minuteMs) {
+      for (const { name, health } of await itemsAt(cluster, atMs)) {
+        const isOverdue = overdueFromMs(runs.get(name), atMs) <= atMs
+        if (isOverdue !== (health === 'Degraded')) wrong.push(`${name} ${health} ${new Date(atMs).toISOString()}`)
+      }
+    }
+    expect(wrong).toEqual([])
+
+    const isBroken = (name: string) => overdueFromMs(runs.get(name), endMs) <= endMs
+    const wasBroken = (name: string) =>
+      runs.get(name).some(({ dueMs }) => overdueFromMs(runs.get(name), dueMs - 1) < dueMs)
+    const names = schedules.map(({ name }) => name)
+    const notified = (name: string) =>
+      cluster.transitions.filter(({ alert }) => alert.labels.name === name).map(({ kind }) => kind)
+    const expected = (name: string) => (isBroken(name) ? ['firing'] : wasBroken(name) ? ['firing', 'resolved'] : [])
+    expect(names.map((name) => [name, notified(name)])).toEqual(names.map((name) => [name, expected(name)]))
+    const problems = new Set((await cluster.problems()).map(({ name }) => name))
+    expect([...problems].sort()).toEqual(names.filter(isBroken).sort())
+    expect(problems.size).toBeGreaterThan(15)
+  },
+  60_000,
+)
+
+describe('when nothing is written any more', () => {
+  const hourly = (fates: Fate[], more = {}): Schedule[] => [
+    { name: 'backup', minute: 1, policy: 'Forbid', workMinutes: 5, fates, ...more },
+  ]
+  const slowRuns = (script) => {
+    createCronJob(script, 'backup', { schedule: '0 0 1 6 *' })
+    const owner = script.ownedBy('/registry/cronjobs/ops/backup')
+    for (const name of ['backup-101', 'backup-102', 'backup-103']) {
+      const key = startJob(script, name, {}, owner)
+      script.atMs += 3 * hourMs
+      finishJob(script, key, 'Complete')
+    }
+    startJob(script, 'backup-104', {}, owner)
+  }
+
+  it.each([
+    ['a Job that hangs', (script) => startJob(script, 'backup'), 6],
+    ['a Job past a short deadline', (script) => startJob(script, 'backup', { activeDeadlineSeconds: 3_600 }), 1],
+    ['a Job past a long deadline', (script) => startJob(script, 'backup', { activeDeadlineSeconds: 28_800 }), 8],
+    ['a first run that hangs', (script) => playSchedules(script, hourly(['hangs']), 0.1), 6],
+    ['a run that takes three times as long as usual', slowRuns, 18],
+    ['a first run that never starts', (script) => createCronJob(script, 'backup', { schedule: '@every 2h' }), 2.5],
+  ])('%s becomes a problem and notifies once', async (_name, play, hours) => {
+    const cluster = await played(play, { forMs: 0, stepMs: 30 * minuteMs })
+    const dueMs = startMs + hours * hourMs
+    const stateAt = async (atMs: number) => {
+      cluster.restart()
+      await cluster.runUntil(atMs, stepMs)
+      const { healthCounts } = await cluster.request('workloads', { runs: 'grouped' })
+      const { items: lanes } = await cluster.request('workloadLanes', { from: new Date(startMs).toISOString() })
+      const found = [await cluster.problems(), await cluster.fired(), lanes]
+      return [healthCounts.Degraded, ...found.map(({ length }) => length)]
+    }
+    expect(await stateAt(dueMs - minuteMs)).toEqual([0, 0, 0, 0])
+    expect(await stateAt(dueMs + 5 * minuteMs)).toEqual([1, 1, 0, 1])
+    expect(await stateAt(dueMs + 3 * hourMs)).toEqual([1, 1, 1, 1])
+    const [{ kind, health }] = await itemsAt(cluster)
+    const { current } = await cluster.request('workload', { kind, namespace: 'ops', name: 'backup' })
+    expect([health, current.health]).toEqual(['Degraded', 'Degraded'])
+  })
+
+  it('no run is late while the cluster is not recorded, or while its writes are not derived', async () => {
+    const { reader, runUntil } = await played((script) => createCronJob(script, 'backup', { schedule: '@every 1h' }), {
+      forMs: 10 * minuteMs,
+    })
+    const overdueAt = async (atMs: number) => {
+      const row = await reader.cluster('prod')
+      return (await overdueWorkloads(reader, row, { epoch: 1, revision: row.epochs[0].storedRevision, atMs })).length
+    }
+    expect(await overdueAt(startMs + 2 * hourMs)).toBe(0)
+    await runUntil(startMs + 2 * hourMs, stepMs)
+    expect(await overdueAt(startMs + 2 * hourMs)).toBe(1)
+
+    const behind = Object.assign(Object.create(reader), { derivedThrough: async () => 2n })
+    const row = await reader.cluster('prod')
+    const point = { epoch: 1, revision: row.epochs[0].storedRevision, atMs: startMs + 2 * hourMs }
+    expect(await overdueWorkloads(behind, row, point)).toEqual([])
+  })
+})
+
+it.each([
+  ['hangs', 'Forbid', undefined, true],
+  ['hangs', 'Replace', undefined, true],
+  ['fails', 'Allow', 100, true],
+  ['succeeds', 'Replace', 100, false],
+  ['succeeds', 'Replace', 0, false],
+] as const)(
+  'judges a CronJob whose work %s before recording begins (%s, time to live: %s)',
+  async (fate, policy, ttlSeconds, isProblem) => {
+    const setup = (script) => {
+      script.atMs = startMs - 10 * hourMs - 5 * minuteMs
+      playSchedules(script, [{ name: 'backup', minute: 45, policy, ttlSeconds, workMinutes: 1, fates: [fate] }], 10)
+    }
+    const { shape } = await played(() => {}, { setup, forMs: 40 * minuteMs, stepMs })
+    expect(shape).toEqual(isProblem ? ['firing backup'] : [])
+  },
+)
