@@ -1,7 +1,7 @@
 import type { JsonObject } from '../decode/decodeObject'
 import { integerAt, objectAt, objectsAt, textAt } from '../decode/fields'
 import { metadataOf, timeAt } from '../decode/identity'
-import { isDueAt, isTimeZone, nextRunMs } from './cronSchedule'
+import { isDueAt, isTimeZone, nextRunInAnyZone, nextRunMs } from './cronSchedule'
 import { type CronFacts, type Kind, noPodCounts } from './kind'
 import { alwaysReady } from './objectStatus'
 
@@ -44,30 +44,25 @@ function editedMs(object: JsonObject): number | null {
   return times.length === 0 ? null : Math.max(...times)
 }
 
-/** Warns that late runs cannot be detected because the schedule's time zone is unknown. Null if it is known. */
+/** Warns if the schedule's time zone does not exist, or is evidently not UTC although it names none. */
 export function timeZoneWarning(cron: CronFacts): string | null {
   const { schedule, timeZone, lastScheduledMs } = cron
   if (timeZone !== null) return isTimeZone(timeZone) ? null : `The time zone ${timeZone} is unknown, so no Job starts`
-  if (lastScheduledMs === null || isTimeZoneKnown(cron)) return null
+  if (lastScheduledMs === null || mayBeInUtc(cron)) return null
   return `The schedule ${schedule} uses the time zone of the controller manager, which is unknown`
 }
 
-/**
- * Whether the schedule's time zone is known. A CronJob without a zone uses the controller's zone. That is assumed to be
- * UTC, unless the last run does not match the schedule in UTC.
- */
-function isTimeZoneKnown({ schedule, timeZone, lastScheduledMs }: CronFacts): boolean {
-  if (timeZone !== null || lastScheduledMs === null || schedule.startsWith('@every')) return true
+function mayBeInUtc({ schedule, lastScheduledMs }: CronFacts): boolean {
+  if (lastScheduledMs === null || schedule.startsWith('@every')) return true
   return nextRunMs(schedule, null, lastScheduledMs) === null || isDueAt(schedule, null, lastScheduledMs)
 }
 
-/** The largest offset of any time zone west of UTC. */
-const maxZoneOffsetMs = 12 * 3_600_000
-
 /** Returns the latest time at which the first run after `afterMs` can be due. Null if it cannot be determined. */
 export function latestDueMs(cron: CronFacts, afterMs: number): number | null {
-  const { schedule, timeZone, lastScheduledMs } = cron
-  const dueMs = isTimeZoneKnown(cron) ? nextRunMs(schedule, timeZone, afterMs) : null
-  const isOfAnyHour = timeZone !== null || /^(@every|@hourly|\S+\s+\*\s)/.test(schedule.trim())
-  return dueMs === null || lastScheduledMs !== null || isOfAnyHour ? dueMs : dueMs + maxZoneOffsetMs
+  if (cron.timeZone !== null) return nextRunMs(cron.schedule, cron.timeZone, afterMs)
+  return nextRunInAnyZone(cron.schedule, lastRunOfSchedule(cron), afterMs)?.latestMs ?? null
 }
+
+/** A run before the last edit may have followed another schedule. */
+const lastRunOfSchedule = ({ lastScheduledMs, editedMs }: CronFacts) =>
+  (editedMs ?? 0) > (lastScheduledMs ?? 0) ? null : lastScheduledMs

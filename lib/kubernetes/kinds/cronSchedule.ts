@@ -66,6 +66,40 @@ function findNextRunMs(schedule: string, timeZone: string | null, afterMs: numbe
   return null
 }
 
+/** The offsets from UTC that time zones have, in hours. */
+const zoneOffsets = [
+  ...Array.from({ length: 27 }, (_, index) => index - 12),
+  ...[-9.5, -3.5, -2.5, 3.5, 4.5, 5.5, 5.75, 6.5, 8.75, 9.5, 10.5, 12.75, 13.75],
+]
+
+interface DueRange {
+  readonly earliestMs: number
+  readonly latestMs: number
+}
+
+const dueRanges = createBoundedCache<string, DueRange | null>(256 * 1024)
+
+/** Returns when the first run after `afterMs` can be due, in the zones in which a run was due at `lastRunMs`. */
+export function nextRunInAnyZone(schedule: string, lastRunMs: number | null, afterMs: number): DueRange | null {
+  const id = JSON.stringify([schedule, lastRunMs, afterMs])
+  const known = dueRanges.get(id)
+  if (known !== undefined) return known
+  const found = findDueRange(schedule, lastRunMs, afterMs)
+  dueRanges.set(id, found, id.length)
+  return found
+}
+
+function findDueRange(schedule: string, lastRunMs: number | null, afterMs: number): DueRange | null {
+  const nextAt = (offset: number, ms: number) =>
+    (findNextRunMs(schedule, null, ms + offset * hourMs) ?? Number.NaN) - offset * hourMs
+  const fitting = zoneOffsets.filter((offset) => lastRunMs !== null && nextAt(offset, lastRunMs - 1) === lastRunMs)
+  const dueTimes = (fitting.length > 0 ? fitting : zoneOffsets).map((offset) => nextAt(offset, afterMs))
+  if (dueTimes.some(Number.isNaN)) return null
+  // The clocks may be set back before the run.
+  const isOfAnyHour = /^(@every|@hourly|\S+\s+[*?](\s+[*?]){3}$)/.test(schedule.trim())
+  return { earliestMs: Math.min(...dueTimes), latestMs: Math.max(...dueTimes) + (isOfAnyHour ? 0 : hourMs) }
+}
+
 /** Whether a run was due in the minute that contains `ms`. */
 export function isDueAt(schedule: string, timeZone: string | null, ms: number): boolean {
   const minute = Math.floor(ms / minuteMs) * minuteMs

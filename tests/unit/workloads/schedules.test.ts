@@ -1,6 +1,7 @@
 // @module-tag slow
 
 import { describe, expect, it } from 'vitest'
+import { latestDueMs } from '@/lib/kubernetes/kinds/cronJob'
 import { overdueWorkloads } from '@/lib/query/workloads/deadlines'
 import { seededRandom } from '../../support/generators/seededRandom'
 import { hourMs, minuteMs, played, startMs } from '../../support/history/playedRuns'
@@ -165,3 +166,57 @@ it.each([
     expect(shape).toEqual(isProblem ? ['firing backup'] : [])
   },
 )
+
+describe('a schedule without a time zone', () => {
+  const facts = (schedule: string, lastScheduledMs: number | null, editedMs = 0) => ({
+    schedule,
+    timeZone: null,
+    lastScheduledMs,
+    editedMs,
+  })
+
+  /** The runs of a controller in this zone, in three weeks around a change of the clocks. */
+  function runsIn(timeZone: string, from: string, times: RegExp): number[] {
+    const parts = { weekday: 'short', hour: '2-digit', minute: '2-digit', hourCycle: 'h23' } as const
+    const format = new Intl.DateTimeFormat('en-US', { timeZone, ...parts })
+    const quarters = Array.from({ length: 21 * 96 }, (_, index) => Date.parse(from) + index * 15 * minuteMs)
+    return quarters.filter((atMs) => times.test(format.format(atMs)))
+  }
+
+  it.each([
+    ['0 9-17 * * *', /(09|1[0-7]):00/, 16],
+    ['0 5 * * *', /05:00/, 2],
+    ['30 6 * * 1-5', /^[^S].* 06:30/, 50],
+    ['0 * * * *', /:00/, 0],
+    ['0 */6 * * *', /(00|06|12|18):00/, 2],
+  ])('%s is never late in any zone, and is late in the end', (schedule, times, maxDelayHours) => {
+    const zones = ['UTC', 'Europe/Berlin', 'America/Los_Angeles', 'Asia/Kathmandu', 'Pacific/Kiritimati']
+    for (const zone of zones) {
+      for (const from of ['2027-03-10T00:00:00Z', '2027-10-20T00:00:00Z']) {
+        const runs = runsIn(zone, from, times)
+        const delays = runs.slice(1).map((nextMs, at) => latestDueMs(facts(schedule, runs[at]), runs[at]) - nextMs)
+        expect(Math.min(...delays), zone).toBeGreaterThanOrEqual(0)
+        expect(Math.max(...delays), zone).toBeLessThanOrEqual(maxDelayHours * hourMs)
+        expect(latestDueMs(facts(schedule, null), Date.parse(from) - 1), zone).toBeGreaterThanOrEqual(runs[0])
+      }
+    }
+  })
+
+  it('takes no zone from a run of the schedule before an edit', () => {
+    const lastMs = startMs + 3 * hourMs
+    const editedMs = startMs + 10 * hourMs
+    expect(latestDueMs(facts('0 5 * * *', lastMs, editedMs), editedMs)).toBeGreaterThanOrEqual(startMs + 29 * hourMs)
+  })
+
+  it('in Berlin is quiet at night, and notifies if it does not run in the morning', async () => {
+    const setup = (script) => {
+      createCronJob(script, 'report', { schedule: '0 9-17 * * *' })
+      const status = { lastScheduleTime: '2026-12-31T16:00:00Z', lastSuccessfulTime: '2026-12-31T16:00:30Z' }
+      script.patch('/registry/cronjobs/ops/report', { status }, { manager: 'controller', subresource: 'status' })
+    }
+    const cluster = await played(() => {}, { setup, forMs: 8 * hourMs, stepMs: hourMs })
+    expect([cluster.shape, (await itemsAt(cluster))[0].health]).toEqual([[], 'Healthy'])
+    await cluster.runUntil(startMs + 10 * hourMs, stepMs)
+    expect(await cluster.fired()).toHaveLength(1)
+  })
+})
