@@ -43,7 +43,8 @@ function reportedHealthOf(
     return assessment('Degraded', ['PodsNotReady'])
   if (cron !== null) {
     const stall = (['CronJobFailing', ...degradingInsights] as const).find(has)
-    return stall === undefined ? own : assessment('Degraded', [stall])
+    if (stall !== undefined) return assessment('Degraded', [stall])
+    return awaitsFirstSuccess(entry) ? assessment('Unknown', ['NoSuccessYet']) : own
   }
 
   const isCustom = integers !== null
@@ -64,11 +65,18 @@ function reportedHealthOf(
   if (failure !== undefined) return assessment('Degraded', [failure])
   if (isHeldByTermination(entry, stated, insights)) return assessment('Degraded', ['PodsTerminating'])
 
+  if (stated.health === 'Healthy' && job?.outcome === 'running') return assessment('Progressing', ['Running'])
   if (stated.health !== 'Unknown' || stated.reason !== noStatus) return stated
   const phases = [...podsUnder(entry)].map((pod) => pod.facts.pod?.state.phase).filter((phase) => phase !== 'succeeded')
   if (phases.length === 0) return stated
   const ready = phases.filter((phase) => phase === 'ready').length
   return ready >= (counts?.desired ?? phases.length) ? healthy : assessment('Progressing', ['PodsNotReady'])
+}
+
+function awaitsFirstSuccess({ facts: { cron }, children }: Entry): boolean {
+  if (!cron?.recordsSuccess || cron.lastSuccessMs !== null) return false
+  const outcomes = [...(children ?? [])].map(({ facts }) => facts.job?.outcome)
+  return outcomes.length > 0 && !outcomes.includes('complete')
 }
 
 /** A Pod within a long grace period may be draining. It counts only if an unhealthy workload waits for nothing else. */

@@ -112,6 +112,7 @@ function ownRunOf(entry: Entry, health: HealthStatus, known: Run | null): Run | 
   for (let hops = 0; hops < maxOwnerHops && root.parent?.facts.run; hops++) root = root.parent
   const series = root.facts.run?.series ?? run.series
   const partOf = root === entry ? null : { kind: root.facts.kind, name: root.name }
+  if (run.phase === 'running' && entry.facts.job?.outcome === 'running') return { series, partOf, state: 'timed' }
   if (run.phase !== 'finished') return { series, partOf, state: run.phase }
   if (partOf === null) return { series, partOf, state: known?.state === 'past' ? 'past' : 'latest' }
   return { series, partOf, state: health === 'Degraded' && root.facts.run?.phase !== 'finished' ? 'running' : 'past' }

@@ -16,7 +16,14 @@ import type { ListRow } from './prepareList'
 import { shownMessage, shownReason } from './shownReason'
 import { seriesKeyOf, useExpandedSeries } from './useExpandedRuns'
 import { useRangeEnd } from './useRangeEnd'
-import { formatReplicaProgress, healthTone, isBelowTarget, outcomeLabels, replicaProgress } from './workloadLabels'
+import {
+  formatReplicaProgress,
+  healthLabel,
+  healthTone,
+  isBelowTarget,
+  outcomeLabels,
+  replicaProgress,
+} from './workloadLabels'
 
 /** Adapts a column of workloads to list rows. Group headers span all columns and have no cells. */
 function workloadColumn(column: {
@@ -71,7 +78,7 @@ export const workloadColumns: readonly Column<ListRow>[] = [
     id: 'status',
     head: 'Health',
     cell: (item) => <StatusCell item={item} />,
-    text: (item) => item.health,
+    text: healthLabel,
     sort: (item) => worstHealthFirst.indexOf(item.health),
     rest: { narrow: 'side', width: '116px' },
   }),
@@ -202,7 +209,7 @@ interface CellProps {
 
 function StatusCell({ item }: CellProps) {
   const { endMs } = useRangeEnd()
-  return <Status tone={healthTone(item, endMs)}>{item.health}</Status>
+  return <Status tone={healthTone(item, endMs)}>{healthLabel(item)}</Status>
 }
 
 function NameCell({ item }: CellProps) {
@@ -275,7 +282,7 @@ function StepsCell({ item }: CellProps) {
 function ReasonCell({ item }: CellProps) {
   const { insights } = item
   const message = shownMessage(item)
-  if (item.healthReason === null) return <InsightsCell item={item} />
+  if (item.healthReason === null || healthLabel(item) !== item.health) return <InsightsCell item={item} />
   const finding = insights.find(({ severity }) => severity === 'warning')
   const all = [message, ...insights.map((one) => one.message)].filter((text) => text !== null)
   return (

@@ -14,9 +14,21 @@ export function isOverdue(sinceMs: number, usualMs: number | null): boolean {
   return sinceMs > (usualMs === null ? DEFAULT_DEADLINE_MS : Math.max(usualMs * OVERDUE_RATIO, 10_000))
 }
 
-type HealthState = Pick<WorkloadItem, 'health' | 'healthSince' | 'usualConvergeMs' | 'kind' | 'desired' | 'available'>
+type HealthState = Pick<
+  WorkloadItem,
+  'health' | 'healthSince' | 'usualConvergeMs' | 'kind' | 'desired' | 'available' | 'run'
+>
 
-export const isUnhealthy = ({ health }: Pick<WorkloadItem, 'health'>): boolean => needsAttention(health)
+/** Progressing is the normal state of a run until it is overdue. */
+const isRunUnderWay = ({ health, run }: Pick<WorkloadItem, 'health' | 'run'>) =>
+  health === 'Progressing' && run?.isProblem === false
+
+export const isUnhealthy = (item: Pick<WorkloadItem, 'health' | 'run'>): boolean =>
+  needsAttention(item.health) && !isRunUnderWay(item)
+
+export const healthLabel = (item: Pick<WorkloadItem, 'health' | 'healthReason' | 'run'>): string =>
+  isRunUnderWay(item) && item.healthReason === 'Running' ? 'Running' : item.health
+
 export const healthForMs = ({ healthSince }: HealthState, endMs: number): number =>
   Math.max(0, endMs - Date.parse(healthSince))
 
@@ -30,6 +42,7 @@ const tones = {
 
 /** Returns the colour of a workload's health at `endMs`. An overdue Progressing workload is shown as a warning. */
 export function healthTone(item: HealthState, endMs: number): StatusTone {
+  if (isRunUnderWay(item)) return 'progress'
   if (hasNoneAvailable(item.kind, item)) return 'critical'
   return item.health === 'Progressing' && isOverdue(healthForMs(item, endMs), item.usualConvergeMs)
     ? 'warn'

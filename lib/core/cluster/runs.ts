@@ -8,8 +8,9 @@ import { type HealthStatus, needsAttention } from './healthRule'
  * - `latest`: it has the latest result of its series.
  * - `repeated`: the same, and it failed like the run before it. Its health counts from the first of those failures.
  * - `past`: a later run has the result, or the run that owns it.
+ * - `timed`: a running Job. Its own limit makes it Degraded, so it is no problem while it is Progressing.
  */
-export const runStates = ['pending', 'running', 'latest', 'repeated', 'past'] as const
+export const runStates = ['pending', 'running', 'latest', 'repeated', 'past', 'timed'] as const
 export type RunState = (typeof runStates)[number]
 
 export interface Run {
@@ -46,6 +47,9 @@ export function troubleFromMs({ health, healthSinceMs, run }: RunHealth): number
 }
 
 export const isTroubled = (step: RunHealth, atMs: number): boolean => (troubleFromMs(step) ?? Infinity) <= atMs
+
+export const isRunningInTime = ({ health, run }: RunHealth): boolean =>
+  health === 'Progressing' && run?.state === 'timed'
 
 /** Equal for the runs of one schedule or pipeline. */
 export const seriesId = (kind: string, namespace: string | null, { series, partOf }: Omit<Run, 'state'>): string =>

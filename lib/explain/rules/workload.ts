@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { needsAttention } from '../../core/cluster/healthRule'
+import { isRunningInTime } from '../../core/cluster/runs'
 import { bytesOfText, prefixRange } from '../../core/text/keyBytes'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { conditionsOf } from '../../kubernetes/decode/fields'
@@ -197,6 +198,7 @@ export async function podsFinding(
   }
   const overdue = await overdueFinding(history, workload, at)
   if (overdue !== null || step === undefined || !needsAttention(step.health)) return overdue
+  if (isRunningInTime(step)) return { ...problem(workload, since, 'Running', 'is running'), state: 'progressing' }
   const isStalled = step.health === 'Degraded'
   // The message of a custom resource's health script is not in `steps`, so read it from the database.
   const { scope, cluster, now } = history

@@ -1,6 +1,7 @@
 import type { WorkloadCause } from '../../contract'
 import { typeAsEdit } from '../../contract/history/routine'
 import { needsAttention } from '../../core/cluster/healthRule'
+import { isRunningInTime } from '../../core/cluster/runs'
 import { bytesOfText } from '../../core/text/keyBytes'
 import { keyTextOf } from '../../explain/objectHistory'
 import { isCordoned } from '../../kubernetes/dependencies/nodeFit'
@@ -21,7 +22,7 @@ export async function workloadCauseOf(
   workload: TrackedRow,
 ): Promise<WorkloadCause | null> {
   const { health, healthSinceMs } = workload.step
-  if (!needsAttention(health)) return null
+  if (!needsAttention(health) || isRunningInTime(workload.step)) return null
   // The states of a failed run outlive its changes.
   if (!(await keptValueAt(scope.reader, cluster, span.epoch, workload.key, span.to))) return null
   const key = keyTextOf(workload)

@@ -1,6 +1,7 @@
 // @module-tag slow
 
 import { describe, expect, it } from 'vitest'
+import { healthLabel, healthTone } from '@/app/_screens/workloads/workloadLabels'
 import { latestDueMs } from '@/lib/kubernetes/kinds/cronJob'
 import { overdueWorkloads } from '@/lib/query/workloads/deadlines'
 import { seededRandom } from '../../support/generators/seededRandom'
@@ -218,5 +219,27 @@ describe('a schedule without a time zone', () => {
     expect([cluster.shape, (await itemsAt(cluster))[0].health]).toEqual([[], 'Healthy'])
     await cluster.runUntil(startMs + 10 * hourMs, stepMs)
     expect(await cluster.fired()).toHaveLength(1)
+  })
+})
+
+describe('a run that has not finished', () => {
+  it('is running if it is a Job, and does not count as unconverged', async () => {
+    const cluster = await played((script) => startJob(script, 'train'), { forMs: 5 * hourMs, stepMs: hourMs })
+    const { items, sectionCounts } = await cluster.request('workloads')
+    const running = { status: 'Current', health: 'Progressing', healthReason: 'Running', run: { isProblem: false } }
+    expect(items).toMatchObject([running])
+    expect([healthLabel(items[0]), healthTone(items[0], cluster.nowMs())]).toEqual(['Running', 'progress'])
+    const grouped = await cluster.request('workloads', { runs: 'grouped' })
+    const summary = await cluster.request('workloadSummary', { from: new Date(startMs).toISOString() })
+    const counts = [grouped.healthCounts, summary.cluster.healthCounts].map(({ Progressing }) => Progressing)
+    expect([sectionCounts.notConverged, ...counts]).toEqual([0, 0, 0])
+    expect((await cluster.request('explain', { key: items[0].key })).state).toBe('progressing')
+  })
+
+  it('leaves a CronJob without evidence until its first success', async () => {
+    const schedule: Schedule = { name: 'backup', minute: 1, policy: 'Allow', workMinutes: 25, fates: ['succeeds'] }
+    const cluster = await played((script) => playSchedules(script, [schedule], 2), { forMs: 0, stepMs })
+    const healthAt = async (minutes: number) => (await itemsAt(cluster, startMs + minutes * minuteMs))[0].health
+    expect([await healthAt(20), await healthAt(40), await healthAt(70)]).toEqual(['Unknown', 'Healthy', 'Healthy'])
   })
 })

@@ -2,7 +2,7 @@ import { formatSpan, formatTimestamp, plural } from '@/app/_client/format'
 import type { Explanation, WorkloadResponse } from '@/lib/contract'
 import type { HeadlineText } from '@/lib/format/overviewSummary'
 import { shownMessage, shownReason } from '../shownReason'
-import { formatReplicaProgress, healthForMs, healthTone } from '../workloadLabels'
+import { formatReplicaProgress, healthForMs, healthLabel, healthTone } from '../workloadLabels'
 
 /** The headline of one workload: its health, for how long, and its usual time to converge. */
 
@@ -41,7 +41,7 @@ export function workloadHeadline({ workload, endMs, live, nowMs, symptom }: Work
   const healthMessage = isExplained ? null : shownMessage(current)
   const isBrief = healthMessage !== null && healthMessage.length <= HEADLINE_LENGTH
   const cause = [shownReason(current), isBrief ? healthMessage.replace(/\.$/, '') : null]
-  const detail = cause.filter((part) => part !== null && part !== current.health).join(', ') || progress
+  const detail = cause.filter((part) => part !== null && part !== healthLabel(current)).join(', ') || progress
   const insights = current.insights.length
   const asOf = live ? null : `As it was at ${formatTimestamp(endMs, nowMs)}`
   if (current.health === 'Healthy' && symptom != null) {
@@ -53,7 +53,7 @@ export function workloadHeadline({ workload, endMs, live, nowMs, symptom }: Work
   }
   return {
     tone: healthTone(current, endMs),
-    sentence: `${current.health} for ${current.healthSinceIsBound ? 'at least ' : ''}${formatSpan(healthForMs(current, endMs))}${detail === null ? '' : `: ${detail}`}`,
+    sentence: `${healthLabel(current)} for ${current.healthSinceIsBound ? 'at least ' : ''}${formatSpan(healthForMs(current, endMs))}${detail === null ? '' : `: ${detail}`}`,
     reasons: joinSentences([
       asOf,
       isBrief ? null : healthMessage,

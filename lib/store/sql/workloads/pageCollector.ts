@@ -1,4 +1,4 @@
-import { isTroubled, type RunHealth, seriesId } from '@/lib/core/cluster/runs'
+import { isRunningInTime, isTroubled, type RunHealth, seriesId } from '@/lib/core/cluster/runs'
 import { hasNoneAvailable, sectionOf, workloadSections, worstHealthFirst } from '@/lib/core/cluster/workloadOrder'
 import { compareValues, type SortValue } from '@/lib/core/text/compareValues'
 import {
@@ -57,7 +57,7 @@ export class PageCollector {
       const insights = this.#insightsOf(row)
       if (!this.#isCounted(row, insights) || (series !== undefined && row.run?.series !== series)) continue
       if (groupsRuns && row.run !== null) this.#addRun(row, row.run)
-      else this.#addRow(row, insights, series !== undefined)
+      else this.#addRow(row, insights, series !== undefined || isRunningInTime(row))
     }
     if (this.#kept.length < 2 * (offset + limit)) return
     this.#kept.sort(this.#compare).length = offset + limit
