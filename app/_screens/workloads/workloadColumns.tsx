@@ -13,6 +13,7 @@ import { workloadHref } from '@/lib/contract/plain'
 import { type WorkloadSort, worstHealthFirst } from '@/lib/core/cluster/workloadOrder'
 import { itemLines } from './prepareItemSteps'
 import type { ListRow } from './prepareList'
+import { ScheduleLine } from './Schedule'
 import { shownMessage, shownReason } from './shownReason'
 import { seriesKeyOf, useExpandedSeries } from './useExpandedRuns'
 import { useRangeEnd } from './useRangeEnd'
@@ -280,6 +281,17 @@ function StepsCell({ item }: CellProps) {
 }
 
 function ReasonCell({ item }: CellProps) {
+  const { endMs } = useRangeEnd()
+  if (item.schedule === undefined) return <Reason item={item} />
+  return (
+    <div className="workload-scheduled">
+      <Reason item={item} />
+      <ScheduleLine schedule={item.schedule} endMs={endMs} />
+    </div>
+  )
+}
+
+function Reason({ item }: CellProps) {
   const { insights } = item
   const message = shownMessage(item)
   if (item.healthReason === null || healthLabel(item) !== item.health) return <InsightsCell item={item} />

@@ -163,6 +163,18 @@ export const workloadItem = z.object({
     })
     .optional()
     .describe('Set if the workload works once and then ends, such as a Job, a build or a backup.'),
+  schedule: z
+    .object({
+      expression: z.string(),
+      timeZone: z.string().nullable().describe('Null if the zone of the controller manager applies.'),
+      lastSuccessAt: time.nullable().describe('From the status of the CronJob. Null if that names no success.'),
+      nextRunAt: time.nullable().describe('When the next run is due. Null if it is suspended or cannot be determined.'),
+      nextRunLatestAt: time
+        .optional()
+        .describe('Set if an unknown time zone makes `nextRunAt` only the earliest time.'),
+    })
+    .optional()
+    .describe('Set for a CronJob, unless retention has removed its version at that time.'),
   steps: z
     .array(workloadStep)
     .nullable()

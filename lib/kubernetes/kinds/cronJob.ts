@@ -1,7 +1,8 @@
+import { hourMs } from '../../core/time/lengths'
 import type { JsonObject } from '../decode/decodeObject'
 import { integerAt, objectAt, objectsAt, textAt } from '../decode/fields'
 import { metadataOf, timeAt } from '../decode/identity'
-import { isDueAt, isTimeZone, nextRunInAnyZone, nextRunMs } from './cronSchedule'
+import { type DueRange, isDueAt, isTimeZone, nextRunInAnyZone, nextRunMs } from './cronSchedule'
 import { type CronFacts, type Kind, noPodCounts } from './kind'
 import { alwaysReady } from './objectStatus'
 
@@ -59,8 +60,17 @@ function mayBeInUtc({ schedule, lastScheduledMs }: CronFacts): boolean {
 
 /** Returns the latest time at which the first run after `afterMs` can be due. Null if it cannot be determined. */
 export function latestDueMs(cron: CronFacts, afterMs: number): number | null {
-  if (cron.timeZone !== null) return nextRunMs(cron.schedule, cron.timeZone, afterMs)
-  return nextRunInAnyZone(cron.schedule, lastRunOfSchedule(cron), afterMs)?.latestMs ?? null
+  const range = dueRangeOf(cron, afterMs)
+  // In an unknown zone, the clocks may be set back before the run.
+  const isExact = cron.timeZone !== null || /^(@every|@hourly|\S+(\s+[*?]){4}$)/.test(cron.schedule.trim())
+  return range && range.latestMs + (isExact ? 0 : hourMs)
+}
+
+/** Returns when the first run after `afterMs` is due. That is a range if it depends on the controller's time zone. */
+export function dueRangeOf(cron: CronFacts, afterMs: number): DueRange | null {
+  if (cron.timeZone === null) return nextRunInAnyZone(cron.schedule, lastRunOfSchedule(cron), afterMs)
+  const dueMs = nextRunMs(cron.schedule, cron.timeZone, afterMs)
+  return dueMs === null ? null : { earliestMs: dueMs, latestMs: dueMs }
 }
 
 /** A run before the last edit may have followed another schedule. */

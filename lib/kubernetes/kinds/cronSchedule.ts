@@ -72,7 +72,7 @@ const zoneOffsets = [
   ...[-9.5, -3.5, -2.5, 3.5, 4.5, 5.5, 5.75, 6.5, 8.75, 9.5, 10.5, 12.75, 13.75],
 ]
 
-interface DueRange {
+export interface DueRange {
   readonly earliestMs: number
   readonly latestMs: number
 }
@@ -95,9 +95,7 @@ function findDueRange(schedule: string, lastRunMs: number | null, afterMs: numbe
   const fitting = zoneOffsets.filter((offset) => lastRunMs !== null && nextAt(offset, lastRunMs - 1) === lastRunMs)
   const dueTimes = (fitting.length > 0 ? fitting : zoneOffsets).map((offset) => nextAt(offset, afterMs))
   if (dueTimes.some(Number.isNaN)) return null
-  // The clocks may be set back before the run.
-  const isOfAnyHour = /^(@every|@hourly|\S+\s+[*?](\s+[*?]){3}$)/.test(schedule.trim())
-  return { earliestMs: Math.min(...dueTimes), latestMs: Math.max(...dueTimes) + (isOfAnyHour ? 0 : hourMs) }
+  return { earliestMs: Math.min(...dueTimes), latestMs: Math.max(...dueTimes) }
 }
 
 /** Whether a run was due in the minute that contains `ms`. */

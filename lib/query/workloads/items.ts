@@ -2,14 +2,16 @@ import type { WorkloadItem } from '../../contract'
 import { isTroubled } from '../../core/cluster/runs'
 import { groupBy } from '../../core/groupBy'
 import { timeOf, timeOrNull } from '../../core/time/instant'
+import { minuteMs } from '../../core/time/lengths'
 import { decodeStored } from '../../kubernetes/decode/decodedObjectCache'
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
 import { conditionsOf, objectAt, textAt } from '../../kubernetes/decode/fields'
 import { controllerOf, metadataOf, timeAt } from '../../kubernetes/decode/identity'
-import { timeZoneWarning } from '../../kubernetes/kinds/cronJob'
+import { dueRangeOf, timeZoneWarning } from '../../kubernetes/kinds/cronJob'
 import { factsOf } from '../../kubernetes/kinds/facts'
 import { degradingInsights } from '../../kubernetes/kinds/health/assessment'
 import { statusConditions } from '../../kubernetes/kinds/health/conventions'
+import type { CronFacts } from '../../kubernetes/kinds/kind'
 import { rejectionCondition } from '../../kubernetes/kinds/podRejection'
 import { statusOf } from '../../kubernetes/kinds/statusOf'
 import {
@@ -120,7 +122,7 @@ async function objectParts(
   cluster: ClusterRow,
   { epoch, revision, atMs }: TimedPoint,
   row: TrackedRow,
-): Promise<Pick<WorkloadItem, 'message' | 'healthMessage' | 'createdAt' | 'owner'>> {
+): Promise<Pick<WorkloadItem, 'message' | 'healthMessage' | 'createdAt' | 'owner' | 'schedule'>> {
   const version = (await keptValueAt(reader, cluster, epoch, row.key, revision)) ?? null
   const object = version?.value ? decodeStored(version.value).object : null
   if (version === null || !isJsonObject(object))
@@ -131,13 +133,29 @@ async function objectParts(
     owner: owner && { kind: owner.kind, name: owner.name },
   }
   if (version.isApproximate) return { message: null, healthMessage: null, ...identity }
+  const cron = row.resource === 'cronjobs' ? factsOf(row.resource, object, version.atMs, null)?.cron : null
   return {
     message:
       podRejectionOf(object, row.step.insights) ??
-      scheduleRemark(row, object, version.atMs) ??
+      (cron && timeZoneWarning(cron)) ??
       statusOf(object, version.atMs).message,
     healthMessage: healthMessageOf(row, object, version.atMs, insightsAt(row.step.insights, atMs)),
     ...identity,
+    ...(cron && { schedule: scheduleOf(cron, atMs) }),
+  }
+}
+
+function scheduleOf(cron: CronFacts, atMs: number): NonNullable<WorkloadItem['schedule']> {
+  const { schedule, timeZone, suspended, lastScheduledMs, lastSuccessMs } = cron
+  // An interval counts from the last run. Other schedules are asked by the minute, so that the answer is cached.
+  const afterMs = schedule.startsWith('@every') ? lastScheduledMs : atMs - (atMs % minuteMs)
+  const next = suspended || afterMs === null ? null : dueRangeOf(cron, afterMs)
+  return {
+    expression: schedule,
+    timeZone,
+    lastSuccessAt: timeOrNull(lastSuccessMs),
+    nextRunAt: timeOrNull(next?.earliestMs ?? null),
+    ...(next && next.latestMs > next.earliestMs && { nextRunLatestAt: timeOf(next.latestMs) }),
   }
 }
 
@@ -171,11 +189,6 @@ function healthMessageOf(
 function podRejectionOf(object: JsonObject, insights: readonly StoredInsight[]): string | null {
   const failure = rejectionCondition(conditionsOf(object))
   return failure?.message || insights.find(({ kind }) => kind === 'PodsRefused')?.detail || null
-}
-
-function scheduleRemark({ resource }: TrackedRow, object: JsonObject, atMs: number): string | null {
-  const cron = resource === 'cronjobs' ? factsOf(resource, object, atMs, null)?.cron : null
-  return cron == null ? null : timeZoneWarning(cron)
 }
 
 async function shownSteps(

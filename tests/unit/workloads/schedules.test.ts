@@ -243,3 +243,19 @@ describe('a run that has not finished', () => {
     expect([await healthAt(20), await healthAt(40), await healthAt(70)]).toEqual(['Unknown', 'Healthy', 'Healthy'])
   })
 })
+
+it.each([
+  [{ schedule: '0 3 * * *', timeZone: 'Europe/Berlin' }, { nextRunAt: '2027-01-01T02:00:00.000Z' }],
+  [{ schedule: '0 3 * * *' }, { nextRunAt: '2027-01-01T02:00:00.000Z' }],
+  [{ schedule: '0 3,4 * * *' }, { nextRunAt: '2027-01-01T01:00:00.000Z', nextRunLatestAt: '2027-01-01T02:00:00.000Z' }],
+  [{ schedule: '0 3 * * *', suspend: true }, { nextRunAt: null }],
+])('gives the schedule, the last success and the next run of %j', async (spec, next) => {
+  const setup = (script) => {
+    createCronJob(script, 'report', spec)
+    const status = { lastScheduleTime: '2026-12-31T02:00:00Z', lastSuccessfulTime: '2026-12-31T02:00:30Z' }
+    script.patch('/registry/cronjobs/ops/report', { status }, { manager: 'controller', subresource: 'status' })
+  }
+  const [{ schedule }] = await itemsAt(await played(() => {}, { setup, forMs: 2 * minuteMs }))
+  const lastSuccessAt = '2026-12-31T02:00:30.000Z'
+  expect(schedule).toEqual({ expression: spec.schedule, timeZone: spec.timeZone ?? null, lastSuccessAt, ...next })
+})

@@ -21,6 +21,7 @@ import { CausePanel } from '../../explanation/CausePanel'
 import { useExplanation } from '../../explanation/useExplanation'
 import { WhatChangedPanel } from '../../explanation/WhatChangedPanel'
 import { NotCovered } from '../NotCovered'
+import { SchedulePanel } from '../Schedule'
 import { useRangeEnd } from '../useRangeEnd'
 import { ConfigPanel } from './ConfigPanel'
 import { EventsPanel } from './EventsPanel'
@@ -159,6 +160,7 @@ function WorkloadDetails({ cluster, which, workload, stale }: WorkloadDetailsPro
               onClose={() => select(null)}
             />
           )}
+          {current?.schedule && <SchedulePanel schedule={current.schedule} endMs={endMs} />}
           {current !== null && (
             <Folded value={repeatsCause}>
               <InsightsPanel cluster={cluster} insights={insights} />
