@@ -30,6 +30,13 @@ beforeAll(async () => {
   await plane.kubectl(['create', 'cronjob', 'report', '-n', 'late', '--image=report:1', '--schedule=* * * * *'])
   await kubectl('patch cronjob report -n late -p {"spec":{"startingDeadlineSeconds":0}}')
   await kubectl('set image cronjob/report report=report:2 -n late')
+  await kubectl('create namespace runs')
+  for (const policy of ['Replace', 'Forbid']) {
+    const name = policy.toLowerCase()
+    await plane.kubectl(['create', 'cronjob', name, '-n', 'runs', '--image=backup:1', '--schedule=* * * * *'])
+    await kubectl(`patch cronjob ${name} -n runs -p {"spec":{"concurrencyPolicy":"${policy}"}}`)
+  }
+  await kubectl('create job train -n runs --image=train:1')
 })
 afterAll(async () => {
   await product?.dispose()
@@ -128,4 +135,20 @@ it('suspects the deadline of a CronJob that misses its runs, but not its image',
     await expect
       .poll(() => suspectsOf(source, 'cronjobs/late/report'), { timeout: 240_000 })
       .toEqual([expect.stringContaining('startingDeadlineSeconds')])
+})
+
+it('shows no unfinished work as healthy, and reports a CronJob whose runs are replaced', async () => {
+  for (const source of sources) {
+    const states = async () =>
+      (await get(`${source}/workloads?namespace=runs`)).items
+        .map(({ name, status, health, healthReason }) => `${name} ${status} ${health} ${healthReason}`)
+        .sort()
+    await expect
+      .poll(states, { timeout: 150_000 })
+      .toEqual([
+        'forbid Current Unknown NoSuccessYet',
+        'replace Current Degraded CronJobFailing',
+        'train Current Progressing Running',
+      ])
+  }
 })
