@@ -48,7 +48,8 @@ export function playSchedules(script, schedules: readonly Schedule[], hours: num
   const runs = new Map(schedules.map(({ name }): [string, PlayedRun[]] => [name, []]))
   for (const { name, minute, policy, ttlSeconds } of schedules) {
     const jobTemplate = { spec: { ttlSecondsAfterFinished: ttlSeconds ?? null } }
-    createCronJob(script, name, { schedule: `${minute} * * * *`, concurrencyPolicy: policy, jobTemplate })
+    const timing = { schedule: `${minute} * * * *`, timeZone: 'Etc/UTC' }
+    createCronJob(script, name, { ...timing, concurrencyPolicy: policy, jobTemplate })
   }
   const firstMs = Math.ceil(script.atMs / minuteMs) * minuteMs
   for (let nowMs = firstMs; nowMs < firstMs + hours * hourMs; nowMs += minuteMs) {
