@@ -52,6 +52,7 @@ interface Track {
   departures: number[]
   runs: number[]
   succeededMs: number | null
+  failedMs: number | null
   crashLoop: CrashLoop | null
 }
 
@@ -104,6 +105,7 @@ export class Derivation {
       if (entry !== undefined && track.last !== null) this.#series.set(entry, track.last)
       track.runs = [...known.runs]
       track.succeededMs = known.succeededMs
+      track.failedMs = known.failedMs
       const from = known.open?.fromRevision
       if (from !== undefined && relevantGaps.some((gap) => gap.fromRevision > from)) track.rollouts?.interrupt()
       if (this.#model.unrecorded.has(resource ?? '')) resetAfterGap(track)
@@ -316,6 +318,7 @@ export class Derivation {
       },
     ])
     const track = this.#tracks.get(workload.keyId)
+    if (track !== undefined && !complete) track.failedMs = job.endedMs
     if (!complete || track === undefined) return
     track.runs = [...track.runs, convergedMs].slice(-maxRuns)
     track.succeededMs = job.endedMs
@@ -373,6 +376,7 @@ export class Derivation {
       model: this.#model,
       runs: track.runs,
       succeededMs: track.succeededMs,
+      failedMs: track.failedMs,
       crashLoop: track.crashLoop,
       departures,
       previous: track.insights,
@@ -461,6 +465,7 @@ export class Derivation {
       departures: [],
       runs: [],
       succeededMs: null,
+      failedMs: null,
       crashLoop: null,
     }
     this.#tracks.set(keyId, track)

@@ -22,6 +22,8 @@ export interface RunContext {
   readonly runs: readonly number[]
   /** When the last of those runs ended. Its Job may be deleted. */
   readonly succeededMs: number | null
+  /** When a run was last seen to fail. Unlike the insights, this outlasts a gap. */
+  readonly failedMs: number | null
   /** The workload's previous insights. */
   readonly previous: readonly StoredInsight[]
   readonly atMs: number
@@ -45,7 +47,7 @@ export function runInsights(workload: Entry, context: RunContext): StoredInsight
   const { cron, job } = workload.facts
   if (cron === null && job === null && !workload.resource.includes('.')) return []
   const jobs = sorted(job === null ? (workload.children ?? []) : [workload]).filter(({ facts }) => facts.job !== null)
-  const medianMs = context.runs.length < minRuns ? null : median(context.runs)
+  const medianMs = usualDurationOf(jobs, context.runs)
   const running = jobs.filter(isRunning)
   // A listed Job that has not started is a problem much sooner, like any run that waits.
   if (job !== null && job.startedMs === null) return []
@@ -66,7 +68,16 @@ export function runInsights(workload: Entry, context: RunContext): StoredInsight
   ]
 }
 
-function missedInsights({ cronJob, cron, unfinished, last }: Schedule): StoredInsight[] {
+/** Jobs that completed before the recording began are known only while they exist. */
+function usualDurationOf(jobs: readonly Entry[], recorded: readonly number[]): number | null {
+  const existing = jobs
+    .filter((job) => job.facts.job?.outcome === 'complete' && endOf(job) > 0)
+    .map((job) => endOf(job) - (startOf(job) ?? endOf(job)))
+  const durations = existing.length > recorded.length ? existing : recorded
+  return durations.length < minRuns ? null : median(durations)
+}
+
+function missedInsights({ cronJob, cron, unfinished, last, successMs }: Schedule): StoredInsight[] {
   const { lastScheduledMs, deadlineMs } = cron
   if (cron.timeZone !== null && !isTimeZone(cron.timeZone))
     return [insight('CronJobMissed', timeZoneWarning(cron) ?? '', [])]
@@ -75,7 +86,7 @@ function missedInsights({ cronJob, cron, unfinished, last }: Schedule): StoredIn
   const baseMs = lastScheduledMs ?? cronJob.facts.createdMs
   if (cron.suspended || isBlocked || baseMs === null || cronJob.facts.status.status === 'Terminating') return []
   // A run that was due while the CronJob was suspended or blocked starts afterwards, unless its deadline has passed.
-  const unblockedMs = Math.max(cron.editedMs ?? 0, cron.lastSuccessMs ?? 0, endOf(last))
+  const unblockedMs = Math.max(cron.editedMs ?? 0, successMs, endOf(last))
   const dueMs = latestDueMs(cron, deadlineMs === null ? baseMs : Math.max(baseMs, unblockedMs - deadlineMs))
   return dueMs === null ? [] : [insight('CronJobMissed', '', [], Math.max(dueMs, unblockedMs) + missedAfterMs)]
 }
@@ -84,13 +95,13 @@ function failureInsights(schedule: Schedule, context: RunContext): StoredInsight
   const { cron, unfinished, last, successMs } = schedule
   const failure = context.previous.find(({ kind }) => kind === 'CronJobFailing')
   if (last?.facts.job?.outcome === 'failed' && endOf(last) >= successMs) {
-    const endedMs = cron.prunesFailures ? Math.min(context.atMs, endOf(last)) : null
+    const endedMs = Math.min(context.atMs, endOf(last))
     const known = failure?.keyIds[0] === last.keyId ? failure : null
     return [insight('CronJobFailing', last.facts.status.message ?? '', [last], known?.fromMs ?? endedMs)]
   }
   if (failure?.fromMs != null && failure.fromMs > successMs) {
     const [keyId] = failure.keyIds
-    if (keyId === undefined || (cron.prunesFailures && !context.model.entries.has(keyId))) return [failure]
+    if (keyId === undefined || !context.model.entries.has(keyId)) return [failure]
   }
   if (hasLostRun(schedule, context)) {
     const fromMs = Math.min(context.atMs, cron.lastScheduledMs ?? context.atMs)
@@ -108,16 +119,20 @@ function failureInsights(schedule: Schedule, context: RunContext): StoredInsight
 }
 
 /** Whether a run has started since the last success, and its Job is gone without one. */
-function hasLostRun({ cronJob, cron, unfinished, successMs }: Schedule, { model, previous }: RunContext): boolean {
+function hasLostRun({ cronJob, cron, unfinished, successMs }: Schedule, context: RunContext): boolean {
+  const { model, previous, failedMs } = context
   const { lastScheduledMs } = cron
   if (cron.suspended || lastScheduledMs === null || lastScheduledMs <= successMs) return false
+  if ((failedMs ?? 0) > successMs) return true
   const awaited = previous.find(({ kind }) => kind === 'JobOverdue')?.keyIds ?? []
   if (!model.unrecorded.has('jobs') && awaited.some((keyId) => !model.entries.has(keyId))) return true
   // The deletion may not have been recorded, so the CronJob's status is read too.
   if (!cron.recordsSuccess) return false
-  if (cron.prunesFailures && unfinished.length === 0 && cronJob.facts.replicaCounts?.current === 0) return true
+  if (unfinished.length === 0 && cronJob.facts.replicaCounts?.current === 0) return true
   // A schedule that is being followed always has an insight with a deadline, and shows each replacement above.
   if (!cron.replacesRuns || previous.length > 0) return false
+  // A Job that started late shows that the controller was away, and had started no run that it could replace.
+  if (unfinished.some((job) => (startOf(job) ?? 0) > lastScheduledMs + missedAfterMs)) return false
   const firstDueMs = latestDueMs(cron, Math.max(successMs, cron.editedMs ?? 0, cronJob.facts.createdMs ?? 0))
   return firstDueMs !== null && firstDueMs < lastScheduledMs
 }

@@ -27,7 +27,6 @@ function cronFactsOf(object: JsonObject, spec: JsonObject, status: JsonObject): 
     suspended: spec.suspend === true,
     lastScheduledMs: timeAt(status, 'lastScheduleTime'),
     isBlocked: textAt(spec, 'concurrencyPolicy') === 'Forbid' && objectsAt(status, 'active').length > 0,
-    prunesFailures: spec.failedJobsHistoryLimit === 0 || ttlSeconds !== null,
     deadlineMs: deadline === null ? null : deadline * 1000,
     editedMs: editedMs(object),
     lastSuccessMs: timeAt(status, 'lastSuccessfulTime'),

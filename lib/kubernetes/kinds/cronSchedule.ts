@@ -72,6 +72,30 @@ const zoneOffsets = [
   ...[-9.5, -3.5, -2.5, 3.5, 4.5, 5.5, 5.75, 6.5, 8.75, 9.5, 10.5, 12.75, 13.75],
 ]
 
+/** One zone for each date and hour at which the clocks go forward, by its offset before that. */
+const daylightZones = new Map([
+  [-10, ['America/Adak']],
+  [-9, ['America/Anchorage']],
+  [-8, ['America/Los_Angeles']],
+  [-7, ['America/Denver']],
+  [-6, ['America/Chicago', 'Pacific/Easter']],
+  [-5, ['America/New_York', 'America/Havana']],
+  [-4, ['America/Halifax', 'America/Santiago']],
+  [-3.5, ['America/St_Johns']],
+  [-3, ['America/Miquelon']],
+  [-2, ['America/Nuuk']],
+  [-1, ['Atlantic/Azores']],
+  [0, ['Europe/London', 'Africa/Casablanca']],
+  [1, ['Europe/Berlin']],
+  [2, ['Europe/Athens', 'Europe/Chisinau', 'Africa/Cairo', 'Asia/Beirut', 'Asia/Gaza', 'Asia/Jerusalem']],
+  [9.5, ['Australia/Adelaide']],
+  [10, ['Australia/Sydney']],
+  [10.5, ['Australia/Lord_Howe']],
+  [11, ['Pacific/Norfolk']],
+  [12, ['Pacific/Auckland']],
+  [12.75, ['Pacific/Chatham']],
+])
+
 export interface DueRange {
   readonly earliestMs: number
   readonly latestMs: number
@@ -93,9 +117,17 @@ function findDueRange(schedule: string, lastRunMs: number | null, afterMs: numbe
   const nextAt = (offset: number, ms: number) =>
     (findNextRunMs(schedule, null, ms + offset * hourMs) ?? Number.NaN) - offset * hourMs
   const fitting = zoneOffsets.filter((offset) => lastRunMs !== null && nextAt(offset, lastRunMs - 1) === lastRunMs)
-  const dueTimes = (fitting.length > 0 ? fitting : zoneOffsets).map((offset) => nextAt(offset, afterMs))
+  const offsets = fitting.length > 0 ? fitting : zoneOffsets
+  const dueTimes = offsets.map((offset) => nextAt(offset, afterMs))
   if (dueTimes.some(Number.isNaN)) return null
-  return { earliestMs: Math.min(...dueTimes), latestMs: Math.max(...dueTimes) }
+  // The controller leaves out a run in the hour that the clocks skip.
+  const isHourly = (parseSchedule(macros[schedule.trim()] ?? schedule)?.hour.size ?? 24) === 24
+  const afterSkips = (isHourly ? [] : offsets)
+    .flatMap((offset) => daylightZones.get(offset) ?? [])
+    .filter((zone) => fitting.length === 0 || isDueAt(schedule, zone, lastRunMs ?? 0))
+    .flatMap((zone) => findNextRunMs(schedule, zone, afterMs) ?? [])
+    .filter((dueMs) => dueMs > Math.max(...dueTimes) + hourMs)
+  return { earliestMs: Math.min(...dueTimes), latestMs: Math.max(...dueTimes, ...afterSkips) }
 }
 
 /** Whether a run was due in the minute that contains `ms`. */

@@ -94,8 +94,6 @@ export interface CronFacts {
   readonly lastScheduledMs: number | null
   /** True if the previous run is still active and the concurrency policy forbids another. */
   readonly isBlocked: boolean
-  /** True if a failed Job is deleted without a later run, so that its absence does not mean success. */
-  readonly prunesFailures: boolean
   /** A run is skipped if it cannot start within this time of its schedule. Null if there is no deadline. */
   readonly deadlineMs: number | null
   readonly editedMs: number | null

@@ -238,6 +238,8 @@ export interface TrackedResumeState extends TrackedInput {
   readonly runs: readonly number[]
   /** When the last of those runs ended. */
   readonly succeededMs: number | null
+  /** When a run last failed. */
+  readonly failedMs: number | null
 }
 
 /** The state from which an interrupted derivation resumes, in addition to the objects themselves. */

@@ -166,7 +166,11 @@ describe('a CronJob', () => {
         ],
       },
     )
-  const ranAt = (second: number, more: object = {}) => ({ lastScheduleTime: isoOf(second), ...more })
+  const ranAt = (second: number, more: object = {}) => ({
+    lastScheduleTime: isoOf(second),
+    lastSuccessfulTime: isoOf(second),
+    ...more,
+  })
   const messageAt = (revision: number, ...versions: (readonly [at: number, object: TestObject])[]) =>
     messagesAt(revision, [
       ...versions.map(([at, object]) => change(at, 'cronjobs', object, 'report', at === 1 ? { op: 'create' } : {})),

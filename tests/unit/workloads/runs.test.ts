@@ -122,13 +122,9 @@ describe('a CronJob', () => {
     }
 
   it.each([
-    [
-      'its time to live',
-      { jobTemplate: { spec: { ttlSecondsAfterFinished: 60 } } },
-      ['firing report', 'resolved report'],
-    ],
-    ['a user', {}, []],
-  ])('whose failed Job is deleted by %s', async (_name, spec, expected) => {
+    ['its time to live', { jobTemplate: { spec: { ttlSecondsAfterFinished: 60 } } }],
+    ['a user', {}],
+  ])('fails until its next success, if its failed Job is deleted by %s', async (_name, spec) => {
     const play = (script) => {
       runs(['Failed'], spec)(script)
       const [job, pod] = ['/registry/jobs/ops/report-29979530', '/registry/pods/ops/report-29979530-x7k2p']
@@ -138,7 +134,10 @@ describe('a CronJob', () => {
       const conditions = [{ type: 'Complete', status: 'True', lastTransitionTime: script.time() }]
       script.create('/registry/jobs/ops/report-29979560', { ...failed, status: { conditions } }, controller)
     }
-    expect((await played(play, { forMs: 3 * minuteMs, restarts: true })).shape).toEqual(expected)
+    expect((await played(play, { forMs: 3 * minuteMs, restarts: true })).shape).toEqual([
+      'firing report',
+      'resolved report',
+    ])
   })
 
   it('loses the finding of a failed run when a later one completes', async () => {

@@ -187,9 +187,11 @@ describe('a schedule without a time zone', () => {
   it.each([
     ['0 9-17 * * *', /(09|1[0-7]):00/, 16],
     ['0 5 * * *', /05:00/, 2],
+    ['0 2 * * *', /02:00/, 25],
     ['30 6 * * 1-5', /^[^S].* 06:30/, 50],
     ['0 * * * *', /:00/, 0],
-    ['0 */6 * * *', /(00|06|12|18):00/, 2],
+    // Some zones skip midnight.
+    ['0 */6 * * *', /(00|06|12|18):00/, 6],
   ])('%s is never late in any zone, and is late in the end', (schedule, times, maxDelayHours) => {
     const zones = ['UTC', 'Europe/Berlin', 'America/Los_Angeles', 'Asia/Kathmandu', 'Pacific/Kiritimati']
     for (const zone of zones) {
@@ -258,4 +260,63 @@ it.each([
   const [{ schedule }] = await itemsAt(await played(() => {}, { setup, forMs: 2 * minuteMs }))
   const lastSuccessAt = '2026-12-31T02:00:30.000Z'
   expect(schedule).toEqual({ expression: spec.schedule, timeZone: spec.timeZone ?? null, lastSuccessAt, ...next })
+})
+
+describe('a CronJob with an imperfect past', () => {
+  const cronJobKey = '/registry/cronjobs/ops/backup'
+
+  it('may take as long as the Jobs that completed before recording began', async () => {
+    const run = (script, name: string) => {
+      const key = startJob(script, name, {}, script.ownedBy(cronJobKey))
+      script.atMs += 7 * hourMs
+      finishJob(script, key, 'Complete')
+    }
+    const setup = (script) => {
+      createCronJob(script, 'backup', { schedule: '0 0 1 6 *' })
+      for (const name of ['backup-101', 'backup-102', 'backup-103']) run(script, name)
+    }
+    expect((await played((script) => run(script, 'backup-104'), { setup, stepMs })).shape).toEqual([])
+  })
+
+  it('has not missed a run that a long, successful one forbade', async () => {
+    const play = (script) => {
+      const jobTemplate = { spec: { ttlSecondsAfterFinished: 0 } }
+      const spec = { schedule: '1 * * * *', concurrencyPolicy: 'Forbid', startingDeadlineSeconds: 60, jobTemplate }
+      createCronJob(script, 'backup', spec)
+      script.atMs = startMs + minuteMs
+      const key = startJob(script, 'backup-101', {}, script.ownedBy(cronJobKey))
+      const report = (status) => script.patch(cronJobKey, { status }, { manager: 'controller', subresource: 'status' })
+      report({ lastScheduleTime: script.time(), active: [{ name: 'backup-101' }] })
+      script.atMs += 70 * minuteMs
+      finishJob(script, key, 'Complete')
+      script.remove(key)
+      report({ active: null })
+    }
+    expect((await played(play, { forMs: 45 * minuteMs, stepMs })).shape).toEqual([])
+  })
+
+  it('stays failing after a gap, although its Job was deleted at once', async () => {
+    const schedule: Schedule = { name: 'backup', minute: 1, policy: 'Allow', workMinutes: 1, fates: ['fails'] }
+    const cluster = await played((script) => playSchedules(script, [{ ...schedule, ttlSeconds: 0 }], 0.1), {
+      forMs: 20 * minuteMs,
+    })
+    await cluster.skipRevisions(10)
+    await cluster.runUntil(cluster.nowMs() + stepMs, minuteMs)
+    expect((await itemsAt(cluster))[0].health).toBe('Degraded')
+  })
+
+  it('is not said to have replaced a run if the controller was away', async () => {
+    const setup = (script) => {
+      createCronJob(script, 'backup', { schedule: '1 * * * *', concurrencyPolicy: 'Replace' })
+      script.atMs = startMs - 10 * minuteMs
+      startJob(script, 'backup-101', {}, script.ownedBy(cronJobKey))
+      const status = {
+        lastSuccessfulTime: '2026-12-31T18:02:00Z',
+        lastScheduleTime: '2026-12-31T23:01:00Z',
+        active: [{ name: 'backup-101' }],
+      }
+      script.patch(cronJobKey, { status }, { manager: 'controller', subresource: 'status' })
+    }
+    expect((await played(() => {}, { setup, forMs: 20 * minuteMs })).shape).toEqual([])
+  })
 })

@@ -167,13 +167,14 @@ export function createDerivationReader(parts: {
 
   function rolloutResumeState(
     rows: readonly RowOf<typeof rolloutColumns>[],
-  ): Pick<TrackedResumeState, 'open' | 'templates' | 'runs' | 'succeededMs'> {
+  ): Pick<TrackedResumeState, 'open' | 'templates' | 'runs' | 'succeededMs' | 'failedMs'> {
     const runs = rows.flatMap((row) => (row.cause === 'run' && row.convergedMs !== null ? [row.convergedMs] : []))
     return {
       open: rows.find((row) => row.endedRevision === null) ?? null,
       templates: [...new Set(rows.flatMap(({ template }) => (template === null ? [] : [template])))],
       runs: runs.slice(-maxRuns),
       succeededMs: rows.findLast((row) => row.cause === 'run' && row.convergedMs !== null)?.endedMs ?? null,
+      failedMs: rows.findLast((row) => row.cause === 'run' && row.outcome === 'failed')?.endedMs ?? null,
     }
   }
 
