@@ -186,6 +186,9 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     },
     troubledLanes: async (cluster, epoch, role, range) =>
       (await requireCluster(reader.troubledLanes)(cluster, epoch, role, range)).filter(isVisible),
+    failedRuns: async (cluster, epoch, range) =>
+      (await requireCluster(reader.failedRuns)(cluster, epoch, range)).filter(isVisible),
+    lastSuccessMs: requireCluster(reader.lastSuccessMs),
     rolloutsWithin: async (cluster, epoch, range) =>
       (await requireCluster(reader.rolloutsWithin)(cluster, epoch, range)).filter(isVisible),
     lastVersions: async (cluster, epoch, keys, range) =>

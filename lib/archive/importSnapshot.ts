@@ -136,7 +136,15 @@ async function record(snapshot: Snapshot, options: ImportOptions): Promise<void>
       notAfterMs,
     })
     signal.throwIfAborted()
-    await createDeriver({ cluster, writer, clock, signal, log, ownership }).catchUp()
+    await createDeriver({
+      cluster,
+      writer,
+      clock,
+      signal,
+      log,
+      ownership,
+      fingerprintKey: options.fingerprintKey,
+    }).catchUp()
     signal.throwIfAborted()
     await writeArchived(cluster, status, lastRevision, options)
   })

@@ -16,6 +16,7 @@ export interface DeriveUnwatchedOptions {
   readonly clusters: readonly Pick<ClusterSettings, 'name'>[]
   readonly writer: StoreWriter
   readonly ingest: Ingest
+  readonly fingerprintKey: Uint8Array
   readonly owner: string
   readonly clock: Clock
   readonly log: Log
@@ -37,10 +38,11 @@ export async function deriveUnwatched(options: DeriveUnwatchedOptions): Promise<
 }
 
 /** Does nothing if another collector holds the lease, because that collector derives the workloads. */
-async function deriveOne(cluster: ClusterRef, { writer, ingest, owner, clock, signal }: DeriveUnwatchedOptions) {
+async function deriveOne(cluster: ClusterRef, options: DeriveUnwatchedOptions) {
+  const { writer, ingest, fingerprintKey, owner, clock, signal } = options
   const acquire = (ttlMs: number) => writer.acquire(cluster, owner, ttlMs, clock.nowMs())
   const release = (ownership: Ownership) => writer.release(cluster, ownership)
   await withLease({ clock, signal, acquire, release }, (ownership, whileHeld) =>
-    ingest.deriveStored({ cluster, ownership: ownership() }, whileHeld),
+    ingest.deriveStored({ cluster, ownership: ownership() }, fingerprintKey, whileHeld),
   )
 }

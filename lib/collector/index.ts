@@ -143,8 +143,8 @@ export function startCollector(options: CollectorOptions): Collector {
     await maintenanceFailures.run('failed to index older change summaries', () => writer.maintainSummaries())
   })
 
-  const derivingUnwatched = deriveUnwatched({ ...shared, clusters: options.clusters }).catch((error: unknown) =>
-    log(`failed to derive the workloads of unwatched clusters: ${errorMessage(error)}`, 'warn'),
+  const derivingUnwatched = deriveUnwatched({ ...shared, fingerprintKey, clusters: options.clusters }).catch(
+    (error: unknown) => log(`failed to derive the workloads of unwatched clusters: ${errorMessage(error)}`, 'warn'),
   )
   const retention = superviseRetention({
     ...shared,

@@ -7,6 +7,7 @@ const explanations = {
   'subject-gone': 'its subject no longer exists',
   'data-missing': 'data that it needs no longer arrives',
   'scope-changed': 'the recorded scope has changed',
+  'not-repeated': 'a run failed, and no run with the same work has succeeded',
   'end-unseen': 'its end was not seen',
 } as const
 

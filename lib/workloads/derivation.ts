@@ -60,7 +60,7 @@ const noInsights: readonly StoredInsight[] = []
 
 export class Derivation {
   readonly #model = new WorkloadModel()
-  readonly #series = new Series()
+  readonly #series: Series
   readonly #tracks = new Map<number, Track>()
   readonly #links = new OwnerLinks((row) => this.#out.owned.push(row))
   /** When to re-evaluate each workload even if nothing changes. */
@@ -73,7 +73,10 @@ export class Derivation {
   constructor(
     private readonly healthRules: readonly HealthRule[],
     readonly checkpoint: Checkpoint,
-  ) {}
+    fingerprintKey: Uint8Array,
+  ) {
+    this.#series = new Series(fingerprintKey)
+  }
 
   /** Loads the objects at the starting revision. Call {@link restore} or {@link begin} next. */
   load(objects: readonly ObjectRow[]): void {

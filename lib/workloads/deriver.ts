@@ -39,6 +39,8 @@ export interface DeriverContext {
   readonly clock: Clock
   readonly signal: AbortSignal
   readonly log: Log
+  /** The key for the hash of a run's work. */
+  readonly fingerprintKey: Uint8Array
   readonly healthRules?: readonly HealthRule[] | undefined
   readonly healthScripts?: readonly HealthScript[] | undefined
 }
@@ -184,7 +186,11 @@ export function createDeriver(context: DeriverContext): Deriver {
   }
 
   async function resume(epoch: DerivationEpoch): Promise<Position> {
-    const derivation = new Derivation(healthRules, new Checkpoint(epoch.epoch, rules, epoch.purges))
+    const derivation = new Derivation(
+      healthRules,
+      new Checkpoint(epoch.epoch, rules, epoch.purges),
+      context.fingerprintKey,
+    )
     const through = epoch.derivedThrough ?? 0n
     const isAtGap = (gap: DerivationGap) =>
       gap.resources === null && gap.fromRevision - 1n <= through && through < gap.toRevision
@@ -207,7 +213,11 @@ export function createDeriver(context: DeriverContext): Deriver {
     partial: PartialGaps,
     before: bigint,
   ): Promise<Position> {
-    const derivation = new Derivation(healthRules, new Checkpoint(epoch.epoch, rules, epoch.purges))
+    const derivation = new Derivation(
+      healthRules,
+      new Checkpoint(epoch.epoch, rules, epoch.purges),
+      context.fingerprintKey,
+    )
     const saved = await writer.derivationResumeState(cluster, epoch.epoch, 0)
     const revision = gap.toRevision
     await loadObjects(derivation, epoch.epoch, revision)

@@ -1,5 +1,6 @@
 import type { HealthStatus } from '../core/cluster/healthRule'
-import { type Run, seriesId } from '../core/cluster/runs'
+import { interactiveWork, isLatestRun, type Run, type RunResult, seriesId } from '../core/cluster/runs'
+import { fingerprintOfEntry } from '../kubernetes/redact/fingerprint'
 import type { WorkloadStepRow } from '../store'
 import { KeyedSets } from './keyedSets'
 import type { Entry } from './model'
@@ -9,7 +10,7 @@ import type { Entry } from './model'
  * because pipelines often prune their good runs and keep the failed ones.
  */
 
-export type RunResult = Pick<WorkloadStepRow, 'run' | 'health' | 'healthSinceMs'>
+export type JudgedRun = Pick<WorkloadStepRow, 'run' | 'health' | 'healthSinceMs'>
 
 const maxOwnerHops = 4
 
@@ -18,19 +19,21 @@ export const byStartOfRun = (a: Entry, b: Entry): number => startOf(a) - startOf
 const startOf = ({ facts }: Entry) => (facts.run === null ? 0 : (facts.createdMs ?? 0))
 
 export class Series {
-  readonly #results = new Map<Entry, RunResult>()
+  readonly #results = new Map<Entry, JudgedRun>()
   /** The runs in the state `latest` or `repeated`. A series has several if they were created in the same second. */
   readonly #latest = new KeyedSets<string, Entry>()
+
+  constructor(private readonly fingerprintKey: Uint8Array) {}
 
   runOf(entry: Entry): Run | null {
     return this.#results.get(entry)?.run ?? null
   }
 
-  set(entry: Entry, { run, health, healthSinceMs }: RunResult): void {
+  set(entry: Entry, { run, health, healthSinceMs }: JudgedRun): void {
     this.delete(entry)
     if (!run) return
     this.#results.set(entry, { run, health, healthSinceMs })
-    if (isLatest(run)) this.#latest.add(idOf(entry, run), entry)
+    if (isLatestRun(run)) this.#latest.add(idOf(entry, run), entry)
   }
 
   delete(entry: Entry): void {
@@ -40,15 +43,19 @@ export class Series {
   }
 
   /** Returns the result of a run in this health, and the runs that it moves to the past. */
-  settle(entry: Entry, { health, healthSinceMs: ownMs }: Omit<RunResult, 'run'>): RunResult & { replaced: Entry[] } {
+  settle(entry: Entry, step: WorkloadStepRow): JudgedRun & { replaced: Entry[] } {
+    const { health, healthSinceMs: ownMs } = step
+    // In a gap, another run can have taken the name.
+    const knownCreatedMs = this.runOf(entry)?.result?.createdMs
+    if (knownCreatedMs !== undefined && knownCreatedMs !== (entry.facts.createdMs ?? 0)) this.delete(entry)
     const known = this.#results.get(entry)
-    const run = ownRunOf(entry, health, known?.run ?? null)
+    const run = this.#withResult(entry, ownRunOf(entry, health, known?.run ?? null), step.atMs)
     if (run?.state !== 'latest') return { health, healthSinceMs: ownMs, run, replaced: [] }
     const parts = partsOf(entry).filter((part) => ownFactsOf(part)?.phase === 'finished')
     // The failure began with that of a part. A gap in the history does not begin it again.
     const continued = [
       ...this.#failuresOf(partsOf(entry)),
-      ...(isLatest(known?.run) ? [known?.healthSinceMs ?? ownMs] : []),
+      ...(isLatestRun(known?.run) ? [known?.healthSinceMs ?? ownMs] : []),
     ]
     const own = {
       health,
@@ -63,7 +70,8 @@ export class Series {
       (healthOf(earlier) !== 'Degraded' || healthOf(later) === 'Healthy' || healthOf(later) === 'Degraded')
     if (peers.some((peer) => replaces(peer, entry))) return { ...own, run: { ...run, state: 'past' } }
     const earlier = peers.filter((peer) => replaces(entry, peer))
-    const [failures, replaced] = [this.#failuresOf(earlier), [...parts, ...earlier]]
+    const failures = this.#failuresOf(earlier.filter((peer) => this.runOf(peer)?.result?.work === run.result?.work))
+    const replaced = [...parts, ...earlier]
     if (health !== 'Degraded' || (failures.length === 0 && known?.run?.state !== 'repeated'))
       return { ...own, run, replaced }
     return {
@@ -72,6 +80,21 @@ export class Series {
       run: { ...run, state: 'repeated' },
       replaced,
     }
+  }
+
+  #withResult(entry: Entry, run: Run | null, atMs: number): Run | null {
+    if (run === null || run.partOf !== null || entry.facts.run?.phase !== 'finished') return run
+    const known = this.runOf(entry)
+    const { work = '', endedMs } = entry.facts.run
+    const createdMs = entry.facts.createdMs ?? 0
+    // The hash outlives a purge, so it must not let anyone guess the arguments.
+    const isPlain = work === '' || work === interactiveWork
+    const result: RunResult = known?.result ?? {
+      work: isPlain ? work : fingerprintOfEntry(this.fingerprintKey, Buffer.from(work)).toString('base64url'),
+      createdMs,
+      endedMs: Math.min(atMs, endedMs ?? (known === null ? (entry.facts.createdMs ?? atMs) : atMs)),
+    }
+    return { ...run, result }
   }
 
   /** Returns the times from which these runs have been Degraded. */
@@ -87,8 +110,6 @@ export class Series {
     if (known?.run) this.set(entry, { ...known, run: { ...known.run, state: 'past' } })
   }
 }
-
-const isLatest = (run: Run | null | undefined) => run?.state === 'latest' || run?.state === 'repeated'
 
 const idOf = ({ facts, namespace }: Entry, run: Run) => seriesId(facts.kind, namespace, run)
 

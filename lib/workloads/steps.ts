@@ -89,7 +89,10 @@ export function sameStep(a: WorkloadStepRow, b: WorkloadStepRow): boolean {
 }
 
 const sameRun = (a: Run | null, b: Run | null): boolean =>
-  a?.state === b?.state && a?.series === b?.series && a?.partOf?.name === b?.partOf?.name
+  a?.state === b?.state &&
+  a?.result?.endedMs === b?.result?.endedMs &&
+  a?.series === b?.series &&
+  a?.partOf?.name === b?.partOf?.name
 
 export function sameInsights(a: readonly StoredInsight[], b: readonly StoredInsight[]): boolean {
   if (a.length !== b.length) return false

@@ -152,3 +152,36 @@ it('shows no unfinished work as healthy, and reports a CronJob whose runs are re
       ])
   }
 })
+
+it('remembers a failed Job that its time to live deleted, until the same work succeeds', async () => {
+  await kubectl('create namespace tenants')
+  async function run(name: string, tenant: string, phase: string) {
+    const containers = [{ name: 'main', image: 'backup:1', args: [tenant] }]
+    const spec = {
+      backoffLimit: 0,
+      ttlSecondsAfterFinished: 0,
+      template: { spec: { restartPolicy: 'Never', containers } },
+    }
+    const file = path.join(plane.etcd.folder, `${name}.json`)
+    writeFileSync(file, JSON.stringify({ apiVersion: 'batch/v1', kind: 'Job', metadata: { name }, spec }))
+    await kubectl(`create -n tenants -f ${file}`)
+    const pods = async () => (await kubectl(`get pods -n tenants -l job-name=${name} -o name`)).trim() || undefined
+    const pod = await until('a Pod', pods)
+    // Creation times have whole seconds, and runs of one second do not follow each other.
+    const createdAt = await kubectl(`get job ${name} -n tenants -o jsonpath={.metadata.creationTimestamp}`)
+    await until('the next second', async () => Date.now() > Date.parse(createdAt) + 1_000)
+    await kubectl(`patch ${pod} -n tenants --subresource=status -p ${JSON.stringify({ status: { phase } })}`)
+    await expect.poll(() => kubectl('get jobs -n tenants -o name')).toBe('')
+  }
+  async function expectRows(expected: object[]) {
+    for (const source of sources)
+      await expect
+        .poll(async () => (await get(`${source}/workloads?namespace=tenants&runs=grouped`)).items)
+        .toMatchObject(expected)
+  }
+  await run('backup-1041', 'ada', 'Failed')
+  await run('backup-1042', 'bob', 'Succeeded')
+  await expectRows([{ name: 'backup-1041', health: 'Degraded', run: { count: 0, lastDay: { failed: 1, total: 2 } } }])
+  await run('backup-1043', 'ada', 'Succeeded')
+  await expectRows([])
+})

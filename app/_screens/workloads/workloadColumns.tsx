@@ -221,7 +221,7 @@ function NameCell({ item }: CellProps) {
   return (
     <div className="workload-identity" data-nested={item.run !== undefined && item.run.count === undefined}>
       <a className="workload-name" href={workloadHref(cluster ?? '', item, shared)} title={item.name}>
-        {series === null ? item.name : item.run?.series}
+        {series === null && (item.run?.lastDay?.total ?? 1) === 1 ? item.name : item.run?.series}
       </a>
       {series === null ? (
         <small title={item.kind}>{item.kind}</small>
@@ -282,11 +282,17 @@ function StepsCell({ item }: CellProps) {
 
 function ReasonCell({ item }: CellProps) {
   const { endMs } = useRangeEnd()
-  if (item.schedule === undefined) return <Reason item={item} />
+  const lastDay = item.run?.lastDay
+  if (item.schedule === undefined && lastDay === undefined) return <Reason item={item} />
   return (
     <div className="workload-scheduled">
       <Reason item={item} />
-      <ScheduleLine schedule={item.schedule} endMs={endMs} />
+      {item.schedule && <ScheduleLine schedule={item.schedule} endMs={endMs} />}
+      {lastDay && (
+        <small className="workload-schedule">
+          {formatCount(lastDay.failed)} of {formatCount(lastDay.total)} failed in 24 hours
+        </small>
+      )}
     </div>
   )
 }

@@ -1,3 +1,4 @@
+import { dayMs } from '../../core/time/lengths'
 import { severityRank } from '../../format/severity'
 import { incidentRule } from '../builtin/memberRules'
 import { defaultGroupIntervalMs, type GroupDocument, type GroupMember, type GroupRules } from './groupDocument'
@@ -132,7 +133,10 @@ export function repeatTime(
   const reminded = unmuted.filter((one) => isOpen(one) && one.alert.acknowledged === null)
   if (reminded.length === 0) return null
   // A single failed run gets no reminder. It is still checked, because the next run can fail too.
-  const mayRemind = reminded.some((one) => one.alert.annotations.reminders !== 'false' && isCurrent(one, situation))
+  const isDailyDue = Math.max(dueMs, situation.nowMs) >= (lastMs ?? 0) + dayMs
+  const wantsReminder = ({ alert: { annotations } }: GroupMember) =>
+    annotations.reminders === 'daily' ? isDailyDue : annotations.reminders !== 'false'
+  const mayRemind = reminded.some((member) => wantsReminder(member) && isCurrent(member, situation))
   return mayRemind || dueMs > situation.nowMs ? dueMs : situation.nowMs + heldCheckMs
 }
 

@@ -19,7 +19,7 @@ export interface Ingest extends ChangeWriter {
     signal: AbortSignal,
   ): Promise<void>
   /** Derives the workloads of the changes that are already stored. */
-  deriveStored(owned: OwnedCluster, signal: AbortSignal): Promise<void>
+  deriveStored(owned: OwnedCluster, fingerprintKey: Uint8Array, signal: AbortSignal): Promise<void>
 }
 
 export function createIngest(writer: StoreWriter, clock: Clock): Ingest {
@@ -31,12 +31,12 @@ export function createIngest(writer: StoreWriter, clock: Clock): Ingest {
     return found
   }
 
-  const deriverOf = (owned: OwnedCluster, log: Log, signal: AbortSignal) =>
-    createDeriver({ ...owned, ownership: () => owned.ownership, writer, clock, signal, log })
+  const deriverOf = (owned: OwnedCluster, fingerprintKey: Uint8Array, log: Log, signal: AbortSignal) =>
+    createDeriver({ ...owned, ownership: () => owned.ownership, fingerprintKey, writer, clock, signal, log })
 
   return {
     async follow(owned, options, log, signal) {
-      const deriver = deriverOf(owned, (...entry) => void log(entry), signal)
+      const deriver = deriverOf(owned, options.fingerprintKey, (...entry) => void log(entry), signal)
       followed.set(
         owned.cluster.id,
         createChangeWriter(writer, createDescriber(options), deriver.wake, deriver.listProvisionally),
@@ -44,7 +44,7 @@ export function createIngest(writer: StoreWriter, clock: Clock): Ingest {
       await deriver.run().finally(() => followed.delete(owned.cluster.id))
     },
     // The logger is a no-op, because `catchUp` reports errors by rejecting.
-    deriveStored: (owned, signal) => deriverOf(owned, () => {}, signal).catchUp(),
+    deriveStored: (owned, fingerprintKey, signal) => deriverOf(owned, fingerprintKey, () => {}, signal).catchUp(),
     append: async (target, batch) => writerOf(target.cluster).append(target, batch),
     appendLate: async (target, late) => writerOf(target.cluster).appendLate(target, late),
     appendPage: async (target, page) => writerOf(target.cluster).appendPage(target, page),

@@ -157,9 +157,19 @@ export const workloadItem = z.object({
   run: z
     .object({
       series: z.string().describe('The name that the runs of one schedule or pipeline share.'),
-      isProblem: z.boolean().describe('True if it is stuck, or if it failed and no later run has a result.'),
+      isProblem: z
+        .boolean()
+        .describe(
+          'True if it is stuck, or if it failed and no later run has a result. With `runs=grouped`, also for a day after a failure that no equal work has ended, even if the run is deleted.',
+        ),
       failingSince: time.optional().describe('When the failures began, if the run before it failed too.'),
-      count: z.number().int().optional().describe('With `runs=grouped`, the number of runs in the series.'),
+      count: z.number().int().optional().describe('With `runs=grouped`, the number of existing runs in the series.'),
+      lastDay: z
+        .object({ failed: z.number().int(), total: z.number().int() })
+        .optional()
+        .describe(
+          'With `runs=grouped`, the results of the series in 24 hours, including deleted runs. Set if one failed.',
+        ),
     })
     .optional()
     .describe('Set if the workload works once and then ends, such as a Job, a build or a backup.'),
@@ -167,7 +177,7 @@ export const workloadItem = z.object({
     .object({
       expression: z.string(),
       timeZone: z.string().nullable().describe('Null if the zone of the controller manager applies.'),
-      lastSuccessAt: time.nullable().describe('From the status of the CronJob. Null if that names no success.'),
+      lastSuccessAt: time.nullable().describe('Null if no success was recorded.'),
       nextRunAt: time.nullable().describe('When the next run is due. Null if it is suspended or cannot be determined.'),
       nextRunLatestAt: time
         .optional()

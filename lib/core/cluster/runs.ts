@@ -19,7 +19,25 @@ export interface Run {
   readonly state: RunState
   /** The run that owns it, as a pipeline's run owns those of its tasks. */
   readonly partOf: { readonly kind: string; readonly name: string } | null
+  /** Set once it has finished, unless it is a part. */
+  readonly result?: RunResult | undefined
 }
+
+export interface RunResult {
+  /** A keyed hash that is equal for equal work. It is empty if all runs of the series do the same. */
+  readonly work: string
+  readonly createdMs: number
+  readonly endedMs: number
+}
+
+/** The work of a Pod that someone is attached to. A series does not remember its exit code. */
+export const interactiveWork = 'interactive'
+
+/** A series remembers a failure for this long, unless equal work succeeds. */
+export const failureMemoryMs = 24 * 3_600_000
+
+export const isLatestRun = (run: Run | null | undefined): boolean =>
+  run?.state === 'latest' || run?.state === 'repeated'
 
 export interface RunHealth {
   readonly health: HealthStatus

@@ -78,7 +78,7 @@ export async function recordHistory(
     const storeWrites = async () => {
       await recordChanges(owned, writes, { clusterId, fromMs, fingerprintKey })
       onStep('workloads')
-      await createIngest(writer, clock).deriveStored({ cluster, ownership }, signal)
+      await createIngest(writer, clock).deriveStored({ cluster, ownership }, fingerprintKey, signal)
       // The collector matches these requests to the changes as soon as it starts.
       await audit.append(
         cluster,

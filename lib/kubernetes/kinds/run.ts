@@ -1,7 +1,8 @@
 import type { JsonObject } from '../decode/decodeObject'
 import { objectAt, objectsAt, textAt } from '../decode/fields'
-import { controllerOf, metadataOf } from '../decode/identity'
+import { controllerOf, metadataOf, timeAt } from '../decode/identity'
 import { hasGeneratedName, hasSerialName, seriesOf } from './runNames'
+import { workOf } from './runWork'
 
 /** Recognizes a run by its structure. A run works once and then ends, such as a Job, a build or a backup (ADR 0095). */
 
@@ -11,6 +12,10 @@ export interface RunFacts {
   readonly phase: 'pending' | 'running' | 'finished'
   /** Set for an add-on's record of one Pod. It is listed like a finished run, because the Pod has the state. */
   readonly pod?: string
+  /** Equal for finished Jobs or Pods that did the same work. It is not keyed, so it must not be stored with a transition. */
+  readonly work?: string
+  /** When it finished, according to its status. */
+  readonly endedMs?: number
 }
 
 const startFields = ['startTime', 'startedAt', 'startTimestamp']
@@ -42,7 +47,21 @@ export function runOf(resource: string, object: JsonObject): RunFacts | null {
   }
   const status = objectAt(object, 'status')
   const isPending = status.phase === 'Pending' || !hasStarted(status)
-  return { series: seriesOf(object), phase: isFinished ? 'finished' : isPending ? 'pending' : 'running' }
+  if (!isFinished) return { series: seriesOf(object), phase: isPending ? 'pending' : 'running' }
+  // The Pods of a Job are never listed, and their facts are shared only while they are equal.
+  if (controllerOf(object)?.kind === 'Job') return { series: seriesOf(object), phase: 'finished' }
+  const endedMs = endTimeOf(status)
+  return { series: seriesOf(object), phase: 'finished', work: workOf(resource, object), ...(endedMs && { endedMs }) }
+}
+
+function endTimeOf(status: JsonObject): number {
+  const containers = objectsAt(status, 'containerStatuses').map((container) =>
+    timeAt(objectAt(objectAt(container, 'state'), 'terminated'), 'finishedAt'),
+  )
+  const conditions = objectsAt(status, 'conditions').map((condition) => timeAt(condition, 'lastTransitionTime'))
+  const stated = [...endFields.map((field) => timeAt(status, field)), ...containers]
+  const latestOf = (times: readonly (number | null)[]) => times.reduce<number>((max, ms) => Math.max(max, ms ?? 0), 0)
+  return latestOf(stated) || latestOf(conditions)
 }
 
 /** Returns null if the object is not known to be a run. */

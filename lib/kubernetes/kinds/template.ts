@@ -17,7 +17,7 @@ export function restHashOf(object: JsonObject): number {
   return hashOf(rest)
 }
 
-function hashOf(value: unknown): number {
+export function hashOf(value: unknown): number {
   return createHash('sha1').update(canonical(value)).digest().readUIntBE(0, 6)
 }
 

@@ -4,11 +4,12 @@ import { hasNoneAvailable } from '../../core/cluster/workloadOrder'
 import { groupBy } from '../../core/groupBy'
 import { dayMs } from '../../core/time/lengths'
 import { releasePrefix } from '../../explain/rules/release'
-import type { TrackedRow } from '../../store/interfaces/workloads'
+import type { FailedRun, TrackedRow } from '../../store/interfaces/workloads'
 import { releaseStatusOf } from '../delivery/releases'
 import { historyFor } from '../explain/explain'
 import { overdueWorkloads } from '../workloads/deadlines'
-import { type CandidateSource, objectCandidate } from './candidate'
+import { failedRunsUntil, rememberedAt, seriesIdOf } from '../workloads/seriesFailures'
+import { type CandidateSource, objectCandidate, type ProblemCandidate, type Search } from './candidate'
 import type { Tail } from './changeTails'
 import { isIdleService } from './idleService'
 
@@ -40,7 +41,7 @@ export const workloadCandidates: CandidateSource = async (search) => {
   // Outages come first, because a search may not reach the end of the list.
   const suspects = rows.filter(isSuspect).sort((a, b) => Number(isDown(b)) - Number(isDown(a)) || newestFirst(a, b))
   const bySeries = groupBy(suspects, (row) => (row.step.run ? seriesId(row.kind, row.namespace, row.step.run) : row))
-  return [...bySeries.values()].flatMap(([row]) => {
+  const present = [...bySeries.values()].flatMap(([row]): ProblemCandidate | [] => {
     if (row === undefined) return []
     const { health, healthSinceMs, reason, available, desired } = row.step
     const state = { unavailable: isDown(row), rolloutFailed: reason === 'ProgressDeadlineExceeded' }
@@ -52,6 +53,23 @@ export const workloadCandidates: CandidateSource = async (search) => {
         .examine()
         .then((found) => found && { ...found, availableShare, symptom: { ...found.symptom, ...state } })
     return { ...candidate, examine }
+  })
+  const failures = rememberedAt(await failedRunsUntil(search.scope.reader, search.cluster, search.point), atMs)
+  const remembered = failures.filter((failure) => !bySeries.has(seriesIdOf(failure))).reverse()
+  return [...present, ...(await rememberedCandidates(search, remembered))]
+}
+
+/** The run may be deleted, so it is examined as it was when it failed. */
+async function rememberedCandidates(search: Search, failures: readonly FailedRun[]): Promise<ProblemCandidate[]> {
+  if (failures.length === 0) return []
+  const names = await search.scope.reader.keyNames(
+    search.cluster,
+    failures.map(({ keyId }) => keyId),
+  )
+  return failures.flatMap(({ keyId, revision, seenMs }) => {
+    const key = names.get(keyId)?.key
+    const point = { epoch: search.point.epoch, revision, atMs: seenMs }
+    return key === undefined ? [] : objectCandidate({ ...search, point }, key, `failed ${revision}`, 'workload')
   })
 }
 

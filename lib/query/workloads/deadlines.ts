@@ -13,6 +13,10 @@ interface Point {
   readonly atMs: number
 }
 
+interface OverdueRow extends TrackedRow {
+  readonly storedHealth: TrackedRow['step']['health']
+}
+
 /** Returns the time up to which the absence of a run is evidence. Later writes may not be recorded or derived yet. */
 export async function knownUntil(reader: StoreReader, cluster: ClusterRow, { epoch, revision, atMs }: Point) {
   const covered = stateCoverage(cluster, snapshotOf(cluster, atMs)).findLast(
@@ -22,14 +26,14 @@ export async function knownUntil(reader: StoreReader, cluster: ClusterRow, { epo
 }
 
 /** Returns the workloads that are Degraded at the point, although their stored transition is not. */
-export async function overdueWorkloads(reader: StoreReader, cluster: ClusterRow, point: Point): Promise<TrackedRow[]> {
+export async function overdueWorkloads(reader: StoreReader, cluster: ClusterRow, point: Point): Promise<OverdueRow[]> {
   const rows = await reader.trackedAt(cluster, point.epoch, point.revision, 'workload', { that: 'haveDeadline' })
   if (rows.length === 0) return []
   const untilMs = await knownUntil(reader, cluster, point)
   return rows.flatMap((row) => {
     const step = stepAt(row.step, untilMs)
     const atMs = Math.max(step.atMs, step.healthSinceMs)
-    return step.health === row.step.health ? [] : { ...row, step: { ...step, atMs } }
+    return step.health === row.step.health ? [] : { ...row, step: { ...step, atMs }, storedHealth: row.step.health }
   })
 }
 

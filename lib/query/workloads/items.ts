@@ -1,5 +1,5 @@
 import type { WorkloadItem } from '../../contract'
-import { isTroubled } from '../../core/cluster/runs'
+import { isTroubled, seriesId } from '../../core/cluster/runs'
 import { groupBy } from '../../core/groupBy'
 import { timeOf, timeOrNull } from '../../core/time/instant'
 import { minuteMs } from '../../core/time/lengths'
@@ -15,6 +15,7 @@ import type { CronFacts } from '../../kubernetes/kinds/kind'
 import { rejectionCondition } from '../../kubernetes/kinds/podRejection'
 import { statusOf } from '../../kubernetes/kinds/statusOf'
 import {
+  type FailedRun,
   insightsAt,
   type StoredInsight,
   stepAt,
@@ -28,6 +29,7 @@ import type { Scope } from '../common/scope'
 import { knownUntil } from './deadlines'
 import { insightItem, insightMessage } from './insightItems'
 import { convergedBy, isScaling, rolloutsAsOf, spanOfRollout, usualDuration } from './rolloutSpans'
+import { seriesIdOf } from './seriesFailures'
 import type { TimedPoint } from './span'
 
 const maxSteps = 200
@@ -38,7 +40,7 @@ export async function workloadItems(
   point: TimedPoint,
   storedRows: readonly TrackedRow[],
   stepsFrom: bigint | null,
-  runCounts?: ReadonlyMap<number, number>,
+  runs?: { readonly counts: ReadonlyMap<number, number>; readonly failures: readonly FailedRun[] },
 ): Promise<WorkloadItem[]> {
   const { reader } = scope
   const { epoch, revision, atMs } = point
@@ -54,11 +56,18 @@ export async function workloadItems(
   )
   const rolloutsByKey = groupBy(rollouts, ({ keyId }) => keyId)
   const resumedAt = new Set(cluster.gaps.filter((gap) => gap.epoch === epoch).map((gap) => gap.atMs))
+  const resultsBySeries = new Map(runs?.failures.map((failure) => [seriesIdOf(failure), failure.results]))
   const itemOf = async (row: TrackedRow): Promise<WorkloadItem> => {
     const ownRollouts = rolloutsAsOf(rolloutsByKey.get(row.keyId) ?? [], revision)
     const last = ownRollouts.findLast((rollout) => !isScaling(rollout))
     const { run, healthSinceMs } = row.step
-    const parts = await objectParts(scope, cluster, point, row)
+    const parts = await objectParts(
+      scope,
+      cluster,
+      row.isRemembered ? { ...point, revision: row.step.revision } : point,
+      row,
+    )
+    const results = run && resultsBySeries.get(seriesId(row.kind, row.namespace, run))
     const steps = stepsFrom === null ? null : await shownSteps(scope, cluster, point, row.keyId, stepsFrom)
     // The stored time of a repeated failure is that of its series, which can precede the run.
     const createdMs = run?.state === 'repeated' ? Date.parse(parts.createdAt ?? '') || 0 : 0
@@ -79,7 +88,8 @@ export async function workloadItems(
           series: run.series,
           isProblem: isTroubled(row.step, atMs),
           failingSince: run.state === 'repeated' ? timeOf(healthSinceMs) : undefined,
-          count: runCounts?.get(row.keyId),
+          count: runs?.counts.get(row.keyId),
+          ...(results && results.failed > 0 && { lastDay: results }),
         },
       }),
       insights: insightsAt(row.step.insights, atMs).map((one) => insightItem(one, names)),
@@ -134,6 +144,9 @@ async function objectParts(
   }
   if (version.isApproximate) return { message: null, healthMessage: null, ...identity }
   const cron = row.resource === 'cronjobs' ? factsOf(row.resource, object, version.atMs, null)?.cron : null
+  // The controller misses the success of a Job with a short time to live.
+  const seenSuccessMs =
+    cron?.recordsSuccess === false ? await reader.lastSuccessMs(cluster, epoch, row.keyId, revision) : null
   return {
     message:
       podRejectionOf(object, row.step.insights) ??
@@ -141,11 +154,15 @@ async function objectParts(
       statusOf(object, version.atMs).message,
     healthMessage: healthMessageOf(row, object, version.atMs, insightsAt(row.step.insights, atMs)),
     ...identity,
-    ...(cron && { schedule: scheduleOf(cron, atMs) }),
+    ...(cron && { schedule: scheduleOf(cron, seenSuccessMs, atMs) }),
   }
 }
 
-function scheduleOf(cron: CronFacts, atMs: number): NonNullable<WorkloadItem['schedule']> {
+function scheduleOf(
+  cron: CronFacts,
+  seenSuccessMs: number | null,
+  atMs: number,
+): NonNullable<WorkloadItem['schedule']> {
   const { schedule, timeZone, suspended, lastScheduledMs, lastSuccessMs } = cron
   // An interval counts from the last run. Other schedules are asked by the minute, so that the answer is cached.
   const afterMs = schedule.startsWith('@every') ? lastScheduledMs : atMs - (atMs % minuteMs)
@@ -153,7 +170,7 @@ function scheduleOf(cron: CronFacts, atMs: number): NonNullable<WorkloadItem['sc
   return {
     expression: schedule,
     timeZone,
-    lastSuccessAt: timeOrNull(lastSuccessMs),
+    lastSuccessAt: timeOrNull(Math.max(lastSuccessMs ?? 0, seenSuccessMs ?? 0) || null),
     nextRunAt: timeOrNull(next?.earliestMs ?? null),
     ...(next && next.latestMs > next.earliestMs && { nextRunLatestAt: timeOf(next.latestMs) }),
   }

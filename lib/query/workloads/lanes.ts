@@ -7,6 +7,7 @@ import type { TimeSpan } from '../../core/time/timeSpan'
 import type { StatusLane } from '../../store/interfaces/workloads'
 import { clusterOf, type Scope } from '../common/scope'
 import { overdueWorkloads, withOverdue } from './deadlines'
+import { failedRunsUntil, laneOfPeriod, rememberedPeriods } from './seriesFailures'
 import { derivedSpanOf } from './span'
 
 /** Says which workloads differed from their desired state, and when. A sum of replicas hides a stuck rollout. */
@@ -36,8 +37,10 @@ export async function workloadLanes(
   const derivedThrough = String((await scope.reader.derivedThrough(cluster, range.epoch)) ?? 0n)
   const query = { from: range.from, to: range.to, withoutBriefRuns: true }
   const stored = await scope.reader.troubledLanes(cluster, range.epoch, 'workload', query)
-  const overdue = await overdueWorkloads(scope.reader, cluster, { ...range, revision: range.to, atMs: range.toMs })
-  const lanes = withOverdue(stored, overdue)
+  const end = { epoch: range.epoch, revision: range.to, atMs: range.toMs }
+  const overdue = await overdueWorkloads(scope.reader, cluster, end)
+  const remembered = rememberedPeriods(await failedRunsUntil(scope.reader, cluster, end), range).map(laneOfPeriod)
+  const lanes = [...withOverdue(stored, overdue), ...remembered]
     .map((one) => laneOf(one, range))
     .filter(({ spans }) => spans.length > 0)
   const ranked = [

@@ -6,7 +6,7 @@ import { badRequest } from '../../core/errors'
 import { minBigInt } from '../../core/int64'
 import { bytesOfText } from '../../core/text/keyBytes'
 import { parseInstant, timeOf } from '../../core/time/instant'
-import type { TrackedQuery } from '../../store/interfaces/workloads'
+import type { FailedRun, TrackedQuery } from '../../store/interfaces/workloads'
 import type { ClusterRow } from '../../store/store'
 import { digits, readCursor, writeCursor } from '../common/pageCursor'
 import { cacheFor } from '../common/readerCache'
@@ -16,6 +16,7 @@ import { workloadItems } from './items'
 import { labelsAndImages } from './labelsAndImages'
 import { addInsights, allPodRejections } from './podRejections'
 import { searchedPage, type WorkloadSearch } from './search'
+import { failedRunsUntil, rememberedAt } from './seriesFailures'
 import { resolveTimedPoint } from './span'
 
 /** Lists the workloads of a cluster at any point in history, unhealthy ones first. */
@@ -41,7 +42,7 @@ export async function workloads(scope: Scope, input: InputOf<'workloads'>): Prom
     search: input,
   }
   const early = await provisionalList(scope, cluster, selection, position !== null)
-  const { point, page, derivedThrough } = early ?? (await derivedList(scope, cluster, selection))
+  const { point, page, derivedThrough, failures } = early ?? (await derivedList(scope, cluster, selection))
   const { epoch, revision, atMs } = point
   const { rows, counts, healthCounts, sectionCounts, insightCounts } = page
   const total = Object.values(sectionCounts).reduce((sum, count) => sum + count)
@@ -49,7 +50,7 @@ export async function workloads(scope: Scope, input: InputOf<'workloads'>): Prom
   const stepsFrom =
     fromMs === null ? null : ((await scope.reader.revisionAt(cluster, epoch, fromMs, 'workloads')) ?? 0n)
   const end = offset + input.limit
-  const items = await workloadItems(scope, cluster, point, rows, stepsFrom, page.runCounts)
+  const items = await workloadItems(scope, cluster, point, rows, stepsFrom, { counts: page.runCounts, failures })
   return {
     revision: String(revision),
     at: timeOf(atMs),
@@ -85,17 +86,19 @@ async function derivedList(scope: Scope, cluster: ClusterRow, { at, role, query,
   const scanned = derivedThrough === 0n ? revision : minBigInt(revision, derivedThrough)
   const addedInsights = role === 'node' ? new Map() : await allPodRejections(scope.reader, cluster, point)
   const knownUntilMs = await knownUntil(scope.reader, cluster, point)
+  const isGrouped = query.groupsRuns && query.keys === undefined && role === 'workload'
+  const failures = isGrouped ? await failedRunsUntil(scope.reader, cluster, { ...point, revision: scanned }) : []
+  const judged = { ...query, atMs, knownUntilMs, addedInsights, rememberedFailures: rememberedAt(failures, atMs) }
   const page = await searchedPage(
     search,
-    (more) =>
-      scope.reader.trackedPage(cluster, epoch, scanned, role, { ...query, atMs, knownUntilMs, addedInsights, ...more }),
+    (more) => scope.reader.trackedPage(cluster, epoch, scanned, role, { ...judged, ...more }),
     async () => {
       const filter = { namespaces: query.namespaces, keys: query.keys }
       const versions = await scope.reader.trackedVersions(cluster, epoch, scanned, role, filter)
       return labelsAndImages(scope, cluster, epoch, versions)
     },
   )
-  return { point, derivedThrough, page: { ...page, rows: addInsights(page.rows, addedInsights) } }
+  return { point, derivedThrough, failures, page: { ...page, rows: addInsights(page.rows, addedInsights) } }
 }
 
 /** Lists the present workloads from their own status until the first read is derived (ADR 0073). Otherwise null. */
@@ -116,7 +119,8 @@ async function provisionalList(scope: Scope, cluster: ClusterRow, selection: Sel
   )
   // The provisional rows are deleted when the first read is derived, which can happen between two reads.
   if (await scope.reader.derivedThrough(cluster, epoch)) return null
-  return { point: { epoch, revision: empty.revision, atMs: empty.atMs, uncovered: null }, page, derivedThrough: 0n }
+  const point = { epoch, revision: empty.revision, atMs: empty.atMs, uncovered: null }
+  return { point, page, derivedThrough: 0n, failures: [] as FailedRun[] }
 }
 
 const cachedCounts = cacheFor<Awaited<ReturnType<Scope['reader']['trackedPage']>>>(60_000)
@@ -130,7 +134,9 @@ export async function workloadCounts(scope: Scope, cluster: ClusterRow, changeCo
   const query = { atMs: scope.nowMs, groupsRuns: true, offset: 0, limit: 0 }
   const page = await cachedCounts(scope.reader, cluster, `${newest.epoch} ${changeCounter}`, scope.nowMs, async () => {
     const knownUntilMs = await knownUntil(scope.reader, cluster, point)
-    return scope.reader.trackedPage(cluster, newest.epoch, derivedThrough, 'workload', { ...query, knownUntilMs })
+    const failures = await failedRunsUntil(scope.reader, cluster, { ...point, revision: derivedThrough })
+    const judged = { ...query, knownUntilMs, rememberedFailures: rememberedAt(failures, scope.nowMs) }
+    return scope.reader.trackedPage(cluster, newest.epoch, derivedThrough, 'workload', judged)
   })
   return { byStatus: page.counts, byHealth: page.healthCounts }
 }

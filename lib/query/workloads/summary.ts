@@ -3,9 +3,12 @@ import { needsAttention } from '../../core/cluster/healthRule'
 import { groupBy } from '../../core/groupBy'
 import { timeOf } from '../../core/time/instant'
 import type { RolloutRow, StateDelta } from '../../store/interfaces/workloads'
+import type { ClusterRow, StoreReader } from '../../store/store'
 import { clusterOf, type Scope } from '../common/scope'
+import { overdueWorkloads } from './deadlines'
 import { shownStatus } from './items'
 import { convergedBy, percentilesOf, rolloutsAsOf } from './rolloutSpans'
+import { failedRunsUntil, rememberedPeriods } from './seriesFailures'
 import { derivedSpanOf, type EpochSpan } from './span'
 import { meanPoints, steppedPoints } from './steppedPoints'
 
@@ -24,7 +27,9 @@ export async function workloadSummary(
   const { epoch, from, to, fromMs } = span
   // This is read first, because the derivation can commit between the following reads.
   const derivedThrough = String((await reader.derivedThrough(cluster, epoch)) ?? 0n)
-  const { states, replicas } = await reader.workloadDeltas(cluster, epoch, { from, to, fromMs, by: input.by })
+  const stored = await reader.workloadDeltas(cluster, epoch, { from, to, fromMs, by: input.by })
+  const { replicas } = stored
+  const states = [...stored.states, ...(await unstoredDeltas(reader, cluster, span, input.by))]
   const rollouts = await reader.rolloutsWithin(cluster, epoch, { from, to })
   const rolloutsByLabel = groupBy(rollouts, (row) => row[input.by])
   const replicaPoints = (field: 'desired' | 'available', extreme: typeof Math.max) =>
@@ -49,6 +54,23 @@ export async function workloadSummary(
       .map(([label, own]) => ({ label, ...totalsOf(own, rolloutsByLabel.get(label) ?? [], span, isDense) }))
       .sort((a, b) => unhealthy(b) - unhealthy(a) || order(a.label ?? '', b.label ?? '')),
   }
+}
+
+/** No transition is stored when a run becomes overdue, or while its series remembers a failure. */
+async function unstoredDeltas(reader: StoreReader, cluster: ClusterRow, span: EpochSpan, by: 'namespace' | 'kind') {
+  const end = { epoch: span.epoch, revision: span.to, atMs: span.toMs }
+  const deltas: StateDelta[] = []
+  for (const row of await overdueWorkloads(reader, cluster, end)) {
+    const state = { label: row[by], status: row.step.status, atMs: Math.max(row.step.atMs, span.fromMs) }
+    deltas.push({ ...state, health: 'Degraded', count: 1 })
+    if (row.step.run === null) deltas.push({ ...state, health: row.storedHealth, count: -1 })
+  }
+  for (const period of rememberedPeriods(await failedRunsUntil(reader, cluster, end), span)) {
+    const state = { label: period[by], status: 'Failed', health: 'Degraded' } as const
+    deltas.push({ ...state, atMs: period.fromMs, count: 1 })
+    if (period.toMs <= span.toMs) deltas.push({ ...state, atMs: period.toMs, count: -1 })
+  }
+  return deltas
 }
 
 const order = (a: string, b: string) => (a < b ? -1 : a > b ? 1 : 0)

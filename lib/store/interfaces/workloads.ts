@@ -359,6 +359,22 @@ export interface StatusLane {
   readonly steps: readonly StatusStepRow[]
 }
 
+/** A run that failed, and what became of that failure. */
+export interface FailedRun extends Omit<StatusLane, 'steps'> {
+  readonly series: string
+  /** The transition in which it failed. */
+  readonly revision: bigint
+  readonly seenMs: number
+  /** Earlier than `seenMs` if it failed before the recording or in a gap. */
+  readonly endedMs: number
+  /** When it was deleted or stopped being the latest result of its series. */
+  readonly leftMs: number | null
+  /** When equal work was seen to have succeeded. */
+  readonly repairedMs: number | null
+  /** The recent results of its series. */
+  readonly results: { readonly failed: number; readonly total: number }
+}
+
 /** From `atMs` on, `count` more workloads of a namespace or kind are in this state. `count` can be negative. */
 export interface StateDelta {
   readonly label: string | null
@@ -383,6 +399,8 @@ export interface TrackedRow extends StoredKeyName {
   readonly kind: string
   readonly group: string
   readonly step: WorkloadStepRow
+  /** True for one of the `rememberedFailures`. `step` is then the transition in which it failed. */
+  readonly isRemembered?: boolean
 }
 
 export interface TrackedVersion {
@@ -437,6 +455,8 @@ export interface TrackedQuery {
   readonly withInsight?: boolean
   /** Lists one run per series. Runs then count only if they are a problem. */
   readonly groupsRuns?: boolean
+  /** With `groupsRuns`, each of these stands for its series as it was when it failed, unless a run is a problem. */
+  readonly rememberedFailures?: readonly Pick<FailedRun, 'keyId' | 'revision'>[]
   /** Lists only the runs of this series, newest first. */
   readonly series?: string | undefined
   readonly sort?: { readonly by: WorkloadSort; readonly descending: boolean } | undefined
@@ -506,6 +526,14 @@ export interface WorkloadReader {
     /** `withoutBriefRuns` leaves out the runs that neither failed nor lasted long enough to be overdue. */
     range: { from: bigint; to: bigint; withoutBriefRuns?: boolean },
   ): Promise<StatusLane[]>
+  /** The failures of the runs that existed in the range, in no particular order. */
+  failedRuns(
+    cluster: ClusterRef,
+    epoch: number,
+    range: { from: bigint; to: bigint; countedFromMs: number },
+  ): Promise<FailedRun[]>
+  /** When a Job of this owner was last seen to complete. */
+  lastSuccessMs(cluster: ClusterRef, epoch: number, keyId: number, through: bigint): Promise<number | null>
   /** How the totals of all workloads changed in the range. The initial totals are returned as a delta at `fromMs`. */
   workloadDeltas(
     cluster: ClusterRef,

@@ -63,7 +63,15 @@ const signal = new AbortController().signal
 async function derive(cluster: ClusterRef, owner: Ownership): Promise<void> {
   const log = (message: string) => console.log(message)
   const { writer } = recording
-  await createDeriver({ cluster, writer, ownership: () => owner, clock: systemClock, signal, log }).catchUp()
+  await createDeriver({
+    fingerprintKey: Buffer.alloc(32, 1),
+    cluster,
+    writer,
+    ownership: () => owner,
+    clock: systemClock,
+    signal,
+    log,
+  }).catchUp()
 }
 
 async function acquireOwnership(writer: StoreWriter, cluster: ClusterRef): Promise<Ownership> {

@@ -250,6 +250,8 @@ export function fakeReader(record: FakeRecord): StoreReader {
     trackedVersions: async () => [],
     trackedPage: (_cluster, _epoch, _revision, _role, query) =>
       read(() => ({ ...new PageCollector(query).counts, rows: [] })),
+    failedRuns: async () => [],
+    lastSuccessMs: async () => null,
     troubledLanes: () => read(() => []),
     workloadDeltas: () => read(() => ({ states: [], replicas: [] })),
     terminatingPods: () => read(() => []),

@@ -59,7 +59,15 @@ export async function openAgedHistory(databaseUrl: string, fromMs: number) {
   const acquire = () => writer.acquire(cluster, owner, 1_000 * dayMs, nowMs)
   let ownership = await acquire()
   await writer.setEpochClusterId(cluster, ownership, 'a9ed')
-  const deriver = createDeriver({ cluster, writer, ownership: () => ownership, clock, signal, log: () => {} })
+  const deriver = createDeriver({
+    fingerprintKey: Buffer.alloc(32, 1),
+    cluster,
+    writer,
+    ownership: () => ownership,
+    clock,
+    signal,
+    log: () => {},
+  })
   const describer = createDescriber({ prefixes: [], fingerprintKey: Buffer.alloc(32) })
   const changes = createChangeWriter(writer, describer, deriver.wake)
   const attributor = createAttributor({ reader, store: audit, cluster, signal })

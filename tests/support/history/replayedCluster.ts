@@ -1,6 +1,7 @@
 import { onTestFinished } from 'vitest'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { ClusterRules } from '@/lib/alerts/engine/clusterRules'
+import { endCheckOf } from '@/lib/alerts/engine/endCheck'
 import { EventFeeds } from '@/lib/alerts/engine/eventFeeds'
 import { openClusterView } from '@/lib/alerts/evaluation/clusterView'
 import { effectiveRules } from '@/lib/alerts/rules/effectiveRules'
@@ -71,7 +72,15 @@ export async function replayedCluster(replay: Replay) {
   }
   const start = () => ({
     changes: createChangeWriter(writer, describerOf()),
-    deriver: createDeriver({ cluster, writer, ownership: () => ownership, clock, signal, log: console.log }),
+    deriver: createDeriver({
+      fingerprintKey: Buffer.alloc(32, 1),
+      cluster,
+      writer,
+      ownership: () => ownership,
+      clock,
+      signal,
+      log: console.log,
+    }),
   })
   let collector = start()
   const attributor = createAttributor({ reader, store: auditStore, cluster, signal })
@@ -80,6 +89,8 @@ export async function replayedCluster(replay: Replay) {
     openClusterView(reader, cluster),
     [],
     new EventFeeds(reader, cluster, { ...(await alerts.ruleFeeds(cluster.id)), fromMs: 0 }),
+    undefined,
+    endCheckOf(reader, cluster),
   )
   engine.setRules(effectiveRules(rules, []))
 

@@ -57,7 +57,15 @@ export async function openWorkloadDatabase(): Promise<WorkloadDatabase> {
     },
     async derive(signal = new AbortController().signal) {
       const log = (message: string) => console.log(message)
-      await createDeriver({ cluster, writer, ownership: () => ownership, clock: systemClock, signal, log }).catchUp()
+      await createDeriver({
+        fingerprintKey: Buffer.alloc(32, 1),
+        cluster,
+        writer,
+        ownership: () => ownership,
+        clock: systemClock,
+        signal,
+        log,
+      }).catchUp()
     },
     async close() {
       await reader.close()

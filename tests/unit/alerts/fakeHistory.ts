@@ -176,6 +176,7 @@ export class FakeHistory {
             candidates: [{ user: 'ada', actingAs: '', agent: '' }],
           })),
       revisionAt: async () => 99n,
+      failedRuns: async () => [],
       troubledLanes: async (_cluster, _epoch, role) =>
         this.#lanes.filter(({ kind }) => (kind === 'Node') === (role === 'node')),
       rollouts: async () => this.#rollouts,

@@ -17,6 +17,7 @@ afterEach(() => record.close())
 
 const derive = (watched: readonly string[], owner = 'collector') =>
   deriveUnwatched({
+    fingerprintKey: Buffer.alloc(32, 1),
     clusters: watched.map((name) => ({ name })),
     writer: record.writer,
     ingest: createIngest(record.writer, systemClock),

@@ -47,7 +47,15 @@ async function recorded(writes) {
   const { cluster, writer, reader, ownership, append } = await testDatabase()
   await append(changes)
   const { signal } = new AbortController()
-  await createDeriver({ cluster, writer, ownership: () => ownership, clock: systemClock, signal, log() {} }).catchUp()
+  await createDeriver({
+    fingerprintKey: Buffer.alloc(32, 1),
+    cluster,
+    writer,
+    ownership: () => ownership,
+    clock: systemClock,
+    signal,
+    log() {},
+  }).catchUp()
   const nowMs = timeOf(writes.at(-1)[0])
   const scopeOf = (namespaces) => ({
     reader: limitedReader(reader, { role: 'viewer', clusters: null, namespaces }),

@@ -25,6 +25,7 @@ it('does not date a problem, or count replicas, before the recording began', asy
   await append([state(20, 'new', 0)])
   const { signal } = new AbortController()
   await createDeriver({
+    fingerprintKey: Buffer.alloc(32, 1),
     cluster,
     writer,
     ownership: () => ownership,

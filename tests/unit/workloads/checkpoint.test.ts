@@ -38,7 +38,7 @@ function start({ cluster, writer, ownership }: TestDatabase, clock = systemClock
     }
   }
   const context = { cluster, writer: { ...writer, objectsAt }, ownership: () => ownership, clock, signal, log() {} }
-  return { ...createDeriver(context), decoded }
+  return { ...createDeriver({ ...context, fingerprintKey: Buffer.alloc(32, 1) }), decoded }
 }
 
 it('derives the same rows after restarts from current, stale and corrupt checkpoints', async () => {

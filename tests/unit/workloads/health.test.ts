@@ -40,6 +40,7 @@ async function recorded(changes, healthRules = [], healthScripts = []) {
   const signal = new AbortController().signal
   const derive = (rules = healthRules, through = writer, scripts = healthScripts) =>
     createDeriver({
+      fingerprintKey: Buffer.alloc(32, 1),
       cluster,
       writer: through,
       ownership: () => ownership,

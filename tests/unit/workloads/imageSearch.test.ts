@@ -22,6 +22,7 @@ async function historyOf(spec: object) {
   const { writer, reader, cluster, ownership, append, databaseUrl } = await testDatabase()
   await append([change(1, 'clusters.example.io', custom(spec), 'db')])
   await createDeriver({
+    fingerprintKey: Buffer.alloc(32, 1),
     ownership: () => ownership,
     signal,
     cluster,

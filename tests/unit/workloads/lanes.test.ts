@@ -18,6 +18,7 @@ async function lanesOf(limit: number, changes: ReturnType<typeof change>[], { ha
   await append(changes)
   const { signal } = new AbortController()
   await createDeriver({
+    fingerprintKey: Buffer.alloc(32, 1),
     cluster,
     writer,
     ownership: () => ownership,

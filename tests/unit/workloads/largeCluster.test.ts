@@ -34,7 +34,12 @@ async function deriveLargeGap(failsAt: (batch: DerivedBatch) => boolean) {
       await writer.writeDerived(batch)
     }
     const context = { cluster, ownership: () => ownership, clock: systemClock, log: () => {} }
-    return createDeriver({ ...context, writer: { ...writer, writeDerived }, signal: new AbortController().signal })
+    return createDeriver({
+      fingerprintKey: Buffer.alloc(32, 1),
+      ...context,
+      writer: { ...writer, writeDerived },
+      signal: new AbortController().signal,
+    })
   }
   const failure = await derive(failsAt).catchUp().catch(String)
   await derive(() => false).catchUp()

@@ -99,6 +99,7 @@ it.each(shortOrLong([12], [1, 12, 14]))(
       let deriver: Deriver | null = null
       async function derive() {
         deriver ??= createDeriver({
+          fingerprintKey: Buffer.alloc(32, 1),
           cluster,
           writer: failing,
           ownership: () => ownership,

@@ -40,7 +40,15 @@ async function startFirstRead() {
   const cluster = await writer.ensureCluster('prod', 'etcd', false)
   const ownership = await writer.acquire(cluster, 'test', 3_600_000, clock.nowMs())
   const { signal } = new AbortController()
-  const deriver = createDeriver({ cluster, writer, ownership: () => ownership, clock, signal, log: () => {} })
+  const deriver = createDeriver({
+    fingerprintKey: Buffer.alloc(32, 1),
+    cluster,
+    writer,
+    ownership: () => ownership,
+    clock,
+    signal,
+    log: () => {},
+  })
   const describer = createDescriber({ prefixes: ['/registry'], fingerprintKey: Buffer.alloc(32, 1) })
   const changeWriter = createChangeWriter(writer, describer, deriver.wake, deriver.listProvisionally)
   const target = { cluster, ownership, epoch: 1 }

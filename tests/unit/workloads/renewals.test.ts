@@ -9,7 +9,15 @@ async function deriving() {
   const { cluster, ownership, reader, ...database } = await openWorkloadDatabase()
   const [clock, stop, calls, next] = [new FakeClock(), new AbortController(), [] as string[], objectWriter()]
   const writer = counted(database.writer, calls)
-  const deriver = createDeriver({ cluster, writer, ownership: () => ownership, clock, signal: stop.signal, log() {} })
+  const deriver = createDeriver({
+    fingerprintKey: Buffer.alloc(32, 1),
+    cluster,
+    writer,
+    ownership: () => ownership,
+    clock,
+    signal: stop.signal,
+    log() {},
+  })
   const running = deriver.run()
   onTestFinished(async () => {
     stop.abort()

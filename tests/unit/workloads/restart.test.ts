@@ -45,6 +45,7 @@ it('derives the same rows despite random restarts and failed writes', async () =
         }
         const { cluster, ownership } = interrupted
         const deriver = createDeriver({
+          fingerprintKey: Buffer.alloc(32, 1),
           cluster,
           writer,
           ownership: () => ownership,

@@ -6,6 +6,7 @@ import { forMessage } from '@/lib/kubernetes/redact/forMessage'
 import { overdueWorkloads, withOverdue } from '@/lib/query/workloads/deadlines'
 import { insightMessage } from '@/lib/query/workloads/insightItems'
 import { withPodRejections } from '@/lib/query/workloads/podRejections'
+import { failedRunsUntil, isRemembered } from '@/lib/query/workloads/seriesFailures'
 import type {
   ClusterRef,
   RolloutRow,
@@ -15,7 +16,7 @@ import type {
   StoreReader,
   TrackedRole,
 } from '@/lib/store'
-import { insightsAt } from '@/lib/store/interfaces/workloads'
+import { type FailedRun, insightsAt } from '@/lib/store/interfaces/workloads'
 import { groupBy } from '../../../core/groupBy'
 import { labelsKey, type Measured } from '../measured'
 import { sharedProblems } from './problemStates'
@@ -27,6 +28,7 @@ interface EpochStatus {
   readonly fromMs: number
   readonly isRebuilding: boolean
   readonly lanes: readonly StatusLane[]
+  readonly failures: readonly FailedRun[]
   readonly rollouts: ReadonlyMap<number, readonly RolloutRow[]>
   /** The known problems of each unhealthy object. They are read only for a live evaluation (`isNow`). */
   readonly insights: ReadonlyMap<number, readonly StoredInsight[]>
@@ -51,14 +53,35 @@ export const workloadUnconvergedSeconds: RecordedState = {
           ...(hasFailedOnce(step, rollouts, insights, nowMs) && { reminders: 'false' }),
         },
       }))
+      const remembered = (epochAt(epochs, nowMs)?.failures ?? [])
+        .filter((failure) => isRemembered(failure, nowMs))
+        .sort((a, b) => b.endedMs - a.endedMs)
+        .map((failure) => ({
+          labels: labelsOf({ ...failure, name: failure.series }),
+          value: Math.max(0, (nowMs - failure.seenMs) / 1000),
+          details: {
+            ...messagesOf(`The run ${failure.name} failed, and no run with the same work has succeeded since.`),
+            ...problemOf(failure),
+            run: failure.name,
+            reminders: 'false',
+          },
+        }))
       const longestFirst = measured.sort((a, b) => b.value - a.value)
-      return [...groupBy(longestFirst, ({ labels }) => labelsKey(labels)).values()].flatMap(([first, ...others]) => {
-        if (first === undefined || others.length === 0) return first ?? []
-        const { reminders: _, ...details } = first.details
-        return { ...first, details }
-      })
+      return [
+        ...groupBy<Measured, string>([...longestFirst, ...remembered], ({ labels }) => labelsKey(labels)).values(),
+      ].flatMap(joinedRuns)
     }
   },
+}
+
+/** The first run describes the alert of a series. Several single failures are repeated at most once a day. */
+function joinedRuns(runs: readonly Measured[]): Measured | [] {
+  const [first] = runs
+  if (first === undefined || runs.length === 1) return first ?? []
+  const { reminders: _, ...details } = first.details ?? {}
+  const areSingle = runs.every((run) => run.details?.reminders === 'false')
+  const value = runs.reduce((longest, run) => Math.max(longest, run.value), 0)
+  return { ...first, value, details: areSingle ? { ...details, reminders: 'daily' } : details }
 }
 
 /** Whether the only fault is one failed run. The runs of a CronJob are stored among its rollouts. */
@@ -158,6 +181,7 @@ async function readEpochStatuses(
     const from = (await reader.revisionAt(cluster, epoch, fromMs, isNow ? undefined : 'workloads')) ?? 0n
     const point = { epoch, revision: to, atMs: toMs }
     const overdue = row === null || role === 'node' ? [] : await overdueWorkloads(reader, row, point)
+    const failures = role === 'node' ? [] : await failedRunsUntil(reader, cluster, point, fromMs)
     const stored = withOverdue(await reader.troubledLanes(cluster, epoch, role, { from, to }), overdue)
     const lanes = isNow
       ? stored.map((lane) => ({ ...lane, steps: lane.steps.map((step) => clampTimes(step, fromMs)) }))
@@ -170,7 +194,8 @@ async function readEpochStatuses(
     const explained =
       row === null ? [] : await withPodRejections(reader, row, { epoch, revision: to, atMs: toMs }, unhealthy)
     const insights = new Map(explained.map(({ keyId, step }) => [keyId, step.insights]))
-    found.push({ fromMs: firstMs, lanes, rollouts, insights, isRebuilding: await reader.isRebuilding(cluster, epoch) })
+    const isRebuilding = await reader.isRebuilding(cluster, epoch)
+    found.push({ fromMs: firstMs, lanes, failures, rollouts, insights, isRebuilding })
   }
   return found
 }
@@ -186,8 +211,10 @@ function clampTimes(step: StatusStepRow, nowMs: number): StatusStepRow {
     : step
 }
 
+const epochAt = (epochs: readonly EpochStatus[], nowMs: number) => epochs.findLast(({ fromMs }) => fromMs <= nowMs)
+
 function unhealthyAt(epochs: readonly EpochStatus[], nowMs: number) {
-  const epoch = epochs.findLast(({ fromMs }) => fromMs <= nowMs)
+  const epoch = epochAt(epochs, nowMs)
   // Workload status is stale during a rebuild. Throwing makes the rule keep its open alerts and open no new ones.
   if (epoch?.isRebuilding)
     throw new AppError('NOT_COVERED', 'Workload history is being reprocessed. This rule continues afterwards.')
@@ -211,7 +238,7 @@ function isUnhealthy({ status, health }: StatusStepRow): boolean {
   return needsAttention(health) || status === 'Unknown'
 }
 
-function labelsOf({ kind, namespace, name }: StatusLane): Record<string, string> {
+function labelsOf({ kind, namespace, name }: Omit<StatusLane, 'steps'>): Record<string, string> {
   return { kind, ...(namespace === null ? {} : { namespace }), name }
 }
 

@@ -64,7 +64,7 @@ export function createKeptRows(statements: Statements, existing: ExistingWorkloa
     // The cast is safe, because the key includes the columns.
     const rows = (isUsable ? known.rows.filter(({ keyId }) => !outdated.has(keyId)) : []) as Row[]
     if (!isUsable || changed.length > 0)
-      for await (const some of scan(isUsable ? changed : undefined)) rows.push(...some)
+      for await (const some of scan(isUsable ? changed : undefined)) for (const row of some) rows.push(row)
     const kept = { generation, revision: minBigInt(revision, state?.through ?? 0n), rows }
     cache.set(key, kept, key.length + rowBytes * rows.length)
     return rows
@@ -80,4 +80,10 @@ export function createKeptRows(statements: Statements, existing: ExistingWorkloa
     return rows
   }
   return readInOrder
+}
+
+/** The readers of workloads share these, and thereby one limit on their memory. */
+export interface WorkloadCaches {
+  readonly existing: ExistingWorkloads
+  readonly keptRows: ReturnType<typeof createKeptRows>
 }

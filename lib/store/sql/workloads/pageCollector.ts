@@ -64,6 +64,16 @@ export class PageCollector {
     this.#last = this.#kept.at(-1)
   }
 
+  /** Lets a failure stand for its series, and returns whether it does. Call it after the last rows. */
+  addRemembered(row: Listed): boolean {
+    if (row.run === null || !this.#isCounted(row, this.#insightsOf(row))) return false
+    const id = seriesId(row.kind, row.keyName.namespace, row.run)
+    const known = this.#series.get(id)
+    if (known !== undefined && isTroubled(known.row, this.query.atMs)) return false
+    this.#series.set(id, { row, count: known?.count ?? 0 })
+    return true
+  }
+
   /** Returns the page. Call it once, after the last rows and before reading the counts. */
   keyIds(): number[] {
     const { atMs, offset, limit } = this.query

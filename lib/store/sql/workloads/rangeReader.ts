@@ -12,7 +12,8 @@ import type { ClusterRef } from '../../store'
 import type { ReadParts } from '../changes/changeColumns'
 import { code, flag, int, mapped, ofTable, type RowOf, type RowShape } from '../engine/columns'
 import { nextTurn } from '../engine/readTurns'
-import { createExistingWorkloads } from './existingWorkloads'
+import { failedRunsOf, type RunStep } from './failedRuns'
+import type { WorkloadCaches } from './keptRows'
 import {
   healthColumns,
   healthSql,
@@ -22,6 +23,7 @@ import {
   nameColumns,
   needsAttentionSql,
   rolloutColumns,
+  stepColumns,
 } from './workloadColumns'
 
 /** Reads what happened to all tracked objects during a range of revisions (ADR 0044). */
@@ -49,12 +51,20 @@ const isBriefRun = `(s.run IS NOT NULL AND NOT ${isDegradedSql} AND coalesce((SE
 /** The kinds in the replica totals. Others run to completion, or own one of these kinds and would be counted twice. */
 const replicatedKinds = ['Deployment', 'StatefulSet', 'DaemonSet']
 
+interface ScannedRange {
+  readonly epochId: number
+  readonly role: TrackedRole
+  readonly from: bigint
+  readonly to: bigint
+  readonly keyIds?: readonly number[] | undefined
+}
+
 export function createRangeReader(
   { statements, labels }: ReadParts,
   epochIdOf: (cluster: ClusterRef, epoch: number) => number,
-): Pick<WorkloadReader, 'rolloutsWithin' | 'troubledLanes' | 'workloadDeltas'> {
+  { existing, keptRows }: WorkloadCaches,
+): Pick<WorkloadReader, 'failedRuns' | 'rolloutsWithin' | 'troubledLanes' | 'workloadDeltas'> {
   const { dialect } = statements
-  const existing = createExistingWorkloads(statements)
   const kind = mapped(labels.column('w.kind_id'), (label) => label ?? '')
   const namespace = labels.column('k.namespace_id')
   const state = { keyId: int('w.key_id'), atMs: int('s.at_ms'), status: code(stepStatusCodes)('s.status') }
@@ -63,13 +73,13 @@ export function createRangeReader(
 
   /** Runs a query for each batch of the objects `w` that existed in the range `span`. `rest` can refer to both. */
   async function scan<S extends RowShape>(
-    { epochId, role, from, to }: { epochId: number; role: TrackedRole; from: bigint; to: bigint },
+    { epochId, role, from, to, keyIds }: ScannedRange,
     columns: S,
     { joins, rest }: { joins: string; rest: string },
     visit: (row: RowOf<S>) => void,
   ): Promise<void> {
     const scope = [epochId, codeOf(roleCodes, role)] as const
-    const ids = existing(...scope, from)
+    const ids = keyIds ?? existing(...scope, from)
     const objects = `w.epoch_id = ? AND w.role = ? AND w.key_id ${ids ? dialect.inIntegers : '> ? AND w.key_id <= ?'}`
     const endOfBatch = statements
       .select(int('w.key_id'))
@@ -116,6 +126,24 @@ export function createRangeReader(
         else lanes.push({ keyId, kind, namespace: keyName.namespace, name: keyName.name ?? '', steps: [step] })
       })
       return lanes
+    },
+
+    async failedRuns(cluster, epoch, { from, to, countedFromMs }) {
+      const { revision, health, run } = stepColumns(labels)
+      const columns = { ...state, revision, health, run, kind, keyName: nameColumns(labels, dialect) }
+      const epochId = epochIdOf(cluster, epoch)
+      // Only a finished run that is no part has two slashes in a row.
+      const hasResult = "coalesce(s.series, '') LIKE '%//%'"
+      const rest = `AND (SELECT 1 FROM workload_step AS s WHERE ${inRange} AND ${hasResult} LIMIT 1) = 1
+        AND (${hasResult} OR ${differsIn(hasResult)}) ORDER BY w.key_id, s.revision`
+      const list = { epochId, role: codeOf(roleCodes, 'workload'), revision: to, name: `results ${from}` }
+      const steps = await keptRows(list, async function* (keyIds) {
+        const rows: RunStep[] = []
+        const range = { epochId, role: 'workload', from, to, keyIds } as const
+        await scan(range, columns, { joins: `${withKey} ${withSteps}`, rest }, (row) => rows.push(row))
+        yield rows
+      })
+      return failedRunsOf(steps, countedFromMs)
     },
 
     async workloadDeltas(cluster, epoch, { fromMs, by, namespaces, ...range }) {

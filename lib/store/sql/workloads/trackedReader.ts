@@ -1,3 +1,4 @@
+import type { RunHealth } from '@/lib/core/cluster/runs'
 import type { WorkloadSort } from '@/lib/core/cluster/workloadOrder'
 import { median } from '@/lib/core/median'
 import type { SortValue } from '@/lib/core/text/compareValues'
@@ -26,8 +27,7 @@ import {
 } from '../engine/columns'
 import { nextTurn } from '../engine/readTurns'
 import { sweepState } from '../retention/sweepLease'
-import { createExistingWorkloads } from './existingWorkloads'
-import { createKeptRows } from './keptRows'
+import type { WorkloadCaches } from './keptRows'
 import { PageCollector } from './pageCollector'
 import {
   healthColumns,
@@ -62,14 +62,19 @@ interface Point {
   readonly role: TrackedRole
 }
 
+const asLatest = <Step extends Pick<RunHealth, 'run'>>(step: Step): Step => ({
+  ...step,
+  run: step.run && { ...step.run, state: 'latest' },
+})
+
 const constant = <T>(value: T): SqlColumn<T> => ({ expressions: [], isBig: false, read: () => value })
 
 export function createTrackedReader(
   { statements, labels }: ReadParts,
   epochIdOf: (cluster: ClusterRef, epoch: number) => number,
+  { existing, keptRows }: WorkloadCaches,
 ): Pick<WorkloadReader, 'trackedAt' | 'trackedVersions' | 'trackedPage'> {
   const { dialect } = statements
-  const existing = createExistingWorkloads(statements)
   const labelOf = (sql: string) => mapped(labels.column(sql), (label) => label ?? '')
   const kindColumns = { kind: labelOf('w.kind_id'), group: labelOf('w.group_id') }
   const insights = insightsAt('w.key_id', 'w.epoch_id', 'point.revision')
@@ -133,8 +138,6 @@ export function createTrackedReader(
       after = last.after
     }
   }
-
-  const keptRows = createKeptRows(statements, existing)
 
   /** Like `scan`, in any order. The rows of a whole cluster are kept, and only its changed objects are read again. */
   async function* listed<S extends { keyId: SqlColumn<number> } & RowShape>(
@@ -220,8 +223,20 @@ export function createTrackedReader(
       const at = { cluster, epoch, revision, role }
       for await (const rows of listed(at, { namespaces: query.namespaces, keys: query.keys }, columns))
         collector.add(rows)
+      const failedAt = new Map<number, bigint>()
+      for (const { keyId, revision } of query.rememberedFailures ?? []) {
+        const filter = { namespaces: query.namespaces, keyIds: [keyId] }
+        for await (const [row] of scan({ ...at, revision }, filter, columns))
+          if (row !== undefined && collector.addRemembered(asLatest(row))) failedAt.set(keyId, revision)
+      }
       const keyIds = collector.keyIds()
-      const rows = keyIds.length === 0 ? [] : await trackedAt(cluster, epoch, revision, role, { keyIds })
+      const present = keyIds.filter((keyId) => !failedAt.has(keyId))
+      const rows = present.length === 0 ? [] : await trackedAt(cluster, epoch, revision, role, { keyIds: present })
+      for (const [keyId, failedRevision] of failedAt) {
+        if (!keyIds.includes(keyId)) continue
+        const found = await trackedAt(cluster, epoch, failedRevision, role, { keyIds: [keyId] })
+        rows.push(...found.map((row) => ({ ...row, step: asLatest(row.step), isRemembered: true })))
+      }
       const byId = new Map(rows.map((row) => [row.keyId, row]))
       return { ...collector.counts, rows: keyIds.flatMap((keyId) => byId.get(keyId) ?? []) }
     },

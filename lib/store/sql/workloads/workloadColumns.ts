@@ -54,16 +54,24 @@ export const hasFailedSql = (keyId: string) => `((SELECT 1 FROM workload_step AS
 
 const isPastRunSql = `coalesce(s.run, -1) = ${codeOf(runStates, 'past')}`
 
-/** For a part of another run, the column `series` has the form `SERIES/KIND/NAME`. */
 export const columnsOfRun = (run: Run | null) => ({
   run: run ? codeOf(runStates, run.state) : null,
-  series: run ? [run.series, ...(run.partOf ? [run.partOf.kind, run.partOf.name] : [])].join('/') : null,
+  series: run ? [run.series, ...detailsOf(run)].join('/') : null,
 })
+
+/** The column `series` has the form `SERIES/KIND/NAME` for a part, and `SERIES//WORK/CREATED/ENDED` for a result. */
+function detailsOf({ partOf, result }: Run): string[] {
+  if (partOf) return [partOf.kind, partOf.name]
+  return result ? ['', result.work, ...[result.createdMs, result.endedMs].map((ms) => Math.round(ms).toString(36))] : []
+}
 
 const runColumn = mapped({ code: int.orNull('s.run'), text: text.orNull('s.series') }, ({ code, text }): Run | null => {
   if (code === null) return null
-  const [series = '', kind, name = ''] = text?.split('/') ?? []
-  return { series, state: fromCode(runStates, code), partOf: kind === undefined ? null : { kind, name } }
+  const [series = '', kind, name = '', created, ended = ''] = text?.split('/') ?? []
+  const state = fromCode(runStates, code)
+  if (created === undefined) return { series, state, partOf: kind === undefined ? null : { kind, name } }
+  const result = { work: name, createdMs: Number.parseInt(created, 36), endedMs: Number.parseInt(ended, 36) }
+  return { series, state, partOf: null, result }
 })
 
 export const needsAttentionSql = `(${healthSql} IN (${healthCodes.filter(needsAttention).map((one) => codeOf(healthCodes, one))})

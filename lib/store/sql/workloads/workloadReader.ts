@@ -9,6 +9,8 @@ import { batchCalls } from '../engine/batchCalls'
 import { blob, code, int, int64, type RowOf } from '../engine/columns'
 import { nextTurn } from '../engine/readTurns'
 import type { BoundSelect } from '../engine/statements'
+import { createExistingWorkloads } from './existingWorkloads'
+import { createKeptRows } from './keptRows'
 import { createProvisionalReader } from './provisionalWorkloads'
 import { createRangeReader } from './rangeReader'
 import { createTrackedReader } from './trackedReader'
@@ -31,6 +33,8 @@ export function createWorkloadReader(parts: ReadParts): WorkloadReader {
   const keyName = keyNameColumns(labels)
   const keyById = statements.select(keyName).from('key AS k WHERE k.id = ?')
   const epochIds = new Map<string, number>()
+  const existing = createExistingWorkloads(statements)
+  const shared = { existing, keptRows: createKeptRows(statements, existing) }
 
   /** Cached, because an epoch's ID never changes. */
   function epochIdOf(cluster: ClusterRef, epoch: number): number {
@@ -70,8 +74,8 @@ export function createWorkloadReader(parts: ReadParts): WorkloadReader {
   }
 
   return {
-    ...createTrackedReader(parts, epochIdOf),
-    ...createRangeReader(parts, epochIdOf),
+    ...createTrackedReader(parts, epochIdOf, shared),
+    ...createRangeReader(parts, epochIdOf, shared),
     provisionalPage: createProvisionalReader(statements),
 
     async derivedThrough(cluster, epoch) {
@@ -84,6 +88,14 @@ export function createWorkloadReader(parts: ReadParts): WorkloadReader {
         .select(int('1'))
         .from('derivation WHERE epoch_id = ? AND (rules IS NULL OR through < rebuild_through)')
       return select.get(epochIdOf(cluster, epoch)) !== undefined
+    },
+
+    async lastSuccessMs(cluster, epoch, keyId, through) {
+      const select = statements
+        .select(int('ended_ms'))
+        .from(`rollout WHERE key_id = ? AND epoch_id = ? AND ended_revision <= ?
+           AND cause = ${codeOf(causeCodes, 'run')} AND converged_ms IS NOT NULL ORDER BY from_revision DESC LIMIT 1`)
+      return select.get(keyId, epochIdOf(cluster, epoch), through) ?? null
     },
 
     async trackedStep(cluster, epoch, keyId, revision) {

@@ -51,7 +51,15 @@ async function firing(ruleName: string, objects: object) {
     ),
   )
   const { signal } = new AbortController()
-  await createDeriver({ cluster, writer, ownership: () => ownership, clock: systemClock, signal, log() {} }).catchUp()
+  await createDeriver({
+    fingerprintKey: Buffer.alloc(32, 1),
+    cluster,
+    writer,
+    ownership: () => ownership,
+    clock: systemClock,
+    signal,
+    log() {},
+  }).catchUp()
   const { rule } = effectiveRules(builtInRules, []).find((one) => one.rule.name === ruleName)
   history.nowMs = timeOf(3_600)
   history.save({ ...rule, thresholds: [{ severity: 'warning', value: 0, forMs: 0 }] })

@@ -24,7 +24,14 @@ async function historyOf(changes: ReturnType<typeof change>[]) {
   const { writer, reader, cluster, ownership, append, databaseUrl } = await testDatabase()
   await append(changes)
   const run = { ownership: () => ownership, signal: new AbortController().signal }
-  await createDeriver({ ...run, cluster, writer, clock: systemClock, log: () => {} }).catchUp()
+  await createDeriver({
+    fingerprintKey: Buffer.alloc(32, 1),
+    ...run,
+    cluster,
+    writer,
+    clock: systemClock,
+    log: () => {},
+  }).catchUp()
   return {
     reader,
     cluster,

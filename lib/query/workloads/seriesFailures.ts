@@ -1,0 +1,106 @@
+import { failureMemoryMs, seriesId } from '../../core/cluster/runs'
+import { groupBy } from '../../core/groupBy'
+import { hourMs } from '../../core/time/lengths'
+import type { TimeSpan } from '../../core/time/timeSpan'
+import type { FailedRun, StatusLane, StatusStepRow } from '../../store/interfaces/workloads'
+import type { ClusterRef, StoreReader } from '../../store/store'
+import { cacheFor } from '../common/readerCache'
+
+/**
+ * A series remembers a failure for a day after its run was deleted, or was followed by other work. Only a success of
+ * the same work ends it sooner (ADR 0095).
+ */
+
+interface Point {
+  readonly epoch: number
+  readonly revision: bigint
+  readonly atMs: number
+}
+
+const startRevisions = cacheFor<bigint | null>(hourMs)
+
+/** Returns the failed runs that can be remembered at some time from `fromMs` to the point, and some others. */
+export async function failedRunsUntil(
+  reader: StoreReader,
+  cluster: ClusterRef,
+  { epoch, revision, atMs }: Point,
+  fromMs = atMs,
+): Promise<FailedRun[]> {
+  const countedFromMs = fromMs - failureMemoryMs
+  // The store keeps the rows of a range for as long as its start stays the same.
+  const startMs = countedFromMs - (countedFromMs % hourMs)
+  const from = await startRevisions(reader, cluster, `${epoch} ${startMs}`, atMs, () =>
+    reader.revisionAt(cluster, epoch, startMs),
+  )
+  return reader.failedRuns(cluster, epoch, { from: from ?? 0n, to: revision, countedFromMs })
+}
+
+export const seriesIdOf = ({ kind, namespace, series }: FailedRun): string =>
+  seriesId(kind, namespace, { series, partOf: null })
+
+/** Returns the period in which only its series has the failure. It is empty if the run itself still has it. */
+function memoryOf({ leftMs, repairedMs, endedMs }: FailedRun): TimeSpan {
+  return { fromMs: leftMs ?? Infinity, toMs: Math.min(repairedMs ?? Infinity, endedMs + failureMemoryMs) }
+}
+
+export function isRemembered(failure: FailedRun, atMs: number): boolean {
+  const { fromMs, toMs } = memoryOf(failure)
+  return fromMs <= atMs && atMs < toMs
+}
+
+/** Returns the newest remembered failure of each series. */
+export function rememberedAt(failures: readonly FailedRun[], atMs: number): FailedRun[] {
+  const remembered = failures.filter((failure) => isRemembered(failure, atMs)).sort((a, b) => a.endedMs - b.endedMs)
+  return [...new Map(remembered.map((failure) => [seriesIdOf(failure), failure])).values()]
+}
+
+/** Returns a failure for each period in which its series remembers one, and has no run that is a failure itself. */
+export function rememberedPeriods(failures: readonly FailedRun[], range: TimeSpan): (FailedRun & TimeSpan)[] {
+  return [...groupBy(failures, seriesIdOf).values()].flatMap((own) => {
+    const edges = own
+      .flatMap((failure) => {
+        const { fromMs, toMs } = memoryOf(failure)
+        const whileLatest = [
+          { failure, atMs: failure.seenMs, latest: 1, remembered: 0 },
+          { failure, atMs: fromMs, latest: -1, remembered: 0 },
+        ]
+        const afterwards = [
+          { failure, atMs: fromMs, latest: 0, remembered: 1 },
+          { failure, atMs: toMs, latest: 0, remembered: -1 },
+        ]
+        return fromMs < toMs ? [...whileLatest, ...afterwards] : whileLatest
+      })
+      .filter(({ atMs }) => atMs <= range.toMs)
+      .sort((a, b) => a.atMs - b.atMs)
+    const periods: (FailedRun & TimeSpan)[] = []
+    let latest = 0
+    let remembered = 0
+    let shown: FailedRun | undefined
+    for (const [index, edge] of edges.entries()) {
+      latest += edge.latest
+      remembered += edge.remembered
+      if (edge.remembered > 0) shown = edge.failure
+      const fromMs = Math.max(edge.atMs, range.fromMs)
+      const toMs = edges[index + 1]?.atMs ?? Infinity
+      if (shown !== undefined && latest === 0 && remembered > 0 && fromMs < toMs)
+        periods.push({ ...shown, fromMs, toMs })
+    }
+    return periods
+  })
+}
+
+/** Draws a remembered period as the lane of a run that stays failed. */
+export function laneOfPeriod({ keyId, kind, namespace, name, series, ...period }: FailedRun & TimeSpan): StatusLane {
+  const failed: StatusStepRow = {
+    atMs: period.fromMs,
+    sinceMs: period.seenMs,
+    status: 'Failed',
+    reason: null,
+    health: 'Degraded',
+    healthReason: null,
+    healthSinceMs: period.seenMs,
+    run: { series, state: 'latest', partOf: null },
+  }
+  const ended: StatusStepRow = { ...failed, atMs: period.toMs, status: 'gone', health: 'Unknown' }
+  return { keyId, kind, namespace, name, steps: period.toMs === Infinity ? [failed] : [failed, ended] }
+}
