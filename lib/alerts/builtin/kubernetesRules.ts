@@ -11,7 +11,7 @@ export const kubernetesRules: readonly BuiltInRule[] = [
         '{{ cluster }}: {{ labels.kind }} {{ labels.namespace }}/{{ labels.name }} has not converged for {{ value }}',
       description: '{{ labels.message }}',
       meaning:
-        'A workload or custom resource has been Progressing or Degraded for a long time. A failed run counts until a later one succeeds.',
+        'A workload or custom resource has been Progressing or Degraded for a long time. A failed run counts until the same work succeeds.',
       impact: 'The workload may be running an old version or too few replicas.',
       diagnosis: [
         'Open the workload on Workloads. Compare desired and actual state, and read the Pod statuses and events.',

@@ -215,7 +215,8 @@ export class ClusterRules {
       if (lost !== null || alert.changes !== undefined || this.#checkEnd === undefined) return lost
       const { activeMs, firedMs } = alert
       const labels = stored?.labels ?? alert.labels
-      return this.#checkEnd(rule, { labels, activeMs, startsMs: firedMs ?? activeMs, endsMs }, view.nowMs)
+      const run = stored?.annotations.run ?? alert.details.run
+      return this.#checkEnd(rule, { labels, run, activeMs, startsMs: firedMs ?? activeMs, endsMs }, view.nowMs)
     }
   }
 

@@ -7,7 +7,7 @@ import { isSeenOver, presentStatus } from '../notify/incidents/presentStatus'
 import type { EndReason, EndVerdict } from '../rules/endReasons'
 import { lostAuditOf } from './lostAudit'
 import { type EndingAlert, lostKeysOf } from './lostKeys'
-import { hasUnrepairedRun } from './unrepairedRuns'
+import { lostRunOf } from './lostRun'
 
 /** An alert also ends if there is nothing left to measure. This check looks for that in the database. */
 export type EndCheck = (rule: AlertRuleInput, alert: EndingAlert, nowMs: number) => Promise<EndVerdict>
@@ -32,8 +32,7 @@ async function lostSubjectOf(
   const { incident, member } = alert.labels
   if (incident !== undefined) return (await hasLastingFault(scope, row, incident)) ? 'end-unseen' : null
   if (member !== undefined && (await isMemberGone(scope, row, alert))) return 'subject-gone'
-  if (await hasUnrepairedRun(scope, row, alert, rule)) return 'not-repeated'
-  return lostKeysOf(scope, row, alert, rule)
+  return (await lostRunOf(scope, row, alert)) ?? lostKeysOf(scope, row, alert, rule)
 }
 
 async function hasLastingFault(scope: Scope, row: ClusterRow, id: string): Promise<boolean> {

@@ -19,6 +19,8 @@ import { expressionOf } from '../rules/expressionOf'
 
 export interface EndingAlert {
   readonly labels: Labels
+  /** The run that it named last. Its label `name` is then that of the series. */
+  readonly run?: string | undefined
   readonly activeMs: number
   readonly startsMs: number
   /** When its condition became false. */

@@ -14,6 +14,8 @@ const member = z.object({
     .object({
       state: z.enum(['firing', 'over', 'acknowledged', 'resolved']),
       summary: z.string().optional(),
+      /** The run that it named. */
+      run: z.string().optional(),
       /** Releases up to 1.5 stored how many changes the alert had counted. */
       changes: z.number().optional(),
     })

@@ -132,10 +132,10 @@ export function repeatTime(
   if (rules.keepAlive) return members.some((one) => isOpen(one) || one.told?.state === 'resolved') ? dueMs : null
   const reminded = unmuted.filter((one) => isOpen(one) && one.alert.acknowledged === null)
   if (reminded.length === 0) return null
-  // A single failed run gets no reminder. It is still checked, because the next run can fail too.
-  const isDailyDue = Math.max(dueMs, situation.nowMs) >= (lastMs ?? 0) + dayMs
-  const wantsReminder = ({ alert: { annotations } }: GroupMember) =>
-    annotations.reminders === 'daily' ? isDailyDue : annotations.reminders !== 'false'
+  // A single failed run gets no reminder. If another run of its series fails, that is sent after a day.
+  const hasDayPassed = Math.max(dueMs, situation.nowMs) >= (lastMs ?? 0) + dayMs
+  const wantsReminder = ({ alert: { annotations }, told }: GroupMember) =>
+    annotations.reminders !== 'false' || (hasDayPassed && (told?.run ?? annotations.run) !== annotations.run)
   const mayRemind = reminded.some((member) => wantsReminder(member) && isCurrent(member, situation))
   return mayRemind || dueMs > situation.nowMs ? dueMs : situation.nowMs + heldCheckMs
 }

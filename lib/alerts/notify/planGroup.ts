@@ -148,8 +148,12 @@ function isKnownProblem({ alert, told }: GroupMember, members: readonly GroupMem
     other.rule === incidentRule
       ? alert.rule !== incidentRule
       : problem !== undefined && other.annotations.problem === problem && runbookOf(alert.rule) !== null
+  // A single failed run stays open for a day without reminders, so it must not stand for anything else.
   const covers = (other: GroupMember) =>
-    isOpen(other) && hasSameCause(other.alert) && severityRank[other.alert.severity] >= severityRank[alert.severity]
+    (other.alert.annotations.reminders !== 'false' || alert.annotations.run !== undefined) &&
+    isOpen(other) &&
+    hasSameCause(other.alert) &&
+    severityRank[other.alert.severity] >= severityRank[alert.severity]
   return !told && members.some(covers)
 }
 
@@ -181,7 +185,8 @@ function planMessage(
   const members = group.members
     .filter((one) => muted.has(one) || one.alert.firing || resendsResolution(one))
     .map((one): GroupMember => {
-      const told = { ...one.told, state: stateOf(one) } as const
+      const { run } = one.alert.annotations
+      const told = { ...one.told, state: stateOf(one), ...(run !== undefined && { run }) } as const
       return muted.has(one) ? one : { ...withChangesSent(one), told, outdatedSinceMs: undefined }
     })
   const { toldFaults, faultNews } = tellFaults(group, included, causes, nowMs)

@@ -17,6 +17,9 @@ export function workOf(resource: string, object: JsonObject): string {
     container.command ?? [],
     container.args ?? [],
     container.envFrom ?? [],
+    objectsAt(container, 'volumeMounts').flatMap(
+      (mount) => textAt(mount, 'subPath') || textAt(mount, 'subPathExpr') || [],
+    ),
     objectsAt(container, 'env')
       .map((variable) => `${textAt(variable, 'name')}=${sourceOf(variable, metadataOf(pod))}`)
       .sort(),
@@ -35,10 +38,6 @@ function sourceOf(variable: JsonObject, metadata: JsonObject): string {
 }
 
 /** The name of a volume is left out, because that of the service account's token is random. */
-const dataOf = (volume: JsonObject): string | [] =>
-  textAt(objectAt(volume, 'persistentVolumeClaim'), 'claimName') ??
-  textAt(objectAt(volume, 'configMap'), 'name') ??
-  textAt(objectAt(volume, 'secret'), 'secretName') ??
-  textAt(objectAt(volume, 'hostPath'), 'path') ??
-  textAt(objectAt(volume, 'nfs'), 'path') ??
-  []
+function dataOf({ name: _name, emptyDir, downwardAPI, ...source }: JsonObject): number | [] {
+  return emptyDir === undefined && downwardAPI === undefined ? hashOf(source) : []
+}

@@ -20,6 +20,12 @@ const podsFor = {
   }),
   secret: (tenant) => ({ spec: { containers: [{ name: 'main', envFrom: [{ secretRef: { name: tenant } }] }] } }),
   claim: (tenant) => ({ spec: { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: tenant } }] } }),
+  subpath: (tenant) => ({
+    spec: { containers: [{ name: 'main', volumeMounts: [{ name: 'data', subPath: tenant }] }] },
+  }),
+  projected: (tenant) => ({
+    spec: { volumes: [{ name: 'data', projected: { sources: [{ secret: { name: tenant } }] } }] },
+  }),
   label: (tenant) => {
     const valueFrom = { fieldRef: { fieldPath: "metadata.labels['tenant']" } }
     return {
@@ -65,7 +71,7 @@ interface PlayedRun {
   endedMs: number
 }
 
-/** Plays series that each run once in two hours for a day, and returns all their runs. */
+/** Plays series that each run once an hour for half a day, and returns all their runs. */
 function playSeries(script, seed: number): PlayedRun[] {
   const random = seededRandom(seed)
   const pick = <T>(values: readonly T[]) => values[Math.floor(random() * values.length)]
@@ -75,12 +81,12 @@ function playSeries(script, seed: number): PlayedRun[] {
     for (const failureRate of [0, 0.2, 0.6]) {
       const series = `${way}-${{ 0: 'good', 0.2: 'flaky', 0.6: 'poor' }[failureRate]}`
       const kind = pick(['Job', 'Job', 'Pod'] as const)
-      const ttlMs = pick([0, 100_000, 5 * hourMs, Infinity])
+      const ttlMs = pick([0, 100_000, 2 * hourMs, Infinity])
       const hasOneName = ttlMs < hourMs && random() < 0.4
-      const offsetMs = Math.floor(random() * 12) * stepMs + minuteMs
+      const offsetMs = Math.floor(random() * 6) * stepMs + minuteMs
       for (let number = 0; number < 12; number++) {
         const played = { series, tenant: pick(['ada', 'bob', 'eve']), isGood: random() >= failureRate, endedMs: 0 }
-        const atMs = startMs + offsetMs + number * 2 * hourMs
+        const atMs = startMs + offsetMs + number * hourMs
         let key: string
         const start = () => {
           key = startRun(script, kind, hasOneName ? series : `${series}-${1041 + number}`, podFor(played.tenant))
@@ -122,11 +128,10 @@ it.each(shortOrLong([1], [1, 2, 3, 4, 5, 6]))(
     const play = (script) => {
       runs = playSeries(script, seed)
     }
-    const cluster = await played(play, { forMs: 0, stepMs: 3 * stepMs, restarts: seed % 2 === 1 })
+    const cluster = await played(play, { forMs: 0, stepMs, restarts: seed % 2 === 1 })
     const transitions = cluster.transitions
     const namesOf = (series: readonly string[]) => [...new Set(series)].sort()
-    // Until then, no failure that still exists is older than a day.
-    for (let atMs = startMs + 3 * stepMs; atMs < startMs + dayMs; atMs += 6 * stepMs) {
+    for (let atMs = startMs + 3 * stepMs; atMs < startMs + 12 * hourMs; atMs += 6 * stepMs) {
       const owed = namesOf(owedAt(runs, atMs).map(({ series }) => series))
       const rows = (await rowsAt(cluster, atMs)).filter(({ health }) => health === 'Degraded')
       expect(rows.map(({ run }) => run.series).sort()).toEqual(owed)
@@ -145,7 +150,7 @@ it.each(shortOrLong([1], [1, 2, 3, 4, 5, 6]))(
       const firing = [...lastKinds].filter(([, kind]) => kind === 'firing').map(([name]) => name)
       expect(owed).toEqual(expect.arrayContaining(firing))
       // The rule's delay is 16 minutes, and it takes two evaluations.
-      const overdue = owedAt(runs, atMs).filter(({ endedMs }) => endedMs < atMs - 76 * minuteMs)
+      const overdue = owedAt(runs, atMs).filter(({ endedMs }) => endedMs < atMs - 36 * minuteMs)
       expect(firing).toEqual(expect.arrayContaining(namesOf(overdue.map(({ series }) => series))))
     }
     const notified = namesOf(transitions.map(({ alert }) => alert.labels.name))
@@ -187,7 +192,7 @@ describe('a failure that no equal work has ended', () => {
     expect(transitions[1].alert.annotations.end_reason).toBeUndefined()
   })
 
-  it('gives one alert for a CI system whose builds all differ, with a reminder a day', async () => {
+  it('gives one alert for a CI system whose builds all differ, which names the newest failure', async () => {
     const play = (script) => {
       for (let build = 0; build < 12; build++) {
         run(script, `build-${1000 + build}`, `commit-${build}`, build % 4 < 2)
@@ -197,16 +202,61 @@ describe('a failure that no equal work has ended', () => {
     const cluster = await played(play, { stepMs: 2 * minuteMs })
     expect(cluster.shape).toEqual(['firing build'])
     const { items } = await cluster.request('alerts', { state: 'firing' })
-    expect(items.map(({ annotations }) => annotations.reminders)).toEqual(['daily'])
+    expect(items).toMatchObject([{ annotations: { reminders: 'false', run: 'build-1011' } }])
+  })
 
-    const fixture = await notifyFixture([fakeChannel('hook', { repeatIntervalMs: 4 * hourMs })])
+  it('is sent after a day if its series had notified for another run', async () => {
+    const fixture = await notifyFixture([fakeChannel('hook', { repeatIntervalMs: 23 * hourMs })])
     fixture.start()
-    await fixture.alert('build', 'firing', { annotations: { reminders: 'daily' } })
+    await fixture.alert('build', 'firing', { annotations: { reminders: 'false', run: 'build-1' } })
     const reasons = () => fixture.received.map(({ notification }) => notification.reason)
-    await fixture.clock.advance(dayMs - stepMs)
-    expect(reasons()).toEqual(['firing'])
     await fixture.clock.advance(hourMs)
+    await fixture.refresh('build', { annotations: { reminders: 'false', run: 'build-2' } })
+    await fixture.clock.advance(dayMs - hourMs - stepMs)
+    expect(reasons()).toEqual(['firing'])
+    await fixture.clock.advance(2 * stepMs)
     expect(reasons()).toEqual(['firing', 'repeat'])
+  })
+
+  const endReasonsOf = ({ transitions }) =>
+    transitions.filter(({ kind }) => kind === 'resolved').map(({ alert }) => alert.annotations.end_reason)
+
+  it('is not called repaired when it is forgotten, and a later failure of its series is repaired', async () => {
+    const play = (script) => {
+      script.remove(run(script, 'backup-1041', 'ada', false))
+      script.atMs += 20 * hourMs
+      run(script, 'backup-1042', 'bob', false)
+      script.atMs += 8 * hourMs
+      run(script, 'backup-1043', 'bob', true)
+    }
+    expect(endReasonsOf(await played(play, { forMs: hourMs, stepMs: 3 * stepMs }))).toEqual(['not-repeated'])
+  })
+
+  it.each([
+    ['is closed if the Job hung', false, 'subject-gone'],
+    ['is resolved if the Job completed late', true, undefined],
+  ])('%s and was deleted', async (_name, isGood, reason) => {
+    const play = (script) => {
+      const key = startJob(script, 'backup-1041', { activeDeadlineSeconds: 60 })
+      script.atMs += hourMs
+      if (isGood) finishJob(script, key, 'Complete')
+      script.remove(key)
+    }
+    expect(endReasonsOf(await played(play, { stepMs }))).toEqual([reason])
+  })
+
+  it('is found by a search, and is not hidden by a filter that selects another run', async () => {
+    const cluster = await played(
+      (script) => {
+        script.remove(run(script, 'backup-1041', 'ada', false))
+        finishJob(script, startJob(script, 'backup-1042', {}, { labels: { app: 'backup' } }), 'Complete')
+      },
+      { forMs: minuteMs },
+    )
+    for (const filter of [{ q: 'backup' }, { selector: 'app=backup' }]) {
+      const { items, unsearched } = await cluster.request('workloads', { runs: 'grouped', ...filter })
+      expect([items.map(({ health }) => health), unsearched]).toEqual([['Degraded'], undefined])
+    }
   })
 
   it.each([

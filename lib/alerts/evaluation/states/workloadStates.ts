@@ -74,14 +74,14 @@ export const workloadUnconvergedSeconds: RecordedState = {
   },
 }
 
-/** The first run describes the alert of a series. Several single failures are repeated at most once a day. */
+/** The first run describes the alert of a series. It has reminders unless every run has only failed once. */
 function joinedRuns(runs: readonly Measured[]): Measured | [] {
   const [first] = runs
   if (first === undefined || runs.length === 1) return first ?? []
   const { reminders: _, ...details } = first.details ?? {}
   const areSingle = runs.every((run) => run.details?.reminders === 'false')
   const value = runs.reduce((longest, run) => Math.max(longest, run.value), 0)
-  return { ...first, value, details: areSingle ? { ...details, reminders: 'daily' } : details }
+  return { ...first, value, details: areSingle ? { ...details, reminders: 'false' } : details }
 }
 
 /** Whether the only fault is one failed run. The runs of a CronJob are stored among its rollouts. */
@@ -181,7 +181,8 @@ async function readEpochStatuses(
     const from = (await reader.revisionAt(cluster, epoch, fromMs, isNow ? undefined : 'workloads')) ?? 0n
     const point = { epoch, revision: to, atMs: toMs }
     const overdue = row === null || role === 'node' ? [] : await overdueWorkloads(reader, row, point)
-    const failures = role === 'node' ? [] : await failedRunsUntil(reader, cluster, point, fromMs)
+    const isReplaced = isNow && epoch !== row?.epochs.at(-1)?.epoch
+    const failures = role === 'node' || isReplaced ? [] : await failedRunsUntil(reader, cluster, point, fromMs)
     const stored = withOverdue(await reader.troubledLanes(cluster, epoch, role, { from, to }), overdue)
     const lanes = isNow
       ? stored.map((lane) => ({ ...lane, steps: lane.steps.map((step) => clampTimes(step, fromMs)) }))

@@ -29,13 +29,9 @@ export function failedRunsOf(steps: readonly RunStep[], countedFromMs: number): 
   return [...bySeries.values()].flatMap((outcomes) => {
     const counted = outcomes.filter(({ result }) => result.endedMs > countedFromMs)
     const results = { failed: counted.filter(hasFailed).length, total: counted.length }
-    const successes = groupBy(
-      outcomes.filter((outcome) => !hasFailed(outcome)).sort((a, b) => a.step.atMs - b.step.atMs),
-      ({ result }) => result.work,
-    )
+    const repairs = repairTimesOf(outcomes)
     return outcomes.filter(hasFailed).map((failure): FailedRun => {
       const { step, series, result, leftMs } = failure
-      const repair = successes.get(result.work)?.find((success) => follows(success, failure))
       return {
         keyId: step.keyId,
         revision: step.revision,
@@ -46,18 +42,35 @@ export function failedRunsOf(steps: readonly RunStep[], countedFromMs: number): 
         endedMs: result.endedMs,
         seenMs: step.atMs,
         leftMs,
-        repairedMs: repair?.step.atMs ?? null,
+        repairedMs: repairs.get(failure) ?? null,
         results,
       }
     })
   })
 }
 
-/** A run can be retried in place, or be created again under its name. */
-const follows = (success: Outcome, failure: Outcome) =>
-  success.step.keyId === failure.step.keyId
-    ? success.step.revision > failure.step.revision
-    : success.result.createdMs > failure.result.createdMs
+/** Returns when equal work that started later was first seen to have succeeded, for each failure that has such work. */
+function repairTimesOf(outcomes: readonly Outcome[]): Map<Outcome, number> {
+  const repairs = new Map<Outcome, number>()
+  for (const equal of groupBy(outcomes, ({ result }) => result.work).values()) {
+    const newestFirst = equal.sort(
+      (a, b) => b.result.createdMs - a.result.createdMs || Number(b.step.revision - a.step.revision),
+    )
+    let laterMs = Number.POSITIVE_INFINITY
+    for (const sameSecond of groupBy(newestFirst, ({ result }) => result.createdMs).values()) {
+      // Among runs of one second, only a retry under the same name is known to be later.
+      const retriedMs = new Map<number, number>()
+      for (const outcome of sameSecond) {
+        const { keyId, atMs } = outcome.step
+        const repairedMs = Math.min(laterMs, retriedMs.get(keyId) ?? Number.POSITIVE_INFINITY)
+        if (!hasFailed(outcome)) retriedMs.set(keyId, atMs)
+        else if (Number.isFinite(repairedMs)) repairs.set(outcome, repairedMs)
+      }
+      for (const atMs of retriedMs.values()) laterMs = Math.min(laterMs, atMs)
+    }
+  }
+  return repairs
+}
 
 function outcomesOf(steps: readonly RunStep[]): Outcome[] {
   const outcomes: Outcome[] = []

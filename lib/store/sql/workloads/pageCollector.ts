@@ -66,10 +66,11 @@ export class PageCollector {
 
   /** Lets a failure stand for its series, and returns whether it does. Call it after the last rows. */
   addRemembered(row: Listed): boolean {
-    if (row.run === null || !this.#isCounted(row, this.#insightsOf(row))) return false
+    if (row.run === null) return false
     const id = seriesId(row.kind, row.keyName.namespace, row.run)
     const known = this.#series.get(id)
-    if (known !== undefined && isTroubled(known.row, this.query.atMs)) return false
+    // A filter that selects any run of the series must not hide its failure.
+    if (known ? isTroubled(known.row, this.query.atMs) : !this.#isCounted(row, this.#insightsOf(row))) return false
     this.#series.set(id, { row, count: known?.count ?? 0 })
     return true
   }

@@ -224,7 +224,7 @@ export function createTrackedReader(
       for await (const rows of listed(at, { namespaces: query.namespaces, keys: query.keys }, columns))
         collector.add(rows)
       const failedAt = new Map<number, bigint>()
-      for (const { keyId, revision } of query.rememberedFailures ?? []) {
+      for (const { keyId, revision } of (query.groupsRuns && query.rememberedFailures) || []) {
         const filter = { namespaces: query.namespaces, keyIds: [keyId] }
         for await (const [row] of scan({ ...at, revision }, filter, columns))
           if (row !== undefined && collector.addRemembered(asLatest(row))) failedAt.set(keyId, revision)
