@@ -5,9 +5,12 @@ import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { expect, it, onTestFinished } from 'vitest'
+import { builtInNamed } from '@/lib/alerts/builtin'
 import { noRbacMistakes, rbacMistakes, rbacRecordingFile } from '../support/history/rbacRecording'
 import { startControlPlane } from '../support/kubernetes/controlPlane'
 import { barrierName, rbacUser, recordRandomRbac } from '../support/kubernetes/randomRbac'
+import { program } from '../support/processes/programs'
+import { followAdvice } from '../support/product/followAdvice'
 import { startProduct } from '../support/product/product'
 import { until } from '../support/until'
 
@@ -51,4 +54,17 @@ it('has an alert for every answer of the API server that turns from no to yes', 
     )
     expect.soft(rbacMistakes(recording, alerts), name).toEqual(noRbacMistakes)
   }
+
+  const created = ['create', '--field-manager=kube-apiserver']
+  await plane.kubectl([...created, 'clusterrole', 'lease-reader', '--verb=get', '--resource=leases'])
+  await plane.kubectl([...created, 'clusterrolebinding', 'disguised', '--clusterrole=lease-reader', '--user=eve'])
+  for (const { name } of clusters)
+    await until('the alert despite the field manager', async () =>
+      (await alertsOf(name)).some(({ summary }) => summary.includes('User eve gained get on leases')),
+    )
+  const advice = builtInNamed('RBACWidened').runbook.diagnosis.find((step) => step.includes('can-i'))
+  const env = { KUBECONFIG: plane.kubeconfig, CONTEXT_OF_CLUSTER: 'test' }
+  const accessOf = (user: string) => followAdvice(advice.replace('NAME', user), [program('kubectl')], env)[0]
+  expect(accessOf('eve')).toMatchObject({ status: 0, stdout: expect.stringMatching(/^leases\.\S+ .*\[get\]$/m) })
+  expect(accessOf('nobody').stdout).not.toMatch(/^leases/m)
 })

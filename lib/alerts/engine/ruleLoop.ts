@@ -163,6 +163,12 @@ async function evaluate(
   entry.appliedRules = rules
   const cycle = await entry.rules.evaluateCycle({ nowMs: clock.nowMs(), signal, ...cycleOptions }, refreshAfterMs)
   const { alerts, steps, feeds } = cycle
+  for (const { id, rule } of rules) {
+    const operation = `cannot evaluate the rule ${rule.name} on ${cluster.name}`
+    const fault = cycle.faults.find(({ ruleId }) => ruleId === id)
+    if (fault === undefined) options.failureLog.succeeded(operation)
+    else options.failureLog.failed(operation, fault.error)
+  }
   const changed = faults.changed(group, cycle.faults)
   if (alerts.length > 0 || changed !== null || feeds !== undefined) {
     await store.writeEvaluation(lease, { alerts, steps, feeds, faults: changed?.faults ?? null })

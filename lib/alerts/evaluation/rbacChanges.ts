@@ -1,15 +1,19 @@
+import { createBoundedCache } from '../../core/boundedCache'
 import { isEqualJson } from '../../core/json/isEqualJson'
+import { hourMs } from '../../core/time/lengths'
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
 import { AccessComparison } from '../../kubernetes/dependencies/rbacAccess'
 import { type Role, rbacObjectOf, rbacResources } from '../../kubernetes/dependencies/rbacObjects'
 import { mentionsLabel } from '../../kubernetes/dependencies/selectors'
 import { comparePermissions } from '../../kubernetes/describe/permissions'
 import { authorsOf } from '../../query/audit/auditItem'
+import { perReader } from '../../query/common/readerCache'
 import type { ChangeRow, ClusterRef, StoreReader } from '../../store'
 import { valuesBeforeAndAfter } from './changeInspection'
 import { anUnknownAuthor, detailsOf } from './changeLabels'
 import { gainsText } from './gainsText'
 import type { Labels } from './measured'
+import { isByApiServer } from './rbacBootstrap'
 import { coverageOf } from './rbacCoverage'
 import { type RbacSource, withRbacAt } from './rbacHistory'
 import { type Widening, wideningBy, widensAccess } from './rbacWidening'
@@ -36,6 +40,21 @@ const aggregationController = 'clusterrole-aggregation-controller'
 const maxCauses = 200
 const unknown: Assessment = { widensRole: true, gains: [], extent: 'all', isExact: false, mayHideGain: true }
 
+const maxRetries = 2
+const retriesOf = perReader(() => createBoundedCache<string, number>(64 * 1024))
+
+/**
+ * Throws the error of a read, which makes the engine log it and evaluate the change again. The feed stops meanwhile, so
+ * the changes of one hour share a few retries. A read that keeps failing must not block all later alerts.
+ */
+function throwToRetry(reader: StoreReader, cluster: ClusterRef, change: ChangeRow, error: unknown): void {
+  const id = `${cluster.id} ${Math.floor(change.atMs / hourMs)}`
+  const retries = retriesOf(reader).get(id) ?? 0
+  if (retries === maxRetries) return
+  retriesOf(reader).set(id, retries + 1, id.length)
+  throw error
+}
+
 export async function isWidening(reader: StoreReader, cluster: ClusterRef, change: ChangeRow): Promise<boolean> {
   // RBAC has no rules that deny.
   if (change.op === 'delete' || change.significance === 'none') return false
@@ -43,12 +62,13 @@ export async function isWidening(reader: StoreReader, cluster: ClusterRef, chang
     const write = await writeOf(reader, cluster, change)
     // Every write to an encrypted resource would be reported.
     if (write.after === null) return false
+    if (await isByApiServer(write, change, write.after)) return false
     if (showsGrant(write)) return true
     if (!mayWidenRole(write)) return false
     const { gains, mayHideGain } = await assess(write)
     return gains.length > 0 || mayHideGain
-  } catch {
-    // The feed would stop at this change, so a read that keeps failing would block all later alerts.
+  } catch (error) {
+    throwToRetry(reader, cluster, change, error)
     return true
   }
 }
@@ -60,8 +80,8 @@ export async function explainWidening(reader: StoreReader, cluster: ClusterRef, 
     const write = await writeOf(reader, cluster, change)
     if (showsGrant(write)) qualifier = ''
     return await explanationOf(write)
-  } catch {
-    // A read that keeps failing must not block this alert and all later ones.
+  } catch (error) {
+    throwToRetry(reader, cluster, change, error)
     return { qualifier, gains: gainsText('', unknown) }
   }
 }

@@ -146,6 +146,10 @@ function withTexts(alert: AcknowledgeableAlert, mask: (text: string) => string):
     ...alert,
     summary: mask(summary),
     annotations: Object.fromEntries(Object.entries(annotations).map(([name, text]) => [name, mask(text)])),
-    newestChange: newestChange && { ...newestChange, summary: mask(newestChange.summary) },
+    newestChange: newestChange && {
+      ...newestChange,
+      summary: mask(newestChange.summary),
+      ...(newestChange.gains && { gains: mask(newestChange.gains) }),
+    },
   }
 }

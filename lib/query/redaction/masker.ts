@@ -6,6 +6,7 @@ import { AppError } from '../../core/errors'
 import { byteText } from '../../core/text/byteText'
 import { outsideWritePrefix } from '../../kubernetes/describe/outsideWrite'
 import type { ClusterRef, PurgeCandidate, PurgedFields, StoreReader } from '../../store'
+import { coversRbac } from './coversRbac'
 
 /** Applies the current redaction rules to a stored change. Both masking on read and purging use the result. */
 export interface Masker {
@@ -14,6 +15,8 @@ export interface Masker {
   /** Whether a redaction rule covers this key. If so, the summaries of its changes may quote redacted text. */
   covers(key: Uint8Array): boolean
   maskSummary(summary: string | null): string | null
+  /** The gains of an alert quote several roles and bindings, so a rule for any of them hides the whole text. */
+  maskGains(gains: string): string
   maskValue(key: Uint8Array, value: Uint8Array): Uint8Array | null
 }
 
@@ -23,9 +26,10 @@ const coveredKeysBytes = 256 * 1024
 export function createMasker(
   reader: Pick<StoreReader, 'valueAt'>,
   cluster: ClusterRef,
-  { redact, kubernetesPrefixes, profiles }: ClusterRedaction,
+  redaction: ClusterRedaction,
   fingerprintKey: Uint8Array,
 ): Masker {
+  const { redact, kubernetesPrefixes, profiles } = redaction
   const options = { prefixes: kubernetesPrefixes, redact, profiles, fingerprintKey }
   const [redactor, describer] = [createRedactor(options), createDescriber(options)]
   /** A list of changes repeats few keys. New rules get a new masker, so these results cannot become outdated. */
@@ -71,6 +75,7 @@ export function createMasker(
 
   return {
     maskSummary,
+    maskGains: (gains) => (coversRbac(redaction) ? 'Who gained what is redacted.' : redactor.redactText(gains)),
     covers(key) {
       const text = byteText(key)
       const known = coveredKeys.get(text)

@@ -9,7 +9,7 @@ export interface Quote {
 const maxChanges = 200
 
 /**
- * Returns the change summaries that an alert may quote and that the current rules redact, longest first. The alert's
+ * Returns the change summaries and gains that an alert may quote and that the current rules redact, longest first. The alert's
  * earlier transitions and notifications quote earlier changes, so the key's history is read back to the alert's start.
  * `reader` must return the values as stored, so it cannot be a `maskedReader`.
  */
@@ -19,9 +19,10 @@ export async function summariesToRedact(
   { cluster, newestChange, activeMs }: AcknowledgeableAlert,
 ): Promise<Quote[]> {
   if (newestChange === null) return []
-  const { summary, revision } = newestChange
+  const { summary, revision, gains } = newestChange
   const key = Buffer.from(newestChange.key)
   const quotes = new Map([[summary, masker.maskSummary(summary) ?? summary]])
+  if (gains !== undefined) quotes.set(gains, masker.maskGains(gains))
   if (masker.covers(key)) {
     const page = { order: 'desc', limit: maxChanges, after: null } as const
     const changes = await reader.changes(cluster, { key, toRevision: revision }, page)

@@ -57,8 +57,13 @@ export interface AcknowledgeableAlert extends AlertRow {
   readonly acknowledged: Acknowledged | null
   /** Set while the alert is held, to the time until which its input is known. */
   readonly asOfMs?: number | undefined
-  /** The newest change that counted towards the alert. The alert's texts can quote that change's summary. */
-  readonly newestChange: { readonly key: string; readonly revision: bigint; readonly summary: string } | null
+  /** The newest change that counted towards the alert. The alert's texts can quote that change's summary and gains. */
+  readonly newestChange: {
+    readonly key: string
+    readonly revision: bigint
+    readonly summary: string
+    readonly gains?: string
+  } | null
   /** The ID of that change. */
   readonly changeId?: string | undefined
   /** Set if the alert announces changes, to the newest one. */

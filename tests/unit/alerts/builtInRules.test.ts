@@ -63,10 +63,10 @@ const role = (verbs: string[]) =>
       rules: [{ apiGroups: [''], resources: ['pods'], verbs }],
     }),
   )
-function roles(record: FakeHistory, verbs: string[], manager = 'kubectl') {
-  const name = `of-${manager}`
+function roles(record: FakeHistory, verbs: string[]) {
+  const name = 'deployer'
   const key = `/registry/roles/default/${name}`
-  const of = { resource: 'roles', namespace: 'default', name, manager }
+  const of = { resource: 'roles', namespace: 'default', name, manager: 'kubectl' }
   record.record.rows.push(
     changeRow(key, 1, { ...of, atMs: atMinute(1), op: 'create', value: role(['get', 'list']) }),
     changeRow(key, 2, { ...of, atMs: atMinute(faultMinute + 0.4), value: role(verbs) }),
@@ -569,11 +569,7 @@ const cases: Readonly<Record<string, Case>> = {
   RBACWidened: {
     fires: (r) => roles(r, ['get', 'list', 'delete']),
     at: ['warning 31'],
-    silent: (r) => {
-      roles(r, ['get'])
-      // The API server reconciles its own roles at every start.
-      roles(r, ['get', 'list', 'delete'], 'kube-apiserver')
-    },
+    silent: (r) => roles(r, ['get']),
   },
 }
 

@@ -269,7 +269,7 @@ describe('rule changes at run time', () => {
 
   it('report an evaluation error, keep the alerts open and recover afterwards', async () => {
     const h = await engineHarness()
-    h.start()
+    const { logged } = h.start()
     h.measured = down
     await h.clock.advance(20_000)
     h.measured = new Error('no such state')
@@ -280,6 +280,8 @@ describe('rule changes at run time', () => {
     h.measured = up
     await h.clock.advance(20_000)
     expect(await h.record.reader.ruleErrors()).toEqual([])
+    const message = 'cannot evaluate the rule Unreachable on prod: no such state'
+    expect(logged.filter((line) => line.includes('on prod'))).toEqual([message, `resolved: ${message}`])
     expect(await h.transitions()).toEqual(['pending a', 'firing a', 'resolved a'])
   })
 })

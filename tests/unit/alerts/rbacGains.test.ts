@@ -1,9 +1,14 @@
 // @module-tag slow
 
+import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { limitedReader } from '@/lib/access/limitedReader'
 import { builtInNamed } from '@/lib/alerts/builtin'
 import { explainWidening, isWidening } from '@/lib/alerts/evaluation/rbacChanges'
+import { redactOf } from '@/lib/config/clusters/redactSettings'
+import { maskedReader } from '@/lib/query/redaction/maskedReader'
+import { purgeHistory } from '@/lib/runtime/purgeHistory'
+import { databasePath } from '@/lib/store/sql/engine/openDatabase'
 import { feedHistory } from '@/tests/support/history/feedHistory'
 import { replayedCluster } from '@/tests/support/history/replayedCluster'
 import { scriptedWrites } from '@/tests/support/history/scriptedWrites'
@@ -17,6 +22,7 @@ const controller = {
   user: 'system:serviceaccount:kube-system:clusterrole-aggregation-controller',
 }
 const kinds = {
+  namespaces: 'Namespace',
   roles: 'Role',
   clusterroles: 'ClusterRole',
   rolebindings: 'RoleBinding',
@@ -50,7 +56,7 @@ async function recorded(
     const object = { apiVersion, kind: kinds[id.split('/')[0]], ...fields }
     if (fields === null) script.remove(key, writer.user)
     else if (script.get(key)) script.patch(key, fields, writer)
-    else script.create(key, object, writer, !id.startsWith('cluster'))
+    else script.create(key, object, writer, id.startsWith('role'))
   }
   for (const [id, fields] of Object.entries(existing)) write(id, fields, { manager: 'setup' })
   const setup = script.writes.splice(0)
@@ -351,6 +357,25 @@ describe('with objects that are not known', () => {
     expect(await summaries()).toEqual([expect.stringMatching(`${verdict} more permissions: .*${unknownGains}$`)])
   })
 
+  it.each([
+    [
+      'a grant',
+      labelled({ to: 'view' }),
+      [expect.stringMatching(/reader grants .* Group staff gained get on secrets/)],
+    ],
+    ['a harmless label', labelled({ team: 'a' }), []],
+  ])('judges %s exactly if a read fails only once', async (_, fields, expected) => {
+    const { reader, summaries } = await recorded(viewers, [['clusterroles/reader', fields]])
+    const { valueAt } = reader
+    let failures = 0
+    reader.valueAt = (...at) =>
+      Buffer.from(at[2]).toString().endsWith('clusterroles/view') && failures++ === 0
+        ? Promise.reject(new Error('busy'))
+        : valueAt(...at)
+    expect(await summaries()).toEqual(expected)
+    expect(failures).toBeGreaterThan(1)
+  })
+
   it('does not tell the viewer of a namespace that a binding to a hidden ClusterRole grants nothing', async () => {
     const writes = [['rolebindings/shop/ci', binding('ClusterRole reader', 'User ada')]]
     const { reader, cluster, lastChange } = await recorded(viewers, writes)
@@ -370,6 +395,64 @@ describe('with objects that are not known', () => {
     expect(await summariesOf(existing, [['clusterroles/reader', labelled({ to: 'view' })]])).toEqual([
       expect.stringMatching(/reader possibly grants more permissions: .* too large to compare\.$/),
     ])
+  })
+})
+
+describe('a write under the field manager of the API server', () => {
+  const grant = { ...builtIn, ...binding('ClusterRole reader', 'User eve') }
+  const oldCluster = { ...viewers, 'namespaces/kube-system': {} }
+  const manager = 'kube-apiserver'
+
+  it.each([
+    ['without an audit log', undefined, 1],
+    ['by another user', 'eve', 1],
+    ['by the API server', 'system:apiserver', 0],
+  ])('is judged %s', async (_, user, count) => {
+    const writes = [
+      ['roles/shop/first', null, ada],
+      ['clusterrolebindings/system:reader', grant, { manager, user }],
+    ]
+    const summaries = await summariesOf({ ...oldCluster, 'roles/shop/first': {} }, writes, user !== undefined)
+    expect(summaries).toEqual(Array(count).fill(expect.stringContaining('User eve gained get on secrets')))
+  })
+
+  it('is not reported while a cluster is created, unless it is an update', async () => {
+    const writes = [
+      ['clusterrolebindings/system:reader', grant, { manager }],
+      ['namespaces/kube-system', {}, { manager }],
+      ['clusterrolebindings/system:reader', binding('ClusterRole reader', 'User ben'), { manager }],
+    ]
+    expect(await summariesOf(viewers, writes)).toEqual([expect.stringContaining('User ben gained')])
+  })
+})
+
+describe('the gains of a stored alert', () => {
+  const secretSubject = 'kilo-canary'
+  const fingerprintKey = Buffer.alloc(32, 1)
+
+  it.each([
+    ['the bindings', { resources: ['clusterrolebindings'] }, true],
+    ['one binding', { keyPrefixes: ['/registry/clusterrolebindings/staff'] }, true],
+    ['their subjects', { paths: [{ resource: 'clusterrolebindings', path: 'subjects' }] }, true],
+    ['their annotations', { paths: [{ resource: 'clusterrolebindings', path: 'metadata.annotations' }] }, false],
+    ['ConfigMaps', { resources: ['configmaps'] }, false],
+  ])('are hidden and purged by a later rule for %s: %j', async (_, redact, isHidden) => {
+    const existing = { ...viewers, 'clusterrolebindings/staff': binding('ClusterRole view', `Group ${secretSubject}`) }
+    const { reader, summaries, databaseUrl } = await recorded(existing, [
+      ['clusterroles/reader', labelled({ to: 'view' })],
+    ])
+    expect(await summaries()).toEqual([expect.stringContaining(secretSubject)])
+    const clusters = [{ name: 'prod', kubernetesPrefixes: ['/registry'], redact: redactOf({ redact }, String) }]
+    const showsSubject = async (from) =>
+      JSON.stringify(await from.alertHistory({}, { limit: 10, beforeSeq: null }), (_name, value) =>
+        typeof value === 'bigint' ? String(value) : value,
+      ).includes(secretSubject)
+    expect(await showsSubject(maskedReader(reader, clusters, fingerprintKey))).toBe(!isHidden)
+
+    const { signal } = new AbortController()
+    await purgeHistory({ settings: { databaseUrl, clusters }, fingerprintKey, apply: true, signal })
+    expect(await showsSubject(reader)).toBe(!isHidden)
+    expect(readFileSync(databasePath(databaseUrl)).includes(secretSubject)).toBe(!isHidden)
   })
 })
 

@@ -35,8 +35,7 @@ export const rbacWidened: ChangeCountState = {
     params: {},
     filter: { resources: Object.keys(kinds), routine: undefined },
     mayMatch: ({ resource }) => Object.hasOwn(kinds, resource ?? ''),
-    // Ignores the built-in roles, which the API server reconciles at every start.
-    accepts: (change) => change.manager !== 'kube-apiserver' && isWidening(reader, cluster, change),
+    accepts: (change) => isWidening(reader, cluster, change),
     explain: (change) => explainWidening(reader, cluster, change),
     waitsFrom: 'change',
     groupOf: ({ resource, namespace, name }) => ({

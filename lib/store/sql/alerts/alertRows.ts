@@ -109,9 +109,9 @@ function changesOf(state: unknown): Pick<AcknowledgeableAlert, 'changeId' | 'cha
 }
 
 function newestChangeOf(state: unknown): AcknowledgeableAlert['newestChange'] {
-  const { key, revision, summary } = (state as { details?: Record<string, unknown> } | null)?.details ?? {}
+  const { key, revision, summary, gains } = (state as { details?: Record<string, unknown> } | null)?.details ?? {}
   if (typeof key !== 'string' || typeof summary !== 'string' || !/^\d{1,18}$/.test(String(revision))) return null
-  return { key, revision: BigInt(String(revision)), summary }
+  return { key, revision: BigInt(String(revision)), summary, ...(typeof gains === 'string' && { gains }) }
 }
 
 function quotedErrorOf(state: unknown): AcknowledgeableAlert['quotedError'] {
