@@ -20,7 +20,7 @@ it('follows a real Patroni through a switchover, a bad configuration and a crash
   // ETCDSCOPE_ALLOW_PRIVATE_TARGETS is set only because the test's webhook is on loopback.
   const product = await startProduct({ ETCDCTL_ENDPOINTS: etcd.endpoints.join(), ETCDSCOPE_ALLOW_PRIVATE_TARGETS: '1' })
   onTestFinished(() => product.dispose())
-  const patroni = await startPatroni(etcd.endpoints[0])
+  const patroni = await startPatroni({ etcdUrl: etcd.endpoints[0] })
   onTestFinished(() => patroni.stop())
   const receiver = await startHttpReceiver()
   const api = async (route: string, body?: unknown) => {

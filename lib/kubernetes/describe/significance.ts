@@ -17,8 +17,10 @@ import {
   mayBeElectionRecord,
   renewsLeaderAnnotation,
 } from './electionRecords'
+import { liftsTaints } from './liftedTaints'
 import { managersOf } from './managedFields'
 import type { ObjectDifferences } from './objectChange'
+import { renewsPatroniLock } from './patroniLock'
 
 export const heartbeatResources: ReadonlySet<string> = new Set([
   'events',
@@ -143,6 +145,7 @@ export function significanceOfUpdate(
   const isRecord = mayBeElectionRecord(resource, name)
   if (isRecord && isRenewal(change, after, manager)) return 'heartbeat'
   if (resource === 'configmaps' && renewsLeaderAnnotation(change, manager)) return 'heartbeat'
+  if (renewsPatroniLock(resource, change, after, manager)) return 'heartbeat'
   const routine = isRecord ? null : routineSignificance(resource, name, after, manager)
   if (routine === 'heartbeat') return changesHolder(resource, change) ? 'metadata' : 'heartbeat'
   if (desired.length + metadata.length + status.length === 0) return 'none'
@@ -169,6 +172,7 @@ function isByControlPlane(
 ): boolean {
   if (desired.some(({ path }) => path[0] === 'spec' && path[1] === (codeFields[resource] ?? null))) return false
   if (isDerived(resource, after)) return deletion || manager === null || controlPlane.has(manager)
+  if (resource === 'nodes' && manager === null && !deletion) return liftsTaints(desired, after)
   const bound = boundFields[resource]
   if (!deletion && bound !== undefined && desired.every((d) => d.path[1] === bound)) return true
   // K3s lists the Nodes in the ConfigMap of CoreDNS.

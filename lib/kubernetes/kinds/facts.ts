@@ -10,6 +10,7 @@ import {
   type OwnerReference,
   timeAt,
 } from '../decode/identity'
+import { isAddOnRecord } from './addOnRecords'
 import type { HealthAssessment } from './health/assessment'
 import { builtInHealth } from './health/builtInHealth'
 import { generationOf, hasPhase, statusConditions } from './health/conventions'
@@ -77,6 +78,7 @@ export function factsOf(
   const observedGeneration = generationOf(statusPart.observedGeneration)
   const listing = listingOf(resource)
   const rules = listing === 'custom' ? rulesFor(object, healthRules) : []
+  if (listing === 'custom' && rules.length === 0 && scripted === null && isAddOnRecord(resource)) return null
   const custom =
     listing === 'custom' ? withScriptResult(customHealth(object, rules), scripted, object, healthRules) : null
   if (

@@ -8,14 +8,30 @@ import { childrenOf } from '../processes/processTable'
 import { program } from '../processes/programs'
 import { until } from '../until'
 
-/** Prepares two real Patroni nodes, `alder` and `birch`, in the Patroni cluster `orders`. `alder` starts as primary. */
-export async function startPatroni(etcdUrl: string) {
+/**
+ * Prepares two real Patroni nodes, `alder` and `birch`, in the Patroni cluster `orders`. `alder` starts as primary.
+ * On Kubernetes, each needs a Pod of its name. `kubeconfig` is the text of a file that refers to no other.
+ */
+export async function startPatroni(store: { etcdUrl: string } | { kubeconfig: string; usesEndpoints: boolean }) {
   const folder = mkdtempSync(path.join(tmpdir(), 'etcdscope-patroni-'))
   // PostgreSQL refuses to run as root.
   const id = (flag: string) => Number(execFileSync('id', [flag, 'nobody']))
   const user = process.getuid?.() === 0 ? { uid: id('-u'), gid: id('-g') } : null
   if (user !== null) chownSync(folder, user.uid, user.gid)
-  const options = { cwd: folder, env: { PATH: process.env.PATH, HOME: folder, LC_ALL: 'C.UTF-8' }, ...user }
+  const env = { PATH: process.env.PATH, HOME: folder, LC_ALL: 'C.UTF-8', KUBECONFIG: path.join(folder, 'kubeconfig') }
+  const options = { cwd: folder, env, ...user }
+  if ('kubeconfig' in store) writeFileSync(env.KUBECONFIG, store.kubeconfig)
+  const storeConfig =
+    'kubeconfig' in store
+      ? {
+          kubernetes: {
+            context: 'test',
+            labels: { app: 'orders' },
+            use_endpoints: store.usesEndpoints,
+            pod_ip: '10.0.0.1',
+          },
+        }
+      : { etcd3: { hosts: new URL(store.etcdUrl).host, use_proxies: true } }
   const nodes = new Map()
 
   async function start(name: string) {
@@ -24,7 +40,7 @@ export async function startPatroni(etcdUrl: string) {
       scope: 'orders',
       name,
       restapi: { listen: api, connect_address: api },
-      etcd3: { hosts: new URL(etcdUrl).host, use_proxies: true },
+      ...storeConfig,
       bootstrap: {
         dcs: {
           ttl: 12,
