@@ -6,12 +6,13 @@ import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Count, Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { objectHref } from '@/lib/contract/plain'
+import './revisions.css'
 
-/** Lists field manager conflicts: fields that are repeatedly changed back to an earlier value. */
-export function ConflictsPanel({ cluster }: { cluster: string }) {
+/** Lists field manager conflicts: fields that are repeatedly changed back to an earlier value. `objectKey` limits it to one object. */
+export function ConflictsPanel({ cluster, objectKey }: { cluster: string; objectKey?: string }) {
   const { params } = useRange()
   const shared = useSharedSearch()
-  const { data } = useApi('fights', { cluster, ...params })
+  const { data } = useApi('fights', { cluster, key: objectKey, ...params })
   if (data === undefined) return null
   const examined = (
     <>
@@ -26,7 +27,7 @@ export function ConflictsPanel({ cluster }: { cluster: string }) {
     </>
   )
   if (data.items.length === 0) {
-    return data.truncated ? <p className="dim">No conflict was found {examined}.</p> : null
+    return data.truncated && objectKey === undefined ? <p className="dim">No conflict was found {examined}.</p> : null
   }
   return (
     <Panel title="Controller conflicts" note={data.truncated ? examined : 'values that keep returning'} flush>
@@ -43,9 +44,10 @@ export function ConflictsPanel({ cluster }: { cluster: string }) {
         <tbody>
           {data.items.map(({ key, name, field, managers, turns }) => (
             <tr key={key}>
-              <td className="loop-key">
+              <td className={objectKey === undefined ? 'loop-key' : 'conflict-field'}>
                 <a className="link" title={key} href={objectHref(cluster, { key }, {}, shared)}>
-                  <b>{name}</b> <span className="mono">{field}</span>
+                  {objectKey === undefined && <b>{name} </b>}
+                  <span className="mono">{field}</span>
                 </a>
               </td>
               <td>{[...new Set(managers)].join(' and ')}</td>

@@ -1,7 +1,11 @@
 import { z } from 'zod'
 import { instantParam, pageOf, time } from '../api/common'
 
-export const managerConflictsQuery = z.object({ from: instantParam.default('-1h'), to: instantParam.default('now') })
+export const managerConflictsQuery = z.object({
+  from: instantParam.default('-1h'),
+  to: instantParam.default('now'),
+  key: z.string().min(1).max(2000).optional().describe('Examines only the object with this key.'),
+})
 
 /** A field that keeps returning to an earlier value, usually because two field managers overwrite each other. */
 export const managerConflict = z.object({

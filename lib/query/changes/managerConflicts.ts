@@ -3,15 +3,17 @@ import { routineMarkOf } from '../../contract/history/routine'
 import { createBoundedCache } from '../../core/boundedCache'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { stringifyExactJson } from '../../core/json/exactJson'
-import { textOfBytes } from '../../core/text/keyBytes'
+import { isEqualJson } from '../../core/json/isEqualJson'
+import { bytesOfText, textOfBytes } from '../../core/text/keyBytes'
 import { parseRange, timeOf } from '../../core/time/instant'
 import { dayMs, hourMs } from '../../core/time/lengths'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
+import { objectAt } from '../../kubernetes/decode/fields'
 import { metadataOf } from '../../kubernetes/decode/identity'
 import { isHook } from '../../kubernetes/dependencies/syncs'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
-import type { ChangeRow, ClusterRef, StoreReader } from '../../store/store'
+import type { ChangeFilter, ChangeRow, ClusterRef, StoreReader } from '../../store/store'
 import { keptValueAt } from '../common/keptValue'
 import { perReader } from '../common/readerCache'
 import { clusterOf, type Scope } from '../common/scope'
@@ -37,7 +39,7 @@ type Reader = Pick<StoreReader, 'changes' | 'valueAt' | 'authorNames'>
 /** A rule examines the same changes every minute. These samples set no field to one value twice. */
 const harmlessSamples = perReader(() => createBoundedCache<string, true>(1024 * 1024))
 
-type FieldsSet = readonly [field: string, value: string][]
+type FieldsSet = readonly [field: string, value: string, changesStatus?: boolean][]
 
 interface ContestedField extends Pick<ManagerConflict, 'field' | 'key' | 'name' | 'namespace' | 'resource'> {
   /** Oldest first. */
@@ -47,7 +49,8 @@ interface ContestedField extends Pick<ManagerConflict, 'field' | 'key' | 'name' 
 export async function listManagerConflicts(scope: Scope, input: InputOf<'fights'>): Promise<ResponseOf<'fights'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const range = parseRange(input, scope.nowMs)
-  const { fields, ...limits } = await contestedFieldsWithin(scope.reader, cluster, range, listedMs)
+  const within = input.key === undefined ? range : { ...range, key: bytesOfText(input.key) }
+  const { fields, ...limits } = await contestedFieldsWithin(scope.reader, cluster, within, listedMs)
   const items = fields.flatMap(({ writes, ...identity }): ManagerConflict | [] => {
     const found = summarizeReversions(writes, range)
     return found === null || isOccasional(writes)
@@ -62,9 +65,14 @@ const isOccasional = (writes: readonly Write[]) =>
   new Set(writes.map(({ manager }) => manager)).size === 1 &&
   writes.every(({ atMs }) => summarizeReversions(writes, { fromMs: atMs, toMs: atMs + hourMs }) === null)
 
-export async function contestedFieldsWithin(reader: Reader, cluster: ClusterRef, range: TimeSpan, enoughMs = Infinity) {
+export async function contestedFieldsWithin(
+  reader: Reader,
+  cluster: ClusterRef,
+  within: TimeSpan & Pick<ChangeFilter, 'key'>,
+  enoughMs = Infinity,
+) {
   const byKey = new Map<string, ChangeRow[]>()
-  const filter = { significances: ['spec', 'metadata'] as const, routine: 'all' as const, ...range }
+  const filter = { significances: ['spec', 'metadata'] as const, routine: 'all' as const, ...within }
   let after: ChangeRow | null = null
   let newestMs: number | undefined
   for (let page = 0; page === 0 || (after !== null && page < maxPages); page++) {
@@ -149,19 +157,19 @@ function mostRevertedField(
 ) {
   const byField = new Map<string, Write[]>()
   for (const [at, { atMs, revision, manager, significance }] of changes.entries()) {
-    for (const [field, value] of steps[at] ?? []) {
+    for (const [field, value, changesStatus = false] of steps[at] ?? []) {
       const isAutoscaling = significance === 'status' || (field === 'spec.replicas' && scalers.test(manager ?? ''))
       byField.set(field, [
-        { atMs, manager, user: users.get(revision), value, isAutoscaling },
+        { atMs, manager, user: users.get(revision), value, isAutoscaling, changesStatus },
         ...(byField.get(field) ?? []),
       ])
     }
   }
-  const isCustom = changes[0]?.resource?.includes('.') ?? false
+  const resource = changes[0]?.resource ?? ''
   const isLoop = (changes[0]?.atMs ?? 0) - (changes[loop.writes]?.atMs ?? Number.NEGATIVE_INFINITY) < loop.withinMs
   // On a tie, the shorter path wins, because the longer one is often a copy of the field in an annotation.
   const [most] = [...byField]
-    .filter(([field, writes]) => isLoop || !(isBookkeeping(field, writes, isCustom) || isRequest(field, writes)))
+    .filter(([field, writes]) => isLoop || !(isBookkeeping(field, writes, resource) || isRequest(field, writes)))
     .map(([field, writes]) => ({ field, writes: writes.filter(isContested) }))
     .map(({ field, writes }) => ({ field, writes, turns: reversionsOf(writes).length }))
     .sort((a, b) => b.turns - a.turns || a.field.length - b.field.length)
@@ -182,7 +190,8 @@ async function fieldsSetBy(
     (step) => [step.path, step.after === undefined ? '' : stringifyExactJson(step.after)] as const,
   )
   // An added element can have the index of a removed one.
-  return [...new Map(fields)]
+  const changesStatus = !isEqualJson(before.status, after.status)
+  return [...new Map(fields)].map(([field, value]) => [field, value, changesStatus])
 }
 
 function writableFields({ status: _status, ...object }: JsonObject): JsonObject {
@@ -192,7 +201,9 @@ function writableFields({ status: _status, ...object }: JsonObject): JsonObject 
     resourceVersion: _version,
     ...metadata
   } = metadataOf(object)
-  return { ...object, metadata }
+  // Each taint is a field of its own, also if it is the first or the last one.
+  const spec = object.kind === 'Node' && { spec: { taints: [], ...objectAt(object, 'spec') } }
+  return { ...object, metadata, ...spec }
 }
 
 /** Builds an object to compare in place of a redacted Secret, with fingerprints as its values. */

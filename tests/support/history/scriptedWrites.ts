@@ -33,7 +33,9 @@ export function scriptedWrites(startMs: number) {
     const write = { atMs, key, value: object && Buffer.from(JSON.stringify(object)) }
     writes.push(write)
     const { apiVersion, metadata } = before
-    const [resource, apiGroup] = [key.split('/').at(metadata.namespace ? -3 : -2), apiVersion.split('/').at(-2)]
+    const folder = key.split('/').at(metadata.namespace ? -3 : -2)
+    const resource = folder === 'minions' ? 'nodes' : folder
+    const apiGroup = apiVersion.split('/').at(-2)
     if (user !== undefined)
       audit.push({
         level: 'Metadata',

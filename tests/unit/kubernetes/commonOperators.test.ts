@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { isNoise } from '@/app/_screens/compare/prepareCompare'
+import { limitedReader } from '@/lib/access/limitedReader'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { entriesOf } from '@/lib/format/changeEntries'
 import { farFutureMs } from '../../support/history/prunedHistory'
@@ -143,6 +144,144 @@ describe('a true fight still alerts', () => {
     }
     expect(await fights(await recorded(play, { prepare, hasAuditLog: true, rules: fightRule }))).toHaveLength(1)
   })
+})
+
+describe('the requests to an Application of Argo CD', () => {
+  const app = '/registry/argoproj.io/applications/argocd/web'
+  const refresh = (value: string | null) => ({ metadata: { annotations: { 'argocd.argoproj.io/refresh': value } } })
+  const sync = (revision: string | null) => ({ operation: revision && { sync: { revision } } })
+  const application = { apiVersion: 'argoproj.io/v1alpha1', kind: 'Application', spec: {}, ...refresh(null) }
+
+  it.each([
+    ['refreshes', refresh, 'argocd-server', true, 0],
+    ['automatic syncs', sync, 'argocd-controller', true, 0],
+    ['an annotation that the sync of its parent removes', refresh, 'argocd-server', false, 1],
+  ])('are judged for %s', async (_name, request, manager, hasStatus, count) => {
+    const play = (script) => {
+      const status = () => hasStatus && { status: { reconciledAt: script.time() } }
+      for (let at = 0; at < 12; at++) {
+        script.atMs += 2 * minuteMs
+        script.patch(app, { ...request('normal'), ...(manager === 'argocd-controller' && status()) }, by(manager))
+        script.atMs += 2_000
+        script.patch(app, { ...request(null), ...status() }, by('argocd-controller'))
+      }
+    }
+    const prepare = (script) => script.create(app, application, by('helm'))
+    expect(await fights(await recorded(play, { prepare, rules: fightRule }))).toHaveLength(count)
+  })
+})
+
+describe('the taints of a Node', () => {
+  const node = '/registry/minions/node-1'
+  const taint = (key: string, value?: string) => ({ key, value, effect: 'NoSchedule' })
+  const tainted = (taints: object[]) => ({ spec: { taints: taints.length > 0 ? taints : null } })
+  const createNode = (script, taints: object[], Ready = 'True') => {
+    const status = { conditions: [{ type: 'Ready', status: Ready }] }
+    script.create(node, { apiVersion: 'v1', kind: 'Node', ...tainted(taints), status }, by('kubelet'), false)
+  }
+  const scaler = 'system:serviceaccount:kube-system:cluster-autoscaler'
+
+  it.each([
+    ['one autoscaler', { setMs: 60_000, missingMs: 60_000 }, 0],
+    ['one autoscaler that seldom needs the Node', { setMs: 200_000, missingMs: 30_000 }, 0],
+    ['one autoscaler beside a permanent taint', { others: [taint('gpu')], remover: 'cluster-autoscaler' }, 0],
+    ['one autoscaler, as the audit log shows', { missingMs: 5_000, removedBy: scaler }, 0],
+    ['an autoscaler that restores its taint at once', { missingMs: 5_000 }, 1],
+    ['two controllers', { others: [taint('gpu')], remover: 'node-cleaner' }, 1],
+    ['two users', { removedBy: 'system:serviceaccount:ops:cleaner' }, 1],
+  ])('are judged for %s', async (_name, options, count) => {
+    const { setMs = 60_000, missingMs = 60_000, others = [], remover = null, removedBy } = options
+    const play = (script) => {
+      for (let at = 0; at < 13; at++) {
+        const candidate = taint('DeletionCandidateOfClusterAutoscaler', String(script.atMs))
+        script.patch(node, tainted([...others, candidate]), by('cluster-autoscaler', { user: scaler }))
+        script.atMs += setMs
+        script.patch(node, tainted(others), by(remover, { user: removedBy }))
+        script.atMs += missingMs
+      }
+    }
+    const prepare = (script) => createNode(script, others)
+    const cluster = await recorded(play, { prepare, rules: fightRule, hasAuditLog: removedBy !== undefined })
+    expect(await fights(cluster)).toHaveLength(count)
+  })
+
+  it.each([
+    [['node.kubernetes.io/not-ready'], 'True', []],
+    [['node.kubernetes.io/unreachable', 'node.kubernetes.io/unschedulable'], 'True', []],
+    [['node.cilium.io/agent-not-ready'], 'True', []],
+    [['node.kubernetes.io/not-ready'], 'False', ['update node-1']],
+    [['node.kubernetes.io/not-ready', 'dedicated'], 'True', ['update node-1']],
+    [['node-role.kubernetes.io/control-plane'], 'True', ['update node-1']],
+  ])('judges the removal of %j while Ready is %s', async (keys, ready, expected) => {
+    const prepare = (script) =>
+      createNode(
+        script,
+        keys.map((key) => taint(key)),
+        ready,
+      )
+    const cluster = await recorded((script) => script.patch(node, tainted([]), by(null)), { prepare })
+    expect(await people(cluster)).toEqual(expected)
+  })
+})
+
+describe.each(['Endpoints', 'ConfigMap'])("Patroni's lock in %s", (kind) => {
+  const key = `/registry/${kind === 'Endpoints' ? 'services/endpoints' : 'configmaps'}/shop/orders-leader`
+  const annotations = {
+    leader: 'orders-0',
+    acquireTime: '2026-12-31T00:00:00.104921+00:00',
+    renewTime: '2026-12-31T23:59:50.310422+00:00',
+    transitions: '0',
+    ttl: '30',
+    optime: '50331968',
+    slots: '{"cdc":50331900}',
+  }
+  const renewal = (more = {}, labels = {}) => ({
+    metadata: { labels, annotations: { renewTime: '2027-01-01T00:00:00.311870+00:00', ...more } },
+  })
+  const content = kind === 'Endpoints' ? { subsets: [{ addresses: [{ ip: '10.0.0.2' }] }] } : { data: { a: '1' } }
+
+  it.each([
+    ['a renewal', renewal(), 'Patroni', 'heartbeat'],
+    ['new positions', renewal({ optime: '50332000', slots: '{"cdc":50331968}' }), 'Patroni', 'heartbeat'],
+    ['a new leader', renewal({ leader: 'orders-1', transitions: '1' }), 'Patroni', 'metadata'],
+    ['a released lock', renewal({ leader: null }), 'Patroni', 'metadata'],
+    ['a new ttl', renewal({ ttl: '60' }), 'Patroni', 'metadata'],
+    ['a new slot', renewal({ slots: '{"cdc":50331968,"other":1}' }), 'Patroni', 'metadata'],
+    ['a new failsafe member', renewal({ failsafe: '{"orders-1":"http://10.0.0.2"}' }), 'Patroni', 'metadata'],
+    ['a renewal with a label', renewal({}, { optime: '1' }), 'Patroni', 'metadata'],
+    ['a renewal with content', { ...renewal(), ...content }, 'Patroni', 'spec'],
+    ['a renewal by hand', renewal(), 'k9s', 'metadata'],
+  ])('classifies %s', async (_name, patch, manager, significance) => {
+    const prepare = (script) => script.create(key, { apiVersion: 'v1', kind, metadata: { annotations } }, by('Patroni'))
+    const cluster = await recorded((script) => script.patch(key, patch, by(manager)), { prepare })
+    expect(await cluster.changes()).toMatchObject([{ significance }])
+  })
+})
+
+it('lists no CiliumEndpoint as a workload, unlike another resource with the same status', async () => {
+  const cluster = await recorded((script) => {
+    for (const kind of ['CiliumEndpoint', 'Tunnel']) {
+      const object = { apiVersion: 'cilium.io/v2', kind, status: { id: 1204, state: 'ready' } }
+      script.create(`/registry/cilium.io/${kind.toLowerCase()}s/shop/web-0`, object, by('cilium-agent'))
+    }
+  })
+  expect((await cluster.request('workloads')).items.map(({ kind }) => kind).sort()).toEqual(['Deployment', 'Tunnel'])
+})
+
+it("lists the conflicts of one object, and none of a hidden namespace's", async () => {
+  const other = '/registry/deployments/bank/web'
+  const cluster = await recorded((script) => {
+    script.create(other, { apiVersion: 'apps/v1', kind: 'Deployment', spec: template('web:1') }, by('helm'))
+    for (let at = 0; at < 8; at++) {
+      script.atMs += minuteMs
+      for (const key of [web, other]) script.patch(key, { spec: template(`web:${at % 2}`) }, by(`syncer-${at % 2}`))
+    }
+  })
+  const limited = limitedReader(cluster.reader, { role: 'viewer', clusters: null, namespaces: ['shop'] })
+  const keysOf = async (query, reader?) => (await cluster.request('fights', query, reader)).items.map(({ key }) => key)
+  expect((await keysOf({})).sort()).toEqual([other, web])
+  expect([await keysOf({ key: other }), await keysOf({ key: web }, limited)]).toEqual([[other], [web]])
+  expect(await keysOf({ key: other }, limited)).toEqual([])
 })
 
 describe("4. a scheduler's Pods without an owner are routine work after the first three", () => {

@@ -20,6 +20,7 @@ import { objectHref, screenHref } from '@/lib/contract/plain'
 import { CausePanel } from '../../explanation/CausePanel'
 import { useExplanation } from '../../explanation/useExplanation'
 import { WhatChangedPanel } from '../../explanation/WhatChangedPanel'
+import { ConflictsPanel } from '../../revisions/ConflictsPanel'
 import { NotCovered } from '../NotCovered'
 import { SchedulePanel } from '../Schedule'
 import { useRangeEnd } from '../useRangeEnd'
@@ -131,6 +132,7 @@ function WorkloadDetails({ cluster, which, workload, stale }: WorkloadDetailsPro
         point={point}
         foot={live && <LogsCommand cluster={cluster} insights={insights} />}
       />
+      <ConflictsPanel cluster={cluster} objectKey={workload.key} />
       <WhatChangedPanel cluster={cluster} objectKey={workload.key} point={point} />
       <div className="workload-parts">
         <div className="stack">
