@@ -23,7 +23,7 @@ export const foldedWithinMs = minRewrites.other * maxPauseMs
 /** An operator with many objects fills a page before it returns to the first one. */
 const minRewrittenObjects = 20
 /** Two quick commands look like one, and two rows say more than their count. */
-const minWrites = { helm: 2, sync: 2, command: 3 }
+const minWrites = { helm: 2, sync: 2, command: 3, drain: 2 }
 /** A search that finds one or two objects of the first read shows their names. */
 const minFirstRead = 3
 
@@ -43,12 +43,16 @@ function groupsOf<T>(items: readonly T[], idOf: (item: T) => string | undefined)
 
 /** Returns the operations with several writes. `changes` and each operation are sorted newest first. */
 export function operationsIn<T extends Change>(changes: readonly T[]): T[][] {
+  const writers = new Set(changes.flatMap(({ grouping }) => grouping?.operation?.writer ?? []))
   return splitIntoOperations(changes.toReversed(), (change) => {
-    const operation = change.grouping?.operation
+    const { operation, drain } = change.grouping ?? {}
+    // Without an eviction, a cordon belongs to its command.
+    if (drain !== undefined && writers.has(drain))
+      return { writer: drain, tool: 'drain', atMs: Date.parse(change.at), key: keyOf(change), isCreation: false }
     const isCreation = change.op === 'create' && !operation?.isHook
     return operation === undefined ? null : { ...operation, key: keyOf(change), isCreation }
   })
-    .filter((writes) => writes.length >= minWrites[writes[0]?.grouping?.operation?.tool ?? 'command'])
+    .filter((writes) => writes.length >= minWrites[writes.at(-1)?.grouping?.operation?.tool ?? 'command'])
     .map((writes) => writes.reverse())
 }
 

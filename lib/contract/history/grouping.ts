@@ -9,7 +9,7 @@ export const changeGrouping = z.object({
   operation: z
     .object({
       writer: z.string().describe('Equal for writes by one author with one client, for one release or application.'),
-      tool: z.enum(['helm', 'sync', 'command']),
+      tool: z.enum(['helm', 'sync', 'command', 'drain']),
       title: z.string(),
       isHook: z.literal(true).optional().describe('Set for a hook of Helm, which one run can create twice.'),
       rank: z
@@ -23,6 +23,10 @@ export const changeGrouping = z.object({
       atMs: z.number().describe('The time of the request if it is known, or else of the change.'),
     })
     .optional(),
+  drain: z
+    .string()
+    .optional()
+    .describe('Set for a cordon, to the `operation.writer` of the evictions that can follow it.'),
   rewrite: z
     .object({
       id: z.string().describe('Equal for updates of the same fields of one resource by one field manager.'),

@@ -1,7 +1,7 @@
 /** Decides which writes form one operation. The overview, History, messages and rollbacks all use this rule. */
 
-/** The longest pause between two writes of one operation. */
-export const operationPauseMs = { helm: 3_600_000, sync: 30_000, command: 1_000 }
+/** The longest pause between two writes of one operation. A drain waits for disruption budgets. */
+export const operationPauseMs = { helm: 3_600_000, sync: 30_000, command: 1_000, drain: 1_800_000 }
 export type OperationTool = keyof typeof operationPauseMs
 
 export interface OperationWrite {
@@ -22,7 +22,8 @@ export function splitIntoOperations<T>(items: readonly T[], writeOf: (item: T) =
     if (write === null) continue
     const { writer, tool, atMs, key } = write
     // A command or a sync writes each object once. Helm can write one again, but creates it once, unless it is a hook.
-    const isOnce = tool !== 'helm' || write.isCreation
+    // An eviction writes a Pod several times.
+    const isOnce = tool === 'command' || tool === 'sync' || write.isCreation
     let operation = open.get(writer)
     if (
       operation === undefined ||

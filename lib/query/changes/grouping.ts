@@ -22,6 +22,7 @@ import { snapshotOf } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
 import { changedFields } from '../evidence/changedFields'
 import { historyFor } from '../explain/explain'
+import { cordonBeforeEviction, isCordon } from './drains'
 import { importanceOf } from './importance'
 
 /** Open lists ask again after every commit, and decoding two versions of each change is the main cost. */
@@ -59,7 +60,8 @@ export async function withGrouping<T extends Change>(scope: Scope, cluster: Clus
     if (item.origin === 'resync' && isInFirstRead(firstReads, { epoch, revision: BigInt(revision) }))
       return { ...item, grouping: { firstRead: digestOf(cluster.id, epoch) } }
     // A list that has routine work shows it on request, so only a person's share of it is grouped.
-    if (significance !== 'spec' && significance !== 'metadata' && !(isEditOrRoutine(item) && isByPerson(item, people)))
+    const mayBeGrouped = isEditOrRoutine(item) || (item.resource === 'pods' && significance === 'status')
+    if (significance !== 'spec' && significance !== 'metadata' && !(mayBeGrouped && isByPerson(item, people)))
       return item
     if (!isKubernetesObject(item) && (item.op !== 'update' || (writes.get(item.key) ?? 0) < minPlainWrites)) return item
     const isSettled = scope.nowMs - Date.parse(item.at) > settleMs || !/helm/i.test(manager ?? 'helm')
@@ -84,7 +86,7 @@ export async function withGrouping<T extends Change>(scope: Scope, cluster: Clus
         typeof item.key === 'string' ? await groupingOf(historyOf(epoch, item.key), item, item.key, people) : {}
       known.set(id, grouping, JSON.stringify(grouping).length)
     }
-    return grouping.operation || grouping.rewrite ? { ...item, grouping } : item
+    return grouping.operation || grouping.rewrite || grouping.drain ? { ...item, grouping } : item
   })
 }
 
@@ -96,6 +98,14 @@ async function groupingOf(history: ObjectHistory, item: Change, key: string, peo
   if (row === null || String(row.revision) !== item.revision || history.isRelisted(row)) return grouping
   const authors = item.by && candidatesOf(item.by).map(({ user, actingAs }) => [user, actingAs])
   const idOf = (...parts: unknown[]) => digestOf(history.cluster.id, item.epoch, history.root, parts)
+  const drainOf = (cordon: ChangeRow) => idOf(authors, 'drain', String(cordon.revision))
+  if (isCordon(row)) grouping.drain = drainOf(row)
+  const cordon = await cordonBeforeEviction(history, row, item.by)
+  if (cordon !== null) {
+    const title = `Drain of Node ${cordon.name}`
+    grouping.operation = { writer: drainOf(cordon), tool: 'drain', title, atMs: row.atMs }
+  }
+  if (cordon !== null || !isEditOrRoutine(item)) return grouping
   const change = mayJoin ? await readObjectChange(history, row) : null
   const writer = change && (await writerOf(history, change))
   if (change !== null && writer !== null) {

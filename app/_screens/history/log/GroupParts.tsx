@@ -35,6 +35,7 @@ export function groupText({ kind, change, changes }: ChangeEntry, isMinimum = fa
   const count = `${isMinimum ? 'At least ' : ''}${formatCount(changes.length)} ${countedAs[kind] ?? 'changes'}`
   if (kind === 'first-read') return { head: count, detail: ', as found when recording began' }
   if (kind !== 'operation') return { head: count, detail: `, newest: ${change.summary}` }
+  if (operationOf(change)?.tool === 'drain') return { head: count, detail: `: ${drainText(changes)}` }
   const writes = mostImportantFirst(
     changes.filter((one) => !isHelmRecord(one)).reverse(),
     operationOf,
@@ -62,6 +63,11 @@ export function groupText({ kind, change, changes }: ChangeEntry, isMinimum = fa
     head: versions === undefined ? count : isMinimum ? `${count}, ${versions}` : versions,
     detail: `${deleted}: ${named.join(', ')}${more}`,
   }
+}
+
+function drainText(changes: readonly Change[]): string {
+  const evictions = changes.filter(({ resource }) => resource === 'pods')
+  return `${evictions.length < changes.length ? 'cordoned, ' : ''}${plural(countObjects(evictions), 'Pod')} evicted`
 }
 
 export function GroupSummary({ entry, isMinimum }: { entry: ChangeEntry; isMinimum: boolean }) {
