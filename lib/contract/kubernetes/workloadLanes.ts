@@ -18,6 +18,16 @@ export type WorkloadLane = z.infer<typeof lane>
 
 const series = z.string().optional().describe('Set for the runs of a schedule or pipeline. `name` is one of them.')
 
+const count = z.number().int().nullable()
+
+const replicaCounts = {
+  replicas: z
+    .array(z.object({ at: time, desired: count, ready: count, updated: count }))
+    .optional()
+    .describe('Each entry applies until the next. Null is an unknown count. Absent for a run and a CronJob.'),
+  replicasTruncated: z.literal(true).optional().describe('Present if older entries of `replicas` may be left out.'),
+}
+
 export const workloadLanesResponse = z.object({
   at: time,
   derivedThrough: int64.describe(
@@ -25,7 +35,9 @@ export const workloadLanesResponse = z.object({
   ),
   ...removedStates,
   items: z
-    .array(lane.extend({ kind: z.string(), namespace: z.string().nullable(), name: z.string(), series }))
+    .array(
+      lane.extend({ kind: z.string(), namespace: z.string().nullable(), name: z.string(), series, ...replicaCounts }),
+    )
     .describe('The workloads that differed from their desired state. Those that still do come first.'),
   others: lane
     .extend({
