@@ -20,6 +20,12 @@ import { ZoomButtons } from './ZoomButtons'
 if (typeof window !== 'undefined') void import('./Drawing').catch(() => undefined)
 const Drawing = dynamic(() => import('./Drawing'), { ssr: false })
 
+interface Track {
+  readonly title: string
+  /** Moves the value axis to the right, which leaves the whole left column to the legend. */
+  readonly isAxisRight?: boolean
+}
+
 export interface ChartProps {
   /** The accessible name. */
   readonly label: string
@@ -45,7 +51,7 @@ export interface ChartProps {
   readonly selectedMarkId?: string | null | undefined
   readonly onPick?: ((ms: number) => void) | undefined
   /** Set this inside `Tracks`. It moves the legend into the left column under `title`, and hides the time axis. */
-  readonly track?: { readonly title: string } | undefined
+  readonly track?: Track | undefined
   /** Set this to false to hide the legend if the screen shows its own. */
   readonly legend?: boolean | undefined
   /** A loading, empty or error message to show over the plot. */
@@ -77,6 +83,9 @@ export function Chart(props: ChartProps) {
   )
 }
 
+const fromTop = (stack: readonly ChartSeries[]) =>
+  stack.toReversed().sort((a, b) => Number(b.isOverlay ?? false) - Number(a.isOverlay ?? false))
+
 function Plot(props: ChartProps & { readonly onEnlarge?: () => void }) {
   const { kind, unit, series, heightPx = 140, log = false, endMs, stepMs, track, legend = true } = props
   const { scale, gaps } = useChartScope()
@@ -91,7 +100,9 @@ function Plot(props: ChartProps & { readonly onEnlarge?: () => void }) {
   const hasHead = kind === 'step' && heightPx >= 100 && (props.bands !== undefined || props.markTags === true)
   return (
     <div className="plot" data-track={track !== undefined}>
-      {track !== undefined && <Legend title={track.title} series={series} unit={unit} box={box} />}
+      {track !== undefined && (
+        <Legend title={track.title} isWide={track.isAxisRight} series={series} unit={unit} box={box} />
+      )}
       <PlotArea
         label={props.label}
         table={() => seriesTable(series)}
@@ -101,9 +112,9 @@ function Plot(props: ChartProps & { readonly onEnlarge?: () => void }) {
         onPick={props.onPick}
         onEnlarge={props.onEnlarge}
         tooltip={() =>
-          (box ? shown.toReversed() : shown).slice(0, MAX_SERIES).map((one) => (
+          (box ? fromTop(shown) : shown).slice(0, MAX_SERIES).map((one) => (
             <p key={one.id}>
-              <Swatch color={one.color} style={one.style} box={box} />
+              <Swatch color={one.color} style={one.style} box={box && !one.isOverlay} />
               <span>{one.name}</span>
               <Reading series={kind === 'bars' ? { ...one, holds: true } : one} unit={unit} />
             </p>
@@ -130,6 +141,7 @@ function Plot(props: ChartProps & { readonly onEnlarge?: () => void }) {
               filled={props.filled}
               width={widthPx}
               height={heightPx}
+              isAxisRight={track?.isAxisRight === true}
               headPx={hasHead ? HEAD_PX : 0}
             />
           </div>

@@ -36,20 +36,21 @@ export interface DrawingProps {
   readonly height: number
   /** Free space above the highest value, for the labels of bands and markers. */
   readonly headPx: number
+  /** Bars need the value axis on the left. */
+  readonly isAxisRight: boolean
 }
 
 const Y_AXIS_PX = 64
 const X_AXIS_PX = 20
 const TOP_PX = 8
 const margin = { top: TOP_PX, right: 0, bottom: 0, left: 0 }
-const position = { left: -Y_AXIS_PX, top: -TOP_PX }
 const wholeWidth = [0, 1]
 const dashes = { solid: 'none', dashed: '5 3', dotted: '1.5 2.5' } as const
 const staticProps = { dataKey: 'y', isAnimationActive: false, activeDot: false } as const
 
 /** Draws the axes, grid, series and thresholds of a chart. `PlotArea` handles the pointer events. */
 export default memo(function Drawing(props: DrawingProps) {
-  const { kind, prepared, scale, thresholds, width, height, headPx } = props
+  const { kind, prepared, scale, thresholds, width, height, headPx, isAxisRight } = props
   const { lines, unit, low, high } = prepared
   const log = props.log && high > 0
   const xTicks = useMemo(() => scale?.ticks(Math.max(4, Math.floor(width / 100))) ?? [], [scale, width])
@@ -58,6 +59,7 @@ export default memo(function Drawing(props: DrawingProps) {
   // Extend the axis 25% above a draggable threshold, so that the user can drag it higher.
   const top = Math.max(high, ...shown.map(({ value, onMove }) => (value / prepared.scale) * (onMove ? 1.25 : 1)))
   const values = useMemo(() => (log ? logAxis(low, top) : { domain: [0, 'auto'] as const }), [log, low, top])
+  const maxTicks = Math.min(6, Math.max(2, Math.floor(height / 26)))
   const padding = useMemo(() => ({ top: headPx }), [headPx])
   const xTick = ({ x, y, index }: XAxisTickContentProps) => {
     const { position: place = 0, label } = xTicks[index] ?? {}
@@ -69,13 +71,13 @@ export default memo(function Drawing(props: DrawingProps) {
     )
   }
   const yTick = ({ x, y, payload }: YAxisTickContentProps) => (
-    <text x={x} y={y} dy={3.5} textAnchor="end" className="plot-tick" data-axis="y">
+    <text x={x} y={y} dy={3.5} textAnchor={isAxisRight ? 'start' : 'end'} className="plot-tick" data-axis="y">
       {tickLabel(payload.value, unit)}
     </text>
   )
   const axis = { tickLine: false, tickSize: 3, interval: 0, stroke: 'var(--chart-axis)', type: 'number' } as const
   return (
-    <div className="plot-drawing" style={position}>
+    <div className="plot-drawing" style={{ left: isAxisRight ? 0 : -Y_AXIS_PX, top: -TOP_PX }}>
       <ComposedChart
         width={width + Y_AXIS_PX}
         height={TOP_PX + height + X_AXIS_PX}
@@ -97,10 +99,11 @@ export default memo(function Drawing(props: DrawingProps) {
           {...axis}
           {...values}
           width={Y_AXIS_PX}
+          orientation={isAxisRight ? 'right' : 'left'}
           axisLine={false}
           padding={padding}
           niceTicks="snap125"
-          tickCount={Math.min(6, Math.max(2, Math.floor(height / 26)))}
+          tickCount={kind === 'stacked' ? tightestTickCount(top, maxTicks) : maxTicks}
           allowDecimals={!props.isCount}
           tick={yTick}
         />
@@ -114,10 +117,11 @@ export default memo(function Drawing(props: DrawingProps) {
         {(kind === 'step' ? lines.toReversed() : lines).map((line) => (
           <Series
             key={line.series.id}
-            kind={kind}
+            kind={line.series.isOverlay ? 'line' : kind}
             line={line}
             width={width}
             isFilled={line.series.id === props.filled}
+            isPale={lines.some(({ series }) => series.isOverlay)}
           />
         ))}
         {shown.map(({ onMove, ...threshold }) =>
@@ -137,6 +141,17 @@ export default memo(function Drawing(props: DrawingProps) {
   )
 })
 
+/** Returns the number of round ticks that leaves the least space above `top`. The parts of a stack need the height. */
+function tightestTickCount(top: number, maxTicks: number): number {
+  const axisEnd = (count: number) => {
+    const step = top / (count - 1)
+    const power = 10 ** Math.floor(Math.log10(step))
+    return ([1, 2, 5].find((factor) => factor * power >= step) ?? 10) * power * (count - 1)
+  }
+  const counts = [6, 5, 4, 3].filter((count) => count <= maxTicks)
+  return counts.sort((a, b) => axisEnd(a) - axisEnd(b))[0] ?? maxTicks
+}
+
 function logAxis(low: number, high: number) {
   const [from, to] = [Math.floor(Math.log10(low)), Math.ceil(Math.log10(high * 1.001))]
   const ticks = Array.from({ length: to - from + 1 }, (_, index) => 10 ** (from + index))
@@ -148,20 +163,30 @@ function Series({
   line,
   width,
   isFilled,
+  isPale,
 }: {
   kind: ChartKind
   line: PreparedLine
   width: number
   isFilled: boolean
+  /** Set if a line must stand out against the stack. */
+  isPale: boolean
 }) {
   const { points, isolated, series } = line
   const { color, style = 'solid' } = series
   if (kind === 'bars') return <Bars points={points} color={color} width={width} />
-  const stroke = { stroke: color, strokeWidth: 1.5, strokeDasharray: dashes[style] }
+  const stroke = { stroke: color, strokeWidth: series.isOverlay ? 1.25 : 1.5, strokeDasharray: dashes[style] }
   return (
     <>
       {kind === 'stacked' ? (
-        <Area {...staticProps} data={points} fill={color} fillOpacity={0.92} stroke="var(--panel)" strokeWidth={0.5} />
+        <Area
+          {...staticProps}
+          data={points}
+          fill={color}
+          fillOpacity={isPale ? 0.6 : 0.92}
+          stroke="var(--panel)"
+          strokeWidth={0.5}
+        />
       ) : kind === 'area' || isFilled ? (
         <Area {...staticProps} {...stroke} data={points} fill={color} fillOpacity={0.12} />
       ) : (

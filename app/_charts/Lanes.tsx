@@ -15,6 +15,17 @@ import { Tracks } from './Tracks'
 import { useWidth } from './useWidth'
 import { ZoomButtons } from './ZoomButtons'
 
+export interface LaneLink {
+  readonly href: string
+  /** The start of the lane's name that may be cut, such as its namespace. */
+  readonly prefix: string
+  /** The text at the lane's end, and the state that gives it its colour. */
+  readonly end: string
+  readonly endState: string
+  /** Adds to the state under the pointer. */
+  readonly detailAt: (ms: number) => string | null
+}
+
 export interface LanesProps {
   readonly label: string
   readonly states: readonly LaneState[]
@@ -25,8 +36,10 @@ export interface LanesProps {
   readonly selectedMarkId?: string | null | undefined
   /** The title of the marker row, such as "Term". Null omits the row. */
   readonly markTitle?: string | null | undefined
-  /** By lane ID, the page of a lane that is not a member, and the text at the lane's end. */
-  readonly links?: ReadonlyMap<string, { readonly href: string; readonly end: string }> | undefined
+  /** The time that the texts at the end of the lanes describe, such as "now". It is shown in the marker row. */
+  readonly endTitle?: string | undefined
+  /** Describes the lanes that are not members, by lane ID. */
+  readonly links?: ReadonlyMap<string, LaneLink> | undefined
   /** The caption next to a marker, such as "term 118". */
   readonly markCaption?: ((mark: ChartMark) => string) | undefined
 }
@@ -60,6 +73,7 @@ function LaneRows(props: LanesProps & { readonly onEnlarge?: () => void }) {
       {markTitle !== null && (
         <MarkRow
           title={markTitle ?? ''}
+          endTitle={props.endTitle}
           caption={markCaption}
           onOpen={onOpenMark}
           selectedId={selectedMarkId}
@@ -70,9 +84,7 @@ function LaneRows(props: LanesProps & { readonly onEnlarge?: () => void }) {
         {lanes.map((lane) => (
           <div key={lane.id} className="lane-name" title={lane.name}>
             {links ? (
-              <a className="link" href={links.get(lane.id)?.href}>
-                <bdi>{lane.name}</bdi>
-              </a>
+              <LinkedName name={lane.name} link={links.get(lane.id)} />
             ) : (
               <>
                 <Swatch {...lane.appearance} />
@@ -93,11 +105,14 @@ function LaneRows(props: LanesProps & { readonly onEnlarge?: () => void }) {
             const interval = states.findLast(
               (one) => one.memberId === id && Date.parse(one.from) <= ms && ms <= Date.parse(one.to),
             )
+            const reading = [interval && intervalLabel(interval), links?.get(id)?.detailAt(ms)]
+              .filter(Boolean)
+              .join(', ')
             return (
               <p key={id}>
                 {!links && <Swatch {...appearance} />}
                 <span>{name}</span>
-                <b>{interval === undefined ? (links ? '–' : 'no data') : intervalLabel(interval)}</b>
+                <b>{reading || (links ? '–' : 'no data')}</b>
               </p>
             )
           })
@@ -134,10 +149,10 @@ function LaneRows(props: LanesProps & { readonly onEnlarge?: () => void }) {
             key={lane.id}
             className="lane-end"
             title={lane.holder}
-            data-state={links?.get(lane.id)?.end ?? (order.includes(lane.id) ? lane.now : undefined)}
+            data-state={links?.get(lane.id)?.endState ?? lane.now}
           >
             <bdi>
-              {order.length > 0 && !order.includes(lane.id)
+              {order.length > 0 && !order.includes(lane.id) && lane.now === null
                 ? 'removed'
                 : (links?.get(lane.id)?.end ?? lane.holder ?? laneStateLabel(lane.now))}
             </bdi>
@@ -145,6 +160,16 @@ function LaneRows(props: LanesProps & { readonly onEnlarge?: () => void }) {
         ))}
       </div>
     </div>
+  )
+}
+
+function LinkedName({ name, link }: { name: string; link: LaneLink | undefined }) {
+  const prefix = link?.prefix ?? ''
+  return (
+    <a className="link" href={link?.href} aria-label={name}>
+      {prefix !== '' && <bdi>{prefix}</bdi>}
+      <bdi>{name.slice(prefix.length)}</bdi>
+    </a>
   )
 }
 
@@ -165,6 +190,7 @@ function SegmentCaption({ caption, widthPx }: { caption: string; widthPx: number
 
 interface MarkRowProps {
   readonly title: string
+  readonly endTitle: string | undefined
   readonly caption: ((mark: ChartMark) => string) | undefined
   readonly onOpen: ((mark: ChartMark) => void) | undefined
   readonly selectedId: string | null | undefined
@@ -174,7 +200,7 @@ interface MarkRowProps {
 /** A caption needs this much free space to the right of its marker. */
 const CAPTION_PX = 74
 
-function MarkRow({ title, caption, onOpen, selectedId, width }: MarkRowProps) {
+function MarkRow({ title, endTitle, caption, onOpen, selectedId, width }: MarkRowProps) {
   const { scale } = useChartScope()
   const placed = placeMarks(useMarks().shown, scale, width)
   return (
@@ -203,7 +229,7 @@ function MarkRow({ title, caption, onOpen, selectedId, width }: MarkRowProps) {
           )
         })}
       </div>
-      <div />
+      <div>{endTitle !== undefined && <div className="lanes-end-title">{endTitle}</div>}</div>
     </>
   )
 }

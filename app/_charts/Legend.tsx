@@ -62,13 +62,15 @@ interface LegendProps {
   readonly box: boolean
   /** If set, the legend is laid out as the left column of `Tracks`, under this title. */
   readonly title?: string | undefined
+  /** Set if the column has no value axis next to it. */
+  readonly isWide?: boolean | undefined
 }
 
-export function Legend({ series, unit, box, title }: LegendProps) {
+export function Legend({ series, unit, box, title, isWide }: LegendProps) {
   const { isFaded, toggle, only } = useIsolation(series)
   return (
-    <div className={title === undefined ? 'legend' : 'legend-column'}>
-      {title !== undefined && <b>{title}</b>}
+    <div className={title === undefined ? 'legend' : 'legend-column'} data-wide={isWide}>
+      {title && <b>{title}</b>}
       {series.map((one) => (
         <button
           key={one.id}
@@ -79,9 +81,10 @@ export function Legend({ series, unit, box, title }: LegendProps) {
           title={one.name}
           onClick={(event) => toggle(one.id, event.ctrlKey || event.metaKey)}
         >
-          <Swatch color={one.color} style={one.style} box={box} />
+          <Swatch color={one.color} style={one.style} box={box && !one.isOverlay} />
           <span className="legend-name">{one.name}</span>
           {!box && one.points.length > 0 && <Reading series={one} unit={unit} />}
+          {one.note !== undefined && <b>{one.note}</b>}
         </button>
       ))}
     </div>

@@ -29,7 +29,7 @@ export function MarkLegend({ isStorage }: { isStorage?: boolean | undefined }) {
             onClick={() => setHidden(isHidden ? hidden.filter((one) => one !== kind) : [...hidden, kind])}
           >
             <MarkTag kind={kind} />
-            {markKinds[kind].label}
+            {markKinds[kind]}
           </button>
         )
       })}

@@ -62,7 +62,7 @@ export function GapLayer({ widthPx = 0, bars = [] }: GapLayerProps) {
 export interface MarkLayerProps {
   readonly widthPx: number
   readonly isStorage?: boolean | undefined
-  /** Draws a button at the top of each marker line. */
+  /** Makes the symbol at the top of each marker a button. */
   readonly tags?: boolean | undefined
   readonly onOpen?: ((mark: ChartMark) => void) | undefined
   readonly selectedId?: string | null | undefined
@@ -84,12 +84,16 @@ export function MarkLayer({ widthPx, tags = false, onOpen, selectedId, isStorage
             data-chosen={chosen}
             style={{ left: percent(position) }}
           >
-            {tags && (
+            {tags ? (
               <Tooltip content={label}>
                 <button type="button" className="plot-mark-tag" aria-label={label} onClick={() => onOpen?.(mark)}>
                   <MarkTag kind={mark.kind} count={countLike(mark, together)} />
                 </button>
               </Tooltip>
+            ) : (
+              <span className="plot-mark-tag">
+                <MarkTag kind={mark.kind} />
+              </span>
             )}
           </div>
         )

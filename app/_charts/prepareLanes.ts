@@ -28,7 +28,7 @@ export interface LaneSegment {
   readonly share?: number
   /** The accessible name, with the state and its duration. */
   readonly label: string
-  /** The text inside the bar. Only the bars of leaders and workloads have one. */
+  /** The text inside the bar. Only the bars of leaders, outages and workloads have one. */
   readonly caption: string
 }
 
@@ -37,7 +37,7 @@ export interface Lane {
   readonly name: string
   readonly appearance: { readonly color: string; readonly style: 'solid' | 'dashed' | 'dotted' }
   readonly segments: readonly LaneSegment[]
-  /** The newest state, or null when nothing was observed. */
+  /** The state at the end of the range, or null when nothing was observed. */
   readonly now: LaneState['state'] | null
   readonly holder?: string
 }
@@ -82,17 +82,22 @@ export function prepareLanes(
   scale: XScale,
   gaps: readonly ChartGap[] = [],
 ): readonly Lane[] {
-  const latestMs = states.reduce((max, { to }) => Math.max(max, Date.parse(to)), 0)
+  // The states can reach beyond the range, such as while a zoom loads. A lane's end describes the end of the range.
+  const begun = states.filter(({ from }) => scale.positionOf(Date.parse(from)) <= 1)
+  const observedMs = begun.reduce((max, { to }) => Math.max(max, Date.parse(to)), 0)
+  const latestMs = scale.positionOf(observedMs) > 1 ? scale.msAt(1) : observedMs
   const endsInGap = gaps.some(({ kind, toMs }) => kind !== 'before' && toMs > latestMs + SAME_POLL_MS)
   const ids = [...order, ...new Set(states.map((s) => s.memberId).filter((id) => !order.includes(id)))]
   return ids.map((id, index): Lane => {
     const own = states.filter((state) => state.memberId === id).sort((a, b) => Date.parse(a.from) - Date.parse(b.from))
-    const newest = own.findLast(({ state }) => state !== 'leaderless-bound')
+    const newest = own.findLast(
+      (row) => row.state !== 'leaderless-bound' && scale.positionOf(Date.parse(row.from)) <= 1,
+    )
     // If the member is no longer observed, its last known state must not be shown as its current state.
     const current = newest && !endsInGap && Date.parse(newest.to) >= latestMs - SAME_POLL_MS ? newest : undefined
     return {
       id,
-      name: newest?.name ?? id,
+      name: (newest ?? own[0])?.name ?? id,
       appearance: seriesAppearance(index),
       segments: mergeAdjacent(own).flatMap((state) => segmentOf(state, scale)),
       now: current?.state ?? null,
@@ -115,7 +120,7 @@ function mergeAdjacent(states: readonly LaneState[]): readonly LaneState[] {
   return result
 }
 
-const captioned: readonly LaneState['state'][] = ['leader', 'Progressing', 'Degraded']
+const captioned: readonly LaneState['state'][] = ['leader', 'down', 'Progressing', 'Degraded']
 
 function segmentOf(state: LaneState, scale: XScale): readonly LaneSegment[] {
   const fromMs = Date.parse(state.from)

@@ -81,20 +81,21 @@ function pointsOf(series: readonly ChartSeries[], options: LineOptions): (readon
   const { kind, scale, stepMs = 0 } = options
   const gaps = gapsOfSamples(options.gaps)
   if (kind === 'step') return series.map((one) => stepPoints(one, options))
-  if (kind === 'line' || kind === 'area') {
-    return series.map((one) =>
-      prepareRows([one], scale, { gaps }).map((row) => ({ x: row.position, y: row.values[0] ?? null })),
-    )
-  }
+  const linePoints = (line: ChartSeries) =>
+    prepareRows([line], scale, { gaps }).map((row) => ({ x: row.position, y: row.values[0] ?? null }))
+  if (kind === 'line' || kind === 'area') return series.map(linePoints)
+  const parts = series.filter(({ isOverlay }) => !isOverlay)
   // Do not cut bars at gaps. A bar that is partly in a gap must still show the changes in the rest of its interval.
-  const rows = prepareRows(series, scale, { stacked: true, gaps: kind === 'bars' ? [] : gaps })
-  return series.map((_, index) =>
-    rows.map(({ ms, position: place, values }) => ({
+  const rows = prepareRows(parts, scale, { stacked: true, gaps: kind === 'bars' ? [] : gaps })
+  return series.map((part) => {
+    const index = parts.indexOf(part)
+    if (index < 0) return linePoints(part)
+    return rows.map(({ ms, position: place, values }) => ({
       x: place,
       y: values[index] ?? null,
       ...(kind === 'bars' && { endX: scale.positionOf(ms + stepMs) }),
-    })),
-  )
+    }))
+  })
 }
 
 function stepPoints({ points }: ChartSeries, { scale, widthPx, gaps, endMs = scale.span.toMs }: LineOptions) {

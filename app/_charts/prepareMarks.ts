@@ -7,15 +7,16 @@ import type { XScale } from './xScale'
 
 /** The kinds of markers on a time axis. If only one marker fits, the kind that is listed first takes priority. */
 export const markKinds = {
-  leader: { letter: 'L', label: 'unplanned leader change' },
-  restart: { letter: 'S', label: 'restart' },
-  unknown: { letter: '?', label: 'unclassified leader change' },
-  planned: { letter: 'L', label: 'planned leader change' },
-  defrag: { letter: 'D', label: 'defragmentation' },
-  snapshot: { letter: 'B', label: 'snapshot' },
-  expiry: { letter: 'E', label: 'lease expiry' },
-  compaction: { letter: 'C', label: 'compaction' },
-  rollout: { letter: 'R', label: 'rollout' },
+  leader: 'unplanned leader change',
+  restart: 'restart',
+  unknown: 'unclassified leader change',
+  planned: 'planned leader change',
+  defrag: 'defragmentation',
+  snapshot: 'snapshot',
+  expiry: 'lease expiry',
+  compaction: 'compaction',
+  rollout: 'rollout',
+  edit: 'edit',
 } as const
 export type MarkKind = keyof typeof markKinds
 
@@ -27,34 +28,34 @@ export interface ChartMark {
   readonly label: string
 }
 
-export interface PlacedMark {
+export interface PlacedMark<Mark extends ChartMark = ChartMark> {
   readonly position: number
-  readonly mark: ChartMark
+  readonly mark: Mark
   /** All markers that were merged into this one, including `mark`. */
-  readonly merged: readonly ChartMark[]
+  readonly merged: readonly Mark[]
 }
 
 export const byPriority = (a: ChartMark, b: ChartMark): number =>
   Object.keys(markKinds).indexOf(a.kind) - Object.keys(markKinds).indexOf(b.kind)
 
 /** Positions the markers inside the plot, and merges those that are closer than `apartPx`. */
-export function placeMarks(
-  marks: readonly ChartMark[],
+export function placeMarks<Mark extends ChartMark>(
+  marks: readonly Mark[],
   scale: XScale,
   widthPx: number,
-  apartPx = 16,
-): readonly PlacedMark[] {
+  apartPx = 20,
+): readonly PlacedMark<Mark>[] {
   const inside = marks
     .map((mark) => ({ mark, place: scale.positionOf(mark.ms) }))
     .filter(({ place }) => place >= 0 && place <= 1)
     .sort((a, b) => a.place - b.place)
-  const placed: { position: number; merged: ChartMark[] }[] = []
+  const placed: { position: number; merged: Mark[] }[] = []
   for (const { mark, place } of inside) {
     const last = placed[placed.length - 1]
     if (last !== undefined && (place - last.position) * widthPx < apartPx) last.merged.push(mark)
     else placed.push({ position: place, merged: [mark] })
   }
-  return placed.flatMap(({ position: place, merged: together }): PlacedMark[] => {
+  return placed.flatMap(({ position: place, merged: together }): PlacedMark<Mark>[] => {
     const [mark] = [...together].sort(byPriority)
     return mark === undefined ? [] : [{ position: place, mark, merged: together }]
   })
@@ -94,9 +95,9 @@ export function operationMarks(operations: readonly Operation[]): readonly Chart
 /** Returns the `leaderChangeId` of a leader change's marker, or null for any other marker. */
 export const termOfMark = ({ id }: Pick<ChartMark, 'id'>): string | null => /^leader-(\d+)$/.exec(id)?.[1] ?? null
 
-/** Counts the merged markers with the same letter, so that a leader change and a restart do not read as two changes. */
+/** Counts the merged markers that the symbol is true of, so that a handover does not read as another lost leader. */
 export const countLike = (mark: ChartMark, merged: readonly ChartMark[]) =>
-  merged.filter(({ kind }) => markKinds[kind].letter === markKinds[mark.kind].letter).length
+  merged.filter(({ kind }) => kind === mark.kind).length
 
 export function leaderMarks(changes: readonly LeaderChange[]): readonly ChartMark[] {
   return changes.map((change) => {

@@ -20,6 +20,10 @@ export interface ChartSeries {
   readonly style?: LineStyle | undefined
   /** If true, each value stays in effect until the next point. Otherwise, each point is a sample of one moment. */
   readonly holds?: true | undefined
+  /** In a stacked chart, draws the series as a line over the stack. */
+  readonly isOverlay?: true | undefined
+  /** The text next to the name of a stacked series in the legend, such as its share. */
+  readonly note?: string | undefined
 }
 
 /** The value stays in effect until the next point. Null means that there is no value. */

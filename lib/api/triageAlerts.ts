@@ -5,6 +5,7 @@ import type { Alert, Incident, InputOf, ResponseOf, TriageItem } from '../contra
 import { alertHref, alertsHref, incidentHref } from '../contract/plain'
 import { groupBy } from '../core/groupBy'
 import { withAsOf } from '../format/heldAlert'
+import { ruleTitle } from '../format/ruleTitle'
 import { bySeverity, countedAlerts, unsuppressed } from '../format/severity'
 import { plural } from '../format/units'
 import type { Scope } from '../query/common/scope'
@@ -45,13 +46,15 @@ export async function etcdAlertItems(
     if (worst === undefined || repeatsIncident) return []
     const incident = explainingIncident(worst, incidents)
     const isSilenced = unsuppressed([worst, ...others]).length === 0
+    const note = isSilenced ? ' (silenced)' : ''
     return {
       id: `alert ${id}`,
       type: 'alert',
       severity: isSilenced ? 'info' : worst.severity,
       since: worst.startsAt,
+      title: `${ruleTitle(worst.rule)}${note}`,
       subject: {
-        text: `${worst.rule}${isSilenced ? ' (silenced)' : ''}`,
+        text: `${worst.rule}${note}`,
         href: others.length === 0 ? alertHref(worst) : alertsHref(worst.cluster, 'firing'),
       },
       symptom: `${withAsOf(worst.summary.replace(`${worst.cluster}: `, ''), worst, scope.nowMs)}${others.length === 0 ? '' : `, and ${plural(others.length, 'other alert')}`}`,

@@ -201,8 +201,9 @@ describe("charts in a browser outside the server's time zone", () => {
   it('shows the key numbers and three aligned charts above the fold, and opens the history on a click', async () => {
     const { page, plot, moveTo } = await open('/?desired=replicas')
     await page.getByRole('link', { name: /etcd health 3 of 3 members healthy/ }).waitFor()
-    await page.getByRole('link', { name: /Leader changes in range.*1 (planned|unknown)/ }).waitFor()
-    await plot('Revisions per second').locator('.recharts-area-curve').waitFor()
+    await page.getByText(/^1 (planned|unknown) in this range/).waitFor()
+    await lines(plot('Revisions per second')).waitFor({ state: 'attached' })
+    await page.getByRole('button', { name: /^\/load\S* \d+%/ }).waitFor()
     const names = ['Revisions per second', 'Leader timeline', 'Desired versus actual replicas']
     const boxes = await Promise.all(names.map((name) => plot(name).boundingBox()))
     expect(new Set(boxes.map(({ x, width }) => `${x} ${width}`)).size).toBe(1)
@@ -223,7 +224,7 @@ describe("charts in a browser outside the server's time zone", () => {
 
   it('shows no leader changes for a time range that starts after the last change', async () => {
     const { page } = await open(`/c/default/overview?zoom=${iso(window.toMs - 15_000)}..${iso(window.toMs)}`)
-    await page.getByRole('link', { name: /Leader changes in range.*None observed/ }).waitFor()
+    await page.getByText(/^None observed in this range/).waitFor()
   })
 
   it('shows a PromQL error below the expression until it is corrected', async () => {

@@ -3,17 +3,20 @@
 // @module-tag browser
 
 import { readFile } from 'node:fs/promises'
+import { Etcd3 } from 'etcd3'
 import type { Browser, BrowserContext, Page } from 'playwright-core'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { seriousFindings } from '../support/browser/axe'
 import { launchBrowser } from '../support/browser/browser'
 import { horizontalOverflow } from '../support/browser/horizontalOverflow'
 import { newTab, openTab } from '../support/browser/openTab'
+import { expectChartsInWindow } from '../support/browser/overviewLayout'
 import { sharedTab } from '../support/browser/sharedTab'
 import { type EtcdCluster, startEtcd } from '../support/etcd/etcdServer'
 import { isLongRun, shortOrLong } from '../support/longRun'
 import { type Product, startProduct } from '../support/product/product'
 import { until } from '../support/until'
+import { deployment } from '../unit/workloads/testObjects'
 
 /** Tests the built product in Chromium, with a real three-member etcd. */
 
@@ -286,4 +289,33 @@ describe('the history of a value', () => {
     }
     expect(product.output.join('\n')).not.toContain('canary-secret-value')
   })
+})
+
+// This test runs last, because it fills the cluster.
+it('names the short workloads among thousands on an overview that fits a laptop', async () => {
+  const client = new Etcd3({ hosts: [...etcd.endpoints] })
+  onTestFinished(() => client.close())
+  const write = (names: string[], ready: number, deadline = false) =>
+    client.kv.txn({
+      success: names.map((name) => {
+        const object = deployment(name, { generation: 1, replicas: 4, ready, deadline })
+        const key = `/registry/deployments/${object.metadata.namespace}/${name}`
+        return { request_put: { key: Buffer.from(key), value: Buffer.from(JSON.stringify(object)) } }
+      }),
+    })
+  const names = Array.from({ length: 2000 }, (_, index) => `app-${index}`)
+  while (names.length > 0) await write(names.splice(0, 100), 4)
+  await write(['app-700'], 1, true)
+  await write(['app-1400'], 2, true)
+  await write(['app-1999'], 3)
+
+  const { page, errors } = await openPage('/c/default/overview', 'light')
+  await page.getByRole('link', { name: /^Workloads 3 of 2,000 not as desired/ }).waitFor()
+  const charts = page.getByRole('region', { name: 'Charts' })
+  await charts.getByText(/^Most written in this range: deployments/).waitFor()
+  await charts.getByText(/app-700 Degraded, 1 of 4 ready/).waitFor()
+  await expectChartsInWindow(page, { problems: 2, workloadLanes: 3 })
+  const ends = await charts.locator('.overview-workloads .lane-end').allInnerTexts()
+  expect(ends.sort()).toEqual(['1 of 4 ready', '2 of 4 ready', '3 of 4 ready'])
+  expect(errors).toEqual([])
 })

@@ -8,6 +8,7 @@ import { startHttpReceiver } from '../support/alerts/httpReceiver'
 import { seriousFindings } from '../support/browser/axe'
 import { launchBrowser, watchErrors } from '../support/browser/browser'
 import { horizontalOverflow } from '../support/browser/horizontalOverflow'
+import { expectChartsInWindow } from '../support/browser/overviewLayout'
 import { startEtcd } from '../support/etcd/etcdServer'
 import { freePorts } from '../support/network/freePorts'
 import { startProduct } from '../support/product/product'
@@ -59,5 +60,13 @@ it('pages for a tie without blaming a member, and lets the operator decide on th
   await expect.poll(firstAdvice).toContain('Replace m1')
   expect(await seriousFindings(page)).toEqual([])
   expect(await horizontalOverflow(page)).toBeLessThanOrEqual(0)
+
+  await page.goto(`${product.address}/c/prod/overview`)
+  await expectChartsInWindow(page, { problems: 2, workloadLanes: 0 })
+  await page.getByRole('link', { name: /^etcd health Members have diverged.*2 of 3 members healthy/ }).waitFor()
+  const problem = page.locator('.problems > li').first()
+  expect(await problem.innerText()).not.toContain('Next step:')
+  await problem.getByRole('button', { name: 'What to do' }).click()
+  await problem.getByText('Next step:').waitFor()
   expect(errors).toEqual([])
 })

@@ -111,7 +111,8 @@ describe.each(['direct', 'kube'])('a stuck rollout among 500 workloads, recorded
       .waitFor()
     await charts.getByRole('link', { name: /^\d+ other workloads/ }).waitFor()
     await page.getByText('Examining the cluster…').waitFor({ state: 'detached' })
-    expect(await charts.getByRole('link').first().innerText()).toBe('default/stuck')
+    expect(await charts.locator('.overview-workloads a').first().textContent()).toBe('default/stuck')
+    await charts.getByText(/default\/stuck Progressing, 3 of 3 ready, 1 updated/).waitFor()
     expect(await bottomOf(lanes)).toBeLessThan(900)
     expect(await bottomOf(charts.locator('.plot-x'))).toBeLessThan(await bottomOf(lanes))
 

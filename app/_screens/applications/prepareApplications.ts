@@ -79,7 +79,7 @@ interface Convergence {
   readonly detail: string
 }
 
-export function convergence(items: readonly Application[]): Convergence {
+export function convergence(items: readonly Application[], term = 'converged'): Convergence {
   const checked = items.filter(({ checks }) => checks.length > 0)
   const having = (state: string) => checked.filter(({ checks }) => checks.some((check) => check.state === state))
   const [unmet, unknown, paused] = [having('unmet'), having('unknown'), having('paused')]
@@ -87,10 +87,10 @@ export function convergence(items: readonly Application[]): Convergence {
   if (checked.length === 0)
     return { tone: 'unknown', value: plural(items.length, 'application'), detail: 'None declares a desired state' }
   if (unmet.length > 0)
-    return { tone: 'warn', value: `${unmet.length} of ${checked.length} not converged`, detail: names(unmet) }
+    return { tone: 'warn', value: `${unmet.length} of ${checked.length} not ${term}`, detail: names(unmet) }
   if (unknown.length > 0)
     return { tone: 'unknown', value: `${unknown.length} of ${checked.length} unknown`, detail: names(unknown) }
-  const value = checked.length === 1 ? 'Converged' : `All ${checked.length} converged`
+  const value = checked.length === 1 ? term.charAt(0).toUpperCase() + term.slice(1) : `All ${checked.length} ${term}`
   return paused.length > 0
     ? { tone: 'info', value, detail: `Paused: ${names(paused)}` }
     : { tone: 'ok', value, detail: names(checked) }

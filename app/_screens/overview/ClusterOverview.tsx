@@ -39,10 +39,13 @@ export function ClusterOverview({ cluster: name }: { cluster: string }) {
       ) : (
         <RecordingNotes cluster={cluster} />
       )}
-      <KeyFigures cluster={cluster} facts={facts} />
-      <ProblemsPanel cluster={name} hasKubernetes={hasKubernetes && !isArchive} isArchive={isArchive} />
+      <div className="panel overview-present">
+        <KeyFigures cluster={cluster} facts={facts} />
+        <ProblemsPanel cluster={name} hasKubernetes={hasKubernetes && !isArchive} isArchive={isArchive} />
+      </div>
       <OverviewCharts
         cluster={name}
+        hasWorkloads={hasKubernetes && (counted?.healthCounts.total !== 0 || counted.derivedThrough === '0')}
         hasStorage={isManaged && cluster.dbSizeBytes !== null}
         hasMembers={isManaged ? hasMemberData(cluster) : !isArchive || cluster.quorum.voters > 0}
       />

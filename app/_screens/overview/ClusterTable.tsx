@@ -149,7 +149,7 @@ function Workloads({ cluster, workloads }: { cluster: string; workloads: Overvie
         isHealthy || tone === 'unknown' ? {} : { health: 'Degraded,Progressing' },
         search,
       )}
-      title={isHealthy ? label : undefined}
+      title={`${label}. A workload has converged if it is in its desired state.`}
     >
       {isHealthy ? (
         <span className="dim">{formatCount(workloads.healthCounts.Healthy)} converged</span>

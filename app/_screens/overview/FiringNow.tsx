@@ -10,6 +10,7 @@ import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Cluster } from '@/lib/contract'
 import { alertHref, alertsHref } from '@/lib/contract/plain'
 import { withAsOf } from '@/lib/format/heldAlert'
+import { ruleTitle } from '@/lib/format/ruleTitle'
 import { countedAlerts, severityTone, unsuppressed } from '@/lib/format/severity'
 import { formatSpan, plural } from '@/lib/format/units'
 
@@ -52,7 +53,7 @@ export function FiringNow({ clusters }: { clusters: readonly Cluster[] }) {
                       : alertsHref(group.cluster, 'firing', shared)
                   }
                 >
-                  <b title={group.rule}>{group.rule}</b>
+                  <b title={group.rule}>{ruleTitle(group.rule)}</b>
                   <small>
                     {[several ? group.cluster : null, withAsOf(group.description, group.newest, nowMs)]
                       .filter((part) => part !== null)

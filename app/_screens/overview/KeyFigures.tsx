@@ -14,6 +14,7 @@ import type { ClusterFacts } from '@/lib/format/overviewSummary'
 import { unsuppressed } from '@/lib/format/severity'
 import { useApplications } from '../applications/useApplications'
 import { useNodes } from '../managed/nodes'
+import { leaderSince } from '../members/prepareMembersSummary'
 import { prepareKeyFigures } from './prepareKeyFigures'
 
 export function KeyFigures({ cluster, facts }: { cluster: Cluster; facts: ClusterFacts }) {
@@ -21,20 +22,21 @@ export function KeyFigures({ cluster, facts }: { cluster: Cluster; facts: Cluste
   const applications = useApplications(cluster.name, { withLeases: isManaged, isChart: true }).data?.items
   const asOfMs = useAsOf(cluster.name, 'workloads')
   const nodesAsOfMs = useAsOf(cluster.name, nodesInput)
-  const { nowMs, params, isSettled } = useRange()
+  const { nowMs } = useRange()
   const search = useSharedSearch()
   const mayReadMembers = useDenialReason('members') === null
   const pending = unsuppressed(useAlerts({ state: 'pending', cluster: cluster.name }).data?.items ?? [])
-  // Fetch the leader changes in the page's range, because those in `facts` always cover the last day.
-  const enabled = useDenialReason('leaderChanges') === null && isSettled && !isManaged
-  const leaderChanges = useLeaderChanges(cluster.name, params, { enabled }).data
+  // The collector knows only the elections since its own start.
+  const isElectionUnseen = mayReadMembers && cluster.leader?.since === null
+  const elections = useLeaderChanges(cluster.name, { from: '-30d', to: 'now' }, { enabled: isElectionUnseen }).data
   const isStorageFailing = useStorageError() !== null
   const nodes = useNodes(cluster.name, 1, isManaged).data
   return (
     <section className="key-figures" aria-label="Key figures">
+      {cluster.state !== 'archived' && <h2>Now</h2>}
       {prepareKeyFigures(
         cluster,
-        { ...facts, leaderChanges, isStorageFailing },
+        { ...facts, leaderSince: isElectionUnseen && elections === undefined ? undefined : leaderSince(cluster, elections ?? []), isStorageFailing },
         nowMs,
         applications,
         pending,
@@ -44,8 +46,8 @@ export function KeyFigures({ cluster, facts }: { cluster: Cluster; facts: Cluste
       )
         .filter(({ screen }) => mayReadMembers || (screen !== 'members' && screen !== 'metrics'))
         .map(({ title, screen, tone, value, detail }) => (
-          <a key={title} className="panel key-figure" href={screenHref(cluster.name, screen, {}, search)}>
-            <span>{title}</span>
+          <a key={title} className="key-figure" href={screenHref(cluster.name, screen, {}, search)}>
+            <span className="key-figure-title">{title}</span>
             <b>
               <StatusMark tone={tone} />
               {value}

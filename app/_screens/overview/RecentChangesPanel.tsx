@@ -2,28 +2,19 @@
 
 import { useMemo } from 'react'
 import { formatCount } from '@/app/_client/format'
-import { showLine } from '@/app/_client/keyName'
-import { useRange } from '@/app/_client/range'
-import { urlStateParams } from '@/app/_client/urlState'
 import { useSharedSearch, useUrlParam } from '@/app/_client/useUrlState'
 import { Revision } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { EmptyState, queryState } from '@/app/_ui/States'
 import { useDeferredRows } from '@/app/_ui/useStableRows'
-import type { Change, Cluster } from '@/lib/contract'
-import { allHistoryHref, objectHref, screenHref } from '@/lib/contract/plain'
-import { type ChangeEntry, mayContinue } from '@/lib/format/changeEntries'
+import type { Cluster } from '@/lib/contract'
+import { allHistoryHref, screenHref } from '@/lib/contract/plain'
+import { mayContinue } from '@/lib/format/changeEntries'
 import { ChangeSummary, ChangeTime, Writer } from '../history/change/ChangeParts'
-import { formatChangeId, rowIdOf } from '../history/changeId'
+import { rowIdOf } from '../history/changeId'
 import { GroupSummary, groupNameParts } from '../history/log/GroupParts'
-import { objectNameParts } from '../history/objectNames'
-import {
-  helmReleaseOf,
-  MAX_ROWS,
-  type RecentChange,
-  recentConfigChanges,
-  separateConfiguration,
-} from './recentConfigChanges'
+import { editHref, editNameParts } from './prepareEdits'
+import { MAX_ROWS, type RecentChange, recentConfigChanges, separateConfiguration } from './recentConfigChanges'
 import { useRecentChanges } from './useRecentChanges'
 
 interface RecentChangesPanelProps {
@@ -36,14 +27,8 @@ interface RecentChangesPanelProps {
 
 /** Lists recent configuration changes, newest first. Heartbeats and status writes are only counted. */
 export function RecentChangesPanel({ clusters, isAllClusters, noise }: RecentChangesPanelProps) {
-  const { params, isChosen } = useRange()
-  // Unless the user selected a time range, show the newest changes regardless of their age.
-  const rangeParams = isChosen ? params : {}
   const names = isAllClusters ? undefined : clusters.map(({ name }) => name)
-  const { items, ends, reading, skipped, query } = useRecentChanges(
-    { cluster: names, ...rangeParams },
-    clusters.length > 0,
-  )
+  const { items, ends, reading, skipped, query } = useRecentChanges(names, clusters.length > 0)
   // Hold back new changes while the pointer is over the list, so that rows do not move under it.
   const byTime = useMemo(() => items.toSorted((a, b) => Date.parse(b.at) - Date.parse(a.at)), [items])
   const held = useDeferredRows(byTime, rowIdOf, true)
@@ -175,19 +160,6 @@ function ChangeList({
   )
 }
 
-/** Opens History with the group expanded. The range covers the group, because it can be older than the default one. */
-function groupHref(cluster: string, { change, changes }: ChangeEntry): string {
-  const secondOf = ({ at }: Change) => Math.floor(Date.parse(at) / 1000) * 1000
-  const span = {
-    kind: 'absolute',
-    fromMs: secondOf(changes.at(-1) ?? change) - 60_000,
-    toMs: secondOf(change) + 1000,
-  } as const
-  const selected = changes.find((one) => helmReleaseOf(one) === null) ?? change
-  const { range } = urlStateParams({ range: span, zoom: null, axis: 'time', pausedAtMs: null })
-  return screenHref(cluster, 'history', { at: formatChangeId(selected, 0), range })
-}
-
 function ObjectName(props: RecentChange & { several: boolean; isMinimum: boolean }) {
   const { cluster, change, times, group, several, isMinimum } = props
   const parts = group && groupNameParts(group)
@@ -195,10 +167,8 @@ function ObjectName(props: RecentChange & { several: boolean; isMinimum: boolean
   const where = [parts?.where ?? change.namespace, several ? cluster : null, count]
     .filter((part) => part !== null)
     .join(', ')
-  const release = helmReleaseOf(change)
-  const { kind, name } =
-    parts ?? (release === null ? objectNameParts(change) : { kind: 'Helm release', name: showLine(release.name) })
-  const href = group === undefined ? objectHref(cluster, change, { to: change.revision }) : groupHref(cluster, group)
+  const { kind, name } = parts ?? editNameParts(change)
+  const href = editHref(cluster, group ?? { kind: 'change', change, changes: [change] })
   return (
     <a href={href} className="lately-object" title={parts?.name ?? change.key ?? name}>
       {kind && <span className="dim">{kind}</span>} <b className={kind === null ? 'mono' : undefined}>{name}</b>

@@ -5,14 +5,17 @@ import { Chart } from '@/app/_charts/Chart'
 import { Lanes } from '@/app/_charts/Lanes'
 import { Swatch } from '@/app/_charts/Legend'
 import type { ChartSeries } from '@/app/_charts/prepareSeries'
+import { formatTimestamp } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { useApi } from '@/app/_client/useApi'
 import { useSharedSearch, useUrlParam } from '@/app/_client/useUrlState'
 import { Segmented } from '@/app/_ui/Segmented'
 import { queryState } from '@/app/_ui/States'
+import type { WorkloadLanesResponse } from '@/lib/contract'
 import { RemovedStatesNote } from '../workloads/RemovedStatesNote'
 import { useRangeEnd } from '../workloads/useRangeEnd'
 import { prepareWorkloadLanes } from './prepareWorkloadLanes'
+import { TrackHead } from './TrackHead'
 
 interface Props {
   readonly cluster: string
@@ -26,19 +29,40 @@ const views = [
 ] as const
 
 /** Desired versus actual state. The totals are only the second view, because old Pods hide a stuck rollout in them. */
-export function WorkloadsChart(props: Props) {
+export function WorkloadsChart({ cluster, onPick, hasWorkloads }: Props & { hasWorkloads: boolean }) {
   const [param, setParam] = useUrlParam('desired')
   const view = param === 'replicas' ? param : 'workloads'
+  const { params, nowMs } = useRange()
+  const shared = useSharedSearch()
+  const query = useApi('workloadLanes', view === 'workloads' ? { cluster, limit: NAMED_LANES, ...params } : null)
+  const { endMs, isConfirmed, live } = useRangeEnd()
+  const data = view === 'workloads' ? query.data : undefined
+  const lanes = useMemo(
+    () => data && prepareWorkloadLanes(cluster, data, { endMs, isConfirmed, shared }),
+    [cluster, data, endMs, isConfirmed, shared],
+  )
+  const hasLanes = lanes !== undefined && lanes.order.length > 0
+  if (!hasWorkloads && !hasLanes && view === 'workloads') return null
+  const when = live && isConfirmed ? 'Now' : `At ${formatTimestamp(endMs, nowMs)}`
+  const summaryOf = ({ derivedThrough, removedBefore, others }: WorkloadLanesResponse, differing: string[]) => {
+    if (derivedThrough === '0') return 'The workloads are not computed yet.'
+    if (!hasLanes)
+      return `No recorded workload differed from its desired state ${removedBefore ? 'in the retained part of' : 'in'} this range.`
+    const hasMore = others?.health === 'Degraded' || others?.health === 'Progressing'
+    const all = [...differing, ...(hasMore ? ['other workloads differ too'] : [])]
+    return all.length === 0
+      ? `${when}: no recorded workload differs from its desired state.`
+      : `${when}: ${all.join(' · ')}`
+  }
   return (
-    <div className="overview-lanes overview-workloads">
-      <div className="overview-workloads-head">
-        <span>Desired versus actual</span>
-        {view === 'workloads' && (
+    <div className="overview-track overview-workloads">
+      <TrackHead title="Desired versus actual" summary={data && lanes && summaryOf(data, lanes.differing)}>
+        {hasLanes && (
           <span className="legend">
-            <span>
+            <span title="It is rolling out or scaling">
               <Swatch color="var(--info-mark)" box /> Progressing
             </span>
-            <span>
+            <span title="It has failed, or is stuck">
               <Swatch color="var(--critical-mark)" box /> Degraded
             </span>
           </span>
@@ -49,35 +73,20 @@ export function WorkloadsChart(props: Props) {
           options={views}
           onChange={(next) => setParam(next === 'replicas' ? next : null)}
         />
-      </div>
-      {view === 'replicas' ? <Replicas {...props} /> : <Unconverged {...props} />}
-    </div>
-  )
-}
-
-function Unconverged({ cluster, onPick }: Props) {
-  const { params } = useRange()
-  const shared = useSharedSearch()
-  const query = useApi('workloadLanes', { cluster, limit: NAMED_LANES, ...params })
-  const { endMs, isConfirmed } = useRangeEnd()
-  const { data } = query
-  const lanes = useMemo(
-    () => data && prepareWorkloadLanes(cluster, data, { endMs, isConfirmed, shared }),
-    [cluster, data, endMs, isConfirmed, shared],
-  )
-  if (lanes === undefined) return queryState(query, { failed: 'The workloads could not be loaded' })
-  if (data?.derivedThrough === '0') return <p className="mid">The workloads are not computed yet.</p>
-  return (
-    <>
-      <RemovedStatesNote of={data} />
-      {lanes.order.length === 0 ? (
-        <p className="mid">
-          No recorded workload differed from its desired state{data?.removedBefore && ' since then'}.
-        </p>
+      </TrackHead>
+      {view === 'replicas' ? (
+        <Replicas cluster={cluster} onPick={onPick} />
+      ) : lanes === undefined ? (
+        queryState(query, { failed: 'The workloads could not be loaded' })
       ) : (
-        <Lanes label="Workloads that differ from their desired state" markTitle={null} onPick={onPick} {...lanes} />
+        <>
+          <RemovedStatesNote of={data} />
+          {hasLanes && (
+            <Lanes label="Workloads that differ from their desired state" markTitle={null} onPick={onPick} {...lanes} />
+          )}
+        </>
       )}
-    </>
+    </div>
   )
 }
 
@@ -108,7 +117,7 @@ function Replicas({ cluster, onPick }: Props) {
         filled="available"
         endMs={endMs}
         heightPx={96}
-        track={{ title: 'Replicas' }}
+        track={{ title: 'Replicas', isAxisRight: true }}
         onPick={onPick}
         state={queryState(query, {
           plot: true,

@@ -1,9 +1,9 @@
-import { classificationCounts } from '@/app/_charts/leaderChangeLabels'
-import { formatBytes, formatCount, formatTimestamp } from '@/app/_client/format'
+import { formatBytes, formatCount, formatSpan, formatTimestamp } from '@/app/_client/format'
 import type { Alert, Application, Cluster, WorkloadsResponse } from '@/lib/contract'
-import { clusterHealth, detailWithMemberCount } from '@/lib/format/clusterHealth'
-import { quotaStatus, workloadsStatus } from '@/lib/format/clusterStatus'
+import { clusterHealth, clusterProblems, memberCountMissingFrom } from '@/lib/format/clusterHealth'
+import { notConverged, quotaStatus, workloadsStatus } from '@/lib/format/clusterStatus'
 import type { ClusterFacts } from '@/lib/format/overviewSummary'
+import { ruleTitle } from '@/lib/format/ruleTitle'
 import { highestSeverity, severityRank, severityTone } from '@/lib/format/severity'
 import type { StatusTone } from '@/lib/format/statusTone'
 import { convergence } from '../applications/prepareApplications'
@@ -15,12 +15,16 @@ interface Figure {
   readonly detail: string
 }
 
-type Facts = ClusterFacts & { readonly isStorageFailing?: boolean }
+interface Facts extends ClusterFacts {
+  readonly isStorageFailing?: boolean
+  /** When the leader was elected. Null if that was not observed, and undefined while it loads. */
+  readonly leaderSince?: string | null | undefined
+}
 
 const loading: Figure = { tone: 'unknown', value: '…', detail: '' }
 const unknown = (detail: string): Figure => ({ tone: 'unknown', value: 'Unknown', detail })
 
-/** Builds the figures at the top of a cluster's overview. Each links to the screen that has its details. */
+/** Builds the figures of a cluster's present state. Each links to the screen that has its details. */
 export function prepareKeyFigures(
   cluster: Cluster,
   facts: Facts,
@@ -35,8 +39,10 @@ export function prepareKeyFigures(
     knownMs === null || figure === loading
       ? figure
       : { ...figure, tone: 'unknown', detail: `As of ${formatTimestamp(knownMs, nowMs)}` }
-  const health = clusterHealth(cluster, nowMs)
-  const { tone, label, detail } = health
+  // A figure is left out if the cluster has nothing of its kind.
+  const ifAny = (title: string, figure: Figure | null) =>
+    figure === null ? [] : [{ title, screen: 'workloads', ...recorded(figure) }]
+  const { tone, label, detail } = clusterHealth(cluster, nowMs)
   // If the history is unavailable, show only that. The other figures are unknown, and no rules are evaluated.
   if (cluster.historyUnavailable) return [{ title: 'Recording', screen: 'members', tone, value: label, detail }]
   if (cluster.source === 'apiserver' && cluster.quorum.voters === 0) {
@@ -45,7 +51,7 @@ export function prepareKeyFigures(
     return [
       { title: 'Control plane', screen: 'metrics', tone, value: label, detail },
       ...(nodes?.counts.total === 0 ? [] : [{ title: 'Nodes', screen: 'members', ...nodesFigure }]),
-      { title: 'Workloads', screen: 'workloads', ...recorded(workloads(facts)) },
+      ...ifAny('Workloads', workloads(facts)),
       ...(cluster.dbSizeBytes === null
         ? []
         : [{ title: 'Database size', screen: 'metrics', ...database(cluster, nowMs) }]),
@@ -53,46 +59,61 @@ export function prepareKeyFigures(
     ]
   }
   return [
-    { title: 'etcd health', screen: 'members', tone, value: label, detail: detailWithMemberCount(health, cluster) },
-    { title: 'Leader changes in range', screen: 'members', ...leaderChanges(cluster, facts, nowMs) },
-    cluster.contents.kubernetes === false
-      ? { title: 'Applications', screen: 'workloads', ...recorded(converged(applications)) }
-      : { title: 'Workloads', screen: 'workloads', ...recorded(workloads(facts)) },
+    { title: 'etcd health', screen: 'members', tone, value: faultsAndMembers(cluster, nowMs), detail },
+    ...(cluster.state === 'archived' ? [] : [{ title: 'Leader', screen: 'members', ...leader(cluster, facts, nowMs) }]),
+    ...(cluster.contents.kubernetes === false
+      ? ifAny('Applications', applications?.length ? convergence(applications, 'as desired') : null)
+      : ifAny('Workloads', workloads(facts))),
     { title: 'Database size', screen: 'members', ...database(cluster, nowMs) },
     { title: 'Alerts', screen: 'alerts', ...alerts(facts, pending, asOfMs === null) },
   ]
 }
 
-function leaderChanges({ leader, quorum }: Cluster, { leaderChanges: changes }: ClusterFacts, nowMs: number): Figure {
-  if (changes == null) return loading
-  const now =
-    leader === null
-      ? quorum.state === 'lost' && quorum.responding > 0
-        ? 'There is no leader'
-        : 'The current leader is unknown'
-      : `${leader.name} is the leader`
-  if (changes.length === 0) return leader === null ? unknown(now) : { tone: 'ok', value: 'None observed', detail: now }
-  const lastMs = Math.max(...changes.map(({ at }) => Date.parse(at)))
+/** Names every fault, so that one cannot hide another or the member count. */
+function faultsAndMembers(cluster: Cluster, nowMs: number): string {
+  const labels = new Set([clusterHealth(cluster, nowMs), ...clusterProblems(cluster, nowMs)].map(({ label }) => label))
+  const shown = [...labels].map((label) => ({ tone: 'unknown' as const, label, detail: '' }))
+  return [...labels, memberCountMissingFrom(shown, cluster)].filter(Boolean).join(' · ')
+}
+
+/** A leader that won an unplanned election is not shown as fine for this long. The rule for churn has the same window. */
+const unsettledMs = 15 * 60_000
+
+function leader(cluster: Cluster, { leaderChanges, leaderSince }: Facts, nowMs: number): Figure {
+  const { leader, quorum, state } = cluster
+  if (leader === null)
+    return quorum.state === 'lost' && quorum.responding > 0
+      ? { tone: 'critical', value: 'No leader', detail: '' }
+      : unknown('not observed')
+  const unplanned = (leaderChanges ?? []).filter(
+    ({ at, classification }) => classification === 'unplanned' && nowMs - Date.parse(at) < unsettledMs,
+  ).length
+  const tone = state === 'stopped' || quorum.responding === 0 ? 'unknown' : unplanned > 0 ? 'warn' : 'ok'
+  if (leaderSince === undefined) return { tone, value: leader.name, detail: '' }
+  if (leaderSince === null) return { tone, value: `${leader.name}, election not seen`, detail: '' }
+  const sinceMs = Date.parse(leaderSince)
   return {
-    tone: changes.some(({ classification }) => classification === 'unplanned') ? 'warn' : 'info',
-    value: classificationCounts(changes).join(', '),
-    detail: `Last at ${formatTimestamp(lastMs, nowMs)}${leader === null ? `. ${now}` : ''}`,
+    tone,
+    value: `${leader.name} since ${formatTimestamp(sinceMs, nowMs)}`,
+    detail:
+      unplanned > 0
+        ? `lost ${unplanned === 1 ? 'once' : `${formatCount(unplanned)} times`} in 15 min`
+        : `for ${formatSpan(Math.max(0, nowMs - sinceMs))}`,
   }
 }
 
-function workloads(facts: ClusterFacts): Figure {
+function workloads(facts: ClusterFacts): Figure | null {
   if (facts.workloads === undefined) return loading
   if (facts.workloads === null) return unknown('Nothing is recorded yet')
   if (facts.workloads.derivedThrough === '0') return unknown('Not computed yet')
-  const { tone, label, detail } = workloadsStatus(facts.workloads)
-  if (tone === null) return { tone: 'unknown', value: 'None', detail: 'No Kubernetes workloads were found' }
-  return { tone, value: label, detail }
-}
-
-function converged(applications: readonly Application[] | undefined): Figure {
-  if (applications === undefined) return loading
-  if (applications.length === 0) return { tone: 'unknown', value: 'None', detail: 'No application was recognized' }
-  return convergence(applications)
+  const { tone, detail } = workloadsStatus(facts.workloads)
+  if (tone === null) return null
+  const counts = facts.workloads.healthCounts
+  const total = formatCount(counts.total)
+  if (notConverged(counts) > 0)
+    return { tone, value: `${formatCount(notConverged(counts))} of ${total} not as desired`, detail }
+  const share = counts.Healthy === counts.total ? 'All' : `${formatCount(counts.Healthy)} of`
+  return { tone, value: `${share} ${total} as desired`, detail }
 }
 
 function database(cluster: Cluster, nowMs: number): Figure {
@@ -120,7 +141,7 @@ function alerts(
   const worstPending = highestSeverity(pending)
   if (worst === null) {
     if (worstPending === null) return { tone: isCurrent ? 'ok' : 'unknown', value: 'None firing', detail: '' }
-    const detail = `None firing yet. The highest severity is ${worstPending}`
+    const detail = `at most ${worstPending}`
     return { tone: worstPending === 'info' ? 'info' : 'warn', value: `${formatCount(pending.length)} pending`, detail }
   }
   const rules = new Set(
@@ -129,6 +150,6 @@ function alerts(
   return {
     tone: severityTone[worst],
     value: `${formatCount(firing.length)} firing${worstPending === null ? '' : `, ${formatCount(pending.length)} pending`}`,
-    detail: [...rules].join(', '),
+    detail: [...rules].map(ruleTitle).join(', '),
   }
 }

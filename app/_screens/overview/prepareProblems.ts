@@ -1,11 +1,14 @@
 import type { TriageItem } from '@/lib/contract'
 
-/** Returns the rows that fit above the charts. An incident is twice as tall as another row. */
+const MAX_ROWS = 3
+
+/** Returns the rows that fit above the charts. An open incident is never left out. */
 export function firstRows(open: readonly TriageItem[]): TriageItem[] {
-  const hasIncident = open[0]?.type === 'incident'
+  const incidents = open.filter(({ type }) => type === 'incident')
   // Alerts often repeat an incident or last for weeks, so they must not displace a new failure.
-  const spare = open.filter(({ type }) => type === 'alert').slice(hasIncident ? 0 : 1)
-  const chosen = [...open.filter((item) => !spare.includes(item)), ...spare].slice(0, hasIncident ? 2 : 3)
+  const spare = open.filter(({ type }) => type === 'alert').slice(incidents.length > 0 ? 0 : 1)
+  const others = open.filter((item) => !spare.includes(item) && !incidents.includes(item))
+  const chosen = [...incidents, ...others, ...spare].slice(0, Math.max(MAX_ROWS, incidents.length))
   return open.filter((item) => chosen.includes(item))
 }
 
@@ -15,11 +18,13 @@ interface Sight {
   readonly isOutdated: boolean
   /** True if the viewer may not see etcd's incidents and alerts. */
   readonly isLimited: boolean
+  readonly isArchive: boolean
 }
 
 /** What an empty list of problems means. */
-export function emptyListText({ alerts, isOutdated, isLimited }: Sight): string {
+export function emptyListText({ alerts, isOutdated, isLimited, isArchive }: Sight): string {
   if (isOutdated) return 'Unknown, because the recording is interrupted'
+  if (isArchive) return 'No open incident. The objects of an archive are not examined'
   if (alerts !== undefined) return `None found, but ${alerts}`
   return isLimited ? 'None found in your namespaces' : 'No problems found'
 }

@@ -1,3 +1,4 @@
+import type { LaneLink } from '@/app/_charts/Lanes'
 import type { LaneState } from '@/app/_charts/prepareLanes'
 import { formatCount, plural } from '@/app/_client/format'
 import type { WorkloadLanesResponse } from '@/lib/contract'
@@ -6,7 +7,27 @@ import { namespacedName } from '../workloads/workloadLabels'
 
 function nameOfOthers({ count, past = 0 }: NonNullable<WorkloadLanesResponse['others']>): string {
   if (count === 0) return plural(past, 'past workload')
-  return `${plural(count, 'other workload')}${past > 0 ? `, ${formatCount(past)} past` : ''}`
+  return past > 0 ? `${plural(count, 'other')}, ${formatCount(past)} past` : plural(count, 'other workload')
+}
+
+type Item = WorkloadLanesResponse['items'][number]
+type Counts = NonNullable<Item['replicas']>[number]
+
+function readyText(counts: Counts | undefined): string | null {
+  if (counts?.desired == null || counts.ready === null) return null
+  return `${formatCount(counts.ready)} of ${formatCount(counts.desired)} ready`
+}
+
+/** Adds the number of updated replicas, because the old Pods of a stuck rollout are ready. */
+function countsText(counts: Counts | undefined): string | null {
+  const ready = readyText(counts)
+  if (ready === null || counts?.updated == null || counts.updated >= (counts.desired ?? 0)) return ready
+  return `${ready}, ${formatCount(counts.updated)} updated`
+}
+
+function countsAt({ replicas = [], replicasTruncated }: Pick<Item, 'replicas' | 'replicasTruncated'>, ms: number) {
+  const counts = replicas.findLast(({ at }) => Date.parse(at) <= ms)
+  return counts === undefined && replicasTruncated ? 'zoom in for the counts' : countsText(counts)
 }
 
 /** Converts the unconverged workloads to the props of `Lanes`. A span that has not ended runs up to `endMs`. */
@@ -18,11 +39,14 @@ export function prepareWorkloadLanes(
   const lanes = items.map((item) => ({
     ...item,
     name: namespacedName({ ...item, name: item.series ?? item.name }),
+    prefix: item.namespace === null ? '' : `${item.namespace}/`,
     href: workloadHref(cluster, { ...item, group: '' }, shared),
   }))
   const rest = others && {
     ...others,
     name: nameOfOthers(others),
+    prefix: '',
+    replicas: [],
     href: screenHref(cluster, 'workloads', {}, shared),
   }
   const all = [...lanes, ...(rest ? [rest] : [])].map((lane, index) => ({ ...lane, id: String(index) }))
@@ -30,8 +54,20 @@ export function prepareWorkloadLanes(
   return {
     order: all.map(({ id }) => id),
     links: new Map(
-      all.map(({ id, href, health }) => [id, { href, end: isConfirmed ? (health ?? 'deleted') : 'Unknown' }]),
+      all.map((lane): [string, LaneLink] => {
+        const { id, href, prefix, health, replicas } = lane
+        const endState = isConfirmed ? (health ?? 'deleted') : 'Unknown'
+        const ready = isConfirmed && health !== null ? readyText(replicas?.at(-1)) : null
+        const detailAt = (ms: number) => (ms > endMs ? null : countsAt(lane, ms))
+        return [id, { href, prefix, end: ready ?? endState, endState, detailAt }]
+      }),
     ),
+    /** Describes each named workload that differs from its desired state at the end. */
+    differing: lanes
+      .filter(({ health }) => health === 'Degraded' || health === 'Progressing')
+      .map(({ name, health, replicas }) =>
+        [`${name} ${health}`, countsText(replicas?.at(-1))].filter(Boolean).join(', '),
+      ),
     states: all.flatMap(({ id, name, spans }, index) =>
       spans.map(
         ({ from, to, health, totalMs }): LaneState => ({

@@ -2,6 +2,7 @@
 
 import { useMemo } from 'react'
 import { type QueryParams, request } from '@/app/_client/api'
+import { useRange } from '@/app/_client/range'
 import { useApi } from '@/app/_client/useApi'
 import type { Change } from '@/lib/contract'
 import { countObjects, entriesOf, foldedWithinMs } from '@/lib/format/changeEntries'
@@ -43,10 +44,15 @@ function isEnough(log: ChangeLog | undefined, other: ChangeLog | undefined): boo
   return fillsPanel(merged(log, other), Date.parse(log.items.at(-1)?.at ?? '') + marginMs)
 }
 
-/** Loads the newest configuration changes, and reads on behind folded ones until the panel is full. */
-export function useRecentChanges(selection: QueryParams<'allChanges'>, hasClusters: boolean) {
+const endOf = (log: ChangeLog | undefined) => (log?.nextCursor == null ? undefined : log.items.at(-1))
+
+/** Loads the newest changes of these clusters, or of all. Callers with the same clusters share the requests. */
+function useLogs(cluster: string[] | undefined, hasClusters: boolean) {
+  const { params, isChosen } = useRange()
   const paramsOf = (...op: Change['op'][]): QueryParams<'allChanges'> => ({
-    ...selection,
+    cluster,
+    // Unless the user selected a time range, show the newest changes regardless of their age.
+    ...(isChosen && params),
     significance: ['spec', 'metadata'],
     resource: withoutDerived,
     grouping: 'true',
@@ -56,6 +62,20 @@ export function useRecentChanges(selection: QueryParams<'allChanges'>, hasCluste
   const updates = useChanges(paramsOf('update'), hasClusters)
   const others = useChanges(paramsOf('create', 'delete'), hasClusters)
   const [updated, rest] = [updates, others].map(({ query }) => query.data ?? (query.isError ? failedLog : undefined))
+  return { paramsOf, updates, others, updated, rest }
+}
+
+/** The changes that `useRecentChanges` has loaded. Before `completeFromMs`, some are missing. */
+export function useLoadedChanges(cluster: string) {
+  const { updated, rest } = useLogs([cluster], true)
+  const items = useMemo(() => merged(updated, rest), [updated, rest])
+  const endsMs = [updated, rest].flatMap((log) => endOf(log) ?? []).map(({ at }) => Date.parse(at))
+  return { items, completeFromMs: Math.max(0, ...endsMs), hasFailed: updated === failedLog || rest === failedLog }
+}
+
+/** Loads the newest configuration changes, and reads on behind folded ones until the panel is full. */
+export function useRecentChanges(clusters: string[] | undefined, hasClusters: boolean) {
+  const { paramsOf, updates, others, updated, rest } = useLogs(clusters, hasClusters)
   const isFull = useMemo(() => ({ updates: isEnough(updated, rest), others: isEnough(rest, updated) }), [updated, rest])
   const reading = useReadPastNoise(updates, isFull.updates, countRows)
   useReadPastNoise(others, isFull.others)
@@ -73,7 +93,6 @@ export function useRecentChanges(selection: QueryParams<'allChanges'>, hasCluste
     { refresh: { everyMs: 60_000 } },
   ).data
   const items = useMemo(() => merged(beyond, updated, rest), [updated, rest, beyond])
-  const endOf = (log: typeof updated) => (log?.nextCursor == null ? undefined : log.items.at(-1))
   return {
     items,
     /** The oldest loaded update and the oldest other change, each only if older ones exist. */

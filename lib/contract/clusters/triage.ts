@@ -34,6 +34,7 @@ const triageItem = z.object({
   ended: time.optional().describe('Present if this is an incident that has ended.'),
   needsRecovery: z.literal(true).optional().describe('Present if the recovery plan has steps for an open incident.'),
   subject: link,
+  title: z.string().optional().describe('For an `alert`, its subject with the plain title of the rule.'),
   symptom: z.string(),
   facts: z.array(incidentFact).optional().describe('The main facts that were observed in an incident.'),
   faults: z.array(incidentFault).optional().describe('Present if an incident has several faults.'),

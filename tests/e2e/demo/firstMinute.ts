@@ -1,6 +1,7 @@
 import { Etcd3 } from 'etcd3'
 import { expect, it, onTestFinished } from 'vitest'
 import { openReader } from '@/lib/store'
+import { expectChartsInWindow, laptop } from '../../support/browser/overviewLayout'
 import { navigate } from '../../support/browser/sharedTab'
 import { until } from '../../support/until'
 import { getFromDemo, newPage, openPage, product, showPage } from './fixture'
@@ -51,15 +52,29 @@ it('labels the data as generated, and summarizes the most severe problem', async
     .getByRole('complementary', { name: 'Demo' })
     .getByText(/is generated/)
     .waitFor()
-  await page.getByRole('link', { name: /Leader changes in range \d+ unplanned/ }).waitFor()
+  await page.getByText(/^\d+ unplanned.* in this range/).waitFor()
   await page.locator('.problems').getByText('Deployment shop/checkout').waitFor()
   const lanes = page.getByRole('group', { name: 'Workloads that differ from their desired state' })
   await lanes
     .getByRole('img', { name: /^shop\/checkout: Degraded/ })
     .last()
     .waitFor()
-  const { y, height } = await lanes.boundingBox()
-  expect(y + height).toBeLessThan(900)
+  expect(errors).toEqual([])
+})
+
+it('fits the three charts of the overview into a laptop, and opens the diff of a marked edit', async () => {
+  const { page, errors } = await openPage('/c/demo/overview', { size: laptop })
+  await page.getByRole('link', { name: /^Leader demo-\d since \d/ }).waitFor()
+  await page.getByText(/^Most written in this range: \S+, \d+%/).waitFor()
+  await expectChartsInWindow(page, { problems: 2, workloadLanes: 3 })
+
+  const { items } = await getFromDemo('/changes?prefix=/registry/configmaps/shop/checkout-config&op=update&order=desc')
+  const { at, revision } = items.find(({ summary }) => summary.includes('PAYMENTS_URL removed'))
+  const range = [-5000, 5000].map((ms) => new Date(Date.parse(at) + ms).toISOString()).join('..')
+  await page.goto(`${product.address}/c/demo/overview?range=${range}`)
+  await page.getByRole('link', { name: /^Edit at .*shop\/checkout-config/ }).click()
+  await page.waitForURL((url) => url.searchParams.get('to') === revision)
+  await page.locator('.diff').getByText('PAYMENT_URL').first().waitFor()
   expect(errors).toEqual([])
 })
 

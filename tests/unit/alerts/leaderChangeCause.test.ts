@@ -73,6 +73,7 @@ it('the overview names the incident beside the rule that calls its elections une
   expect(items.filter(({ id }) => id.includes('Churn'))).toMatchObject([
     {
       type: 'alert',
+      title: 'Leader churn',
       severity: 'warning',
       subject: { text: 'etcdUnexplainedLeaderChurn' },
       symptom: expect.stringMatching(/^3 unplanned leader changes/),

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
 import { fillOf, prepareLanes } from '@/app/_charts/prepareLanes'
 import { prepareWorkloadLanes } from '@/app/_screens/overview/prepareWorkloadLanes'
+import { lanesWithReplicas } from '@/lib/api/workloadLanes'
 import { endpoints } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
-import { workloadLanes } from '@/lib/query/workloads/lanes'
 import { createDeriver } from '@/lib/workloads/deriver'
 import { openTables } from '../../support/history/databaseTables'
 import { testDatabase } from '../store/testDatabase'
@@ -33,7 +33,7 @@ async function lanesOf(limit: number, changes: ReturnType<typeof change>[], { ha
   }
   const end = Number(changes.at(-1).revision)
   const range = endpoints.workloadLanes.query.parse({ from: isoOf(1), to: isoOf(end), limit })
-  return workloadLanes({ reader, nowMs: timeOf(end) }, { cluster: 'prod', ...range })
+  return lanesWithReplicas({ reader, nowMs: timeOf(end) }, { cluster: 'prod', ...range })
 }
 
 it('names new failures before old ones, running rollouts before finished ones, and merges the rest', async () => {
@@ -61,6 +61,27 @@ it('names new failures before old ones, running rollouts before finished ones, a
     health: 'Healthy',
     spans: [{ from: isoOf(3), to: isoOf(7), health: 'Progressing' }],
   })
+})
+
+it('gives the ready and desired replicas at the end of a lane and under the pointer, and none after a deletion', async () => {
+  const stuck = deployment('stuck', { generation: 2, replicas: 3, ready: 3, updated: 1 })
+  const response = await lanesOf(4, [
+    state(1, 'web', 2),
+    state(2, 'preview', 1),
+    state(3, 'web', 0),
+    state(5, 'web', 1, true),
+    change(6, 'deployments', stuck, 'stuck'),
+    change(7, 'deployments', null, 'preview'),
+    state(9, 'healthy', 2),
+  ])
+  const lanesIf = (isConfirmed: boolean) =>
+    prepareWorkloadLanes('prod', response, { endMs: timeOf(9), isConfirmed, shared: '' })
+  const { links, differing } = lanesIf(true)
+  expect([...links.values()].map(({ end }) => end)).toEqual(['1 of 2 ready', '3 of 3 ready', 'deleted'])
+  expect([2, 4, 10].map((at) => links.get('0').detailAt(timeOf(at)))).toEqual(['2 of 2 ready', '0 of 2 ready', null])
+  expect([3, 8].map((at) => links.get('2').detailAt(timeOf(at)))).toEqual(['1 of 2 ready', null])
+  expect(differing[1]).toMatch(/stuck Progressing, 3 of 3 ready, 1 updated$/)
+  expect(lanesIf(false).links.get('0').end).toBe('Unknown')
 })
 
 it.each([7, 30, 90])('states and draws only the time that happened, over %i days', async (days) => {
@@ -96,7 +117,7 @@ it.each([7, 30, 90])('states and draws only the time that happened, over %i days
     caption: '',
     label: expect.stringMatching(/Progressing for (90 s|1 min 30 s) of /),
   })
-  expect(others.name).toBe('1 other workload, 1 past')
+  expect(others.name).toBe('1 other, 1 past')
   expect(others.segments.map(({ caption }) => caption).join('')).toBe('')
 })
 

@@ -171,6 +171,17 @@ describe('member lanes', () => {
     expect(prepareLanes(states, [], scale, gaps).map(({ now }) => now)).toEqual([null, null])
   })
 
+  it('ends a lane with its state at the end of the range, although later states are loaded', () => {
+    const { toMs } = scale.span
+    const states = [
+      state('a', 'leader', 1_000_000, toMs + 5_000),
+      state('a', 'down', toMs + 5_000, toMs + 90_000),
+      state('b', 'follower', 1_000_000, toMs + 60_000),
+      state('b', 'leader', toMs + 60_000, toMs + 90_000),
+    ]
+    expect(prepareLanes(states, ['a', 'b'], scale).map(({ now }) => now)).toEqual(['leader', 'follower'])
+  })
+
   it('merges follower terms, splits leader terms and leaves a gap where polling paused', () => {
     const lanes = prepareLanes(
       [

@@ -15,7 +15,7 @@ it('does not show the alerts as fine while one is pending', () => {
   expect(alertsFigure([], ['critical', 'warning'])).toMatchObject({ tone: 'warn', value: '2 pending' })
   expect(alertsFigure(['warning'], ['critical'])).toMatchObject({
     value: '1 firing, 1 pending',
-    detail: 'NodeNotReady',
+    detail: 'Node not ready',
   })
 })
 
@@ -36,7 +36,29 @@ it('shows the member count beside an alarm', () => {
   const members = [...threeMembers().slice(0, 2), unreachableMember('c')]
   const cluster = clusterOf(members, { alarms: [{ memberId: 'a', type: 'NOSPACE' }], contents: {} } as never)
   expect(prepareKeyFigures(cluster, { leaderChanges: [], workloads: null, alerts: [] }, NOW_MS)[0]).toMatchObject({
-    value: 'NOSPACE alarm',
-    detail: expect.stringMatching(/^2 of 3 members healthy, /),
+    value: 'NOSPACE alarm · 2 of 3 members healthy',
   })
+})
+
+it('leaves out what a cluster does not have', () => {
+  const facts = { leaderChanges: [], workloads: { healthCounts: { total: 0 } }, alerts: [] }
+  for (const kubernetes of [true, false]) {
+    const figures = prepareKeyFigures(
+      clusterOf(threeMembers(), { contents: { kubernetes } } as never),
+      facts,
+      NOW_MS,
+      [],
+    )
+    expect(figures.map(({ title }) => title)).toEqual(['etcd health', 'Leader', 'Database size', 'Alerts'])
+  }
+})
+
+it('says since when a member leads, and warns only of a recent unplanned election', () => {
+  const figureAfter = (minutes: number) => {
+    const at = new Date(NOW_MS - minutes * 60_000).toISOString()
+    const facts = { leaderChanges: [{ at, classification: 'unplanned' }], leaderSince: at, workloads: null, alerts: [] }
+    return prepareKeyFigures(clusterOf(threeMembers(), { contents: {} } as never), facts, NOW_MS)[1]
+  }
+  expect(figureAfter(5)).toMatchObject({ tone: 'warn', value: expect.stringMatching(/^etcd-b since \d/) })
+  expect(figureAfter(20)).toMatchObject({ tone: 'ok', detail: 'for 20 min' })
 })

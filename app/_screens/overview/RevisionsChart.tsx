@@ -1,0 +1,110 @@
+'use client'
+
+import { useMemo, useSyncExternalStore } from 'react'
+import { Chart } from '@/app/_charts/Chart'
+import { type ChartSeries, stepForSpan } from '@/app/_charts/prepareSeries'
+import { formatSpan } from '@/app/_client/format'
+import { useAsOf } from '@/app/_client/freshness'
+import { useActivity, useSeries, useSteadyCluster } from '@/app/_client/queries'
+import { useRange } from '@/app/_client/range'
+import { toServerMs } from '@/app/_client/serverClock'
+import { useHasKubernetes } from '@/app/_client/useContents'
+import { queryState } from '@/app/_ui/States'
+import { revisionsMetric } from '@/lib/contract/plain'
+import { bridgeShortGaps, isUnmeasured, medianPoints } from '../members/prepareMemberSeries'
+import { prepareActivity } from '../revisions/prepareActivity'
+import { centred, withRunningInterval } from './prepareRates'
+import { withShares } from './prepareSummaries'
+import { TrackHead } from './TrackHead'
+import { useOpen } from './useOpen'
+
+const STACKED_PARTS = 5
+const LAPTOP_PX = 720
+/** The height of the plot in the window of a laptop, by the number of tracks below it. */
+const plotPx = [360, 290, 176]
+const DEMO_BANNER_PX = 36
+const PHONE_PLOT_PX = 140
+
+function onResize(listener: () => void) {
+  window.addEventListener('resize', listener)
+  return () => window.removeEventListener('resize', listener)
+}
+
+/** The plot takes a part of a taller window. A phone keeps the least height, because its window changes as it scrolls. */
+function usePlotHeight(otherTracks: number, isDemo: boolean): number {
+  const windowPx = useSyncExternalStore(
+    onResize,
+    () => (window.innerWidth < 640 ? 0 : window.innerHeight),
+    () => LAPTOP_PX,
+  )
+  if (windowPx === 0) return PHONE_PLOT_PX
+  const extraPx = Math.min(160, Math.max(0, Math.round((windowPx - LAPTOP_PX) * 0.4)))
+  return (plotPx[otherTracks] ?? 0) + extraPx - (isDemo ? DEMO_BANNER_PX : 0)
+}
+
+/** Changes are totalled per ten seconds, so the line and the stack need a multiple of that to share their points. */
+const stepOf = (spanMs: number) => Math.ceil(stepForSpan(spanMs, 120) / 10_000) * 10_000
+
+/** Draws etcd's own rate of revisions as a line, over the recorded changes by resource. */
+export function RevisionsChart({ cluster, otherTracks }: { cluster: string; otherTracks: number }) {
+  const { params, span } = useRange()
+  const { open, around } = useOpen(cluster)
+  const stepMs = stepOf(span.toMs - span.fromMs)
+  const measured = useSeries(cluster, { metric: revisionsMetric, ...params, stepMs })
+  const counted = useActivity(cluster, { metric: 'changes', by: 'resource', top: STACKED_PARTS, ...params, stepMs })
+  // The time after the last record is unknown, not quiet. `dataUpdatedAt` is 0 while another range loads.
+  const untilMs = useAsOf(cluster) ?? toServerMs(counted.dataUpdatedAt || Number.POSITIVE_INFINITY)
+  const { stack, summary } = useMemo(() => {
+    const countedStepMs = counted.data?.stepMs ?? 0
+    return withShares(
+      prepareActivity(counted.data, 'resource', Number.POSITIVE_INFINITY).map((part) => ({
+        ...part,
+        points: centred(withRunningInterval(part.points, countedStepMs, untilMs), countedStepMs, untilMs),
+      })),
+    )
+  }, [counted.data, untilMs])
+  const hasRate = measured.data?.series.length !== 0
+  const series = useMemo((): ChartSeries[] => {
+    const { series: members = [], stepMs: measuredStepMs = 0 } = measured.data ?? {}
+    // Use the median, because a member that catches up after a restart has a higher rate than the cluster.
+    const median = bridgeShortGaps(medianPoints(members.map(({ points }) => points)), 3 * measuredStepMs)
+    const points = centred(median, measuredStepMs, untilMs)
+    const rate = { id: 'rate', name: "etcd's own rate", color: 'var(--text)', isOverlay: true, points } as const
+    return hasRate ? [rate, ...stack] : stack
+  }, [hasRate, measured.data, stack, untilMs])
+  const title = `${hasRate ? 'Revisions' : 'Changes'} per second`
+  const group = useHasKubernetes(cluster) ? 'resource' : 'prefix'
+  const heightPx = usePlotHeight(otherTracks, useSteadyCluster(cluster)?.demo === true)
+  const failure = counted.isError && 'The recorded changes could not be loaded'
+  return (
+    <div className="overview-track">
+      <TrackHead title={title} summary={failure || summary}>
+        <small>
+          {measured.isError && "etcd's own rate could not be loaded. "}
+          Stacked by {group}, averaged over {formatSpan(counted.data?.stepMs ?? stepMs)}
+        </small>
+      </TrackHead>
+      <Chart
+        label={title}
+        kind="stacked"
+        unit="1/s"
+        series={series}
+        heightPx={heightPx}
+        track={{ title: '', isAxisRight: true }}
+        onPick={(ms) => open('history', around(ms), { noise: '1' })}
+        state={
+          isUnmeasured(series)
+            ? queryState(measured.isPending ? measured : counted, {
+                plot: true,
+                failed: 'The write rate could not be loaded',
+                isEmpty: true,
+                empty: {
+                  title: summary ? 'The first interval is not complete yet' : 'No writes are stored for this range',
+                },
+              })
+            : null
+        }
+      />
+    </div>
+  )
+}

@@ -1,0 +1,47 @@
+import { classificationCounts } from '@/app/_charts/leaderChangeLabels'
+import { formatShare, formatTimestamp, plural } from '@/app/_client/format'
+import type { LeaderChange, MemberState } from '@/lib/contract'
+import type { TimeSpan } from '@/lib/core/time/timeSpan'
+import { leaderMoveText } from '@/lib/format/leaderMove'
+import type { ActivitySeries } from '../revisions/prepareActivity'
+
+/** The sentences above the charts. Each describes the selected range. */
+
+/** Adds to each part of the stack its share of the changes, and names the largest. */
+export function withShares(parts: readonly ActivitySeries[]) {
+  const total = parts.reduce((sum, part) => sum + part.total, 0)
+  const stack = parts.map((part) => ({
+    ...part,
+    name: part.isOther ? 'all others' : part.name,
+    note: formatShare(part.total / total),
+  }))
+  const [largest] = stack
+  if (total === 0 || largest === undefined) return { stack: [], summary: undefined }
+  const summary = `Most written in this range: ${largest.name}, ${largest.note} of ${plural(total, 'recorded change')}`
+  return { stack, summary }
+}
+
+/** Counts the leader changes. Without any, it says for how long the leader is known to have led. */
+export function leaderSummary(
+  all: readonly LeaderChange[],
+  states: readonly MemberState[],
+  span: TimeSpan,
+  nowMs: number,
+): string {
+  // While another range loads, both lists are still those of the previous one.
+  const changes = all
+    .filter(({ at }) => Date.parse(at) >= span.fromMs && Date.parse(at) <= span.toMs)
+    .sort((a, b) => Date.parse(a.at) - Date.parse(b.at))
+  const last = changes.at(-1)
+  if (last !== undefined) {
+    const move = `${leaderMoveText(last)} at ${formatTimestamp(Date.parse(last.at), nowMs)}`
+    return `${classificationCounts(changes).join(', ')} in this range. Last: ${move}`
+  }
+  const seen = states.filter(({ from, to }) => Date.parse(from) <= span.toMs && Date.parse(to) >= span.fromMs)
+  if (seen.length === 0) return 'Unknown, because no member was observed in this range'
+  const leading = seen.filter(({ state }) => state === 'leader').sort((a, b) => Date.parse(a.from) - Date.parse(b.from))
+  const newest = leading.at(-1)
+  const first = leading.find(({ memberId, term }) => memberId === newest?.memberId && term === newest.term)
+  if (first === undefined) return 'None observed in this range'
+  return `None observed in this range. ${first.name} was already the leader at ${formatTimestamp(Date.parse(first.from), nowMs)}`
+}

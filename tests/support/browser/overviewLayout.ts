@@ -1,0 +1,35 @@
+import type { Page } from 'playwright-core'
+import { expect } from 'vitest'
+import { seriousFindings } from './axe'
+
+export const laptop = { width: 1280, height: 720 }
+
+/** Requires that an overview with three members shows its charts completely in the window of a laptop. */
+export async function expectChartsInWindow(page: Page, least: { problems: number; workloadLanes: number }) {
+  await page.setViewportSize(laptop)
+  const charts = page.getByRole('region', { name: 'Charts' })
+  const plot = (name: string) => charts.getByRole('group', { name, exact: true })
+  const revisions = plot('Revisions per second')
+  const workloads = plot('Workloads that differ from their desired state')
+  const problems = page.locator('.problems > li')
+  await problems.nth(least.problems - 1).waitFor()
+  const lastLanes = [plot('Leader timeline').locator('.lane').nth(2)]
+  if (least.workloadLanes > 0) lastLanes.push(workloads.locator('.lane').nth(least.workloadLanes - 1))
+  for (const lane of lastLanes) await lane.waitFor()
+
+  const panel = await charts.boundingBox()
+  for (const part of [revisions, ...lastLanes]) {
+    const { y, width, height } = await part.boundingBox()
+    expect(y + height).toBeLessThanOrEqual(laptop.height)
+    expect(width / panel.width).toBeGreaterThanOrEqual(0.75)
+  }
+  // Without workloads, the revisions get their space.
+  expect((await revisions.boundingBox()).height).toBeGreaterThanOrEqual(least.workloadLanes > 0 ? 130 : 220)
+  expect((await page.getByRole('region', { name: 'Key figures' }).boundingBox()).height).toBeLessThan(56)
+  expect(await page.locator('.key-figure > b').allInnerTexts()).not.toContain('None')
+  const lines = await problems.evaluateAll((rows) =>
+    rows.map((row) => row.clientHeight / Number.parseFloat(getComputedStyle(row).lineHeight)),
+  )
+  expect(Math.floor(Math.max(...lines))).toBeLessThanOrEqual(2)
+  expect(await seriousFindings(page)).toEqual([])
+}

@@ -1,0 +1,49 @@
+import { expect, it } from 'vitest'
+import { prepareLines } from '@/app/_charts/prepareLines'
+import { timeScale } from '@/app/_charts/xScale'
+import { centred, withRunningInterval } from '@/app/_screens/overview/prepareRates'
+import { leaderSummary, withShares } from '@/app/_screens/overview/prepareSummaries'
+
+const span = { fromMs: 100_000, toMs: 200_000 }
+const iso = (ms: number) => new Date(ms).toISOString()
+
+it('names the largest writer with its share of all changes, and none without changes', () => {
+  const parts = [
+    { name: 'leases', total: 1200 },
+    { name: 'other, 7', total: 2800, isOther: true },
+  ]
+  expect(withShares(parts).summary).toBe('Most written in this range: leases, 30% of 4,000 recorded changes')
+  expect(withShares([{ name: 'leases', total: 0 }])).toEqual({ stack: [], summary: undefined })
+})
+
+it("draws etcd's rate over the stack without adding it to the stack", () => {
+  const seriesOf = (value: number, rest = {}) => ({ id: `${value}`, points: [[150_000, value]], ...rest })
+  const series = [seriesOf(4, { isOverlay: true }), seriesOf(1), seriesOf(2)]
+  const { lines } = prepareLines(series, {
+    kind: 'stacked',
+    unit: '1/s',
+    scale: timeScale(span),
+    gaps: [],
+    widthPx: 100,
+  })
+  expect(lines.map(({ points }) => points[0].y)).toEqual([4, [0, 1], [1, 3]])
+})
+
+it('draws a steady rate as steady up to the last record, and nothing after it', () => {
+  // Two changes per second for 15 seconds, as rates over whole intervals of ten seconds.
+  const points = [0, 1, 2].map((step) => [step * 10_000, 2 - step])
+  expect(centred(withRunningInterval(points, 10_000, 15_000), 10_000, 15_000)).toEqual([
+    [5_000, 2],
+    [12_500, 2],
+    [20_000, null],
+  ])
+})
+
+it('counts only the leader changes of the range, and does not say "none" about an unobserved range', () => {
+  const changeAt = (ms: number) => ({ at: iso(ms), classification: 'unplanned', fromName: 'a', toName: 'b' })
+  const leading = [{ memberId: 'a', name: 'a', state: 'leader', term: '2', from: iso(0), to: iso(300_000) }]
+  const summary = (changes, states) => leaderSummary(changes, states, span, 400_000)
+  expect(summary([changeAt(150_000), changeAt(300_000)], leading)).toMatch(/^1 unplanned in this range. Last: a to b/)
+  expect(summary([changeAt(300_000)], leading)).toMatch(/^None observed in this range. a was already the leader/)
+  expect(summary([], [])).toMatch(/^Unknown/)
+})
