@@ -36,7 +36,11 @@ export function KeyFigures({ cluster, facts }: { cluster: Cluster; facts: Cluste
       {cluster.state !== 'archived' && <h2>Now</h2>}
       {prepareKeyFigures(
         cluster,
-        { ...facts, leaderSince: isElectionUnseen && elections === undefined ? undefined : leaderSince(cluster, elections ?? []), isStorageFailing },
+        {
+          ...facts,
+          leaderSince: isElectionUnseen && elections === undefined ? undefined : leaderSince(cluster, elections ?? []),
+          isStorageFailing,
+        },
         nowMs,
         applications,
         pending,

@@ -66,7 +66,7 @@ it('fits the three charts of the overview into a laptop, and opens the diff of a
   const { page, errors } = await openPage('/c/demo/overview', { size: laptop })
   await page.getByRole('link', { name: /^Leader demo-\d since \d/ }).waitFor()
   await page.getByText(/^Most written in this range: \S+, \d+%/).waitFor()
-  await expectChartsInWindow(page, { problems: 2, workloadLanes: 3 })
+  await expectChartsInWindow(page, { problems: 1, workloadLanes: 3 })
 
   const { items } = await getFromDemo('/changes?prefix=/registry/configmaps/shop/checkout-config&op=update&order=desc')
   const { at, revision } = items.find(({ summary }) => summary.includes('PAYMENTS_URL removed'))

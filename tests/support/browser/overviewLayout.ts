@@ -17,10 +17,12 @@ export async function expectChartsInWindow(page: Page, least: { problems: number
   if (least.workloadLanes > 0) lastLanes.push(workloads.locator('.lane').nth(least.workloadLanes - 1))
   for (const lane of lastLanes) await lane.waitFor()
 
+  // The demo's second problem ends after some minutes. There must still be space for it.
+  const spacePx = (await problems.count()) < 2 ? (await problems.first().boundingBox()).height : 0
   const panel = await charts.boundingBox()
   for (const part of [revisions, ...lastLanes]) {
     const { y, width, height } = await part.boundingBox()
-    expect(y + height).toBeLessThanOrEqual(laptop.height)
+    expect(y + height + spacePx).toBeLessThanOrEqual(laptop.height)
     expect(width / panel.width).toBeGreaterThanOrEqual(0.75)
   }
   // Without workloads, the revisions get their space.
