@@ -1,7 +1,8 @@
 'use client'
 
 import { useMemo } from 'react'
-import { formatClock, formatCount } from '../_client/format'
+import { formatCount, formatTimestamp } from '../_client/format'
+import { serverNowMs } from '../_client/serverClock'
 import { useChartScope } from './ChartScope'
 import { seriesTable } from './chartTable'
 import { GapLayer } from './Overlays'
@@ -18,16 +19,22 @@ export interface HeatMapProps {
   readonly stepMs: number
   /** What the values count, such as "changes". */
   readonly noun: string
+  /** Up to this time, retention is the reason for missing values. They are hatched. */
+  readonly prunedMs?: number | undefined
 }
 
 /** A heat map with time on the x axis. Its legend is {@link HeatScale}, which belongs in the panel header. */
-export function HeatMap({ label, rows, stepMs, noun }: HeatMapProps) {
+export function HeatMap({ label, rows, stepMs, noun, prunedMs }: HeatMapProps) {
   const { scale, gaps } = useChartScope()
   const high = useMemo(() => heatHigh(rows), [rows])
   const cells = useMemo(
     () => rows.map((row) => prepareHeat(row, stepMs, high, scale, gaps)),
     [rows, stepMs, high, scale, gaps],
   )
+  const start = gaps.find(({ kind, fromMs }) => kind === 'before' && fromMs <= scale.span.fromMs)
+  const startShare = start === undefined ? 0 : scale.positionOf(start.toMs)
+  const prunedShare =
+    prunedMs === undefined ? 0 : Math.min(1, scale.positionOf((Math.floor(prunedMs / stepMs) + 1) * stepMs))
   return (
     <div className="heat">
       <div className="heat-names">
@@ -43,8 +50,17 @@ export function HeatMap({ label, rows, stepMs, noun }: HeatMapProps) {
         heightPx={Math.max(1, rows.length) * (ROW_PX + GAP_PX)}
         className="heat-area"
       >
+        {prunedShare > startShare && (
+          <div
+            className="plot-gap"
+            role="img"
+            aria-label="Removed by retention"
+            style={{ left: `${startShare * 100}%`, width: `${(prunedShare - startShare) * 100}%` }}
+          />
+        )}
         {rows.map((row, index) => (
-          <div key={row.id} className="heat-row">
+          // A row has no colour of its own, because a missing cell would look like zero.
+          <div key={row.id} className="heat-row" style={{ background: 'none' }}>
             {(cells[index] ?? []).map((cell) => (
               <Cell key={cell.ms} cell={cell} row={row.label} noun={noun} />
             ))}
@@ -61,7 +77,7 @@ function Cell({ cell, row, noun }: { cell: HeatCell; row: string; noun: string }
   return (
     <i
       data-shade={cell.shade}
-      title={`${row}, ${formatClock(cell.ms)}: ${formatCount(cell.value)} ${noun}`}
+      title={`${row}, ${formatTimestamp(cell.ms, serverNowMs())}: ${formatCount(cell.value)} ${noun}`}
       style={{ left: `${cell.from * 100}%`, width: `calc(${cell.width * 100}% - 1px)` }}
     />
   )

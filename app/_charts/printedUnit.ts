@@ -1,4 +1,4 @@
-import { formatNumber } from '../_client/format'
+import { formatNumber, ratePeriod } from '../_client/format'
 
 export interface PrintedUnit {
   /** For example "ms" or "MiB". Empty for counts. */
@@ -18,8 +18,10 @@ export function printedUnit(unit: string, high: number, log = false): PrintedUni
     }
     case 'seconds':
       return high < 1 || (log && high < 100) ? { unit: 'ms', scale: 0.001 } : { unit: 's', scale: 1 }
-    case '1/s':
-      return { unit: '/s', scale: 1 }
+    case '1/s': {
+      const period = ratePeriod(high)
+      return { unit: period.unit, scale: 1 / period.seconds }
+    }
     case 'ratio':
       return { unit: '%', scale: 0.01 }
     default:

@@ -8,7 +8,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { ShareBar } from '@/app/_ui/QuotaBar'
 import { queryState } from '@/app/_ui/States'
 import { screenHref } from '@/lib/contract/plain'
-import { formatBytes } from '@/lib/format/units'
+import { exactBytes, formatBytes, formatCount } from '@/lib/format/units'
 
 interface GrowthPanelProps {
   readonly cluster: string
@@ -20,7 +20,7 @@ interface GrowthPanelProps {
 
 /** Shows the size of the live keys of each resource, and how much it grew in the time range. */
 export function GrowthPanel({ cluster, named = false, rows = 8, className = '' }: GrowthPanelProps) {
-  const { params, nowMs } = useRange()
+  const { params, span, nowMs } = useRange()
   const shared = useSharedSearch()
   // The range can end in the future, as it does for an active alert. Nothing is recorded there yet, so use "now".
   const to = Number(params.to) >= nowMs ? 'now' : toTimeParam(params.to)
@@ -31,10 +31,24 @@ export function GrowthPanel({ cluster, named = false, rows = 8, className = '' }
     <Panel
       title={named ? `Database growth of ${cluster}` : 'Database growth'}
       note={
-        data?.from.at == null ? undefined : (
+        data?.from.at == null || Date.parse(data.from.at) <= span.fromMs ? (
+          'live values, in this range'
+        ) : (
           <>
-            since <Time value={data.from.at} as="moment" />
+            live values, since <Time value={data.from.at} as="moment" />
           </>
+        )
+      }
+      foot={
+        data && (
+          <span>
+            Only the {to === 'now' ? 'present value of each key' : 'value of each key at the end of the range'} counts.
+            The database also holds overwritten values until etcd compacts them.
+            {data.items.some(({ since, isUnknown }) => since ?? isUnknown) &&
+              ' Unknown: retention removed the versions of that time.'}
+            {data.total > data.items.length &&
+              ` ${data.items.length} of ${formatCount(data.total)} resources are listed.`}
+          </span>
         )
       }
       flush
@@ -61,7 +75,7 @@ export function GrowthPanel({ cluster, named = false, rows = 8, className = '' }
             </tr>
           </thead>
           <tbody>
-            {data?.items.map(({ label, keys, bytes, grownBytes }) => (
+            {data?.items.map(({ label, keys, bytes, grownBytes, since, isUnknown }) => (
               <tr key={label}>
                 <td title={label}>
                   <a className="link" href={screenHref(cluster, 'history', { resource: label, noise: '1' }, shared)}>
@@ -69,15 +83,26 @@ export function GrowthPanel({ cluster, named = false, rows = 8, className = '' }
                   </a>
                 </td>
                 <td className="num">
-                  <Count value={keys} />
+                  <Count value={isUnknown ? null : keys} />
                 </td>
                 <td className="num">
-                  <Bytes value={bytes} />
+                  <Bytes value={isUnknown ? null : bytes} />
                 </td>
-                <td className="num growth-by">
-                  <ShareBar share={Math.max(0, grownBytes) / maxGrowth} />
-                  <span title={`${grownBytes} B`}>{formatGrowth(grownBytes)}</span>
-                </td>
+                {since || isUnknown ? (
+                  <td className="num dim wraps">
+                    unknown
+                    {since && (
+                      <small className="whitespace-nowrap">
+                        {formatGrowth(grownBytes)} since <Time value={since.at} as="moment" />
+                      </small>
+                    )}
+                  </td>
+                ) : (
+                  <td className="num growth-by">
+                    <ShareBar share={Math.max(0, grownBytes) / maxGrowth} />
+                    <span title={exactBytes(grownBytes)}>{formatGrowth(grownBytes)}</span>
+                  </td>
+                )}
               </tr>
             ))}
           </tbody>
@@ -90,4 +115,5 @@ export function GrowthPanel({ cluster, named = false, rows = 8, className = '' }
 /** Converts epoch milliseconds to ISO 8601, because the growth API reads a plain number as a revision. */
 const toTimeParam = (bound: string) => (/^\d+$/.test(bound) ? new Date(Number(bound)).toISOString() : bound)
 
-const formatGrowth = (bytes: number) => (bytes === 0 ? '0' : `${bytes > 0 ? '+' : '−'}${formatBytes(Math.abs(bytes))}`)
+const formatGrowth = (bytes: number) =>
+  bytes === 0 ? '0 B' : `${bytes > 0 ? '+' : '−'}${formatBytes(Math.abs(bytes))}`

@@ -118,7 +118,13 @@ function HeadCell<T>({ column, sort, onSort }: { column: Column<T>; sort: Sort |
   return (
     // biome-ignore lint/a11y/useSemanticElements: rows are virtual, see DataTable
     // biome-ignore lint/a11y/useFocusableInteractive: the button inside takes the focus
-    <div role="columnheader" aria-sort={direction} data-align={column.align} data-narrow={column.narrow}>
+    <div
+      role="columnheader"
+      aria-sort={direction}
+      title={column.hint}
+      data-align={column.align}
+      data-narrow={column.narrow}
+    >
       {column.sort === undefined ? (
         column.head
       ) : (

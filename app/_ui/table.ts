@@ -9,6 +9,8 @@ export { compareValues, type SortValue }
 export interface Column<T> {
   readonly id: string
   readonly head: string
+  /** Explains a head that is not plain language. */
+  readonly hint?: string
   readonly cell: (row: T) => ReactNode
   /** The plain text for exports. It defaults to the sort value. */
   readonly text?: (row: T) => string

@@ -2,6 +2,7 @@ import { retentionRun, type SizeLimitState } from '../contract'
 import type { Clock } from '../core/clock'
 import { timeOf } from '../core/time/instant'
 import { dayMs, hourMs } from '../core/time/lengths'
+import { formatUtc } from '../format/units'
 import type { ClusterRef, StoreWriter } from '../store'
 import { maxWaitMs, OldestFirst, type OtherCluster } from './oldestFirst'
 import { type ClusterPolicy, type RetentionRun, rarePositionIn, stoppedSinceMsIn } from './retentionRun'
@@ -134,7 +135,7 @@ async function removeAuditTrail(group: Group, all: readonly RetentionRun[]): Pro
     const removedMs = removal.configurationRemovedMs(run)
     if (removedMs !== undefined) {
       return {
-        problem: `The size limit of ${mib(bytes)} removed the configuration changes before ${timeOf(removedMs)}. Raise the limit to keep the others.`,
+        problem: `The size limit of ${mib(bytes)} removed the configuration changes before ${formatUtc(removedMs)}. Raise the limit to keep the others.`,
         sizeLimit: { bytes, state: 'removed', ...(result === 'waiting' && { removesAt }) },
       }
     }

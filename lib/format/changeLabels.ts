@@ -15,6 +15,14 @@ const typeLabels: Readonly<Record<ChangeType, { readonly label: string; readonly
   delete: { label: 'deletion' },
 }
 
+export const typeHint = [
+  'config: the desired state changed',
+  'metadata: only labels, annotations or the like changed',
+  'status: a controller reported the actual state',
+  'routine: everyday work of automation',
+  'heartbeat: a renewal that only shows that its writer is alive',
+].join('\n')
+
 /** The name that users see. The API, URLs and rule files use the value itself. */
 export function typeLabel(type: ChangeType, { isPlainKey = false } = {}): string {
   const { label, ofPlainKey = label } = typeLabels[type]

@@ -6,12 +6,8 @@ import type { StatusTone } from './statusTone'
 import { formatBytes, formatCount, formatLag, formatShare, formatSpan, plural } from './units'
 
 /** When the current epoch's recording began. Null if nothing is recorded. */
-export function recordedSince(cluster: Pick<Cluster, 'firstTime' | 'source' | 'epoch' | 'epochs'>): string | null {
-  if (cluster.firstTime === null) return null
-  // Objects in an API server's first list can be older than the recording, so use the time of the first connection.
-  const connected = cluster.source === 'apiserver' && cluster.epoch === 1 ? cluster.epochs[0]?.startedAt : undefined
-  return connected ?? cluster.firstTime
-}
+export const recordedSince = (cluster: Pick<Cluster, 'firstTime' | 'recordedSince'>): string | null =>
+  cluster.recordedSince ?? cluster.firstTime
 
 /** The label for a cluster without a known quota. etcd defaults to 2 GiB if no quota is configured. */
 export const missingQuotaLabel = ({ noQuota }: { noQuota: boolean }) =>
@@ -132,19 +128,20 @@ export function workloadsStatus({
 }: Pick<WorkloadsResponse, 'healthCounts'> & Partial<Pick<WorkloadsResponse, 'withInsight'>>): WorkloadsStatus {
   if (counts.total === 0) return { tone: null, label: 'none', detail: '' }
   const unconverged = notConverged(counts)
+  const total = formatCount(counts.total)
   // An unconverged workload usually has findings too, so listing both numbers would count it twice.
-  const insights = withInsight === 0 || unconverged > 0 ? '' : `${withInsight} with findings`
-  if (counts.Healthy === counts.total) return { tone: 'ok', label: `All ${counts.total} converged`, detail: insights }
+  const insights = withInsight === 0 || unconverged > 0 ? '' : `${formatCount(withInsight)} with findings`
+  if (counts.Healthy === counts.total) return { tone: 'ok', label: `All ${total} converged`, detail: insights }
   const parts = (['Degraded', 'Progressing', 'Unknown', 'Suspended'] as const)
     .filter((health) => counts[health] > 0)
-    .map((health) => `${counts[health]} ${health}`)
+    .map((health) => `${formatCount(counts[health])} ${health}`)
   const tone = counts.Degraded > 0 ? 'critical' : unconverged > 0 ? 'progress' : counts.Unknown > 0 ? 'unknown' : 'ok'
   return {
     tone,
     label:
       unconverged > 0
-        ? `${unconverged} of ${counts.total} not converged`
-        : `${counts.Healthy} of ${counts.total} converged`,
+        ? `${formatCount(unconverged)} of ${total} not converged`
+        : `${formatCount(counts.Healthy)} of ${total} converged`,
     detail: [...parts, insights].filter((part) => part !== '').join(', '),
   }
 }

@@ -101,13 +101,31 @@ export function formatShare(share: number): string {
   return `${Math.round(percent)}%`
 }
 
+/** The period in which a rate has no leading zeros: 0.000833 per second is 3 per hour. `least` is the lowest per second. */
+export function ratePeriod(perSecond: number, least = 0.01): { readonly unit: string; readonly seconds: number } {
+  const abs = Math.abs(perSecond)
+  if (abs === 0 || abs >= least) return { unit: '/s', seconds: 1 }
+  return abs * 3600 >= 1 ? { unit: '/h', seconds: 3600 } : { unit: '/day', seconds: 86_400 }
+}
+
+/** 41.9/s, 3/h, or with a noun, 3 changes/h. */
+export function formatRate(perSecond: number, noun = ''): string {
+  const { unit, seconds } = ratePeriod(perSecond)
+  return `${formatNumber(perSecond * seconds)}${noun && ` ${noun}`}${unit}`
+}
+
+function formatByteRate(perSecond: number): string {
+  const { unit, seconds } = ratePeriod(perSecond, 1)
+  return `${formatBytes(perSecond * seconds)}${unit}`
+}
+
 /** Formats a value in a unit of the API. There is no space before `/s`. */
 export function formatMetric(value: number, unit: string): string {
   switch (unit) {
     case 'bytes':
       return formatBytes(value)
     case 'bytes/s':
-      return `${formatBytes(value)}/s`
+      return formatByteRate(value)
     case 'seconds':
       return formatDuration(value * SECOND_MS)
     case 'hours':
@@ -115,7 +133,7 @@ export function formatMetric(value: number, unit: string): string {
     case 'days':
       return formatDuration(value * dayMs)
     case '1/s':
-      return `${formatNumber(value)}/s`
+      return formatRate(value)
     case 'ratio':
       return formatShare(value)
     case 'count':
@@ -191,6 +209,9 @@ export function formatTimestampShort(ms: number, nowMs: number): string {
 function withDay(clock: string, ms: number, nowMs: number): string {
   return dayOf(ms) === dayOf(nowMs) ? clock : `${formatDay(ms)} ${clock}`
 }
+
+/** 2027-01-02 01:31:00 UTC. For a sentence that the server writes, because it does not know the reader's time zone. */
+export const formatUtc = (ms: number): string => `${new Date(ms).toISOString().slice(0, -5).replace('T', ' ')} UTC`
 
 /** Formats a time with milliseconds for a tooltip. Local time comes before UTC, unless the chosen zone is UTC. */
 export function exactTimestamp(ms: number): string {

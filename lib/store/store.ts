@@ -362,18 +362,20 @@ export interface StoreReader
   /**
    * Changes or bytes per time step, grouped by `by`, such as by namespace. Each of the `top` largest groups gets a
    * series. The other groups are summed in one series whose label is null. `labels` is the total number of groups.
+   * `isPruned` marks a key that has lost changes to retention.
    */
   activity(
     cluster: ClusterRef,
     query: { metric: 'changes' | 'bytes'; by: ActivityBy; fromMs: number; toMs: number; stepMs: number; top: number },
-  ): Promise<{ series: { label: string | null; points: [number, number][] }[]; labels: number }>
+  ): Promise<{ series: { label: string | null; points: [number, number][]; isPruned?: true }[]; labels: number }>
   /**
    * Groups the changes in the time range by `by`, and returns the groups with the most written bytes. `label` is the
-   * group's name. `meaningless` counts the group's changes whose significance is `heartbeat` or `none`.
+   * group's name. `meaningless` counts the group's changes whose significance is `heartbeat` or `none`. With
+   * `keptOnly`, it counts the changes that retention has kept, instead of reading the totals that outlive them.
    */
   topWriters(
     cluster: ClusterRef,
-    query: { by: ActivityBy; fromMs: number; toMs: number; limit: number },
+    query: { by: ActivityBy; fromMs: number; toMs: number; limit: number; keptOnly?: boolean },
   ): Promise<{ label: string; changes: number; bytes: number; meaningless: number }[]>
 
   /**
@@ -403,11 +405,14 @@ export interface StoreReader
     options: { limit: number; liveAt?: RevisionAt },
   ): Promise<{ key: Uint8Array; resource: string | null }[]>
 
-  /** The number and size of live keys at two revisions, for each resource or namespace that has keys at either. */
+  /**
+   * The number and size of live keys at two revisions, for each resource or namespace that has keys at either.
+   * `isPruned` is set if retention removed the version that one of its keys had at either.
+   */
   growth(
     cluster: ClusterRef,
     between: { by: 'resource' | 'namespace'; epoch: number; from: bigint; to: bigint },
-  ): Promise<{ label: string; keys: number; bytes: number; keysBefore: number; bytesBefore: number }[]>
+  ): Promise<{ label: string; keys: number; bytes: number; keysBefore: number; bytesBefore: number; isPruned?: true }[]>
 
   metricNames(cluster: ClusterRef): Promise<{ metric: string; kind: 'gauge' | 'counter' | 'histogram' }[]>
   /** One value per bucket and series, aggregated from the raw samples or rollups that suit the step. */

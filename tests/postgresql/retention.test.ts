@@ -20,3 +20,4 @@ describe('scaling', async () => void (await import('../unit/kubernetes/important
 describe('census', async () => void (await import('../unit/store/retention/census.test')))
 describe('aged history', async () => void (await import('../unit/store/retention/agedHistory.test')))
 describe('old ranges', async () => void (await import('../unit/store/retention/oldRanges.test')))
+describe('pruned charts', async () => void (await import('../unit/store/retention/prunedCharts.test')))

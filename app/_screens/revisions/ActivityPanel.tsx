@@ -58,7 +58,7 @@ export function ActivityPanel({ cluster }: { cluster: string }) {
             })}
           />
         </div>
-        <ActivityTable series={series} unit={unit} />
+        <ActivityTable series={series} unit={unit} stepMs={query.data?.stepMs ?? stepMs} />
       </div>
     </section>
   )

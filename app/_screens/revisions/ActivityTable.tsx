@@ -1,19 +1,34 @@
 'use client'
 
+import { useChartScope } from '@/app/_charts/ChartScope'
 import { useCursor } from '@/app/_charts/cursor'
-import { Swatch, useIsolation, useReading } from '@/app/_charts/Legend'
-import { formatClock, formatMetric, formatShare } from '@/app/_client/format'
-import type { ActivitySeries } from './prepareActivity'
+import { Swatch, useIsolation } from '@/app/_charts/Legend'
+import { readingOf } from '@/app/_charts/prepareSeries'
+import { formatMetric, formatShare } from '@/app/_client/format'
+import { useRange } from '@/app/_client/range'
+import { type ActivitySeries, formatBucket, shownBucketMs } from './prepareActivity'
 
-/** The chart's legend as a table, in stack order. It shows the values at the cursor, or else the newest values. */
-export function ActivityTable({ series, unit }: { series: readonly ActivitySeries[]; unit: string }) {
+interface ActivityTableProps {
+  readonly series: readonly ActivitySeries[]
+  readonly unit: string
+  readonly stepMs: number
+}
+
+/** The chart's legend as a table, in stack order. It shows the bucket at the cursor, or else the newest one. */
+export function ActivityTable({ series, unit, stepMs }: ActivityTableProps) {
+  const { nowMs } = useRange()
+  const { gaps } = useChartScope()
   const cursorMs = useCursor()
-  const total = useTotal(series)
+  const bucketMs = shownBucketMs(series, cursorMs)
+  const rateOf = (row: ActivitySeries) =>
+    bucketMs === null ? null : readingOf(row, cursorMs ?? bucketMs, cursorMs === null ? [] : gaps)
+  const rates = series.map(rateOf).filter((rate) => rate !== null)
+  const total = rates.length === 0 ? null : rates.reduce((sum, rate) => sum + rate, 0)
   return (
     <table className="plain-table activity-table" aria-label="Rate and share by series">
       <thead>
         <tr>
-          <th scope="col">{cursorMs === null ? 'Now' : `At ${formatClock(cursorMs)}`}</th>
+          <th scope="col">{bucketMs === null ? 'Series' : formatBucket(bucketMs, stepMs, nowMs)}</th>
           <th scope="col" className="num">
             rate
           </th>
@@ -24,7 +39,7 @@ export function ActivityTable({ series, unit }: { series: readonly ActivitySerie
       </thead>
       <tbody>
         {series.toReversed().map((one) => (
-          <Row key={one.id} series={one} all={series} unit={unit} total={total} />
+          <Row key={one.id} series={one} all={series} unit={unit} value={rateOf(one)} total={total} />
         ))}
       </tbody>
       <tfoot>
@@ -42,12 +57,12 @@ interface RowProps {
   readonly series: ActivitySeries
   readonly all: readonly ActivitySeries[]
   readonly unit: string
+  readonly value: number | null
   readonly total: number | null
 }
 
-function Row({ series, all, unit, total }: RowProps) {
+function Row({ series, all, unit, value, total }: RowProps) {
   const { isFaded, toggle, only } = useIsolation(all)
-  const value = useReading(series)
   return (
     <tr data-faded={isFaded(series.id)} data-selected={only.includes(series.id)}>
       <td>
@@ -66,20 +81,4 @@ function Row({ series, all, unit, total }: RowProps) {
       <td className="num dim">{value === null || total === null || total === 0 ? '' : formatShare(value / total)}</td>
     </tr>
   )
-}
-
-/** Returns the sum of all series at the cursor, or null where nothing was recorded. */
-function useTotal(series: readonly ActivitySeries[]): number | null {
-  const whole: ActivitySeries = {
-    id: '__all',
-    name: 'All',
-    color: '',
-    isOther: false,
-    total: 0,
-    points: (series[0]?.points ?? []).map(([ms], i) => {
-      const values = series.map((one) => one.points[i]?.[1] ?? null)
-      return [ms, values.every((v) => v === null) ? null : values.reduce<number>((sum, v) => sum + (v ?? 0), 0)]
-    }),
-  }
-  return useReading(whole)
 }

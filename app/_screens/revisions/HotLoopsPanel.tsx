@@ -1,5 +1,6 @@
 'use client'
 
+import { formatCount } from '@/app/_client/format'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Bytes, Count, Duration } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
@@ -13,7 +14,12 @@ export function HotLoopsPanel({ cluster, loops }: { cluster: string; loops: read
   const shared = useSharedSearch()
   if (loops.length === 0) return null
   return (
-    <Panel title="Hot loops" note="rewritten, nothing meaningful changed" flush>
+    <Panel
+      title="Hot loops"
+      note="rewritten, nothing meaningful changed"
+      foot={loops.length > maxRows ? `The ${maxRows} largest of ${formatCount(loops.length)}` : undefined}
+      flush
+    >
       <table className="plain-table">
         <thead>
           <tr>

@@ -10,12 +10,11 @@ import { GrowthPanel } from '@/app/_screens/GrowthPanel'
 import { UnknownCluster } from '@/app/_screens/UnknownCluster'
 import { Deferred } from '@/app/_ui/Deferred'
 import { Headline } from '@/app/_ui/Headline'
-import { recordedSince } from '@/lib/format/clusterStatus'
 import { ActivityPanel } from './ActivityPanel'
 import { ConflictsPanel } from './ConflictsPanel'
 import { HotLoopsPanel } from './HotLoopsPanel'
 import { KeysHeatPanel } from './KeysHeatPanel'
-import { hotLoops, revisionsSummary } from './revisionsSummary'
+import { hotLoops, minCountedMs, revisionsSummary } from './revisionsSummary'
 import { WritersPanel } from './WritersPanel'
 import './revisions.css'
 
@@ -24,20 +23,20 @@ export function RevisionsScreen({ cluster }: { cluster: string }) {
   const clusterQuery = useCluster(cluster)
   const mayReadGrowth = useDenialReason('growth') === null
   const spanMs = span.toMs - span.fromMs
-  const recordedMs = recordedSpan(spanMs, span.toMs, clusterQuery.data ? recordedSince(clusterQuery.data) : null)
   const stepMs = stepForSpan(spanMs, 60)
   const changes = useActivity(cluster, { metric: 'changes', by: 'significance', top: 5, stepMs, ...params })
   const bytes = useActivity(cluster, { metric: 'bytes', by: 'significance', top: 5, stepMs, ...params })
   const keys = useApi('ledger', { cluster, by: 'key', limit: 200, ...params })
   const expired = keys.data?.thinned?.filter((one) => one.class === 'heartbeats') ?? []
-  const keptMs = Math.min(recordedMs, ...expired.map(({ at }) => span.toMs - Date.parse(at)))
+  const unexpiredMs = Math.min(...expired.map(({ at }) => span.toMs - Date.parse(at)))
+  const keptMs = Math.min(spanMs, Math.max(minCountedMs, changes.data?.recordedMs ?? spanMs), unexpiredMs)
   const loops = useMemo(() => (keptMs > 0 ? hotLoops(keys.data?.items ?? [], keptMs) : []), [keys.data, keptMs])
   const headline = revisionsSummary({
     changes: changes.data,
     bytes: bytes.data,
     loops: keys.data && loops,
-    spanMs: recordedMs,
-    keptMs,
+    spanMs,
+    keptMs: unexpiredMs,
   })
   if (clusterQuery.unknown) return <UnknownCluster name={cluster} />
   return (
@@ -59,10 +58,4 @@ export function RevisionsScreen({ cluster }: { cluster: string }) {
       </Deferred>
     </div>
   )
-}
-
-/** Returns the length of the recorded part of the range. Rates would be too low if divided by the full length. */
-function recordedSpan(spanMs: number, toMs: number, firstTime: string | null): number {
-  if (firstTime === null) return spanMs
-  return Math.max(10_000, Math.min(spanMs, toMs - Date.parse(firstTime)))
 }

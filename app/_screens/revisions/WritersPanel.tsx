@@ -22,10 +22,9 @@ export function WritersPanel({ cluster }: { cluster: string }) {
   // Grouping by operation does not identify a writer, so fall back to the field manager.
   const by = choice.by === 'op' ? 'manager' : choice.by
   const query = useApi('ledger', { cluster, by, limit: 100, ...params })
-  const columns = useMemo(() => columnsBy(by), [by])
-  const note = query.data?.thinned
-    ? 'without the changes that retention removed'
-    : 'bytes per day at the rate of this range'
+  const isThinned = query.data?.thinned !== undefined
+  const columns = useMemo(() => columnsBy(by, isThinned), [by, isThinned])
+  const note = isThinned ? 'without the changes that retention removed' : 'bytes per day at the rate of this range'
   return (
     <Panel title={`Writes by ${by}`} note={note} flush>
       {queryState(query, {
@@ -49,7 +48,9 @@ export function WritersPanel({ cluster }: { cluster: string }) {
 
 const meaningfulShare = (row: LedgerRow) => (row.changes === 0 ? 0 : 1 - row.meaningless / row.changes)
 
-function columnsBy(by: keyof typeof columnTitles): readonly Column<LedgerRow>[] {
+/** If retention has thinned the changes, the counts are lower bounds. */
+function columnsBy(by: keyof typeof columnTitles, isThinned: boolean): readonly Column<LedgerRow>[] {
+  const atLeast = isThinned && <span className="dim">≥ </span>
   return [
     {
       id: 'label',
@@ -71,16 +72,26 @@ function columnsBy(by: keyof typeof columnTitles): readonly Column<LedgerRow>[] 
       head: 'Changes',
       align: 'end',
       sort: (row) => row.changes,
-      cell: (row) => <Count value={row.changes} />,
-      width: '84px',
+      cell: (row) => (
+        <>
+          {atLeast}
+          <Count value={row.changes} />
+        </>
+      ),
+      width: '96px',
     },
     {
       id: 'bytes',
       head: 'Bytes/day',
       align: 'end',
       sort: (row) => row.bytesPerDay,
-      cell: (row) => <Bytes value={row.bytesPerDay} />,
-      width: '92px',
+      cell: (row) => (
+        <>
+          {atLeast}
+          <Bytes value={row.bytesPerDay} />
+        </>
+      ),
+      width: '100px',
     },
     {
       id: 'share',
@@ -97,11 +108,12 @@ function columnsBy(by: keyof typeof columnTitles): readonly Column<LedgerRow>[] 
     },
     {
       id: 'meaningful',
-      head: 'Non-heartbeat',
+      head: 'Real changes',
+      hint: 'The share of writes that changed something. The rest renewed a lease or wrote the same value again.',
       align: 'end',
       sort: meaningfulShare,
-      cell: (row) => formatShare(meaningfulShare(row)),
-      width: '124px',
+      cell: (row) => (isThinned ? <span className="dim">unknown</span> : formatShare(meaningfulShare(row))),
+      width: '116px',
     },
   ]
 }

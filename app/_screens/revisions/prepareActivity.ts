@@ -1,4 +1,5 @@
 import { type ChartSeries, seriesColors } from '@/app/_charts/prepareSeries'
+import { formatCount, formatDuration, formatTimestampShort } from '@/app/_client/format'
 import type { SeriesResponse } from '@/lib/contract'
 
 /** A series of the stacked activity chart. The largest series is at the bottom of the stack. */
@@ -60,12 +61,26 @@ function colorsByName(names: readonly string[]): Map<string, string | undefined>
 
 function otherName(response: SeriesResponse): string {
   const hidden = (response.total ?? 0) - response.series.filter((one) => one.labels.other !== 'true').length
-  return hidden > 0 ? `other, ${hidden}` : 'other'
+  if (response.thinned !== undefined) return 'other and removed keys'
+  return hidden > 0 ? `other, ${formatCount(hidden)}` : 'other'
 }
 
 /** Formats "8 of 64 shown, the rest as other". */
 export function formatShownCount(series: readonly ActivitySeries[], response: SeriesResponse | undefined): string {
   const named = series.filter((row) => !row.isOther).length
   const total = response?.total ?? named
-  return total > named ? `${named} of ${total} shown, the rest as other` : `all ${total} shown`
+  return total > named ? `${named} of ${formatCount(total)} shown, the rest as other` : `all ${total} shown`
 }
+
+/** Returns the start of the bucket that is nearest to the cursor, or else of the newest one that has a rate. */
+export function shownBucketMs(series: readonly ActivitySeries[], cursorMs: number | null): number | null {
+  const points = series[0]?.points ?? []
+  if (cursorMs === null)
+    return points.findLast((_, at) => series.some((row) => row.points[at]?.[1] != null))?.[0] ?? null
+  const distanceOf = (ms: number | null) => (ms === null ? Number.POSITIVE_INFINITY : Math.abs(ms - cursorMs))
+  return points.reduce<number | null>((nearest, [ms]) => (distanceOf(ms) < distanceOf(nearest) ? ms : nearest), null)
+}
+
+/** Names the period of a rate: "12 h from 1 Jan 12:00". */
+export const formatBucket = (startMs: number, stepMs: number, nowMs: number): string =>
+  `${formatDuration(stepMs)} from ${formatTimestampShort(startMs, nowMs)}`

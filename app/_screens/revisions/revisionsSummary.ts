@@ -1,4 +1,4 @@
-import { formatBytes, formatNumber, formatShare, formatSpan, plural } from '@/app/_client/format'
+import { formatMetric, formatRate, formatRoundedDuration, formatShare, formatSpan, plural } from '@/app/_client/format'
 import type { LedgerRow, SeriesResponse } from '@/lib/contract'
 
 /** A key that is rewritten repeatedly, almost always without a meaningful change. */
@@ -33,12 +33,18 @@ const sum = (response: SeriesResponse, only: (label: string) => boolean) =>
     .flatMap((one) => one.points)
     .reduce((total, [, value]) => total + (value ?? 0), 0)
 
+/** A live range lacks the last seconds, which are not confirmed yet. */
+const completeShare = 0.95
+/** The first writes of a recording would give an absurd rate. */
+export const minCountedMs = 10_000
+
 /** Summarizes the write rate, the share of configuration changes and the hot loops. */
 export function revisionsSummary(input: {
   readonly changes: SeriesResponse | undefined
   readonly bytes: SeriesResponse | undefined
   /** Undefined until the keys are counted, which takes seconds on a long range. */
   readonly loops: readonly HotLoop[] | undefined
+  /** The length of the range. */
   readonly spanMs: number
   /** The length of the range's last part, in which rewrites have not expired. */
   readonly keptMs?: number
@@ -48,20 +54,24 @@ export function revisionsSummary(input: {
   if (changes.removedBefore !== undefined)
     return { sentence: 'This range is incomplete', reasons: 'Retention or the size limit removed its older counts.' }
   const total = sum(changes, () => true)
-  const countedMs = changes.widenedToMs ?? spanMs
+  const recordedMs = changes.recordedMs ?? spanMs
+  const isPartial = recordedMs < spanMs * completeShare
+  if (total === 0 && recordedMs === 0) return { sentence: 'This range was not recorded', reasons: '' }
+  const period = isPartial ? `the recorded ${formatRoundedDuration(recordedMs)}` : 'this range'
+  if (total === 0) return { sentence: `Nothing was written in ${period}`, reasons: '' }
+  const countedMs = Math.max(minCountedMs, recordedMs)
   const seconds = countedMs / 1000
-  if (total === 0) return { sentence: 'Nothing was written in this range', reasons: '' }
   const totalBytes = sum(bytes, () => true)
   const configuration = sum(changes, (label) => label === 'spec' || label === 'metadata')
   const loopBytes = loops.reduce((n, loop) => n + loop.bytes, 0)
-  const loopShare = Math.min(1, (loopBytes / Math.max(1, totalBytes)) * (countedMs / keptMs))
+  const loopShare = Math.min(1, (loopBytes / Math.max(1, totalBytes)) * Math.max(1, countedMs / keptMs))
   const loopText =
     loops.length === 0
       ? 'No loop rewrites an object without changing it.'
       : `${plural(loops.length, 'hot loop')} ${loops.length === 1 ? 'rewrites an object' : 'rewrite objects'} without a meaningful change, ${formatShare(loopShare)} of all bytes.`
   const limit = keptMs < spanMs ? ` Loops are known only for the last ${formatSpan(keptMs)} of the range.` : ''
   return {
-    sentence: `${formatNumber(total / seconds)} changes/s, ${formatBytes(totalBytes / seconds)}/s on average`,
+    sentence: `${formatRate(total / seconds, 'changes')}, ${formatMetric(totalBytes / seconds, 'bytes/s')} on average in ${period}`,
     reasons: `${formatShare(configuration / total)} change configuration.${input.loops && keptMs > 0 ? ` ${loopText}${limit}` : ''}`,
   }
 }

@@ -222,7 +222,10 @@ const tokenParams = z.object({ id: z.string().min(1).max(100) })
 const channelParams = z.object({ id: z.string().min(1).max(200) })
 const done = z.object({ done: z.literal(true) })
 
-export const leaderChangesQuery = z.object(range)
+export const leaderChangesQuery = z.object({
+  ...range,
+  limit: z.coerce.number().int().min(1).optional().describe('Returns only this many of the newest changes.'),
+})
 export const memberStatesQuery = z.object(range)
 
 export const endpoints = {

@@ -150,6 +150,9 @@ export const cluster = z.object({
     .describe("Present while the cluster's Citus worker is down. Other requests for this cluster then fail."),
   prometheus: prometheusStatus.optional().describe('Present while a collector uses Prometheus for this cluster.'),
   firstTime: time.nullable().describe('Time of the first recorded revision in this epoch.'),
+  recordedSince: time
+    .optional()
+    .describe('When the recording of writes began in this epoch. Keys that already existed can have earlier times.'),
   epochs: z
     .array(epoch)
     .default([])

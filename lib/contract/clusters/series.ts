@@ -26,6 +26,16 @@ export const seriesResponse = z.object({
     .number()
     .optional()
     .describe('Set if retention left only coarser counts. They cover this much time, which can exceed the range.'),
+  recordedMs: z
+    .number()
+    .optional()
+    .describe('Only for counts of writes: how much of the buckets was recorded. Divide by it to get a mean rate.'),
+  thinned: thinned
+    .optional()
+    .describe(
+      'Only with by=key. A count that retention made unknown is null, and its writes are in the series `other`. ' +
+        'Keys are ranked by their kept changes.',
+    ),
 })
 export type SeriesResponse = z.infer<typeof seriesResponse>
 
@@ -108,8 +118,19 @@ export const growthResponse = z.object({
         keysBefore: z.number().int(),
         bytesBefore: z.number(),
         grownBytes: z.number().describe('Negative if the size decreased.'),
+        since: growthPoint
+          .optional()
+          .describe(
+            'Set if retention removed the state at `from`. The earlier size and the growth refer to this point.',
+          ),
+        isUnknown: z
+          .literal(true)
+          .optional()
+          .describe(
+            'Set if retention removed the state at `from` or `to`, and `since` cannot replace it. All numbers are 0.',
+          ),
       }),
     )
-    .describe('Largest growth first.'),
+    .describe('Largest growth first. Items with `isUnknown` are last.'),
   total: z.number().int().describe('Total number of labels.'),
 })

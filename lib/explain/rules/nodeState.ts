@@ -1,5 +1,5 @@
 import { bytesOfText } from '../../core/text/keyBytes'
-import { timeOf } from '../../core/time/instant'
+import { formatUtc } from '../../format/units'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { isCordoned } from '../../kubernetes/dependencies/nodeFit'
 import { conditionIn, objectsIn, textIn, textsIn } from '../../kubernetes/dependencies/paths'
@@ -34,7 +34,7 @@ export async function nodeFailureCause(history: ObjectHistory, node: ObjectVersi
   const isDown = reason === 'NodeNotReady'
   const end = await recoveryOf(history, node, isDown ? isNodeDown : (one) => !!conditionIn(one, reason, 'True'))
   if (end === null) return rootedAt(stateOf(subject, since, summary))
-  const until = `until ${timeOf(end.atMs).slice(0, 19).replace('T', ' ')} UTC`
+  const until = `until ${formatUtc(end.atMs)}`
   return rootedAt(stateOf(subject, since, `${isDown ? 'was not ready' : `reported ${reason}`} ${until}`))
 }
 

@@ -2,7 +2,7 @@ import { lengthOf } from '../../core/time/timeSpan'
 import { shortUser } from '../../format/author'
 import { kubectl, txnScriptCommand } from '../../format/clusterCommands'
 import { operands, option, sh } from '../../format/shellQuote'
-import { exactNumber, formatDuration } from '../../format/units'
+import { exactNumber, formatDuration, formatUtc } from '../../format/units'
 import { type MassDeletion, manyKeys } from '../deletions/deletionTracker'
 import type { Detector, Suspicion } from '../finding'
 
@@ -31,7 +31,7 @@ function suspicionOf(deletion: MassDeletion): Suspicion {
   const opens = lostShare >= criticalShare ? 'critical' : lostShare >= warningShare ? 'warning' : 'info'
   const noun = isKubernetes ? 'objects' : 'keys'
   const what = `${deletion.isPartial ? 'at least ' : ''}${exactNumber(count)} ${subjectOf(deletion)}`
-  const time = `${new Date(fromMs).toISOString().slice(0, 19).replace('T', ' ')} UTC`
+  const time = formatUtc(fromMs)
   const when = deletion.isTimeEstimated
     ? `while etcdscope was not watching, at about ${time}`
     : `at ${time}${lengthOf(deletion) >= 1_000 ? `, within ${formatDuration(lengthOf(deletion))}` : ''}`

@@ -2,11 +2,12 @@ import type { InputOf, ResponseOf } from '../../contract'
 import { parseRange, timeOf } from '../../core/time/instant'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { ClusterRow } from '../../store/store'
-import { writesRecordedFromMs } from '../common/coverage'
-import { derivedFromMs } from '../common/pruned'
+import { recordedMsWithin, writesRecordedFromMs } from '../common/coverage'
+import { derivedFromMs, prunedSince } from '../common/pruned'
 import { snapshotOf } from '../common/recordedSnapshot'
 import { clusterOf, type Scope } from '../common/scope'
 import { bucketsOf, type TimeGrid, timeGrid } from '../common/timeGrid'
+import { withPrunedKeys } from './withPrunedKeys'
 
 const defaultBucketCount = 120
 /**
@@ -25,12 +26,13 @@ export const isCoarseAt = ({ epochs }: ClusterRow, atMs: number) =>
 function activityGrid(
   cluster: ClusterRow,
   range: TimeSpan,
-  wanted: { step?: string | undefined; points: number; grainMs: number; by?: string },
+  wanted: { step?: string | undefined; points: number; grainMs: number; by?: string; isPruned: boolean },
 ): TimeGrid & { readonly isWidened: boolean } {
   const gridOf = (grainMs: number) =>
     timeGrid(range, wanted.step, { points: wanted.points, minStepMs: grainMs, grainMs })
   const fine = gridOf(wanted.grainMs)
-  const grid = wanted.by !== 'key' && isCoarseAt(cluster, fine.fromMs) ? gridOf(coarseGrainMs) : fine
+  const isCoarse = wanted.by !== 'key' && isCoarseAt(cluster, fine.fromMs)
+  const grid = isCoarse ? gridOf(coarseGrainMs) : wanted.isPruned ? gridOf(activityGrainMs) : fine
   return { ...grid, isWidened: grid.stepMs > fine.stepMs }
 }
 
@@ -59,9 +61,25 @@ export async function activityOf(
   const range = parseRange(input, scope.nowMs)
   const grainMs = range.toMs - range.fromMs > maxFineSpanMs ? activityGrainMs : 1_000
   const { metric, by, top, step } = input
-  const { isWidened, ...grid } = activityGrid(cluster, range, { step, by, points: defaultBucketCount, grainMs })
-  const { series, labels } = await scope.reader.activity(cluster, { metric, by, top, ...grid })
-  const busy = new Set(series.flatMap((one) => one.points.flatMap(([t, value]) => (value > 0 ? [t] : []))))
+  // Keys and the finest steps are counted from the changes, which retention removes.
+  const thinned = by === 'key' || grainMs < activityGrainMs ? await prunedSince(scope, cluster, range) : []
+  const isPruned = thinned.length > 0
+  const { isWidened, ...grid } = activityGrid(cluster, range, {
+    step,
+    by,
+    points: defaultBucketCount,
+    grainMs,
+    isPruned,
+  })
+  const { series: stored, labels } = await scope.reader.activity(cluster, { metric, by, top, ...grid })
+  const lacksChanges = isPruned && by === 'key'
+  const hasTotals = grid.stepMs % coarseGrainMs === 0 || !isCoarseAt(cluster, grid.fromMs)
+  const totals =
+    lacksChanges && hasTotals
+      ? (await scope.reader.activity(cluster, { metric, by: 'op', top: 3, ...grid })).series
+      : null
+  const series = lacksChanges ? withPrunedKeys(stored, totals, grid, thinned) : stored
+  const busy = new Set(series.flatMap((one) => one.points.flatMap(([t, value]) => (value ? [t] : []))))
   const unknown = uncoveredBuckets(cluster, grid, scope.nowMs)
   const countedFromMs = derivedFromMs(cluster)
   return {
@@ -69,19 +87,29 @@ export async function activityOf(
     unit: metric === 'bytes' ? 'bytes' : 'count',
     stepMs: grid.stepMs,
     total: labels,
+    recordedMs: countedRecordedMs(scope, cluster, grid),
+    ...(lacksChanges && { thinned }),
     ...(isWidened && { widenedToMs: countedMs(cluster, grid) }),
     ...(range.fromMs < countedFromMs && { removedBefore: timeOf(countedFromMs) }),
     series: series.map((one) => {
-      const values = new Map(one.points)
+      const values = new Map<number, number | null>(one.points)
       return {
         labels: one.label === null ? { [by]: 'other', other: 'true' } : { [by]: one.label },
         points: [...bucketsOf(grid)].map((t): [number, number | null] => [
           t,
-          t < countedFromMs ? null : (values.get(t) ?? (unknown.has(t) && !busy.has(t) ? null : 0)),
+          t < countedFromMs || values.get(t) === null
+            ? null
+            : (values.get(t) ?? (unknown.has(t) && !busy.has(t) ? null : 0)),
         ]),
       }
     }),
   }
+}
+
+/** How much of a span was recorded and still has its counts. Rates divide by it, so that no gap counts as idle time. */
+export function countedRecordedMs({ nowMs }: Scope, cluster: ClusterRow, { fromMs, toMs }: TimeSpan): number {
+  const counted = { fromMs: Math.max(fromMs, derivedFromMs(cluster)), toMs: Math.min(toMs, nowMs) }
+  return recordedMsWithin(cluster, snapshotOf(cluster, nowMs), counted)
 }
 
 /** The length of all buckets, without the time before the recording began. */

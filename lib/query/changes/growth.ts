@@ -1,35 +1,66 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import { parseRange, timeOrNull } from '../../core/time/instant'
-import type { ClusterRow, RevisionAt } from '../../store/store'
+import type { ClusterRow, RevisionAt, StoreReader } from '../../store/store'
 import { stateCoverage } from '../common/coverage'
 import { snapshotOf } from '../common/recordedSnapshot'
 import { resolveCoveredPoint } from '../common/resolvePoint'
 import { clusterOf, type Scope } from '../common/scope'
+import { labelsWithLostChanges } from './labelsWithLostChanges'
+
+type Item = ResponseOf<'growth'>['items'][number]
+type Row = Awaited<ReturnType<StoreReader['growth']>>[number]
+
+const noSizes = { keys: 0, bytes: 0, keysBefore: 0, bytesBefore: 0, grownBytes: 0 }
 
 /**
  * Compares the size of all existing keys at the start and end of a range. Keys that are only overwritten do not count
- * as growth. If the history starts within the range, the comparison starts there.
+ * as growth. If the history starts within the range, the comparison starts there. A label whose earlier state was
+ * pruned is compared from the horizon on, where the state is exact again.
  */
 export async function growth(scope: Scope, input: InputOf<'growth'>): Promise<ResponseOf<'growth'>> {
   const cluster = await clusterOf(scope, input.cluster)
+  const { by } = input
   const range = parseRange(input, scope.nowMs)
   const to = await resolveCoveredPoint(scope, cluster, input.to, { parameter: 'to' })
   const from = await startOf(scope, cluster, range.fromMs, to)
-  const revisions = { epoch: to.epoch, from: from.revision, to: to.revision }
-  const rows = await scope.reader.growth(cluster, { by: input.by, ...revisions })
-  const [fromMs, toMs] = await Promise.all(
+  const rowsFrom = (revision: bigint) =>
+    scope.reader.growth(cluster, { by, epoch: to.epoch, from: revision, to: to.revision })
+  const rows = await rowsFrom(from.revision)
+  const [fromMs = null, toMs = null] = await Promise.all(
     [from, to].map(({ epoch, revision }) => scope.reader.timeOf(cluster, epoch, revision)),
   )
-  const items = rows
-    .map((row) => ({ ...row, grownBytes: row.bytes - row.bytesBefore }))
-    .sort((a, b) => b.grownBytes - a.grownBytes || b.bytes - a.bytes || (a.label < b.label ? -1 : 1))
-  return {
-    from: { epoch: from.epoch, revision: String(from.revision), at: timeOrNull(fromMs ?? null) },
-    to: { epoch: to.epoch, revision: String(to.revision), at: timeOrNull(toMs ?? null) },
-    items: items.slice(0, input.limit),
-    total: items.length,
-  }
+
+  const [horizon] = (await scope.reader.horizons(cluster))
+    .filter(({ epoch, revision, atMs }) => epoch === to.epoch && revision >= from.revision && atMs > range.fromMs)
+    .sort((a, b) => Number(b.revision - a.revision) || b.atMs - a.atMs)
+  const hasLostChanges =
+    horizon && (await labelsWithLostChanges(scope, cluster, by, { fromMs: range.fromMs, toMs: horizon.atMs }))
+  const isExact = ({ label, isPruned }: Row) => !isPruned && !hasLostChanges?.(label)
+  const items = rows.filter(isExact).map(itemOf)
+  const inexact = new Set(rows.filter((row) => !isExact(row)).map(({ label }) => label))
+  if (horizon && inexact.size > 0 && horizon.revision <= to.revision && horizon.atMs <= range.toMs) {
+    const since = pointOf(horizon, horizon.atMs)
+    const later = new Map((await rowsFrom(horizon.revision)).map((row) => [row.label, itemOf(row)]))
+    for (const label of inexact) items.push({ label, ...noSizes, ...later.get(label), since })
+  } else for (const label of inexact) items.push({ label, ...noSizes, isUnknown: true })
+
+  items.sort(byGrowth)
+  return { from: pointOf(from, fromMs), to: pointOf(to, toMs), items: items.slice(0, input.limit), total: items.length }
 }
+
+const itemOf = ({ isPruned, ...sizes }: Row): Item => ({ ...sizes, grownBytes: sizes.bytes - sizes.bytesBefore })
+
+const pointOf = ({ epoch, revision }: RevisionAt, atMs: number | null) => ({
+  epoch,
+  revision: String(revision),
+  at: timeOrNull(atMs),
+})
+
+const byGrowth = (a: Item, b: Item) =>
+  Number(a.isUnknown ?? false) - Number(b.isUnknown ?? false) ||
+  b.grownBytes - a.grownBytes ||
+  b.bytes - a.bytes ||
+  (a.label < b.label ? -1 : 1)
 
 /** Returns the revision at `fromMs`, but no earlier than the start of the gapless history that contains `to`. */
 async function startOf(scope: Scope, cluster: ClusterRow, fromMs: number, to: RevisionAt): Promise<RevisionAt> {

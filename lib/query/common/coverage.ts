@@ -1,5 +1,6 @@
 import { maxBigInt, minBigInt } from '../../core/int64'
 import { type KeyBounds, overlap, prefixRange } from '../../core/text/keyBytes'
+import { intersect, lengthOf, type TimeSpan } from '../../core/time/timeSpan'
 import type { ClusterRow, EpochRow, GapRow } from '../../store/store'
 import type { RecordedSnapshot } from './recordedSnapshot'
 
@@ -56,9 +57,37 @@ export function stateCoverage(row: ClusterRow, snapshot: RecordedSnapshot | null
  */
 export function writesRecordedFromMs(row: ClusterRow): number | null {
   const epoch = row.epochs.find(({ firstMs }) => firstMs !== null)
-  if (epoch === undefined) return null
+  return epoch === undefined ? null : epochRecordedFromMs(row, epoch)
+}
+
+/** Like `writesRecordedFromMs`, for one epoch. */
+export function epochRecordedFromMs(row: ClusterRow, epoch: EpochRow): number | null {
   const [gap] = gapsOf(row, epoch.epoch)
-  return gap?.beforeMs === null ? Math.min(gap.atMs, gap.afterMs ?? gap.atMs) : epoch.firstMs
+  return gap?.beforeMs === null && epoch.firstMs !== null ? resumedMs(gap) : epoch.firstMs
+}
+
+const resumedMs = ({ atMs, afterMs }: GapRow) => Math.min(atMs, afterMs ?? atMs)
+
+/** Returns for how much of a span writes were recorded. A gap of single resources does not interrupt the others. */
+export function recordedMsWithin(row: ClusterRow, snapshot: RecordedSnapshot | null, span: TimeSpan): number {
+  const lengthWithin = (fromMs: number, toMs: number) => Math.max(0, lengthOf(intersect({ fromMs, toMs }, span)))
+  let totalMs = 0
+  let fromMs = Number.NEGATIVE_INFINITY
+  for (const epoch of row.epochs) {
+    const startMs = epochRecordedFromMs(row, epoch)
+    if (startMs === null) continue
+    fromMs = Math.max(fromMs, startMs)
+    for (const gap of gapsOf(row, epoch.epoch)) {
+      if (gap.beforeMs === null || gap.keyPrefixes !== undefined) continue
+      totalMs += lengthWithin(fromMs, gap.beforeMs)
+      fromMs = Math.max(fromMs, resumedMs(gap))
+    }
+    const seenMs = epoch === row.epochs.at(-1) ? seenUntilMs(epoch, snapshot) : null
+    const endMs = maxMs(lastSeenMs(epoch, snapshot), seenMs) ?? fromMs
+    totalMs += lengthWithin(fromMs, endMs)
+    fromMs = Math.max(fromMs, endMs)
+  }
+  return totalMs
 }
 
 /** `step` is 0 to include a gap's last revision in the range that follows it, and 1 to exclude it. */

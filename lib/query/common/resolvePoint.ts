@@ -3,6 +3,7 @@ import { AppError, badRequest } from '../../core/errors'
 import { minBigInt } from '../../core/int64'
 import type { KeyBounds } from '../../core/text/keyBytes'
 import { parseInstant, timeOrNull } from '../../core/time/instant'
+import { formatUtc } from '../../format/units'
 import type { ClusterRow, EpochRow } from '../../store/store'
 import { type CoveredStateRange, stateCoverage, withGapsOf } from './coverage'
 import { outOfScope } from './recordedScope'
@@ -137,7 +138,7 @@ async function pointAtTime(scope: Scope, row: ClusterRow, atMs: number, options:
     s.fromMs !== null && atMs < s.fromMs ? s.fromMs - atMs : atMs - (s.toMs ?? s.fromMs ?? 0),
   )
   const uncovered = notCovered(
-    `The recorded history does not cover ${timeOrNull(Math.min(atMs, 8.64e15))}. The cluster was empty or not being recorded at that time.`,
+    `The recorded history does not cover ${formatUtc(Math.min(atMs, 8.64e15))}. The cluster was empty or not being recorded at that time.`,
     parameter,
     nearest,
   )

@@ -41,6 +41,7 @@ async function growingResource(reader: StoreReader, row: ClusterRow, { fromMs, n
   const compacted = snapshotOf(row, nowMs)?.document.compactRevision ?? null
   if (compacted === null || BigInt(compacted) > from) {
     const [live] = (await reader.growth(row, { by: 'resource', epoch, from, to }))
+      .filter(({ isPruned }) => !isPruned)
       .map(({ label, bytes, bytesBefore }) => ({ label, bytes: bytes - bytesBefore }))
       .sort((a, b) => b.bytes - a.bytes)
     if (live !== undefined && live.bytes >= minBytes) return live.label || null

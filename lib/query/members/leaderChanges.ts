@@ -19,7 +19,7 @@ export async function leaderChanges(
   ])
   const items: LeaderChange[] = []
   const analyzer = new Analyzer(scope.reader, cluster)
-  for (const row of rows) {
+  for (const row of input.limit === undefined ? rows : rows.slice(-input.limit)) {
     scope.signal?.throwIfAborted()
     const causes = await causesOf(scope.reader, cluster, row, scope.nowMs, analyzer)
     items.push({ ...leaderChangeItem(row), causes: [...causes] })

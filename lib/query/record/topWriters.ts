@@ -1,9 +1,8 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import { parseRange } from '../../core/time/instant'
 import { dayMs } from '../../core/time/lengths'
-import { countedRange } from '../changes/activity'
-import { writesRecordedFromMs } from '../common/coverage'
-import { derivedFromMs, prunedSince } from '../common/pruned'
+import { countedRange, countedRecordedMs } from '../changes/activity'
+import { prunedSince } from '../common/pruned'
 import { clusterOf, type Scope } from '../common/scope'
 
 /** A daily rate cannot be extrapolated from a shorter interval. */
@@ -22,8 +21,7 @@ export async function topWriters(scope: Scope, input: InputOf<'ledger'>): Promis
   // Keys are counted from their changes, so their range can be a part of the one that has totals.
   const part = (toMs - fromMs) / Math.max(1, counted.toMs - counted.fromMs)
   const totalBytes = Math.max(bytesOf(rows), part * bytesOf(byOperation))
-  const firstMs = writesRecordedFromMs(cluster) ?? fromMs
-  const spanMs = Math.max(minSpanMs, Math.min(toMs, scope.nowMs) - Math.max(fromMs, firstMs, derivedFromMs(cluster)))
+  const spanMs = Math.max(minSpanMs, countedRecordedMs(scope, cluster, { fromMs, toMs }))
   const items = rows.map((row) => ({
     ...row,
     bytesPerDay: Math.round((row.bytes * dayMs) / spanMs),

@@ -6,6 +6,7 @@ import { listText } from '../../core/text/listText'
 import { printKey } from '../../core/text/printedKey'
 import { timeOf } from '../../core/time/instant'
 import { dayMs } from '../../core/time/lengths'
+import { formatUtc } from '../../format/units'
 import type { ChangeRow } from '../../store/store'
 import { lastSeenMs, withGapsOf } from '../common/coverage'
 import { isFullyRecorded } from '../common/freshness'
@@ -106,7 +107,7 @@ export function remarksOf(scope: Scope, { cluster, before, started, now }: Resto
   const firstRead = firstReadOf(cluster, now.epoch)
   const isLive = snapshot?.document.state === 'live' && isFullyRecorded(cluster, scope.nowMs)
   return [
-    `Epoch ${before.epoch} was last seen at revision ${before.revision}${seenMs ? `, at ${timeOf(seenMs)}` : ''}. Any later write is not recorded.`,
+    `Epoch ${before.epoch} was last seen at revision ${before.revision}${seenMs ? `, at ${formatUtc(seenMs)}` : ''}. Any later write is not recorded.`,
     ...(firstRead === 0n
       ? []
       : [

@@ -16,7 +16,7 @@ import { timeOf, timeOrNull } from '../../core/time/instant'
 import type { ClusterRow, EpochRow, GapRow } from '../../store/store'
 import { ifAllowed } from '../allClusters/selectClusters'
 import { contentsOf } from '../applications/contents'
-import { changeCoverage, rangeItem } from '../common/coverage'
+import { changeCoverage, epochRecordedFromMs, rangeItem } from '../common/coverage'
 import { freshnessOf } from '../common/freshness'
 import { type RecordedSnapshot, snapshotOf, stalenessMessage } from '../common/recordedSnapshot'
 import { clusterOf, type Scope } from '../common/scope'
@@ -53,6 +53,7 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
   const lastSnapshot = snapshot?.document ?? null
   const members = membersOf(snapshot, staleness)
   const epoch = row.epochs.at(-1)
+  const recordedFromMs = epoch === undefined ? null : epochRecordedFromMs(row, epoch)
   const isPartial = lastSnapshot?.restrictions.some(
     ({ what }) => what === memberListDeniedMessage || what === unscrapedMembersMessage,
   )
@@ -99,6 +100,7 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
     storedRevision: epoch && epoch.storedRevision > 0n ? String(epoch.storedRevision) : null,
     lagMs: staleness === null ? (lagMs ?? null) : null,
     firstTime: timeOrNull(epoch?.firstMs ?? null),
+    ...(recordedFromMs !== null && { recordedSince: timeOf(recordedFromMs) }),
     epochs: row.epochs.map(({ epoch, startedMs, kind, reason, scope }) => ({
       epoch,
       startedAt: timeOf(startedMs),

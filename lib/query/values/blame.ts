@@ -3,6 +3,7 @@ import { AppError } from '../../core/errors'
 import { keyFieldsOf, keyOf } from '../../core/text/keyBytes'
 import { timeOf } from '../../core/time/instant'
 import { approximateValueNote } from '../../format/pruned'
+import { formatUtc } from '../../format/units'
 import type { ClusterRow, ValueRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
 import { clusterOf, type Scope } from '../common/scope'
@@ -118,7 +119,7 @@ async function walkBack(
 }
 
 function noteOf(oldest: ValueRow, versions: number): string {
-  return `Only the latest ${versions.toLocaleString('en-US')} versions were checked, back to revision ${oldest.revision} at ${timeOf(oldest.atMs)}. Lines without a revision are older.`
+  return `Only the latest ${versions.toLocaleString('en-US')} versions were checked, back to revision ${oldest.revision} at ${formatUtc(oldest.atMs)}. Lines without a revision are older.`
 }
 
 function unreadableVersion(revision: bigint): AppError {

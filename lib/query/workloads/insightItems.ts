@@ -1,5 +1,6 @@
 import type { Insight } from '../../contract'
 import { insightSeverity } from '../../format/insightSeverity'
+import { formatUtc } from '../../format/units'
 import { kindOfResource } from '../../kubernetes/kinds/kinds'
 import type { StoredInsight, StoredKeyName } from '../../store/interfaces/workloads'
 
@@ -64,7 +65,7 @@ export function insightMessage({ kind, count, detail, fromMs }: StoredInsight): 
       return 'The rollout is paused'
     case 'CronJobMissed':
       if (detail !== '') return detail
-      return `A run is late: it should have started by ${fromMs === null ? 'now' : new Date(fromMs).toISOString()}`
+      return `A run is late: it should have started by ${fromMs === null ? 'now' : formatUtc(fromMs)}`
     case 'CronJobFailing':
       return `The last run has not succeeded${because}`
     case 'JobLong':

@@ -1,5 +1,6 @@
 import { AppError } from '../../core/errors'
 import { parseInstant, timeOf } from '../../core/time/instant'
+import { formatUtc } from '../../format/units'
 import { keyPrefixes, parseKeyText } from '../../kubernetes/decode/parseKey'
 import { listingOf } from '../../kubernetes/kinds/kinds'
 import type { ClusterRow, RevisionAt } from '../../store/store'
@@ -29,7 +30,7 @@ export async function resolveTimedPoint(
 async function requireDerived({ reader }: Scope, cluster: ClusterRow, { epoch, revision }: RevisionAt) {
   const fromMs = cluster.epochs.find((one) => one.epoch === epoch)?.derivedFromMs
   if (fromMs === undefined || revision >= ((await reader.revisionAt(cluster, epoch, fromMs, 'workloads')) ?? 0n)) return
-  const message = `Retention or the size limit removed the states of workloads before ${timeOf(fromMs)}.`
+  const message = `Retention or the size limit removed the states of workloads before ${formatUtc(fromMs)}.`
   throw new AppError('NOT_COVERED', message, { subject: 'at', detail: { nearest: null } })
 }
 

@@ -177,6 +177,7 @@ describe('activity', () => {
       step: '10s',
     })
     expect(response.total).toBe(12)
+    expect(response.recordedMs).toBe(15_000 + 20_000)
     expect(response.series.map((one) => one.labels)).toEqual([
       { resource: 'pods' },
       { resource: 'other', other: 'true' },
@@ -191,7 +192,7 @@ describe('topWriters', () => {
   it('computes shares of all written bytes, including unlisted writers', async () => {
     const record = emptyRecord()
     record.clusters.push(
-      clusterRow({ epochs: [epochRow({ storedRevision: 9n, firstMs: 0, lastMs: 10, firstRevision: 1n })] }),
+      clusterRow({ epochs: [epochRow({ storedRevision: 9n, firstMs: 0, lastMs: 24 * hour, firstRevision: 1n })] }),
     )
     record.topWriters = [{ label: 'pods', changes: 10, bytes: 250, meaningless: 3 }]
     const totals = [{ label: 'update', bytes: 1000 }]

@@ -85,3 +85,14 @@ it('uses the singular only for one', () => {
     '2 failures',
   ])
 })
+
+it.each([
+  [3 / 3_600, '1/s', '3/h'],
+  [2 / 86_400, '1/s', '2/day'],
+  [0.056, '1/s', '0.056/s'],
+  [0, '1/s', '0/s'],
+  [1_024 / 3_600, 'bytes/s', '1 KiB/h'],
+  [2_048, 'bytes/s', '2 KiB/s'],
+])('gives a slow rate a longer period: %d %s', (value, unit, text) => {
+  expect(formatMetric(value, unit)).toBe(text)
+})

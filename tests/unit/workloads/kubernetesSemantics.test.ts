@@ -178,7 +178,10 @@ describe('a CronJob', () => {
     ])
   const onTime = ['Resource is always ready']
   const forbidConcurrency = { concurrencyPolicy: 'Forbid', startingDeadlineSeconds: 60 }
-  const late = (second: number) => [...onTime, `A run is late: it should have started by ${isoOf(second)}`]
+  const late = (second: number) => [
+    ...onTime,
+    `A run is late: it should have started by ${isoOf(second).replace('T', ' ').replace('.000Z', ' UTC')}`,
+  ]
 
   it.each<[string, number, (readonly [number, TestObject])[], unknown[]]>([
     ['is late if its run did not start', 970, [[1, cronJob({}, ranAt(0))]], late(960)],

@@ -75,12 +75,8 @@ const leaderChangeAgo = (agoMs: number, planned = false): LeaderChange => ({
   causes: [],
 })
 
-it.each([
-  ['etcd', 0],
-  ['apiserver', 60_000],
-] as const)('finds when recording from %s began, ignoring objects that were only listed', (source, ms) => {
-  const epochs = [{ epoch: 1, startedAt: iso(now + 60_000), reason: 'first' }]
-  expect(recordedSince(cluster({ source, firstTime: iso(now), epoch: 1, epochs }))).toBe(iso(now + ms))
+it('finds when recording began, ignoring objects that were only listed', () => {
+  expect(recordedSince(cluster({ firstTime: iso(now), recordedSince: iso(now + 60_000) }))).toBe(iso(now + 60_000))
 })
 
 it('says since when a stopped collector has sent no data, in the headline, the sidebar and charts', () => {

@@ -1,7 +1,13 @@
-import { describe, expect, it } from 'vitest'
-import { formatShownCount, prepareActivity } from '@/app/_screens/revisions/prepareActivity'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import {
+  formatBucket,
+  formatShownCount,
+  prepareActivity,
+  shownBucketMs,
+} from '@/app/_screens/revisions/prepareActivity'
 import { hotLoops, revisionsSummary } from '@/app/_screens/revisions/revisionsSummary'
 import type { SeriesResponse } from '@/lib/contract'
+import { setTimeZone } from '@/lib/format/units'
 
 const seriesResponse = (series: SeriesResponse['series'], total?: number): SeriesResponse => ({
   metric: 'changes',
@@ -80,6 +86,16 @@ describe('prepareActivity', () => {
       '3 of 9 shown, the rest as other',
     )
     expect(formatShownCount([], undefined)).toBe('all 0 shown')
+    expect(formatShownCount([], { ...counted, total: 50_311 })).toContain(' of 50,311 shown')
+  })
+
+  it('names the period of the rates in the table', () => {
+    const series = prepareActivity(counted, 'resource', 25_000)
+    expect([null, 4_000, 16_000].map((cursorMs) => shownBucketMs(series, cursorMs))).toEqual([0, 0, 20_000])
+    setTimeZone('utc')
+    onTestFinished(() => setTimeZone('local'))
+    const [startMs, nowMs] = ['2027-01-01T12:00:00Z', '2027-01-02T01:31:00Z'].map(Date.parse)
+    expect(formatBucket(startMs, 12 * 3_600_000, nowMs)).toBe('12 h from 1 Jan 12:00')
   })
 })
 
@@ -123,7 +139,7 @@ describe('revisions summary', () => {
 
   it('does not round a low rate to zero', () => {
     const summary = revisionsSummary({ changes: by(1, 3), bytes: by(50, 50), loops: [], spanMs: 10_000 })
-    expect(summary?.sentence).toBe('0.4 changes/s, 10 B/s on average')
+    expect(summary?.sentence).toBe('0.4 changes/s, 10 B/s on average in this range')
   })
 
   it('reports the rate, the share of configuration changes and hot loops', () => {
@@ -133,10 +149,19 @@ describe('revisions summary', () => {
       loops: [{ key: '/x', rewrites: 60, bytes: 1024, everyMs: 1000 }],
       spanMs: 10_000,
     })
-    expect(summary?.sentence).toBe('10 changes/s, 205 B/s on average')
+    expect(summary?.sentence).toBe('10 changes/s, 205 B/s on average in this range')
     expect(summary?.reasons).toBe(
       '10% change configuration. 1 hot loop rewrites an object without a meaningful change, 50% of all bytes.',
     )
+  })
+
+  it.each([
+    [0, 0, 'This range was not recorded'],
+    [0, 3_600_000, 'Nothing was written in the recorded 1 h'],
+    [3, 3_600_000, '3 changes/h, 3 B/h on average in the recorded 1 h'],
+  ])('does not count unrecorded time as idle: %i writes in %i ms', (writes, recordedMs, sentence) => {
+    const changes = { ...by(writes, 0), recordedMs }
+    expect(revisionsSummary({ changes, bytes: changes, loops: [], spanMs: 6 * 3_600_000 })?.sentence).toBe(sentence)
   })
 
   it('handles a range without writes', () => {

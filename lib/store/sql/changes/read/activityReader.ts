@@ -31,6 +31,7 @@ const maxKeptRows = 100_000
 const maxFineRangeMs = 6 * 60 * 60 * 1000
 
 type Tally = Record<'label' | 'startMs' | 'changes' | 'bytes' | 'meaningless', number>
+type Series = Awaited<ReturnType<StoreReader['activity']>>['series'][number]
 type Tallies = AsyncIterable<Tally[]>
 
 export function createActivityReader({ statements, epochs, labels }: ReadParts): ActivityReader {
@@ -112,6 +113,11 @@ export function createActivityReader({ statements, epochs, labels }: ReadParts):
     return statements.each(ids, (id) => [select, id]).map(([key]) => (key === undefined ? '' : keyText(key)))
   }
 
+  function prunedKeys(ids: readonly number[]): boolean[] {
+    const select = statements.select(int('1')).from('removed WHERE key_id = ? LIMIT 1')
+    return statements.each(ids, (id) => [select, id]).map((rows) => rows.length > 0)
+  }
+
   return {
     async activity(cluster, { metric, by, fromMs, toMs, stepMs, top }) {
       const range = { fromMs: Math.floor(fromMs / stepMs) * stepMs, toMs: Math.ceil(toMs / stepMs) * stepMs }
@@ -141,21 +147,27 @@ export function createActivityReader({ statements, epochs, labels }: ReadParts):
       for await (const rows of kept ?? tallies(stepMs, label)) {
         for (const row of rows) addTo(points.get(row.label) ?? other, row.startMs, row[metric])
       }
-      const series: { label: string | null; points: [number, number][] }[] = []
       const names = namesOf(by, [...points.keys()])
-      for (const buckets of points.values()) series.push({ label: names.shift() ?? '', points: sorted(buckets) })
+      const pruned = by === 'key' ? prunedKeys([...points.keys()]) : []
+      const series: Series[] = [...points.values()].map((buckets, at) => ({
+        label: names[at] ?? '',
+        points: sorted(buckets),
+        ...(pruned[at] && { isPruned: true }),
+      }))
       if (other.size > 0) series.push({ label: null, points: sorted(other) })
       return { series, labels: ranked.length }
     },
 
-    async topWriters(cluster, { by, fromMs, toMs, limit }) {
+    async topWriters(cluster, { by, fromMs, toMs, limit, keptOnly }) {
       const range = { fromMs, toMs }
       const isAligned = fromMs % 600_000 === 0 && toMs % 600_000 === 0
       const width = isAligned || toMs - fromMs > maxFineRangeMs ? 600 : 10
       const sums = new Map<number, { changes: number; bytes: number; meaningless: number }>()
       // Only the totals are needed, so a single bucket covers the range.
       const tallies =
-        by === 'key' ? counted(cluster, by, range, singleBucketMs) : rolledUp(cluster, by, width, range, singleBucketMs)
+        by === 'key' || keptOnly
+          ? counted(cluster, by, range, singleBucketMs)
+          : rolledUp(cluster, by, width, range, singleBucketMs)
       for await (const rows of tallies)
         for (const row of rows) {
           const sum = sums.get(row.label) ?? { changes: 0, bytes: 0, meaningless: 0 }

@@ -25,6 +25,9 @@ interface Branch {
 /** Keeps both engines from inlining a subquery, which would repeat its lookups for each aggregate. */
 const evaluatedOnce = 'LIMIT 2147483647'
 
+/** `lost` counts the keys whose version at one of the revisions was pruned. */
+const growthFields = ['keys', 'bytes', 'keysBefore', 'bytesBefore', 'lost'] as const
+
 export function createKeysReader({ statements, epochs, labels, pruned }: ReadParts): KeysReader {
   const { dialect } = statements
 
@@ -180,9 +183,19 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
     async growth(cluster, { by, epoch, from, to }) {
       const at = boundsOf(cluster, epoch, to)
       if (at === null) return []
-      const sums = new Map<number, { keys: number; bytes: number; keysBefore: number; bytesBefore: number }>()
+      const sums = new Map<number, Record<(typeof growthFields)[number], number>>()
       const label = by === 'resource' ? 'resource_id' : 'namespace_id'
       const keys = keysOf(cluster, at.bounds, from, at.revision)
+      const horizon = pruned.horizonOf(at.bounds.id)
+      const revisions = [at.revision, from]
+      const prunable = revisions.filter((revision) => revision <= horizon)
+      const lost =
+        prunable.length === 0 ? '0' : `CASE WHEN ${prunable.map(() => unknownSql).join(' OR ')} THEN 1 ELSE 0 END`
+      const values = [
+        ...revisions.flatMap((revision) => [at.bounds.id, revision]),
+        ...prunable.flatMap((revision) => [at.bounds.id, revision, revision]),
+        ...keys.values,
+      ]
       for await (const batch of keys.batches(NO_END, NO_END)) {
         const rows = statements
           .select({
@@ -191,20 +204,26 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
             bytes: int('coalesce(sum(size), 0)'),
             keysBefore: int('count(before)'),
             bytesBefore: int('coalesce(sum(before), 0)'),
+            lost: int('sum(lost)'),
           })
-          .from(`(SELECT coalesce(${label}, ${NO_LABEL}) AS label, ${sizeSql} AS size, ${sizeSql} AS before
+          .from(`(SELECT coalesce(${label}, ${NO_LABEL}) AS label, ${sizeSql} AS size, ${sizeSql} AS before,
+                  ${lost} AS lost
                 FROM ${keys.table} AS k WHERE ${batch.sql} ${evaluatedOnce}) AS sized
              GROUP BY label`)
-          .all(at.bounds.id, at.revision, at.bounds.id, from, ...keys.values, ...batch.values)
+          .all(...values, ...batch.values)
         for (const { id, ...totals } of rows) {
           const sum = sums.get(id)
           if (sum === undefined) sums.set(id, totals)
-          else for (const field of ['keys', 'bytes', 'keysBefore', 'bytesBefore'] as const) sum[field] += totals[field]
+          else for (const field of growthFields) sum[field] += totals[field]
         }
       }
       return [...sums]
-        .filter(([, { keys, keysBefore }]) => keys + keysBefore > 0)
-        .map(([id, sum]) => ({ label: id === NO_LABEL ? '' : (labels.textOf(id) ?? ''), ...sum }))
+        .filter(([, sum]) => growthFields.some((field) => sum[field] > 0))
+        .map(([id, { lost: lostKeys, ...sum }]) => ({
+          label: id === NO_LABEL ? '' : (labels.textOf(id) ?? ''),
+          ...sum,
+          ...(lostKeys > 0 && { isPruned: true as const }),
+        }))
     },
 
     async treeAt(cluster, epoch, atRevision, prefix, delimiter, { limit, afterKey, namespaces }) {

@@ -1,0 +1,39 @@
+import type { TimeSpan } from '../../core/time/timeSpan'
+import type { ClusterRow } from '../../store/store'
+import { derivedFromMs } from '../common/pruned'
+import { cacheFor } from '../common/readerCache'
+import type { Scope } from '../common/scope'
+import { coarseGrainMs } from './activity'
+
+const allLabels = Number.MAX_SAFE_INTEGER
+/** It counts every kept change of the span, and an open tab asks twice a minute. */
+const cachedLabels = cacheFor<ReadonlySet<string>>(coarseGrainMs)
+
+/**
+ * Returns whether retention removed a change of a resource or namespace in a span. A key that was removed entirely
+ * leaves no row, so the only evidence is that the totals exceed the kept changes.
+ */
+export async function labelsWithLostChanges(
+  { reader, nowMs }: Scope,
+  cluster: ClusterRow,
+  by: 'resource' | 'namespace',
+  span: TimeSpan,
+): Promise<(label: string) => boolean> {
+  const fromMs = Math.floor(span.fromMs / coarseGrainMs) * coarseGrainMs
+  const toMs = Math.ceil(span.toMs / coarseGrainMs) * coarseGrainMs
+  if (fromMs < derivedFromMs(cluster)) return () => true
+  const labels = await cachedLabels(
+    reader,
+    { id: `${cluster.id} ${by}` },
+    `${fromMs} ${span.toMs}`,
+    nowMs,
+    async () => {
+      const query = { by, fromMs, toMs, limit: allLabels }
+      const written = await reader.topWriters(cluster, query)
+      const kept = await reader.topWriters(cluster, { ...query, keptOnly: true })
+      const keptCounts = new Map(kept.map(({ label, changes }) => [label, changes]))
+      return new Set(written.flatMap(({ label, changes }) => (changes > (keptCounts.get(label) ?? 0) ? [label] : [])))
+    },
+  )
+  return (label) => labels.has(label)
+}
