@@ -3,6 +3,7 @@
 import { type CSSProperties, memo, type ReactNode, useCallback, useEffect, useRef } from 'react'
 import type { Column } from './table'
 import { HEAD_ROW, joinHandlers, useGridKeys } from './useGridKeys'
+import { useRevealedRow } from './useRevealedRow'
 import type { useDeferredRows } from './useStableRows'
 import { OVERSCAN, useVirtualRows } from './useVirtualRows'
 
@@ -12,6 +13,8 @@ export interface ListProps<T> {
   readonly columns: readonly Column<T>[]
   readonly rowKey: (row: T) => string
   readonly selectedKey?: string | null
+  /** Scrolls to the selected row when the selection changes. */
+  readonly revealsSelected?: boolean
   /** Called when a row is clicked or Enter is pressed on it. */
   readonly onOpen?: (row: T) => void
   /** Makes each row tall enough for a second line of text. */
@@ -64,6 +67,8 @@ export function TableGrid<T>(props: TableGridProps<T>) {
     onOpenRef.current = onOpen
   })
   const open = useCallback((row: T) => onOpenRef.current?.(row), [])
+  const revealed = props.revealsSelected ? rows.findIndex((row) => rowKey(row) === selectedKey) : -1
+  useRevealedRow(scroller, revealed < 0 ? null : (selectedKey ?? null), () => scrollTo(revealed))
   const lastShown = items[items.length - 1]?.index ?? -1
   const isNearEnd = lastShown >= rows.length - OVERSCAN
   useEffect(() => {

@@ -41,7 +41,7 @@ export function AdvicePanel({ cluster: name, members }: { cluster: string; membe
   return (
     <Panel
       title="What to do"
-      note="most urgent first"
+      note="now, most urgent first"
       actions={
         <Button disabled={doctor.isFetching} onClick={() => doctor.refetch()}>
           Check again

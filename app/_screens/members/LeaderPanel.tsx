@@ -3,11 +3,11 @@
 import { memo, useMemo } from 'react'
 import { ChartScope, useChartScope } from '@/app/_charts/ChartScope'
 import { Lanes } from '@/app/_charts/Lanes'
-import { ReadingTime } from '@/app/_charts/Legend'
 import { MarkLegend } from '@/app/_charts/MarkLegend'
 import { type ChartMark, termOfMark } from '@/app/_charts/prepareMarks'
 import { stepForSpan } from '@/app/_charts/prepareSeries'
 import { Tracks } from '@/app/_charts/Tracks'
+import { formatTimestamp } from '@/app/_client/format'
 import { useMemberStates } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
@@ -16,8 +16,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import type { LeaderChange } from '@/lib/contract'
 import { leaderChangeId, leaderChurnRule, ruleHref } from '@/lib/contract/plain'
-import { comparisonWindows } from './leaderChanges/prepareComparison'
-import { ActivityTrack, MetricTracks } from './MetricTracks'
+import { ChangeTracks, useReadingNote } from './ChangeTracks'
 import type { NamedMember } from './memberNames'
 import { unobservedStates, withLeaderless } from './prepareStates'
 import { useUnobservedGaps } from './useUnobservedGaps'
@@ -29,32 +28,35 @@ export interface LeaderPanelProps {
   readonly changes: readonly LeaderChange[]
   readonly selected: LeaderChange | null
   readonly onSelect: (term: string) => void
+  /** Charts the metrics that can explain the selected change below the lanes. */
+  readonly withMetrics?: boolean
 }
 
 /** The ID of a leader change's chart mark is this prefix followed by its `leaderChangeId`. */
 const LEADER_MARK_PREFIX = 'leader-'
 
 /**
- * Shows member roles over time. If a leader change is selected, it also charts the metrics that can explain the change.
- * The component is memoized, so that polling the members does not redraw it.
+ * Shows member roles over time. The component is memoized, so that polling the members does not redraw it.
  */
 export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
-  const { cluster, members, changes, selected, onSelect } = props
-  const { params, span } = useRange()
+  const { cluster, members, changes, selected, onSelect, withMetrics = false } = props
+  const { params, span, following, nowMs } = useRange()
   const mayAlert = useDenialReason('createAlertRule') === null
   const { marks } = useChartScope()
   const states = useMemberStates(cluster, params, stepForSpan(span.toMs - span.fromMs))
-  const order = useMemo(() => members.map((member) => member.id), [members])
+  const present = useMemo(() => members.map((member) => member.id), [members])
+  // A member that was removed since then still had its role in a past range.
+  const order = useMemo(
+    () => (following ? present : [...new Set([...present, ...(states.data ?? []).map(({ memberId }) => memberId)])]),
+    [following, present, states.data],
+  )
   const gaps = useUnobservedGaps(cluster, states)
   const shown = useMemo(
-    () => [...withLeaderless(states.data ?? [], changes), ...unobservedStates(states.data ?? [], order)],
-    [states.data, changes, order],
+    () => [...withLeaderless(states.data ?? [], changes), ...unobservedStates(states.data ?? [], present)],
+    [states.data, changes, present],
   )
-  const around = selected === null ? null : comparisonWindows(selected).around
-  const bands = useMemo(
-    () => (around === null ? [] : [{ fromMs: around.fromMs, toMs: around.toMs, tone: 'selected' as const }]),
-    [around?.fromMs, around?.toMs],
-  )
+  const readingNote = useReadingNote(selected)
+  const roles = following ? 'roles now' : `roles at ${formatTimestamp(Math.min(span.toMs, nowMs), nowMs)}`
   const open = (mark: ChartMark) => {
     const term = termOfMark(mark)
     if (term !== null) onSelect(term)
@@ -63,7 +65,7 @@ export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
   return (
     <Panel
       title="Leader"
-      note={selected === null ? undefined : 'Values at the selected change'}
+      note={withMetrics ? `${roles}, metrics ${readingNote}` : roles}
       actions={
         mayAlert && (
           <LinkButton icon="alerts" href={ruleHref(cluster, leaderChurnRule)}>
@@ -77,27 +79,24 @@ export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
         <LaneLegend />
         <MarkLegend />
       </div>
-      <ReadingTime value={selected && Date.parse(selected.at)}>
-        <Tracks>
-          <ChartScope cluster={cluster} marks={marks} gaps={gaps}>
-            {fallback ?? (
-              <Lanes
-                label="Role of each member over time"
-                states={shown}
-                order={order}
-                markTitle="Term"
-                markCaption={(mark) =>
-                  changes.some(({ term }) => term === termOfMark(mark)) ? `term ${termOfMark(mark)}` : ''
-                }
-                onOpenMark={open}
-                selectedMarkId={selected === null ? null : `${LEADER_MARK_PREFIX}${leaderChangeId(selected)}`}
-              />
-            )}
-            {selected !== null && <MetricTracks cluster={cluster} members={members} bands={bands} />}
-          </ChartScope>
-          {selected !== null && <ActivityTrack cluster={cluster} bands={bands} />}
-        </Tracks>
-      </ReadingTime>
+      <Tracks>
+        <ChartScope cluster={cluster} marks={marks} gaps={gaps}>
+          {fallback ?? (
+            <Lanes
+              label="Role of each member over time"
+              states={shown}
+              order={order}
+              markTitle="Term"
+              markCaption={(mark) =>
+                changes.some(({ term }) => term === termOfMark(mark)) ? `term ${termOfMark(mark)}` : ''
+              }
+              onOpenMark={open}
+              selectedMarkId={selected === null ? null : `${LEADER_MARK_PREFIX}${leaderChangeId(selected)}`}
+            />
+          )}
+        </ChartScope>
+        {withMetrics && selected !== null && <ChangeTracks cluster={cluster} members={members} change={selected} />}
+      </Tracks>
     </Panel>
   )
 })

@@ -3,6 +3,7 @@
 import { formatDuration } from '@/app/_client/format'
 import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
+import { Button } from '@/app/_ui/Button'
 import { Headline } from '@/app/_ui/Headline'
 import { type MembersSummaryInput, prepareMembersSummary } from './prepareMembersSummary'
 
@@ -11,7 +12,8 @@ export function MembersHeadline({
   name,
   members,
   changes,
-}: { name: string } & Pick<MembersSummaryInput, 'members' | 'changes'>) {
+  since,
+}: { name: string } & Pick<MembersSummaryInput, 'members' | 'changes' | 'since'>) {
   const { span, following, nowMs } = useRange()
   const cluster = useCluster(name).data
   if (cluster === undefined) return null
@@ -22,12 +24,18 @@ export function MembersHeadline({
     changes,
     rangeLabel,
     following,
+    since,
     nowMs,
   })
   return (
     <Headline
       tone={tone}
       sentence={sentence}
+      actions={
+        <Button onClick={() => document.getElementById('checks')?.scrollIntoView({ block: 'center' })}>
+          What to do
+        </Button>
+      }
       reasons={
         <>
           {leader !== null && (

@@ -1,6 +1,5 @@
 'use client'
 
-import dynamic from 'next/dynamic'
 import { useMemo } from 'react'
 import { useStableValue } from '@/app/_charts/useStableValue'
 import { useLeaderChanges, useMembers, useSteadyCluster } from '@/app/_client/queries'
@@ -12,21 +11,18 @@ import { queryState, UnknownState } from '@/app/_ui/States'
 import type { LeaderChange } from '@/lib/contract'
 import { PrometheusNote } from '../PrometheusNote'
 import { AdvicePanel } from './AdvicePanel'
+import { ChangeMetricsPanel } from './ChangeTracks'
 import { LeaderPanel } from './LeaderPanel'
+import { LeaderChangePanel } from './leaderChanges/LeaderChangePanel'
 import { LeaderChangesList } from './leaderChanges/LeaderChangesList'
 import { useSelectedChange } from './leaderChanges/useSelectedChange'
 import { MembersHeadline } from './MembersHeadline'
 import { MembersTable } from './MembersTable'
 import { sortMembers } from './memberNames'
-import { leaderSince } from './prepareMembersSummary'
 import { RecoveryPanel } from './RecoveryPanel'
 import { RoundTripPanel } from './RoundTripPanel'
+import { useLeaderSince } from './useLeaderSince'
 import './members.css'
-
-/** Loaded when a leader change is first selected. */
-const LeaderChangePanel = dynamic(async () => (await import('./leaderChanges/LeaderChangePanel')).LeaderChangePanel, {
-  ssr: false,
-})
 
 const noChanges: readonly LeaderChange[] = []
 
@@ -35,6 +31,7 @@ export function MembersScreen({ cluster: name }: { cluster: string }) {
   const cluster = useSteadyCluster(name)
   const members = useMembers(name)
   const changes = useLeaderChanges(name, range.params)
+  const since = useLeaderSince(name)
   const [term, setTerm] = useUrlParam('change')
   const selected = useSelectedChange(name, term)
   const ordered = useMemo(() => sortMembers(members.data ?? []), [members.data])
@@ -45,8 +42,35 @@ export function MembersScreen({ cluster: name }: { cluster: string }) {
   const hasMembers = ordered.length > 0
   return (
     <div className="stack members">
-      <MembersHeadline name={name} members={ordered} changes={changes.data} />
+      <MembersHeadline name={name} members={ordered} changes={changes.data} since={since} />
       <RecoveryPanel cluster={name} />
+      {hasMembers ? (
+        <>
+          <WithSide
+            wide
+            side={
+              term === null ? null : (
+                <LeaderChangePanel cluster={name} selected={selected} onClose={() => setTerm(null)} />
+              )
+            }
+          >
+            <LeaderPanel
+              cluster={name}
+              members={named}
+              changes={changes.data ?? noChanges}
+              selected={selected.change}
+              onSelect={setTerm}
+            />
+            <LeaderChangesList query={changes} selectedTerm={term} onSelect={setTerm} />
+            {selected.change !== null && <ChangeMetricsPanel cluster={name} members={named} change={selected.change} />}
+          </WithSide>
+          <MembersTable cluster={cluster} members={ordered} leaderSince={since ?? null} />
+        </>
+      ) : (
+        <div className="panel">
+          <UnknownState title="No members to show">Members appear here as soon as one of them responds.</UnknownState>
+        </div>
+      )}
       <AdvicePanel cluster={name} members={ordered} />
       <PrometheusNote cluster={name} always />
       {cluster.source === 'apiserver' && (
@@ -55,36 +79,10 @@ export function MembersScreen({ cluster: name }: { cluster: string }) {
           consistency checks and leases.
         </p>
       )}
-      {hasMembers ? (
-        <WithSide
-          wide
-          side={
-            term === null ? null : (
-              <LeaderChangePanel cluster={name} selected={selected} onClose={() => setTerm(null)} />
-            )
-          }
-        >
-          <MembersTable
-            cluster={cluster}
-            members={ordered}
-            leaderSince={leaderSince(cluster, changes.data ?? noChanges, range.following)}
-          />
-          <LeaderPanel
-            cluster={name}
-            members={named}
-            changes={changes.data ?? noChanges}
-            selected={selected.change}
-            onSelect={setTerm}
-          />
-          <LeaderChangesList query={changes} selectedTerm={term} onSelect={setTerm} />
-          <Deferred>
-            <RoundTripPanel cluster={name} members={named} silent={silent} />
-          </Deferred>
-        </WithSide>
-      ) : (
-        <div className="panel">
-          <UnknownState title="No members to show">Members appear here as soon as one of them responds.</UnknownState>
-        </div>
+      {hasMembers && (
+        <Deferred>
+          <RoundTripPanel cluster={name} members={named} silent={silent} />
+        </Deferred>
       )}
     </div>
   )

@@ -36,12 +36,14 @@ function Seconds({ value, warn }: { value: number | null; warn: number }) {
 function latencyColumn(
   id: string,
   head: string,
+  hint: string,
   warn: number,
   value: (row: MemberRow) => number | null,
 ): Column<MemberRow> {
   return {
     id,
     head,
+    hint: `${hint} 99% of them were faster than this.`,
     align: 'end',
     width: 'minmax(78px, 0.8fr)',
     sort: value,
@@ -85,6 +87,7 @@ export function memberColumns(nowMs: number): readonly Column<MemberRow>[] {
     {
       id: 'lag',
       head: 'Raft lag',
+      hint: 'How many log entries the member is behind the newest.',
       align: 'end',
       width: 'minmax(64px, 0.7fr)',
       sort: ({ raftLag }) => raftLag,
@@ -97,9 +100,27 @@ export function memberColumns(nowMs: number): readonly Column<MemberRow>[] {
           </span>
         ),
     },
-    latencyColumn('fsync', 'fsync p99', warnThresholdSeconds.fsync, (row) => row.fsyncSeconds),
-    latencyColumn('commit', 'Commit p99', warnThresholdSeconds.commit, (row) => row.commitSeconds),
-    latencyColumn('rtt', 'RTT p99', warnThresholdSeconds.roundTrip, (row) => row.roundTripSeconds),
+    latencyColumn(
+      'fsync',
+      'fsync p99',
+      'The time of a write to the log on disk.',
+      warnThresholdSeconds.fsync,
+      (row) => row.fsyncSeconds,
+    ),
+    latencyColumn(
+      'commit',
+      'Commit p99',
+      'The time of a write to the database file.',
+      warnThresholdSeconds.commit,
+      (row) => row.commitSeconds,
+    ),
+    latencyColumn(
+      'rtt',
+      'RTT p99',
+      'The time of a round trip to another member.',
+      warnThresholdSeconds.roundTrip,
+      (row) => row.roundTripSeconds,
+    ),
     {
       id: 'db',
       head: 'Database / quota',
@@ -122,6 +143,7 @@ export function memberColumns(nowMs: number): readonly Column<MemberRow>[] {
     {
       id: 'hash',
       head: 'Consistency',
+      hint: 'Whether the member has the same data as the others.',
       width: 'minmax(90px, 1fr)',
       text: ({ member }) => member.hash?.value ?? '',
       cell: ({ member, role }) => (role === 'down' ? <Missing /> : <Consistency member={member} />),

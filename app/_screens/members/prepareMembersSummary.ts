@@ -23,17 +23,20 @@ export interface MembersSummaryInput {
   readonly changes: readonly LeaderChange[] | undefined
   /** The formatted length of that range, such as "6 h". */
   readonly rangeLabel: string
-  /** True if that range ends now, so that it includes the latest change. */
-  readonly following?: boolean
+  /** False if that range lies in the past. The headline then says that it describes the present. */
+  readonly following: boolean
+  /** When the present leader was elected. Null if that was not observed, and undefined until it is loaded. */
+  readonly since: string | null | undefined
   readonly nowMs: number
 }
 
 const isResponding = (member: Member) => member.latencyMs !== null && member.revision !== null
 
 export function prepareMembersSummary(input: MembersSummaryInput): MembersSummary {
-  const { cluster, members, nowMs } = input
+  const { cluster, members, following, nowMs } = input
   const health = clusterHealth(cluster, nowMs)
-  const headline = { tone: health.tone, sentence: formatHealth(health) }
+  const isOfOtherTime = !following && cluster.state !== 'archived'
+  const headline = { tone: health.tone, sentence: `${isOfOtherTime ? 'Now: ' : ''}${formatHealth(health)}` }
   if (cluster.state === 'archived' || members.length === 0) return { ...headline, leader: null, notes: [] }
   if (cluster.state === 'stopped') {
     const since = formatTimestamp(Date.parse(cluster.since), nowMs)
@@ -63,39 +66,36 @@ export function alarmMessages({ alarms }: SteadyCluster, members: readonly Membe
 
 /**
  * Returns when the current leader was elected, or null if that was not observed. Falls back to the recorded leader
- * changes for an election before the collector started.
+ * changes for an election before the collector started. They must include the newest one.
  */
-export function leaderSince(
-  cluster: SteadyCluster,
-  changes: readonly LeaderChange[],
-  following = false,
-): string | null {
+export function leaderSince(cluster: SteadyCluster, changes: readonly LeaderChange[]): string | null {
   const { leader, raftTerm } = cluster
   if (leader === null || leader.since !== null) return leader?.since ?? null
   // A restore resets the term, so an earlier epoch can have another election with the same term and leader.
   const epoch = cluster.epochs.at(-1)
   const earliestMs = epoch === undefined || epoch.reason === null ? 0 : Date.parse(epoch.startedAt)
   // Metrics have no Raft term, so only the order of the changes identifies the election.
-  const latest = following ? changes.toSorted((a, b) => a.at.localeCompare(b.at)).slice(-1) : []
+  const latest = changes.toSorted((a, b) => a.at.localeCompare(b.at)).slice(-1)
   const election = (raftTerm === null ? latest : changes.filter(({ term }) => term === raftTerm)).find(
     ({ toMemberId, at }) => toMemberId === leader.memberId && Date.parse(at) >= earliestMs,
   )
   return election?.at ?? null
 }
 
-function describeLeader({ cluster, changes, following, nowMs }: MembersSummaryInput): MembersSummary['leader'] {
+function describeLeader({ cluster, since, nowMs }: MembersSummaryInput): MembersSummary['leader'] {
   if (cluster.leader === null) return null
   const term = cluster.raftTerm === null ? '' : `, term ${cluster.raftTerm}`
   const { name, memberId } = cluster.leader
-  const since = leaderSince(cluster, changes ?? [], following)
+  if (since === undefined) return { name: name || memberId, text: `now${term}` }
   if (since === null) return { name: name || memberId, text: `since an unobserved election${term}` }
   const sinceMs = Date.parse(since)
   const clock = formatTimestamp(sinceMs, nowMs)
   return { name: name || memberId, text: `since ${clock}, ${formatSpan(Math.max(0, nowMs - sinceMs))}${term}` }
 }
 
-function notesOf({ members, changes, rangeLabel }: MembersSummaryInput): readonly string[] {
-  const notes = changes === undefined ? [] : [formatLeaderChangeCounts(changes, rangeLabel)]
+function notesOf({ members, changes, rangeLabel, following }: MembersSummaryInput): readonly string[] {
+  const period = following ? rangeLabel : `the selected ${rangeLabel}`
+  const notes = changes === undefined ? [] : [formatLeaderChangeCounts(changes, period)]
   const learners = members.filter((member) => member.isLearner)
   if (learners.length > 0)
     notes.push(`Non-voting ${learners.length === 1 ? 'learner' : 'learners'}: ${namesOf(learners)}`)

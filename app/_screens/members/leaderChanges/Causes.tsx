@@ -1,4 +1,5 @@
 import { formatShare, plural } from '@/app/_client/format'
+import { WithCode } from '@/app/_ui/WithCode'
 import type { LeaderChange } from '@/lib/contract'
 import { likelyCauseLabel } from '@/lib/format/incident'
 import { factsHeading } from '@/lib/format/incidentFacts'
@@ -55,7 +56,9 @@ function CauseList({ causes }: { causes: LeaderChange['causes'] }) {
             <i style={{ width: `${Math.min(1, Math.max(0, cause.score)) * 100}%` }} />
           </span>
           <b>{causeTitle(cause)}</b>
-          <p>{cause.check ? `${cause.evidence}. ${cause.check}` : cause.evidence}</p>
+          <p>
+            <WithCode text={cause.check ? `${cause.evidence}. ${cause.check}` : cause.evidence} />
+          </p>
           {cause.fact && (
             <p>
               {factsHeading}: {cause.fact.text}

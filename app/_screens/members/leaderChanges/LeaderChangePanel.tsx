@@ -84,8 +84,7 @@ function Incident({ cluster, change, onClose }: { cluster: string; change: Leade
   )
 }
 
-/** Scrolls to the panel on narrow screens. It is below the content there, so the user would not see it open. */
-function scrollIntoViewIfStacked(inside: HTMLElement | null) {
-  if (inside === null || window.matchMedia('(min-width: 1100px)').matches) return
-  inside.closest('aside')?.scrollIntoView({ block: 'nearest' })
+/** At these widths the panel is below the list. Scrolling only to its first facts keeps the list in view. */
+function scrollIntoViewIfStacked(facts: HTMLElement | null) {
+  if (window.matchMedia('(min-width: 640px) and (max-width: 1099px)').matches) facts?.scrollIntoView({ block: 'nearest' })
 }

@@ -11,6 +11,7 @@ import { LinkButton } from '@/app/_ui/Button'
 import { Headline } from '@/app/_ui/Headline'
 import { Panel } from '@/app/_ui/Panel'
 import { FailedState, LoadingState, UnknownState } from '@/app/_ui/States'
+import { WithCode } from '@/app/_ui/WithCode'
 import type { LeaderChange } from '@/lib/contract'
 import { leaderChangeHref, leaderChangeId, screenHref } from '@/lib/contract/plain'
 import { LeaderPanel } from '../LeaderPanel'
@@ -75,7 +76,11 @@ function LeaderChangeDetails({ cluster, change }: { cluster: string; change: Lea
         tone={tone}
         sentence={`${title} ${formatTimestamp(atMs, nowMs)}, ${leaderlessText(change)}`}
         reasons={
-          cause === undefined ? 'The recorded data shows no cause.' : `${labelledCause(cause)}. ${cause.evidence}`
+          cause === undefined ? (
+            'The recorded data shows no cause.'
+          ) : (
+            <WithCode text={`${labelledCause(cause)}. ${cause.evidence}`} />
+          )
         }
         actions={
           <>
@@ -93,6 +98,7 @@ function LeaderChangeDetails({ cluster, change }: { cluster: string; change: Lea
             members={named}
             changes={changes}
             selected={change}
+            withMetrics
             onSelect={(other) => window.location.assign(leaderChangeHref(cluster, other))}
           />
           {incident !== undefined && <RelatedIncident cluster={cluster} incident={incident} />}

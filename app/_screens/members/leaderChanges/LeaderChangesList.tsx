@@ -22,11 +22,20 @@ export interface LeaderChangesListProps {
   readonly onSelect: (term: string) => void
 }
 
+/** Six rows and half of the next, which shows that the list scrolls. They fit below the timeline in a laptop's window. */
+const LIST_PX = 238
+/** The side panel needs the width of these columns. */
+const detailColumns = ['term', 'leaderless', 'elections', 'revision']
+
 /** Lists the leader changes in the time range. Unlike the chart marks, the table supports the keyboard and copying. */
 export function LeaderChangesList({ query, selectedTerm, onSelect }: LeaderChangesListProps) {
   const { nowMs, span } = useRange()
   const rows = query.data ?? []
-  const columns = useMemo(() => changeColumns(nowMs), [nowMs])
+  const hasSide = selectedTerm !== null
+  const columns = useMemo(
+    () => changeColumns(nowMs).filter(({ id }) => !hasSide || !detailColumns.includes(id)),
+    [nowMs, hasSide],
+  )
   const fallback = queryState(query, {
     failed: 'Leader changes could not be loaded',
     isEmpty: rows.length === 0,
@@ -36,7 +45,12 @@ export function LeaderChangesList({ query, selectedTerm, onSelect }: LeaderChang
     },
   })
   return (
-    <Panel title="Leader changes" note={rows.length === 0 ? undefined : plural(rows.length, 'change')} flush>
+    <Panel
+      title="Leader changes"
+      note={rows.length === 0 ? undefined : `${plural(rows.length, 'change')} in this range`}
+      className="leader-changes"
+      flush
+    >
       {fallback ?? (
         <DataTable
           id="leader-changes"
@@ -47,7 +61,8 @@ export function LeaderChangesList({ query, selectedTerm, onSelect }: LeaderChang
           defaultSort={{ column: 'at', descending: true }}
           selectedKey={selectedTerm}
           onOpen={(change) => onSelect(leaderChangeId(change))}
-          maxHeightPx={420}
+          revealsSelected
+          maxHeightPx={LIST_PX}
         />
       )}
     </Panel>
@@ -67,6 +82,7 @@ function changeColumns(nowMs: number): readonly Column<LeaderChange>[] {
     {
       id: 'kind',
       head: 'Type',
+      hint: 'Planned: the leader handed over. Unplanned: the leader was lost.',
       width: 'minmax(128px, 0.8fr)',
       sort: (change) => change.classification,
       cell: (change) => (
@@ -88,6 +104,7 @@ function changeColumns(nowMs: number): readonly Column<LeaderChange>[] {
     {
       id: 'term',
       head: 'Term',
+      hint: 'The number of the election. It grows with each one.',
       align: 'end',
       width: 'minmax(88px, 0.6fr)',
       sort: (change) => BigInt(change.term),
@@ -104,6 +121,7 @@ function changeColumns(nowMs: number): readonly Column<LeaderChange>[] {
     {
       id: 'elections',
       head: 'Elections',
+      hint: 'How many elections it took to find a leader.',
       align: 'end',
       width: 'minmax(82px, 0.6fr)',
       sort: (change) => change.elections,

@@ -13,7 +13,7 @@ export interface SelectedChange {
 }
 
 /** The range to search if the selected change is outside the page's range. This is cheap: leader changes are rare. */
-const ALL_HISTORY = { from: '-3650d', to: 'now' } as const
+export const ALL_HISTORY = { from: '-3650d', to: 'now' } as const
 
 /** Finds the leader change with this `leaderChangeId` anywhere in history. */
 export function useSelectedChange(cluster: string, term: string | null): SelectedChange {

@@ -86,7 +86,9 @@ export function LeasesPanel({ cluster }: { cluster: string }) {
   const response = query.data
   const fallback = queryState(query, { failed: 'The leases could not be loaded' })
   const more =
-    response?.total != null && response.total > response.items.length ? `, ${response.items.length} of them listed` : ''
+    response?.total != null && response.total > response.items.length
+      ? `, ${formatCount(response.items.length)} of them listed`
+      : ''
   return (
     <Panel
       title="etcd leases"

@@ -15,8 +15,16 @@ import {
   unreachableMember,
 } from '../membersFixtures'
 
-const summarize = (members: readonly Member[], cluster: Partial<Cluster> = {}, changes: readonly LeaderChange[] = []) =>
-  prepareMembersSummary({ cluster: clusterOf(members, cluster), members, changes, rangeLabel: '6 h', nowMs: NOW_MS })
+function summarize(
+  members: readonly Member[],
+  fields: Partial<Cluster> = {},
+  changes: readonly LeaderChange[] = [],
+  following = true,
+) {
+  const cluster = clusterOf(members, fields)
+  const since = leaderSince(cluster, changes)
+  return prepareMembersSummary({ cluster, members, changes, since, following, rangeLabel: '6 h', nowMs: NOW_MS })
+}
 
 /** A member that cannot be polled directly, but that the other members report as healthy. */
 const unpollable = (letter: Letter) => ({ ...unreachableMember(letter), healthy: true, observed: false })
@@ -234,6 +242,13 @@ describe('members summary', () => {
     expect(summarize(threeMembers()).leader?.text).toMatch(/^since \d\d:\d\d:\d\d, 41 min, term 118$/)
   })
 
+  it('tells the present from a past range', () => {
+    expect(summarize(threeMembers(), {}, [], false)).toMatchObject({
+      sentence: 'Now: 3 of 3 members healthy, tolerates 1 failure',
+      notes: ['No leader change seen in the selected 6 h'],
+    })
+  })
+
   describe('when the collector started after the leader', () => {
     const leader = { memberId: '1b', name: 'etcd-b', since: null }
     const tenure = (changes: readonly LeaderChange[]) => summarize(threeMembers(), { leader }, changes).leader?.text
@@ -243,9 +258,8 @@ describe('members summary', () => {
       const [first, away, back] = ['1b', '1c', '1b'].map((toMemberId, at) =>
         leaderChange({ toMemberId, at: new Date(NOW_MS + at).toISOString() }),
       )
-      expect(leaderSince(scraped, [first, back, away], true)).toBe(back.at)
-      expect(leaderSince(scraped, [first, away], true)).toBeNull()
-      expect(leaderSince(scraped, [first], false)).toBeNull()
+      expect(leaderSince(scraped, [first, back, away])).toBe(back.at)
+      expect(leaderSince(scraped, [first, away])).toBeNull()
     })
     it('takes the start time from the recorded change to this term', () => {
       expect(tenure([leaderChange()])).toMatch(/^since \d\d:\d\d:\d\d, 41 min, term 118$/)
