@@ -2,6 +2,7 @@
 
 import { type RefObject, useState } from 'react'
 import { copyText } from '@/app/_client/copyText'
+import { formatCount } from '../_client/format'
 import { IconButton } from '../_ui/Button'
 import { Menu, MenuItem } from '../_ui/Menu'
 import { saveFile } from '../_ui/SaveButton'
@@ -46,7 +47,7 @@ export function ChartMenu({ label, table, legend, plot }: ChartMenuProps) {
           actions={
             shown.rows.length > ROWS_SHOWN && (
               <small>
-                Newest {ROWS_SHOWN} of {shown.rows.length} rows
+                Newest {ROWS_SHOWN} of {formatCount(shown.rows.length)} rows
               </small>
             )
           }

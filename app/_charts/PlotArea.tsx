@@ -1,7 +1,16 @@
 'use client'
 
 import dynamic from 'next/dynamic'
-import { type KeyboardEvent, type PointerEvent, type ReactNode, type SyntheticEvent, useRef, useState } from 'react'
+import {
+  type KeyboardEvent,
+  type PointerEvent,
+  type ReactNode,
+  type SyntheticEvent,
+  useEffect,
+  useRef,
+  useState,
+} from 'react'
+import { contains } from '@/lib/core/time/timeSpan'
 import { IconButton } from '../_ui/Button'
 import { useChartScope } from './ChartScope'
 import { ChartTooltip } from './ChartTooltip'
@@ -56,6 +65,12 @@ export function PlotArea({
   const [isNear, setIsNear] = useState(false)
   const [isActive, setActive] = useState(false)
   const [brush, setBrush] = useState<readonly [number, number] | null>(null)
+  // A chart that disappears gets no event for the pointer leaving it.
+  useEffect(() => () => cursor.release(element), [cursor])
+  useEffect(() => {
+    const ms = cursor.get()
+    if (ms !== null && !contains(scale.span, ms)) cursor.release(element)
+  }, [cursor, scale])
 
   // React bubbles events from portals, such as the menu, although they are outside this element.
   const isInsidePlot = (event: SyntheticEvent) =>
@@ -72,7 +87,7 @@ export function PlotArea({
     const top = event.clientY - event.currentTarget.getBoundingClientRect().top
     element.current?.style.setProperty('--pointer-y', `${top}px`)
     setActive(!isButton(event))
-    cursor.set(scale.msAt(at))
+    cursor.set(scale.msAt(at), element)
     if (start.current !== null) setBrush([start.current, at])
   }
   const down = (event: PointerEvent) => {
@@ -117,7 +132,7 @@ export function PlotArea({
     setActive(true)
     const by = (event.shiftKey ? 0.1 : 0.01) * (event.key === 'ArrowLeft' ? -1 : 1)
     const from = ms === null ? 1 : scale.positionOf(ms)
-    cursor.set(scale.msAt(Math.min(1, Math.max(0, from + by))))
+    cursor.set(scale.msAt(Math.min(1, Math.max(0, from + by))), element)
   }
   return (
     // biome-ignore lint/a11y/useSemanticElements: a fieldset is for form controls

@@ -8,14 +8,22 @@ import { createContext, type ReactNode, useContext, useState, useSyncExternalSto
  */
 export class CursorStore {
   #ms: number | null = null
+  #owner: object | null = null
   readonly #listeners = new Set<() => void>()
 
   readonly get = (): number | null => this.#ms
 
-  readonly set = (ms: number | null): void => {
+  /** `owner` identifies the chart that the pointer or the keyboard is in. */
+  readonly set = (ms: number | null, owner: object | null = null): void => {
+    this.#owner = owner
     if (ms === this.#ms) return
     this.#ms = ms
     for (const listener of this.#listeners) listener()
+  }
+
+  /** Removes the crosshair, unless another chart has taken it over. */
+  readonly release = (owner: object): void => {
+    if (owner === this.#owner) this.set(null)
   }
 
   readonly subscribe = (listener: () => void): (() => void) => {

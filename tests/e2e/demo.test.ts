@@ -11,6 +11,7 @@ describe('the first minute', async () => void (await import('./demo/firstMinute'
 describe('with imported clusters', () => {
   beforeAll(importClusters)
   describe('workloads', async () => void (await import('./demo/workloads')))
+  describe('chart labels', async () => void (await import('./demo/chartLabels')))
   describe('journeys', async () => void (await import('./demo/journeys')))
   // This suite runs last, because it ends with a restart of the product.
   describe('UI consistency', async () => void (await import('./demo/uiConsistency')))

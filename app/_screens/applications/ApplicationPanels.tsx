@@ -31,7 +31,13 @@ export function ApplicationPanels({ cluster, isAlone }: { cluster: string; isAlo
       {isAlone && (
         <Headline
           reservesLine
-          {...(items.length === 0 ? { sentence: 'Applications' } : { tone, sentence: value, reasons: detail })}
+          {...(items.length === 0
+            ? { sentence: 'Applications' }
+            : {
+                tone,
+                sentence: value,
+                reasons: `${detail}${detail && '. '}Converged means that the actual state matches the desired one.`,
+              })}
         />
       )}
       {items.map((item) => (

@@ -2,7 +2,7 @@ import type { Column } from '@/app/_ui/DataTable'
 import { Revision } from '@/app/_ui/Figures'
 import type { CompareItem } from '@/lib/contract'
 import { printKeyName } from '@/lib/core/text/printedKey'
-import { typeLabelOf } from '@/lib/format/changeLabels'
+import { typeHint, typeLabelOf } from '@/lib/format/changeLabels'
 import { ChangeSummary, ObjectName, OpMark } from '../history/change/ChangeParts'
 import { objectTitle } from '../history/objectNames'
 
@@ -10,8 +10,9 @@ export const compareColumns: readonly Column<CompareItem>[] = [
   {
     id: 'op',
     narrow: 'off',
-    head: 'Op',
-    width: '48px',
+    head: 'Action',
+    hint: '+ created, ~ updated, − deleted, ? not known',
+    width: '76px',
     cell: (item) => <OpMark op={item.op} />,
     sort: (item) => item.op,
   },
@@ -36,6 +37,7 @@ export const compareColumns: readonly Column<CompareItem>[] = [
     id: 'significance',
     narrow: 'side',
     head: 'Type',
+    hint: typeHint,
     width: '92px',
     cell: (item) => (
       <span className="significance" data-significance={item.significance}>

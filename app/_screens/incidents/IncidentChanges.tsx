@@ -1,4 +1,5 @@
-import { formatClock } from '@/app/_client/format'
+import { formatTimestamp } from '@/app/_client/format'
+import { serverNowMs } from '@/app/_client/serverClock'
 import { Panel } from '@/app/_ui/Panel'
 import type { IncidentDetail } from '@/lib/contract'
 import { changedSeriesNote, changedSeriesOf } from '@/lib/format/changedSeries'
@@ -12,7 +13,7 @@ export function IncidentChanges({ incident }: { incident: IncidentDetail }) {
   const note =
     baseline === null
       ? 'nothing was recorded before'
-      : `against the time from ${formatClock(Date.parse(baseline.from))}`
+      : `against the time from ${formatTimestamp(Date.parse(baseline.from), serverNowMs())}`
   return (
     <Panel title="What changed in the metrics" note={note} foot={changedSeriesNote} flush>
       <ChangedSeriesTable rows={rows} />

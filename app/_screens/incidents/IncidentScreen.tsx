@@ -2,7 +2,7 @@
 
 import { useState } from 'react'
 import { leaderChangeLabels, termText } from '@/app/_charts/leaderChangeLabels'
-import { formatClock, formatTimestamp } from '@/app/_client/format'
+import { formatTimestamp } from '@/app/_client/format'
 import { useHasIncidents, useIncident } from '@/app/_client/incidentQueries'
 import { useRange, useScreenDefaultRange } from '@/app/_client/range'
 import { serverNowMs } from '@/app/_client/serverClock'
@@ -11,6 +11,7 @@ import { LinkButton } from '@/app/_ui/Button'
 import { Headline } from '@/app/_ui/Headline'
 import { Folded, Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
+import { WithCode } from '@/app/_ui/WithCode'
 import type { IncidentCause, IncidentDetail } from '@/lib/contract'
 import { incidentHref, leaderChangeHref, leaderChangeId, recoveryHref, screenHref } from '@/lib/contract/plain'
 import { incidentChartSpan, incidentDuration, noteHeading } from '@/lib/format/incident'
@@ -78,7 +79,7 @@ function Incident({ cluster, incident }: { cluster: string; incident: IncidentDe
         <p className="incident-next">
           The {incident.remainder.severity === incident.severity ? 'first' : 'critical'} part is over. What remains (
           {incident.remainder.severity}): {incident.remainder.title}.{' '}
-          {!firstStep.includes(remainingStep) && remainingStep.replaceAll('`', '')}
+          {!firstStep.includes(remainingStep) && <WithCode text={remainingStep} />}
         </p>
       )}
       {incident.review !== null && <p className="incident-next">{noteHeading(incident.review)}</p>}
@@ -109,7 +110,7 @@ function Incident({ cluster, incident }: { cluster: string; incident: IncidentDe
               {incident.leaderChanges.map(({ term, at, fromName, toName, classification }) => (
                 <li key={at}>
                   <a className="link underline" href={leaderChangeHref(cluster, leaderChangeId({ term, at }))}>
-                    {formatClock(Date.parse(at))}
+                    {formatTimestamp(Date.parse(at), nowMs)}
                   </a>{' '}
                   {leaderChangeLabels[classification].title}: {leaderMoveText({ fromName, toName })},{' '}
                   {termText({ term })}

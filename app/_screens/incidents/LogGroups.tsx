@@ -1,4 +1,4 @@
-import { formatClock } from '@/app/_client/format'
+import { Time } from '@/app/_ui/Figures'
 import type { LogGroup } from '@/lib/contract'
 import { logGroupSource, logGroupsHeading } from '@/lib/format/logGroup'
 import './incidents.css'
@@ -12,7 +12,7 @@ export function LogGroups({ groups }: { groups: readonly LogGroup[] }) {
       {groups.map((group) => (
         <figure key={group.text}>
           <figcaption>
-            {logGroupSource(group)}, from {formatClock(Date.parse(group.firstAt))}
+            {logGroupSource(group)}, from <Time value={group.firstAt} />
           </figcaption>
           <blockquote>{group.text}</blockquote>
         </figure>

@@ -3,6 +3,7 @@
 import { useMemo } from 'react'
 import { Chart, type ChartProps } from '@/app/_charts/Chart'
 import { type ChartSeries, seriesAppearance, stepForSpan } from '@/app/_charts/prepareSeries'
+import { formatCount } from '@/app/_client/format'
 import { useSeries } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { queryState } from '@/app/_ui/States'
@@ -43,7 +44,7 @@ export function StorageChart({ cluster, query, mergedAs, ...chart }: StorageChar
       />
       {total > MAX_LINES && (
         <p className="dim mt-1 text-xs">
-          Showing the {MAX_LINES} largest of {total} series.
+          Showing the {MAX_LINES} largest of {formatCount(total)} series.
         </p>
       )}
     </>

@@ -19,6 +19,7 @@ import { denseSeries, describeConvergeTimes, notCurrentSeries, outcomeParts } fr
 import { RemovedStatesNote } from './RemovedStatesNote'
 import { useRangeEnd } from './useRangeEnd'
 import type { WorkloadFilterActions } from './useWorkloadFilters'
+import { limitsCounts } from './workloadFilters'
 import { outcomeLabels } from './workloadLabels'
 
 const byOptions = [
@@ -43,7 +44,7 @@ export function SummaryPanel({ cluster, actions }: { cluster: string; actions: W
     <Panel
       className="summary-panel"
       title="Not converged over time"
-      note="click the chart to see the list at that time"
+      note={`${limitsCounts(actions.filters) ? 'of the whole cluster, without the filters. Click' : 'click'} the chart to see the list at that time`}
       flush
     >
       <div className="summary-chart">
@@ -106,10 +107,11 @@ function groupColumns(by: 'namespace' | 'kind'): readonly Column<WorkloadGroup>[
       id: 'notCurrent',
       narrow: 'side',
       head: 'Not converged',
+      hint: 'Workloads whose actual state differed from the desired one at the end of the range.',
       cell: ({ healthCounts: counts }) => (
         <span
           title={Object.entries(counts)
-            .map(([word, count]) => `${word}: ${count}`)
+            .map(([word, count]) => `${word}: ${formatCount(count)}`)
             .join('\n')}
         >
           <b className={counts.Degraded > 0 ? 'tone-critical' : notConverged(counts) > 0 ? 'tone-warn' : undefined}>
@@ -135,6 +137,7 @@ function groupColumns(by: 'namespace' | 'kind'): readonly Column<WorkloadGroup>[
       (part): Column<WorkloadGroup> => ({
         id: part,
         head: { p50Ms: 'Median', p90Ms: 'p90', p99Ms: 'p99' }[part],
+        hint: `${{ p50Ms: 50, p90Ms: 90, p99Ms: 99 }[part]}% of the completed rollouts took at most this long.`,
         cell: ({ converge }) => {
           const ms = converge[part]
           return ms === null ? (

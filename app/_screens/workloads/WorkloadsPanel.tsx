@@ -3,7 +3,7 @@
 import type { UseQueryResult } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import { ApiProblem, isNotCovered } from '@/app/_client/apiProblem'
-import { formatCount, formatDuration, plural } from '@/app/_client/format'
+import { formatCount, formatDuration, formatTimestamp } from '@/app/_client/format'
 import { goTo } from '@/app/_client/navigation'
 import { useRange } from '@/app/_client/range'
 import { useSharedSearch } from '@/app/_client/useUrlState'
@@ -15,8 +15,9 @@ import type { WorkloadsResponse } from '@/lib/contract'
 import { workloadHref } from '@/lib/contract/plain'
 import { unsearchedNote } from '@/lib/format/clusterStatus'
 import { NotCovered } from './NotCovered'
-import { groupTitles, type ListRow, prepareListRows, rowRank } from './prepareList'
+import { formatListCount, groupTitles, type ListRow, prepareListRows, rowRank } from './prepareList'
 import { useExpandedRuns } from './useExpandedRuns'
+import { useRangeEnd } from './useRangeEnd'
 import { workloadColumns } from './workloadColumns'
 
 interface WorkloadsPanelProps {
@@ -38,7 +39,8 @@ function rejection(error: Error | null) {
 /** Lists the matching workloads: unconverged ones first, then those with findings. */
 export function WorkloadsPanel({ cluster, query, listKey, onClear }: WorkloadsPanelProps) {
   const shared = useSharedSearch()
-  const { span } = useRange()
+  const { span, nowMs } = useRange()
+  const { endMs, live } = useRangeEnd()
   const { data } = query
   const { offset } = usePage('workloads')
   const rows = useMemo(() => (data === undefined ? [] : prepareListRows(data)), [data])
@@ -48,12 +50,12 @@ export function WorkloadsPanel({ cluster, query, listKey, onClear }: WorkloadsPa
     <Panel
       className="workloads-panel"
       title="Desired versus actual"
-      note={`over ${formatDuration(span.toMs - span.fromMs)}`}
+      note={`converged if they match. State ${live ? 'now' : `at ${formatTimestamp(endMs, nowMs)}`}, replicas over ${formatDuration(span.toMs - span.fromMs)}`}
       flush
       foot={
         data === undefined ? undefined : (
           <>
-            {!hasMore && <span>{plural(data.total, 'workload')} listed</span>}
+            <span>{formatListCount(data)} listed</span>
             {data.unsearched !== undefined && <span>{unsearchedNote(data.unsearched)}</span>}
             <Pager id="workloads" total={data.total} />
             {query.isError && <StaleNote>Outdated: the refresh failed</StaleNote>}

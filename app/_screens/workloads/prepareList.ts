@@ -35,6 +35,12 @@ export function prepareListRows({ items, sectionCounts, total }: WorkloadsRespon
   })
 }
 
+/** Counts the rows of all pages. Runs are counted apart, because the headline and the filters leave them out. */
+export function formatListCount({ total, sectionCounts: { runs } }: WorkloadsResponse): string {
+  const workloads = plural(total - runs, 'workload')
+  return runs === 0 ? workloads : `${workloads} and ${plural(runs, 'run')}`
+}
+
 /** Keeps the groups in order, and each header above its rows, regardless of the sort column. */
 export const rowRank = (row: ListRow): number =>
   workloadSections.indexOf(row.group) * 2 + (row.kind === 'group' ? 0 : 1)

@@ -1,5 +1,5 @@
 import type { ChartSeries } from '@/app/_charts/prepareSeries'
-import { formatDuration, plural } from '@/app/_client/format'
+import { formatCount, formatDuration, plural } from '@/app/_client/format'
 import type { RolloutOutcome, WorkloadGroup } from '@/lib/contract'
 import { outcomeLabels } from './workloadLabels'
 
@@ -22,7 +22,7 @@ export interface OutcomePart {
 export function outcomeParts(outcomes: WorkloadGroup['outcomes']): readonly OutcomePart[] {
   return outcomeOrder.flatMap((outcome) => {
     const count = outcomes[outcome]
-    return count === 0 ? [] : [{ outcome, count, label: `${count} ${outcomeLabels[outcome].label}` }]
+    return count === 0 ? [] : [{ outcome, count, label: `${formatCount(count)} ${outcomeLabels[outcome].label}` }]
   })
 }
 

@@ -4,7 +4,7 @@ import { Icon } from '@/app/_ui/Icon'
 import type { Change } from '@/lib/contract'
 import { printKeyName } from '@/lib/core/text/printedKey'
 import { authorOf } from '@/lib/format/author'
-import { foundLater, typeLabelOf } from '@/lib/format/changeLabels'
+import { foundLater, typeHint, typeLabelOf } from '@/lib/format/changeLabels'
 import { ChangeSummary, ChangeTime, Manager, ObjectName, OpMark, Writer } from '../change/ChangeParts'
 import { objectTitle } from '../objectNames'
 import { GroupSummary, groupNameParts } from './GroupParts'
@@ -77,8 +77,9 @@ export const changeColumns: readonly Column<LogRow>[] = [
   column({
     id: 'op',
     narrow: 'off',
-    head: 'Op',
-    width: '38px',
+    head: 'Action',
+    hint: '+ created, ~ updated, − deleted',
+    width: '58px',
     cell: (change) => <OpMark op={change.op} />,
     text: (change) => change.op,
   }),
@@ -104,6 +105,7 @@ export const changeColumns: readonly Column<LogRow>[] = [
     id: 'change',
     narrow: 'off',
     head: 'Type',
+    hint: typeHint,
     width: '84px',
     cell: (change) => (
       <span className="significance" data-significance={change.significance}>
@@ -125,6 +127,7 @@ export const changeColumns: readonly Column<LogRow>[] = [
     id: 'manager',
     group: 'newest',
     head: 'Manager',
+    hint: 'The program that made the write, by the name that it gave to Kubernetes.',
     width: 'minmax(var(--author-width, 80px), 1fr)',
     cell: (change) => (
       <span className="mid">

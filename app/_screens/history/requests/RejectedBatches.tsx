@@ -1,4 +1,5 @@
-import { formatClock, plural } from '@/app/_client/format'
+import { plural } from '@/app/_client/format'
+import { Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import type { Webhook } from './ConnectAuditLog'
 
@@ -12,8 +13,7 @@ export function RejectedBatches({ rejected }: Pick<Webhook, 'rejected'>) {
         </p>
         {rejected.map(({ status, reason, batches, lastAt }) => (
           <p key={`${status} ${reason} ${lastAt}`}>
-            <b>{plural(batches, 'batch', 'batches')}</b> with status {status}, last at {formatClock(Date.parse(lastAt))}
-            . {reason}
+            <b>{plural(batches, 'batch', 'batches')}</b> with status {status}, last at <Time value={lastAt} />. {reason}
           </p>
         ))}
       </div>

@@ -102,6 +102,7 @@ export function ConfigurationScreen({ cluster }: ScreenProps) {
       />
       <Panel
         title="Changed since the containers started"
+        note="now. Config is stale if a Pod still runs on an older version of a ConfigMap or Secret"
         flush
         foot={
           query.data !== undefined && (

@@ -5,6 +5,7 @@ import { useChartScope } from '@/app/_charts/ChartScope'
 import { GapLayer, MarkLayer } from '@/app/_charts/Overlays'
 import { PlotArea } from '@/app/_charts/PlotArea'
 import { useWidth } from '@/app/_charts/useWidth'
+import { formatCount } from '@/app/_client/format'
 import { useSharedSearch, useUrlParam } from '@/app/_client/useUrlState'
 import type { WorkloadPod } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
@@ -95,7 +96,7 @@ export function PodLanes({ cluster, pods, total, workloadName, endMs, selectedMa
       )}
       {total > pods.length && (
         <p className="dim pods-more">
-          {total} pods existed in this range. The newest {pods.length} are shown.
+          {formatCount(total)} pods existed in this range. The newest {pods.length} are shown.
         </p>
       )}
     </div>

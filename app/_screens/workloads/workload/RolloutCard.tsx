@@ -1,6 +1,6 @@
 'use client'
 
-import { formatDuration } from '@/app/_client/format'
+import { formatCount, formatDuration } from '@/app/_client/format'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { IconButton } from '@/app/_ui/Button'
 import { Revision, Time } from '@/app/_ui/Figures'
@@ -73,13 +73,13 @@ export function RolloutCard({ cluster, workload, rollout, endMs, onClose }: Roll
               <div>
                 <b>
                   {group.reason}
-                  {group.count > 1 && <span className="dim">, {group.count} times</span>}
+                  {group.count > 1 && <span className="dim">, {formatCount(group.count)} times</span>}
                 </b>
                 {group.message !== null && <small>{group.message}</small>}
                 <small>{group.objects.join(', ')}</small>
               </div>
               <span className="note-time">
-                <Time value={group.firstAt} as="clock" />
+                <Time value={group.firstAt} />
               </span>
             </li>
           ))}

@@ -1,7 +1,7 @@
 'use client'
 
 import { Fragment, useMemo } from 'react'
-import { formatDuration } from '@/app/_client/format'
+import { formatCount, formatDuration } from '@/app/_client/format'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
 import { Time } from '@/app/_ui/Figures'
@@ -38,7 +38,8 @@ export function RolloutsPanel({ cluster, workload, endMs, selected, onSelect }: 
     <Panel
       className="rollouts-panel"
       title="Rollouts"
-      note={`${rollouts.length} in this range; ${describeConvergeHistory(converge)}`}
+      note={`${formatCount(rollouts.length)} in this range; ${describeConvergeHistory(converge)}`}
+      foot={rollouts.length === 0 ? undefined : 'A rollout has converged when the actual state matches the desired one.'}
       flush
     >
       {rollouts.length === 0 ? (
