@@ -4,7 +4,7 @@ import { memo, useMemo } from 'react'
 import { ChartScope, useChartScope } from '@/app/_charts/ChartScope'
 import { ReadingTime } from '@/app/_charts/Legend'
 import { stepForSpan } from '@/app/_charts/prepareSeries'
-import { Tracks } from '@/app/_charts/Tracks'
+import { Tracks, TracksAxis } from '@/app/_charts/Tracks'
 import { useMemberStates } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { Panel } from '@/app/_ui/Panel'
@@ -53,7 +53,8 @@ export function ChangeTracks({ cluster, members, change }: ChangeTracksProps) {
 export const ChangeMetricsPanel = memo(function ChangeMetricsPanel(props: ChangeTracksProps) {
   return (
     <Panel title="Metrics" note={`values ${useReadingNote(props.change)}`} className="change-metrics">
-      <Tracks axis="top">
+      <Tracks hasAxis={false}>
+        <TracksAxis />
         <ChangeTracks {...props} />
       </Tracks>
     </Panel>

@@ -86,5 +86,6 @@ function Incident({ cluster, change, onClose }: { cluster: string; change: Leade
 
 /** At these widths the panel is below the list. Scrolling only to its first facts keeps the list in view. */
 function scrollIntoViewIfStacked(facts: HTMLElement | null) {
-  if (window.matchMedia('(min-width: 640px) and (max-width: 1099px)').matches) facts?.scrollIntoView({ block: 'nearest' })
+  if (window.matchMedia('(min-width: 640px) and (max-width: 1099px)').matches)
+    facts?.scrollIntoView({ block: 'nearest' })
 }

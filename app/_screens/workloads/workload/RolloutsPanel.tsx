@@ -39,7 +39,9 @@ export function RolloutsPanel({ cluster, workload, endMs, selected, onSelect }: 
       className="rollouts-panel"
       title="Rollouts"
       note={`${formatCount(rollouts.length)} in this range; ${describeConvergeHistory(converge)}`}
-      foot={rollouts.length === 0 ? undefined : 'A rollout has converged when the actual state matches the desired one.'}
+      foot={
+        rollouts.length === 0 ? undefined : 'A rollout has converged when the actual state matches the desired one.'
+      }
       flush
     >
       {rollouts.length === 0 ? (
