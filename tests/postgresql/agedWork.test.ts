@@ -1,7 +1,7 @@
 // @module-tag postgresql
 
 import { expect, it } from 'vitest'
-import { hourMs } from '@/lib/core/time/lengths'
+import { dayMs, hourMs } from '@/lib/core/time/lengths'
 import { smallCluster } from '../support/history/agedCluster'
 import { writeAgedHistory } from '../support/history/agedHistory'
 import { examinedByRequest, presentRequests, totalOf } from '../support/history/presentWork'
@@ -33,6 +33,11 @@ function addPast(databaseUrl: string, first: number, last: number) {
 it('examines at most 1.5 times the rows for the present with ten times the past', async () => {
   const databaseUrl = await freshDatabase()
   await writeAgedHistory(databaseUrl, smallCluster(fromMs, toMs), fromMs, toMs)
+  // Series remember the runs of the last day, so the past must have ended before that.
+  await runSql(
+    databaseUrl,
+    `UPDATE change SET at_ms = at_ms - ${2 * dayMs} WHERE revision <= (SELECT min(revision) + 3 FROM change)`,
+  )
   const young = {}
   await addPast(databaseUrl, 1, 1_000)
   for (const name of requests) young[name] = await examinedByRequest(databaseUrl, toMs, name)

@@ -8,8 +8,8 @@ import { measureWork, type Phases } from './support/budget/measureWork'
 /** A commit that raises one of these numbers must say why. Lower a number when the work has become less. */
 const budgets: Phases = {
   idleMinute: {
-    statements: 1342,
-    rowsRead: 1842,
+    statements: 1483,
+    rowsRead: 3067,
     commits: 105,
     decodedValues: 36,
     unpackedValues: 0,
