@@ -43,11 +43,13 @@ function groupsOf<T>(items: readonly T[], idOf: (item: T) => string | undefined)
 
 /** Returns the operations with several writes. `changes` and each operation are sorted newest first. */
 export function operationsIn<T extends Change>(changes: readonly T[]): T[][] {
-  const writers = new Set(changes.flatMap(({ grouping }) => grouping?.operation?.writer ?? []))
+  const byWriter = groupBy(changes, ({ grouping }) => grouping?.operation?.writer)
+  const hasEviction = (drain: string, atMs: number) =>
+    byWriter.get(drain)?.some(({ at }) => Math.abs(Date.parse(at) - atMs) <= operationPauseMs.drain)
   return splitIntoOperations(changes.toReversed(), (change) => {
     const { operation, drain } = change.grouping ?? {}
     // Without an eviction, a cordon belongs to its command.
-    if (drain !== undefined && writers.has(drain))
+    if (drain !== undefined && hasEviction(drain, Date.parse(change.at)))
       return { writer: drain, tool: 'drain', atMs: Date.parse(change.at), key: keyOf(change), isCreation: false }
     const isCreation = change.op === 'create' && !operation?.isHook
     return operation === undefined ? null : { ...operation, key: keyOf(change), isCreation }

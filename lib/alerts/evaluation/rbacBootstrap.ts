@@ -8,6 +8,10 @@ import type { RbacSource } from './rbacHistory'
 /** The API server creates its roles within a few seconds of its namespaces. */
 const bootstrapMs = 15_000
 
+/** Whether the write has the field manager and the label with which the API server keeps its built-in objects. */
+export const looksBuiltIn = ({ manager }: ChangeRow, object: JsonObject): boolean =>
+  manager === 'kube-apiserver' && 'kubernetes.io/bootstrapping' in labelsIn(metadataOf(object), 'labels')
+
 /**
  * Whether the API server wrote one of its built-in roles or bindings. Any client can use its field manager and its label,
  * so this also needs its user in the audit log, or a creation time that only a new cluster has.
@@ -15,8 +19,7 @@ const bootstrapMs = 15_000
 export async function isByApiServer(source: RbacSource, change: ChangeRow, object: JsonObject): Promise<boolean> {
   const { reader, cluster, epoch, root } = source
   const metadata = metadataOf(object)
-  if (change.manager !== 'kube-apiserver' || !('kubernetes.io/bootstrapping' in labelsIn(metadata, 'labels')))
-    return false
+  if (!looksBuiltIn(change, object)) return false
   const [author] = await reader.authorNames(cluster, [{ epoch, revision: change.revision }])
   // A version that was read after a gap can combine several writes.
   if (author !== undefined)

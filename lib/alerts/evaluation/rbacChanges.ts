@@ -13,7 +13,7 @@ import { valuesBeforeAndAfter } from './changeInspection'
 import { anUnknownAuthor, detailsOf } from './changeLabels'
 import { gainsText } from './gainsText'
 import type { Labels } from './measured'
-import { isByApiServer } from './rbacBootstrap'
+import { isByApiServer, looksBuiltIn } from './rbacBootstrap'
 import { coverageOf } from './rbacCoverage'
 import { type RbacSource, withRbacAt } from './rbacHistory'
 import { type Widening, wideningBy, widensAccess } from './rbacWidening'
@@ -63,7 +63,12 @@ export async function isWidening(reader: StoreReader, cluster: ClusterRef, chang
     // Every write to an encrypted resource would be reported.
     if (write.after === null) return false
     if (await isByApiServer(write, change, write.after)) return false
-    if (showsGrant(write)) return true
+    if (showsGrant(write)) {
+      if (!looksBuiltIn(change, write.after)) return true
+      // An upgrade of Kubernetes widens many roles that nobody has.
+      const { gains, isExact } = await assess(write)
+      return gains.length > 0 || !isExact
+    }
     if (!mayWidenRole(write)) return false
     const { gains, mayHideGain } = await assess(write)
     return gains.length > 0 || mayHideGain

@@ -152,6 +152,8 @@ export function significanceOfUpdate(
   if (routine !== null) return routine
   const deletion = metadata.some((d) => d.path[1] === 'deletionTimestamp')
   if (desired.length > 0 || deletion) {
+    if (resource === 'nodes' && manager === null && !deletion)
+      return metadata.length === 0 && liftsTaints(desired, after) ? 'status' : 'spec'
     return isByControlPlane(resource, name, after, manager, deletion, desired) ? 'status' : 'spec'
   }
   if (metadata.length > 0) {
@@ -172,7 +174,6 @@ function isByControlPlane(
 ): boolean {
   if (desired.some(({ path }) => path[0] === 'spec' && path[1] === (codeFields[resource] ?? null))) return false
   if (isDerived(resource, after)) return deletion || manager === null || controlPlane.has(manager)
-  if (resource === 'nodes' && manager === null && !deletion) return liftsTaints(desired, after)
   const bound = boundFields[resource]
   if (!deletion && bound !== undefined && desired.every((d) => d.path[1] === bound)) return true
   // K3s lists the Nodes in the ConfigMap of CoreDNS.

@@ -26,6 +26,8 @@ export const isContested = (_write: Write, at: number, writes: readonly Write[])
 /** A removal names no manager. */
 const managersIn = (writes: readonly Write[]) => [...new Set(writes.flatMap(({ manager }) => manager ?? []))]
 const isInteractive = interactiveMatcher({})
+/** These mark the Nodes that they may remove, and take that back. */
+const nodeScalers = /cluster-autoscaler|karpenter/
 /** The cluster autoscaler examines the Nodes every ten seconds. If a taint is missing for longer, it did not want it. */
 const nodeScanMs = 15_000
 
@@ -41,7 +43,7 @@ export function isBookkeeping(field: string, writes: readonly Write[], resource:
   if (new Set(writes.flatMap(({ user }) => user ?? [])).size > 1) return false
   if (resource === 'nodes' && /^spec\.(taints|unschedulable)/.test(field)) {
     const isRemoverKnown = writes.some(({ user, value }) => user !== undefined && value === '')
-    return isRemoverKnown || !isRestoredAtOnce(writes, nodeScanMs)
+    return isRemoverKnown || (nodeScalers.test(only) && !isRestoredAtOnce(writes, nodeScanMs))
   }
   if (isRestoredAtOnce(writes)) return false
   const isCustom = resource.includes('.')

@@ -10,7 +10,7 @@ export function coversRbac({ redact, kubernetesPrefixes }: ClusterRedaction): bo
   const folders = keyPrefixes(kubernetesPrefixes).flatMap((root) => rbacResources.map((name) => `${root}${name}/`))
   const overlaps = (prefix: string) => folders.some((folder) => folder.startsWith(prefix) || prefix.startsWith(folder))
   return (redact?.rules ?? []).some(({ resource, keyPrefix, path }) => {
-    if (path !== null && !/^(subjects|rules|roleRef|\*+)$/.test(segmentsOf(path)[0] ?? '*')) return false
+    if (path !== null && !/^(subjects|rules|roleref|\*+)$/.test(segmentsOf(path)[0] ?? '*')) return false
     if (keyPrefix !== null) return matchedPrefixes(keyPrefix, kubernetesPrefixes).some(overlaps)
     return resource !== null && rbacResources.some((name) => matchesResource(resource, name))
   })

@@ -416,6 +416,16 @@ describe('a write under the field manager of the API server', () => {
     expect(summaries).toEqual(Array(count).fill(expect.stringContaining('User eve gained get on secrets')))
   })
 
+  it.each([
+    ['is not reported if nobody has the role', {}, 0],
+    ['is reported if somebody has it', { 'clusterrolebindings/old': binding('ClusterRole system:old', 'User eve') }, 1],
+  ])('that widens a built-in role %s', async (_, bindings, count) => {
+    const existing = { ...oldCluster, 'clusterroles/system:old': { ...builtIn, ...allowing('pods') }, ...bindings }
+    expect(await summariesOf(existing, [['clusterroles/system:old', allowing('nodes'), { manager }]])).toHaveLength(
+      count,
+    )
+  })
+
   it('is not reported while a cluster is created, unless it is an update', async () => {
     const writes = [
       ['clusterrolebindings/system:reader', grant, { manager }],
@@ -434,6 +444,7 @@ describe('the gains of a stored alert', () => {
     ['the bindings', { resources: ['clusterrolebindings'] }, true],
     ['one binding', { keyPrefixes: ['/registry/clusterrolebindings/staff'] }, true],
     ['their subjects', { paths: [{ resource: 'clusterrolebindings', path: 'subjects' }] }, true],
+    ['their role', { paths: [{ resource: 'clusterrolebindings', path: 'roleRef.name' }] }, true],
     ['their annotations', { paths: [{ resource: 'clusterrolebindings', path: 'metadata.annotations' }] }, false],
     ['ConfigMaps', { resources: ['configmaps'] }, false],
   ])('are hidden and purged by a later rule for %s: %j', async (_, redact, isHidden) => {

@@ -175,8 +175,9 @@ describe('the taints of a Node', () => {
   const node = '/registry/minions/node-1'
   const taint = (key: string, value?: string) => ({ key, value, effect: 'NoSchedule' })
   const tainted = (taints: object[]) => ({ spec: { taints: taints.length > 0 ? taints : null } })
-  const createNode = (script, taints: object[], Ready = 'True') => {
-    const status = { conditions: [{ type: 'Ready', status: Ready }] }
+  const createNode = (script, taints: object[], Ready = 'True', ageMs = 0) => {
+    const lastHeartbeatTime = new Date(script.atMs + ageMs).toISOString()
+    const status = { conditions: [{ type: 'Ready', status: Ready, lastHeartbeatTime }] }
     script.create(node, { apiVersion: 'v1', kind: 'Node', ...tainted(taints), status }, by('kubelet'), false)
   }
   const scaler = 'system:serviceaccount:kube-system:cluster-autoscaler'
@@ -188,13 +189,15 @@ describe('the taints of a Node', () => {
     ['one autoscaler, as the audit log shows', { missingMs: 5_000, removedBy: scaler }, 0],
     ['an autoscaler that restores its taint at once', { missingMs: 5_000 }, 1],
     ['two controllers', { others: [taint('gpu')], remover: 'node-cleaner' }, 1],
+    ['another controller and an unknown remover', { setter: 'node-tainter', setMs: 1_000 }, 1],
     ['two users', { removedBy: 'system:serviceaccount:ops:cleaner' }, 1],
   ])('are judged for %s', async (_name, options, count) => {
     const { setMs = 60_000, missingMs = 60_000, others = [], remover = null, removedBy } = options
+    const { setter = 'cluster-autoscaler' } = options
     const play = (script) => {
       for (let at = 0; at < 13; at++) {
         const candidate = taint('DeletionCandidateOfClusterAutoscaler', String(script.atMs))
-        script.patch(node, tainted([...others, candidate]), by('cluster-autoscaler', { user: scaler }))
+        script.patch(node, tainted([...others, candidate]), by(setter, { user: scaler }))
         script.atMs += setMs
         script.patch(node, tainted(others), by(remover, { user: removedBy }))
         script.atMs += missingMs
@@ -221,6 +224,18 @@ describe('the taints of a Node', () => {
       )
     const cluster = await recorded((script) => script.patch(node, tainted([]), by(null)), { prepare })
     expect(await people(cluster)).toEqual(expected)
+  })
+
+  it.each([
+    ['from an old Node', 60 * minuteMs, {}],
+    ['together with a label', 0, { metadata: { labels: { pool: null } } }],
+  ])('lists the removal of a startup taint %s', async (_name, ageMs, also) => {
+    const prepare = (script) => {
+      createNode(script, [taint('node.cloudprovider.kubernetes.io/uninitialized')], 'True', ageMs)
+      script.patch(node, { metadata: { labels: { pool: 'a' } } }, by('kubelet'))
+    }
+    const cluster = await recorded((script) => script.patch(node, { ...tainted([]), ...also }, by(null)), { prepare })
+    expect(await people(cluster)).toEqual(['update node-1'])
   })
 })
 

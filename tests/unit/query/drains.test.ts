@@ -52,6 +52,15 @@ it.each([
     ['Drain of Node a (5)', 'Drain of Node b (3)'],
   ],
   ['cordons without evictions', ({ cordon }) => [cordon('a'), cordon('b'), cordon('c')], ['kubectl (3)']],
+  [
+    'a cordon whose evictions come much later',
+    ({ script, cordon, evict }) => {
+      for (const node of ['a', 'b', 'c']) cordon(node)
+      script.atMs += 31 * 60_000
+      evict('c1')
+    },
+    ['kubectl (3)', 'Drain of Node c (2)'],
+  ],
   ['an eviction from another Node', ({ cordon, evict }) => [cordon('a'), evict('b1')], ['a', 'b1', 'b1']],
   [
     'an eviction after an uncordon',
