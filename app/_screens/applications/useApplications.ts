@@ -2,8 +2,10 @@ import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
 import { useApi } from '@/app/_client/useApi'
 
-export function useApplications(cluster: string, { withLeases = true, isChart = false } = {}) {
-  const { params } = useRange()
+/** With `isPresent`, the states are the present ones, even if the page's range has ended. */
+export function useApplications(cluster: string, { withLeases = true, isChart = false, isPresent = false } = {}) {
+  const range = useRange().params
+  const params = isPresent && range.to !== 'now' ? { from: '-15m', to: 'now' } : range
   const isPermitted = useDenialReason('applications') === null
   return useApi(
     'applications',

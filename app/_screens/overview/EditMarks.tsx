@@ -38,13 +38,13 @@ function markOf(cluster: string, entry: ChangeEntry) {
 export function EditMarks({ cluster }: { cluster: string }) {
   const { scale, gaps } = useChartScope()
   const shared = useSharedSearch()
-  const { items, completeFromMs, hasFailed } = useLoadedChanges(cluster)
+  const { items, isLoading, completeFromMs, hasFailed } = useLoadedChanges(cluster)
   const [ref, widthPx] = useWidth<HTMLDivElement>()
   const marks = useMemo(() => editsOf(items).map((entry) => markOf(cluster, entry)), [cluster, items])
   // The unloaded changes of the first read are not edits.
   const recordedFromMs = gaps.find(({ kind, fromMs }) => kind === 'before' && fromMs <= scale.span.fromMs)?.toMs
   const missingFrom = Math.max(0, scale.positionOf(recordedFromMs ?? scale.span.fromMs))
-  const missingTo = hasFailed ? 1 : Math.min(1, scale.positionOf(completeFromMs))
+  const missingTo = hasFailed || isLoading ? 1 : Math.min(1, scale.positionOf(completeFromMs))
   const isIncomplete = (missingTo - missingFrom) * widthPx > APART_PX
   const note = hasFailed ? 'Some edits could not be loaded' : 'Only History has all edits of the hatched time'
   return (
@@ -65,7 +65,7 @@ export function EditMarks({ cluster }: { cluster: string }) {
           <EditMark key={placed.mark.id} {...placed} />
         ))}
       </div>
-      {isIncomplete && (
+      {isIncomplete && !isLoading && (
         <a className="link edit-marks-more" href={screenHref(cluster, 'history', {}, shared)} title={note}>
           more edits
         </a>

@@ -1,7 +1,7 @@
 'use client'
 
 import { useAsOf } from '@/app/_client/freshness'
-import { useAlerts, useLeaderChanges } from '@/app/_client/queries'
+import { useAlerts } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
 import { useIsManaged } from '@/app/_client/useContents'
@@ -14,35 +14,30 @@ import type { ClusterFacts } from '@/lib/format/overviewSummary'
 import { unsuppressed } from '@/lib/format/severity'
 import { useApplications } from '../applications/useApplications'
 import { useNodes } from '../managed/nodes'
-import { leaderSince } from '../members/prepareMembersSummary'
+import { useLeaderSince } from '../members/useLeaderSince'
 import { prepareKeyFigures } from './prepareKeyFigures'
 
 export function KeyFigures({ cluster, facts }: { cluster: Cluster; facts: ClusterFacts }) {
   const isManaged = useIsManaged(cluster.name)
-  const applications = useApplications(cluster.name, { withLeases: isManaged, isChart: true }).data?.items
+  const isPresent = cluster.state !== 'archived'
+  const applications = useApplications(cluster.name, { withLeases: isManaged, isChart: true, isPresent })
   const asOfMs = useAsOf(cluster.name, 'workloads')
   const nodesAsOfMs = useAsOf(cluster.name, nodesInput)
   const { nowMs } = useRange()
   const search = useSharedSearch()
   const mayReadMembers = useDenialReason('members') === null
   const pending = unsuppressed(useAlerts({ state: 'pending', cluster: cluster.name }).data?.items ?? [])
-  // The collector knows only the elections since its own start.
-  const isElectionUnseen = mayReadMembers && cluster.leader?.since === null
-  const elections = useLeaderChanges(cluster.name, { from: '-30d', to: 'now' }, { enabled: isElectionUnseen }).data
+  const leaderSince = useLeaderSince(cluster.name)
   const isStorageFailing = useStorageError() !== null
   const nodes = useNodes(cluster.name, 1, isManaged).data
   return (
     <section className="key-figures" aria-label="Key figures">
-      {cluster.state !== 'archived' && <h2>Now</h2>}
+      {isPresent && <h2>Now</h2>}
       {prepareKeyFigures(
         cluster,
-        {
-          ...facts,
-          leaderSince: isElectionUnseen && elections === undefined ? undefined : leaderSince(cluster, elections ?? []),
-          isStorageFailing,
-        },
+        { ...facts, leaderSince, isStorageFailing },
         nowMs,
-        applications,
+        applications.isError ? null : applications.data?.items,
         pending,
         nodes,
         asOfMs,

@@ -6,12 +6,12 @@ import { Lanes } from '@/app/_charts/Lanes'
 import { MarkLegend } from '@/app/_charts/MarkLegend'
 import { termOfMark } from '@/app/_charts/prepareMarks'
 import { stepForSpan } from '@/app/_charts/prepareSeries'
-import { formatClock } from '@/app/_client/format'
 import { goTo } from '@/app/_client/navigation'
 import { useLeaderChanges, useMemberStates, useMembers } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { queryState } from '@/app/_ui/States'
 import { leaderChangeHref } from '@/lib/contract/plain'
+import { formatTimestampShort } from '@/lib/format/units'
 import { sortMembers } from '../members/memberNames'
 import { unobservedStates, withLeaderless } from '../members/prepareStates'
 import { useUnobservedGaps } from '../members/useUnobservedGaps'
@@ -45,7 +45,7 @@ export function LeadersChart({ cluster }: { cluster: string }) {
         <ChartScope cluster={cluster} marks={marks} gaps={gaps}>
           <Lanes
             label="Leader timeline"
-            endTitle={params.to === 'now' ? 'now' : `at ${formatClock(Math.min(span.toMs, nowMs))}`}
+            endTitle={params.to === 'now' ? 'now' : formatTimestampShort(Math.min(span.toMs, nowMs), nowMs)}
             states={shown}
             order={order}
             onOpenMark={(mark) => {

@@ -61,6 +61,7 @@ export function RevisionsChart({ cluster, otherTracks }: { cluster: string; othe
         ...part,
         points: centred(withRunningInterval(part.points, countedStepMs, untilMs), countedStepMs, untilMs),
       })),
+      counted.data?.removedBefore !== undefined,
     )
   }, [counted.data, untilMs])
   const hasRate = measured.data?.series.length !== 0
@@ -78,7 +79,7 @@ export function RevisionsChart({ cluster, otherTracks }: { cluster: string; othe
   const failure = counted.isError && 'The recorded changes could not be loaded'
   return (
     <div className="overview-track">
-      <TrackHead title={title} summary={failure || summary}>
+      <TrackHead title={title} summary={failure || (counted.isPlaceholderData ? undefined : summary)}>
         <small>
           {measured.isError && "etcd's own rate could not be loaded. "}
           Stacked by {group}, averaged over {formatSpan(counted.data?.stepMs ?? stepMs)}

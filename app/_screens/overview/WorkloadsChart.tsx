@@ -11,10 +11,9 @@ import { useApi } from '@/app/_client/useApi'
 import { useSharedSearch, useUrlParam } from '@/app/_client/useUrlState'
 import { Segmented } from '@/app/_ui/Segmented'
 import { queryState } from '@/app/_ui/States'
-import type { WorkloadLanesResponse } from '@/lib/contract'
 import { RemovedStatesNote } from '../workloads/RemovedStatesNote'
 import { useRangeEnd } from '../workloads/useRangeEnd'
-import { prepareWorkloadLanes } from './prepareWorkloadLanes'
+import { lanesSummary, prepareWorkloadLanes } from './prepareWorkloadLanes'
 import { TrackHead } from './TrackHead'
 
 interface Props {
@@ -43,20 +42,11 @@ export function WorkloadsChart({ cluster, onPick, hasWorkloads }: Props & { hasW
   )
   const hasLanes = lanes !== undefined && lanes.order.length > 0
   if (!hasWorkloads && !hasLanes && view === 'workloads') return null
-  const when = live && isConfirmed ? 'Now' : `At ${formatTimestamp(endMs, nowMs)}`
-  const summaryOf = ({ derivedThrough, removedBefore, others }: WorkloadLanesResponse, differing: string[]) => {
-    if (derivedThrough === '0') return 'The workloads are not computed yet.'
-    if (!hasLanes)
-      return `No recorded workload differed from its desired state ${removedBefore ? 'in the retained part of' : 'in'} this range.`
-    const hasMore = others?.health === 'Degraded' || others?.health === 'Progressing'
-    const all = [...differing, ...(hasMore ? ['other workloads differ too'] : [])]
-    return all.length === 0
-      ? `${when}: no recorded workload differs from its desired state.`
-      : `${when}: ${all.join(' · ')}`
-  }
+  const end = formatTimestamp(endMs, nowMs)
+  const summary = data && lanes && lanesSummary(data, lanes.differing, { end, isConfirmed, live })
   return (
     <div className="overview-track overview-workloads">
-      <TrackHead title="Desired versus actual" summary={data && lanes && summaryOf(data, lanes.differing)}>
+      <TrackHead title="Desired versus actual" summary={summary}>
         {hasLanes && (
           <span className="legend">
             <span title="It is rolling out or scaling">

@@ -29,7 +29,7 @@ export function prepareKeyFigures(
   cluster: Cluster,
   facts: Facts,
   nowMs: number,
-  applications?: readonly Application[],
+  applications?: readonly Application[] | null,
   pending: readonly Pick<Alert, 'severity'>[] = [],
   nodes?: WorkloadsResponse,
   asOfMs: number | null = null,
@@ -38,7 +38,7 @@ export function prepareKeyFigures(
   const recorded = (figure: Figure, knownMs = asOfMs): Figure =>
     knownMs === null || figure === loading
       ? figure
-      : { ...figure, tone: 'unknown', detail: `As of ${formatTimestamp(knownMs, nowMs)}` }
+      : { tone: 'unknown', value: `As of ${formatTimestamp(knownMs, nowMs)}: ${figure.value}`, detail: '' }
   // A figure is left out if the cluster has nothing of its kind.
   const ifAny = (title: string, figure: Figure | null) =>
     figure === null ? [] : [{ title, screen: 'workloads', ...recorded(figure) }]
@@ -62,7 +62,7 @@ export function prepareKeyFigures(
     { title: 'etcd health', screen: 'members', tone, value: faultsAndMembers(cluster, nowMs), detail },
     ...(cluster.state === 'archived' ? [] : [{ title: 'Leader', screen: 'members', ...leader(cluster, facts, nowMs) }]),
     ...(cluster.contents.kubernetes === false
-      ? ifAny('Applications', applications?.length ? convergence(applications, 'as desired') : null)
+      ? ifAny('Applications', applicationsFigure(applications))
       : ifAny('Workloads', workloads(facts))),
     { title: 'Database size', screen: 'members', ...database(cluster, nowMs) },
     { title: 'Alerts', screen: 'alerts', ...alerts(facts, pending, asOfMs === null) },
@@ -114,6 +114,12 @@ function workloads(facts: ClusterFacts): Figure | null {
     return { tone, value: `${formatCount(notConverged(counts))} of ${total} not as desired`, detail }
   const share = counts.Healthy === counts.total ? 'All' : `${formatCount(counts.Healthy)} of`
   return { tone, value: `${share} ${total} as desired`, detail }
+}
+
+/** `items` is null if they could not be loaded. */
+function applicationsFigure(items: readonly Application[] | null | undefined): Figure | null {
+  if (items === null) return unknown('They could not be loaded')
+  return items?.length ? convergence(items, 'as desired') : null
 }
 
 function database(cluster: Cluster, nowMs: number): Figure {

@@ -18,6 +18,14 @@ function readyText(counts: Counts | undefined): string | null {
   return `${formatCount(counts.ready)} of ${formatCount(counts.desired)} ready`
 }
 
+/** The old Pods of a stuck rollout are ready, so its lane ends with the number of updated ones. */
+function endText(counts: Counts | undefined): string | null {
+  if (counts?.desired == null || counts.ready === null || counts.updated === null) return readyText(counts)
+  return counts.ready >= counts.desired && counts.updated < counts.desired
+    ? `${formatCount(counts.updated)} of ${formatCount(counts.desired)} updated`
+    : readyText(counts)
+}
+
 /** Adds the number of updated replicas, because the old Pods of a stuck rollout are ready. */
 function countsText(counts: Counts | undefined): string | null {
   const ready = readyText(counts)
@@ -28,6 +36,25 @@ function countsText(counts: Counts | undefined): string | null {
 function countsAt({ replicas = [], replicasTruncated }: Pick<Item, 'replicas' | 'replicasTruncated'>, ms: number) {
   const counts = replicas.findLast(({ at }) => Date.parse(at) <= ms)
   return counts === undefined && replicasTruncated ? 'zoom in for the counts' : countsText(counts)
+}
+
+const isOpen = (health: Item['health'] | undefined) =>
+  health === 'Degraded' || health === 'Progressing' || health === 'Unknown'
+
+/** The sentence above the lanes. `end` is the time that it describes. */
+export function lanesSummary(
+  { derivedThrough, removedBefore, items, others }: WorkloadLanesResponse,
+  differing: readonly string[],
+  { end, isConfirmed, live }: { end: string; isConfirmed: boolean; live: boolean },
+): string {
+  if (derivedThrough === '0') return 'The workloads are not computed yet.'
+  const rest = others?.health === 'Unknown' ? 'the state of others is unknown' : 'other workloads differ too'
+  const all = [...differing, ...(isOpen(others?.health) ? [rest] : [])]
+  const state = all.length === 0 ? 'no recorded workload differs from its desired state.' : all.join(' · ')
+  if (!isConfirmed) return `Unknown since ${end}. At that time: ${state}`
+  if (items.length === 0 && others === null)
+    return `No recorded workload differed from its desired state ${removedBefore ? 'in the retained part of' : 'in'} this range.`
+  return `${live ? 'Now' : `At ${end}`}: ${state}`
 }
 
 /** Converts the unconverged workloads to the props of `Lanes`. A span that has not ended runs up to `endMs`. */
@@ -56,15 +83,16 @@ export function prepareWorkloadLanes(
     links: new Map(
       all.map((lane): [string, LaneLink] => {
         const { id, href, prefix, health, replicas } = lane
+        const gone = 'series' in lane ? 'ended' : 'deleted'
         const endState = isConfirmed ? (health ?? 'deleted') : 'Unknown'
-        const ready = isConfirmed && health !== null ? readyText(replicas?.at(-1)) : null
+        const ready = isConfirmed ? (health === null ? gone : endText(replicas?.at(-1))) : null
         const detailAt = (ms: number) => (ms > endMs ? null : countsAt(lane, ms))
         return [id, { href, prefix, end: ready ?? endState, endState, detailAt }]
       }),
     ),
-    /** Describes each named workload that differs from its desired state at the end. */
+    /** Describes each named workload that is not known to be in its desired state at the end. */
     differing: lanes
-      .filter(({ health }) => health === 'Degraded' || health === 'Progressing')
+      .filter(({ health }) => isOpen(health))
       .map(({ name, health, replicas }) =>
         [`${name} ${health}`, countsText(replicas?.at(-1))].filter(Boolean).join(', '),
       ),

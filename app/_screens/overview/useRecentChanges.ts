@@ -70,7 +70,13 @@ export function useLoadedChanges(cluster: string) {
   const { updated, rest } = useLogs([cluster], true)
   const items = useMemo(() => merged(updated, rest), [updated, rest])
   const endsMs = [updated, rest].flatMap((log) => endOf(log) ?? []).map(({ at }) => Date.parse(at))
-  return { items, completeFromMs: Math.max(0, ...endsMs), hasFailed: updated === failedLog || rest === failedLog }
+  const isLoading = updated === undefined || rest === undefined
+  return {
+    items,
+    isLoading,
+    completeFromMs: Math.max(0, ...endsMs),
+    hasFailed: updated === failedLog || rest === failedLog,
+  }
 }
 
 /** Loads the newest configuration changes, and reads on behind folded ones until the panel is full. */

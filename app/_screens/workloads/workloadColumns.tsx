@@ -153,7 +153,7 @@ export const workloadColumns: readonly Column<ListRow>[] = [
     cell: (item) => <SinceCell item={item} />,
     text: (item) => item.healthSince,
     sort: (item) => -Date.parse(item.healthSince),
-    rest: { width: '90px' },
+    rest: { width: '116px' },
   }),
   workloadColumn({
     id: 'usual',

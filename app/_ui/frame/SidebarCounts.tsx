@@ -68,7 +68,7 @@ function NotCurrent({ counts }: { readonly counts: readonly HealthCounts[] }) {
   const sum = (health: keyof HealthCounts) => counts.reduce((all, one) => all + one[health], 0)
   const bad = sum('Degraded') + sum('Progressing')
   if (bad === 0) return null
-  const title = `${formatCount(bad)} of ${formatCount(sum('total'))} workloads have not converged`
+  const title = `${formatCount(bad)} of ${formatCount(sum('total'))} workloads are not in their desired state`
   return <Badge tone={sum('Degraded') > 0 ? 'critical' : 'progress'} count={bad} state="not converged" title={title} />
 }
 

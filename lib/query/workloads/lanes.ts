@@ -7,6 +7,7 @@ import type { TimeSpan } from '../../core/time/timeSpan'
 import type { StatusLane } from '../../store/interfaces/workloads'
 import { clusterOf, type Scope } from '../common/scope'
 import { overdueWorkloads, withOverdue } from './deadlines'
+import { laneReplicas } from './laneReplicas'
 import { failedRunsUntil, laneOfPeriod, rememberedPeriods } from './seriesFailures'
 import { derivedSpanOf } from './span'
 
@@ -15,7 +16,7 @@ import { derivedSpanOf } from './span'
 type Health = WorkloadLane['spans'][number]['health']
 type Span = TimeSpan & { readonly health: Health }
 
-interface Lane extends Pick<StatusLane, 'kind' | 'namespace' | 'name'> {
+interface Lane extends Pick<StatusLane, 'keyId' | 'kind' | 'namespace' | 'name'> {
   readonly run?: Run | null | undefined
   readonly spans: readonly Span[]
   readonly health: WorkloadLane['health']
@@ -52,21 +53,26 @@ export async function workloadLanes(
     .map(({ lane }) => lane)
   const rest = ranked.slice(input.limit)
   const past = rest.filter(isPast).length
+  const itemOf = async (lane: Lane) => {
+    const { keyId, kind, namespace, name, run } = lane
+    // The counts of a run are its completions, and not replicas.
+    const replicas = isRun(lane) ? {} : await laneReplicas(scope.reader, cluster, keyId, range)
+    const series = run && { ...run.partOf, series: run.series }
+    return { kind, namespace, name, ...series, ...merged([lane], range), ...replicas }
+  }
   return {
     at: timeOf(range.toMs),
     derivedThrough,
     ...range.removals,
-    items: ranked.slice(0, input.limit).map((lane) => {
-      const { kind, namespace, name, run } = lane
-      return { kind, namespace, name, ...(run && { ...run.partOf, series: run.series }), ...merged([lane], range) }
-    }),
+    items: await Promise.all(ranked.slice(0, input.limit).map(itemOf)),
     others: rest.length === 0 ? null : { count: rest.length - past, ...(past > 0 && { past }), ...merged(rest, range) },
   }
 }
 
+const isRun = ({ kind, run }: Lane) => run != null || kind === 'CronJob' || runKinds.includes(kind)
 const isPast = ({ health, run, last }: Lane) => health === null || (run != null && last === null)
 
-function laneOf({ kind, namespace, name, steps }: StatusLane, range: TimeSpan): Lane {
+function laneOf({ keyId, kind, namespace, name, steps }: StatusLane, range: TimeSpan): Lane {
   let last: Lane['last'] = null
   const spans: Span[] = []
   for (const [index, step] of steps.entries()) {
@@ -82,6 +88,7 @@ function laneOf({ kind, namespace, name, steps }: StatusLane, range: TimeSpan): 
   // If the run that replaced it failed too, the series has that run's health.
   const health = run?.state === 'past' ? 'Healthy' : own
   return {
+    keyId,
     kind,
     namespace,
     name,
@@ -100,15 +107,15 @@ function laneOfSeries(runs: readonly Lane[]): Lane | [] {
 }
 
 /**
- * Stuck workloads come first, and the newest of them first, so that old failures cannot hide a new one. Of the rollouts
- * that are still running, the oldest is most likely stuck. A run follows them, because a failed one stays failed.
+ * Stuck workloads come first, and the newest of them first, so that old failures cannot hide a new one. A failed run
+ * follows them, because it stays failed. Of the rollouts that are still running, the oldest is most likely stuck.
  */
 function rankOf({ kind, run, spans, last, health }: Lane, { toMs }: TimeSpan): { tier: number; order: number } {
   if (last !== null && !run && kind !== 'Job' && kind !== 'CronJob') {
     const isStuck = last.health === 'Degraded' || toMs - last.sinceMs > overdueMs
-    return isStuck ? { tier: 0, order: -last.sinceMs } : { tier: 1, order: last.sinceMs }
+    return isStuck ? { tier: 0, order: -last.sinceMs } : { tier: 2, order: last.sinceMs }
   }
-  if (last?.health === 'Degraded') return { tier: 2, order: -last.sinceMs }
+  if (last?.health === 'Degraded') return { tier: 1, order: -last.sinceMs }
   const lengthMs = spans.reduce((sum, span) => sum + span.toMs - span.fromMs, 0)
   if (run || runKinds.includes(kind)) return { tier: 5, order: -lengthMs }
   if (spans.some((span) => span.health === 'Degraded')) return { tier: 3, order: -lengthMs }

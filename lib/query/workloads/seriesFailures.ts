@@ -101,6 +101,9 @@ export function laneOfPeriod({ keyId, kind, namespace, name, series, ...period }
     healthSinceMs: period.seenMs,
     run: { series, state: 'latest', partOf: null },
   }
-  const ended: StatusStepRow = { ...failed, atMs: period.toMs, status: 'gone', health: 'Unknown' }
+  const ended: StatusStepRow =
+    period.toMs === period.repairedMs
+      ? { ...failed, atMs: period.toMs, status: 'Current', health: 'Healthy' }
+      : { ...failed, atMs: period.toMs, status: 'gone', health: 'Unknown' }
   return { keyId, kind, namespace, name, steps: period.toMs === Infinity ? [failed] : [failed, ended] }
 }

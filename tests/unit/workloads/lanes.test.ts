@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
 import { fillOf, prepareLanes } from '@/app/_charts/prepareLanes'
-import { prepareWorkloadLanes } from '@/app/_screens/overview/prepareWorkloadLanes'
-import { lanesWithReplicas } from '@/lib/api/workloadLanes'
+import { lanesSummary, prepareWorkloadLanes } from '@/app/_screens/overview/prepareWorkloadLanes'
 import { endpoints } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
+import { workloadLanes } from '@/lib/query/workloads/lanes'
 import { createDeriver } from '@/lib/workloads/deriver'
 import { openTables } from '../../support/history/databaseTables'
 import { testDatabase } from '../store/testDatabase'
@@ -33,7 +33,7 @@ async function lanesOf(limit: number, changes: ReturnType<typeof change>[], { ha
   }
   const end = Number(changes.at(-1).revision)
   const range = endpoints.workloadLanes.query.parse({ from: isoOf(1), to: isoOf(end), limit })
-  return lanesWithReplicas({ reader, nowMs: timeOf(end) }, { cluster: 'prod', ...range })
+  return workloadLanes({ reader, nowMs: timeOf(end) }, { cluster: 'prod', ...range })
 }
 
 it('names new failures before old ones, running rollouts before finished ones, and merges the rest', async () => {
@@ -77,7 +77,7 @@ it('gives the ready and desired replicas at the end of a lane and under the poin
   const lanesIf = (isConfirmed: boolean) =>
     prepareWorkloadLanes('prod', response, { endMs: timeOf(9), isConfirmed, shared: '' })
   const { links, differing } = lanesIf(true)
-  expect([...links.values()].map(({ end }) => end)).toEqual(['1 of 2 ready', '3 of 3 ready', 'deleted'])
+  expect([...links.values()].map(({ end }) => end)).toEqual(['1 of 2 ready', '1 of 3 updated', 'deleted'])
   expect([2, 4, 10].map((at) => links.get('0').detailAt(timeOf(at)))).toEqual(['2 of 2 ready', '0 of 2 ready', null])
   expect([3, 8].map((at) => links.get('2').detailAt(timeOf(at)))).toEqual(['1 of 2 ready', null])
   expect(differing[1]).toMatch(/stuck Progressing, 3 of 3 ready, 1 updated$/)
@@ -149,4 +149,29 @@ it('names a rollout before the deleted Jobs that an older version derived, but a
   ]
   const { items } = await lanesOf(3, changes, { hasRuns: false })
   expect(items.map(({ name }) => name)).toEqual(['backup-2', 'web', 'backup-1'])
+})
+
+it('names a failed run before the rollouts that have just started', async () => {
+  const rollouts = ['a', 'b', 'c', 'd'].map((name, at) => state(2 + at, name, 1))
+  const { items } = await lanesOf(4, [change(1, 'jobs', job('backup', 1, 'Failed'), 'backup'), ...rollouts])
+  expect(items.map(({ name }) => name)).toEqual(['backup', 'a', 'b', 'c'])
+})
+
+it('ends the lane of a deleted failure as healthy only if the same work has succeeded', async () => {
+  const failure = [change(1, 'jobs', job('backup-1', 1, 'Failed'), 'backup-1'), change(10, 'jobs', null, 'backup-1')]
+  const healthAfter = async (last: ReturnType<typeof change>) => (await lanesOf(1, [...failure, last])).items[0].health
+  expect(await healthAfter(change(20, 'jobs', job('backup-2', 20, 'Complete'), 'backup-2'))).toBe('Healthy')
+  expect(await healthAfter(state(20, 'web', 2))).toBe('Degraded')
+})
+
+it('gives no all-clear above the lanes for a time or a workload that is unknown', async () => {
+  const summaryOf = (response, isConfirmed: boolean) => {
+    const { differing } = prepareWorkloadLanes('prod', response, { endMs: timeOf(2), isConfirmed, shared: '' })
+    return lanesSummary(response, differing, { end: '10:00', isConfirmed, live: true })
+  }
+  const calm = await lanesOf(4, [state(1, 'web', 2), state(2, 'api', 2)])
+  expect(summaryOf(calm, true)).toMatch(/^No recorded workload differed/)
+  expect(summaryOf(calm, false)).toMatch(/^Unknown since 10:00/)
+  const lost = { kind: 'Deployment', namespace: 'shop', name: 'web', health: 'Unknown', spans: [] }
+  expect(summaryOf({ ...calm, items: [lost] }, true)).toBe('Now: shop/web Unknown')
 })

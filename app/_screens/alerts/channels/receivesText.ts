@@ -13,7 +13,7 @@ export function receivesText({ enabled, minSeverity, matchers }: ChannelDraft): 
   if (!enabled) return 'This channel is disabled, and receives nothing.'
   const rule = onlyRuleOf({ matchers })
   if (rule !== null)
-    return `This channel receives ${severityTexts[minSeverity]} of the rule “${ruleTitle(rule)}” on all clusters, and no other alerts.`
+    return `This channel receives ${severityTexts[minSeverity]} of the rule “${ruleTitle(rule)}” on all clusters, and no other alerts. To hear of outages, add a channel for all rules too.`
   const labels = matchers.filter(({ name }) => name !== '').map(({ name, op, value }) => `${name}${op}"${value}"`)
   const scope = labels.length === 0 ? 'on all clusters' : `if they match ${listText(labels)}`
   return `This channel receives ${severityTexts[minSeverity]} of every enabled rule, ${scope}. That includes the built-in rules, and alerts that are already firing.`

@@ -24,10 +24,13 @@ export function NameField({
   change,
   errorOf,
   placeholder,
-}: Omit<FieldProps, 'readOnly'> & { placeholder: string }) {
+  savedName,
+}: Omit<FieldProps, 'readOnly'> & { placeholder: string; savedName?: string | undefined }) {
+  const isRenamed = savedName !== undefined && savedName !== draft.name.trim()
   return (
     <TextField
       label="Name"
+      hint={isRenamed ? `Channels and silences that match the name ${savedName} will no longer apply.` : undefined}
       error={errorOf('name')}
       value={draft.name}
       placeholder={placeholder}
@@ -44,7 +47,8 @@ export function DetailFields({
   readOnly,
   errorOf,
   namePlaceholder,
-}: FieldProps & { namePlaceholder: string }) {
+  savedName,
+}: FieldProps & { namePlaceholder: string; savedName: string | undefined }) {
   const clusters = useClusters()
   const [labels, setLabels] = useState(() => pairsText(draft.labels))
   const { summary = '', description = '', ...others } = draft.annotations
@@ -59,7 +63,7 @@ export function DetailFields({
     >
       <fieldset className="rule-details" disabled={readOnly}>
         <legend className="visually-hidden">Name and notification texts</legend>
-        <NameField {...{ draft, change, errorOf }} placeholder={namePlaceholder} />
+        <NameField {...{ draft, change, errorOf, savedName }} placeholder={namePlaceholder} />
         <TextField
           label="Summary"
           error={errorOf('annotations')}

@@ -101,7 +101,7 @@ export function RuleEditor({ cluster, rule, original, otherNames, startsBrief }:
           }
         />
       </Panel>
-      {!isBrief && <DetailFields {...fieldProps} namePlaceholder={named.name} />}
+      {!isBrief && <DetailFields {...fieldProps} namePlaceholder={named.name} savedName={rule?.name} />}
       {rule?.runbook && <RunbookPanel runbook={rule.runbook} />}
       <div className="panel form-bar">
         {saving.error !== null && (
