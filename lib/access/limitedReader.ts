@@ -108,6 +108,7 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     chainHead: requireCluster(reader.chainHead),
     metricNames: requireCluster(reader.metricNames),
     horizons: requireCluster(reader.horizons),
+    purgeCount: requireCluster(reader.purgeCount),
     uiPolicy: requireCluster(reader.uiPolicy),
     retentionState: requireCluster(reader.retentionState),
     apiResources: requireCluster(reader.apiResources),

@@ -297,10 +297,11 @@ export interface StoreReader
   /** The time of the newest change at or below the revision. */
   timeOf(cluster: ClusterRef, epoch: number, revision: bigint): Promise<number | null>
 
+  /** With `withoutSummaries`, every summary is null. They are most of the cost of changes that lie far apart. */
   changes(
     cluster: ClusterRef,
     filter: ChangeFilter,
-    page: { order: 'asc' | 'desc'; limit: number; after: ChangePosition | null },
+    page: { order: 'asc' | 'desc'; limit: number; after: ChangePosition | null; withoutSummaries?: boolean },
   ): Promise<ChangeRow[]>
   /** Counts the changes that fail only the filter's `by`. It ignores `text`, `routine` and `committed`. */
   excludedCounts(cluster: ClusterRef, filter: ChangeFilter): Promise<ExcludedCount[]>

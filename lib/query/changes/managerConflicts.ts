@@ -2,24 +2,15 @@ import type { InputOf, ManagerConflict, ResponseOf } from '../../contract'
 import { routineMarkOf } from '../../contract/history/routine'
 import { createBoundedCache } from '../../core/boundedCache'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
-import { stringifyExactJson } from '../../core/json/exactJson'
-import { isEqualJson } from '../../core/json/isEqualJson'
 import { bytesOfText, textOfBytes } from '../../core/text/keyBytes'
 import { parseRange, timeOf } from '../../core/time/instant'
 import { dayMs, hourMs } from '../../core/time/lengths'
 import type { TimeSpan } from '../../core/time/timeSpan'
-import type { JsonObject } from '../../kubernetes/decode/decodeObject'
-import { objectAt } from '../../kubernetes/decode/fields'
-import { metadataOf } from '../../kubernetes/decode/identity'
-import { isHook } from '../../kubernetes/dependencies/syncs'
-import { readFingerprint } from '../../kubernetes/redact/fingerprint'
 import type { ChangeFilter, ChangeRow, ClusterRef, StoreReader } from '../../store/store'
-import { keptValueAt } from '../common/keptValue'
 import { perReader } from '../common/readerCache'
 import { clusterOf, type Scope } from '../common/scope'
-import { recordedObject } from '../restore/recordedObject'
-import { structuralDiff } from '../values/structuralDiff'
-import { existence, isBookkeeping, isContested, isRequest, scalers, type Write } from './intendedReversions'
+import { type FieldsSet, fieldsSetByEdits } from './fieldsSetByEdits'
+import { isBookkeeping, isContested, isRequest, scalers, type Write } from './intendedReversions'
 
 /** Finds field manager conflicts: fields that keep returning to an earlier value, other than by design. */
 
@@ -34,12 +25,10 @@ const minReversions = 4
 /** No request and no bookkeeping repeats this fast. Two writers that undo each other at once do. */
 const loop = { writes: 40, withinMs: 120_000 }
 
-type Reader = Pick<StoreReader, 'changes' | 'valueAt' | 'authorNames'>
+type Reader = Pick<StoreReader, 'changes' | 'valueAt' | 'authorNames' | 'purgeCount'>
 
 /** A rule examines the same changes every minute. These samples set no field to one value twice. */
 const harmlessSamples = perReader(() => createBoundedCache<string, true>(1024 * 1024))
-
-type FieldsSet = readonly [field: string, value: string, changesStatus?: boolean][]
 
 interface ContestedField extends Pick<ManagerConflict, 'field' | 'key' | 'name' | 'namespace' | 'resource'> {
   /** Oldest first. */
@@ -76,7 +65,12 @@ export async function contestedFieldsWithin(
   let after: ChangeRow | null = null
   let newestMs: number | undefined
   for (let page = 0; page === 0 || (after !== null && page < maxPages); page++) {
-    const rows: ChangeRow[] = await reader.changes(cluster, filter, { order: 'desc', limit: pageSize, after })
+    const rows: ChangeRow[] = await reader.changes(cluster, filter, {
+      order: 'desc',
+      limit: pageSize,
+      after,
+      withoutSummaries: true,
+    })
     for (const row of rows) {
       // A Lease that changes its holder is a leader election, not a conflict.
       if (row.name === null || !isKubernetesObject(row) || row.resource === 'leases') continue
@@ -93,10 +87,14 @@ export async function contestedFieldsWithin(
 
   const fields: ContestedField[] = []
   let truncated = after !== null
+  let purges: Promise<number> | undefined
   for (const changes of byKey.values()) {
     const [newest] = changes
     if (newest === undefined || changes.length < minReversions + 2) continue
-    const read = (some: readonly ChangeRow[]) => Promise.all(some.map((change) => fieldsSetBy(reader, cluster, change)))
+    async function read(some: readonly ChangeRow[]) {
+      purges ??= reader.purgeCount(cluster)
+      return fieldsSetByEdits(reader, cluster, await purges, some)
+    }
     const newestChanges = changes.slice(0, sampleSize)
     const id = `${cluster.id} ${newest.epoch} ${newest.ordinal} ${newestChanges.map(({ revision }) => revision)}`
     const sampled = harmlessSamples(reader).get(id) ? [] : await read(newestChanges)
@@ -174,42 +172,4 @@ function mostRevertedField(
     .map(({ field, writes }) => ({ field, writes, turns: reversionsOf(writes).length }))
     .sort((a, b) => b.turns - a.turns || a.field.length - b.field.length)
   return most === undefined || most.turns === 0 ? null : { field: most.field, writes: most.writes }
-}
-
-async function fieldsSetBy(
-  reader: Reader,
-  cluster: ClusterRef,
-  { op, epoch, key, revision }: ChangeRow,
-): Promise<FieldsSet> {
-  const sides = await Promise.all([revision - 1n, revision].map((at) => keptValueAt(reader, cluster, epoch, key, at)))
-  const [before, after] = sides.map((row) => row && (recordedObject(row) ?? secretStandIn(row.fingerprint)))
-  // Every deployment re-creates its hooks, which is not a conflict.
-  if (op !== 'update') return isHook(after ?? before) ? [] : [[existence, op]]
-  if (before == null || after == null) return []
-  const fields = structuralDiff(writableFields(before), writableFields(after)).map(
-    (step) => [step.path, step.after === undefined ? '' : stringifyExactJson(step.after)] as const,
-  )
-  // An added element can have the index of a removed one.
-  const changesStatus = !isEqualJson(before.status, after.status)
-  return [...new Map(fields)].map(([field, value]) => [field, value, changesStatus])
-}
-
-function writableFields({ status: _status, ...object }: JsonObject): JsonObject {
-  const {
-    generation: _generation,
-    managedFields: _managers,
-    resourceVersion: _version,
-    ...metadata
-  } = metadataOf(object)
-  // Each taint is a field of its own, also if it is the first or the last one.
-  const spec = object.kind === 'Node' && { spec: { taints: [], ...objectAt(object, 'spec') } }
-  return { ...object, metadata, ...spec }
-}
-
-/** Builds an object to compare in place of a redacted Secret, with fingerprints as its values. */
-function secretStandIn(fingerprint: Uint8Array | null): JsonObject | null {
-  if (fingerprint === null) return null
-  const { entries, secret } = readFingerprint(fingerprint)
-  const data = (entries ?? []).map((entry) => [entry.name, Buffer.from(entry.fingerprint).toString('hex')])
-  return { metadata: { ...secret?.metadata }, data: Object.fromEntries(data) }
 }

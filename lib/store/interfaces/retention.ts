@@ -166,6 +166,8 @@ export interface RetentionReader {
   ): Promise<Readonly<Record<RetentionClass, ClassCost>>>
   /** The average stored size of a change of each resource in the range, estimated from a sample. */
   storedSizes(cluster: ClusterRef, range: TimeSpan): Promise<ResourceSize[]>
+  /** Rises with each purge, which alters stored values. A cache of what values contain must depend on it. */
+  purgeCount(cluster: ClusterRef): Promise<number>
   usage(): Promise<StoreUsage>
   /** Divides the used space of the whole database. Empty if the database cannot measure its tables. */
   usedSpace(): Promise<{ use: SpaceUse; bytes: number }[]>

@@ -187,6 +187,7 @@ export function fakeReader(record: FakeRecord): StoreReader {
     storedValues: () => read(() => ({ keys: 0, examples: [], versions: 0, unredacted: 0, more: false })),
     prunedRanges: () => read(() => []),
     retentionCost: () => read(() => ({ heartbeats: noCost, events: noCost, status: noCost, configuration: noCost })),
+    purgeCount: () => read(() => 0),
     storedSizes: () => read(() => []),
     usage: () => read(() => ({ databaseBytes: 4096, usedBytes: 4096 })),
     uiPolicy: () => read(() => null),

@@ -1,11 +1,15 @@
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { limitedReader } from '@/lib/access/limitedReader'
+import { systemClock } from '@/lib/core/clock'
 import { listManagerConflicts } from '@/lib/query/changes/managerConflicts'
+import { openPurger } from '@/lib/store'
 import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakes/fakeReader'
+import { writtenConfigMaps } from '../../support/history/writtenConfigMaps'
 
 const encoder = new TextEncoder()
 
 /** Records one write per second, each with its field manager and resulting spec. */
-async function responseFor(writes: readonly (readonly [manager: string, spec: object])[]) {
+function recordOf(writes: readonly (readonly [manager: string, spec: object])[]) {
   const record = emptyRecord()
   record.clusters.push(clusterRow({ epochs: [epochRow({ storedRevision: 90n, firstMs: 0, lastMs: 90_000 })] }))
   for (const [at, [manager, spec]] of writes.entries()) {
@@ -20,7 +24,11 @@ async function responseFor(writes: readonly (readonly [manager: string, spec: ob
       }),
     )
   }
-  const scope = { reader: fakeReader(record), nowMs: Math.max(90, writes.length) * 1_000, version: 'test' }
+  return record
+}
+
+function responseFor(writes: Parameters<typeof recordOf>[0], reader = fakeReader(recordOf(writes))) {
+  const scope = { reader, nowMs: Math.max(90, writes.length) * 1_000, version: 'test' }
   return listManagerConflicts(scope, { cluster: 'prod', from: '-1h', to: 'now' })
 }
 const conflictsOf = async (writes: Parameters<typeof responseFor>[0]) => (await responseFor(writes)).items
@@ -75,4 +83,44 @@ it('sets truncated if only the newest changes of an object were examined', async
 it('sets truncated if a conflict may precede the writes that were sampled', async () => {
   const later = Array.from({ length: 12 }, (_, n) => ['pipeline', { replicas: 3, image: `till:${n}` }] as const)
   expect(await responseFor([...alternating, ...later])).toMatchObject({ items: [], truncated: true })
+})
+
+it.each([
+  [true, (n: number) => n % 2],
+  [false, (n: number) => n],
+])('compares long values to their end: %s', async (isConflict, ending) => {
+  const writes = Array.from({ length: 16 }, (_, n) => ['syncer', { script: `${'x'.repeat(500)}${ending(n)}` }] as const)
+  expect(await conflictsOf(writes)).toHaveLength(Number(isConflict))
+})
+
+it('blames no edit for an unlisted write between two edits', async () => {
+  const writes = Array.from({ length: 24 }, (_, n) => [`tool-${n % 4}`, { n, mode: Math.floor(n / 2) % 2 }] as const)
+  const record = recordOf(writes)
+  // Only the even writes change the mode.
+  record.rows = record.rows.map((row, n) => ({ ...row, version: BigInt(n + 1), significance: n % 2 ? 'spec' : 'none' }))
+  expect((await responseFor(writes, fakeReader(record))).items).toEqual([])
+})
+
+it('reads no version twice, but shows nothing from before a purge or from another namespace', async () => {
+  const { write, list, reader, cluster, databaseUrl } = await writtenConfigMaps()
+  for (let n = 0; n < 8; n++) write(n % 2 ? 'helm' : 'kubectl-edit', 'flags', { 'hidden-name': `${n % 2}` })
+  await list()
+  const valueAt = vi.fn(reader.valueAt)
+  const counted = { ...reader, valueAt }
+  const fieldsFor = async (caller = counted) => {
+    const scope = { reader: caller, nowMs: 1_700_000_600_000, version: 'test' }
+    const { items } = await listManagerConflicts(scope, { cluster: 'prod', from: '-1h', to: 'now' })
+    return items.map(({ field }) => field)
+  }
+  expect(await fieldsFor()).toEqual(['data.hidden-name'])
+  valueAt.mockClear()
+  expect(await fieldsFor()).toEqual(['data.hidden-name'])
+  expect(valueAt).not.toHaveBeenCalled()
+  expect(await fieldsFor(limitedReader(counted, { role: 'viewer', clusters: null, namespaces: ['web'] }))).toEqual([])
+
+  const purger = await openPurger({ databaseUrl, clock: systemClock })
+  onTestFinished(purger.close)
+  const replace = async () => ({ value: null, fingerprint: null, summary: null })
+  await purger.purge(cluster, { replace, apply: true, by: 'test', signal: new AbortController().signal })
+  expect(await fieldsFor()).toEqual([])
 })

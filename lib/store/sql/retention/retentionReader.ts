@@ -4,6 +4,7 @@ import type { Statements } from '../engine/statements'
 import { costOfClasses } from './costOfClasses'
 import { classColumn } from './horizons'
 import { storedSizes } from './storedSizes'
+import { sweepState } from './sweepLease'
 import { usedSpace } from './usedSpace'
 
 export function createRetentionReader(statements: Statements): Omit<RetentionReader, 'usage'> {
@@ -24,6 +25,7 @@ export function createRetentionReader(statements: Statements): Omit<RetentionRea
     prunedRanges: async (cluster, key, limit) => removed.all(cluster.id, key, limit),
     retentionCost: (cluster, cutoffs, signal) => costOfClasses(statements, cluster, cutoffs, signal),
     storedSizes: (cluster, range) => storedSizes(statements, cluster, range),
+    purgeCount: async () => statements.selectExpressions(sweepState.purges).get() ?? 0,
     usedSpace: () => usedSpace(statements),
     uiPolicy: async (cluster) => policy.get(cluster.id) ?? null,
     retentionState: async (cluster) => state.get(cluster.id) ?? null,

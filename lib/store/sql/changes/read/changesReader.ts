@@ -121,7 +121,8 @@ export function createChangesReader(parts: ReadParts): ChangesReader {
     return searchChanges(statements, { epochId: epoch.id, from, to }, { ...sql, text }, conditions, order)
   }
 
-  async function read(sql: FilterSql, keyIds: number[] | null, spans: readonly Span[], { order, limit }: Page) {
+  async function read(sql: FilterSql, keyIds: number[] | null, spans: readonly Span[], page: Page) {
+    const { order, limit } = page
     const found: ChangeRow[] = []
     const markBits = keyIds === null && sql.text === null && sql.requiredMatch === null ? sql.markBits : null
     const yielder = createYielder()
@@ -131,7 +132,8 @@ export function createChangesReader(parts: ReadParts): ChangesReader {
         markBits === null
           ? rowsOf(span, sql, keyIds, order, left)
           : [markedChanges(statements, span, sql, markBits, order, left)]
-      for await (const rows of batches) {
+      for await (const batch of batches) {
+        const rows = page.withoutSummaries ? batch.map((row) => ({ ...row, summaryId: null })) : batch
         for (const change of withSummaries(rows, parts).map((row) => changeOfRow(row, span.epoch.epoch, parts))) {
           if (sql.text === null || hasText(change, sql.text)) found.push(change)
           if (found.length >= limit) return found
