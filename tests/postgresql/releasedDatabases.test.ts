@@ -59,6 +59,7 @@ it.each([
   ['12', 1_541],
   ['13', 1_541],
   ['14', 1_541],
+  ['15', 1_541],
 ])('upgrades format %s on PostgreSQL to the same content as on SQLite', async (version, sampleCount) => {
   const { databaseUrl } = unpackDatabase(version, temporaryFolder())
   const tables = openTables(databaseUrl)

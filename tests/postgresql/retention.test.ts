@@ -21,3 +21,4 @@ describe('census', async () => void (await import('../unit/store/retention/censu
 describe('aged history', async () => void (await import('../unit/store/retention/agedHistory.test')))
 describe('old ranges', async () => void (await import('../unit/store/retention/oldRanges.test')))
 describe('pruned charts', async () => void (await import('../unit/store/retention/prunedCharts.test')))
+describe('period sums', async () => void (await import('../unit/store/retention/periodSums.test')))

@@ -85,6 +85,7 @@ const known = {
   13: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
   14: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
   15: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
+  16: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
 }
 
 /** A new installation enables only the first. An upgrade must not disable the others. */
@@ -366,6 +367,22 @@ describe('databases written by released versions', () => {
     })
     expect(await reader.verifyAudit(cluster)).toMatchObject({ pages: 5, firstBad: null })
     expect(cluster.epochs[0].derivedFromMs).toBeGreaterThan(cluster.epochs[0].lastMs)
+  })
+
+  it('reads the sums of format 16', async () => {
+    const { databaseUrl } = unpackDatabase('16', temporaryFolder())
+    await upgradeDatabase({ databaseUrl, clock: systemClock })
+    const tables = openTables(databaseUrl)
+    tables.run('UPDATE change SET value_bytes = 0')
+    tables.close()
+    const reader = await openReader({ databaseUrl, waitMs: 0 })
+    onTestFinished(() => reader.close())
+    // The cluster has two writes an hour. Every third is a heartbeat of 200 bytes, and the others have 10.
+    const range = { fromMs: Date.UTC(2026, 11, 30), toMs: Date.UTC(2026, 11, 31, 6) }
+    expect(await reader.topWriters(await reader.cluster('with-sums'), { by: 'key', ...range, limit: 5 })).toEqual([
+      { label: '/app/lock', changes: 20, bytes: 4_000, meaningless: 20 },
+      { label: '/app/config', changes: 40, bytes: 400, meaningless: 0 },
+    ])
   })
 
   it('purges a database of format 5', async () => {

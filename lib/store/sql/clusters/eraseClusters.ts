@@ -39,7 +39,7 @@ export const clusterTables: readonly OwnedTable[] = [
       ...by('owner_id', 'owned_object'),
     ],
   },
-  ...by('cluster_id', 'sample_scrape', 'alert_feed', 'audit_period', 'replaced_heads'),
+  ...by('cluster_id', 'sample_scrape', 'alert_feed', 'audit_period', 'replaced_heads', 'period_sum'),
   { table: 'series', by: 'cluster_id', owns: by('series_id', 'sample', 'sample_rollup', 'sample_page') },
   ...by('cluster_id', 'chain_link', 'activity', 'member_state', 'leader_change', 'api_resource', 'workload_checkpoint'),
   ...by('cluster_id', 'audit_page', 'audit_notable', 'audit_load', 'log_line', 'log_count', 'log_source'),

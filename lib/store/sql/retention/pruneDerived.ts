@@ -3,6 +3,7 @@ import { codeOf, dimensionCodes, healthCodes, stepStatusCodes } from '../../code
 import type { RetainOptions } from '../../interfaces/retention'
 import type { ClusterRef } from '../../store'
 import { mergeEmptyPages } from '../audit/mergePages'
+import { forgetSums } from '../changes/sums/periodSums'
 import { activityWidths } from '../changes/write/activityWriter'
 import { createEpochReader } from '../clusters/epochReader'
 import { int, int64 } from '../engine/columns'
@@ -53,6 +54,7 @@ export async function pruneDerived(parts: RetainParts, cluster: ClusterRef, opti
       statements
         .run(`UPDATE epoch SET ${column} = ? WHERE cluster_id = ? AND coalesce(${column}, 0) < ?`)
         .run(beforeMs, cluster.id, beforeMs)
+      if (cutoff === 'derived') forgetSums(statements, cluster.id, 0, beforeMs - 1)
       counters.bump(cluster.id, 'state')
     })
     await run(stepsOf(parts, cluster, activityCleanups(cluster, widths, beforeMs)))

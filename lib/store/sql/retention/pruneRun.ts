@@ -2,6 +2,7 @@ import { AppError } from '@/lib/core/errors'
 import type { ChainWriter, LinkEpoch } from '../chain/chainWriter'
 import { checksumBytes } from '../chain/chainWriter'
 import { newestSeq } from '../chain/historyHead'
+import { forgetSums } from '../changes/sums/periodSums'
 import { blob, int, int64, unchecked } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { hasFailedSql } from '../workloads/workloadColumns'
@@ -44,13 +45,15 @@ export function pruneRun(
     throw new RunMismatch('a purge changed the history after it was verified')
   }
   const remove = statements.returning(
-    int.orNull('summary_id'),
+    { summaryId: int.orNull, atMs: int },
     'DELETE FROM change WHERE epoch_id = ? AND revision = ? AND ordinal = ?',
   )
   const revisions = JSON.stringify(removed.map(({ revision }) => String(revision)))
   const deleted = createClassCounts(statements, run.epochId, eventsLabel(statements)).removing(revisions, () =>
     statements.each(removed, ({ revision, ordinal }) => [remove, run.epochId, revision, ordinal]),
   )
+  const timesMs = deleted.flatMap((rows) => rows.map(({ atMs }) => atMs)).sort((a, b) => a - b)
+  forgetSums(statements, clusterId, timesMs[0] ?? 0, timesMs.at(-1))
   const deleteOrphans = (table: string) =>
     statements
       .run(`DELETE FROM ${table} WHERE epoch_id = ? AND revision ${statements.dialect.inIntegers} AND NOT EXISTS
@@ -58,7 +61,7 @@ export function pruneRun(
       .run(run.epochId, revisions)
   deleteOrphans('audit_match')
   deleteOrphans('marked_change')
-  const summaryRefs = removed.map(({ revision }, at) => ({ revision, summaryId: deleted[at]?.[0] ?? null }))
+  const summaryRefs = removed.map(({ revision }, at) => ({ revision, summaryId: deleted[at]?.[0]?.summaryId ?? null }))
   pruneSummaries(statements, run.epochId, summaryRefs)
   const pruned = prunedKeys(statements, run.epochId, removed)
   sum.value = storePrunedRanges(statements, run.epochId, pruned, sum.value)

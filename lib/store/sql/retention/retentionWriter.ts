@@ -1,4 +1,5 @@
 import type { RetentionWriter } from '../../interfaces/retention'
+import { sumPeriods } from '../changes/sums/sumPeriods'
 import { int, json, text } from '../engine/columns'
 import { takeCensus } from './census'
 import { nextRemoval } from './nextRemoval'
@@ -27,6 +28,7 @@ export function createRetentionWriter(
     async takeCensus(cluster, ownership, pause, signal) {
       const own = { ...parts, write: parts.writeWithoutReserve }
       await takeCensus(own, cluster, ownership, { pause, signal })
+      await sumPeriods(own, cluster, ownership, { pause, signal })
       await storeUsedSpace(own, signal)
     },
     removableBytes: (...args) => removableBytes(statements, ...args),

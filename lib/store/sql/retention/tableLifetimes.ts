@@ -22,7 +22,10 @@ export const tableLifetimes: Readonly<Record<SpaceUse, Readonly<Record<string, r
     'As long as its change, or `audit.keepAuthors`': ['audit_match'],
     'Forever, with one row per client, author or connected period': ['audit_word', 'audit_period'],
   },
-  counts: { '400 days, and ten-second counts as long as routine changes': ['activity'] },
+  counts: {
+    '400 days, and ten-second counts as long as routine changes': ['activity'],
+    '400 days. A period whose changes are pruned is summed again': ['period_sum'],
+  },
   workloads: {
     'As long as the changes of its object, or its Degraded states': ['workload'],
     '400 days, or until the changes of an object that never failed have expired': [

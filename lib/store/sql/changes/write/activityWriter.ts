@@ -1,8 +1,9 @@
 import { dimensionCodes, FIRST_INSIGNIFICANT } from '../../../codes'
 import type { Insert, Statements } from '../../engine/statements'
 
+export const coarseWidth = 600
 /** The bucket widths of the activity rollup in seconds. It can serve a chart whose step is a multiple of a width. */
-export const activityWidths = [10, 600] as const
+export const activityWidths = [10, coarseWidth] as const
 /** The label ID for a change without a resource, namespace or manager. */
 export const NO_LABEL = 0
 

@@ -8,6 +8,7 @@ import type { OwnershipTable } from '../../clusters/ownership'
 import { int } from '../../engine/columns'
 import type { Statements } from '../../engine/statements'
 import type { SummaryWriter } from '../../summaries/summaryWriter'
+import { forgetSumsOfOverlap } from '../sums/periodSums'
 import type { ActivityTally } from './activityWriter'
 import type { ChangeRowWriter } from './changeRowWriter'
 
@@ -56,6 +57,7 @@ export function appendInTransaction(parts: WriteParts, batch: AppendBatch): Appe
   if (advances) chain.close(batch.through)
   summaries.advance(state.id, batch.through, batch.changes.length)
   tally.write(clusterId)
+  forgetSumsOfOverlap(statements, clusterId, state, first?.ms ?? null)
   epochs.moveCursor(state.id, batch.through, first, first === null ? null : lastMs)
   if (batch.changes.length > 0) counters.bump(clusterId, 'changes', `${batch.epoch}:${batch.through}`)
   return { appended: batch.changes.length, cursor: batch.through }

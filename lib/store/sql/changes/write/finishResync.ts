@@ -5,6 +5,7 @@ import type { BuiltLinks, ChainWriter } from '../../chain/chainWriter'
 import type { EpochState } from '../../clusters/epochs'
 import { createYielder, type Yielder } from '../../engine/yielder'
 import { changesPerSummaryPage } from '../../summaries/summaryWriter'
+import { forgetSumsOfOverlap } from '../sums/periodSums'
 import type { WriteParts } from './append'
 import { recordGap } from './recordGap'
 import { readStagedRows } from './stagedRows'
@@ -59,6 +60,7 @@ export async function finishResync(
       summaries.begin(state.id, state.cursor)
       // Pack only the first summaries into pages here. Later appends pack the rest.
       summaries.advance(state.id, end.through, changesPerSummaryPage)
+      forgetSumsOfOverlap(statements, cluster.id, state, staged.lastMs)
       epochs.moveCursor(state.id, end.through, staged.first, staged.lastMs)
       counters.bump(cluster.id, 'changes', `${epoch}:${end.through}`)
       return true

@@ -1,0 +1,158 @@
+import type { TimeSpan } from '../../../../core/time/timeSpan'
+import { codeOf, dimensionCodes, FIRST_INSIGNIFICANT, ORIGIN_WATCH, sumCodes } from '../../../codes'
+import type { ActivityBy, ClusterRef } from '../../../store'
+import { blob, int, optional } from '../../engine/columns'
+import { nextTurn } from '../../engine/readTurns'
+import type { ReadParts } from '../changeColumns'
+import { decodeCounts, periodWidthsMs, type SumDimension, type Tally } from '../sums/periodSums'
+import { coarseWidth, NO_LABEL } from '../write/activityWriter'
+
+/** Reads counts by label and bucket, in batches. A label can have several rows for one bucket. */
+
+/** How many rollup buckets, revisions of changes, or periods one statement reads. A period of keys can be large. */
+const bucketsPerBatch = 500
+const revisionsPerBatch = 5_000n
+const periodsPerBatch = { keys: 24, others: 1_200 }
+
+type Tallies = AsyncIterable<Tally[]>
+
+/** A bucket width that is larger than any range. */
+export const singleBucketMs = 10_000_000_000_000
+
+export const labelSql: Readonly<Record<ActivityBy, string>> = {
+  resource: `coalesce(k.resource_id, ${NO_LABEL})`,
+  namespace: `coalesce(k.namespace_id, ${NO_LABEL})`,
+  manager: `coalesce(c.manager_id, ${NO_LABEL})`,
+  op: 'c.op',
+  significance: 'c.significance',
+  key: 'c.key_id',
+}
+
+export function createTallyReader({ statements, epochs }: Pick<ReadParts, 'statements' | 'epochs'>) {
+  const { dialect } = statements
+
+  async function* rolledUp(
+    cluster: ClusterRef,
+    by: ActivityBy,
+    width: number,
+    range: TimeSpan,
+    bucketMs: number,
+  ): Tallies {
+    const widthMs = width * 1000
+    const dimension = codeOf<string>(dimensionCodes, by)
+    const select = statements
+      .select({
+        label: int('label_id'),
+        startMs: int(`bucket * ${widthMs} / ${bucketMs} * ${bucketMs} AS start_ms`),
+        changes: int('sum(changes)'),
+        bytes: int('sum(bytes)'),
+        meaningless: int('sum(meaningless)'),
+      })
+      .from(`activity WHERE cluster_id = ? AND width = ? AND dimension = ? AND bucket >= ? AND bucket < ?
+       GROUP BY label_id, start_ms`)
+    const end = Math.ceil(range.toMs / widthMs)
+    const start = Math.floor(range.fromMs / widthMs)
+    if (end - start <= bucketsPerBatch)
+      return yield await statements.together(select, cluster.id, width, dimension, start, end)
+    const bounds = rollupBounds(cluster, width, dimension)
+    if (bounds === null) return
+    for (let at = Math.max(bounds.first, start); at < Math.min(end, bounds.last + 1); ) {
+      const next = Math.min(end, at + bucketsPerBatch)
+      yield select.all(cluster.id, width, dimension, at, next)
+      at = next
+      await nextTurn()
+    }
+  }
+
+  function rollupBounds(cluster: ClusterRef, width: number, dimension: number) {
+    const edge = (direction: 'ASC' | 'DESC') =>
+      `(SELECT bucket FROM activity WHERE cluster_id = @id AND width = @width AND dimension = @dimension
+        ORDER BY bucket ${direction} LIMIT 1)`
+    const bounds = optional({ first: int(edge('ASC')), last: int(edge('DESC')) })
+    return statements.selectExpressions(bounds).get({ id: cluster.id, width, dimension }) ?? null
+  }
+
+  async function* counted(
+    cluster: ClusterRef,
+    by: ActivityBy,
+    range: TimeSpan,
+    bucketMs: number,
+    label = labelSql[by],
+  ): Tallies {
+    const select = statements
+      .select({
+        label: int(`${label} AS label`),
+        startMs: int(`c.at_ms / ${bucketMs} * ${bucketMs} AS start_ms`),
+        changes: int('count(*)'),
+        bytes: int('sum(c.value_bytes)'),
+        meaningless: int(`count(CASE WHEN c.significance >= ${FIRST_INSIGNIFICANT} THEN 1 END)`),
+      })
+      .from(`change AS c ${by === 'resource' || by === 'namespace' ? dialect.lookupJoin('key', 'k', 'k.id = c.key_id') : ''}
+       WHERE c.epoch_id = ? AND c.revision >= ? AND c.revision <= ? AND c.origin = ${ORIGIN_WATCH} GROUP BY label, start_ms`)
+    for (const epoch of epochs.all(cluster.id)) {
+      const within = epochs.revisionsWithin(epoch, range.fromMs, range.toMs - 1)
+      for (let from = within?.from ?? 0n; within !== null && from <= within.to; from += revisionsPerBatch) {
+        const last = from + revisionsPerBatch - 1n
+        yield select.all(epoch.id, from, last < within.to ? last : within.to)
+        await nextTurn()
+      }
+    }
+  }
+
+  /** Covers the range with the widest stored periods that fit into its buckets. `countRest` counts what they leave. */
+  async function* summed(
+    cluster: ClusterRef,
+    dimension: SumDimension,
+    range: TimeSpan,
+    bucketMs: number,
+    countRest: (part: TimeSpan) => Tallies,
+    widthsMs: readonly number[] = periodWidthsMs.filter((ms) => bucketMs === singleBucketMs || bucketMs % ms === 0),
+  ): Tallies {
+    const [widthMs, ...narrower] = widthsMs
+    if (widthMs === undefined) return yield* countRest(range)
+    const between = (fromMs: number, toMs: number) =>
+      fromMs < toMs ? summed(cluster, dimension, { fromMs, toMs }, bucketMs, countRest, narrower) : []
+    const limit = dimension === 'kept key' ? periodsPerBatch.keys : periodsPerBatch.others
+    const select = statements
+      .select({ endMs: int, counts: blob })
+      .from(`period_sum WHERE cluster_id = ? AND width_ms = ? AND dimension = ? AND end_ms >= ? AND end_ms <= ?
+        ORDER BY end_ms LIMIT ${limit}`)
+    const lastEndMs = Math.floor(range.toMs / widthMs) * widthMs
+    let doneMs = range.fromMs
+    while (doneMs + widthMs <= lastEndMs) {
+      const periods = select.all(
+        cluster.id,
+        widthMs,
+        codeOf(sumCodes, dimension),
+        Math.ceil(doneMs) + widthMs,
+        lastEndMs,
+      )
+      for (const { endMs, counts } of periods) {
+        const startMs = endMs - widthMs
+        if (doneMs < startMs) yield* between(doneMs, startMs)
+        yield decodeCounts(counts, Math.floor(startMs / bucketMs) * bucketMs)
+        doneMs = endMs
+      }
+      if (periods.length < limit) break
+      await nextTurn()
+    }
+    yield* between(doneMs, range.toMs)
+  }
+
+  return {
+    counted,
+    /** Counts the changes that retention has kept. `label` may merge the labels that the caller does not need. */
+    kept(cluster: ClusterRef, by: ActivityBy, range: TimeSpan, bucketMs: number, label?: string): Tallies {
+      const count = (part: TimeSpan) => counted(cluster, by, part, bucketMs, label)
+      const dimension = sumCodes.find((name) => name === `kept ${by}`)
+      return dimension === undefined ? count(range) : summed(cluster, dimension, range, bucketMs, count)
+    },
+    /** Reads the totals that outlive the changes, from the rollup whose buckets have `width` seconds. */
+    written(cluster: ClusterRef, by: Exclude<ActivityBy, 'key'>, width: number, range: TimeSpan, bucketMs: number) {
+      const read = (part: TimeSpan) => rolledUp(cluster, by, width, part, bucketMs)
+      // A shorter range takes one statement, which all clusters can share.
+      const isLong = width === coarseWidth && range.toMs - range.fromMs > bucketsPerBatch * width * 1000
+      return isLong ? summed(cluster, by, range, bucketMs, read) : read(range)
+    },
+  }
+}

@@ -1,0 +1,9 @@
+-- The counts of each closed hour and day (ADR 0103). The hourly census covers existing rows in the background.
+CREATE TABLE "period_sum" (
+    "cluster_id" INTEGER NOT NULL,
+    "width_ms" INTEGER NOT NULL,
+    "dimension" INTEGER NOT NULL,
+    "end_ms" BIGINT NOT NULL,
+    "counts" BLOB NOT NULL,
+    PRIMARY KEY ("cluster_id", "width_ms", "dimension", "end_ms")
+);
