@@ -297,7 +297,10 @@ export interface StoreReader
   /** The time of the newest change at or below the revision. */
   timeOf(cluster: ClusterRef, epoch: number, revision: bigint): Promise<number | null>
 
-  /** With `withoutSummaries`, every summary is null. They are most of the cost of changes that lie far apart. */
+  /**
+   * With `withoutSummaries`, every summary is null. They are most of the cost of changes that lie far apart. A filter
+   * by `text` or `mark` needs them.
+   */
   changes(
     cluster: ClusterRef,
     filter: ChangeFilter,
