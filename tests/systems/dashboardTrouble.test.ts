@@ -110,7 +110,7 @@ describe.each(['direct', 'kube'])('a stuck rollout among 500 workloads, recorded
       .first()
       .waitFor()
     await charts.getByRole('link', { name: /^\d+ other workloads/ }).waitFor()
-    await page.getByText('Examining the cluster…').waitFor({ state: 'detached' })
+    await page.getByText('Examining…').waitFor({ state: 'detached' })
     expect(await charts.locator('.overview-workloads a').first().textContent()).toBe('default/stuck')
     await charts.getByText(/default\/stuck Progressing, 3 of 3 ready, 1 updated/).waitFor()
     expect(await bottomOf(lanes)).toBeLessThan(900)

@@ -42,7 +42,7 @@ export function ProblemsPanel({
     <section className="problems-panel" aria-label="Problems" data-empty={open.length === 0}>
       <div className="problems-head">
         <h2>Problems</h2>
-        <small>{isExamining ? 'Examining the cluster…' : open.length > 0 ? `${open.length} open` : none}</small>
+        <small>{isExamining ? 'Examining…' : open.length > 0 ? `${open.length} open` : none}</small>
         {hidden > 0 && (
           <button type="button" className="link text-xs" onClick={() => setShowsAll(!showsAll)}>
             {showsAll ? 'Show fewer' : `Show ${hidden} more`}

@@ -13,7 +13,7 @@ export function withShares(parts: readonly ActivitySeries[], isPruned = false) {
   const stack = parts.map((part) => ({
     ...part,
     name: part.isOther ? 'all others' : part.name,
-    note: formatShare(part.total / total),
+    note: part.total < total && part.total / total > 0.99 ? '> 99%' : formatShare(part.total / total),
   }))
   const [largest] = stack
   if (total === 0 || largest === undefined) return { stack: [], summary: undefined }
@@ -21,8 +21,19 @@ export function withShares(parts: readonly ActivitySeries[], isPruned = false) {
   return { stack, summary }
 }
 
+/** Describes the leader changes. A loss of the leader becomes a change only with the next election, so it comes first. */
+export function leaderSummary(...facts: Parameters<typeof changesSummary>): string {
+  const [, states, span, nowMs] = facts
+  const begun = states.filter(({ from }) => Date.parse(from) <= span.toMs)
+  const endMsOf = (role: MemberState['state']) =>
+    Math.max(0, ...begun.filter(({ state }) => state === role).map(({ to }) => Date.parse(to)))
+  const ledMs = endMsOf('leader')
+  const isLost = ledMs > 0 && ledMs < Math.min(span.toMs, endMsOf('no-leader'))
+  return `${isLost ? `No leader was seen after ${formatTimestamp(ledMs, nowMs)}. ` : ''}${changesSummary(...facts)}`
+}
+
 /** Counts the leader changes. Without any, it says for how long the leader is known to have led. */
-export function leaderSummary(
+function changesSummary(
   all: readonly LeaderChange[],
   states: readonly MemberState[],
   span: TimeSpan,

@@ -47,3 +47,27 @@ it('counts only the leader changes of the range, and does not say "none" about a
   expect(summary([changeAt(300_000)], leading)).toMatch(/^None observed in this range. a was already the leader/)
   expect(summary([], [])).toMatch(/^Unknown/)
 })
+
+it('says that the leader is lost, unless another was seen afterwards or the range ends before', () => {
+  const state = (name: string, role: string, fromMs: number, toMs: number) => ({
+    memberId: name,
+    name,
+    state: role,
+    term: '2',
+    from: iso(fromMs),
+    to: iso(toMs),
+  })
+  const lost = [state('a', 'leader', 0, 150_000), state('b', 'no-leader', 151_000, 170_000)]
+  const summary = (states, toMs = span.toMs) => leaderSummary([], states, { ...span, toMs }, 400_000)
+  expect(summary(lost)).toMatch(/^No leader was seen after \d\d:\d\d:30\. /)
+  expect(summary([...lost, state('b', 'leader', 170_000, 200_000)])).not.toContain('No leader')
+  expect(summary(lost, 140_000)).not.toContain('No leader')
+})
+
+it('does not round the share of the largest writer up to all', () => {
+  const { stack } = withShares([
+    { name: 'events', total: 999 },
+    { name: 'deployments', total: 1 },
+  ])
+  expect(stack.map(({ note }) => note)).toEqual(['> 99%', '< 1%'])
+})
