@@ -5,10 +5,13 @@ import { problemOf, retryAfterOf } from '../../http/problem'
 
 const noStore = { 'cache-control': 'no-store' }
 
-export function jsonResponse(body: unknown, headers = new Headers()): Response {
+export const jsonResponse = (body: unknown, headers?: Headers): Response =>
+  jsonTextResponse(stringifyExactJson(body), headers)
+
+export function jsonTextResponse(json: string, headers = new Headers()): Response {
   for (const [name, value] of Object.entries({ ...noStore, 'content-type': 'application/json' }))
     headers.set(name, value)
-  return new Response(stringifyExactJson(body), { headers })
+  return new Response(json, { headers })
 }
 
 export function textResponse(text: string, status = 200, contentType = 'text/plain; charset=utf-8'): Response {

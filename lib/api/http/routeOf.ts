@@ -1,7 +1,9 @@
 import type { z } from 'zod'
 import { type Caller, checkPermissions } from '../../access'
 import { type ApiEndpoint, type EndpointName, endpoints, type InputOf, type RequiredPermissions } from '../../contract'
+import { recentAnswer } from '../../contract/api/constants'
 import { type Route, routes } from '../../contract/api/routes'
+import { stringifyExactJson } from '../../core/json/exactJson'
 import type { Method } from '../../core/sharedRouter'
 import { traced } from '../../core/tracing'
 import { loopbackHostPolicy } from '../../http/hostPolicy'
@@ -19,13 +21,15 @@ import { parseBody } from './parseBody'
 import { parsePath, parseQuery } from './parseRequest'
 import { type RawHandler, type RawName, rawHandlers } from './rawHandlers'
 import { releaseWhenSent } from './releaseWhenSent'
-import { errorResponse, jsonResponse, problemResponse } from './responses'
+import { errorResponse, jsonResponse, jsonTextResponse, problemResponse } from './responses'
 import { checkWrite } from './writeGuard'
 
 type Handler = (request: Request, pathParams: Record<string, string>) => Promise<Response>
 export type Methods = Record<Method, Handler>
 
 const readDeadlineMs = 60_000
+/** Only recorded data is shared. Sessions, users and settings are always read for each request. */
+const sharedPaths = /^\/api\/v1\/(clusters|overview|changes|alerts)(\/|$)/
 
 type JsonName = keyof typeof handlers
 const jsonHandlers: Handlers<JsonName, WriteScope> = handlers
@@ -48,11 +52,20 @@ const rawHandler = <N extends RawName>(name: N) => endpointHandler<N>(name, rawH
 function jsonHandler<N extends JsonName>(name: N): Handler {
   return endpointHandler(name, async (services, input, request) => {
     const query = await jsonHandlers[name]()
-    const run = () => query(scopeOf(services, request.signal), input)
-    if (request.method !== 'GET' || services.cancellable === undefined) return jsonResponse(await run())
+    const run = (signal: AbortSignal) => query(scopeOf(services, signal), input)
+    const { cancellable, answers, caller } = services
+    if (request.method !== 'GET' || cancellable === undefined) return jsonResponse(await run(request.signal))
     // Endpoints with a concurrency limit, such as verification, are slow by design and have no deadline.
-    const { slotPool }: Pick<ApiEndpoint, 'path' | 'slotPool'> = endpoints[name]
-    return jsonResponse(await services.cancellable(request.signal, slotPool === undefined ? readDeadlineMs : null, run))
+    const { slotPool, path }: Pick<ApiEndpoint, 'path' | 'slotPool'> = endpoints[name]
+    const read = (signal: AbortSignal) =>
+      cancellable(signal, slotPool === undefined ? readDeadlineMs : null, () => run(signal))
+    if (slotPool !== undefined || !sharedPaths.test(path)) return jsonResponse(await read(request.signal))
+    const shared = {
+      id: `${JSON.stringify(caller)} ${request.url}`,
+      signal: request.signal,
+      acceptsReady: request.headers.get('cache-control') === recentAnswer,
+    }
+    return jsonTextResponse(await answers.answer(shared, async (signal) => stringifyExactJson(await read(signal))))
   })
 }
 
@@ -121,6 +134,8 @@ function guarded(name: string, handler: Handler): Handler {
       return result
     })
     serverContextIfProvided()?.requests.add(name, response.status)
+    // The announcement of a write can arrive after the writer's next request.
+    if (request.method !== 'GET') serverContextIfProvided()?.answers.end()
     return response
   }
 }

@@ -97,3 +97,9 @@ export const noMetricsMessage = 'Metrics are not recorded'
 /** The collector lists this in a cluster's `restrictions`. The UI also warns of it, because the history lacks keys. */
 export const v2InUseMessage =
   'Clients write through the v2 API, whose keys are not recorded. For Patroni, use etcd3 instead of etcd'
+
+/** With this Cache-Control header, a request accepts the answer that an equal request has just received. */
+export const recentAnswer = 'max-age=1'
+
+/** Every screen needs these, so a page lets the browser fetch them while its scripts are still loading. */
+export const preloadedRoutes = ['clusters', 'session'] as const

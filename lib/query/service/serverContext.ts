@@ -5,6 +5,7 @@ import { AppError } from '../../core/errors'
 import { steadyClock } from '../../core/time/steadyClock'
 import { Admission } from '../../http/admission'
 import type { HostPolicy } from '../../http/hostPolicy'
+import { SharedAnswers } from '../../http/sharedAnswers'
 import { LiveHub } from '../../live'
 import type { AuditStore } from '../../store'
 import type { OperatorWriter } from '../../store/interfaces/operator'
@@ -65,6 +66,7 @@ export interface ServerContext extends ServerContextInput {
   readonly live: LiveHub
   readonly requests: RequestCounts
   readonly admission: Admission
+  readonly answers: SharedAnswers
   readonly loopDelay: IntervalHistogram
 }
 
@@ -88,10 +90,13 @@ export function provideServerContext(input: ServerContextInput): () => void {
     live: new LiveHub(input.reader),
     requests: new RequestCounts(),
     admission: new Admission(),
+    answers: new SharedAnswers(steadyClock),
     loopDelay,
   }
   provided = serverContext
+  const stopListening = input.reader.onCommit(() => serverContext.answers.end())
   return () => {
+    stopListening()
     loopDelay.disable()
     serverContext.live.close()
     if (provided === serverContext) provided = null
@@ -102,7 +107,7 @@ export function provideServerContext(input: ServerContextInput): () => void {
 export function updateServerContext(
   changed: Pick<ServerContextInput, 'reader' | 'audit' | 'notify' | 'settings'>,
 ): void {
-  Object.assign(serverContext(), changed)
+  Object.assign(serverContext(), changed).answers.end()
 }
 
 export function serverContextIfProvided(): ServerContext | null {
