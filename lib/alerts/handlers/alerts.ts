@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { InputOf, ResponseOf } from '../../contract'
+import type { alertsQuery, InputOf, ResponseOf } from '../../contract'
 import { AppError } from '../../core/errors'
 import { pageFrom, readCursor, writeCursor } from '../../query/common/pageCursor'
 import { clusterOf, type Scope, type WriteScope } from '../../query/common/scope'
@@ -10,7 +10,7 @@ const alertPosition = z.tuple([z.number().int(), z.string().max(200)])
 const eventPosition = z.tuple([z.number().int().min(0)])
 
 /** Lists pending, firing and resolved alerts, newest first. Cancelled alerts appear only in the alert history. */
-export async function alerts(scope: Scope, input: InputOf<'alerts'>): Promise<ResponseOf<'alerts'>> {
+export async function alerts(scope: Scope, input: z.output<typeof alertsQuery>): Promise<ResponseOf<'alerts'>> {
   const position = readCursor(input.cursor, 'alerts', alertPosition)
   const clusterId = input.cluster === undefined ? undefined : (await clusterOf(scope, input.cluster)).id
   // A resolved alert is never silenced.

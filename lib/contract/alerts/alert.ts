@@ -69,6 +69,19 @@ export const alertsQuery = z.object({
   ...pageParams,
 })
 
+export const alertCountsResponse = z.object({
+  items: z.array(
+    z.object({
+      cluster: clusterName,
+      state: z.enum(['pending', 'firing']),
+      rule: z.string(),
+      severity,
+      count: z.number().int().describe('The firing alerts of a rule about single changes count as one.'),
+    }),
+  ),
+})
+export type AlertCount = z.infer<typeof alertCountsResponse>['items'][number]
+
 /** One state transition or acknowledgement of an alert. */
 export const alertEvent = z.object({
   id: z.string(),

@@ -14,7 +14,14 @@ import {
   userLink,
 } from '../access/access'
 import { operatorLogQuery, operatorLogResponse } from '../access/operatorLog'
-import { acknowledgeInput, alert, alertEvent, alertHistoryQuery, alertsQuery } from '../alerts/alert'
+import {
+  acknowledgeInput,
+  alert,
+  alertCountsResponse,
+  alertEvent,
+  alertHistoryQuery,
+  alertsQuery,
+} from '../alerts/alert'
 import {
   alertRule,
   alertRuleInput,
@@ -87,6 +94,7 @@ import {
   authorsResponse,
   changesQuery,
   changesResponse,
+  changeTimesResponse,
   diffQuery,
   diffResponse,
   exportChangesQuery,
@@ -96,6 +104,7 @@ import {
   keysResponse,
   progressQuery,
   progressResponse,
+  searchParams,
   valueQuery,
   valueResponse,
   verifyQuery,
@@ -284,7 +293,7 @@ export const endpoints = {
   allChanges: jsonEndpoint(
     routes.allChanges,
     'List changes across clusters, newest first',
-    allChangesQuery.extend(groupingParams),
+    allChangesQuery.extend({ ...groupingParams, ...searchParams }),
     allChangesResponse,
   ),
   searchClusters: jsonEndpoint(
@@ -457,7 +466,18 @@ export const endpoints = {
   },
   ledger: clusterEndpoint(routes.ledger, 'List top writers', topWritersQuery, topWritersResponse),
   search: clusterEndpoint(routes.search, 'Search objects, revisions and leader changes', searchQuery, searchResponse),
-  changes: clusterEndpoint(routes.changes, 'List changes', changesQuery.extend(groupingParams), changesResponse),
+  changes: clusterEndpoint(
+    routes.changes,
+    'List changes',
+    changesQuery.extend({ ...groupingParams, ...searchParams }),
+    changesResponse,
+  ),
+  changeTimes: clusterEndpoint(
+    routes.changeTimes,
+    'List the times and types of the newest 1,000 matching changes',
+    changesQuery.omit({ order: true, limit: true, cursor: true }),
+    changeTimesResponse,
+  ),
   keys: clusterEndpoint(routes.keys, 'List the keys under a prefix at a point in time', keysQuery, keysResponse),
   value: clusterEndpoint(routes.value, 'Get the value of a key at a point in time', valueQuery, valueResponse),
   history: clusterEndpoint(routes.history, 'List the versions of a key, newest first', historyQuery, historyResponse),
@@ -595,6 +615,12 @@ export const endpoints = {
   },
   alerts: jsonEndpoint(routes.alerts, 'List alerts, newest first', alertsQuery, pageOf(alert)),
   alert: itemEndpoint(routes.alert, 'Get an active or resolved alert', alertParams, alert),
+  alertCounts: jsonEndpoint(
+    routes.alertCounts,
+    'Count the pending and firing alerts that are neither silenced nor inhibited',
+    none,
+    alertCountsResponse,
+  ),
   alertHistory: jsonEndpoint(
     routes.alertHistory,
     'List alert state transitions, newest first',

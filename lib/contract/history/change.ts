@@ -101,6 +101,10 @@ export const changesResponse = pageOf(change).extend({
   valuesSearchedUntil,
   search: stoppedSearch,
 })
+export const changeTimesResponse = z.object({
+  items: z.array(change.pick({ at: true, op: true, significance: true })).describe('Newest first.'),
+  truncated: z.boolean().describe('True if older changes match too.'),
+})
 export const historyResponse = pageOf(change).extend({
   meant,
   removed: z.array(removedChanges).describe('Changes to this key that retention removed, newest first.'),
@@ -140,6 +144,13 @@ export const changesQuery = z.object({
   ...pageParams,
 })
 
+export const searchParams = {
+  values: z
+    .enum(['true', 'false'])
+    .optional()
+    .describe('With false, `q` does not search changed fields and lines, which is much faster.'),
+}
+
 /** The epoch of a revision in `at`, `from` or `to`. Defaults to the newest. Times do not need an epoch. */
 const epochParam = z.coerce.number().int().min(1).optional()
 
@@ -148,6 +159,10 @@ export const keysQuery = z.object({
   prefixBase64: z.string().max(3000).optional().describe('Use instead of prefix if the prefix is not valid UTF-8.'),
   at: atParam.default('now'),
   delimiter: z.string().length(1).optional(),
+  descend: z
+    .enum(['true', 'false'])
+    .optional()
+    .describe('While the prefix has only one branch and no key, lists that branch instead. It needs `delimiter`.'),
   digests: z.enum(['true', 'false']).optional().describe('Adds sha256 or fingerprint to each key.'),
   epoch: epochParam,
   ...pageParams,
@@ -177,7 +192,11 @@ export const keyItem = z.union([
   }),
 ])
 export type KeyItem = z.infer<typeof keyItem>
-export const keysResponse = pageOf(keyItem).extend({ thinned, meant })
+export const keysResponse = pageOf(keyItem).extend({
+  thinned,
+  meant,
+  descendedTo: z.string().optional().describe('The prefix that was listed, if `descend` chose a deeper one.'),
+})
 
 /** `key` as text, or `keyBase64` for a key that is not UTF-8. */
 const oneKey = { key: z.string().min(1).max(2000).optional(), keyBase64: z.string().min(1).max(3000).optional() }

@@ -202,6 +202,8 @@ const listOf = z
   .transform((text) => text.split(',').filter((part) => part !== ''))
   .optional()
 
+const detail = z.enum(['brief', 'full']).optional()
+
 export const workloadsQuery = z.object({
   at: atParam.default('now'),
   epoch: z.coerce.number().int().min(1).optional(),
@@ -210,6 +212,7 @@ export const workloadsQuery = z.object({
   status: listOf.describe('Comma-separated statuses. notCurrent matches every status except Current.'),
   health: listOf.describe('Comma-separated health values.'),
   key: z.string().max(2000).optional().describe('Returns only the workload with this etcd key.'),
+  detail: detail.describe('With brief, `steps` has only the worst and the last step of each thirtieth of the range.'),
   runs: z
     .enum(['all', 'grouped'])
     .optional()
@@ -297,6 +300,13 @@ export const workloadParams = z.object({
 
 export const workloadQuery = z.object({
   from: instantParam.optional().describe('Defaults to the start of the recorded history.'),
+  fit: z
+    .enum(['true', 'false'])
+    .optional()
+    .describe(
+      'Starts the range a little before the latest rollout and the present problem, if any, instead of at `from`.',
+    ),
+  detail: detail.describe('With brief, long lists are shortened. See `brief`.'),
   to: instantParam.default('now'),
   epoch: z.coerce.number().int().min(1).optional(),
 })
@@ -524,6 +534,22 @@ export const workloadResponse = z.object({
   ),
   pods: z.array(workloadPod).describe('The newest 500 Pods, oldest first.'),
   podsTotal: z.number().int(),
+  brief: z
+    .object({
+      pods: z.number().int().describe('The length of the full list. Only the first 16 Pods of the page are listed.'),
+      existingPods: z.number().int().describe('How many of those exist at the end of the range.'),
+      rollouts: z.number().int().describe('The length of the full list. Only the newest 50 are listed.'),
+      hasMoreEvents: z.boolean().describe('Only the newest 50 events are listed.'),
+      intervalMs: z
+        .number()
+        .int()
+        .nullable()
+        .describe(
+          'If set, `timeline` or the steps of a Service have only the worst and the last step of each such interval.',
+        ),
+    })
+    .optional()
+    .describe('Set for `detail=brief`, which also leaves `ownership` empty.'),
   events: z.array(workloadEvent).describe('Up to 200 events for the workload and the objects it owns, newest first.'),
   eventsCluster: z
     .string()
@@ -544,6 +570,7 @@ export const workloadSummaryQuery = z.object({
   from: instantParam.default('-24h'),
   to: instantParam.default('now'),
   by: z.enum(['namespace', 'kind']).default('namespace'),
+  detail: detail.describe('With brief, the lines have fewer points, and only the first 50 groups are listed.'),
   epoch: z.coerce.number().int().min(1).optional(),
 })
 
@@ -585,6 +612,7 @@ export const workloadSummaryResponse = z.object({
       'Replicas of all Deployments, StatefulSets and DaemonSets over time. Each counts at most its desired number as ' +
         'available. Both lists are empty if there is no such workload.',
     ),
+  omittedGroups: z.number().int().optional().describe('The number of further groups, with `detail=brief`.'),
   groups: z
     .array(workloadGroup)
     .describe('Sorted by the number of workloads that are Progressing or Degraded, highest first, then by label.'),

@@ -51,7 +51,7 @@ export async function allChanges(scope: Scope, input: InputOf<'allChanges'>): Pr
         cluster,
         { ...filter, ...before },
         page,
-        valuesPerRequest / clusters.length,
+        input.values === 'false' ? 0 : valuesPerRequest / clusters.length,
       )
       search.rows.push(...found.rows)
       search.unsearched ??= found.unsearched

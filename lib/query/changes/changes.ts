@@ -19,11 +19,14 @@ export async function changes(scope: Scope, input: InputOf<'changes'>): Promise<
   const filter = await changeFilter(scope, cluster, input)
   const kind = `changes-${input.order}`
   const after = readCursor(input.cursor, kind, positionShape)
-  const { rows, unsearched } = await findChanges(scope, cluster, filter, {
-    order: input.order,
-    limit: input.limit + 1,
-    after: after && { epoch: after[0], revision: BigInt(after[1]), ordinal: after[2] },
-  })
+  const position = after && { epoch: after[0], revision: BigInt(after[1]), ordinal: after[2] }
+  const { rows, unsearched } = await findChanges(
+    scope,
+    cluster,
+    filter,
+    { order: input.order, limit: input.limit + 1, after: position },
+    input.values === 'false' ? 0 : undefined,
+  )
   const kinds = await kindNames(scope, cluster)
   const byOf = await authorsOf(scope, cluster, rows)
   const itemOf = (row: ChangeRow) => changeItem(row, kinds, byOf(row))
@@ -42,7 +45,7 @@ export async function changes(scope: Scope, input: InputOf<'changes'>): Promise<
 }
 
 /** The filter parameters shared by the single-cluster and all-clusters change lists. */
-export type FilterParams = Omit<InputOf<'changes'>, 'cluster' | 'order' | 'limit' | 'cursor'>
+export type FilterParams = Omit<InputOf<'changes'>, 'cluster' | 'order' | 'limit' | 'cursor' | 'values'>
 
 /** Converts request parameters to a store filter, and resolves resource names for this cluster. */
 export async function changeFilter(

@@ -13,11 +13,26 @@ import { clusterOf, type Scope } from '../common/scope'
 
 type Branch = { prefix: Uint8Array; count: number; valueBytes: number }
 
+/** The maximum number of single-child levels, such as `/` and `/registry/`, that are skipped. */
+const maxDescent = 6
+
 /** The cursor pins the revision, so that the pages of `at=now` stay consistent during writes. */
 const cursorShape = z.tuple([z.number().int().min(0), digits, z.string().regex(/^[A-Za-z0-9_-]*$/)])
 
 /** Lists the keys under a prefix at a point in history, in key order. A delimiter groups them into branches. */
 export async function keys(scope: Scope, input: InputOf<'keys'>): Promise<ResponseOf<'keys'>> {
+  let level = await keysBelow(scope, input)
+  for (let depth = 0; input.descend === 'true' && input.cursor === undefined && depth < maxDescent; depth++) {
+    const [only, ...others] = level.items
+    const isOnlyBranch = only !== undefined && 'prefix' in only && others.length === 0 && level.nextCursor === null
+    if (!isOnlyBranch || only.prefixBase64 !== undefined) break
+    const deeper = { ...input, prefix: only.prefix, prefixBase64: undefined }
+    level = { ...(await keysBelow(scope, deeper)), descendedTo: only.prefix }
+  }
+  return level
+}
+
+async function keysBelow(scope: Scope, input: InputOf<'keys'>): Promise<ResponseOf<'keys'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const kind = input.delimiter === undefined ? 'keys' : 'tree'
   const cursor = readCursor(input.cursor, kind, cursorShape)

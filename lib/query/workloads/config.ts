@@ -19,11 +19,11 @@ export async function workloadConfig(
   scope: Scope,
   cluster: ClusterRow,
   span: EpochSpan,
-  pods: readonly WorkloadPod[],
+  existingPods: readonly Pick<WorkloadPod, 'key'>[],
 ): Promise<ConfigItem[]> {
   const versions = new ConfigVersions(scope, cluster, { epoch: span.epoch, revision: span.to })
   const items: PodConfigItem[] = []
-  for (const pod of pods.filter(({ to }) => to === null).slice(-maxPods)) {
+  for (const pod of existingPods.slice(-maxPods)) {
     const row = (await exactValueAt(scope.reader, cluster, span.epoch, bytesOfText(pod.key), span.to)) ?? null
     const prefix = pod.key.slice(0, pod.key.lastIndexOf('pods/'))
     if (row !== null && row.op !== 'delete') items.push(...(await configItemsOf(row, prefix, versions)))

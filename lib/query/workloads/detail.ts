@@ -1,10 +1,12 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import { AppError } from '../../core/errors'
+import { durationSince } from '../../core/time/fittedRange'
 import { timeOf } from '../../core/time/instant'
 import type { StoredKeyName, TrackedRow, WorkloadStepRow } from '../../store/interfaces/workloads'
 import type { ClusterRow } from '../../store/store'
-import { descendantsOf } from '../../workloads/descendants'
+import { descendantsOf, endedBy, textOfKey } from '../../workloads/descendants'
 import { clusterOf, type Scope } from '../common/scope'
+import { briefIntervals, briefLimits, firstPods, intervalMsOf, thinnedSteps } from './brief'
 import { workloadCauseOf } from './cause'
 import { staleConfig, workloadConfig } from './config'
 import { eventsAbout } from './events'
@@ -12,33 +14,59 @@ import { identityOf, shownStatus, stepReplicaCounts, textOrNull, workloadItems }
 import { podLanes } from './podLanes'
 import { withPodRejections } from './podRejections'
 import { relatedObjectsOf } from './relatedObjects'
-import { rolloutItems } from './rolloutItems'
+import { rolloutItems, rolloutsIn } from './rolloutItems'
 import { convergedBy, percentilesOf, rolloutsAsOf } from './rolloutSpans'
 import { workloadServices } from './services'
-import { type EpochSpan, removalsIn, spanOf } from './span'
+import { type EpochSpan, removalsIn, spanOf, startingAt } from './span'
 
 const maxSteps = 20_000
 
 export async function workload(scope: Scope, input: InputOf<'workload'>): Promise<ResponseOf<'workload'>> {
   const cluster = await clusterOf(scope, input.cluster)
-  const span = await spanOf(scope, cluster, input)
+  const requested = await spanOf(scope, cluster, input)
   const { reader } = scope
-  const source = { reader, cluster, span }
-  const { epoch, to } = span
+  const { epoch, to } = requested
   // This is read first, because the derivation can commit between the following reads.
   const derivedThrough = String((await reader.derivedThrough(cluster, epoch)) ?? 0n)
-  const found = await findWorkload(scope, cluster, span, input)
+  const found = await findWorkload(scope, cluster, requested, input)
+  const rollouts = rolloutsAsOf(await reader.rollouts(cluster, epoch, [found.keyId], to, 'run'), to)
+  const lastRollout = rollouts.at(-1)
+  const step = await reader.trackedStep(cluster, epoch, found.keyId, to)
+  const cause = step && (await workloadCauseOf(scope, cluster, requested, { ...found, step }))
+  const timesMs = [lastRollout?.startedMs, cause && step?.healthSinceMs].filter((ms) => ms != null)
+  const fitted = input.fit === 'true' ? durationSince(timesMs, scope.nowMs) : null
+  const span = fitted === null ? requested : await startingAt(scope, cluster, requested, `-${fitted}`)
+  const source = { reader, cluster, span }
   const read = await reader.workloadSteps(cluster, epoch, found.keyId, { from: span.from, to, limit: maxSteps + 1 })
   const steps = read.slice(-maxSteps)
   const last = steps.at(-1)
-  const exists = last !== undefined && last.status !== 'gone' && last.status !== 'unrecorded'
-  const current = exists ? await stateAt(scope, cluster, span, found) : null
-  const rollouts = rolloutsAsOf(await reader.rollouts(cluster, epoch, [found.keyId], to, 'run'), to)
-  const lastRollout = rollouts.at(-1)
+  const current = step && (await stateAt(scope, cluster, span, { ...found, step }))
+  const isBrief = input.detail === 'brief'
   const descendants = await descendantsOf(source, found.keyId)
-  const pods = await podLanes(source, descendants)
-  const config = await workloadConfig(scope, cluster, span, pods)
-  const services = await workloadServices(source, found)
+  const existingPods = descendants.pods.filter((pod) => !endedBy(pod, to))
+  const podKeys = existingPods.map(({ keyId }) => ({ key: textOfKey(descendants.names.get(keyId)) }))
+  const config = await workloadConfig(scope, cluster, span, podKeys)
+  let intervalMs: number | null = null
+  const shownSteps = (all: readonly WorkloadStepRow[]) => {
+    const shown = isBrief ? thinnedSteps(all, span, briefIntervals.chart) : all
+    if (shown.length < all.length) intervalMs = intervalMsOf(span, briefIntervals.chart)
+    return shown
+  }
+  const timeline = shownSteps(steps).map(timelineStep)
+  const services = await workloadServices(source, found, shownSteps)
+  const { events, eventsCluster } = await eventsAbout(
+    source,
+    found,
+    descendants,
+    isBrief ? briefLimits.events + 1 : undefined,
+  )
+  const brief = {
+    pods: descendants.pods.length,
+    existingPods: existingPods.length,
+    rollouts: rolloutsIn(rollouts, span).length,
+    hasMoreEvents: events.length > briefLimits.events,
+    intervalMs,
+  }
   return {
     ...identityOf(found),
     epoch,
@@ -46,19 +74,21 @@ export async function workload(scope: Scope, input: InputOf<'workload'>): Promis
     derivedThrough,
     ...(await removalsIn(source)),
     current: current && { ...current, insights: [...current.insights, ...staleConfig(config)] },
-    cause: exists ? await workloadCauseOf(scope, cluster, span, { ...found, step: last }) : null,
+    cause,
     deletedAt: last?.status === 'gone' ? timeOf(last.atMs) : null,
-    timeline: steps.map(timelineStep),
+    timeline,
     truncated: read.length > maxSteps,
-    rollouts: await rolloutItems(scope, cluster, span, found.key, rollouts),
+    rollouts: await rolloutItems(scope, cluster, span, found.key, rollouts, isBrief ? briefLimits.rollouts : undefined),
     lastRolloutAt: lastRollout === undefined ? null : timeOf(lastRollout.startedMs),
     converge: percentilesOf(convergedBy(rollouts, to)),
-    pods,
+    pods: await podLanes(source, isBrief ? { ...descendants, pods: firstPods(descendants.pods, to) } : descendants),
     podsTotal: descendants.podsTotal,
-    ...(await eventsAbout(source, found, descendants)),
+    ...(isBrief && { brief }),
+    events: isBrief ? events.slice(0, briefLimits.events) : events,
+    eventsCluster,
     config,
     services,
-    ...(await relatedObjectsOf(source, found, descendants, services)),
+    ...(await relatedObjectsOf(source, found, descendants, isBrief ? null : services)),
   }
 }
 
@@ -82,11 +112,9 @@ async function findWorkload(
   )
 }
 
-async function stateAt(scope: Scope, cluster: ClusterRow, span: EpochSpan, found: Omit<TrackedRow, 'step'>) {
+async function stateAt(scope: Scope, cluster: ClusterRow, span: EpochSpan, row: TrackedRow) {
   const point = { epoch: span.epoch, revision: span.to, atMs: span.toMs, uncovered: null }
-  const step = await scope.reader.trackedStep(cluster, span.epoch, found.keyId, span.to)
-  if (step === null) return null
-  const rows = await withPodRejections(scope.reader, cluster, point, [{ ...found, step }])
+  const rows = await withPodRejections(scope.reader, cluster, point, [row])
   const [item] = await workloadItems(scope, cluster, point, rows, null)
   return item ?? null
 }

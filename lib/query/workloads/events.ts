@@ -23,6 +23,7 @@ export async function eventsAbout(
   { reader, cluster, span }: SpanSource,
   workload: StoredKeyName & { kind: string },
   { intermediates, pods, names }: Descendants,
+  limit = maxEvents,
 ): Promise<Pick<WorkloadResponse, 'events' | 'eventsCluster'>> {
   const workloadName = workload.name ?? ''
   const prefix = prefixOf(workload)
@@ -35,7 +36,7 @@ export async function eventsAbout(
     const found: ObjectRow[] = []
     for (const start of [workloadName, ...others]) {
       const keys = prefixRange(`${prefix}events/${workload.namespace ?? 'default'}/${start}`)
-      found.push(...(await reader.lastVersions(source, epoch, keys, { from, to, limit: 4 * maxEvents })))
+      found.push(...(await reader.lastVersions(source, epoch, keys, { from, to, limit: 4 * limit })))
     }
     return found
   }
@@ -43,7 +44,7 @@ export async function eventsAbout(
     rows
       .flatMap((row) => eventOf(row, wanted))
       .sort((a, b) => (a.at < b.at ? 1 : a.at > b.at ? -1 : 0))
-      .slice(0, maxEvents)
+      .slice(0, limit)
 
   const events = listed(await versionsIn(cluster, span))
   const anyEvent = { resources: ['events'], epoch: span.epoch, fromRevision: span.from, toRevision: span.to }

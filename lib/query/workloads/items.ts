@@ -26,6 +26,7 @@ import type { ClusterRow } from '../../store/store'
 import { keptValueAt } from '../common/keptValue'
 import { readInBatches } from '../common/readInBatches'
 import type { Scope } from '../common/scope'
+import { briefIntervals, thinnedSteps } from './brief'
 import { knownUntil } from './deadlines'
 import { insightItem, insightMessage } from './insightItems'
 import { convergedBy, isScaling, rolloutsAsOf, spanOfRollout, usualDuration } from './rolloutSpans'
@@ -34,12 +35,18 @@ import type { TimedPoint } from './span'
 
 const maxSteps = 200
 
+interface StepsStart {
+  readonly revision: bigint
+  readonly atMs: number
+  readonly isBrief: boolean
+}
+
 export async function workloadItems(
   scope: Scope,
   cluster: ClusterRow,
   point: TimedPoint,
   storedRows: readonly TrackedRow[],
-  stepsFrom: bigint | null,
+  stepsFrom: StepsStart | null,
   runs?: { readonly counts: ReadonlyMap<number, number>; readonly failures: readonly FailedRun[] },
 ): Promise<WorkloadItem[]> {
   const { reader } = scope
@@ -68,7 +75,7 @@ export async function workloadItems(
       row,
     )
     const results = run && resultsBySeries.get(seriesId(row.kind, row.namespace, run))
-    const steps = stepsFrom === null ? null : await shownSteps(scope, cluster, point, row.keyId, stepsFrom)
+    const steps = stepsFrom === null ? { steps: null } : await shownSteps(scope, cluster, point, row.keyId, stepsFrom)
     // The stored time of a repeated failure is that of its series, which can precede the run.
     const createdMs = run?.state === 'repeated' ? Date.parse(parts.createdAt ?? '') || 0 : 0
     return {
@@ -97,10 +104,7 @@ export async function workloadItems(
       usualConvergeMs: usualDuration(convergedBy(ownRollouts, revision)),
       revision: String(row.step.revision),
       lastRollout: last === undefined ? null : spanOfRollout(last),
-      steps,
-      ...(steps &&
-        steps.length >= maxSteps &&
-        BigInt(steps[0]?.revision ?? 0) > (stepsFrom ?? 0n) && { stepsTruncated: true as const }),
+      ...steps,
     }
   }
   const items: WorkloadItem[] = []
@@ -211,12 +215,14 @@ function podRejectionOf(object: JsonObject, insights: readonly StoredInsight[]):
 async function shownSteps(
   { reader }: Scope,
   cluster: ClusterRow,
-  { epoch, revision }: TimedPoint,
+  { epoch, revision, atMs }: TimedPoint,
   keyId: number,
-  from: bigint,
-): Promise<WorkloadItem['steps']> {
-  const steps = await reader.workloadSteps(cluster, epoch, keyId, { from, to: revision, limit: maxSteps })
-  return steps.map((step) => ({
+  start: StepsStart,
+): Promise<Pick<WorkloadItem, 'steps' | 'stepsTruncated'>> {
+  const all = await reader.workloadSteps(cluster, epoch, keyId, { from: start.revision, to: revision, limit: maxSteps })
+  const isTruncated = all.length >= maxSteps && (all[0]?.revision ?? 0n) > start.revision
+  const shown = start.isBrief ? thinnedSteps(all, { fromMs: start.atMs, toMs: atMs }, briefIntervals.row) : all
+  const steps = shown.map((step) => ({
     t: step.atMs,
     revision: String(step.revision),
     desired: step.desired,
@@ -224,4 +230,5 @@ async function shownSteps(
     status: shownStatus(step.status),
     health: step.health,
   }))
+  return { steps, ...(isTruncated && { stepsTruncated: true }) }
 }

@@ -6,7 +6,7 @@ type Steps = Awaited<ReturnType<StoreReader['workloadSteps']>>
 type Lane = ResponseOf<'workloadLanes'>['items'][number]
 
 /** An autoscaled workload can have many thousands of transitions in a long range. */
-const maxSteps = 500
+const maxSteps = 200
 
 /** Returns the replica counts of one lane. The merged lane has none, because a sum hides a shortage. */
 export async function laneReplicas(

@@ -48,7 +48,13 @@ export async function workloads(scope: Scope, input: InputOf<'workloads'>): Prom
   const total = Object.values(sectionCounts).reduce((sum, count) => sum + count)
   const fromMs = input.from === undefined ? null : parseInstant(input.from, scope.nowMs, 'from')
   const stepsFrom =
-    fromMs === null ? null : ((await scope.reader.revisionAt(cluster, epoch, fromMs, 'workloads')) ?? 0n)
+    fromMs === null
+      ? null
+      : {
+          revision: (await scope.reader.revisionAt(cluster, epoch, fromMs, 'workloads')) ?? 0n,
+          atMs: fromMs,
+          isBrief: input.detail === 'brief',
+        }
   const end = offset + input.limit
   const items = await workloadItems(scope, cluster, point, rows, stepsFrom, { counts: page.runCounts, failures })
   return {

@@ -21,11 +21,12 @@ const maxSlices = 100
 
 type RelatedObjects = Pick<WorkloadResponse, 'ownership' | 'autoscaler' | 'volumes'>
 
+/** Without `services`, the ownership is left out. */
 export async function relatedObjectsOf(
   source: SpanSource,
   workload: StoredKeyName & { kind: string },
   descendants: Descendants,
-  services: WorkloadResponse['services'],
+  services: WorkloadResponse['services'] | null,
 ): Promise<RelatedObjects> {
   const { span } = source
   const objects = createObjectCache(source)
@@ -33,6 +34,7 @@ export async function relatedObjectsOf(
   const autoscaler = await autoscalerOf(source, objects, workload, prefix)
   const currentPods = descendants.pods.filter((row) => !endedBy(row, span.to))
   const volumes = await volumesOf(objects, currentPods, descendants, prefix)
+  if (services === null) return { ownership: [], autoscaler, volumes }
   const own = textOfKey(workload)
   const related = async (how: OwnedObject['relation'], keys: readonly string[]) =>
     (await Promise.all(keys.map((key) => relation(objects, how, key, own, span)))).flat()
@@ -56,11 +58,25 @@ async function ownedItems(
 ): Promise<OwnedObject[]> {
   const items: OwnedObject[] = []
   const rows = [...intermediates, ...pods].filter(({ ownerId, keyId }) => ownerId !== keyId)
-  for (const [at, row] of rows.entries()) {
-    const key = textOfKey(names.get(row.keyId))
+  // A deleted object has no status, so one of each resource is read for the kind of all.
+  const deletedKinds = new Map<string | null | undefined, Pick<ObjectDescription, 'kind' | 'group'>>()
+  let unread = maxObjects
+  for (const row of rows) {
+    const name = names.get(row.keyId)
+    const key = textOfKey(name)
     const ended = endedBy(row, span.to)
+    const knownKind = ended ? deletedKinds.get(name?.resource) : undefined
+    const description = await describeObject(
+      knownKind === undefined && unread-- > 0 ? objects : null,
+      key,
+      name,
+      !ended,
+    )
+    if (description.kind !== description.resource)
+      deletedKinds.set(name?.resource, { kind: description.kind, group: description.group })
     items.push({
-      ...(await describeObject(at < maxObjects ? objects : null, key, names.get(row.keyId), !ended)),
+      ...description,
+      ...knownKind,
       relation: names.get(row.keyId)?.resource === 'endpointslices' ? 'endpoints' : 'owned',
       of: textOfKey(names.get(row.ownerId)),
       from: timeOf(row.fromMs),
@@ -178,9 +194,10 @@ async function volumesOf(
   prefix: string,
 ): Promise<WorkloadResponse['volumes']> {
   const mounted = new Map<string, { claim: string; pods: string[] }>()
-  for (const row of currentPods.slice(-maxObjects)) {
-    const name = names.get(row.keyId)
-    const pod = await objects.read(textOfKey(name))
+  const podNames = currentPods.slice(-maxObjects).map(({ keyId }) => names.get(keyId))
+  const podObjects = await Promise.all(podNames.map((name) => objects.read(textOfKey(name))))
+  for (const [at, pod] of podObjects.entries()) {
+    const name = podNames[at]
     for (const volume of pod === null ? [] : objectsAt(objectAt(pod.object, 'spec'), 'volumes')) {
       const claim = textAt(objectAt(volume, 'persistentVolumeClaim'), 'claimName')
       if (claim === null) continue

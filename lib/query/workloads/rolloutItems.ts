@@ -1,7 +1,7 @@
 import type { Rollout } from '../../contract'
 import { timeOf } from '../../core/time/instant'
 import type { RolloutRow } from '../../store/interfaces/workloads'
-import type { ClusterRow } from '../../store/store'
+import type { ChangeRow, ClusterRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
 import type { Scope } from '../common/scope'
 import { isScaling, spanOfRollout, timesOf, usualDuration } from './rolloutSpans'
@@ -11,6 +11,9 @@ import type { EpochSpan } from './span'
 
 const maxRollouts = 500
 
+export const rolloutsIn = (rows: readonly RolloutRow[], { from }: EpochSpan): RolloutRow[] =>
+  rows.filter((row) => row.endedRevision === null || row.endedRevision >= from).slice(-maxRollouts)
+
 /** `rows` must be the workload's rollouts as of the end of the range, oldest first. */
 export async function rolloutItems(
   scope: Scope,
@@ -18,10 +21,9 @@ export async function rolloutItems(
   span: EpochSpan,
   key: Uint8Array,
   rows: readonly RolloutRow[],
+  limit = maxRollouts,
 ): Promise<Rollout[]> {
-  const overlapping = rows
-    .filter((row) => row.endedRevision === null || row.endedRevision >= span.from)
-    .slice(-maxRollouts)
+  const overlapping = rolloutsIn(rows, span).slice(-limit)
   const names = await scope.reader.keyNames(
     cluster,
     overlapping.flatMap(({ failures }) => failures.map(({ keyId }) => keyId)),
@@ -32,13 +34,15 @@ export async function rolloutItems(
     cluster,
     overlapping.map(({ fromRevision }) => ({ epoch, revision: fromRevision })),
   )
+  const changes = await Promise.all(overlapping.map((row) => changeOf(scope, cluster, span, key, row)))
   const items: Rollout[] = []
-  for (const row of overlapping) {
+  for (const [at, row] of overlapping.entries()) {
     const usualMs = usualBefore(rows, row)
     const tookMs = row.convergedMs ?? (row.endedMs ?? span.toMs) - row.startedMs
     items.push({
       ...spanOfRollout(row),
-      ...(await changeOf(scope, cluster, span, key, row)),
+      manager: changes[at]?.manager ?? null,
+      summary: changes[at]?.summary ?? causes[row.cause],
       by: byOf({ epoch, revision: row.fromRevision }),
       podsReplaced: row.replacedAt.length,
       failures: row.failures.map(({ atMs, revision, keyId, reason, message }) => ({
@@ -70,19 +74,19 @@ const causes: Readonly<Record<RolloutRow['cause'], string>> = {
   run: '',
 }
 
-/** Returns who started the rollout and a summary. If retention removed that change, a generic summary is used. */
+/** Returns the change that started the rollout, unless retention has removed it. */
 async function changeOf(
   { reader }: Scope,
   cluster: ClusterRow,
   { epoch }: EpochSpan,
   key: Uint8Array,
   row: RolloutRow,
-): Promise<Pick<Rollout, 'manager' | 'summary'>> {
+): Promise<ChangeRow | undefined> {
   const { fromRevision } = row
   const [change] = await reader.changes(
     cluster,
     { key, epoch, fromRevision, toRevision: fromRevision },
     { order: 'desc', limit: 1, after: null },
   )
-  return { manager: change?.manager ?? null, summary: change?.summary ?? causes[row.cause] }
+  return change
 }

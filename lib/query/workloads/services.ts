@@ -15,7 +15,11 @@ type ServiceItem = WorkloadResponse['services'][number]
 
 const maxSteps = 5_000
 
-export async function workloadServices(source: SpanSource, workload: StoredKeyName): Promise<ServiceItem[]> {
+export async function workloadServices(
+  source: SpanSource,
+  workload: StoredKeyName,
+  shownSteps: (steps: readonly WorkloadStepRow[]) => readonly WorkloadStepRow[],
+): Promise<ServiceItem[]> {
   const { reader, cluster, span } = source
   const version = await keptValueAt(reader, cluster, span.epoch, workload.key, span.to)
   const object = version?.value ? decodeStored(version.value).object : null
@@ -37,14 +41,14 @@ export async function workloadServices(source: SpanSource, workload: StoredKeyNa
       key: Buffer.from(service.key).toString('utf8'),
       type: textAt(spec, 'type') ?? 'ClusterIP',
       // Leave out transitions without endpoint counts, which occur if no EndpointSlices were recorded.
-      steps: steps
-        .filter(({ ready, status }) => ready !== null || status === 'gone')
-        .map(({ atMs, revision, current, ready }) => ({
+      steps: shownSteps(steps.filter(({ ready, status }) => ready !== null || status === 'gone')).map(
+        ({ atMs, revision, current, ready }) => ({
           t: atMs,
           revision: String(revision),
           ready: ready ?? 0,
           notReady: Math.max(0, (current ?? 0) - (ready ?? 0)),
-        })),
+        }),
+      ),
       emptied: await emptiedOf(source, steps, [service, workload]),
     })
   }

@@ -77,11 +77,20 @@ export async function spanOf(
   // Convert to RFC 3339, so that epoch milliseconds are not mistaken for a revision.
   const to = range.to === 'now' ? 'now' : new Date(parseInstant(range.to, scope.nowMs, 'to')).toISOString()
   const end = await resolveTimedPoint(scope, cluster, to, { epoch: range.epoch, parameter: 'to', uncovered: true })
-  const epoch = cluster.epochs.find((one) => one.epoch === end.epoch)
-  const firstMs = epoch?.firstMs ?? end.atMs
-  const fromMs = range.from === undefined ? firstMs : parseInstant(range.from, scope.nowMs, 'from')
-  const from = fromMs <= firstMs ? 0n : ((await scope.reader.revisionAt(cluster, end.epoch, fromMs, 'workloads')) ?? 0n)
-  return { epoch: end.epoch, from, to: end.revision, fromMs, toMs: end.atMs }
+  return startingAt(scope, cluster, { epoch: end.epoch, to: end.revision, toMs: end.atMs }, range.from)
+}
+
+/** Returns the range from `start` to the end of another. */
+export async function startingAt(
+  scope: Scope,
+  cluster: ClusterRow,
+  { epoch, to, toMs }: Pick<EpochSpan, 'epoch' | 'to' | 'toMs'>,
+  start: string | undefined,
+): Promise<EpochSpan> {
+  const firstMs = cluster.epochs.find((row) => row.epoch === epoch)?.firstMs ?? toMs
+  const fromMs = start === undefined ? firstMs : parseInstant(start, scope.nowMs, 'from')
+  const from = fromMs <= firstMs ? 0n : ((await scope.reader.revisionAt(cluster, epoch, fromMs, 'workloads')) ?? 0n)
+  return { epoch, from, to, fromMs, toMs }
 }
 
 /** Says which states of a range retention has removed. A deleted object expires as status or as configuration. */

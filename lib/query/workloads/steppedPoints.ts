@@ -4,13 +4,12 @@ import type { EpochSpan } from './span'
 export type Delta = readonly [atMs: number, by: number]
 type Points = [number, number][]
 
-const maxPoints = 2_000
-
 /** Turns deltas into a running total. To downsample, `extreme` (min or max) picks the value for each interval. */
 export function steppedPoints(
   deltas: readonly Delta[],
   { fromMs, toMs }: Pick<EpochSpan, 'fromMs' | 'toMs'>,
   extreme: (a: number, b: number) => number,
+  maxPoints = 2_000,
 ): Points {
   const points: Points = [[fromMs, 0]]
   let value = 0
@@ -36,13 +35,14 @@ export function steppedPoints(
   )
 }
 
-const meanIntervals = 200
+const maxSteps = 200
 
 /** The mean of the running total in each interval, and its last value. Undefined if each step can be drawn. */
 export function meanPoints(
   deltas: readonly Delta[],
   { fromMs, toMs }: Pick<EpochSpan, 'fromMs' | 'toMs'>,
-  isDense = deltas.filter(([, by]) => by !== 0).length > meanIntervals,
+  isDense = deltas.filter(([, by]) => by !== 0).length > maxSteps,
+  meanIntervals = maxSteps,
 ): Points | undefined {
   if (toMs <= fromMs || !isDense) return undefined
   const widthMs = (toMs - fromMs) / meanIntervals

@@ -5,6 +5,7 @@ import { timeOf } from '../../core/time/instant'
 import type { RolloutRow, StateDelta } from '../../store/interfaces/workloads'
 import type { ClusterRow, StoreReader } from '../../store/store'
 import { clusterOf, type Scope } from '../common/scope'
+import { briefIntervals, briefLimits } from './brief'
 import { overdueWorkloads } from './deadlines'
 import { shownStatus } from './items'
 import { convergedBy, percentilesOf, rolloutsAsOf } from './rolloutSpans'
@@ -32,6 +33,10 @@ export async function workloadSummary(
   const states = [...stored.states, ...(await unstoredDeltas(reader, cluster, span, input.by))]
   const rollouts = await reader.rolloutsWithin(cluster, epoch, { from, to })
   const rolloutsByLabel = groupBy(rollouts, (row) => row[input.by])
+  const isBrief = input.detail === 'brief'
+  // Each interval has up to two points.
+  const chartPoints = isBrief ? 4 * briefIntervals.chart : undefined
+  const rowPoints = isBrief ? 2 * briefIntervals.row : undefined
   const replicaPoints = (field: 'desired' | 'available', extreme: typeof Math.max) =>
     replicas.length === 0
       ? []
@@ -39,10 +44,22 @@ export async function workloadSummary(
           replicas.map((one) => [one.atMs, one[field]]),
           span,
           extreme,
+          chartPoints,
         )
-  const totals = totalsOf(states, rollouts, span)
+  const totals = totalsOf(states, rollouts, span, { maxPoints: chartPoints })
   // A group that shows each step would look worse than a busier one that shows its mean.
   const isDense = totals.dense !== undefined
+  const groups = [...groupBy(states, ({ label }) => label)]
+    .map(([label, own]) => ({
+      label,
+      ...totalsOf(own, rolloutsByLabel.get(label) ?? [], span, {
+        isDense,
+        maxPoints: rowPoints,
+        meanIntervals: rowPoints,
+      }),
+    }))
+    .sort((a, b) => unhealthy(b) - unhealthy(a) || order(a.label ?? '', b.label ?? ''))
+  const listed = isBrief ? briefLimits.groups : groups.length
   return {
     revision: String(to),
     at: timeOf(span.toMs),
@@ -50,9 +67,8 @@ export async function workloadSummary(
     ...span.removals,
     cluster: totals,
     replicas: { desired: replicaPoints('desired', Math.max), available: replicaPoints('available', Math.min) },
-    groups: [...groupBy(states, ({ label }) => label)]
-      .map(([label, own]) => ({ label, ...totalsOf(own, rolloutsByLabel.get(label) ?? [], span, isDense) }))
-      .sort((a, b) => unhealthy(b) - unhealthy(a) || order(a.label ?? '', b.label ?? '')),
+    groups: groups.slice(0, listed),
+    ...(groups.length > listed && { omittedGroups: groups.length - listed }),
   }
 }
 
@@ -76,11 +92,17 @@ async function unstoredDeltas(reader: StoreReader, cluster: ClusterRow, span: Ep
 const order = (a: string, b: string) => (a < b ? -1 : a > b ? 1 : 0)
 const unhealthy = ({ healthCounts }: WorkloadGroup) => healthCounts.Degraded + healthCounts.Progressing
 
+interface Resolution {
+  readonly isDense?: boolean
+  readonly maxPoints: number | undefined
+  readonly meanIntervals?: number | undefined
+}
+
 function totalsOf(
   states: readonly StateDelta[],
   stored: readonly RolloutRow[],
   span: EpochSpan,
-  isDense?: boolean,
+  { isDense, maxPoints, meanIntervals }: Resolution,
 ): Omit<WorkloadGroup, 'label'> {
   const existing = states.filter(({ status }) => status !== 'gone' && status !== 'unrecorded')
   const counts = { total: 0, Current: 0, InProgress: 0, Failed: 0, Terminating: 0, Unknown: 0 }
@@ -96,16 +118,17 @@ function totalsOf(
     for (const { atMs, count } of existing.filter(matches)) byTime.set(atMs, (byTime.get(atMs) ?? 0) + count)
     return [...byTime]
   }
-  const overTime = (matches: (state: StateDelta) => boolean) => steppedPoints(deltasOf(matches), span, Math.max)
+  const overTime = (matches: (state: StateDelta) => boolean) =>
+    steppedPoints(deltasOf(matches), span, Math.max, maxPoints)
   const unhealthy = deltasOf(({ health }) => needsAttention(health))
-  const mean = unhealthy.length === 0 ? undefined : meanPoints(unhealthy, span, isDense)
+  const mean = unhealthy.length === 0 ? undefined : meanPoints(unhealthy, span, isDense, meanIntervals)
   const rollouts = rolloutsAsOf(stored, span.to)
   const outcomes = { 'in-progress': 0, converged: 0, superseded: 0, failed: 0, 'rolled-back': 0, deleted: 0 }
   for (const { outcome } of rollouts) outcomes[outcome]++
   return {
     counts,
     healthCounts,
-    unhealthy: steppedPoints(unhealthy, span, Math.max),
+    unhealthy: steppedPoints(unhealthy, span, Math.max, maxPoints),
     ...(mean && { dense: { mean, degraded: overTime(({ health }) => health === 'Degraded') } }),
     notCurrent: overTime(({ status }) => status !== 'Current'),
     converge: percentilesOf(convergedBy(rollouts, span.to)),

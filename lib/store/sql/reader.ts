@@ -180,4 +180,13 @@ function createQueries(db: Database): Queries {
 }
 
 const counterColumns = { cluster: text('name'), topic: text, seq: int, cursor: text }
-const topics: readonly StreamTopic[] = ['changes', 'members', 'leader', 'metrics', 'state', 'alerts', 'workloads']
+const topics: readonly StreamTopic[] = [
+  'changes',
+  'members',
+  'leader',
+  'metrics',
+  'state',
+  'alerts',
+  'workloads',
+  'purges',
+]

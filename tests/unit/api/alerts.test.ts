@@ -129,6 +129,19 @@ async function requestError(name: EndpointName, options: Parameters<typeof callR
 
 type Page<T> = { items: T[]; nextCursor: string | null }
 
+describe('GET /alerts/counts', () => {
+  it('counts the active alerts, and leaves out the silenced ones', async () => {
+    const counts = async () => (await requestOk<Page<object>>('alertCounts')).items
+    const firing = { cluster: 'prod', state: 'firing', rule: 'etcdNoLeader', severity: 'critical', count: 1 }
+    expect(await counts()).toEqual([firing, { ...firing, state: 'pending', severity: 'warning' }])
+    const matchers = [{ name: 'severity', op: '=', value: 'warning' }]
+    const body = { matchers, author: 'ada', reason: 'test', endsAt: new Date(nowMs + 3_600_000).toISOString() }
+    const { id } = await requestOk<{ id: string }>('createSilence', {}, { body })
+    expect(await counts()).toEqual([firing])
+    await requestOk('deleteSilence', {}, { params: { id } })
+  })
+})
+
 describe('GET /alerts', () => {
   it('lists pending, firing and resolved alerts newest first, and omits cancelled ones', async () => {
     const { items } = await requestOk<Page<Alert>>('alerts')

@@ -164,6 +164,17 @@ describe('a caller limited to one namespace', () => {
     expect((await countsFor(all, {})).countedChanges).toBeGreaterThan(own.countedChanges)
   })
 
+  it('gets the times of changes only for its namespace', async () => {
+    const timesFor = async (user: Caller, query: Record<string, string>) => {
+      caller = user
+      return (await (await callRoute('changeTimes', { resource: 'deployments', ...query })).json()).items
+    }
+    const own = await timesFor(limited, {})
+    expect(own.length).toBeGreaterThan(0)
+    expect(own).toEqual(await timesFor(all, { namespace: allowedNamespace }))
+    expect((await timesFor(all, {})).length).toBeGreaterThan(own.length)
+  })
+
   it('follows only the changes of its namespace', async () => {
     const namespacesFor = async (user: Caller) => {
       caller = user
@@ -196,6 +207,7 @@ describe('a caller limited to one namespace', () => {
       'podConfig',
       'authors',
       'changeFeed',
+      'changeTimes',
       'deletions',
       'fights',
       // The following endpoints are tested in workloads/health.test.ts.

@@ -150,7 +150,11 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
         failedAt = error.seq
       }
     }
-    if (total > 0) write(() => log(cluster, options.by, `Changes purged: ${total}.`))
+    if (total === 0) return
+    write(() => {
+      log(cluster, options.by, `Changes purged: ${total}.`)
+      counters.bump(cluster.id, 'purges')
+    })
   }
 
   return {

@@ -243,3 +243,12 @@ it('purges log lines, their quotes and script messages, and keeps clean lines', 
   expect(cell('SELECT insights FROM workload_insight')).toContain('The message was purged.')
   if (reader.engine === 'sqlite') expect(readFileSync(record.path).includes(canary)).toBe(false)
 })
+
+it('announces a purge to open pages, but not its dry run', async () => {
+  const record = await unredactedHistory()
+  const isAnnounced = async () => (await record.reader.changeCounters()).some(({ topic }) => topic === 'purges')
+  await record.purge(false)
+  expect(await isAnnounced()).toBe(false)
+  await record.purge(true)
+  expect(await isAnnounced()).toBe(true)
+})
