@@ -3,8 +3,10 @@ import {
   buildHeader,
   type EndpointName,
   type endpoints,
+  preloadedRoutes,
   type ResponseOf,
   type Route,
+  recentAnswer,
   routes,
   serverTimeHeader,
 } from '@/lib/contract/plain'
@@ -73,8 +75,8 @@ export function endpointHref<N extends EndpointName>(name: N, input: Omit<Input<
 
 const HANG_MS = 15_000
 
-/** The page preloads the clusters, so their first response can be as old as the page. */
-let isPreloadUnused = true
+/** The first response of a preloaded endpoint can be as old as the page. */
+const unusedPreloads = new Set<EndpointName>(preloadedRoutes)
 
 /** Calls an endpoint. If the body is rejected, `ApiProblem.parameter` names the invalid field. */
 export async function request<N extends EndpointName>(
@@ -96,14 +98,17 @@ export async function requestText<N extends EndpointName>(
   const route: Route = routes[name]
   // A server that hangs fails no request. The clusters are polled and cheap, so their request stands for all.
   const overdue = name === 'clusters' ? setTimeout(() => connectivity.markLostIfSilent(HANG_MS), HANG_MS) : undefined
-  const sentMs = name === 'clusters' && isPreloadUnused ? 0 : performance.now()
-  if (name === 'clusters') isPreloadUnused = false
+  const sentMs = unusedPreloads.delete(name) ? 0 : performance.now()
   const response = await fetch(endpointHref(name, params as Omit<Input<N>, 'body'>), {
     method: route.method ?? 'GET',
     signal: signal ?? null,
     // If a redirect to a sign-in page on another origin were followed, it would fail like a lost connection.
     redirect: 'manual',
-    headers: { accept: 'application/json', ...(body === undefined ? {} : { 'content-type': 'application/json' }) },
+    headers: {
+      accept: 'application/json',
+      ...(route.method === undefined && { 'cache-control': recentAnswer }),
+      ...(body !== undefined && { 'content-type': 'application/json' }),
+    },
     ...(body === undefined ? {} : { body: JSON.stringify(body) }),
   })
     .catch((error) => {

@@ -1,7 +1,7 @@
 import type { Query } from '@tanstack/react-query'
 
-/** The parameters that select a time or a page. The rest of a query key is its subject: what the data is about. */
-const viewParams: ReadonlySet<string> = new Set(['from', 'to', 'step', 'at', 'offset', 'sort'])
+/** The parameters that select a time, a page or a level of detail. The rest of a query key is its subject: what the data is about. */
+const viewParams: ReadonlySet<string> = new Set(['from', 'to', 'step', 'at', 'offset', 'sort', 'fit', 'detail'])
 
 /** Skips the first element of a query key. That element is the live update topic, which only controls refetching. */
 const subjectOf = ([, ...subject]: readonly unknown[]): string =>

@@ -17,14 +17,20 @@ export function goTo(href: string, { replace = false } = {}): void {
   if (url.hash === '') window.scrollTo(0, 0)
 }
 
+/** Returns the link around an element, if it opens a screen in this tab. */
+export function screenLinkAt(target: EventTarget | null): HTMLAnchorElement | null {
+  const link = target instanceof Element ? target.closest('a') : null
+  if (link === null || link.target !== '' || link.hasAttribute('download')) return null
+  if (link.getAttribute('href')?.startsWith('#') || link.origin !== window.location.origin) return null
+  return findScreen(link.pathname) === null ? null : link
+}
+
 /** Intercepts clicks on links to screens until the returned function is called. Other links work as usual. */
 export function followLinks(): () => void {
   const follow = (event: MouseEvent) => {
-    const link = event.target instanceof Element ? event.target.closest('a') : null
+    const link = screenLinkAt(event.target)
     if (link === null || event.defaultPrevented || event.button !== 0) return
     if (event.metaKey || event.ctrlKey || event.shiftKey || event.altKey) return
-    if (link.target !== '' || link.hasAttribute('download') || link.getAttribute('href')?.startsWith('#')) return
-    if (link.origin !== window.location.origin || findScreen(link.pathname) === null) return
     event.preventDefault()
     goTo(link.href)
   }

@@ -5,8 +5,8 @@ import { useCallback } from 'react'
 import type { BacktestInput, Cluster, KeyName, ResponseOf } from '@/lib/contract'
 import { keyParams } from '@/lib/contract/plain'
 import { type QueryParams, type RangeParams, request } from './api'
-import { SCRAPE_INTERVAL_MS } from './refreshPolicies'
-import { apiQuery, useApi, useApiItems } from './useApi'
+import { MAX_SUM_AGE_MS, SCRAPE_INTERVAL_MS } from './refreshPolicies'
+import { apiQuery, itemsOf, useApi, useApiItems } from './useApi'
 
 // The queries that several screens share.
 
@@ -22,12 +22,11 @@ const everyStep = (stepMs = 0) => Math.max(SCRAPE_INTERVAL_MS, stepMs)
 
 type QueryToggle = { readonly enabled?: boolean }
 
-const clustersQuery = apiQuery(
+export const clustersQuery = apiQuery(
   'clusters',
   {},
   { refetchInterval: ({ state }) => (state.data?.demoStarting ? 300 : false) },
 )
-const itemsOf = ({ items }: { items: Cluster[] }) => items
 export const useClusters = () => useQuery({ ...clustersQuery, select: itemsOf })
 export const useDemoStep = () => useQuery({ ...clustersQuery, select: (list) => list.demoStep }).data
 
@@ -71,19 +70,25 @@ export const useCluster = (name: string) => {
 export const useMembers = (cluster: string) => useApiItems('members', { cluster })
 
 /** `stepMs` is the resolution of the charts. Refetching at that rate makes the timeline end where they do. */
+export const memberStatesQuery = (cluster: string, range: RangeParams, stepMs?: number) =>
+  apiQuery('memberStates', { cluster, ...range }, { refresh: { everyMsByTopic: { metrics: everyStep(stepMs) } } })
 export const useMemberStates = (cluster: string, range: RangeParams, stepMs?: number) =>
-  useApiItems('memberStates', { cluster, ...range }, { refresh: { everyMsByTopic: { metrics: everyStep(stepMs) } } })
+  useQuery({ ...memberStatesQuery(cluster, range, stepMs), select: itemsOf })
 
 export const useLeaderChanges = (cluster: string, range: RangeParams, options?: QueryToggle) =>
   useApiItems('leaderChanges', { cluster, ...range }, options)
 
-export function useSeries(cluster: string, { stepMs, ...params }: SeriesParams, minEveryMs = 0) {
+export function seriesQuery(cluster: string, { stepMs, ...params }: SeriesParams, minEveryMs = 0) {
   const everyMs = Math.max(minEveryMs, everyStep(stepMs))
-  return useApi('series', { cluster, ...params, ...stepOf(stepMs) }, { refresh: { everyMs } })
+  return apiQuery('series', { cluster, ...params, ...stepOf(stepMs) }, { refresh: { everyMs } })
 }
+export const useSeries = (...query: Parameters<typeof seriesQuery>) => useQuery(seriesQuery(...query))
 
-export const useActivity = (cluster: string, { stepMs, ...params }: ActivityParams, options?: QueryToggle) =>
-  useApi('activity', { cluster, ...params, ...stepOf(stepMs) }, { ...options, refresh: { everyMs: everyStep(stepMs) } })
+export function activityQuery(cluster: string, { stepMs, ...params }: ActivityParams, options?: QueryToggle) {
+  const everyMs = Math.min(MAX_SUM_AGE_MS, everyStep(stepMs))
+  return apiQuery('activity', { cluster, ...params, ...stepOf(stepMs) }, { ...options, refresh: { everyMs } })
+}
+export const useActivity = (...query: Parameters<typeof activityQuery>) => useQuery(activityQuery(...query))
 
 /**
  * Chooses the topic of a query that reads at these times or revisions. The data at a revision never changes, so a query
@@ -119,11 +124,15 @@ async function readAlerts(params: QueryParams<'alerts'>, signal: AbortSignal): P
   return response
 }
 
+const alertsQuery = <T>(params: QueryParams<'alerts'>) =>
+  apiQuery<'alerts', T>('alerts', params, { queryFn: ({ signal }) => readAlerts(params, signal) })
+export const firingAlertsQuery = alertsQuery({ state: 'firing' })
+
 export function useAlerts<T = ResponseOf<'alerts'>>(
   params: QueryParams<'alerts'>,
   select?: (all: ResponseOf<'alerts'>) => T,
 ) {
-  const query = apiQuery<'alerts', T>('alerts', params, { queryFn: ({ signal }) => readAlerts(params, signal) })
+  const query = alertsQuery<T>(params)
   const loaded = useQueryClient().getQueryData<ResponseOf<'alerts'>>(query.queryKey)?.items.length ?? 0
   // The interval grows with every 500 alerts, so that a long list does not put more load on the server.
   return useQuery({

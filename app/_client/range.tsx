@@ -4,6 +4,7 @@ import { createContext, type ReactNode, useCallback, useContext, useEffect, useM
 import type { TimeSpan } from '@/lib/core/time/timeSpan'
 import type { RangeParams } from './api'
 import { useConnectivity } from './live/connectivity'
+import { type QueriedRange, resolveRange } from './pageRange'
 import { useClusters } from './queries'
 import { onClockCorrected, serverNowMs } from './serverClock'
 import {
@@ -14,7 +15,6 @@ import {
   MIN_SPAN_MS,
   type Range,
   type RangeState,
-  resolveSpans,
   zoomedOut,
 } from './urlState'
 import { useTimeZone } from './useTimeZone'
@@ -24,17 +24,16 @@ import { useUrlState } from './useUrlState'
  * The resolved time range of the page. All charts use the same clock, so they move together. While the range is live,
  * API parameters stay relative and query keys stay the same.
  */
-export interface PageRange {
-  /** The visible range, including the zoom. */
-  readonly span: TimeSpan
+export interface PageRange extends QueriedRange {
   /** The range without its zoom. */
   readonly outer: TimeSpan
   readonly axis: Axis
   /** True if the end of the range follows the current time. */
   readonly following: boolean
   readonly nowMs: number
-  readonly params: RangeParams
   readonly outerParams: RangeParams
+  /** The parameters of the cluster's default range, which a screen can replace with its own. */
+  readonly usualParams: RangeParams
   /** The URL state for the range controls, with the default range filled in. */
   readonly state: RangeState
   /** False until the age of history is known. The default range depends on that age, so queries should wait. */
@@ -60,14 +59,18 @@ function useRangeContext(): RangeContextValue {
 
 export const useRange = (): PageRange => useRangeContext()
 
-/** Sets this screen's default range. Null keeps the cluster's default. A range in the URL takes precedence. */
-export function useScreenDefaultRange(range: Range | null): void {
-  const { setScreenDefault } = useRangeContext()
+/**
+ * Sets this screen's default range. Null keeps the cluster's default. A range in the URL takes precedence. Returns false
+ * until the page's range has followed.
+ */
+export function useScreenDefaultRange(range: Range | null): boolean {
+  const { setScreenDefault, state, isChosen } = useRangeContext()
   const key = JSON.stringify(range)
   useEffect(() => {
     setScreenDefault(JSON.parse(key) as Range | null)
     return () => setScreenDefault(null)
   }, [key, setScreenDefault])
+  return isChosen || range === null || JSON.stringify(state.range) === key
 }
 
 /** Returns the server's time, updated every `everyMs`. */
@@ -83,11 +86,6 @@ export function useClock(everyMs: number, running = true): number {
   }, [everyMs, running])
   return nowMs
 }
-
-const absolute = (span: TimeSpan): RangeParams => ({
-  from: String(Math.round(span.fromMs)),
-  to: String(Math.round(span.toMs)),
-})
 
 type Fits = Parameters<typeof defaultRange>[2]
 
@@ -136,21 +134,12 @@ export function RangeProvider({ cluster, fits, minTickMs, children }: RangeProvi
   )
   const zoomOut = useCallback(() => update(zoomedOut(state, serverNowMs())), [state, update])
   const range = useMemo((): RangeContextValue => {
-    const { outer, page } = resolveSpans(state, nowMs)
-    const moving = state.range.kind === 'relative' && state.pausedAtMs === null
-    const relative =
-      state.range.kind === 'relative'
-        ? { from: state.range.duration === 'today' ? String(outer.fromMs) : `-${state.range.duration}`, to: 'now' }
-        : absolute(outer)
-    const outerParams = moving ? relative : absolute(outer)
     return {
-      span: page,
-      outer,
+      ...resolveRange(state, nowMs),
       axis: state.axis,
       following: isFollowing(state),
       nowMs,
-      params: state.zoom === null ? outerParams : absolute(page),
-      outerParams,
+      usualParams: resolveRange({ ...state, range: usual }, nowMs).params,
       state,
       isSettled: urlState.range !== null || isKnown,
       isChosen: urlState.range !== null || state.zoom !== null,
@@ -158,6 +147,6 @@ export function RangeProvider({ cluster, fits, minTickMs, children }: RangeProvi
       zoomOut,
       setScreenDefault,
     }
-  }, [urlState, state, nowMs, zone, isKnown, zoomTo, zoomOut])
+  }, [urlState, state, usual, nowMs, zone, isKnown, zoomTo, zoomOut])
   return <RangeContext value={range}>{children}</RangeContext>
 }

@@ -1,5 +1,7 @@
 import type { QueryMeta } from '@tanstack/react-query'
 import type { EndpointName, StreamTopic } from '@/lib/contract'
+import type { RangeParams } from './api'
+import { durationMs } from './urlState'
 
 /** When to read an endpoint again. `everyMs` limits the rate of live updates (see live/refresh.ts). */
 export interface RefreshPolicy extends QueryMeta {
@@ -7,10 +9,26 @@ export interface RefreshPolicy extends QueryMeta {
   readonly topic?: StreamTopic | 'recorded' | 'access'
   /** For data that changes without a live update. */
   readonly pollMs?: number
+  /** A sum over a range changes visibly only when the range has moved by a pixel. */
+  readonly isSum?: boolean
 }
 
 /** Metrics are scraped every five seconds, so refetching more often gives nothing new. */
 export const SCRAPE_INTERVAL_MS = 5000
+
+export const MAX_SUM_AGE_MS = 60_000
+const PLOT_WIDTH_PX = 900
+
+/** Returns the time in which the range of a request moves by a pixel, but at most `MAX_SUM_AGE_MS`. */
+export function pixelMs({ from = '', to = 'now' }: Partial<RangeParams>, nowMs: number): number {
+  const msOf = (time: string) =>
+    time === 'now'
+      ? nowMs
+      : time.startsWith('-')
+        ? nowMs - (durationMs(time.slice(1)) ?? 0)
+        : Number(time) || Date.parse(time)
+  return Math.min(MAX_SUM_AGE_MS, (msOf(to) - msOf(from)) / PLOT_WIDTH_PX) || 0
+}
 
 const once = { topic: 'recorded' } as const
 const polled = (pollMs: number) => ({ ...once, pollMs })
@@ -37,31 +55,33 @@ export const refreshPolicies: Partial<Record<EndpointName, RefreshPolicy>> = {
   incidents: incident,
   triage: { topic: 'alerts', topics: ['members', 'leader'], everyMs: 3000 },
   whatChanged: { topic: 'metrics', everyMs: 60_000 },
-  operations: { topic: 'metrics', everyMs: 30_000 },
-  requests: { topic: 'metrics', everyMs: 15_000 },
-  clients: { topic: 'metrics', everyMs: 15_000 },
+  operations: { topic: 'metrics', everyMs: 30_000, isSum: true },
+  requests: { topic: 'metrics', everyMs: 15_000, isSum: true },
+  clients: { topic: 'metrics', everyMs: 15_000, isSum: true },
   workload: { topic: 'workloads', everyMs: 1000 },
   workloads: { topic: 'workloads', everyMs: 10_000 },
-  workloadSummary: { topic: 'workloads', everyMs: 10_000 },
+  workloadSummary: { topic: 'workloads', everyMs: 10_000, isSum: true },
   // A lane grows without a change, so it also follows the scrapes.
   workloadLanes: { topic: 'workloads', topics: ['metrics'], everyMs: 10_000 },
   value: { everyMs: 1000 },
-  ledger: { everyMs: 2000 },
+  ledger: { everyMs: 2000, isSum: true },
+  changeTimes: { everyMs: 2000, isSum: true },
   release: { everyMs: 2000 },
   applications: { everyMs: 3000 },
   releases: { everyMs: 5000 },
   explain: { everyMs: 5000 },
   // The audit event that names the author can arrive 30 seconds after the change.
   author: { everyMs: 10_000 },
-  authors: { everyMs: 30_000 },
+  authors: { everyMs: 30_000, isSum: true },
   gitops: { everyMs: 15_000 },
   effects: { everyMs: 30_000 },
-  growth: { everyMs: 30_000 },
-  fights: { everyMs: 30_000 },
+  growth: { everyMs: 30_000, isSum: true },
+  fights: { everyMs: 30_000, isSum: true },
   deletions: { everyMs: 30_000 },
   encryption: { everyMs: 300_000 },
   alert: { topic: 'alerts' },
   alerts: { topic: 'alerts' },
+  alertCounts: { topic: 'alerts', everyMs: SCRAPE_INTERVAL_MS },
   alertHistory: { topic: 'alerts' },
   alertRules: { topic: 'alerts', everyMs: 1000 },
   silences: { topic: 'alerts' },

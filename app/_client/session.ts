@@ -1,10 +1,12 @@
 'use client'
 
+import { useQuery } from '@tanstack/react-query'
 import { type EndpointName, endpointDenialReason, routes } from '@/lib/contract/plain'
-import { useApi } from './useApi'
+import { apiQuery } from './useApi'
 
 /** The current user's session. It is fetched once, because signing in or out reloads the page. */
-export const useSession = () => useApi('session', {}, { staleTime: Number.POSITIVE_INFINITY })
+export const sessionQuery = apiQuery('session', {}, { staleTime: Number.POSITIVE_INFINITY })
+export const useSession = () => useQuery(sessionQuery)
 
 /** Returns why the current user may not call an endpoint. It is null if they may, or if the user is not known yet. */
 export function useDenialReason(endpoint: EndpointName): string | null {

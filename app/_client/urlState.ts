@@ -6,6 +6,7 @@
 
 import type { Cluster } from '@/lib/contract'
 import { readDuration } from '@/lib/core/parse/quantity'
+import { defaultRangeMs, durationCovering, fittedDuration } from '@/lib/core/time/fittedRange'
 import { dayMs } from '@/lib/core/time/lengths'
 import type { TimeSpan } from '@/lib/core/time/timeSpan'
 import { dateTimeField, readDateTimeField } from './format'
@@ -175,26 +176,9 @@ export function durationLabel(duration: string): string {
   return count === 1 ? `Last ${unit.slice(0, -1)}` : `Last ${count} ${unit}`
 }
 
-export const offeredDurations = ['5m', '15m', '1h', '6h', '24h', '7d', '30d'] as const
-
-/** Returns the shortest of `offeredDurations` that covers `ms`. If none does, returns a number of days, like `45d`. */
-export function durationCovering(ms: number): string {
-  return offeredDurations.find((duration) => (durationMs(duration) ?? 0) >= ms) ?? `${Math.ceil(ms / dayMs)}d`
-}
-
-const DEFAULT_RANGE_MS = 6 * 3_600_000
-
 /** Returns a range that covers `ms`, or null if the default range already does. */
 export const widerRange = (ms: number): Range | null =>
-  ms <= DEFAULT_RANGE_MS ? null : { kind: 'relative', duration: durationCovering(ms) }
-
-/** Returns a round duration that covers `ms`. The steps are small, so that data fills most of a chart. */
-export function fittedDuration(ms: number): string {
-  if (ms > DEFAULT_RANGE_MS) return durationCovering(ms)
-  const stepSeconds = ms <= 300_000 ? 30 : ms <= 1_800_000 ? 60 : ms <= 7_200_000 ? 300 : 900
-  const seconds = Math.max(60, Math.ceil(ms / 1000 / stepSeconds) * stepSeconds)
-  return seconds % 3600 === 0 ? `${seconds / 3600}h` : seconds % 60 === 0 ? `${seconds / 60}m` : `${seconds}s`
-}
+  ms <= defaultRangeMs ? null : { kind: 'relative', duration: durationCovering(ms) }
 
 /** Returns the time of the oldest sample that was backfilled from Prometheus, or infinity if there is none. */
 export function backfilledSinceMs(cluster: Partial<Pick<Cluster, 'prometheus'>> | undefined): number {
@@ -226,9 +210,9 @@ export function defaultRange(
   // listed object.
   const startsAtConnection = fits === 'members' || firstMs === null || cluster?.source === 'apiserver'
   const startMs = connected !== undefined && startsAtConnection ? Date.parse(connected) : firstMs
-  const ageMs = startMs === null ? DEFAULT_RANGE_MS : nowMs - startMs
+  const ageMs = startMs === null ? defaultRangeMs : nowMs - startMs
   const backfilledMs = fits === 'members' ? nowMs - backfilledSinceMs(cluster) : 0
-  return { kind: 'relative', duration: fittedDuration(Math.min(DEFAULT_RANGE_MS, Math.max(ageMs, backfilledMs))) }
+  return { kind: 'relative', duration: fittedDuration(Math.min(defaultRangeMs, Math.max(ageMs, backfilledMs))) }
 }
 
 /** Doubles a span around its centre, within `limit`. Returns null if the result would cover all of `limit`. */

@@ -9,7 +9,8 @@ import {
 import type { EndpointName, ResponseOf } from '@/lib/contract'
 import { type Input, request } from './api'
 import { keepAcrossRanges } from './keepAcrossRanges'
-import { type RefreshPolicy, refreshPolicies } from './refreshPolicies'
+import { pixelMs, type RefreshPolicy, refreshPolicies } from './refreshPolicies'
+import { serverNowMs } from './serverClock'
 
 /** TanStack Query's options, and overrides of the endpoint's refresh policy. */
 type Options<N extends EndpointName, T> = Partial<UseQueryOptions<ResponseOf<N>, Error, T>> & {
@@ -19,7 +20,8 @@ type Returning<Shape> = { [N in EndpointName]: ResponseOf<N> extends Shape ? N :
 
 /** Relative ranges such as `-15m` stay relative in the key, so a live page reuses one cache entry. */
 function commonOptions(name: EndpointName, input: unknown, refresh?: RefreshPolicy) {
-  const { topic = 'changes', pollMs = false as const, ...meta } = { ...refreshPolicies[name], ...refresh }
+  const { topic = 'changes', pollMs = false as const, isSum, ...meta } = { ...refreshPolicies[name], ...refresh }
+  if (isSum) meta.everyMs = Math.max(meta.everyMs ?? 0, pixelMs(Object(input), serverNowMs()))
   const cluster: unknown = Object(input).cluster ?? '*'
   return keepAcrossRanges({ queryKey: [topic, cluster, name, input], meta, refetchInterval: pollMs })
 }
@@ -44,7 +46,7 @@ export const useApi = <N extends EndpointName, T = ResponseOf<N>>(
   options?: Options<N, T>,
 ) => useQuery(apiQuery(name, input, options))
 
-const itemsOf = <R extends { items: unknown }>(response: R): R['items'] => response.items
+export const itemsOf = <R extends { items: unknown }>(response: R): R['items'] => response.items
 
 /** Like `useApi`, but returns only the items of a list. */
 export const useApiItems = <N extends Returning<{ items: unknown }>>(

@@ -14,8 +14,6 @@ interface ScreenEntry {
   readonly keywords?: string
   /** The title in the command palette, if it differs from the tab's. */
   readonly title?: string
-  /** An endpoint that is read while the screen's code loads, because its other queries wait for the response. */
-  readonly prefetch?: 'members' | 'logSources'
 }
 
 /**
@@ -26,9 +24,9 @@ const entries = {
   overview: {},
   incidents: {},
   'incidents/:id': {},
-  metrics: { prefetch: 'members' },
-  members: { tab: ['Members', 'members'], title: 'etcd leader elections', keywords: 'raft term', prefetch: 'members' },
-  'members/incidents/:term': { prefetch: 'members' },
+  metrics: {},
+  members: { tab: ['Members', 'members'], title: 'etcd leader elections', keywords: 'raft term' },
+  'members/incidents/:term': {},
   'members/leases': {
     tab: ['Leaders and leases', 'leases'],
     keywords: 'lock election holder failover controller ttl users roles permissions',
@@ -38,7 +36,6 @@ const entries = {
     tab: ['Log', 'logLines'],
     title: 'etcd log',
     keywords: 'logs lines slow expensive requests crash panic',
-    prefetch: 'logSources',
   },
   revisions: {},
   workloads: { tab: ['Workloads', 'workloads'] },
@@ -84,6 +81,10 @@ const entries = {
 } as const satisfies Record<string, ScreenEntry>
 export type ScreenPath = keyof typeof entries | (typeof globalScreens)[keyof typeof globalScreens]
 export const clusterScreens = new Map(Object.entries(entries) as [ScreenPath, ScreenEntry][])
+
+/** These screens show what members reported, so their default range starts when etcdscope began to poll the members. */
+export const rangeFitOf = (path: ScreenPath) =>
+  /^(overview|incidents|members|metrics|$)/.test(path) ? 'members' : 'history'
 
 export interface ScreenProps {
   /** Empty for a screen that covers all clusters. */

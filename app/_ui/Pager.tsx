@@ -5,13 +5,11 @@ import { formatCount } from '../_client/format'
 import { useUrlParam } from '../_client/useUrlState'
 import { Button } from './Button'
 
-const PAGE_SIZE = 200
+import { PAGE_SIZE, pageOfParam } from './pageOfParam'
 
 /** The request parameters for the current page of a list. The page number is in the URL parameter `page-<id>`. */
 export function usePage(id: string): { readonly offset: number; readonly limit: number } {
-  const [text] = useUrlParam(`page-${id}`)
-  const page = /^[1-9]\d{0,3}$/.test(text ?? '') ? Number(text) : 1
-  return { offset: (page - 1) * PAGE_SIZE, limit: PAGE_SIZE }
+  return pageOfParam(useUrlParam(`page-${id}`)[0])
 }
 
 /** Shows the page controls of a list that is paginated by the server. Renders nothing if the list has one page. */

@@ -7,18 +7,17 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { keepAll } from '../../lib/contract'
 import { systemClock } from '../../lib/core/clock'
-import { timeOf } from '../../lib/core/time/instant'
 import { dayMs, hourMs, minuteMs } from '../../lib/core/time/lengths'
 import { openWriter } from '../../lib/store'
 import { copyDatabase } from '../../lib/store/sql/copyDatabase'
 import { launchBrowser } from '../support/browser/browser'
+import { clickMs, firstViewOf, loadMs, mainScreens, quietScreen } from '../support/browser/screenCost'
 import { hundredNodes, smallCluster } from '../support/history/agedCluster'
 import { agedName, openAgedHistory, runRetention, writeAgedHistory } from '../support/history/agedHistory'
 import { openTables } from '../support/history/databaseTables'
 import { examinedBy, examinedByRequest, presentRequests, totalOf } from '../support/history/presentWork'
 import { createDatabase, runSql, startPostgres } from '../support/postgresql/postgresServer'
 import { startProduct } from '../support/product/product'
-import { until } from '../support/until'
 import { quantile, report } from './measure'
 
 const cache = join(import.meta.dirname, '../../.cache/aged')
@@ -80,36 +79,29 @@ async function work() {
   }
 }
 
-/** Measures from the first API request of a page to its last response. */
+/** Measures a page load and a click until the main panel is drawn, and the API bytes of the first view. */
 async function screens() {
-  const { databaseUrl, nowMs } = await historyOf(110)
+  const { databaseUrl } = await historyOf(110)
   const config = join(scratch, 'config.yaml')
   writeFileSync(config, 'clusters: []')
   const product = await startProduct({ DATABASE_URL: databaseUrl, ETCDSCOPE_CONFIG: config })
   const browser = await launchBrowser()
-  const ranged = ['overview', 'workloads', 'revisions', 'history'].flatMap((name) => [
-    `${name}?range=24h`,
-    `${name}?range=90d`,
-  ])
+  const shown = mainScreens({ deployment: 'Deployment/shop/storefront', cronJob: 'CronJob/data/backup' })
+  const base = `${product.address}/c/${agedName}`
   try {
-    const page = await browser.newPage()
-    const pending = new Set()
-    page.on('request', (one) => one.url().includes('/stream') || pending.add(one))
-    for (const event of ['requestfinished', 'requestfailed']) page.on(event, (one) => pending.delete(one))
-    for (const path of [...ranged, 'keys', `compare?from=${timeOf(nowMs - 80 * dayMs)}`, 'settings']) {
-      const times: number[] = []
-      let slowest = ''
-      for (let round = 0; round < 3; round++) {
-        pending.clear()
-        await page.goto(`${product.address}/c/${agedName}/${path}`)
-        await page.waitForTimeout(3_000)
-        await until('the last response', () => pending.size === 0)
-        const entries = await page.evaluate(() => performance.getEntriesByType('resource').map((one) => one.toJSON()))
-        const calls = entries.filter(({ name }) => name.includes('/api/v1/')).sort((a, b) => b.duration - a.duration)
-        times.push(Math.max(...calls.map((one) => one.responseEnd)) - Math.min(...calls.map((one) => one.startTime)))
-        slowest = `${new URL(calls[0].name).pathname} took ${Math.round(calls[0].duration)} ms`
+    const page = await browser.newPage({ viewport: { width: 1280, height: 720 } })
+    for (const [name, screen] of Object.entries(shown)) {
+      const url = `${base}/${screen.path}${screen.path.includes('?') ? '&' : '?'}range=90d`
+      const bytes = [...(await firstViewOf(page, url, screen)).values()].reduce((sum, size) => sum + size)
+      const loads: number[] = []
+      const clicks: number[] = []
+      for (let round = 0; round < 5; round++) {
+        loads.push(await loadMs(page, url, screen))
+        await firstViewOf(page, `${base}/${quietScreen.path}`, quietScreen)
+        clicks.push(await clickMs(page, url, screen))
       }
-      report(`Data of ${path}`, quantile(times, 0.5), ' ms', atMost(500), slowest)
+      const note = `a page load takes ${Math.round(quantile(loads, 0.5))} ms, and ${Math.round(bytes / 1000)} kB`
+      report(`A click on ${name}, at 90 days`, quantile(clicks, 0.5), ' ms', atMost(500), note)
     }
   } finally {
     await browser.close()

@@ -291,6 +291,21 @@ describe('the history of a value', () => {
   })
 })
 
+it('shows what was written while its screen was closed, without a further write', async () => {
+  const { page } = await openPage('/c/default/history?range=1h', 'light')
+  await page.getByText('/app/items/19').first().waitFor()
+  const go = (name: string) => page.getByRole('navigation', { name: 'Main' }).getByRole('link', { name }).click()
+  await go('Keys')
+  await page
+    .getByText(/\d+ keys/)
+    .first()
+    .waitFor()
+  await etcd.etcdctl('put', '/meanwhile', '1')
+  await page.getByRole('main').getByText('meanwhile').first().waitFor()
+  await go('History')
+  await page.locator('.history-log').getByText('/meanwhile').first().waitFor()
+})
+
 // This test runs last, because it fills the cluster.
 it('names the short workloads among thousands on an overview that fits a laptop', async () => {
   const client = new Etcd3({ hosts: [...etcd.endpoints] })

@@ -1,7 +1,7 @@
 import { notFound, redirect } from 'next/navigation'
 import { preload } from 'react-dom'
 import { findScreen } from '@/app/_screens/screenPaths'
-import { routes } from '@/lib/contract/plain'
+import { preloadedRoutes, routes } from '@/lib/contract/plain'
 import { withBasePath } from '@/lib/core/basePath'
 
 interface PageProps {
@@ -14,7 +14,7 @@ export default async function ScreenPage({ params }: PageProps) {
   const pathname = `/${path.join('/')}`
   if (path.length === 2 && path[0] === 'c') redirect(`${pathname}/overview`)
   if (findScreen(pathname) === null) notFound()
-  // Every screen needs the cluster list, so the browser fetches it while the scripts are still loading.
-  preload(withBasePath(routes.clusters.path), { as: 'fetch', crossOrigin: 'anonymous' })
+  for (const name of preloadedRoutes)
+    preload(withBasePath(routes[name].path), { as: 'fetch', crossOrigin: 'anonymous' })
   return null
 }

@@ -76,7 +76,6 @@ function createRefetchScheduler(client: QueryClient) {
     dueMs = Number.POSITIVE_INFINITY
     lastRefetchMs = performance.now()
     const plan = planRefresh(frames, activeQueries(client), Date.now())
-    frames = plan.waiting
     for (const { query } of plan.now)
       void client.invalidateQueries({ queryKey: query.queryKey, exact: true }, { cancelRefetch: false })
     if (plan.laterMs !== null) runBy(lastRefetchMs + plan.laterMs)
@@ -88,6 +87,10 @@ function createRefetchScheduler(client: QueryClient) {
     clearTimeout(timer)
     timer = setTimeout(refetchDue, Math.max(0, dueMs - performance.now()))
   }
+  // A prefetched or cached query has missed the frames since its request.
+  const stopListening = client.getQueryCache().subscribe(({ type }) => {
+    if (type === 'observerAdded' && frames.length > 0) runBy(performance.now() + COALESCE_MS)
+  })
   return {
     take(frame: ChangedFrame) {
       frames = mergeFrames([...frames, { ...frame, order: ++order }])
@@ -96,7 +99,10 @@ function createRefetchScheduler(client: QueryClient) {
       clearTimeout(timer)
       refetchDue()
     },
-    end: () => clearTimeout(timer),
+    end() {
+      stopListening()
+      clearTimeout(timer)
+    },
   }
 }
 
@@ -128,6 +134,7 @@ function follow(client: QueryClient, onState: (state: 'open' | 'polling') => voi
       onFrame: (frame) => {
         // An open stream outlives a proxy's session, and each of its frames would cause requests that fail.
         if (needsSignIn()) hasSkippedFrames = true
+        else if (frame.topic === 'purges') refetch()
         else scheduler.take(frame)
       },
       onResync: refetch,

@@ -5,7 +5,7 @@ import type { ChangedFrame, StreamTopic } from '@/lib/contract'
  *
  * A query key begins with `[topic, cluster]`, where the cluster is a name, a list of names, or `*` for all.
  * `meta.topics` lists additional topics.
- * `meta.everyMs` is the minimum interval between refetches, and `meta.everyMsByTopic` overrides it per topic.
+ * A query is refetched at most once in each period of `meta.everyMs`, and `meta.everyMsByTopic` overrides it per topic.
  */
 
 declare module '@tanstack/react-query' {
@@ -41,8 +41,6 @@ export interface RefreshPlan<Q> {
   readonly now: readonly Q[]
   /** The milliseconds until the first postponed query is due, or null if there is none. */
   readonly laterMs: number | null
-  /** The frames to keep for the next plan, because a postponed query has not been refetched for them yet. */
-  readonly waiting: readonly ReceivedFrame[]
 }
 
 /** Keeps only the latest frame of each topic and cluster, which supersedes the others. */
@@ -58,27 +56,29 @@ export function affectsQuery(frame: ChangedFrame, query: Pick<WatchedQuery, 'key
   return topic === frame.topic || query.topics.includes(frame.topic)
 }
 
+/** All tabs refetch on the same ticks of the clock, so that the server can give them one answer. */
+const nextTickMs = (afterMs: number, everyMs: number) =>
+  everyMs === 0 ? afterMs : (Math.floor(afterMs / everyMs) + 1) * everyMs
+
 export function planRefresh<Q extends WatchedQuery>(
   frames: readonly ReceivedFrame[],
   queries: readonly Q[],
   nowMs: number,
 ): RefreshPlan<Q> {
   const now: Q[] = []
-  const waiting = new Set<ReceivedFrame>()
   let laterMs: number | null = null
   for (const query of queries) {
     const causes = frames.filter((frame) => frame.order > query.lastFetchOrder && affectsQuery(frame, query))
     if (causes.length === 0) continue
     const everyMs = Math.min(...causes.map(({ topic }) => query.everyMsByTopic?.[topic] ?? query.everyMs))
     // An update has a future time if the browser's clock has been set back since.
-    const dueMs = query.updatedAtMs > nowMs ? nowMs : query.updatedAtMs + everyMs
+    const dueMs = query.updatedAtMs > nowMs ? nowMs : nextTickMs(query.updatedAtMs, everyMs)
     const waitMs = query.fetching ? RECHECK_MS : dueMs - nowMs
     if (waitMs <= 0) {
       now.push(query)
       continue
     }
-    for (const cause of causes) waiting.add(cause)
     laterMs = laterMs === null ? waitMs : Math.min(laterMs, waitMs)
   }
-  return { now, laterMs, waiting: [...waiting] }
+  return { now, laterMs }
 }

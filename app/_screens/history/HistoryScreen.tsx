@@ -1,9 +1,10 @@
 'use client'
 
 import dynamic from 'next/dynamic'
-import { useMemo } from 'react'
+import { useMemo, useState } from 'react'
 import { useCluster } from '@/app/_client/queries'
 import { useRange, useScreenDefaultRange } from '@/app/_client/range'
+import { MAX_SUM_AGE_MS } from '@/app/_client/refreshPolicies'
 import { defaultRange, type Range, widerRange } from '@/app/_client/urlState'
 import { useApi } from '@/app/_client/useApi'
 import { useUrlParam } from '@/app/_client/useUrlState'
@@ -11,14 +12,8 @@ import { WithSide } from '@/app/_ui/SidePanel'
 import { RecordingNotes } from '../RecordingNotes'
 import { formatChangeId } from './changeId'
 import { FilterBar } from './filters/FilterBar'
-import {
-  type HistoryFilters,
-  isClusterWide,
-  isSearching,
-  requestParams,
-  selectsAuthors,
-} from './filters/historyFilters'
-import { useHistoryFilters } from './filters/useHistoryFilters'
+import { coversAllHistory, type HistoryFilters, isClusterWide, requestParams } from './filters/historyFilters'
+import { type FilterActions, useHistoryFilters } from './filters/useHistoryFilters'
 import { AuthorNote } from './log/AuthorNote'
 import { ChangesPanel } from './log/ChangesPanel'
 import { ExportMenu } from './log/ExportMenu'
@@ -33,11 +28,18 @@ import './history.css'
 const ChangePanel = dynamic(async () => (await import('./change/ChangePanel')).ChangePanel, { ssr: false })
 
 export function HistoryScreen({ cluster }: { cluster: string }) {
+  const actions = useHistoryFilters()
+  const hasRange = useScreenDefaultRange(useWidenedRange(cluster, actions.filters))
+  // A search would start in the cluster's default range, and then again in its own.
+  const [hasStarted, setStarted] = useState(false)
+  if (hasRange && !hasStarted) setStarted(true)
+  return hasStarted ? <History cluster={cluster} actions={actions} /> : null
+}
+
+function History({ cluster, actions }: { cluster: string; actions: FilterActions }) {
   const range = useRange()
   const clusterInfo = useCluster(cluster).data
-  const actions = useHistoryFilters()
   const { filters } = actions
-  useScreenDefaultRange(useWidenedRange(cluster, filters))
   const { from, to } = range.params
   const params = useMemo(() => ({ ...requestParams(filters), from, to }), [filters, from, to])
   const log = useChangeLog(cluster, params)
@@ -95,12 +97,12 @@ const AGE_MARGIN_MS = 10_000
 
 /** The default range covers all history for a search, author or resource. Otherwise, it covers the newest match. */
 function useWidenedRange(cluster: string, filters: HistoryFilters): Range | null {
-  const { nowMs } = useRange()
+  const { nowMs, isChosen } = useRange()
   const clusterInfo = useCluster(cluster).data
-  const isSearch =
-    isSearching(filters) || filters.texts.user !== '' || selectsAuthors(filters) || filters.lists.resource.length > 0
-  const newest = useApi('changes', isSearch ? null : { cluster, ...requestParams(filters), limit: 1, order: 'desc' })
-    .data?.items[0]
+  const isSearch = coversAllHistory(filters)
+  const newestParams = { cluster, ...requestParams(filters), limit: 1, order: 'desc' } as const
+  const refresh = { everyMs: MAX_SUM_AGE_MS }
+  const newest = useApi('changes', isSearch || isChosen ? null : newestParams, { refresh }).data?.items[0]
   if (clusterInfo === undefined || clusterInfo.firstTime === null || clusterInfo.state === 'archived') return null
   const from = isSearch ? clusterInfo.firstTime : newest?.at
   const wider = from === undefined ? null : widerRange(nowMs - Date.parse(from))

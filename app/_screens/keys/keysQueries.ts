@@ -9,8 +9,6 @@ import { parsePrintedKey } from '@/lib/core/text/printedKey'
 export const PAGE_KEYS = 1000
 const HISTORICAL_STALE_MS = 30_000
 const MIN_REFRESH_MS = 1000
-/** The maximum number of single-child levels, such as `/` and `/registry/`, that are skipped at the root. */
-const MAX_SKIPPED_LEVELS = 6
 
 const topicOf = (at: string) => (at === 'now' ? 'changes' : 'moment')
 
@@ -68,18 +66,13 @@ export function levelQuery(client: QueryClient, levelRequest: LevelRequest) {
       const canExtend = cached === undefined && shorter !== undefined && shorter.nextCursor !== null
       return canExtend ? await nextPage(levelRequest, shorter, signal) : await readLevel(levelRequest, signal)
     },
-    staleTime: levelRequest.at === 'now' ? 0 : HISTORICAL_STALE_MS,
+    staleTime: levelRequest.at === 'now' ? MIN_REFRESH_MS : HISTORICAL_STALE_MS,
     meta: { everyMs: MIN_REFRESH_MS + Math.round(levelRequest.count / 20) + MIN_REFRESH_MS * (levelRequest.pages - 1) },
   }
 }
 
 async function readLevel(levelRequest: LevelRequest, signal: AbortSignal): Promise<Level> {
-  let level = await firstPage(levelRequest, levelRequest.branch, signal)
-  for (let skipped = 0; levelRequest.isRoot && skipped < MAX_SKIPPED_LEVELS; skipped++) {
-    const only = level.items.length === 1 ? level.items[0] : undefined
-    if (only === undefined || !('prefix' in only) || only.prefixBase64 !== undefined) break
-    level = await firstPage(levelRequest, { prefix: only.prefix }, signal)
-  }
+  let level = await firstPage(levelRequest, signal)
   while (level.nextCursor !== null && level.items.length < levelRequest.pages * PAGE_KEYS) {
     level = await nextPage(levelRequest, level, signal)
   }
@@ -94,9 +87,15 @@ const paramsOf = (levelRequest: LevelRequest, base: BranchName) => ({
   limit: PAGE_KEYS,
 })
 
-async function firstPage(levelRequest: LevelRequest, base: BranchName, signal: AbortSignal): Promise<Level> {
-  const { items, nextCursor, meant } = await request('keys', paramsOf(levelRequest, base), signal)
-  return { base: meant === undefined ? withoutEscapes(base, items) : { prefix: meant }, items, nextCursor }
+async function firstPage(levelRequest: LevelRequest, signal: AbortSignal): Promise<Level> {
+  const { branch, isRoot } = levelRequest
+  const params = { ...paramsOf(levelRequest, branch), descend: isRoot ? ('true' as const) : undefined }
+  const { items, nextCursor, meant, descendedTo = meant } = await request('keys', params, signal)
+  return {
+    base: descendedTo === undefined ? withoutEscapes(branch, items) : { prefix: descendedTo },
+    items,
+    nextCursor,
+  }
 }
 
 /** The server accepts a prefix that was typed with escapes. The items show whether it did. */

@@ -1,7 +1,8 @@
 'use client'
 
 import { useEffect, useRef } from 'react'
-import { useCluster, useFiringAlerts } from '@/app/_client/queries'
+import { useCountedAlerts } from '@/app/_client/alertCounts'
+import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useApi } from '@/app/_client/useApi'
 import { Button, LinkButton } from '@/app/_ui/Button'
@@ -15,7 +16,6 @@ import { arrangeChecks } from '@/lib/format/doctor'
 import { etcdctlSetup } from '@/lib/format/etcdctl'
 import { maintenanceProcedures } from '@/lib/format/maintenance'
 import { restoreCompareHref, restorePreviewLines } from '@/lib/format/restorePreview'
-import { unsuppressed } from '@/lib/format/severity'
 import { Lines, type ListedProcedure, ProcedureList, useOpenProcedure } from './ProcedureList'
 import { type Advice, mergedChecks, prepareAdvice } from './prepareAdvice'
 import { useRecoveryPlan } from './useRecoveryPlan'
@@ -31,7 +31,7 @@ export function AdvicePanel({ cluster: name, members }: { cluster: string; membe
   const cluster = useCluster(name).data
   const doctor = useChecks(name, JSON.stringify([members.map(({ healthy }) => healthy), cluster?.alarms]))
   const backups = useApi('backups', { cluster: name }).data
-  const alerts = unsuppressed(useFiringAlerts(name).data?.items ?? [])
+  const alerts = useCountedAlerts('firing', name) ?? []
   const plan = useRecoveryPlan(name).query
   const [open, setOpen] = useOpenProcedure()
   if (cluster === undefined) return null

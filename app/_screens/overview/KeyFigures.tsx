@@ -1,7 +1,7 @@
 'use client'
 
+import { useCountedAlerts } from '@/app/_client/alertCounts'
 import { useAsOf } from '@/app/_client/freshness'
-import { useAlerts } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
 import { useIsManaged } from '@/app/_client/useContents'
@@ -11,7 +11,6 @@ import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Cluster } from '@/lib/contract'
 import { nodesInput, screenHref } from '@/lib/contract/plain'
 import type { ClusterFacts } from '@/lib/format/overviewSummary'
-import { unsuppressed } from '@/lib/format/severity'
 import { useApplications } from '../applications/useApplications'
 import { useNodes } from '../managed/nodes'
 import { useLeaderSince } from '../members/useLeaderSince'
@@ -26,7 +25,7 @@ export function KeyFigures({ cluster, facts }: { cluster: Cluster; facts: Cluste
   const { nowMs } = useRange()
   const search = useSharedSearch()
   const mayReadMembers = useDenialReason('members') === null
-  const pending = unsuppressed(useAlerts({ state: 'pending', cluster: cluster.name }).data?.items ?? [])
+  const pending = useCountedAlerts('pending', cluster.name)
   const leaderSince = useLeaderSince(cluster.name)
   const isStorageFailing = useStorageError() !== null
   const nodes = useNodes(cluster.name, 1, isManaged).data

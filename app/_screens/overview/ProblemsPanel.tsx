@@ -1,5 +1,6 @@
 'use client'
 
+import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { useAsOf } from '@/app/_client/freshness'
 import { useDenialReason } from '@/app/_client/session'
@@ -7,6 +8,7 @@ import { useApi } from '@/app/_client/useApi'
 import { queryState } from '@/app/_ui/States'
 import { screenHref } from '@/lib/contract/plain'
 import { useStorageError } from '../useStorageError'
+import { problemsQuery } from './overviewQueries'
 import { ProblemRow } from './ProblemRow'
 import { emptyListText, firstRows } from './prepareProblems'
 
@@ -20,12 +22,7 @@ export function ProblemsPanel({
   hasKubernetes: boolean
   isArchive: boolean
 }) {
-  // Polls, because a problem can begin without a change, such as when a Helm operation stays pending.
-  const query = useApi(
-    'triage',
-    { cluster, kubernetes: `${hasKubernetes}` },
-    { refetchInterval: ({ state }) => (state.data?.unfinished ? 1_000 : 15_000) },
-  )
+  const query = useQuery(problemsQuery(cluster, hasKubernetes))
   // Incidents must be shown even if the Kubernetes objects cannot be examined.
   const fallback = useApi('triage', hasKubernetes && query.isError ? { cluster, kubernetes: 'false' } : null)
   const { items = [], truncated = false, unfinished = false } = query.data ?? fallback.data ?? {}

@@ -1,24 +1,24 @@
 'use client'
 
+import { useQuery } from '@tanstack/react-query'
 import { useMemo, useSyncExternalStore } from 'react'
 import { Chart } from '@/app/_charts/Chart'
-import { type ChartSeries, stepForSpan } from '@/app/_charts/prepareSeries'
+import type { ChartSeries } from '@/app/_charts/prepareSeries'
 import { formatSpan } from '@/app/_client/format'
 import { useAsOf } from '@/app/_client/freshness'
-import { useActivity, useSeries, useSteadyCluster } from '@/app/_client/queries'
+import { useSteadyCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { toServerMs } from '@/app/_client/serverClock'
 import { useHasKubernetes } from '@/app/_client/useContents'
 import { queryState } from '@/app/_ui/States'
-import { revisionsMetric } from '@/lib/contract/plain'
 import { bridgeShortGaps, isUnmeasured, medianPoints } from '../members/prepareMemberSeries'
 import { prepareActivity } from '../revisions/prepareActivity'
+import { overviewQueries, revisionsStepMs } from './overviewQueries'
 import { centred, withRunningInterval } from './prepareRates'
 import { withShares } from './prepareSummaries'
 import { TrackHead } from './TrackHead'
 import { useOpen } from './useOpen'
 
-const STACKED_PARTS = 5
 const LAPTOP_PX = 720
 /** The height of the plot in the window of a laptop, by the number of tracks below it. */
 const plotPx = [360, 290, 176]
@@ -42,16 +42,14 @@ function usePlotHeight(otherTracks: number, isDemo: boolean): number {
   return (plotPx[otherTracks] ?? 0) + extraPx - (isDemo ? DEMO_BANNER_PX : 0)
 }
 
-/** Changes are totalled per ten seconds, so the line and the stack need a multiple of that to share their points. */
-const stepOf = (spanMs: number) => Math.ceil(stepForSpan(spanMs, 120) / 10_000) * 10_000
-
 /** Draws etcd's own rate of revisions as a line, over the recorded changes by resource. */
 export function RevisionsChart({ cluster, otherTracks }: { cluster: string; otherTracks: number }) {
-  const { params, span } = useRange()
+  const range = useRange()
   const { open, around } = useOpen(cluster)
-  const stepMs = stepOf(span.toMs - span.fromMs)
-  const measured = useSeries(cluster, { metric: revisionsMetric, ...params, stepMs })
-  const counted = useActivity(cluster, { metric: 'changes', by: 'resource', top: STACKED_PARTS, ...params, stepMs })
+  const stepMs = revisionsStepMs(range)
+  const queries = overviewQueries(cluster, range)
+  const measured = useQuery(queries.rate)
+  const counted = useQuery(queries.changes)
   // The time after the last record is unknown, not quiet. `dataUpdatedAt` is 0 while another range loads.
   const untilMs = useAsOf(cluster) ?? toServerMs(counted.dataUpdatedAt || Number.POSITIVE_INFINITY)
   const { stack, summary } = useMemo(() => {

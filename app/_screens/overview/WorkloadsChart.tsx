@@ -1,5 +1,6 @@
 'use client'
 
+import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import { Chart } from '@/app/_charts/Chart'
 import { Lanes } from '@/app/_charts/Lanes'
@@ -13,6 +14,7 @@ import { Segmented } from '@/app/_ui/Segmented'
 import { queryState } from '@/app/_ui/States'
 import { RemovedStatesNote } from '../workloads/RemovedStatesNote'
 import { useRangeEnd } from '../workloads/useRangeEnd'
+import { overviewQueries } from './overviewQueries'
 import { lanesSummary, prepareWorkloadLanes } from './prepareWorkloadLanes'
 import { TrackHead } from './TrackHead'
 
@@ -21,7 +23,6 @@ interface Props {
   readonly onPick: (ms: number) => void
 }
 
-const NAMED_LANES = 4
 const views = [
   { value: 'workloads', label: 'Workloads' },
   { value: 'replicas', label: 'Replica totals' },
@@ -31,9 +32,9 @@ const views = [
 export function WorkloadsChart({ cluster, onPick, hasWorkloads }: Props & { hasWorkloads: boolean }) {
   const [param, setParam] = useUrlParam('desired')
   const view = param === 'replicas' ? param : 'workloads'
-  const { params, nowMs } = useRange()
+  const range = useRange()
   const shared = useSharedSearch()
-  const query = useApi('workloadLanes', view === 'workloads' ? { cluster, limit: NAMED_LANES, ...params } : null)
+  const query = useQuery({ ...overviewQueries(cluster, range).lanes, enabled: view === 'workloads' })
   const { endMs, isConfirmed, live } = useRangeEnd()
   const data = view === 'workloads' ? query.data : undefined
   const lanes = useMemo(
@@ -42,7 +43,7 @@ export function WorkloadsChart({ cluster, onPick, hasWorkloads }: Props & { hasW
   )
   const hasLanes = lanes !== undefined && lanes.order.length > 0
   if (!hasWorkloads && !hasLanes && view === 'workloads') return null
-  const end = formatTimestamp(endMs, nowMs)
+  const end = formatTimestamp(endMs, range.nowMs)
   const summary = data && lanes && lanesSummary(data, lanes.differing, { end, isConfirmed, live })
   return (
     <div className="overview-track overview-workloads">

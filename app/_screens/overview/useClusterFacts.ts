@@ -1,9 +1,8 @@
 'use client'
 
-import { useFiringAlerts } from '@/app/_client/queries'
+import { useCountedAlerts } from '@/app/_client/alertCounts'
 import type { OverviewItem } from '@/lib/contract'
 import type { ClusterFacts } from '@/lib/format/overviewSummary'
-import { countedAlerts } from '@/lib/format/severity'
 import { useOverview } from './useOverview'
 
 export interface OverviewFacts extends ClusterFacts {
@@ -14,7 +13,7 @@ export interface OverviewFacts extends ClusterFacts {
 /** Returns a lookup for the leader changes, workload health, write statistics and alerts of each cluster. */
 export function useClusterFacts(): (cluster: string) => OverviewFacts {
   const byCluster = new Map(useOverview().data?.items.map((item) => [item.cluster, item]))
-  const alerts = useFiringAlerts(null).data
+  const alerts = useCountedAlerts('firing', null)
   return (name) => {
     const item = byCluster.get(name)
     const counts = item?.workloadHealth
@@ -23,7 +22,7 @@ export function useClusterFacts(): (cluster: string) => OverviewFacts {
       leaderChanges: item?.leaderChanges,
       workloads: counts == null ? counts : { healthCounts: counts },
       written: item?.written,
-      alerts: alerts === undefined ? undefined : countedAlerts(alerts.items.filter((alert) => alert.cluster === name)),
+      alerts: alerts?.filter((alert) => alert.cluster === name),
     }
   }
 }

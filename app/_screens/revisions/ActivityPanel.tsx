@@ -1,9 +1,8 @@
 'use client'
 
+import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import { Chart } from '@/app/_charts/Chart'
-import { stepForSpan } from '@/app/_charts/prepareSeries'
-import { useActivity } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useHasKubernetes } from '@/app/_client/useContents'
 import { Segmented } from '@/app/_ui/Segmented'
@@ -11,15 +10,16 @@ import { Select } from '@/app/_ui/Select'
 import { queryState } from '@/app/_ui/States'
 import { ActivityTable } from './ActivityTable'
 import { formatShownCount, prepareActivity } from './prepareActivity'
+import { chartStepMs, revisionsQueries } from './revisionsQueries'
 import { byOptions, metricOptions, topOptions, useActivityChoice } from './useActivityChoice'
 
 /** Charts writes over time, stacked by the selected dimension, next to a table of the values under the cursor. */
 export function ActivityPanel({ cluster }: { cluster: string }) {
   const hasKubernetes = useHasKubernetes(cluster)
-  const { params, span, nowMs } = useRange()
+  const range = useRange()
+  const { nowMs } = range
   const { by, metric, top, setBy, setMetric, setTop } = useActivityChoice()
-  const stepMs = stepForSpan(span.toMs - span.fromMs, 240)
-  const query = useActivity(cluster, { metric, by, top: Number(top), stepMs, ...params })
+  const query = useQuery(revisionsQueries(cluster, range, { by, metric, top }).chart)
   const series = useMemo(() => prepareActivity(query.data, by, nowMs), [query.data, by, nowMs])
   const unit = metric === 'bytes' ? 'bytes/s' : '1/s'
   return (
@@ -58,7 +58,7 @@ export function ActivityPanel({ cluster }: { cluster: string }) {
             })}
           />
         </div>
-        <ActivityTable series={series} unit={unit} stepMs={query.data?.stepMs ?? stepMs} />
+        <ActivityTable series={series} unit={unit} stepMs={query.data?.stepMs ?? chartStepMs(range)} />
       </div>
     </section>
   )

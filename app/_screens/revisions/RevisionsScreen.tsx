@@ -1,11 +1,10 @@
 'use client'
 
+import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
-import { stepForSpan } from '@/app/_charts/prepareSeries'
-import { useActivity, useCluster } from '@/app/_client/queries'
+import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
-import { useApi } from '@/app/_client/useApi'
 import { GrowthPanel } from '@/app/_screens/GrowthPanel'
 import { UnknownCluster } from '@/app/_screens/UnknownCluster'
 import { Deferred } from '@/app/_ui/Deferred'
@@ -14,19 +13,22 @@ import { ActivityPanel } from './ActivityPanel'
 import { ConflictsPanel } from './ConflictsPanel'
 import { HotLoopsPanel } from './HotLoopsPanel'
 import { KeysHeatPanel } from './KeysHeatPanel'
+import { revisionsQueries } from './revisionsQueries'
 import { hotLoops, minCountedMs, revisionsSummary } from './revisionsSummary'
+import { useActivityChoice } from './useActivityChoice'
 import { WritersPanel } from './WritersPanel'
 import './revisions.css'
 
 export function RevisionsScreen({ cluster }: { cluster: string }) {
-  const { params, span } = useRange()
+  const range = useRange()
+  const { span } = range
   const clusterQuery = useCluster(cluster)
   const mayReadGrowth = useDenialReason('growth') === null
   const spanMs = span.toMs - span.fromMs
-  const stepMs = stepForSpan(spanMs, 60)
-  const changes = useActivity(cluster, { metric: 'changes', by: 'significance', top: 5, stepMs, ...params })
-  const bytes = useActivity(cluster, { metric: 'bytes', by: 'significance', top: 5, stepMs, ...params })
-  const keys = useApi('ledger', { cluster, by: 'key', limit: 200, ...params })
+  const queries = revisionsQueries(cluster, range, useActivityChoice())
+  const changes = useQuery(queries.changes)
+  const bytes = useQuery(queries.bytes)
+  const keys = useQuery(queries.keys)
   const expired = keys.data?.thinned?.filter((one) => one.class === 'heartbeats') ?? []
   const unexpiredMs = Math.min(...expired.map(({ at }) => span.toMs - Date.parse(at)))
   const keptMs = Math.min(spanMs, Math.max(minCountedMs, changes.data?.recordedMs ?? spanMs), unexpiredMs)

@@ -1,5 +1,6 @@
 'use client'
 
+import { useSearchParams } from 'next/navigation'
 import type { ActivityBy } from '@/app/_client/queries'
 import { useUrlParam } from '@/app/_client/useUrlState'
 
@@ -18,15 +19,23 @@ export const metricOptions = [
 
 export const topOptions = ['5', '8', '12', '25'].map((n) => ({ value: n, label: `Top ${n}` }))
 
-/** Keeps the options of the activity chart in the URL. Invalid values fall back to the defaults. */
-export function useActivityChoice() {
-  const [by, setBy] = useUrlParam('by')
-  const [metric, setMetric] = useUrlParam('metric')
-  const [top, setTop] = useUrlParam('top')
+/** Reads the options of the activity chart from a URL. Invalid values fall back to the defaults. */
+export function activityChoiceOf(search: Pick<URLSearchParams, 'get'>) {
   return {
-    by: byOptions.find((one) => one.value === by)?.value ?? 'resource',
-    metric: metricOptions.find((one) => one.value === metric)?.value ?? 'changes',
-    top: topOptions.find((one) => one.value === top)?.value ?? '8',
+    by: byOptions.find(({ value }) => value === search.get('by'))?.value ?? 'resource',
+    metric: metricOptions.find(({ value }) => value === search.get('metric'))?.value ?? 'changes',
+    top: topOptions.find(({ value }) => value === search.get('top'))?.value ?? '8',
+  }
+}
+export type ActivityChoice = ReturnType<typeof activityChoiceOf>
+
+/** Keeps the options of the activity chart in the URL. */
+export function useActivityChoice() {
+  const [, setBy] = useUrlParam('by')
+  const [, setMetric] = useUrlParam('metric')
+  const [, setTop] = useUrlParam('top')
+  return {
+    ...activityChoiceOf(useSearchParams()),
     setBy: (value: string) => setBy(value === 'resource' ? null : value),
     setMetric: (value: string) => setMetric(value === 'changes' ? null : value),
     setTop: (value: string) => setTop(value === '8' ? null : value),

@@ -1,11 +1,11 @@
 'use client'
 
-import { useMemo } from 'react'
+import { useQuery } from '@tanstack/react-query'
+import { useMemo, useState } from 'react'
 import { Chart } from '@/app/_charts/Chart'
 import { StepSpark } from '@/app/_charts/StepSpark'
 import { formatCount, formatDuration, plural } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
-import { useApi } from '@/app/_client/useApi'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
 import { Panel } from '@/app/_ui/Panel'
@@ -21,6 +21,7 @@ import { useRangeEnd } from './useRangeEnd'
 import type { WorkloadFilterActions } from './useWorkloadFilters'
 import { limitsCounts } from './workloadFilters'
 import { outcomeLabels } from './workloadLabels'
+import { summaryGroupOf, workloadSummaryQuery } from './workloadsQueries'
 
 const byOptions = [
   { value: 'namespace', label: 'By namespace' },
@@ -32,8 +33,10 @@ export function SummaryPanel({ cluster, actions }: { cluster: string; actions: W
   const { params, span, zoomTo } = useRange()
   const { endMs } = useRangeEnd()
   const [param, setParam] = useUrlParam('by')
-  const by = param === 'kind' ? 'kind' : 'namespace'
-  const query = useApi('workloadSummary', { cluster, by, ...params })
+  const by = summaryGroupOf(param)
+  const [isFull, setFull] = useState(false)
+  const query = useQuery(workloadSummaryQuery(cluster, params, by, isFull))
+  const omittedGroups = query.data?.omittedGroups ?? 0
   const totals = query.data?.cluster
   const series = useMemo(
     () => (totals?.dense ? denseSeries(totals.dense) : notCurrentSeries(totals?.unhealthy ?? [])),
@@ -45,6 +48,13 @@ export function SummaryPanel({ cluster, actions }: { cluster: string; actions: W
       className="summary-panel"
       title="Not converged over time"
       note={`${limitsCounts(actions.filters) ? 'of the whole cluster, without the filters. Click' : 'click'} the chart to see the list at that time`}
+      foot={
+        omittedGroups > 0 && (
+          <button type="button" className="link" onClick={() => setFull(true)}>
+            Show {plural(omittedGroups, `more ${by}`)}
+          </button>
+        )
+      }
       flush
     >
       <div className="summary-chart">

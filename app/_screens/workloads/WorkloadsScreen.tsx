@@ -20,6 +20,7 @@ import { WorkloadFilterBar } from './WorkloadFilterBar'
 import { WorkloadsPanel } from './WorkloadsPanel'
 import { serverSortOf } from './workloadColumns'
 import { limitsCounts, requestParams, viewOf } from './workloadFilters'
+import { listParams } from './workloadsQueries'
 import './workloads.css'
 
 /** Desired and actual state of workloads and applications at any recorded time. */
@@ -42,7 +43,7 @@ function KubernetesWorkloads({ cluster }: { cluster: string }) {
   const { filters } = actions
   const { from } = range.params
   const sort = serverSortOf(useUrlParam('sort-workloads')[0])
-  const params = { ...requestParams(filters), at, from, sort, runs: 'grouped' as const, ...usePage('workloads') }
+  const params = { ...requestParams(filters), at, from, sort, ...listParams, ...usePage('workloads') }
   const query = useWorkloads(cluster, params, known)
   const summary =
     query.data === undefined

@@ -1,6 +1,5 @@
 'use client'
 
-import { useQueryClient } from '@tanstack/react-query'
 import dynamic from 'next/dynamic'
 import { usePathname } from 'next/navigation'
 import { Fragment, type ReactNode, useEffect, useMemo, useState } from 'react'
@@ -14,11 +13,11 @@ import { followLinks } from '@/app/_client/navigation'
 import { useClustersSelector, useDemoStep, useLeaderChanges, useOnlyCluster } from '@/app/_client/queries'
 import { RangeProvider, useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
-import { apiQuery, useApiItems } from '@/app/_client/useApi'
+import { useApiItems } from '@/app/_client/useApi'
 import { useHasKubernetes, useIsManaged } from '@/app/_client/useContents'
 import { useTimeZone } from '@/app/_client/useTimeZone'
-import { loadScreen, Screen } from '@/app/_screens/Screen'
-import { clusterScreens, type FoundScreen, findScreen } from '@/app/_screens/screenPaths'
+import { Screen } from '@/app/_screens/Screen'
+import { type FoundScreen, findScreen, rangeFitOf } from '@/app/_screens/screenPaths'
 import { LoadingState, UnknownState } from '../States'
 import { CommandPalette } from './CommandPalette'
 import { ConfigurationNote } from './ConfigurationNote'
@@ -32,11 +31,9 @@ import { SectionTabs } from './SectionTabs'
 import { Sidebar } from './Sidebar'
 import { Tour } from './Tour'
 import { UpgradeNote } from './UpgradeNote'
+import { usePrefetch } from './usePrefetch'
 
 const ShortcutsDialog = dynamic(async () => (await import('./ShortcutsDialog')).ShortcutsDialog, { ssr: false })
-
-/** These sections show what members reported, so their default range starts when etcdscope began to poll the members. */
-const memberMetricSections = ['overview', 'incidents', 'members', 'metrics']
 
 /** Screens with many charts advance their clock less often. */
 const minTickMs: Readonly<Record<string, number>> = { overview: 5_000, members: 5_000, metrics: 10_000 }
@@ -84,22 +81,11 @@ export function Frame() {
     return () => document.removeEventListener('keydown', onKey)
   }, [])
   useEffect(followLinks, [])
-  const path = found?.path
-  const client = useQueryClient()
-  useEffect(() => {
-    if (path === undefined) return
-    loadScreen(path)
-    const { prefetch } = clusterScreens.get(path) ?? {}
-    if (prefetch && cluster !== null) void client.prefetchQuery(apiQuery(prefetch, { cluster }))
-  }, [path, cluster, client])
+  usePrefetch(found)
   // The server renders its own 404 page for an unknown path.
   if (found === null) return null
   return (
-    <RangeProvider
-      cluster={cluster}
-      fits={memberMetricSections.includes(section?.id ?? '') ? 'members' : 'history'}
-      minTickMs={minTickMs[found.path] ?? 2_000}
-    >
+    <RangeProvider cluster={cluster} fits={rangeFitOf(found.path)} minTickMs={minTickMs[found.path] ?? 2_000}>
       <CursorProvider>
         {/* biome-ignore lint/a11y/useValidAnchor: the link works by itself on a screen without a list */}
         <a className="skip" href="#main" onClick={(event) => focusFirst(mainList) && event.preventDefault()}>

@@ -10,13 +10,13 @@ import {
   calendarRanges,
   durationLabel,
   MIN_SPAN_MS,
-  offeredDurations,
   type Range,
   type RangeState,
   type UrlState,
 } from '@/app/_client/urlState'
 import { chooseTimeZone, type TimeZone, zoneName } from '@/app/_client/useTimeZone'
 import { useUrlState } from '@/app/_client/useUrlState'
+import { offeredDurations } from '@/lib/core/time/fittedRange'
 import type { TimeSpan } from '@/lib/core/time/timeSpan'
 import { Button } from '../Button'
 import { Icon } from '../Icon'

@@ -1,6 +1,6 @@
 'use client'
 
-import { useFiringAlerts } from '@/app/_client/queries'
+import { useCountedAlerts } from '@/app/_client/alertCounts'
 import { useDenialReason, useSession } from '@/app/_client/session'
 import { useApiItems } from '@/app/_client/useApi'
 import { useHasKubernetes } from '@/app/_client/useContents'
@@ -9,7 +9,6 @@ import { useClusterRules } from '@/app/_screens/alerts/rules/useClusterRules'
 import type { ScreenPath } from '@/app/_screens/screenPaths'
 import { useStorageError } from '@/app/_screens/useStorageError'
 import { endpointDenialReason, routes, screenHref } from '@/lib/contract/plain'
-import { countedAlerts } from '@/lib/format/severity'
 import { Tabs } from '../Tabs'
 import { type NavSection, needsKubernetes } from './navSections'
 
@@ -26,10 +25,10 @@ export function SectionTabs(props: SectionTabsProps) {
 
 function AlertTabs(props: SectionTabsProps) {
   const silences = useApiItems('silences', {}, { enabled: useDenialReason('silences') === null })
-  const firing = useFiringAlerts(props.cluster).data?.items
+  const firing = useCountedAlerts('firing', props.cluster)
   const isStorageFailing = useStorageError() !== null
   const counts = {
-    alerts: firing && countedAlerts(firing).length + Number(isStorageFailing),
+    alerts: firing && firing.length + Number(isStorageFailing),
     'alerts/rules': useClusterRules(props.cluster).rules?.length,
     'alerts/silences': silences.data?.filter(({ state }) => state !== 'expired').length,
     'alerts/channels': useApiItems('channels', {}, { enabled: useDenialReason('channels') === null }).data?.length,

@@ -1,12 +1,13 @@
 'use client'
 
+import { useCountedAlerts } from '@/app/_client/alertCounts'
 import { formatCount, plural } from '@/app/_client/format'
 import { useHasIncidents, useIncidents } from '@/app/_client/incidentQueries'
-import { useClusters, useClustersSelector, useFiringAlerts } from '@/app/_client/queries'
+import { useClusters, useClustersSelector } from '@/app/_client/queries'
 import { useWorkloadCounts } from '@/app/_client/workloadQueries'
 import { useOverview } from '@/app/_screens/overview/useOverview'
 import type { HealthCounts } from '@/lib/contract'
-import { countedAlerts, highestSeverity, severityTone } from '@/lib/format/severity'
+import { highestSeverity, severityTone } from '@/lib/format/severity'
 import type { StatusTone } from '@/lib/format/statusTone'
 import { StatusMark } from '../StatusMark'
 import { unhealthyMembers } from './unhealthyMembers'
@@ -17,7 +18,7 @@ interface CountProps {
 }
 
 export function AlertCount({ cluster }: CountProps) {
-  const alerts = countedAlerts(useFiringAlerts(cluster).data?.items ?? [])
+  const alerts = useCountedAlerts('firing', cluster) ?? []
   const worst = highestSeverity(alerts)
   if (worst === null) return null
   const title = `${plural(alerts.length, 'alert')} firing, highest severity ${worst}`

@@ -197,7 +197,7 @@ describe('a user, within three clicks,', () => {
     await search(changed.recorded)
     await click(page.getByRole('option', { name: /^Changes with/ }))
     await page.getByRole('columnheader', { name: 'Cluster' }).waitFor()
-    await click(page.getByRole('row').filter({ hasText: changed.recorded }))
+    await click(page.getByRole('row').filter({ hasText: changed.recorded, hasNotText: 'Newest edits of' }))
     await page.getByRole('complementary', { name: /Selected change/ }).waitFor()
     await done()
   })

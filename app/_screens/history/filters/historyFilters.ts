@@ -232,3 +232,7 @@ export function activeFilters({ lists, texts }: HistoryFilters): readonly Active
 export const allFilterParams: Readonly<Record<string, null>> = Object.fromEntries(
   ['q', 'noise', 'people', ...listFilters, ...textFilters].map((name) => [name, null]),
 )
+
+/** Whether the default range of these filters is the whole history. */
+export const coversAllHistory = (filters: HistoryFilters): boolean =>
+  isSearching(filters) || filters.texts.user !== '' || selectsAuthors(filters) || filters.lists.resource.length > 0

@@ -6,6 +6,12 @@ const labels = { idle: 'Search older fields and lines', searching: 'Searching…
 export function SearchLimitNote({ log: { query, olderMatches } }: { log: ChangeLogState }) {
   const { data } = query
   const { state, search } = olderMatches
+  if (data?.isPreview && query.isFetching)
+    return (
+      <p className="mid" role="status">
+        Searching the changed fields and lines…
+      </p>
+    )
   if (data?.valuesSearchedUntil === undefined) return null
   return (
     <p className="mid" role="status">

@@ -17,6 +17,8 @@ export interface ChangeLog {
   readonly search?: { readonly cursor: string } | undefined
   /** How many refetched pages in a row did not reach the loaded changes, and so replaced them. */
   readonly replacements?: number
+  /** Set for the first matches of a search, whose values are still being searched. */
+  readonly isPreview?: true
 }
 
 /** A log with more items than this is reset to its newest page, which bounds memory in a tab left open for days. */

@@ -48,7 +48,7 @@ export interface Buckets {
 
 /** Counts individual changes. Pass false for `complete` if there are older changes that are not loaded. */
 export function histogramOfChanges(
-  changes: readonly Change[],
+  changes: readonly Pick<Change, 'at' | 'op' | 'significance'>[],
   { stepMs, fromMs }: Buckets,
   complete: boolean,
 ): ChangeHistogram {

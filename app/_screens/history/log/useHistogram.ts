@@ -2,12 +2,11 @@
 
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
-import { stepForSpan } from '@/app/_charts/prepareSeries'
 import type { QueryParams } from '@/app/_client/api'
-import { useActivity } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
-import { apiQuery } from '@/app/_client/useApi'
+import { useApi } from '@/app/_client/useApi'
 import { type HistoryFilters, isClusterWide, shownSignificances } from '../filters/historyFilters'
+import { histogramStepMs, logTotalsQuery } from './logQueries'
 import type { ChangeLog } from './mergePages'
 import {
   type ChangeHistogram,
@@ -17,10 +16,8 @@ import {
   histogramOfChanges,
 } from './prepareHistogram'
 
-/** The API's maximum page size. */
+/** The most changes that the API lists the times of. */
 const MAX_COUNTED = 1000
-const COUNT_EVERY_MS = 2000
-const BARS = 90
 
 export interface HistogramResult {
   readonly histogram: ChangeHistogram | null
@@ -39,24 +36,27 @@ export function useHistogram(
   params: QueryParams<'changes'>,
   log: ChangeLog | undefined,
 ): HistogramResult {
-  const { span, params: range } = useRange()
-  const stepMs = stepForSpan(span.toMs - span.fromMs, BARS)
-  const activity = useActivity(cluster, { metric: 'changes', by: 'significance', ...range, stepMs, top: 8 })
-  const partial = log !== undefined && log.nextCursor !== null
-  const counted = useQuery({
-    ...apiQuery('changes', { cluster, ...params, limit: MAX_COUNTED, order: 'desc' }),
-    enabled: partial,
-    meta: { everyMs: COUNT_EVERY_MS },
-  })
+  const range = useRange()
+  const { fromMs } = range.span
+  const stepMs = histogramStepMs(range)
+  const activity = useQuery(logTotalsQuery(cluster, range))
+  const totals = useMemo(
+    () =>
+      isClusterWide(filters) && countsRange(activity.data)
+        ? histogramOfActivity(activity.data, shownSignificances(filters), fromMs)
+        : null,
+    [activity.data, filters, fromMs],
+  )
+  const hasTotals = isClusterWide(filters) && (activity.isLoading || (totals?.total ?? 0) > MAX_COUNTED)
+  const needsTimes = log !== undefined && log.nextCursor !== null && !log.isPreview && !hasTotals
+  const counted = useApi('changeTimes', { cluster, ...params }, { enabled: needsTimes }).data
   const histogram = useMemo(() => {
-    const buckets = { stepMs, fromMs: span.fromMs }
+    const buckets = { stepMs, fromMs }
     if (log === undefined) return null
     if (log.nextCursor === null) return histogramOfChanges(log.items, buckets, true)
-    const page = counted.data
-    if (page !== undefined && page.nextCursor === null) return histogramOfChanges(page.items, buckets, true)
-    if (isClusterWide(filters) && countsRange(activity.data))
-      return histogramOfActivity(activity.data, shownSignificances(filters), span.fromMs)
-    return histogramOfChanges(page?.items ?? log.items, buckets, false)
-  }, [log, counted.data, activity.data, filters, stepMs, span.fromMs])
+    const times = needsTimes ? counted : undefined
+    if (times?.truncated === false) return histogramOfChanges(times.items, buckets, true)
+    return totals ?? histogramOfChanges(times?.items ?? log.items, buckets, false)
+  }, [log, needsTimes, counted, totals, stepMs, fromMs])
   return { histogram, hiddenNoise: isClusterWide(filters) ? countHiddenNoise(activity.data) : null, stepMs }
 }

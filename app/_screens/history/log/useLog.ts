@@ -7,10 +7,15 @@ import { appendOlderPage, type ChangeLog, countAwaitingAuthors, mergeNewestPage 
 import { type OlderMatches, useOlderMatches } from './useOlderMatches'
 
 const AUTHORS_EVERY_MS = 5000
+/** Most live updates add only a few changes. */
+const FEW_CHANGES = 10
+/** The first matches of a search fill a window. */
+const PREVIEW_CHANGES = 25
 
 export interface PageRequest {
   readonly limit: number
   readonly cursor?: string | undefined
+  readonly values?: 'false'
 }
 
 export interface ChangeLogState {
@@ -54,12 +59,22 @@ export function useLog(
   const query = useQuery({
     ...keepAcrossRanges({ queryKey }),
     queryFn: async ({ signal }): Promise<ChangeLog> => {
-      const loaded = () => client.getQueryData<ChangeLog>(queryKey)
+      const loaded = () => {
+        const log = client.getQueryData<ChangeLog>(queryKey)
+        return log?.isPreview ? undefined : log
+      }
       const before = loaded()
       const isDue = before !== undefined && performance.now() - authorsReadMs.current >= AUTHORS_EVERY_MS
       if (isDue) authorsReadMs.current = performance.now()
       const limit = Math.min(sizes.older, headSizeOf(sizes, before?.items) + (isDue ? countAwaitingAuthors(before) : 0))
-      const head = await readPage({ limit }, signal)
+      if (before === undefined && isSearch) {
+        const preview = await readPage({ limit: PREVIEW_CHANGES, values: 'false' }, signal)
+        if (preview.valuesSearchedUntil === undefined && preview.nextCursor === null) return preview
+        if (preview.items.length > 0) client.setQueryData<ChangeLog>(queryKey, { ...preview, isPreview: true })
+      }
+      const few = before !== undefined && !isSearch && !isDue ? await readPage({ limit: FEW_CHANGES }, signal) : null
+      const isEnough = few !== null && (few.nextCursor === null || mergeNewestPage(loaded(), few) !== few)
+      const head = isEnough ? few : await readPage({ limit }, signal)
       const merged = mergeNewestPage(loaded(), head)
       const isReplaced = before !== undefined && merged === head && head.nextCursor !== null
       return { ...merged, replacements: isReplaced ? (before.replacements ?? 0) + 1 : 0 }
@@ -72,7 +87,8 @@ export function useLog(
   })
   const loadingPage = useRef<string | null>(null)
   const [failedPage, setFailedPage] = useState<string | null>(null)
-  const cursor = query.isPlaceholderData ? null : (query.data?.nextCursor ?? null)
+  const cursor =
+    query.isPlaceholderData || (query.data?.isPreview && query.isFetching) ? null : (query.data?.nextCursor ?? null)
   // The cursor alone does not identify a page, because lists with other ranges or filters can end at the same change.
   const olderPage = hashKey([...queryKey, cursor])
   const restOfHead = sizes.head - (query.data?.items.length ?? 0)

@@ -20,13 +20,15 @@ interface EventsPanelProps {
   /** The cluster in which the events were found. Null if none were recorded. */
   readonly cluster: string | null
   readonly events: WorkloadResponse['events']
+  /** True if older events are loaded only when the user asks for all, or for the warnings. */
+  readonly hasMore: boolean
   readonly endMs: number
   /** True if the source is the API server, which returns all Events, even those that it keeps in a separate etcd. */
   readonly isFromApiServer: boolean
 }
 
 /** Lists the Kubernetes Events of the workload and the objects that it owns, newest first. */
-export function EventsPanel({ cluster, events, endMs, isFromApiServer }: EventsPanelProps) {
+export function EventsPanel({ cluster, events, hasMore, endMs, isFromApiServer }: EventsPanelProps) {
   const shared = useSharedSearch()
   const [param, setParam] = useUrlParam('events')
   const only = param === 'warnings' || param === 'all-warnings'
@@ -39,18 +41,22 @@ export function EventsPanel({ cluster, events, endMs, isFromApiServer }: EventsP
   return (
     <Panel
       title="Events"
-      note={events.length === MAX_EVENTS ? `the newest ${MAX_EVENTS}` : `${formatCount(events.length)} in this range`}
+      note={
+        hasMore || events.length === MAX_EVENTS
+          ? `the newest ${events.length}`
+          : `${formatCount(events.length)} in this range`
+      }
       actions={
-        warnings.length > 0 && warnings.length < events.length ? (
+        hasMore || only || (warnings.length > 0 && warnings.length < events.length) ? (
           <ToggleChip on={only} onChange={(on) => write({ only: on, all })}>
-            {plural(warnings.length, 'warning')}
+            {hasMore ? 'Warnings' : plural(warnings.length, 'warning')}
           </ToggleChip>
         ) : undefined
       }
       foot={
         matching.length > COLLAPSED_EVENTS ? (
           <button type="button" className="link" onClick={() => write({ only, all: !all })}>
-            {all ? 'Show fewer' : `All ${formatCount(matching.length)}`}
+            {all ? 'Show fewer' : hasMore ? 'Show more' : `All ${formatCount(matching.length)}`}
           </button>
         ) : undefined
       }

@@ -14,7 +14,9 @@ import { phaseLabels, phasesOf, preparePodLanes, sortPods } from './preparePodLa
 interface PodLanesProps {
   readonly cluster: string
   readonly pods: readonly WorkloadPod[]
-  /** The number of pods in the time range. It exceeds `pods.length` if only the newest were returned. */
+  /** The number of pods that can be shown. Until the user asks for all, `pods` has only the first. */
+  readonly listed: number
+  /** The number of pods in the time range. It exceeds `listed` if only the newest are returned. */
   readonly total: number
   readonly workloadName: string
   readonly endMs: number
@@ -27,7 +29,7 @@ const CHAR_PX = 5.6
 const LABEL_PADDING_PX = 12
 
 /** Shows the phases of each pod over time, below the replica chart. */
-export function PodLanes({ cluster, pods, total, workloadName, endMs, selectedMarkId }: PodLanesProps) {
+export function PodLanes({ cluster, pods, listed, total, workloadName, endMs, selectedMarkId }: PodLanesProps) {
   const { scale } = useChartScope()
   const [ref, width] = useWidth<HTMLDivElement>()
   const [param, setParam] = useUrlParam('pods')
@@ -89,14 +91,14 @@ export function PodLanes({ cluster, pods, total, workloadName, endMs, selectedMa
           ))}
         </div>
       </div>
-      {ordered.length > COLLAPSED_LANES && (
+      {listed > COLLAPSED_LANES && (
         <button type="button" className="link pods-more" onClick={() => setParam(param === 'all' ? null : 'all')}>
-          {param === 'all' ? `Show ${COLLAPSED_LANES} only` : `Show all ${ordered.length} pods`}
+          {param === 'all' ? `Show ${COLLAPSED_LANES} only` : `Show all ${listed} pods`}
         </button>
       )}
-      {total > pods.length && (
+      {total > listed && (
         <p className="dim pods-more">
-          {formatCount(total)} pods existed in this range. The newest {pods.length} are shown.
+          {formatCount(total)} pods existed in this range. The newest {listed} are shown.
         </p>
       )}
     </div>

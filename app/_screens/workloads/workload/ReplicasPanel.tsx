@@ -6,7 +6,7 @@ import { ChartScope, useChartScope } from '@/app/_charts/ChartScope'
 import type { Band } from '@/app/_charts/Overlays'
 import type { ChartMark } from '@/app/_charts/prepareMarks'
 import { Tracks } from '@/app/_charts/Tracks'
-import { formatCount, plural } from '@/app/_client/format'
+import { formatCount, formatSpan, plural } from '@/app/_client/format'
 import { Panel } from '@/app/_ui/Panel'
 import { EmptyState, StaleNote } from '@/app/_ui/States'
 import type { WorkloadResponse } from '@/lib/contract'
@@ -49,7 +49,7 @@ export function ReplicasPanel({ cluster, workload, endMs, selected, onSelect }: 
     if (generation !== null) onSelect(generation === selected ? null : generation)
   }
   const markId = selected === null ? null : `${ROLLOUT_MARK}${selected}`
-  const existingPods = workload.pods.filter(({ to }) => to === null).length
+  const existingPods = workload.brief?.existingPods ?? workload.pods.filter(({ to }) => to === null).length
   return (
     <Panel
       className="replicas-panel"
@@ -57,6 +57,12 @@ export function ReplicasPanel({ cluster, workload, endMs, selected, onSelect }: 
       note={noteOf(workload, existingPods)}
       actions={
         <span className="legend replicas-key">
+          {workload.brief?.intervalMs != null && (
+            <span>the worst state per {formatSpan(workload.brief.intervalMs)}</span>
+          )}
+          {workload.rollouts.length < (workload.brief?.rollouts ?? 0) && (
+            <span>the newest {workload.rollouts.length} rollouts</span>
+          )}
           {workload.truncated && <StaleNote>the newest 20,000 steps of the range</StaleNote>}
         </span>
       }
@@ -87,6 +93,7 @@ export function ReplicasPanel({ cluster, workload, endMs, selected, onSelect }: 
             <PodLanes
               cluster={cluster}
               pods={workload.pods}
+              listed={workload.brief?.pods ?? workload.pods.length}
               total={workload.podsTotal}
               workloadName={workload.name}
               endMs={endMs}

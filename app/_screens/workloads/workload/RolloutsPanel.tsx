@@ -28,17 +28,26 @@ interface RolloutsPanelProps {
   readonly endMs: number
   readonly selected: string | null
   readonly onSelect: (generation: string | null) => void
+  readonly onShowAll: () => void
 }
 
 /** Lists the rollouts in the time range, with their outcome and their duration compared with earlier ones. */
-export function RolloutsPanel({ cluster, workload, endMs, selected, onSelect }: RolloutsPanelProps) {
+export function RolloutsPanel({ cluster, workload, endMs, selected, onSelect, onShowAll }: RolloutsPanelProps) {
   const { rollouts, converge, key } = workload
+  const total = workload.brief?.rollouts ?? rollouts.length
   const columns = useMemo(() => rolloutColumns({ cluster, key, rollouts, endMs }), [cluster, key, rollouts, endMs])
   return (
     <Panel
       className="rollouts-panel"
       title="Rollouts"
-      note={`${formatCount(rollouts.length)} in this range; ${describeConvergeHistory(converge)}`}
+      note={`${formatCount(total)} in this range; ${describeConvergeHistory(converge)}`}
+      actions={
+        total > rollouts.length && (
+          <button type="button" className="link text-xs" onClick={onShowAll}>
+            Show {formatCount(total - rollouts.length)} older
+          </button>
+        )
+      }
       foot={
         rollouts.length === 0 ? undefined : 'A rollout has converged when the actual state matches the desired one.'
       }

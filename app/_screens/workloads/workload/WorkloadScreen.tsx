@@ -1,11 +1,12 @@
 'use client'
 
-import type { ReactNode } from 'react'
+import { useQuery } from '@tanstack/react-query'
+import { useSearchParams } from 'next/navigation'
+import { type ReactNode, useState } from 'react'
 import { ApiProblem, isNotCovered } from '@/app/_client/apiProblem'
 import { useCluster } from '@/app/_client/queries'
 import { useRange, useScreenDefaultRange } from '@/app/_client/range'
-import { fittedDuration, type Range } from '@/app/_client/urlState'
-import { useApi } from '@/app/_client/useApi'
+import type { Range } from '@/app/_client/urlState'
 import { useSharedSearch, useUrlParam } from '@/app/_client/useUrlState'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { LinkButton } from '@/app/_ui/Button'
@@ -14,9 +15,10 @@ import { Icon } from '@/app/_ui/Icon'
 import { NotFound } from '@/app/_ui/NotFound'
 import { Folded } from '@/app/_ui/Panel'
 import { Segmented } from '@/app/_ui/Segmented'
-import { queryState, StaleNote } from '@/app/_ui/States'
+import { LoadingState, queryState, StaleNote } from '@/app/_ui/States'
 import type { WorkloadName, WorkloadResponse } from '@/lib/contract'
 import { objectHref, screenHref } from '@/lib/contract/plain'
+import { durationSince } from '@/lib/core/time/fittedRange'
 import { CausePanel } from '../../explanation/CausePanel'
 import { useExplanation } from '../../explanation/useExplanation'
 import { WhatChangedPanel } from '../../explanation/WhatChangedPanel'
@@ -24,6 +26,7 @@ import { ConflictsPanel } from '../../revisions/ConflictsPanel'
 import { NotCovered } from '../NotCovered'
 import { SchedulePanel } from '../Schedule'
 import { useRangeEnd } from '../useRangeEnd'
+import { showsAllOfWorkload, workloadNameOf, workloadQuery } from '../workloadsQueries'
 import { ConfigPanel } from './ConfigPanel'
 import { EventsPanel } from './EventsPanel'
 import { InsightsPanel } from './InsightsPanel'
@@ -45,10 +48,18 @@ interface WorkloadRef {
 }
 
 /** Shows one workload: its desired and actual replicas over time, pods, rollouts, Services and configuration. */
-export function WorkloadScreen({ cluster, parts: [kind = '', namespace = '', name = ''] }: ScreenProps) {
-  const which = { kind, namespace: namespace === '-' ? null : namespace, name }
-  const { params } = useRange()
-  const query = useApi('workload', { cluster, ...which, namespace: which.namespace ?? '-', ...params })
+export function WorkloadScreen({ cluster, parts }: ScreenProps) {
+  const which = workloadNameOf(parts)
+  const { params, usualParams, isChosen } = useRange()
+  const search = useSearchParams()
+  const [hasAllRollouts, setHasAllRollouts] = useState(false)
+  const isFitted = !isChosen && params.to === 'now'
+  const isFull = hasAllRollouts || showsAllOfWorkload(search)
+  const query = useQuery(workloadQuery(cluster, which, isFitted ? usualParams : params, { isFitted, isFull }))
+  const selected = search.get('rollout')
+  const { brief, rollouts = [] } = query.data ?? {}
+  const isSelectedMissing = selected !== null && !rollouts.some(({ generation }) => generation === selected)
+  if (!hasAllRollouts && isSelectedMissing && rollouts.length < (brief?.rollouts ?? 0)) setHasAllRollouts(true)
   useScreenDefaultRange(useSinceRollout(cluster, query.data))
   if (query.data === undefined) {
     return (
@@ -66,7 +77,15 @@ export function WorkloadScreen({ cluster, parts: [kind = '', namespace = '', nam
       </div>
     )
   }
-  return <WorkloadDetails cluster={cluster} which={which} workload={query.data} stale={query.isError} />
+  return (
+    <WorkloadDetails
+      cluster={cluster}
+      which={which}
+      workload={query.data}
+      stale={query.isError}
+      onAllRollouts={() => setHasAllRollouts(true)}
+    />
+  )
 }
 
 /** Returns a default range that includes the newest rollout and the current problem. Returns null for an archive. */
@@ -74,11 +93,10 @@ function useSinceRollout(cluster: string, workload: WorkloadResponse | undefined
   const { nowMs } = useRange()
   const isArchive = useCluster(cluster).data?.state === 'archived'
   const problemAt = workload?.cause ? workload.current?.healthSince : null
-  const [at = null] = [workload?.lastRolloutAt, problemAt].filter((time) => time != null).sort()
-  if (at === null || isArchive) return null
-  return { kind: 'relative', duration: fittedDuration((nowMs - Date.parse(at)) * RANGE_PADDING_FACTOR) }
+  const timesMs = [workload?.lastRolloutAt, problemAt].filter((time) => time != null).map(Date.parse)
+  const duration = isArchive ? null : durationSince(timesMs, nowMs)
+  return duration === null ? null : { kind: 'relative', duration }
 }
-const RANGE_PADDING_FACTOR = 1.2
 
 /** These kinds run once or only start other objects, so they have no rollouts. */
 const kindsWithoutRollouts = ['Pod', 'Job', 'CronJob']
@@ -92,9 +110,10 @@ const detailTabs = [
 interface WorkloadDetailsProps extends WorkloadRef {
   readonly workload: WorkloadResponse
   readonly stale: boolean
+  readonly onAllRollouts: () => void
 }
 
-function WorkloadDetails({ cluster, which, workload, stale }: WorkloadDetailsProps) {
+function WorkloadDetails({ cluster, which, workload, stale, onAllRollouts }: WorkloadDetailsProps) {
   const isFromApiServer = useCluster(cluster).data?.source === 'apiserver'
   const { nowMs } = useRange()
   const { endMs, live } = useRangeEnd()
@@ -137,7 +156,9 @@ function WorkloadDetails({ cluster, which, workload, stale }: WorkloadDetailsPro
       <div className="workload-parts">
         <div className="stack">
           <ReplicasPanel {...sharedProps} workload={workload} />
-          {!kindsWithoutRollouts.includes(workload.kind) && <RolloutsPanel {...sharedProps} workload={workload} />}
+          {!kindsWithoutRollouts.includes(workload.kind) && (
+            <RolloutsPanel {...sharedProps} workload={workload} onShowAll={onAllRollouts} />
+          )}
           <div className="workload-tabs">
             <Segmented label="Details" value={tab} options={tabs} onChange={(next) => setTab(next, 'replace')} />
           </div>
@@ -145,11 +166,13 @@ function WorkloadDetails({ cluster, which, workload, stale }: WorkloadDetailsPro
             <EventsPanel
               cluster={workload.eventsCluster}
               events={workload.events}
+              hasMore={workload.brief?.hasMoreEvents ?? false}
               isFromApiServer={isFromApiServer}
               endMs={endMs}
             />
           )}
-          {tab === 'ownership' && <OwnershipPanel cluster={cluster} workload={workload} />}
+          {tab === 'ownership' &&
+            (workload.brief ? <LoadingState /> : <OwnershipPanel cluster={cluster} workload={workload} />)}
           {tab === 'status' && current !== null && <StatusPanel cluster={cluster} item={current} endMs={endMs} />}
         </div>
         <div className="stack">

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { mergeFrames, planRefresh, type ReceivedFrame, type WatchedQuery } from '@/app/_client/live/refresh'
+import { apiQuery } from '@/app/_client/useApi'
 import type { ChangedFrame } from '@/lib/contract'
 
 const frame = (topic: ChangedFrame['topic'], cluster: string, cursor = '1', order = 1): ReceivedFrame => ({
@@ -45,19 +46,19 @@ describe('throttled query', () => {
   const heavy = query(['changes', 'a', 'activity'], { everyMs: 1000, updatedAtMs: 5000 })
 
   it('runs immediately once its interval has passed', () => {
-    expect(planRefresh([frame('changes', 'a')], [heavy], 6000)).toEqual({ now: [heavy], laterMs: null, waiting: [] })
+    expect(planRefresh([frame('changes', 'a')], [heavy], 6000)).toEqual({ now: [heavy], laterMs: null })
   })
 
-  it('waits for the rest of its interval and keeps the event pending', () => {
+  it('waits for the rest of its interval', () => {
     const changed = frame('changes', 'a')
-    expect(planRefresh([changed], [heavy], 5400)).toEqual({ now: [], laterMs: 600, waiting: [changed] })
+    expect(planRefresh([changed], [heavy], 5400)).toEqual({ now: [], laterMs: 600 })
   })
 
-  it('keeps the event pending while a fetch is in flight', () => {
+  it('waits while a fetch is in flight', () => {
     const changed = frame('changes', 'a')
     const plan = planRefresh([changed], [query(['changes', 'a', 'list'], { fetching: true })], 5400)
     expect(plan.now).toEqual([])
-    expect(plan.waiting).toEqual([changed])
+    expect(plan.laterMs).not.toBeNull()
   })
 
   it('applies a longer interval only to the topic that is throttled', () => {
@@ -68,8 +69,14 @@ describe('throttled query', () => {
     })
     const metrics = frame('metrics', 'a')
     const leader = frame('members', 'a')
-    expect(planRefresh([metrics], [lanes], 10_000)).toEqual({ now: [], laterMs: 55_000, waiting: [metrics] })
-    expect(planRefresh([metrics, leader], [lanes], 10_000)).toEqual({ now: [lanes], laterMs: null, waiting: [] })
+    expect(planRefresh([metrics], [lanes], 10_000)).toEqual({ now: [], laterMs: 50_000 })
+    expect(planRefresh([metrics, leader], [lanes], 10_000)).toEqual({ now: [lanes], laterMs: null })
+  })
+
+  it('is due at the same time in tabs that last read it at different times', () => {
+    const laterMsOf = (updatedAtMs: number) =>
+      planRefresh([frame('changes', 'a')], [{ ...heavy, updatedAtMs }], 5800).laterMs
+    expect([5000, 5300, 5799].map(laterMsOf)).toEqual([200, 200, 200])
   })
 
   it('does not delay an unthrottled query', () => {
@@ -84,7 +91,6 @@ describe('throttled query', () => {
     expect(planRefresh([changed], [{ ...heavy, ...requestedLater }, cheap], 5400)).toEqual({
       now: [],
       laterMs: null,
-      waiting: [],
     })
     // This request started before the event arrived, so its response may not include the change.
     expect(planRefresh([changed], [{ ...cheap, lastFetchOrder: 6 }], 5400).now).toHaveLength(1)
@@ -94,4 +100,16 @@ describe('throttled query', () => {
 it('keeps only the newest event per topic and cluster', () => {
   const merged = mergeFrames([frame('changes', 'a', '1'), frame('leader', 'a'), frame('changes', 'a', '2')])
   expect(merged).toEqual([frame('changes', 'a', '2'), frame('leader', 'a')])
+})
+
+it.each([
+  ['ledger', { from: '-5m', to: 'now' }, 2_000],
+  ['ledger', { from: '-6h', to: 'now' }, 24_000],
+  ['ledger', { from: '-90d', to: 'now' }, 60_000],
+  ['ledger', { from: '1000000', to: '10000000' }, 10_000],
+  ['growth', { from: '2026-01-01T00:00:00Z', to: '2026-01-01T10:00:00Z' }, 40_000],
+  ['workloads', { from: '-90d' }, 10_000],
+  ['workload', { from: '-90d', to: 'now' }, 1_000],
+])('refreshes %s for %j every %i ms, because only sums wait for a pixel', (name, range, everyMs) => {
+  expect(apiQuery(name, { cluster: 'a', ...range }).meta.everyMs).toBe(everyMs)
 })

@@ -1,0 +1,72 @@
+'use client'
+
+import { type QueryClient, useQueryClient } from '@tanstack/react-query'
+import { useEffect } from 'react'
+import { connectivity } from '@/app/_client/live/connectivity'
+import { screenLinkAt } from '@/app/_client/navigation'
+import { resolveRange } from '@/app/_client/pageRange'
+import { clustersQuery, useClusters } from '@/app/_client/queries'
+import { serverNowMs } from '@/app/_client/serverClock'
+import { sessionQuery, useSession } from '@/app/_client/session'
+import { defaultRange, parseUrlState } from '@/app/_client/urlState'
+import { firstQueries } from '@/app/_screens/firstQueries'
+import { replacementOf } from '@/app/_screens/replacementOf'
+import { loadScreen } from '@/app/_screens/Screen'
+import { type FoundScreen, findScreen, rangeFitOf } from '@/app/_screens/screenPaths'
+import type { ResponseOf } from '@/lib/contract'
+import { endpointDenialReason, type RouteName, routes } from '@/lib/contract/plain'
+
+/** A pointer that only crosses a list of links loads nothing. */
+const HOVER_MS = 80
+
+/** Starts the first queries of a screen. It does nothing until the clusters and the session are known. */
+function prefetch(client: QueryClient, found: FoundScreen, search: URLSearchParams): void {
+  const clusters = client.getQueryData<ResponseOf<'clusters'>>(clustersQuery.queryKey)?.items ?? []
+  const session = client.getQueryData<ResponseOf<'session'>>(sessionQuery.queryKey)
+  const cluster = clusters.find(({ name }) => name === found.cluster)
+  if (cluster === undefined || session === undefined || replacementOf(found, clusters) != null) return
+  const state = parseUrlState(search)
+  const nowMs = serverNowMs()
+  const range = resolveRange(
+    { ...state, range: state.range ?? defaultRange(cluster, nowMs, rangeFitOf(found.path)) },
+    nowMs,
+  )
+  const isChosen = state.range !== null || state.zoom !== null
+  const queries = firstQueries[found.path]?.({ client, cluster, range, isChosen, search, parts: found.parts }) ?? {}
+  for (const [name, own] of Object.entries(queries)) {
+    if (session.user !== null && endpointDenialReason(routes[name as RouteName], session.user) !== null) continue
+    for (const query of own ? [own].flat() : []) void client.prefetchQuery(query)
+  }
+}
+
+/** Loads the code and the first data of the present screen, and of a screen whose link is under the pointer. */
+export function usePrefetch(found: FoundScreen | null): void {
+  const client = useQueryClient()
+  const hasSession = useSession().isSuccess
+  const isKnown = useClusters().isSuccess && hasSession
+  useEffect(() => {
+    if (found === null) return
+    loadScreen(found.path)
+    if (isKnown) prefetch(client, found, new URLSearchParams(window.location.search))
+  }, [client, found, isKnown])
+  useEffect(() => {
+    let timer: ReturnType<typeof setTimeout> | undefined
+    const onPointerOver = ({ target }: PointerEvent) => {
+      clearTimeout(timer)
+      const link = screenLinkAt(target)
+      const linked = link && link.pathname !== window.location.pathname ? findScreen(link.pathname) : null
+      const search = new URLSearchParams(link?.search)
+      // A paused page sends no requests.
+      if (linked === null || search.has('paused') || connectivity.current().asOfMs !== null) return
+      timer = setTimeout(() => {
+        loadScreen(linked.path)
+        prefetch(client, linked, search)
+      }, HOVER_MS)
+    }
+    document.addEventListener('pointerover', onPointerOver)
+    return () => {
+      clearTimeout(timer)
+      document.removeEventListener('pointerover', onPointerOver)
+    }
+  }, [client])
+}
