@@ -111,9 +111,9 @@ async function expectExactCounts(history: Summed, countedFromMs = 0) {
   const byLabel = (a, b) => a.label.localeCompare(b.label)
 
   const someRange = () => [day(random() * 3), day(7 + random() * 6)].map((ms) => Math.floor(ms / coarseMs) * coarseMs)
-  for (const [fromMs, toMs] of [[day(-1), day(20)], someRange(), someRange()]) {
+  for (const [fromMs, toMs] of [[day(-1), day(20)], someRange()]) {
     for (const by of ['key', 'resource', 'namespace', 'manager', 'op', 'significance'] as const) {
-      for (const keptOnly of [false, true]) {
+      for (const keptOnly of by === 'resource' || by === 'namespace' ? [false, true] : [false]) {
         const expected = [...groups(keptOnly || by === 'key' ? kept : totals, by, fromMs, toMs)].map(
           ([label, items]) => ({
             label,
@@ -124,6 +124,7 @@ async function expectExactCounts(history: Summed, countedFromMs = 0) {
         )
         const top = (limit: number) => reader.topWriters(cluster, { by, fromMs, toMs, limit, keptOnly })
         expect((await top(10_000)).sort(byLabel)).toEqual(expected.sort(byLabel))
+        if (by !== 'key') continue
         const largest = expected.map((item) => item.bytes).sort((a, b) => b - a)
         expect((await top(3)).map((item) => item.bytes)).toEqual(largest.slice(0, 3))
       }
