@@ -38,6 +38,8 @@ export interface ObjectFinding {
   readonly summary: string
   /** The revision at which the symptom began. */
   readonly since: bigint
+  /** Set if the symptom began without a write, at some time after `since`. */
+  readonly sinceMs?: number
   readonly subject: Pick<ObjectVersion, 'key'>
   cause(): Promise<Chain>
 }

@@ -121,6 +121,9 @@ export const insightCodes = [
   'PodsEvicted',
   'PodsTerminating',
   'JobOverdue',
+  'CronJobBlocked',
+  'CertificateExpired',
+  'RenewalOverdue',
 ] as const satisfies readonly InsightKind[]
 export const certaintyCodes = ['exact', 'likely', 'oneOf'] as const satisfies readonly AuditCertainty[]
 /** The retention classes, from least to most important. */

@@ -168,7 +168,8 @@ export class Derivation {
     for (const keyId of this.#timed) {
       const [entry, track] = [this.#model.entries.get(keyId), this.#tracks.get(keyId)]
       if (entry === undefined || track?.last == null || touched.has(entry)) continue
-      const { health, healthReason } = stepOf(entry, track.identity.role, this.#model, track.insights, track.last, at)
+      const { identity, insights, last, succeededMs } = track
+      const { health, healthReason } = stepOf(entry, identity.role, this.#model, insights, last, at, succeededMs)
       if (health !== track.last.health || healthReason !== track.last.healthReason) touched.add(entry)
     }
     this.#timed.clear()
@@ -341,7 +342,7 @@ export class Derivation {
       this.#recordPodFailures(entry, track, at)
       this.#recordDeparture(entry, track, at)
       const insights = role === 'workload' ? this.#updateInsights(entry, track, track.departures, at) : noInsights
-      const step = stepOf(entry, role, this.#model, insights, track.last, at)
+      const step = stepOf(entry, role, this.#model, insights, track.last, at, track.succeededMs)
       this.#writeStep(track, role === 'workload' ? this.#withRun(entry, step) : step)
     }
   }

@@ -2,7 +2,7 @@ import { assessment, degradingInsights, type HealthAssessment, healthy } from '.
 import { countHealth } from '../kubernetes/kinds/health/conventions'
 import { noStatus } from '../kubernetes/kinds/health/customHealth'
 import type { PodCounts } from '../kubernetes/kinds/kind'
-import type { StoredInsight } from '../store'
+import type { StoredInsight, WorkloadStepRow } from '../store'
 import { passedDeadline } from '../store/interfaces/workloads'
 import { type Entry, podsUnder, type WorkloadModel } from './model'
 
@@ -20,16 +20,29 @@ export function effectiveReplicaCounts({ resource, facts }: Entry, model: Worklo
   }
 }
 
-export function healthOf(entry: Entry, counts: PodCounts | null, insights: readonly StoredInsight[]): HealthAssessment {
-  const found = reportedHealthOf(entry, counts, insights)
+/** What the present objects do not show. */
+interface Past {
+  readonly last: WorkloadStepRow | null
+  /** Whether a Job of the workload was seen to complete. */
+  readonly hasSucceeded: boolean
+}
+
+export function healthOf(
+  entry: Entry,
+  counts: PodCounts | null,
+  insights: readonly StoredInsight[],
+  past: Past,
+): HealthAssessment {
+  const found = reportedHealthOf(entry, counts, insights, past)
   const passed = passedDeadline({ ...found, status: entry.facts.status.status }, insights)
-  return passed === undefined ? found : assessment('Degraded', [passed.kind])
+  return passed === undefined ? found : assessment(passed.health, [passed.kind])
 }
 
 function reportedHealthOf(
   entry: Entry,
   counts: PodCounts | null,
   insights: readonly StoredInsight[],
+  { last, hasSucceeded }: Past,
 ): HealthAssessment {
   const { health: own, integers, cron, job, run } = entry.facts
   if (own.health === 'Suspended' || own.health === 'Degraded' || own.reason === 'Terminating') return own
@@ -41,10 +54,11 @@ function reportedHealthOf(
   )
   if (isBlocked && (cron !== null || (run !== null && run.phase !== 'finished')))
     return assessment('Degraded', ['PodsNotReady'])
+  const lostPodFailure = failureOfLostPod(entry, last)
   if (cron !== null) {
-    const stall = (['CronJobFailing', ...degradingInsights] as const).find(has)
+    const stall = (['CronJobFailing', ...degradingInsights] as const).find(has) ?? lostPodFailure
     if (stall !== undefined) return assessment('Degraded', [stall])
-    return awaitsFirstSuccess(entry) ? assessment('Unknown', ['NoSuccessYet']) : own
+    return hasSucceeded || showsSuccess(entry) ? own : assessment('Unknown', ['NoSuccessYet'])
   }
 
   const isCustom = integers !== null
@@ -61,7 +75,7 @@ function reportedHealthOf(
     !has('PodsCrashing') &&
     job?.outcome !== 'running' &&
     (!isCustom || (counts?.available ?? counts?.ready) != null)
-  const failure = trustsStatus ? undefined : degradingInsights.find(has)
+  const failure = trustsStatus ? undefined : (degradingInsights.find(has) ?? lostPodFailure)
   if (failure !== undefined) return assessment('Degraded', [failure])
   if (isHeldByTermination(entry, stated, insights)) return assessment('Degraded', ['PodsTerminating'])
 
@@ -73,10 +87,16 @@ function reportedHealthOf(
   return ready >= (counts?.desired ?? phases.length) ? healthy : assessment('Progressing', ['PodsNotReady'])
 }
 
-function awaitsFirstSuccess({ facts: { cron }, children }: Entry): boolean {
-  if (!cron?.recordsSuccess || cron.lastSuccessMs !== null) return false
-  const outcomes = [...(children ?? [])].map(({ facts }) => facts.job?.outcome)
-  return outcomes.length > 0 && !outcomes.includes('complete')
+const showsSuccess = ({ facts: { cron }, children }: Entry) =>
+  cron?.lastSuccessMs != null || [...(children ?? [])].some(({ facts }) => facts.job?.outcome === 'complete')
+
+/** The controller deletes a Job's failing Pods before it marks the Job as failed. Their failure lasts until then. */
+function failureOfLostPod(entry: Entry, last: WorkloadStepRow | null) {
+  if (last?.health !== 'Degraded' || (entry.facts.cron === null && entry.facts.job === null)) return undefined
+  const hasEnded = ({ facts }: Entry) => ['terminating', 'failed', 'succeeded'].includes(facts.pod?.state.phase ?? '')
+  const isBetweenPods = (job: Entry) => job.facts.job?.outcome === 'running' && [...podsUnder(job)].every(hasEnded)
+  if (![entry, ...(entry.children ?? [])].some(isBetweenPods)) return undefined
+  return [...degradingInsights, 'PodsNotReady'].find((kind) => kind === last.healthReason)
 }
 
 /** A Pod within a long grace period may be draining. It counts only if an unhealthy workload waits for nothing else. */

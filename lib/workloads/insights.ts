@@ -18,6 +18,8 @@ import { byStartOfRun } from './series'
 const provisionWindowMs = 60_000
 /** A working cluster writes every few seconds, so a shorter silence says little about one of its schedules. */
 const silenceMs = 1_800_000
+/** An operator begins a renewal when it is due, so after this time it is not working. */
+const renewalWindowMs = 600_000
 /** A workload is flapping if it leaves Current `flapDepartures` times within this window without a spec change. */
 export const flapWindowMs = 1_800_000
 const flapDepartures = 3
@@ -52,6 +54,7 @@ export function insightsOf(workload: Entry, context: InsightContext): InsightRes
     ...claimInsights(workload, model),
     ...(workload.facts.desired?.paused ? [insight('RolloutPaused', '', [])] : []),
     ...runInsights(workload, context),
+    ...certificateInsights(workload),
     ...flapInsights(context),
   ]
   const isLater = ({ fromMs }: StoredInsight) => fromMs !== null && fromMs > atMs
@@ -159,6 +162,16 @@ function scriptInsights({ facts: { health } }: Entry): StoredInsight[] {
   if (!health.isScripted || health.health === 'Healthy' || health.message === null) return []
   const kind = health.reason === 'HealthCheckFailed' ? health.reason : 'HealthCheck'
   return [{ ...insight(kind, '', []), detail: shortenError(health.message, maxScriptMessageLength) }]
+}
+
+/** An operator that has stopped leaves a certificate Ready forever. */
+function certificateInsights({ facts: { certificate, status } }: Entry): StoredInsight[] {
+  if (certificate === undefined || status.status === 'Terminating') return []
+  const { expiresMs, renewalMs } = certificate
+  return [
+    insight('CertificateExpired', '', [], expiresMs),
+    ...(renewalMs === null ? [] : [insight('RenewalOverdue', String(renewalMs), [], renewalMs + renewalWindowMs)]),
+  ]
 }
 
 function autoscalerInsights(workload: Entry, model: WorkloadModel): StoredInsight[] {

@@ -1,7 +1,7 @@
 import { overdueRunMs } from '../core/cluster/runs'
 import { median } from '../core/median'
 import { latestDueMs, timeZoneWarning } from '../kubernetes/kinds/cronJob'
-import { isTimeZone } from '../kubernetes/kinds/cronSchedule'
+import { isTimeZone, namesNoDate } from '../kubernetes/kinds/cronSchedule'
 import type { CronFacts } from '../kubernetes/kinds/kind'
 import type { StoredInsight } from '../store'
 import { insight, sorted } from './insight'
@@ -64,6 +64,7 @@ export function runInsights(workload: Entry, context: RunContext): StoredInsight
     ...missedInsights(schedule),
     ...failureInsights(schedule, context),
     ...overdueInsights(awaited, medianMs),
+    ...blockedInsights(schedule),
     ...longInsights(running, medianMs),
   ]
 }
@@ -81,6 +82,8 @@ function missedInsights({ cronJob, cron, unfinished, last, successMs }: Schedule
   const { lastScheduledMs, deadlineMs } = cron
   if (cron.timeZone !== null && !isTimeZone(cron.timeZone))
     return [insight('CronJobMissed', timeZoneWarning(cron) ?? '', [])]
+  if (!cron.suspended && namesNoDate(cron.schedule))
+    return [insight('CronJobMissed', `The schedule ${cron.schedule} names no date that exists, so no Job starts`, [])]
   // A controller that has stopped leaves a finished Job in the CronJob's status.
   const isBlocked = cron.isBlocked && (unfinished.length > 0 || endOf(last) < (lastScheduledMs ?? Infinity))
   const baseMs = lastScheduledMs ?? cronJob.facts.createdMs
@@ -89,6 +92,14 @@ function missedInsights({ cronJob, cron, unfinished, last, successMs }: Schedule
   const unblockedMs = Math.max(cron.editedMs ?? 0, successMs, endOf(last))
   const dueMs = latestDueMs(cron, deadlineMs === null ? baseMs : Math.max(baseMs, unblockedMs - deadlineMs))
   return dueMs === null ? [] : [insight('CronJobMissed', '', [], Math.max(dueMs, unblockedMs) + missedAfterMs)]
+}
+
+/** The controller skips these runs without a write to the CronJob. */
+function blockedInsights({ cron, unfinished }: Schedule): StoredInsight[] {
+  if (cron.suspended || !cron.isBlocked || unfinished.length === 0) return []
+  const startedMs = Math.min(...unfinished.map((job) => startOf(job) ?? 0))
+  const dueMs = latestDueMs(cron, Math.max(cron.lastScheduledMs ?? 0, startedMs))
+  return dueMs === null ? [] : [insight('CronJobBlocked', '', unfinished, dueMs)]
 }
 
 function failureInsights(schedule: Schedule, context: RunContext): StoredInsight[] {

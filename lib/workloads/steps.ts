@@ -19,12 +19,13 @@ export function stepOf(
   insights: readonly StoredInsight[],
   stored: WorkloadStepRow | null,
   { revision, atMs }: RevisionTime,
+  succeededMs: number | null = null,
 ): WorkloadStepRow {
   const last = stored && stepAt(stored, atMs)
   const { status, generation, observedGeneration } = entry.facts
   const counts = effectiveReplicaCounts(entry, model)
   const current = insightsAt(insights, atMs)
-  const { health, reason } = healthOf(entry, counts, current)
+  const { health, reason } = healthOf(entry, counts, current, { last, hasSucceeded: succeededMs !== null })
   // Progressing is the normal state of a run, so its failure starts a new period.
   const staysUnhealthy = last !== null && isTroubled(last, atMs) && needsAttention(health)
   const sinceMs = last !== null && (last.health === health || staysUnhealthy) ? last.healthSinceMs : atMs

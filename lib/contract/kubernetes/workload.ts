@@ -56,6 +56,9 @@ export const insightKind = z.enum([
   'PodsEvicted',
   'PodsTerminating',
   'JobOverdue',
+  'CronJobBlocked',
+  'CertificateExpired',
+  'RenewalOverdue',
 ])
 export type InsightKind = z.infer<typeof insightKind>
 

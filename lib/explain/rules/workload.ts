@@ -107,7 +107,9 @@ async function lastJobFinding(
     const summary = isGone ? 'has a run that did not succeed and left no Job' : 'has a Job that fails'
     return problem(cronJob, step.revision, step.healthReason ?? step.health, summary)
   }
-  return problem(cronJob, step.revision, step.healthReason, 'has missed a scheduled run', async () => {
+  const isNeverDue = step.insights.some(({ kind, detail }) => kind === 'CronJobMissed' && detail !== '')
+  const summary = isNeverDue ? 'has a schedule that never starts a run' : 'has missed a scheduled run'
+  return problem(cronJob, step.revision, step.healthReason, summary, async () => {
     const timingOf = (object: JsonObject | null) =>
       Object.fromEntries(timingFields.map((field) => [field, objectIn(object, 'spec')[field]]))
     const lastRun = created[0]?.revision ?? (await createdAt(history, cronJob))
@@ -123,6 +125,12 @@ async function overdueFinding(
 ): Promise<ObjectFinding | null> {
   if (!['jobs', 'cronjobs'].includes(workload.resource) && !workload.resource.includes('.')) return null
   const step = await currentStepOf(history, workload, at)
+  const expiredMs = step?.insights.find(({ kind }) => kind === 'CertificateExpired')?.fromMs
+  if (step?.healthReason === 'CertificateExpired' && expiredMs != null) {
+    const since = (await history.revisionBefore({ atMs: expiredMs }, 0)) || step.revision
+    const cause = () => customCause(history, workload, since)
+    return { ...problem(workload, since, step.healthReason, 'has expired', cause), sinceMs: expiredMs }
+  }
   if (step?.healthReason !== 'JobOverdue') return null
   const blocks = objectIn(workload.object, 'spec').concurrencyPolicy === 'Forbid' ? ' and blocks further runs' : ''
   const summary =

@@ -136,6 +136,15 @@ export function isDueAt(schedule: string, timeZone: string | null, ms: number): 
   return nextRunMs(schedule, timeZone, minute - 1) === minute
 }
 
+/** Whether a schedule is valid but never due, such as one for 31 February. */
+export function namesNoDate(schedule: string): boolean {
+  const fields = parseSchedule(schedule)
+  if (fields === null || !fields.anyWeekday) return false
+  const firstDay = Math.min(...fields.day)
+  // 2024 is a leap year, and day 0 is the last one of the month before.
+  return [...fields.month].every((month) => new Date(Date.UTC(2024, month, 0)).getUTCDate() < firstDay)
+}
+
 /** Looks up the name in the local time zone database. The API server validates names against its own database. */
 export function isTimeZone(name: string): boolean {
   return wallClock(name) !== null

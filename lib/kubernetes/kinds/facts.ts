@@ -11,6 +11,7 @@ import {
   timeAt,
 } from '../decode/identity'
 import { isAddOnRecord } from './addOnRecords'
+import { type CertificateFacts, certificateOf } from './certificate'
 import type { HealthAssessment } from './health/assessment'
 import { builtInHealth } from './health/builtInHealth'
 import { generationOf, hasPhase, statusConditions } from './health/conventions'
@@ -43,6 +44,7 @@ export interface ObjectFacts extends KindFacts {
   readonly replicaCounts: PodCounts | null
   readonly desired: Desired | null
   readonly run: RunFacts | null
+  readonly certificate?: CertificateFacts
 }
 
 /** The desired state. `template` hashes the pod template, and `rest` hashes the spec without template and replicas. */
@@ -93,6 +95,7 @@ export function factsOf(
   const counts =
     custom !== null ? customReplicaCounts(object, rules) : (kindOfResource(resource)?.replicaCounts?.(parts) ?? null)
   const status = statusOf(object, atMs)
+  const certificate = custom && certificateOf(object)
   return {
     kind: textAt(object, 'kind') ?? '',
     group: apiGroupOf(object.apiVersion),
@@ -107,6 +110,7 @@ export function factsOf(
     replicaCounts: counts,
     desired: counts === null ? null : desiredOf(resource, object, generation, conditions, before?.desired ?? null),
     run: runOf(resource, object),
+    ...(certificate && { certificate }),
     ...noKindFacts,
     ...kindOfResource(resource)?.facts?.(parts, atMs),
   }

@@ -141,10 +141,12 @@ async function timeAt({ scope, cluster, now }: ObjectHistory, revision: bigint):
 
 const shortened = (text: string) => (text.length > maxSummaryLength ? `${text.slice(0, maxSummaryLength - 1)}…` : text)
 
-export async function symptomOf(history: ObjectHistory, { subject, reason, summary, since }: ObjectFinding) {
+export async function symptomOf(history: ObjectHistory, finding: ObjectFinding) {
+  const { subject, reason, summary, since, sinceMs } = finding
   const { kind, name } = await subjectOf(history, subject.key, history.now.revision)
   const sentence = shortened(`${kind} ${name} ${summary}`)
-  return { reason, summary: sentence, revision: String(since), since: await timeAt(history, since) }
+  const began = sinceMs === undefined ? await timeAt(history, since) : timeOf(sinceMs)
+  return { reason, summary: sentence, revision: String(since), since: began }
 }
 
 async function stepsOf(

@@ -5,7 +5,7 @@ import { derivedUntil } from '../../workloads/derivedUntil'
 import { stateCoverage } from '../common/coverage'
 import { snapshotOf } from '../common/recordedSnapshot'
 
-/** Finds the workloads whose run has become overdue since their last transition (ADR 0095). */
+/** Finds the workloads that have passed a deadline since their last transition (ADR 0095). */
 
 interface Point {
   readonly epoch: number
@@ -25,7 +25,7 @@ export async function knownUntil(reader: StoreReader, cluster: ClusterRow, { epo
   return Math.min(covered?.toMs ?? 0, await derivedUntil(reader, cluster, { epoch, revision, atMs }))
 }
 
-/** Returns the workloads that are Degraded at the point, although their stored transition is not. */
+/** Returns the workloads whose health at the point differs from that of their stored transition. */
 export async function overdueWorkloads(reader: StoreReader, cluster: ClusterRow, point: Point): Promise<OverdueRow[]> {
   const rows = await reader.trackedAt(cluster, point.epoch, point.revision, 'workload', { that: 'haveDeadline' })
   if (rows.length === 0) return []

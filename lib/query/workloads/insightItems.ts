@@ -72,6 +72,12 @@ export function insightMessage({ kind, count, detail, fromMs }: StoredInsight): 
       return `A run takes far longer than the usual ${secondsOf(Number(detail))}`
     case 'JobOverdue':
       return `A run has not finished within ${secondsOf(Number(detail))}`
+    case 'CronJobBlocked':
+      return 'Runs are skipped, because an earlier one has not finished'
+    case 'CertificateExpired':
+      return `The certificate expired at ${formatUtc(fromMs ?? 0)}`
+    case 'RenewalOverdue':
+      return `The certificate was due for renewal at ${formatUtc(Number(detail))}`
     case 'Flapping':
       return `It lost its desired state at least ${count} times within 30 minutes`
     case 'HealthCheck':

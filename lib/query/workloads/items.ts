@@ -196,6 +196,7 @@ function healthMessageOf(
   ]
   const [cause] = causes.flatMap((kind) => insights.filter((one) => one.kind === kind))
   if (cause !== undefined) return insightMessage(cause)
+  if (healthReason === 'NoSuccessYet') return 'No run is known to have succeeded'
   const builtIn = factsOf(resource ?? '', object, atMs, null)?.health
   if (builtIn?.health === health && builtIn.reason === healthReason) return builtIn.message
   // The built-in check disagrees, so the health came from a rule in the configuration file.

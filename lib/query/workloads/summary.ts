@@ -78,7 +78,7 @@ async function unstoredDeltas(reader: StoreReader, cluster: ClusterRow, span: Ep
   const deltas: StateDelta[] = []
   for (const row of await overdueWorkloads(reader, cluster, end)) {
     const state = { label: row[by], status: row.step.status, atMs: Math.max(row.step.atMs, span.fromMs) }
-    deltas.push({ ...state, health: 'Degraded', count: 1 })
+    deltas.push({ ...state, health: row.step.health, count: 1 })
     if (row.step.run === null) deltas.push({ ...state, health: row.storedHealth, count: -1 })
   }
   for (const period of rememberedPeriods(await failedRunsUntil(reader, cluster, end), span)) {

@@ -42,21 +42,32 @@ export function insightsAt(insights: readonly StoredInsight[], atMs: number): St
   )
 }
 
-/** These insights are stored before they apply, because no write announces that a run is overdue (ADR 0095). */
-export const deadlineInsights: readonly InsightKind[] = ['JobOverdue', 'CronJobMissed']
+/** These only take away the evidence that a workload is healthy. */
+const doubtInsights: readonly InsightKind[] = ['CronJobBlocked', 'RenewalOverdue']
+
+/** These insights are stored before they apply, because no write announces that their time has come (ADR 0095). */
+export const deadlineInsights: readonly InsightKind[] = [
+  'JobOverdue',
+  'CronJobMissed',
+  'CertificateExpired',
+  ...doubtInsights,
+]
 
 type JudgedStep = StepHealth & Pick<WorkloadStepRow, 'status' | 'insights'>
 
 const isDeadline = ({ kind }: StoredInsight) => deadlineInsights.includes(kind)
 
-/** Returns the first of the current insights that makes a workload in this state Degraded by its deadline. */
+/** Returns the current insight whose deadline decides the health of a workload in this state, with that health. */
 export function passedDeadline(
   { health, status }: Pick<JudgedStep, 'health' | 'status'>,
   current: readonly StoredInsight[],
 ) {
   // The status of an unreadable object is Unknown, and its insights are those of an earlier version.
   if (health === 'Degraded' || health === 'Suspended' || status === 'Unknown') return undefined
-  return current.filter(isDeadline).sort((a, b) => (a.fromMs ?? 0) - (b.fromMs ?? 0))[0]
+  const passed = current.filter(isDeadline).sort((a, b) => (a.fromMs ?? 0) - (b.fromMs ?? 0))
+  const failure = passed.find(({ kind }) => !doubtInsights.includes(kind))
+  if (failure !== undefined) return { ...failure, health: 'Degraded' as const }
+  return health === 'Healthy' && passed[0] !== undefined ? { ...passed[0], health: 'Unknown' as const } : undefined
 }
 
 /** Returns a stored state as it is at a later time, if nothing has been written by then. */
@@ -67,7 +78,7 @@ export function stepAt<Step extends JudgedStep>(step: Step, atMs: number): Step 
   if (passed === undefined) return { ...step, insights }
   const dueMs = passed.fromMs ?? atMs
   const healthSinceMs = isTroubled(step, dueMs - 1) ? step.healthSinceMs : Math.max(dueMs, step.healthSinceMs)
-  return { ...step, insights, health: 'Degraded', healthReason: passed.kind, healthSinceMs }
+  return { ...step, insights, health: passed.health, healthReason: passed.kind, healthSinceMs }
 }
 
 /** The object's Pod counts. For a Service, `current` counts all endpoints and `ready` counts the ready endpoints. */

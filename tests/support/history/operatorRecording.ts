@@ -25,3 +25,18 @@ export function operatorRecording(rename = (text: string) => text): Replay & { r
     audit: linesOf('audit.log.gz').map((line) => JSON.parse(rename(line))),
   }
 }
+
+/** Replays the objects whose keys match, from the recording of broken CronJobs and Certificates. */
+export function brokenRecording(keys: RegExp): Replay & { readonly endMs: number } {
+  const all = linesOf('broken.ndjson.gz').map((line) => {
+    const { object, ...write } = JSON.parse(line)
+    return { ...write, value: object && Buffer.from(JSON.stringify(object)) }
+  })
+  const namespaces = ['backup', 'pki'].map((name) => ({
+    atMs: 0,
+    key: `/registry/namespaces/${name}`,
+    value: Buffer.from(JSON.stringify({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })),
+  }))
+  const startMs = all[0].atMs
+  return { startMs, endMs: all.at(-1).atMs, setup: namespaces, writes: all.filter(({ key }) => keys.test(key)) }
+}

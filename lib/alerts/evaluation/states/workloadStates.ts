@@ -258,6 +258,8 @@ const kindsWithoutErrors: readonly StoredInsight['kind'][] = [
   'JobOverdue',
 ]
 
+const kindsWithoutCause: readonly StoredInsight['kind'][] = ['Flapping', 'StaleConfig', 'RenewalOverdue']
+
 /** A template truncates a much longer message, which the notifier would then fail to find and replace. */
 const maxMessageLength = 2_000
 
@@ -269,7 +271,7 @@ const messagesOf = (message: string, safeMessage = forMessage('words', message))
 
 /** Returns the most specific known cause, such as "Its pods cannot be created: …", or null if there is none. */
 function rootCauseOf(insights: readonly StoredInsight[], nowMs: number) {
-  const known = insightsAt(insights, nowMs).filter(({ kind }) => kind !== 'Flapping' && kind !== 'StaleConfig')
+  const known = insightsAt(insights, nowMs).filter(({ kind }) => !kindsWithoutCause.includes(kind))
   const first = known.find(({ kind }) => kind === 'PodsRefused') ?? known[0]
   if (first === undefined) return null
   const detail = forMessage(kindsWithoutErrors.includes(first.kind) ? 'words' : 'error', first.detail)

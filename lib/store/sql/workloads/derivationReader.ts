@@ -166,8 +166,11 @@ export function createDerivationReader(parts: {
   }
 
   function rolloutResumeState(
-    rows: readonly RowOf<typeof rolloutColumns>[],
+    ofKey: readonly RowOf<typeof rolloutColumns>[],
+    firstRevision: bigint,
   ): Pick<TrackedResumeState, 'open' | 'templates' | 'runs' | 'succeededMs' | 'failedMs'> {
+    // The runs of a deleted object say nothing about a new one of the same name.
+    const rows = ofKey.filter(({ cause, endedRevision }) => cause !== 'run' || (endedRevision ?? 0n) >= firstRevision)
     const runs = rows.flatMap((row) => (row.cause === 'run' && row.convergedMs !== null ? [row.convergedMs] : []))
     return {
       open: rows.find((row) => row.endedRevision === null) ?? null,
@@ -305,7 +308,7 @@ export function createDerivationReader(parts: {
             endedRevision: null,
             recent: recentSteps(row.keyId, epochId, sinceMs, steps[at] ?? [], newest?.insights ?? []),
             insightRevision: newest?.revision ?? null,
-            ...rolloutResumeState(rollouts[at] ?? []),
+            ...rolloutResumeState(rollouts[at] ?? [], row.firstRevision),
           })
         }
       }

@@ -1,4 +1,5 @@
 import { earliestOverdueMs, runKinds } from '@/lib/core/cluster/runs'
+import { minBigInt } from '@/lib/core/int64'
 import { codeOf, roleCodes, stepStatusCodes } from '../../codes'
 import type {
   ReplicaDelta,
@@ -73,11 +74,13 @@ export function createRangeReader(
 
   /** Runs a query for each batch of the objects `w` that existed in the range `span`. `rest` can refer to both. */
   async function scan<S extends RowShape>(
-    { epochId, role, from, to, keyIds }: ScannedRange,
+    { epochId, role, from: wantedFrom, to, keyIds }: ScannedRange,
     columns: S,
     { joins, rest }: { joins: string; rest: string },
     visit: (row: RowOf<S>) => void,
   ): Promise<void> {
+    // A commit between a caller's reads of the two ends puts the start after the end, which would hide the last state.
+    const from = minBigInt(wantedFrom, to)
     const scope = [epochId, codeOf(roleCodes, role)] as const
     const ids = keyIds ?? existing(...scope, from)
     const objects = `w.epoch_id = ? AND w.role = ? AND w.key_id ${ids ? dialect.inIntegers : '> ? AND w.key_id <= ?'}`
