@@ -16,8 +16,12 @@ const maxTextLength = 600
 
 export function gainsText(
   writtenId: string,
-  { gains, extent, isExact }: Widening & { readonly isExact: boolean },
+  { gains, extent, isExact, missingRoleId }: Widening & { readonly isExact: boolean; readonly missingRoleId?: string },
 ): string {
+  if (missingRoleId !== undefined) {
+    const kind = missingRoleId.startsWith('clusterroles/') ? 'ClusterRole' : 'Role'
+    return `No subject can do more yet. The ${kind} ${shownName(missingRoleId.split('/').at(-1) ?? '')} does not exist.`
+  }
   const reason = isExact ? 'the roles are too large to compare' : 'not all roles and bindings are known'
   if (gains.length === 0)
     return isExact && extent === 'all'

@@ -33,6 +33,8 @@ interface Assessment extends Widening {
   readonly isExact: boolean
   /** Whether an unknown object can hide a gain. */
   readonly mayHideGain: boolean
+  /** The ID of a binding's role, if it is known not to exist. */
+  readonly missingRoleId?: string
 }
 
 const aggregationController = 'clusterrole-aggregation-controller'
@@ -166,10 +168,13 @@ async function assess(write: Write): Promise<Assessment> {
       (lacks(isClusterRole ? 'clusterroles' : 'roles') &&
         mayWidenRole(write, (label) => mayBeSelected(label, objects.clusterRoles()))) ||
       (widening.widensRole && (mayLackSubject || [...coverage.values()].includes('outdated')))
+    const isExact = !rbacResources.some(lacks)
+    if (written.type === 'role' || objects.role(written.roleId)) return { ...widening, mayHideGain, isExact }
     // To a viewer who is limited to namespaces, every ClusterRole looks absent.
-    const lacksClusterRole =
-      written.type === 'binding' && written.roleId.startsWith('clusterroles/') && !objects.role(written.roleId)
-    return { ...widening, mayHideGain, isExact: !lacksClusterRole && !rbacResources.some(lacks) }
+    const mayExist = written.roleId.startsWith('clusterroles/')
+      ? lacks('clusterroles') || objects.clusterRoles().length === 0
+      : lacks('roles')
+    return { ...widening, mayHideGain, ...(mayExist ? { isExact: false } : { isExact, missingRoleId: written.roleId }) }
   })
   return assessment ?? unknown
 }

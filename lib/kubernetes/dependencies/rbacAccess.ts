@@ -1,3 +1,4 @@
+import { builtInResources } from '../decode/builtInResources'
 import { hasWildcard, idOf, type Permission, permissionsOf, testFor } from '../describe/permissions'
 import { impliedGroupsOf, type Subject } from './rbac'
 import type { Binding, RbacObjects, Role } from './rbacObjects'
@@ -73,8 +74,7 @@ export class AccessComparison {
     const known = this.#lacked.get(key)
     if (known !== undefined) return known
     const sources = this.#sourcesOf(held)
-    // A RoleBinding grants no URLs.
-    const granted = permissions.filter(({ group }) => group !== null || namespace === null)
+    const granted = namespace === null ? permissions : permissions.filter(mayApplyInNamespace)
     const lacked = granted.filter((permission) => !this.#allows(sources, permission))
     this.#lacked.set(key, lacked)
     return lacked
@@ -133,6 +133,22 @@ export class AccessComparison {
     this.#expanded.set(role, expanded)
     return expanded
   }
+}
+
+/** A request for one Namespace counts as being inside it, so a RoleBinding can grant that. */
+const clusterScoped = new Set(
+  [...builtInResources.values()]
+    .filter(({ namespaced, resource }) => !namespaced && resource !== 'namespaces')
+    .map(({ group, resource }) => `${group}/${resource}`),
+)
+const requestVerbs = /^(get|list|watch|create|update|patch|delete|deletecollection|\*)$/
+
+/** A RoleBinding grants no URLs and no requests for cluster-scoped resources. An unknown resource may be namespaced. */
+function mayApplyInNamespace({ verb, group, target }: Permission): boolean {
+  if (group === null) return false
+  // Other verbs can be checked within a namespace, as `bind` is for a ClusterRole.
+  if (!requestVerbs.test(verb) || (verb === '*' && target === 'clusterroles')) return true
+  return !clusterScoped.has(`${group}/${target.split('/')[0]}`)
 }
 
 /** Aggregation can have cycles. */

@@ -54,9 +54,17 @@ export async function replayRbac({ setup, writes }: RbacRecording) {
   return { ...replay, startMs }
 }
 
+/** SubjectAccessReview also answers for Nodes within a namespace, although the API has no such request. */
+function withoutNodesInNamespaces(step: RbacStep): RbacStep {
+  const usersOf = (answers: readonly string[]) => [...new Set(answers.map((answer) => answer.split(' ')[0]))]
+  const gained = step.gained.filter((answer) => !answer.includes(' nodes '))
+  const gainers = usersOf(gained).map((user) => step.gainers[usersOf(step.gained).indexOf(user)])
+  return { ...step, gained, gainers }
+}
+
 /** Lists the steps whose alerts disagree with the API server's answers. */
 export function rbacMistakes(recording: RbacRecording, alerts: readonly Alert[]) {
-  const { steps } = recording
+  const steps = recording.steps.map(withoutNodesInNamespaces)
   const stepOf = (revision: number | string) => steps.find(({ through }) => Number(revision) <= through)
   const alertsOf = (step: RbacStep) => alerts.filter(({ labels }) => stepOf(labels.revision) === step)
   const shown = revisionsThatShowGrants(recording)

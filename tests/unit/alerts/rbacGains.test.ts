@@ -383,6 +383,32 @@ describe('with objects that are not known', () => {
     expect(await explainWidening(limited, cluster, await lastChange())).toEqual({ qualifier: '', gains: unknownGains })
   })
 
+  it.each(['ClusterRole', 'Role'])('says that the %s of a binding does not exist, if that is known', async (kind) => {
+    const writes = [['rolebindings/shop/ci', binding(`${kind} secrets-reader`, 'User jane')]]
+    const { reader, cluster, lastChange } = await recorded(viewers, writes)
+    const change = await lastChange()
+    expect((await explainWidening(reader, cluster, change)).gains).toBe(
+      `No subject can do more yet. The ${kind} secrets-reader does not exist.`,
+    )
+    const row = { ...(await reader.cluster(cluster.name)), ...gap(`/registry/${kind.toLowerCase()}s/`) }
+    expect((await explainWidening({ ...reader, cluster: async () => row }, cluster, change)).gains).toBe(unknownGains)
+  })
+
+  it.each([
+    ['get', '', 'nodes/proxy', false],
+    ['*', 'storage.k8s.io', 'storageclasses', false],
+    ['get', '', 'namespaces', true],
+    ['get', 'longhorn.io', 'nodes', true],
+    ['get', '*', 'nodes', true],
+    ['bind', 'rbac.authorization.k8s.io', 'clusterroles', true],
+  ])('judges whether a RoleBinding grants %s in the group "%s" on %s', async (verb, group, resource, isGranted) => {
+    const existing = { 'clusterroles/addon': allowing(resource, { apiGroups: [group], verbs: [verb] }) }
+    const [summary] = await summariesOf(existing, [
+      ['rolebindings/shop/devs', binding('ClusterRole addon', 'Group devs')],
+    ])
+    expect(summary).toContain(isGranted ? 'Group devs gained' : 'No subject can do more yet.')
+  })
+
   it('says that a binding to a known ClusterRole adds nothing', async () => {
     expect(await summariesOf(viewers, [['rolebindings/shop/ci', binding('ClusterRole view', 'User ada')]])).toEqual([
       expect.stringContaining('No subject can do more yet.'),
