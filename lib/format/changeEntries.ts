@@ -23,7 +23,7 @@ export const foldedWithinMs = minRewrites.other * maxPauseMs
 /** An operator with many objects fills a page before it returns to the first one. */
 const minRewrittenObjects = 20
 /** Two quick commands look like one, and two rows say more than their count. */
-const minWrites = { helm: 2, sync: 2, command: 3, drain: 2 }
+const minWrites = { helm: 2, sync: 2, command: 3, drain: 2, renewal: 2 }
 /** A search that finds one or two objects of the first read shows their names. */
 const minFirstRead = 3
 

@@ -128,7 +128,7 @@ function ownRunOf(entry: Entry, health: HealthStatus, known: Run | null): Run | 
   if (known?.partOf && entry.facts.owner !== null && entry.parent === null) return { ...known, state: 'past' }
   const run = ownFactsOf(entry)
   if (run === null) return null
-  if (run.pod !== undefined) return { series: run.series, partOf: { kind: 'Pod', name: run.pod }, state: 'past' }
+  if (run.recordOf !== undefined) return { series: run.series, partOf: run.recordOf, state: 'past' }
   let root = entry
   for (let hops = 0; hops < maxOwnerHops && root.parent?.facts.run; hops++) root = root.parent
   const series = root.facts.run?.series ?? run.series

@@ -9,7 +9,7 @@ export const changeGrouping = z.object({
   operation: z
     .object({
       writer: z.string().describe('Equal for writes by one author with one client, for one release or application.'),
-      tool: z.enum(['helm', 'sync', 'command', 'drain']),
+      tool: z.enum(['helm', 'sync', 'command', 'drain', 'renewal']),
       title: z.string(),
       isHook: z.literal(true).optional().describe('Set for a hook of Helm, which one run can create twice.'),
       rank: z

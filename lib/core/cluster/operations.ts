@@ -1,7 +1,7 @@
 /** Decides which writes form one operation. The overview, History, messages and rollbacks all use this rule. */
 
 /** The longest pause between two writes of one operation. A drain waits for disruption budgets. */
-export const operationPauseMs = { helm: 3_600_000, sync: 30_000, command: 1_000, drain: 1_800_000 }
+export const operationPauseMs = { helm: 3_600_000, sync: 30_000, command: 1_000, drain: 1_800_000, renewal: 3_600_000 }
 export type OperationTool = keyof typeof operationPauseMs
 
 export interface OperationWrite {

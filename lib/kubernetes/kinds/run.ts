@@ -10,8 +10,8 @@ export interface RunFacts {
   /** The name that the runs of one schedule or pipeline share. */
   readonly series: string
   readonly phase: 'pending' | 'running' | 'finished'
-  /** Set for an add-on's record of one Pod. It is listed like a finished run, because the Pod has the state. */
-  readonly pod?: string
+  /** Set for an add-on's record of one Pod or issuance. It is listed like a finished run, as its owner has the state. */
+  readonly recordOf?: { readonly kind: string; readonly name: string }
   /** Equal for finished Jobs or Pods that did the same work. It is not keyed, so it must not be stored with a transition. */
   readonly work?: string
   /** When it finished, according to its status. */
@@ -24,6 +24,8 @@ const endFields = [
   ...['endTime', 'stoppedAt', 'terminationTime'],
 ]
 const finalPhases = /^(Succeeded|Successful|Completed?|(Partially)?Failed\w*|Error)$/i
+
+const issuanceRecords = /^(certificaterequests|(orders|challenges)\.acme)\.cert-manager\.io$/
 
 const hasStarted = (status: JsonObject) => status.started === true || startFields.some((field) => textAt(status, field))
 
@@ -39,11 +41,16 @@ export function isLongLived(object: JsonObject): boolean {
 
 /** Returns null if the object is not a run, or if its status does not show that yet. */
 export function runOf(resource: string, object: JsonObject): RunFacts | null {
+  const owner = issuanceRecords.test(resource) ? controllerOf(object) : null
+  if (owner?.group.endsWith('cert-manager.io'))
+    return { series: seriesOf(object), phase: 'finished', recordOf: { kind: owner.kind, name: owner.name } }
   const isFinished = hasFinished(resource, object)
   if (isFinished === null) {
     const owners = resource.includes('.') ? objectsAt(metadataOf(object), 'ownerReferences') : []
     const pod = owners.find(({ apiVersion, kind }) => apiVersion === 'v1' && kind === 'Pod')?.name
-    return typeof pod === 'string' ? { series: seriesOf(object), phase: 'finished', pod } : null
+    return typeof pod === 'string'
+      ? { series: seriesOf(object), phase: 'finished', recordOf: { kind: 'Pod', name: pod } }
+      : null
   }
   const status = objectAt(object, 'status')
   const isPending = status.phase === 'Pending' || !hasStarted(status)

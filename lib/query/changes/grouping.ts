@@ -10,7 +10,7 @@ import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { readObjectChange } from '../../explain/lastBreak'
 import type { ObjectHistory } from '../../explain/objectHistory'
 import { mayJoinOperation, writerOf } from '../../explain/operation'
-import { isGone } from '../../kubernetes/dependencies/paths'
+import { isGone, labelsOf } from '../../kubernetes/dependencies/paths'
 import { changedPaths, maxChangedPaths } from '../../kubernetes/describe/changedPaths'
 import type { Difference } from '../../kubernetes/describe/differences'
 import { changeOfObject } from '../../kubernetes/describe/objectChange'
@@ -90,14 +90,23 @@ export async function withGrouping<T extends Change>(scope: Scope, cluster: Clus
   })
 }
 
-async function groupingOf(history: ObjectHistory, item: Change, key: string, people: PeopleSettings) {
+async function groupingOf(
+  history: ObjectHistory,
+  item: Change,
+  key: string,
+  people: PeopleSettings,
+): Promise<ChangeGrouping> {
+  const authors = item.by && candidatesOf(item.by).map(({ user, actingAs }) => [user, actingAs])
+  const idOf = (...parts: unknown[]) => digestOf(history.cluster.id, item.epoch, history.root, parts)
+  if (await isTemporaryKey(history, item, key, people)) {
+    const title = 'Temporary keys of cert-manager'
+    return { operation: { writer: idOf(title), tool: 'renewal', title, atMs: Date.parse(item.at) } }
+  }
   const grouping: ChangeGrouping = {}
   const isObject = isKubernetesObject(item)
   const mayJoin = isObject && mayJoinOperation(item)
   const row = mayJoin || item.op === 'update' ? await history.rowAt(key, BigInt(item.revision)) : null
   if (row === null || String(row.revision) !== item.revision || history.isRelisted(row)) return grouping
-  const authors = item.by && candidatesOf(item.by).map(({ user, actingAs }) => [user, actingAs])
-  const idOf = (...parts: unknown[]) => digestOf(history.cluster.id, item.epoch, history.root, parts)
   const drainOf = (cordon: ChangeRow) => idOf(authors, 'drain', String(cordon.revision))
   if (isCordon(row)) grouping.drain = drainOf(row)
   const cordon = await cordonBeforeEviction(history, row, item.by)
@@ -132,6 +141,14 @@ async function groupingOf(history: ObjectHistory, item: Change, key: string, peo
   else if (!item.redacted && item.manager !== null && !kubernetesClients.test(item.manager))
     grouping.rewrite.heartbeat = row.isNamedHeartbeat ? 'named' : 'possible'
   return grouping
+}
+
+/** Each issuance creates and deletes one such Secret. Anyone can set its label, so it is only folded. */
+async function isTemporaryKey(history: ObjectHistory, item: Change, key: string, people: PeopleSettings) {
+  if (item.resource !== 'secrets' || item.op === 'update' || !/-[a-z\d]{5}$/.test(key)) return false
+  if ((item.by !== undefined || item.manager !== null) && isByPerson(item, people)) return false
+  const secret = await history.lastAt(key, BigInt(item.revision))
+  return secret !== null && labelsOf(secret.object)['cert-manager.io/next-private-key'] === 'true'
 }
 
 /** These deletions would otherwise bury the request that caused them, which has the author. */
