@@ -38,7 +38,7 @@ export interface ObjectFinding {
   readonly summary: string
   /** The revision at which the symptom began. */
   readonly since: bigint
-  /** Set if the symptom began without a write, at some time after `since`. */
+  /** Set if the problem began at another time: without a write, or with an earlier run. */
   readonly sinceMs?: number
   readonly subject: Pick<ObjectVersion, 'key'>
   cause(): Promise<Chain>

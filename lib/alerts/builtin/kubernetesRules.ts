@@ -17,7 +17,7 @@ export const kubernetesRules: readonly BuiltInRule[] = [
         'Open the workload on Workloads. Compare desired and actual state, and read the Pod statuses and events.',
       ],
       mitigation: [
-        'Fix what blocks the Pods, such as a missing image, missing configuration or insufficient capacity.',
+        'Fix the reported cause, such as a missing image or Secret. If it is unclear, read the log of the failing Pod or of the operator.',
       ],
     },
     { groupBy: ['namespace'] },

@@ -1,15 +1,25 @@
 import { isDeepStrictEqual } from 'node:util'
 import { needsAttention } from '../../core/cluster/healthRule'
-import { isRunningInTime } from '../../core/cluster/runs'
+import { isRunningInTime, isTroubled } from '../../core/cluster/runs'
 import { bytesOfText, prefixRange } from '../../core/text/keyBytes'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { conditionsOf } from '../../kubernetes/decode/fields'
 import { controllerOf } from '../../kubernetes/decode/identity'
 import { conditionIn, isTerminating, numberIn, objectIn, objectsIn, textIn } from '../../kubernetes/dependencies/paths'
 import { podSpecOf, serviceAccountOf } from '../../kubernetes/dependencies/podSpec'
+import { degradingInsights } from '../../kubernetes/kinds/health/assessment'
 import { rejectionCondition, rejectionEvents } from '../../kubernetes/kinds/podRejection'
 import { podStateOf } from '../../kubernetes/kinds/podState'
-import { type Chain, chainTo, firstRooted, noCause, type ObjectFinding, problem, unproven } from '../chain'
+import {
+  type CausalStep,
+  type Chain,
+  chainTo,
+  firstRooted,
+  noCause,
+  type ObjectFinding,
+  problem,
+  unproven,
+} from '../chain'
 import { originOf } from '../follow'
 import { lastBreakOf, onsetOf, readObjectChange, specOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
@@ -20,6 +30,7 @@ import { admissionCause, obstacleIn } from './admission'
 import { belowMinimumFinding, brokenAutoscalerFinding } from './autoscaler'
 import { controllerOutageCause } from './controller'
 import { evictionLoopFinding, ownPressureFinding } from './eviction'
+import { missingReferenceSuspects } from './missingReference'
 import { runawayFinding } from './mutation'
 import { isNodeDown } from './nodeState'
 import { denialFinding } from './permissions'
@@ -32,6 +43,8 @@ import { terminatingFinding } from './terminating'
 /** Finds a workload's symptom. If there are several, explains the earliest, as later ones cannot have caused it. */
 
 const maxExaminedPods = 12
+/** A custom resource has no progress deadline. The built-in rule waits as long. */
+const stuckAfterMs = 900_000
 const timingFields = ['schedule', 'timeZone', 'startingDeadlineSeconds', 'concurrencyPolicy']
 
 export async function workloadFinding(
@@ -43,7 +56,7 @@ export async function workloadFinding(
   const own =
     (await runawayFinding(history, workload, at)) ??
     (await suspension(history, workload, at)) ??
-    (await (workload.resource === 'cronjobs' ? lastJobFinding : podsFinding)(history, workload, at))
+    (await (workload.resource === 'cronjobs' ? cronJobFinding : podsFinding)(history, workload, at))
   if (own?.state === 'problem') return own
   // These problems do not show in the workload's status.
   return (
@@ -72,20 +85,67 @@ async function suspension(history: ObjectHistory, workload: ObjectVersion, at: b
   return problem(workload, change?.revision ?? workload.revision, 'Suspended', summary, () => originOf(history, change))
 }
 
+/** Each run fails anew, but the problem lasts from the first failure until a run succeeds. */
+async function cronJobFinding(
+  history: ObjectHistory,
+  cronJob: ObjectVersion,
+  at: bigint,
+): Promise<ObjectFinding | null> {
+  const finding = await lastJobFinding(history, cronJob, at)
+  const step = finding && (await currentStepOf(history, cronJob, at))
+  if (finding === null || step?.health !== 'Degraded') return finding
+  const began = await history.revisionBefore({ atMs: step.healthSinceMs }, 0)
+  const dated = began < finding.since || finding.since === step.revision ? { sinceMs: step.healthSinceMs } : {}
+  if (finding.reason === 'CronJobMissed') return { ...finding, ...dated }
+  const cause = () => firstRooted(finding.cause, () => templateEditCause(history, cronJob, began))
+  return { ...finding, ...dated, cause }
+}
+
+/** Returns the creations of a CronJob's latest Jobs, newest first. */
+async function createdJobs(history: ObjectHistory, cronJob: ObjectVersion, at: bigint) {
+  const keyRange = prefixRange(history.keyOf('jobs', cronJob.namespace, `${cronJob.name}-`))
+  const rows = await history.changes({ keyRange, ops: ['create'], toRevision: at }, 10)
+  return (await Promise.all(rows.map((row) => readObjectChange(history, row)))).filter(
+    ({ after }) => after !== null && controllerOf(after.object)?.name === cronJob.name,
+  )
+}
+
+async function templateEditCause(history: ObjectHistory, cronJob: ObjectVersion, began: bigint): Promise<Chain> {
+  const [failed, previous] = await createdJobs(history, cronJob, began)
+  if (failed === undefined) return noCause
+  const after = previous?.revision ?? (await createdAt(history, cronJob))
+  const jobTemplateOf = (object: JsonObject | null) => objectIn(object, 'spec.jobTemplate')
+  const edits = await suspectsIn(history, cronJob.key, after, failed.revision, jobTemplateOf)
+  return unproven(suspecting(edits, [5, 'It changed the template of the first run that did not succeed.']))
+}
+
+/** A Job's Pods are deleted when it reaches a limit, so they are examined as they were while they failed. */
+async function deletedPodCause(
+  history: ObjectHistory,
+  cronJob: ObjectVersion,
+  runs: readonly CausalStep[],
+  at: bigint,
+): Promise<Chain> {
+  const step = (await healthStepsOf(history, cronJob, at)).findLast(({ healthReason }) =>
+    [...degradingInsights, 'PodsNotReady'].includes(healthReason ?? ''),
+  )
+  const run = step && runs.find(({ revision }) => revision <= step.revision)
+  if (step === undefined || run === undefined) return noCause
+  const job = await history.at(run.key, step.revision)
+  const finding = job && (await podsFinding(history, job, step.revision))
+  return finding?.state === 'problem' ? chainTo(finding) : noCause
+}
+
 async function lastJobFinding(
   history: ObjectHistory,
   cronJob: ObjectVersion,
   at: bigint,
 ): Promise<ObjectFinding | null> {
-  const keyRange = prefixRange(history.keyOf('jobs', cronJob.namespace, `${cronJob.name}-`))
-  const rows = await history.changes({ keyRange, ops: ['create'], toRevision: at }, 10)
-  const created = (await Promise.all(rows.map((row) => readObjectChange(history, row)))).filter(
-    ({ after }) => after !== null && controllerOf(after.object)?.name === cronJob.name,
-  )
+  const created = await createdJobs(history, cronJob, at)
   const rejection = await rejectionFinding(history, cronJob, at, created[0]?.revision ?? null)
   if (rejection !== null) return rejection
   // The newest Job may have only just started, so the one before it counts too.
-  for (const { key, revision } of created.slice(0, 2)) {
+  for (const [index, { key, revision }] of created.slice(0, 2).entries()) {
     const job = await history.at(key, at)
     if (job === null || conditionIn(job.object, 'Complete', 'True')) break
     const finding = await podsFinding(history, job, at)
@@ -97,7 +157,9 @@ async function lastJobFinding(
       then !== null && !isDeepStrictEqual(podSpecOf(then.object), podSpecOf(cronJob.object))
         ? 'has a new template, but does not run until its old, failing Job ends or is deleted'
         : `has a Job that fails${blocks ? ' and blocks further runs' : ''}`
-    return problem(cronJob, finding.since, finding.reason, summary, () => chainTo(finding))
+    const earlier = async () =>
+      finding.reason === 'JobFailed' ? deletedPodCause(history, cronJob, created.slice(0, index + 1), at) : noCause
+    return problem(cronJob, finding.since, finding.reason, summary, () => firstRooted(() => chainTo(finding), earlier))
   }
   const step = await currentStepOf(history, cronJob, at)
   if (step?.health !== 'Degraded') return null
@@ -105,7 +167,8 @@ async function lastJobFinding(
   if (step.healthReason !== 'CronJobMissed') {
     const isGone = step.insights.some(({ kind, count }) => kind === 'CronJobFailing' && count === 0)
     const summary = isGone ? 'has a run that did not succeed and left no Job' : 'has a Job that fails'
-    return problem(cronJob, step.revision, step.healthReason ?? step.health, summary)
+    const cause = () => deletedPodCause(history, cronJob, created.slice(0, 2), at)
+    return problem(cronJob, step.revision, step.healthReason ?? step.health, summary, cause)
   }
   const isNeverDue = step.insights.some(({ kind, detail }) => kind === 'CronJobMissed' && detail !== '')
   const summary = isNeverDue ? 'has a schedule that never starts a run' : 'has missed a scheduled run'
@@ -207,16 +270,19 @@ export async function podsFinding(
   const overdue = await overdueFinding(history, workload, at)
   if (overdue !== null || step === undefined || !needsAttention(step.health)) return overdue
   if (isRunningInTime(step)) return { ...problem(workload, since, 'Running', 'is running'), state: 'progressing' }
-  const isStalled = step.health === 'Degraded'
   // The message of a custom resource's health script is not in `steps`, so read it from the database.
   const { scope, cluster, now } = history
+  const isStuck = at === now.revision && isTroubled(step, now.atMs) && now.atMs - step.healthSinceMs >= stuckAfterMs
+  const isStalled = step.health === 'Degraded' || (isStuck && workload.resource.includes('.'))
   const stored = workload.resource.includes('.')
     ? await scope.reader.trackedStep(cluster, now.epoch, step.keyId, at)
     : null
   const detail =
     stored?.insights.find(({ kind }) => kind === 'HealthCheck')?.detail ??
     objectsIn(workload.object, 'status.conditions').find(({ reason }) => reason === step.healthReason)?.message
-  const summary = `is ${step.health.toLowerCase()}: ${typeof detail === 'string' && detail !== '' ? detail : step.healthReason}`
+  // A notification withholds what follows the colon.
+  const reason = [null, step.health, 'HealthCheck'].includes(step.healthReason) ? '' : ` (${step.healthReason})`
+  const summary = `is ${step.health.toLowerCase()}${reason}${typeof detail === 'string' && detail !== '' ? `: ${detail}` : ''}`
   const cause = () =>
     firstRooted(
       () => lostPod(since),
@@ -242,7 +308,7 @@ async function podsOnFailedNodes(
   return pods.filter((_pod, index) => isNodeDown(nodes[index]?.object ?? {}))
 }
 
-/** Explains an unhealthy custom resource: its controller is down, or the controller rejected a spec edit. */
+/** Explains an unhealthy custom resource: its controller is down, rejected a spec edit or misses an object. */
 async function customCause(history: ObjectHistory, resource: ObjectVersion, since: bigint): Promise<Chain> {
   const [written] = await history.changes(
     { key: bytesOfText(resource.key), significances: ['status'], toRevision: since },
@@ -260,6 +326,7 @@ async function customCause(history: ObjectHistory, resource: ObjectVersion, sinc
       const edits = await suspectsIn(history, resource.key, after, since, (object) => object?.spec)
       return unproven(suspecting(edits, [4, 'The next status that the controller wrote reports the failure.']))
     },
+    async () => unproven(await missingReferenceSuspects(history, resource, since)),
   )
 }
 
