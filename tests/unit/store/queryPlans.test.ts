@@ -3,6 +3,8 @@ import { createChangesReader } from '@/lib/store/sql/changes/read/changesReader'
 import { createLabelReader } from '@/lib/store/sql/clusters/labels'
 import { openForWriting } from '@/lib/store/sql/engine/openDatabase'
 import { createStatements } from '@/lib/store/sql/engine/statements'
+import { createExistingWorkloads } from '@/lib/store/sql/workloads/existingWorkloads'
+import { createKeptRows } from '@/lib/store/sql/workloads/keptRows'
 import { createTrackedReader } from '@/lib/store/sql/workloads/trackedReader'
 import { change, deployment } from '../workloads/testObjects'
 import { type TestDatabase, testDatabase } from './testDatabase'
@@ -18,7 +20,9 @@ async function plansOf(text: string, read: (database: TestDatabase) => Promise<u
   const prepare = vi.spyOn(db, 'prepare')
   const statements = createStatements(db)
   const parts = { statements, labels: createLabelReader(statements), epochs: { all: () => [] } }
-  await read({ ...database, reader: { ...createTrackedReader(parts, () => 1), ...createChangesReader(parts) } })
+  const existing = createExistingWorkloads(statements)
+  const caches = { existing, keptRows: createKeptRows(statements, existing) }
+  await read({ ...database, reader: { ...createTrackedReader(parts, () => 1, caches), ...createChangesReader(parts) } })
   return prepare.mock.calls
     .filter(([sql]) => sql.includes(text))
     .flatMap(([sql]) => db.prepare(`EXPLAIN QUERY PLAN ${sql}`).all(...sql.match(/\?/g).fill(1)))
