@@ -20,7 +20,7 @@ export type FieldsSet = readonly [field: string, value: string, changesStatus?: 
 
 type Reader = Pick<StoreReader, 'valueAt'>
 
-/** Open tabs and rules examine the same edits again. New redaction rules come with a new reader. */
+/** Open tabs and rules examine the same edits again. */
 const examined = perReader(() => createBoundedCache<string, FieldsSet>(2 * 1024 * 1024))
 /** A longer value is replaced by its digest. */
 const maxValueLength = 64

@@ -27,9 +27,13 @@ export function maskedReader(
   /** Holds promises, because a page of alerts asks for the same masker a thousand times at once. */
   const maskers = new Map<string, Promise<Masker>>()
   let used: readonly ClusterSettings[] | null = null
+  let reloads = 0
   function maskerOf(cluster: ClusterRef): Promise<Masker> {
     const clusters = typeof configured === 'function' ? configured() : configured
-    if (clusters !== used) maskers.clear()
+    if (clusters !== used) {
+      maskers.clear()
+      reloads++
+    }
     used = clusters
     // After a rename or a deletion, the same name can belong to another cluster.
     const key = `${cluster.id} ${cluster.name}`
@@ -87,6 +91,11 @@ export function maskedReader(
     changes,
     history: (cluster, key, page) => changes(cluster, { key }, { ...page, order: 'desc' }),
     valueAt: async (cluster, ...rest) => maskVersion(cluster, await reader.valueAt(cluster, ...rest)),
+    // New rules alter the values that a caller sees, as a purge does.
+    async purgeCount(cluster) {
+      await maskerOf(cluster)
+      return reloads + (await reader.purgeCount(cluster))
+    },
     async valueWritten(cluster, change) {
       const known = harmless.get(change)
       if (known !== undefined && known.masker === (await maskerOf(cluster))) return known.value

@@ -1,7 +1,9 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { limitedReader } from '@/lib/access/limitedReader'
+import { redactOf } from '@/lib/config/clusters/redactSettings'
 import { systemClock } from '@/lib/core/clock'
 import { listManagerConflicts } from '@/lib/query/changes/managerConflicts'
+import { maskedReader } from '@/lib/query/redaction/maskedReader'
 import { openPurger } from '@/lib/store'
 import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakes/fakeReader'
 import { writtenConfigMaps } from '../../support/history/writtenConfigMaps'
@@ -123,4 +125,17 @@ it('reads no version twice, but shows nothing from before a purge or from anothe
   const replace = async () => ({ value: null, fingerprint: null, summary: null })
   await purger.purge(cluster, { replace, apply: true, by: 'test', signal: new AbortController().signal })
   expect(await fieldsFor()).toEqual([])
+})
+
+it('forgets the fields that it has read when the redaction rules of the same reader change', async () => {
+  const { write, list, reader } = await writtenConfigMaps()
+  for (let n = 0; n < 8; n++) write(n % 2 ? 'helm' : 'kubectl-edit', 'flags', { 'hidden-name': `${n % 2}` })
+  await list()
+  let clusters = [{ name: 'prod', kubernetesPrefixes: ['/registry'] }]
+  const scope = { reader: maskedReader(reader, () => clusters, Buffer.alloc(32, 1)), nowMs: 1_700_000_600_000 }
+  const fields = async () =>
+    (await listManagerConflicts(scope, { cluster: 'prod', from: '-1h', to: 'now' })).items.map(({ field }) => field)
+  expect(await fields()).toEqual(['data.hidden-name'])
+  clusters = [{ ...clusters[0], redact: redactOf({ redact: { keyPrefixes: ['/registry/configmaps/'] } }, String) }]
+  expect(await fields()).toEqual([])
 })

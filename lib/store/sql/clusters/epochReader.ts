@@ -112,6 +112,8 @@ export function createEpochReader(statements: Statements) {
     revisionAt,
     workloadRevisionAt,
     timeOf: (epoch: EpochBounds, revision: bigint): number | null => newestAtOrBelow(epoch, revision)?.atMs ?? null,
+    /** The first stored revision in (after, to]. */
+    nextRevision: (epoch: EpochBounds, after: bigint, to: bigint) => above.get(epoch.id, after, to),
     /** The first and last revision with fromMs <= time <= toMs. Null if there is none. */
     revisionsWithin(epoch: EpochBounds, fromMs: number, toMs: number): { from: bigint; to: bigint } | null {
       const to = revisionAt(epoch, toMs)

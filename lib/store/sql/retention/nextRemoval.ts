@@ -2,6 +2,7 @@ import { maxBigInt } from '@/lib/core/int64'
 import { CLASS_CONFIGURATION, classCodes, codeOf, NAMED_HEARTBEAT, OP_DELETE } from '../../codes'
 import type { RemovalKind, RemovalRequest, SizedStep } from '../../interfaces/retention'
 import type { ClusterRef } from '../../store'
+import { sumBytesSql } from '../changes/sums/periodSums'
 import { activityWidths } from '../changes/write/activityWriter'
 import { createEpochReader } from '../clusters/epochReader'
 import { int, int64, ofTable } from '../engine/columns'
@@ -139,6 +140,7 @@ function nextOfDerived(
     .select({ period: int, bytes: int('CAST(sum(bytes) AS BIGINT)') })
     .from(`(SELECT CAST(bucket AS BIGINT) * width / ${periodMs / 1000} AS period, ${2 * countRowBytes} AS bytes
           FROM activity WHERE cluster_id = @cluster
+        UNION ALL SELECT (end_ms - width_ms) / ${periodMs}, ${sumBytesSql} FROM period_sum WHERE cluster_id = @cluster
         UNION ALL ${states('workload_step')} UNION ALL ${states('pod_step')}) AS derived
       WHERE period >= @first AND period < @end GROUP BY period ORDER BY period`)
     .all(binds)

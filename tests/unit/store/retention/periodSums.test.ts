@@ -261,3 +261,38 @@ it('gives no sum to a viewer who is limited to namespaces', async () => {
   for (const read of [limited.activity, limited.topWriters])
     await expect(read(cluster, query)).rejects.toMatchObject({ code: 'PERMISSION_DENIED' })
 })
+
+it('sums an hour in which the revision jumps, as after a restore, in a few steps', async () => {
+  const history = await summed()
+  const { next } = history
+  await history.append([
+    next(day(0)),
+    next(day(0) + 1_000, { revision: 1_000_000_000n }),
+    next(day(1), { revision: 1_000_000_002n }),
+  ])
+  const stop = new AbortController()
+  let pauses = 0
+  await history.sum(async () => void (++pauses > 20 && stop.abort()), stop.signal)
+  expect(history.periods(dayMs)).toBe(1)
+})
+
+it('sums a long history in several runs, so that the first does not delay pruning', async () => {
+  const history = await summed()
+  await history.append(Array.from({ length: 121 }, (_, days) => history.next(day(days))))
+  await history.sum()
+  expect(history.periods(dayMs)).toBeLessThan(120)
+  await history.sum()
+  expect(history.periods(dayMs)).toBe(120)
+})
+
+it('keeps the sums of the days after the last change of a key that gets another resource', async () => {
+  const history = await summed()
+  const key = bytes('/reclassified')
+  await history.append([history.next(day(0), { key, resource: 'pods', namespace: null })])
+  await history.writeBetween(day(0) + 1, day(8))
+  await history.append([history.next(day(8))])
+  await history.sum()
+  await history.append([history.next(day(8) + 1, { key, resource: 'events' })])
+  expect(history.periods(dayMs)).toBe(7)
+  await expectExactCounts(history)
+})

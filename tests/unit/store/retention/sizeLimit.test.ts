@@ -119,3 +119,14 @@ it('looks for rare writes among the same edits only once', async () => {
   const requests = nextRemoval.mock.calls.filter(([, { kind }]) => kind === 'rare')
   expect(requests.length).toBeLessThan(10)
 })
+
+it('counts the sums of a quiet cluster when it chooses how many days of counts to remove', async () => {
+  const record = await stored(
+    many(90, (at) => ({ name: 'flag', size: 10, significance: 'spec', atMs: nowMs - (90 - at) * dayMs })),
+  )
+  await record.limitTo(2 ** 40, [0])
+  const before = await record.usedBytes()
+  const excess = Math.round(before * 0.05)
+  expect(await record.limitTo(before - excess, [2])).toBe('met')
+  expect(before - (await record.usedBytes())).toBeLessThanOrEqual(2 * excess + marginBytes)
+})

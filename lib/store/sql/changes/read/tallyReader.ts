@@ -1,3 +1,4 @@
+import { minBigInt } from '@/lib/core/int64'
 import type { TimeSpan } from '../../../../core/time/timeSpan'
 import { codeOf, dimensionCodes, FIRST_INSIGNIFICANT, ORIGIN_WATCH, sumCodes } from '../../../codes'
 import type { ActivityBy, ClusterRef } from '../../../store'
@@ -91,10 +92,12 @@ export function createTallyReader({ statements, epochs }: Pick<ReadParts, 'state
        WHERE c.epoch_id = ? AND c.revision >= ? AND c.revision <= ? AND c.origin = ${ORIGIN_WATCH} GROUP BY label, start_ms`)
     for (const epoch of epochs.all(cluster.id)) {
       const within = epochs.revisionsWithin(epoch, range.fromMs, range.toMs - 1)
-      for (let from = within?.from ?? 0n; within !== null && from <= within.to; from += revisionsPerBatch) {
-        const last = from + revisionsPerBatch - 1n
-        yield select.all(epoch.id, from, last < within.to ? last : within.to)
+      for (let from = within?.from; within !== null && from !== undefined; ) {
+        const last = minBigInt(from + revisionsPerBatch - 1n, within.to)
+        yield select.all(epoch.id, from, last)
         await nextTurn()
+        // A restore can skip a billion revisions.
+        from = last < within.to ? epochs.nextRevision(epoch, last, within.to) : undefined
       }
     }
   }

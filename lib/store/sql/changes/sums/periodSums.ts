@@ -1,6 +1,7 @@
 import { dayMs, hourMs } from '@/lib/core/time/lengths'
 import { sumCodes } from '../../../codes'
 import { readVarint, varintsOf } from '../../../value/varint'
+import { int } from '../../engine/columns'
 import type { Statements } from '../../engine/statements'
 
 /**
@@ -56,6 +57,9 @@ export function decodeCounts(counts: Uint8Array, startMs: number): Tally[] {
   return rows
 }
 
+/** The estimated size of a row in SQL, with its primary key. */
+export const sumBytesSql = '40 + length(counts)'
+
 /** Listing the dimensions lets the primary key find a range of times. */
 export const allDimensionsSql = `dimension IN (${sumCodes.map((_, code) => code)})`
 
@@ -69,12 +73,14 @@ const endOfTimeMs = 2 ** 52
 
 /** Kept changes count under the present resource and namespace of their key. Call this when one of those changes. */
 export function forgetSumsOfKey(statements: Statements, clusterId: number, keyId: number): void {
-  const firstOfEpoch = `SELECT at_ms FROM change ${statements.dialect.indexedBy('change_key')}
-    WHERE key_id = ? AND epoch_id = e.id ORDER BY revision LIMIT 1`
-  statements
-    .run(`DELETE FROM period_sum WHERE cluster_id = ? AND width_ms IN (${periodWidthsMs}) AND ${allDimensionsSql}
-      AND end_ms > (SELECT min((${firstOfEpoch})) FROM epoch AS e WHERE e.cluster_id = ?)`)
-    .run(clusterId, keyId, clusterId)
+  const edgeMs = (order: 'ASC' | 'DESC') => `(SELECT at_ms FROM change ${statements.dialect.indexedBy('change_key')}
+    WHERE key_id = @keyId AND epoch_id = e.id ORDER BY revision ${order} LIMIT 1)`
+  const written = statements
+    .select({ firstMs: int.orNull(`min(${edgeMs('ASC')})`), lastMs: int.orNull(`max(${edgeMs('DESC')})`) })
+    .from('epoch AS e WHERE e.cluster_id = @clusterId')
+    .get({ keyId, clusterId })
+  if (written?.firstMs != null && written.lastMs !== null)
+    forgetSums(statements, clusterId, written.firstMs, written.lastMs)
 }
 
 /**

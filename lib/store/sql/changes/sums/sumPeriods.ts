@@ -20,6 +20,8 @@ const sumRows: Insert = { table: 'period_sum', columns: ['cluster_id', 'width_ms
 const coarseMs = coarseWidth * 1000
 /** A step is a transaction, or a batch of changes. */
 const stepsPerPause = 24
+/** A run ends after about this many steps, because other clusters wait for their pruning. The next run continues. */
+const stepsPerRun = 100 * stepsPerPause
 /** A period has a row for every dimension or for none. This one has the smallest rows. */
 const operations = codeOf(sumCodes, 'op')
 
@@ -53,8 +55,9 @@ export async function sumPeriods(
   function store(widthMs: number, endMs: number, rowsOf: () => readonly Iterable<Tally>[] | null): void {
     write(() => {
       owners.check(cluster.id, ownership)
-      // A new epoch can have written to the period since it was counted.
-      if (epochs.all(cluster.id).at(-1)?.id !== newest?.id) return
+      // A new epoch can have written to the period since it was counted, and a failover can have reopened it.
+      const latest = epochs.all(cluster.id).at(-1)
+      if (latest?.id !== newest?.id || (latest?.lastMs ?? 0) < endMs) return
       for (const [dimension, rows] of rowsOf()?.entries() ?? [])
         insert([cluster.id, widthMs, dimension, endMs, encodeCounts(addTallies(new Map(), rows))])
     }, cluster)
@@ -127,6 +130,7 @@ export async function sumPeriods(
     const summedHours = storedEnds(hourMs, fromMs, toMs)
     for (let endMs = toMs; endMs > fromMs && !signal.aborted; endMs -= hourMs) {
       if (summedHours.has(endMs)) continue
+      if (steps >= stepsPerRun) return
       await sumHour(endMs - hourMs)
       await endStep()
     }
