@@ -5,6 +5,7 @@ import { keepAll } from '@/lib/contract'
 import { dayMs, hourMs } from '@/lib/core/time/lengths'
 import { seededRandom } from '../../../support/generators/seededRandom'
 import { runRetention } from '../../../support/history/agedHistory'
+import { openTables } from '../../../support/history/databaseTables'
 import { storedChanges } from '../../../support/history/prunedHistory'
 import { bytes, change, testDatabase } from '../testDatabase'
 
@@ -125,6 +126,10 @@ it('counts the sums of a quiet cluster when it chooses how many days of counts t
     many(90, (at) => ({ name: 'flag', size: 10, significance: 'spec', atMs: nowMs - (90 - at) * dayMs })),
   )
   await record.limitTo(2 ** 40, [0])
+  // PostgreSQL knows the free space of a table only after this, which a real server does by itself.
+  const tables = openTables(record.path)
+  tables.exec('ANALYZE')
+  tables.close()
   const before = await record.usedBytes()
   const excess = Math.round(before * 0.05)
   expect(await record.limitTo(before - excess, [2])).toBe('met')
