@@ -60,7 +60,7 @@ export const refreshPolicies: Partial<Record<EndpointName, RefreshPolicy>> = {
   clients: { topic: 'metrics', everyMs: 15_000, isSum: true },
   workload: { topic: 'workloads', everyMs: 1000 },
   workloads: { topic: 'workloads', everyMs: 10_000 },
-  workloadSummary: { topic: 'workloads', everyMs: 10_000, isSum: true },
+  workloadSummary: { topic: 'workloads', everyMs: 10_000 },
   // A lane grows without a change, so it also follows the scrapes.
   workloadLanes: { topic: 'workloads', topics: ['metrics'], everyMs: 10_000 },
   value: { everyMs: 1000 },

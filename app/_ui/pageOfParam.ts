@@ -1,4 +1,4 @@
-export const PAGE_SIZE = 200
+export const PAGE_SIZE = 100
 
 /** Converts the page number in a URL to the parameters of a request. An invalid one is the first page. */
 export function pageOfParam(text: string | null): { readonly offset: number; readonly limit: number } {

@@ -8,6 +8,7 @@ import { basePath } from '@/lib/core/basePath'
 import { probeServer } from '../api'
 import { useUrlState } from '../useUrlState'
 import { connectivity, useConnectivity } from './connectivity'
+import { forgetPurged } from './purges'
 import { mergeFrames, planRefresh, type ReceivedFrame, type WatchedQuery } from './refresh'
 import { shareStream, type TabChannel } from './sharedStream'
 
@@ -134,7 +135,7 @@ function follow(client: QueryClient, onState: (state: 'open' | 'polling') => voi
       onFrame: (frame) => {
         // An open stream outlives a proxy's session, and each of its frames would cause requests that fail.
         if (needsSignIn()) hasSkippedFrames = true
-        else if (frame.topic === 'purges') refetch()
+        else if (frame.topic === 'purges') forgetPurged(client)
         else scheduler.take(frame)
       },
       onResync: refetch,

@@ -97,12 +97,12 @@ const AGE_MARGIN_MS = 10_000
 
 /** The default range covers all history for a search, author or resource. Otherwise, it covers the newest match. */
 function useWidenedRange(cluster: string, filters: HistoryFilters): Range | null {
-  const { nowMs, isChosen } = useRange()
+  const { nowMs } = useRange()
   const clusterInfo = useCluster(cluster).data
   const isSearch = coversAllHistory(filters)
   const newestParams = { cluster, ...requestParams(filters), limit: 1, order: 'desc' } as const
   const refresh = { everyMs: MAX_SUM_AGE_MS }
-  const newest = useApi('changes', isSearch || isChosen ? null : newestParams, { refresh }).data?.items[0]
+  const newest = useApi('changes', isSearch ? null : newestParams, { refresh }).data?.items[0]
   if (clusterInfo === undefined || clusterInfo.firstTime === null || clusterInfo.state === 'archived') return null
   const from = isSearch ? clusterInfo.firstTime : newest?.at
   const wider = from === undefined ? null : widerRange(nowMs - Date.parse(from))

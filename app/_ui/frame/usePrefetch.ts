@@ -9,7 +9,7 @@ import { clustersQuery, useClusters } from '@/app/_client/queries'
 import { serverNowMs } from '@/app/_client/serverClock'
 import { sessionQuery, useSession } from '@/app/_client/session'
 import { defaultRange, parseUrlState } from '@/app/_client/urlState'
-import { firstQueries } from '@/app/_screens/firstQueries'
+import { type FirstQuery, firstQueries } from '@/app/_screens/firstQueries'
 import { replacementOf } from '@/app/_screens/replacementOf'
 import { loadScreen } from '@/app/_screens/Screen'
 import { type FoundScreen, findScreen, rangeFitOf } from '@/app/_screens/screenPaths'
@@ -19,12 +19,12 @@ import { endpointDenialReason, type RouteName, routes } from '@/lib/contract/pla
 /** A pointer that only crosses a list of links loads nothing. */
 const HOVER_MS = 80
 
-/** Starts the first queries of a screen. It does nothing until the clusters and the session are known. */
-function prefetch(client: QueryClient, found: FoundScreen, search: URLSearchParams): void {
+/** Starts the first queries of a screen, and returns them. There are none until the clusters and the session are known. */
+function prefetch(client: QueryClient, found: FoundScreen, search: URLSearchParams): FirstQuery[] {
   const clusters = client.getQueryData<ResponseOf<'clusters'>>(clustersQuery.queryKey)?.items ?? []
   const session = client.getQueryData<ResponseOf<'session'>>(sessionQuery.queryKey)
   const cluster = clusters.find(({ name }) => name === found.cluster)
-  if (cluster === undefined || session === undefined || replacementOf(found, clusters) != null) return
+  if (cluster === undefined || session === undefined || replacementOf(found, clusters) != null) return []
   const state = parseUrlState(search)
   const nowMs = serverNowMs()
   const range = resolveRange(
@@ -33,10 +33,12 @@ function prefetch(client: QueryClient, found: FoundScreen, search: URLSearchPara
   )
   const isChosen = state.range !== null || state.zoom !== null
   const queries = firstQueries[found.path]?.({ client, cluster, range, isChosen, search, parts: found.parts }) ?? {}
-  for (const [name, own] of Object.entries(queries)) {
-    if (session.user !== null && endpointDenialReason(routes[name as RouteName], session.user) !== null) continue
-    for (const query of own ? [own].flat() : []) void client.prefetchQuery(query)
-  }
+  const { user } = session
+  const allowed = Object.entries(queries).flatMap(([name, own]) =>
+    !own || (user !== null && endpointDenialReason(routes[name as RouteName], user) !== null) ? [] : own,
+  )
+  for (const query of allowed) void client.prefetchQuery(query)
+  return allowed
 }
 
 /** Loads the code and the first data of the present screen, and of a screen whose link is under the pointer. */
@@ -51,6 +53,7 @@ export function usePrefetch(found: FoundScreen | null): void {
   }, [client, found, isKnown])
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined
+    let hovered = { pathname: '', queries: [] as FirstQuery[] }
     const onPointerOver = ({ target }: PointerEvent) => {
       clearTimeout(timer)
       const link = screenLinkAt(target)
@@ -60,7 +63,11 @@ export function usePrefetch(found: FoundScreen | null): void {
       if (linked === null || search.has('paused') || connectivity.current().asOfMs !== null) return
       timer = setTimeout(() => {
         loadScreen(linked.path)
-        prefetch(client, linked, search)
+        // The previous link is no longer wanted, unless it was clicked.
+        if (hovered.pathname !== window.location.pathname && hovered.pathname !== link?.pathname)
+          for (const { queryKey } of hovered.queries)
+            void client.cancelQueries({ queryKey, exact: true, type: 'inactive' })
+        hovered = { pathname: link?.pathname ?? '', queries: prefetch(client, linked, search) }
       }, HOVER_MS)
     }
     document.addEventListener('pointerover', onPointerOver)

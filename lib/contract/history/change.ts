@@ -103,7 +103,7 @@ export const changesResponse = pageOf(change).extend({
 })
 export const changeTimesResponse = z.object({
   items: z.array(change.pick({ at: true, op: true, significance: true })).describe('Newest first.'),
-  truncated: z.boolean().describe('True if older changes match too.'),
+  truncated: z.boolean().describe('True if older changes match too, or if their values were not searched.'),
 })
 export const historyResponse = pageOf(change).extend({
   meant,

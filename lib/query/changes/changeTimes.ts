@@ -10,9 +10,13 @@ const maxChanges = 1_000
 export async function changeTimes(scope: Scope, input: InputOf<'changeTimes'>): Promise<ResponseOf<'changeTimes'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const filter = await changeFilter(scope, cluster, input)
-  const { rows } = await findChanges(scope, cluster, filter, { order: 'desc', limit: maxChanges + 1, after: null })
+  const { rows, unsearched } = await findChanges(scope, cluster, filter, {
+    order: 'desc',
+    limit: maxChanges + 1,
+    after: null,
+  })
   return {
     items: rows.slice(0, maxChanges).map(({ atMs, op, significance }) => ({ at: timeOf(atMs), op, significance })),
-    truncated: rows.length > maxChanges,
+    truncated: rows.length > maxChanges || unsearched !== undefined,
   }
 }

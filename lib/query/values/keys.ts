@@ -21,15 +21,31 @@ const cursorShape = z.tuple([z.number().int().min(0), digits, z.string().regex(/
 
 /** Lists the keys under a prefix at a point in history, in key order. A delimiter groups them into branches. */
 export async function keys(scope: Scope, input: InputOf<'keys'>): Promise<ResponseOf<'keys'>> {
-  let level = await keysBelow(scope, input)
-  for (let depth = 0; input.descend === 'true' && input.cursor === undefined && depth < maxDescent; depth++) {
-    const [only, ...others] = level.items
-    const isOnlyBranch = only !== undefined && 'prefix' in only && others.length === 0 && level.nextCursor === null
-    if (!isOnlyBranch || only.prefixBase64 !== undefined) break
-    const deeper = { ...input, prefix: only.prefix, prefixBase64: undefined }
-    level = { ...(await keysBelow(scope, deeper)), descendedTo: only.prefix }
+  const descendedTo = input.descend === 'true' && input.cursor === undefined ? await onlyBranchOf(scope, input) : null
+  if (descendedTo === null) return keysBelow(scope, input)
+  return { ...(await keysBelow(scope, { ...input, prefix: descendedTo, prefixBase64: undefined })), descendedTo }
+}
+
+/** Returns the deepest branch that has all keys of the prefix. It looks up single keys, because a listing counts all. */
+async function onlyBranchOf(scope: Scope, input: InputOf<'keys'>): Promise<string | null> {
+  if (input.delimiter === undefined) return null
+  const cluster = await clusterOf(scope, input.cluster)
+  const prefix = prefixOf(input)
+  const range = prefixRange(prefix)
+  const known = withoutGapsBelow(cluster, prefix)
+  const { epoch, revision } = await resolveCoveredPoint(scope, known, input.at, { epoch: input.epoch, range })
+  const firstFrom = async (from: Uint8Array) =>
+    (await scope.reader.keysAt(cluster, epoch, revision, { ...range, from }, { limit: 1, afterKey: null }))[0]?.key
+  const first = await firstFrom(range.from)
+  let branch: string | null = null
+  for (let depth = 0, length = prefix.length; first !== undefined && depth < maxDescent; depth++) {
+    length = first.indexOf(delimiterByte(input.delimiter), length) + 1
+    const deeper = first.subarray(0, length)
+    const text = length === 0 ? null : textOfBytes(deeper)
+    if (text === null || (await firstFrom(prefixRange(deeper).to)) !== undefined) break
+    branch = text
   }
-  return level
+  return branch
 }
 
 async function keysBelow(scope: Scope, input: InputOf<'keys'>): Promise<ResponseOf<'keys'>> {

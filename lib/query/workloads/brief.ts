@@ -27,8 +27,8 @@ export const intervalMsOf = ({ fromMs, toMs }: TimeSpan, intervals: number): num
   Math.ceil(Math.max(1, toMs - fromMs) / intervals)
 
 /**
- * Keeps the worst and the last step of each interval, so that no failure disappears and every interval ends in its true
- * state. A list that is short enough is unchanged.
+ * Keeps the worst and the last step of each interval, and one without data. No failure disappears, and every interval
+ * ends in its true state. A list that is short enough is unchanged.
  */
 export function thinnedSteps<T extends Step>(steps: readonly T[], span: TimeSpan, intervals: number): readonly T[] {
   if (steps.length <= 2 * intervals) return steps
@@ -37,7 +37,8 @@ export function thinnedSteps<T extends Step>(steps: readonly T[], span: TimeSpan
   const groups = groupBy(steps, (step) => (step === steps[0] ? null : Math.floor(step.atMs / intervalMs)))
   return [...groups.values()].flatMap((group) => {
     const [worst] = group.toSorted(worstFirst)
-    return group.filter((step) => step === worst || step === group.at(-1))
+    const kept = [worst, group.find(isUnknown), group.at(-1)]
+    return group.filter((step) => kept.includes(step))
   })
 }
 

@@ -36,7 +36,11 @@ export async function eventsAbout(
     const found: ObjectRow[] = []
     for (const start of [workloadName, ...others]) {
       const keys = prefixRange(`${prefix}events/${workload.namespace ?? 'default'}/${start}`)
-      found.push(...(await reader.lastVersions(source, epoch, keys, { from, to, limit: 4 * limit })))
+      const read = (events: number) => reader.lastVersions(source, epoch, keys, { from, to, limit: 4 * events })
+      const newest = await read(limit)
+      // Another workload whose name starts with this one's can fill a short read.
+      const isCrowded = limit < maxEvents && newest.length === 4 * limit && listed(newest).length < limit
+      found.push(...(isCrowded ? await read(maxEvents) : newest))
     }
     return found
   }

@@ -162,7 +162,7 @@ describe('a user, within three clicks,', () => {
     await page.keyboard.type('ben@')
     await page.waitForURL(/q=ben%40/)
     await page.getByRole('row').filter({ hasText: 'ben@' }).first().waitFor()
-    const request = page.waitForRequest(/changes\?q=.*from=\d+&to=now/)
+    const request = page.waitForRequest(/changes\?q=.*from=\d+&to=now&limit=100/)
     await click(page.getByRole('button', { name: 'Today', exact: true }))
     expect(Number(new URL((await request).url()).searchParams.get('from')) % 86_400_000).toBe(0)
     await done()

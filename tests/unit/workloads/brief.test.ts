@@ -27,13 +27,13 @@ it.each([1, 2, 3])('keeps every failure and the state at the end of each interva
   const toMs = Math.ceil(atMs / 30) * 30
   const intervalMs = toMs / 30
   const thinned = thinnedSteps(steps, { fromMs: 0, toMs }, 30)
-  expect(thinned.length).toBeLessThanOrEqual(61)
+  expect(thinned.length).toBeLessThanOrEqual(91)
   expect(thinned[0]).toBe(steps[0])
   for (let fromMs = 0; fromMs < toMs; fromMs += intervalMs) {
     const within = (all) => all.filter((step) => step.atMs >= fromMs && step.atMs < fromMs + intervalMs)
     const hasFailure = (all) => within(all).some(({ health }) => health === 'Degraded')
-    const hasTrouble = (all) => hasFailure(all) || within(all).some(({ status }) => status === 'unrecorded')
-    expect([hasFailure(thinned), hasTrouble(thinned)]).toEqual([hasFailure(steps), hasTrouble(steps)])
+    const hasGap = (all) => within(all).some(({ status }) => status === 'unrecorded')
+    expect([hasFailure(thinned), hasGap(thinned)]).toEqual([hasFailure(steps), hasGap(steps)])
     expect(within(thinned).at(-1)).toBe(within(steps).at(-1))
   }
 })
@@ -125,6 +125,7 @@ describe('in a busy history', () => {
   it('descends through the prefixes that have one branch, and no further', async () => {
     const level = (prefix: string, descend?: string) => ask('keys', { prefix, delimiter: '/', descend })
     expect(await level('/registry/d', 'true')).toEqual(await level('/registry/d'))
+    expect(await level('', 'true')).toEqual(await level('/reg', 'true'))
     expect(await level('/reg', 'true')).toEqual({ ...(await level('/registry/')), descendedTo: '/registry/' })
   })
 })

@@ -56,8 +56,8 @@ async function recorded(changes, healthRules = [], healthScripts = []) {
   const scope = { reader, nowMs: timeOf(last), version: 'test' }
   const list = async () =>
     (await workloads(scope, { cluster: 'prod', ...endpoints.workloads.query.parse({ at: String(last) }) })).items
-  const detail = (kind: string, name: string) =>
-    workload(scope, { cluster: 'prod', kind, namespace: 'shop', name, to: isoOf(last) })
+  const detail = (kind: string, name: string, query = {}) =>
+    workload(scope, { cluster: 'prod', kind, namespace: 'shop', name, to: isoOf(last), ...query })
   const alerting = async () => {
     const nowMs = timeOf(last + 1_000)
     // Passes a copy of `cluster` to force a new read. Calls with the same cluster object and time share one result.
@@ -447,6 +447,25 @@ describe('the cause of a problem', () => {
       change: { manager: 'kubectl' },
     })
   })
+})
+
+it('finds the Events of a workload behind those of one with a longer name, also in its brief form', async () => {
+  const event = (revision: number, name: string) =>
+    put(
+      revision,
+      object(
+        'v1',
+        'Event',
+        { reason: name, involvedObject: { kind: 'Deployment', name } },
+        { name: `${name}.${revision}` },
+      ),
+    )
+  const { detail } = await recorded([
+    put(1, deployment('web', { generation: 1, replicas: 1, ready: 1 })),
+    event(2, 'web'),
+    ...Array.from({ length: 250 }, (_, at) => event(3 + at, 'web-worker')),
+  ])
+  expect((await detail('Deployment', 'web', { detail: 'brief' })).events).toMatchObject([{ reason: 'web' }])
 })
 
 it('finds Events in another cluster only if their UID matches', async () => {

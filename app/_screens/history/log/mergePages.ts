@@ -19,6 +19,8 @@ export interface ChangeLog {
   readonly replacements?: number
   /** Set for the first matches of a search, whose values are still being searched. */
   readonly isPreview?: true
+  /** Set after short reads: how many changes they have added since the whole newest page was read. */
+  readonly uncheckedCount?: number | undefined
 }
 
 /** A log with more items than this is reset to its newest page, which bounds memory in a tab left open for days. */

@@ -3,12 +3,12 @@
 import { hashKey, type UseQueryResult, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useCallback, useRef, useState } from 'react'
 import { keepAcrossRanges } from '@/app/_client/keepAcrossRanges'
-import { appendOlderPage, type ChangeLog, countAwaitingAuthors, mergeNewestPage } from './mergePages'
+import { purgesSeen } from '@/app/_client/live/purges'
+import { appendOlderPage, type ChangeLog } from './mergePages'
+import { type PageSizes, readNewest } from './readNewest'
 import { type OlderMatches, useOlderMatches } from './useOlderMatches'
 
 const AUTHORS_EVERY_MS = 5000
-/** Most live updates add only a few changes. */
-const FEW_CHANGES = 10
 /** The first matches of a search fill a window. */
 const PREVIEW_CHANGES = 25
 
@@ -27,20 +27,6 @@ export interface ChangeLogState {
   readonly olderMatches: OlderMatches
 }
 
-interface PageSizes {
-  readonly head: number
-  readonly older: number
-  readonly everyMs?: number
-  /** Replaces `head` for the first request, and while that many changes take at least `spanMs`. */
-  readonly quiet?: { readonly head: number; readonly spanMs: number }
-}
-
-function headSizeOf({ head, quiet }: PageSizes, items: ChangeLog['items'] = []): number {
-  const [first, last] = [items[0], items[(quiet?.head ?? 0) - 1]]
-  if (quiet === undefined) return head
-  return first && last && Date.parse(first.at) - Date.parse(last.at) < quiet.spanMs ? head : quiet.head
-}
-
 /**
  * Loads a paged list of changes, newest first. A live update refetches only the small newest page, so new changes
  * appear quickly and older pages stay loaded (see mergePages.ts).
@@ -53,7 +39,7 @@ export function useLog(
 ): ChangeLogState {
   const client = useQueryClient()
   const authorsReadMs = useRef(0)
-  const olderMatches = useOlderMatches(hashKey(queryKey), (cursor, signal) =>
+  const olderMatches = useOlderMatches(hashKey([...queryKey, purgesSeen()]), (cursor, signal) =>
     readPage({ limit: sizes.older, cursor }, signal),
   )
   const query = useQuery({
@@ -66,20 +52,18 @@ export function useLog(
       const before = loaded()
       const isDue = before !== undefined && performance.now() - authorsReadMs.current >= AUTHORS_EVERY_MS
       if (isDue) authorsReadMs.current = performance.now()
-      const limit = Math.min(sizes.older, headSizeOf(sizes, before?.items) + (isDue ? countAwaitingAuthors(before) : 0))
       if (before === undefined && isSearch) {
         const preview = await readPage({ limit: PREVIEW_CHANGES, values: 'false' }, signal)
         if (preview.valuesSearchedUntil === undefined && preview.nextCursor === null) return preview
         if (preview.items.length > 0) client.setQueryData<ChangeLog>(queryKey, { ...preview, isPreview: true })
       }
-      const few = before !== undefined && !isSearch && !isDue ? await readPage({ limit: FEW_CHANGES }, signal) : null
-      const isEnough = few !== null && (few.nextCursor === null || mergeNewestPage(loaded(), few) !== few)
-      const head = isEnough ? few : await readPage({ limit }, signal)
-      const merged = mergeNewestPage(loaded(), head)
-      const isReplaced = before !== undefined && merged === head && head.nextCursor !== null
-      return { ...merged, replacements: isReplaced ? (before.replacements ?? 0) + 1 : 0 }
+      const depth = isDue ? 'authors' : isSearch ? 'head' : 'few'
+      return readNewest({ loaded, read: (limit) => readPage({ limit }, signal), sizes, depth })
     },
     select: olderMatches.addTo,
+    refetchInterval: ({ state }) => state.data?.uncheckedCount !== undefined && AUTHORS_EVERY_MS,
+    // A search that was left during its preview continues when its screen opens again.
+    ...(client.getQueryData<ChangeLog>(queryKey)?.isPreview && { staleTime: 0 }),
     // `mergeNewestPage` already preserves item identity. Deep-comparing thousands of items would delay rendering.
     structuralSharing: false,
     // A search reads values, which is too slow to repeat on every write.

@@ -2,11 +2,10 @@
 
 import { useQuery } from '@tanstack/react-query'
 import { useSearchParams } from 'next/navigation'
-import { type ReactNode, useState } from 'react'
+import { type ReactNode, useEffect, useRef, useState } from 'react'
 import { ApiProblem, isNotCovered } from '@/app/_client/apiProblem'
 import { useCluster } from '@/app/_client/queries'
 import { useRange, useScreenDefaultRange } from '@/app/_client/range'
-import type { Range } from '@/app/_client/urlState'
 import { useSharedSearch, useUrlParam } from '@/app/_client/useUrlState'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { LinkButton } from '@/app/_ui/Button'
@@ -60,7 +59,9 @@ export function WorkloadScreen({ cluster, parts }: ScreenProps) {
   const { brief, rollouts = [] } = query.data ?? {}
   const isSelectedMissing = selected !== null && !rollouts.some(({ generation }) => generation === selected)
   if (!hasAllRollouts && isSelectedMissing && rollouts.length < (brief?.rollouts ?? 0)) setHasAllRollouts(true)
-  useScreenDefaultRange(useSinceRollout(cluster, query.data))
+  const duration = useSinceRollout(cluster, query.data)
+  useScreenDefaultRange(duration === null ? null : { kind: 'relative', duration })
+  useRefit(isFitted ? duration : null, query.refetch)
   if (query.data === undefined) {
     return (
       <div className="stack workload">
@@ -89,13 +90,21 @@ export function WorkloadScreen({ cluster, parts }: ScreenProps) {
 }
 
 /** Returns a default range that includes the newest rollout and the current problem. Returns null for an archive. */
-function useSinceRollout(cluster: string, workload: WorkloadResponse | undefined): Range | null {
+function useSinceRollout(cluster: string, workload: WorkloadResponse | undefined): string | null {
   const { nowMs } = useRange()
   const isArchive = useCluster(cluster).data?.state === 'archived'
   const problemAt = workload?.cause ? workload.current?.healthSince : null
   const timesMs = [workload?.lastRolloutAt, problemAt].filter((time) => time != null).map(Date.parse)
-  const duration = isArchive ? null : durationSince(timesMs, nowMs)
-  return duration === null ? null : { kind: 'relative', duration }
+  return isArchive ? null : durationSince(timesMs, nowMs)
+}
+
+/** A fitted range grows with the age of its rollout, while the request stays the same. */
+function useRefit(duration: string | null, refetch: () => unknown): void {
+  const previous = useRef(duration)
+  useEffect(() => {
+    if (duration !== null && previous.current !== null && duration !== previous.current) refetch()
+    previous.current = duration
+  }, [duration, refetch])
 }
 
 /** These kinds run once or only start other objects, so they have no rollouts. */

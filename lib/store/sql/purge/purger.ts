@@ -109,6 +109,13 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
       after: null,
     })
 
+  /** Logs the end of a purge, and makes open pages drop what they have loaded. */
+  const announce = (cluster: ClusterRef, by: string, note: string) =>
+    write(() => {
+      log(cluster, by, note)
+      counters.bump(cluster.id, 'purges')
+    })
+
   function writeBatch(cluster: ClusterRef, plans: Batch): void {
     const entry: PurgeEntry = {
       atMs: clock.nowMs(),
@@ -150,18 +157,14 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
         failedAt = error.seq
       }
     }
-    if (total === 0) return
-    write(() => {
-      log(cluster, options.by, `Changes purged: ${total}.`)
-      counters.bump(cluster.id, 'purges')
-    })
+    if (total > 0) announce(cluster, options.by, `Changes purged: ${total}.`)
   }
 
   return {
     purge,
     async purgeLog(cluster, options) {
       const count = await purgeLogTexts(statements, write, cluster.id, options)
-      if (options.apply && count > 0) write(() => log(cluster, options.by, `Log texts purged: ${count}.`))
+      if (options.apply && count > 0) announce(cluster, options.by, `Log texts purged: ${count}.`)
       return count
     },
     async replaceInAlert(alertId, before, after) {

@@ -109,6 +109,7 @@ it.each([
   ['ledger', { from: '1000000', to: '10000000' }, 10_000],
   ['growth', { from: '2026-01-01T00:00:00Z', to: '2026-01-01T10:00:00Z' }, 40_000],
   ['workloads', { from: '-90d' }, 10_000],
+  ['workloadSummary', { from: '-90d', to: 'now' }, 10_000],
   ['workload', { from: '-90d', to: 'now' }, 1_000],
 ])('refreshes %s for %j every %i ms, because only sums wait for a pixel', (name, range, everyMs) => {
   expect(apiQuery(name, { cluster: 'a', ...range }).meta.everyMs).toBe(everyMs)
