@@ -90,11 +90,11 @@ function reportedHealthOf(
 const showsSuccess = ({ facts: { cron }, children }: Entry) =>
   cron?.lastSuccessMs != null || [...(children ?? [])].some(({ facts }) => facts.job?.outcome === 'complete')
 
-/** The controller deletes a Job's failing Pods before it marks the Job as failed. Their failure lasts until then. */
+/** The controller deletes a Job's failing Pods before it replaces them or fails the Job. Their failure lasts until a Pod runs. */
 function failureOfLostPod(entry: Entry, last: WorkloadStepRow | null) {
   if (last?.health !== 'Degraded' || (entry.facts.cron === null && entry.facts.job === null)) return undefined
-  const hasEnded = ({ facts }: Entry) => ['terminating', 'failed', 'succeeded'].includes(facts.pod?.state.phase ?? '')
-  const isBetweenPods = (job: Entry) => job.facts.job?.outcome === 'running' && [...podsUnder(job)].every(hasEnded)
+  const isIdle = ({ facts }: Entry) => !['ready', 'notReady'].includes(facts.pod?.state.phase ?? '')
+  const isBetweenPods = (job: Entry) => job.facts.job?.outcome === 'running' && [...podsUnder(job)].every(isIdle)
   if (![entry, ...(entry.children ?? [])].some(isBetweenPods)) return undefined
   return [...degradingInsights, 'PodsNotReady'].find((kind) => kind === last.healthReason)
 }

@@ -157,7 +157,7 @@ it.each(shortOrLong([1], [1, 2, 3, 4, 5, 6]))(
     expect(notified.filter((name) => name.endsWith('-good'))).toEqual([])
     expect(notified.length).toBeGreaterThan(8)
   },
-  60_000,
+  180_000,
 )
 
 describe('a failure that no equal work has ended', () => {

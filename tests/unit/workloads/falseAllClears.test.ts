@@ -41,7 +41,7 @@ describe('a run that keeps failing', () => {
   })
 
   /** The Job controller deletes the Pod, and adds `Failed` only once the Pod is gone. */
-  function crashUntil(end: 'Failed' | 'repaired', isScheduled: boolean) {
+  function crashUntil(end: 'Failed' | 'replaced' | 'repaired', isScheduled: boolean) {
     return (script) => {
       if (isScheduled) createCronJob(script, 'backup', { schedule: '0 0 1 6 *' })
       const owner = isScheduled ? script.ownedBy('/registry/cronjobs/ops/backup') : {}
@@ -67,6 +67,8 @@ describe('a run that keeps failing', () => {
       script.remove(podKey)
       script.atMs += 50_000
       if (end === 'Failed') finishJob(script, jobKey, 'Failed')
+      else if (end === 'replaced')
+        addPod('backup-b8m4q', 'Pending', { state: { waiting: { reason: 'ContainerCreating' } } })
       else
         addPod('backup-b8m4q', 'Running', { ready: true, state: { running: {} } }, [{ type: 'Ready', status: 'True' }])
     }
@@ -75,6 +77,7 @@ describe('a run that keeps failing', () => {
   it.each([true, false])('stays one alert between its last Pod and its result (scheduled: %s)', async (isScheduled) => {
     const options = { forMs: 3 * minuteMs, stepMs: 20_000, restarts: true }
     expect((await played(crashUntil('Failed', isScheduled), options)).shape).toEqual(['firing backup'])
+    expect((await played(crashUntil('replaced', isScheduled), options)).shape).toEqual(['firing backup'])
     const repaired = await played(crashUntil('repaired', isScheduled), options)
     expect(repaired.shape).toEqual(['firing backup', 'resolved backup'])
   })
