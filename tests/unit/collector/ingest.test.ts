@@ -10,7 +10,7 @@ import { readRecordedHistory } from '../../support/history/recordedHistory'
 import { openWorkloadDatabase } from '../../support/history/workloadDatabase'
 import { derivedRows } from '../workloads/derivedRows'
 
-const options = { prefixes: ['/registry'], fingerprintKey: Buffer.alloc(32, 7) }
+const options = { prefixes: ['/registry'], fingerprintKey: Buffer.alloc(32, 1) }
 
 async function follow(override: (writer: StoreWriter) => Partial<StoreWriter> = () => ({})) {
   const database = await openWorkloadDatabase()

@@ -56,7 +56,7 @@ function overdueFromMs(runs: readonly PlayedRun[], atMs: number): number {
   return hasStarted ? Infinity : first.dueMs + minuteMs
 }
 
-it.each(shortOrLong([1, 2], [1, 2, 3, 4, 5, 6, 7, 8]))(
+it.each(shortOrLong([1], [1, 2, 3, 4, 5, 6, 7, 8]))(
   'shows no overdue work as green, and notifies once for it and never for other work (seed %i)',
   async (seed) => {
     const schedules = randomSchedules(seed)

@@ -1,6 +1,5 @@
 import { NAMED_HEARTBEAT } from '../../codes'
 import type { ClusterRef } from '../../store'
-import { sumBytesSql } from '../changes/sums/periodSums'
 import { createEpochReader } from '../clusters/epochReader'
 import { int, int64, ofTable } from '../engine/columns'
 import type { Statements } from '../engine/statements'
@@ -45,9 +44,7 @@ export async function removableBytes(
   const remaining = createBitset(Number.MAX_SAFE_INTEGER)
   let total = 0
   if (what === 'routine')
-    for (const cluster of clusters)
-      total +=
-        countRowBytes * countRowsBefore(statements, cluster, beforeMs) + sumBytesBefore(statements, cluster, beforeMs)
+    for (const cluster of clusters) total += countRowBytes * countRowsBefore(statements, cluster, beforeMs)
   const ownEpochs = clusters.flatMap(({ id }) => epochs.all(id))
   for (const epoch of ownEpochs) {
     const limit = epochs.revisionAt(epoch, beforeMs) ?? -1n
@@ -82,9 +79,3 @@ const countRowsBefore = (statements: Statements, cluster: ClusterRef, beforeMs: 
     .select(int('count(*)'))
     .from('activity WHERE cluster_id = ? AND CAST(bucket AS BIGINT) * width < ?')
     .get(cluster.id, Math.floor(beforeMs / 1000)) ?? 0
-
-const sumBytesBefore = (statements: Statements, cluster: ClusterRef, beforeMs: number) =>
-  statements
-    .select(int(`CAST(coalesce(sum(${sumBytesSql}), 0) AS BIGINT)`))
-    .from('period_sum WHERE cluster_id = ? AND end_ms <= ?')
-    .get(cluster.id, Math.floor(beforeMs)) ?? 0
