@@ -63,7 +63,7 @@ export function insightsOf(workload: Entry, context: InsightContext): InsightRes
     ...evictions.map(({ untilMs }) => untilMs),
     ...found.filter(isLater).map(({ fromMs }) => fromMs),
   ].filter((ms) => ms !== null)
-  const current = [...pods.insights, ...found.flatMap((one) => (isLater(one) ? inAdvance(one) : one))]
+  const current = [...pods.insights, ...found.flatMap((finding) => (isLater(finding) ? inAdvance(finding) : finding))]
   // A timer rewrites the last stored row, which must keep what applied until then.
   const expired = (context.departures === null ? context.previous : []).filter(
     (one) => one.untilMs !== null && one.untilMs <= atMs && !current.some(({ kind }) => kind === one.kind),

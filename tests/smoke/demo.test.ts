@@ -38,7 +38,7 @@ it('shows the change that broke a workload, with its author', async () => {
 
 it('fires the built-in rule for leader churn with the window of the tutorial', async () => {
   // The pending period would only make the test wait.
-  const thresholds = leaderChurnCondition.thresholds.map((one) => ({ ...one, forMs: 0 }))
+  const thresholds = leaderChurnCondition.thresholds.map((threshold) => ({ ...threshold, forMs: 0 }))
   const measure = { ...leaderChurnCondition.measure, windowMs: 86_400_000 }
   const saved = await fetch(`${product.address}/api/v1/alert-rules/builtin-${leaderChurnRule}`, {
     method: 'PUT',

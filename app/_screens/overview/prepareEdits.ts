@@ -31,7 +31,7 @@ function groupHref(cluster: string, { change, changes }: ChangeEntry): string {
     fromMs: secondOf(changes.at(-1) ?? change) - 60_000,
     toMs: secondOf(change) + 1000,
   } as const
-  const selected = changes.find((one) => helmReleaseOf(one) === null) ?? change
+  const selected = changes.find((edit) => helmReleaseOf(edit) === null) ?? change
   const { range } = urlStateParams({ range: span, zoom: null, axis: 'time', pausedAtMs: null })
   return screenHref(cluster, 'history', { at: formatChangeId(selected, 0), range })
 }

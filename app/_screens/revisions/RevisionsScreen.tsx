@@ -45,17 +45,17 @@ export function RevisionsScreen({ cluster }: { cluster: string }) {
     <div className="stack">
       <Headline {...(headline ?? { sentence: 'Writes' })} />
       <ActivityPanel cluster={cluster} />
-      <div className="grid-12">
-        <div className="col-span-12 lg:col-span-7">
-          <WritersPanel cluster={cluster} />
-        </div>
-        <div className="stack col-span-12 lg:col-span-5">
-          {mayReadGrowth && clusterQuery.data?.state !== 'archived' && <GrowthPanel cluster={cluster} />}
-          <HotLoopsPanel cluster={cluster} loops={loops} />
-          <ConflictsPanel cluster={cluster} />
-        </div>
-      </div>
       <Deferred>
+        <div className="grid-12">
+          <div className="col-span-12 lg:col-span-7">
+            <WritersPanel cluster={cluster} />
+          </div>
+          <div className="stack col-span-12 lg:col-span-5">
+            {mayReadGrowth && clusterQuery.data?.state !== 'archived' && <GrowthPanel cluster={cluster} />}
+            <HotLoopsPanel cluster={cluster} loops={loops} />
+            <ConflictsPanel cluster={cluster} />
+          </div>
+        </div>
         <KeysHeatPanel cluster={cluster} />
       </Deferred>
     </div>

@@ -215,7 +215,7 @@ export const workloadsQuery = z.object({
   status: listOf.describe('Comma-separated statuses. notCurrent matches every status except Current.'),
   health: listOf.describe('Comma-separated health values.'),
   key: z.string().max(2000).optional().describe('Returns only the workload with this etcd key.'),
-  detail: detail.describe('With brief, `steps` has only the worst and the last step of each thirtieth of the range.'),
+  detail: detail.describe('With brief, `steps` has mainly the worst state of each twentieth of the range.'),
   runs: z
     .enum(['all', 'grouped'])
     .optional()
@@ -547,9 +547,7 @@ export const workloadResponse = z.object({
         .number()
         .int()
         .nullable()
-        .describe(
-          'If set, `timeline` or the steps of a Service have only the worst and the last step of each such interval.',
-        ),
+        .describe('If set, `timeline` or the steps of a Service have mainly the worst state of each such interval.'),
     })
     .optional()
     .describe('Set for `detail=brief`, which also leaves `ownership` empty.'),

@@ -79,7 +79,7 @@ export async function activityOf(
       ? (await scope.reader.activity(cluster, { metric, by: 'op', top: 3, ...grid })).series
       : null
   const series = lacksChanges ? withPrunedKeys(stored, totals, grid, thinned) : stored
-  const busy = new Set(series.flatMap((one) => one.points.flatMap(([t, value]) => (value ? [t] : []))))
+  const busy = new Set(series.flatMap((line) => line.points.flatMap(([t, value]) => (value ? [t] : []))))
   const unknown = uncoveredBuckets(cluster, grid, scope.nowMs)
   const countedFromMs = derivedFromMs(cluster)
   return {

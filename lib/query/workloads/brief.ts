@@ -9,7 +9,7 @@ import { endedBy } from '../../workloads/descendants'
 
 export const briefLimits = { pods: 16, rollouts: 50, events: 50, groups: 50 }
 /** The number of intervals of a chart, and of the sparkline in a row. */
-export const briefIntervals = { chart: 120, row: 30 }
+export const briefIntervals = { chart: 80, row: 20 }
 
 interface Step {
   readonly atMs: number
@@ -27,17 +27,19 @@ export const intervalMsOf = ({ fromMs, toMs }: TimeSpan, intervals: number): num
   Math.ceil(Math.max(1, toMs - fromMs) / intervals)
 
 /**
- * Keeps the worst and the last step of each interval, and one without data. No failure disappears, and every interval
- * ends in its true state. A list that is short enough is unchanged.
+ * Keeps of each interval the period of its worst health with the fewest ready replicas, a step without data, and its
+ * last step. No failure disappears or gets shorter. A list that is short enough is unchanged.
  */
 export function thinnedSteps<T extends Step>(steps: readonly T[], span: TimeSpan, intervals: number): readonly T[] {
-  if (steps.length <= 2 * intervals) return steps
+  if (steps.length <= 3 * intervals) return steps
   const intervalMs = intervalMsOf(span, intervals)
   // The first step is the state at the start, and can be much older.
   const groups = groupBy(steps, (step) => (step === steps[0] ? null : Math.floor(step.atMs / intervalMs)))
   return [...groups.values()].flatMap((group) => {
     const [worst] = group.toSorted(worstFirst)
-    const kept = [worst, group.find(isUnknown), group.at(-1)]
+    const isAsBad = (step: T) => worst !== undefined && rankOf(step) === rankOf(worst)
+    const period = [group.find(isAsBad), worst, group[group.findLastIndex(isAsBad) + 1]]
+    const kept = [...period, group.find(isUnknown), group.at(-1)]
     return group.filter((step) => kept.includes(step))
   })
 }

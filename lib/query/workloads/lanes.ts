@@ -42,7 +42,7 @@ export async function workloadLanes(
   const overdue = await overdueWorkloads(scope.reader, cluster, end)
   const remembered = rememberedPeriods(await failedRunsUntil(scope.reader, cluster, end), range).map(laneOfPeriod)
   const lanes = [...withOverdue(stored, overdue), ...remembered]
-    .map((one) => laneOf(one, range))
+    .map((lane) => laneOf(lane, range))
     .filter(({ spans }) => spans.length > 0)
   const ranked = [
     ...groupBy(lanes, (lane) => (lane.run ? seriesId(lane.kind, lane.namespace, lane.run) : lane)).values(),

@@ -34,9 +34,8 @@ export async function workloadSummary(
   const rollouts = await reader.rolloutsWithin(cluster, epoch, { from, to })
   const rolloutsByLabel = groupBy(rollouts, (row) => row[input.by])
   const isBrief = input.detail === 'brief'
-  // Each interval has up to two points.
-  const chartPoints = isBrief ? 4 * briefIntervals.chart : undefined
-  const rowPoints = isBrief ? 2 * briefIntervals.row : undefined
+  const chartPoints = isBrief ? 6 * briefIntervals.chart : undefined
+  const rowPoints = isBrief ? 3 * briefIntervals.row : undefined
   const replicaPoints = (field: 'desired' | 'available', extreme: typeof Math.max) =>
     replicas.length === 0
       ? []

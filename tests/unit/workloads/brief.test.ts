@@ -27,8 +27,11 @@ it.each([1, 2, 3])('keeps every failure and the state at the end of each interva
   const toMs = Math.ceil(atMs / 30) * 30
   const intervalMs = toMs / 30
   const thinned = thinnedSteps(steps, { fromMs: 0, toMs }, 30)
-  expect(thinned.length).toBeLessThanOrEqual(91)
+  expect(thinned.length).toBeLessThanOrEqual(151)
   expect(thinned[0]).toBe(steps[0])
+  const shownAt = (ms: number) => thinned.findLast((step) => step.atMs <= ms)
+  for (const { atMs: failedMs } of steps.filter(({ health, status }) => health === 'Degraded' && status === 'Current'))
+    expect(shownAt(failedMs).health === 'Degraded' || shownAt(failedMs).status === 'unrecorded').toBe(true)
   for (let fromMs = 0; fromMs < toMs; fromMs += intervalMs) {
     const within = (all) => all.filter((step) => step.atMs >= fromMs && step.atMs < fromMs + intervalMs)
     const hasFailure = (all) => within(all).some(({ health }) => health === 'Degraded')
@@ -36,6 +39,16 @@ it.each([1, 2, 3])('keeps every failure and the state at the end of each interva
     expect([hasFailure(thinned), hasGap(thinned)]).toEqual([hasFailure(steps), hasGap(steps)])
     expect(within(thinned).at(-1)).toBe(within(steps).at(-1))
   }
+})
+
+it('does not draw one short failure as long as its interval', () => {
+  const steps = Array.from({ length: 100 }, (_, atMs) => ({
+    atMs,
+    status: 'Current',
+    health: atMs === 10 ? 'Degraded' : 'Healthy',
+    ready: 1,
+  }))
+  expect(thinnedSteps(steps, { fromMs: 0, toMs: 100 }, 1).map(({ atMs }) => atMs)).toEqual([0, 10, 11, 99])
 })
 
 describe('in a busy history', () => {

@@ -40,7 +40,9 @@ export function RuleScreen({ cluster, parts: [id = 'new'] }: ScreenProps) {
           key={rule?.id ?? 'new'}
           cluster={cluster}
           rule={rule ?? null}
-          otherNames={(query.data ?? []).filter((one) => one !== rule).flatMap(({ name }) => [name, ruleTitle(name)])}
+          otherNames={(query.data ?? [])
+            .filter((other) => other !== rule)
+            .flatMap(({ name }) => [name, ruleTitle(name)])}
           startsBrief={
             rule === undefined && (search.has('where') || search.get('for') === churnStates.applications.all)
           }

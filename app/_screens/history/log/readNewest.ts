@@ -12,8 +12,9 @@ export interface PageSizes {
 }
 
 function headSizeOf({ head, quiet }: PageSizes, items: ChangeLog['items'] = []): number {
-  const [first, last] = [items[0], items[(quiet?.head ?? 0) - 1]]
   if (quiet === undefined) return head
+  const first = items[0]
+  const last = items[quiet.head - 1]
   return first && last && Date.parse(first.at) - Date.parse(last.at) < quiet.spanMs ? head : quiet.head
 }
 

@@ -55,14 +55,9 @@ export function ReplicasPanel({ cluster, workload, endMs, selected, onSelect }: 
       className="replicas-panel"
       title={workload.podsTotal > 0 ? 'Replicas and pods' : 'State'}
       note={noteOf(workload, existingPods)}
+      foot={omissionsOf(workload)}
       actions={
         <span className="legend replicas-key">
-          {workload.brief?.intervalMs != null && (
-            <span>the worst state per {formatSpan(workload.brief.intervalMs)}</span>
-          )}
-          {workload.rollouts.length < (workload.brief?.rollouts ?? 0) && (
-            <span>the newest {workload.rollouts.length} rollouts</span>
-          )}
           {workload.truncated && <StaleNote>the newest 20,000 steps of the range</StaleNote>}
         </span>
       }
@@ -136,4 +131,13 @@ function noteOf({ current, podsTotal }: WorkloadResponse, existingPods: number):
   }
   if (podsTotal > 0) parts.push(`${plural(podsTotal, 'pod')} in this range, ${formatCount(existingPods)} at its end`)
   return parts.join('; ')
+}
+
+function omissionsOf({ brief, rollouts }: WorkloadResponse): string | undefined {
+  const sentences = [
+    brief?.intervalMs != null &&
+      `The charts show the worst state of each ${formatSpan(brief.intervalMs)}. Zoom in for every step.`,
+    rollouts.length < (brief?.rollouts ?? 0) && `The newest ${rollouts.length} rollouts are marked.`,
+  ]
+  return sentences.filter(Boolean).join(' ') || undefined
 }

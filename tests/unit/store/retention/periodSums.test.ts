@@ -32,7 +32,8 @@ async function summed(seed = 1) {
   const written: (ChangeInput & { epoch: number })[] = []
   const descriptions = new Map<string, Pick<ChangeInput, 'resource' | 'namespace'>>()
   const live = new Set<string>()
-  let [epoch, revision] = [1, 0n]
+  let epoch = 1
+  let revision = 0n
 
   function next(atMs: number, more: Partial<ChangeInput> = {}): ChangeInput {
     // Some names are used all the time, and the others for a few hours. Both are deleted and created again.
@@ -129,7 +130,8 @@ async function expectExactCounts(history: Summed, countedFromMs = 0) {
         expect((await top(3)).map((item) => item.bytes)).toEqual(largest.slice(0, 3))
       }
 
-      const [stepMs, metric] = [pick([0.5, 1, 5, 12, 24, 48]) * hourMs, pick(['changes', 'bytes'] as const)]
+      const stepMs = pick([0.5, 1, 5, 12, 24, 48]) * hourMs
+      const metric = pick(['changes', 'bytes'] as const)
       const startOf = (ms: number) => Math.floor(ms / stepMs) * stepMs
       const amountOf = (items: typeof written) => (metric === 'bytes' ? bytesOf(items) : items.length)
       const pointsOf = (items: typeof written) =>
