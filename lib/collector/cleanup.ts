@@ -10,7 +10,7 @@ const [minDetailsMs, minDerivedMs] = [14 * dayMs, 400 * dayMs]
 const bytesPerChange = 300
 /** A run that removes this share of the used space frees it at once. */
 const largeShare = 0.02
-const nearLimitShare = 0.9
+export const nearLimitShare = 0.9
 
 const storedState = z.object({ cleanup: z.object({ atMs: z.number(), policy: z.string() }) })
 type Cleanup = z.infer<typeof storedState>['cleanup']

@@ -7,7 +7,7 @@ import type { Log } from '../core/log'
 import { withLease } from '../core/time/withLease'
 import type { ClusterRef, Ownership, StoreWriter } from '../store'
 import { type Cutoffs, cutoffsOf } from '../store/interfaces/retention'
-import { cleanupAt, cleanupCutoffs, isCleanupDue, lastCleanupIn } from './cleanup'
+import { cleanupAt, cleanupCutoffs, isCleanupDue, lastCleanupIn, nearLimitShare } from './cleanup'
 import { createSeriesOf } from './writeSeries'
 
 const pauseMs = 60
@@ -115,10 +115,13 @@ export class RetentionRun {
     if (!this.#isPruned && this.#settings === undefined) return true
     await this.#writeState()
     if (this.#removedChanges > 0) log(`${cluster.name}: retention removed ${this.#removedChanges} changes`)
+    // Near the size limit, sums would take the place of history.
+    const limitBytes = this.policy.maxDatabaseBytes
+    const withSums = limitBytes === null || (await writer.usage()).usedBytes < nearLimitShare * limitBytes
     // The census needs space, so it comes last. Its failure on a full disk must not stop the next cluster's run.
     return this.#withLease((ownership, signal) =>
       writer
-        .takeCensus(cluster, ownership(), () => clock.sleep(pauseMs, signal), signal)
+        .takeCensus(cluster, ownership(), () => clock.sleep(pauseMs, signal), signal, withSums)
         .catch(
           (error) =>
             signal.aborted ||

@@ -120,8 +120,17 @@ export interface StoreUsage {
 export interface RetentionWriter {
   /** Prunes changes older than the cutoffs, in short transactions. */
   retain(cluster: ClusterRef, options: RetainOptions): Promise<RetentionResult>
-  /** Brings the counts, sizes and marks of deleted keys up to date. They make reads faster, and change no answer. */
-  takeCensus(cluster: ClusterRef, ownership: Ownership, pause: () => Promise<void>, signal: AbortSignal): Promise<void>
+  /**
+   * Brings the counts, sizes and marks of deleted keys up to date, and by default the sums of periods. They make reads
+   * faster, and change no answer.
+   */
+  takeCensus(
+    cluster: ClusterRef,
+    ownership: Ownership,
+    pause: () => Promise<void>,
+    signal: AbortSignal,
+    withSums?: boolean,
+  ): Promise<void>
   /** Deletes values that no change in any cluster refers to, and returns their size. */
   sweepValues(
     options: Pick<RetainOptions, 'pause' | 'signal'> & {

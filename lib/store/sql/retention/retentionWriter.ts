@@ -25,10 +25,10 @@ export function createRetentionWriter(
         await (await import('./pruneDerived')).pruneDerived(parts, cluster, options)
       return result
     },
-    async takeCensus(cluster, ownership, pause, signal) {
+    async takeCensus(cluster, ownership, pause, signal, withSums = true) {
       const own = { ...parts, write: parts.writeWithoutReserve }
       await takeCensus(own, cluster, ownership, { pause, signal })
-      await sumPeriods(own, cluster, ownership, { pause, signal })
+      if (withSums) await sumPeriods(own, cluster, ownership, { pause, signal })
       await storeUsedSpace(own, signal)
     },
     removableBytes: (...args) => removableBytes(statements, ...args),

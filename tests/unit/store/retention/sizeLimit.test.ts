@@ -135,3 +135,17 @@ it('counts the sums of a quiet cluster when it chooses how many days of counts t
   expect(await record.limitTo(before - excess, [2])).toBe('met')
   expect(before - (await record.usedBytes())).toBeLessThanOrEqual(2 * excess + marginBytes)
 })
+
+it.each([
+  [1.05, false],
+  [2, true],
+])('adds sums under a limit of %f times the size: %s', async (factor, hasSums) => {
+  const record = await stored(
+    many(60, (at) => ({ name: 'flag', significance: 'spec', atMs: nowMs - (60 - at) * hourMs })),
+  )
+  expect(await record.limitTo(Math.round(factor * (await record.usedBytes())), [0])).toBe('met')
+  const tables = openTables(record.path)
+  const sums = Number(tables.cell('SELECT count(*) FROM period_sum'))
+  tables.close()
+  expect(sums > 0).toBe(hasSums)
+})
