@@ -203,7 +203,7 @@ describe("charts in a browser outside the server's time zone", () => {
     await page.getByRole('link', { name: /etcd health 3 of 3 members healthy/ }).waitFor()
     await page.getByText(/^1 (planned|unknown) in this range/).waitFor()
     await lines(plot('Revisions per second')).waitFor({ state: 'attached' })
-    await page.getByRole('button', { name: /^\/load\S* \d+%/ }).waitFor()
+    await page.getByRole('button', { name: /^\/load\S* (> )?\d+%/ }).waitFor()
     const names = ['Revisions per second', 'Leader timeline', 'Desired versus actual replicas']
     const boxes = await Promise.all(names.map((name) => plot(name).boundingBox()))
     expect(new Set(boxes.map(({ x, width }) => `${x} ${width}`)).size).toBe(1)
