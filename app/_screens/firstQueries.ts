@@ -15,14 +15,7 @@ import { revisionsQueries } from './revisions/revisionsQueries'
 import { activityChoiceOf } from './revisions/useActivityChoice'
 import type { ScreenPath } from './screenPaths'
 import * as workloads from './workloads/workloadFilters'
-import {
-  listParams,
-  showsAllOfWorkload,
-  summaryGroupOf,
-  workloadNameOf,
-  workloadQuery,
-  workloadSummaryQuery,
-} from './workloads/workloadsQueries'
+import { listParams, showsAllOfWorkload, workloadNameOf, workloadQuery } from './workloads/workloadsQueries'
 
 /** What is known of a screen before its code has loaded. */
 export interface ScreenAddress {
@@ -89,11 +82,8 @@ export const firstQueries: Partial<Record<ScreenPath, (address: ScreenAddress) =
       ...listParams,
       ...pageOfParam(search.get('page-workloads')),
     }
-    return {
-      // Only the screen knows the end of a past range, and the order of a column.
-      workloads: params.to === 'now' && !search.has('sort-workloads') && apiQuery('workloads', list),
-      workloadSummary: workloadSummaryQuery(cluster.name, params, summaryGroupOf(search.get('by'))),
-    }
+    // Only the screen knows the end of a past range, and the order of a column. The summary would delay the list.
+    return { workloads: params.to === 'now' && !search.has('sort-workloads') && apiQuery('workloads', list) }
   },
   'workloads/:kind/:namespace/:name': ({ cluster, range: { params }, isChosen, search, parts }) => ({
     workload: workloadQuery(cluster.name, workloadNameOf(parts), params, {
