@@ -23,7 +23,7 @@ export interface MembersSummaryInput {
   readonly changes: readonly LeaderChange[] | undefined
   /** The formatted length of that range, such as "6 h". */
   readonly rangeLabel: string
-  /** False if that range lies in the past. The headline then says that it describes the present. */
+  /** False if that range has ended. The headline then says that it describes the present. */
   readonly following: boolean
   /** When the present leader was elected. Null if that was not observed, and undefined until it is loaded. */
   readonly since: string | null | undefined

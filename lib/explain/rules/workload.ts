@@ -85,7 +85,7 @@ async function suspension(history: ObjectHistory, workload: ObjectVersion, at: b
   return problem(workload, change?.revision ?? workload.revision, 'Suspended', summary, () => originOf(history, change))
 }
 
-/** Each run fails anew, but the problem lasts from the first failure until a run succeeds. */
+/** Each run fails separately, but the problem lasts from the first failure until a run succeeds. */
 async function cronJobFinding(
   history: ObjectHistory,
   cronJob: ObjectVersion,
