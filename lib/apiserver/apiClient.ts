@@ -4,10 +4,13 @@ import { promisify } from 'node:util'
 import { gunzip } from 'node:zlib'
 import type { KubeContext } from '../config/clusters/mergedKubeconfig'
 import type { KubernetesSettings } from '../config/settings'
+import { startTimer } from '../core/clock'
 import { AppError, errorMessage } from '../core/errors'
 import type { JsonObject } from '../core/json/jsonObject'
 import { proxyFor } from '../core/outbound/proxyFor'
 import { sendRequest, viaProxy } from '../core/outbound/sendRequest'
+import { linkedAbort } from '../core/time/linkedAbort'
+import { withDeadline } from '../core/time/withDeadline'
 import { StatusError, transportFailure, withEntry } from './callFailure'
 import { ContextReader } from './contextReader'
 import type { PluginContext, PluginCredential } from './execPlugin'
@@ -149,25 +152,28 @@ export function createApiClient({ settings, ...pluginContext }: ApiClientOptions
   async function send(used: Credentials, path: string, query: SearchParams, signal: AbortSignal, accept: string) {
     const url = new URL(used.server + path)
     for (const [name, value] of Object.entries(query)) url.searchParams.set(name, value)
-    const late = new AbortController()
-    const requestSignal = AbortSignal.any([signal, late.signal])
-    const responded = new AbortController()
-    void clock.sleep(limits.responseTimeoutMs, AbortSignal.any([responded.signal, signal])).then(() => {
-      if (!responded.signal.aborted) late.abort(new Error(`no response within ${limits.responseTimeoutMs / 1000} s`))
-    })
+    const request = linkedAbort(signal)
+    const cancelDeadline = startTimer(clock, limits.responseTimeoutMs, () => request.abort())
     try {
       const encoding = path === metricsPath && { 'accept-encoding': 'gzip' }
       const headers = { ...used.options.headers, accept, ...encoding, 'user-agent': 'etcdscope' }
       // A load balancer must be able to send each scrape to another API server.
-      const shared = path === metricsPath ? null : await used.connections?.get(url, headers, requestSignal)
+      const shared = path === metricsPath ? null : await used.connections?.get(url, headers, request.signal)
       const proxy = proxyOf(used.context)
-      return (
-        shared ?? (await sendRequest(url, { ...used.options, method: 'GET', headers, signal: requestSignal, proxy }))
-      )
+      const response: ApiResponse =
+        shared ?? (await sendRequest(url, { ...used.options, method: 'GET', headers, signal: request.signal, proxy }))
+      // The caller's signal must also end the body, which can be a watch that stays open for minutes.
+      if (response.destroyed) request.release()
+      return response.once('close', request.release)
     } catch (error) {
-      throw transportFailure(used.server, late.signal.aborted ? late.signal.reason : error)
+      request.release()
+      const isLate = request.signal.aborted
+      throw transportFailure(
+        used.server,
+        isLate ? new Error(`no response within ${limits.responseTimeoutMs / 1000} s`) : error,
+      )
     } finally {
-      responded.abort(null)
+      cancelDeadline()
     }
   }
 
@@ -198,13 +204,8 @@ export function createApiClient({ settings, ...pluginContext }: ApiClientOptions
     open,
     text: (path, query, signal, accept, onHeaders) => textOf(open(path, query, signal, accept), onHeaders),
     metrics: (signal) =>
-      textOf(
-        open(
-          metricsPath,
-          {},
-          AbortSignal.any([signal, AbortSignal.timeout(2 * limits.responseTimeoutMs)]),
-          'text/plain',
-        ),
+      withDeadline({ clock, signal }, 2 * limits.responseTimeoutMs, (until) =>
+        textOf(open(metricsPath, {}, until, 'text/plain')),
       ),
     json: async (path, query, signal, accept) =>
       parseJson(await textOf(open(path, query, signal, accept)), `the response from ${path}`),

@@ -1,5 +1,6 @@
 import { startTimer } from '../core/clock'
 import { AppError } from '../core/errors'
+import { linkedAbort } from '../core/time/linkedAbort'
 import type { ApiResource } from './apiEvent'
 import { isDeniedOrMissing } from './callFailure'
 import { isAboutResource } from './failureCause'
@@ -47,8 +48,8 @@ export class HeadReader {
 
   async #readAny(): Promise<bigint> {
     const { clock, limits } = this.#context
-    const done = new AbortController()
-    const context = { ...this.#context, signal: AbortSignal.any([this.#context.signal, done.signal]) }
+    const done = linkedAbort(this.#context.signal)
+    const context = { ...this.#context, signal: done.signal }
     const untried = [...this.#candidates]
     let failure: unknown = new AppError('PERMISSION_DENIED', 'No resource can be listed.')
     let [running, failures] = [0, 0]

@@ -1,3 +1,4 @@
+import { withDeadline } from '../core/time/withDeadline'
 import { type ApiResource, pathOf } from './apiEvent'
 import { causeOf, type FailureCause, isSpecific, ResourceError } from './failureCause'
 import type { HeadReader } from './headReader'
@@ -57,13 +58,11 @@ export async function diagnose(resource: ApiResource, context: ReadContext): Pro
 
 /** Opens and closes a watch. Returns why that fails, or null. */
 export async function probeWatch(resource: ApiResource, head: Head, context: ReadContext) {
-  const { client, limits, signal } = context
+  const { client, limits } = context
   const query = { watch: 'true', resourceVersion: String(head.latest), timeoutSeconds: '1' }
   try {
-    const response = await client.open(
-      pathOf(resource),
-      query,
-      AbortSignal.any([signal, AbortSignal.timeout(limits.patienceMs)]),
+    const response = await withDeadline(context, limits.patienceMs, (until) =>
+      client.open(pathOf(resource), query, until),
     )
     response.destroy()
     return null

@@ -1,4 +1,5 @@
 import { type Clock, startTimer } from '../core/clock'
+import { linkedAbort } from '../core/time/linkedAbort'
 import type { ApiClient, SearchParams } from './apiClient'
 import { StatusError } from './callFailure'
 import { causeOf, isSpecific, ResourceError } from './failureCause'
@@ -38,7 +39,7 @@ export async function readPage(path: string, query: SearchParams, context: ReadC
 async function readUnlessStalled(path: string, query: SearchParams, context: ReadContext): Promise<string> {
   const { client, clock, limits, signal, compareWith } = context
   if (compareWith === undefined) return client.text(path, query, signal)
-  const stalled = new AbortController()
+  const stalled = linkedAbort(signal)
   let isWaiting = true
   let cancel = startTimer(clock, limits.patienceMs, () => {
     const startedMs = clock.nowMs()
@@ -52,11 +53,12 @@ async function readUnlessStalled(path: string, query: SearchParams, context: Rea
     cancel()
   }
   try {
-    return await client.text(path, query, AbortSignal.any([signal, stalled.signal]), undefined, stopWaiting)
+    return await client.text(path, query, stalled.signal, undefined, stopWaiting)
   } catch (error) {
-    if (!stalled.signal.aborted) throw error
+    if (signal.aborted || !stalled.signal.aborted) throw error
     throw new ResourceError('no-response', `The apiserver does not respond for ${path}.`)
   } finally {
     stopWaiting()
+    stalled.release()
   }
 }

@@ -1,6 +1,7 @@
 import { isClusterProblem } from '../contract'
 import type { AppError } from '../core/errors'
 import { type Backoff, createBackoff } from '../core/time/backoff'
+import { type LinkedAbort, linkedAbort } from '../core/time/linkedAbort'
 import { type ObjectEvent, resourceName } from './apiEvent'
 import { StatusError, transportFailure } from './callFailure'
 import type { Limiter } from './concurrency'
@@ -52,7 +53,7 @@ export class ResourceFollower {
   /** Why the resource could not be read since its last list, if that is known. */
   unreadable: string | null = null
   readonly #context: FollowContext
-  readonly #removed = new AbortController()
+  readonly #removed: LinkedAbort
   readonly #read: ReadContext
   readonly #timeout: WatchTimeout
   readonly #backoff: Backoff
@@ -72,7 +73,8 @@ export class ResourceFollower {
     this.step = stream.frontier === 0n ? 'probe' : 'watch'
     this.isAwaited = this.step === 'watch'
     this.#context = context
-    this.#read = { client, limits, clock, signal: AbortSignal.any([context.signal, this.#removed.signal]) }
+    this.#removed = linkedAbort(context.signal)
+    this.#read = { client, limits, clock, signal: this.#removed.signal }
     this.#timeout = new WatchTimeout(!this.#isEvents, limits, random)
     this.#backoff = createBackoff({ firstMs: 200, limitMs: 10_000, random })
     const known = context.failures.get(this.name)

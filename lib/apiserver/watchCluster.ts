@@ -1,5 +1,7 @@
 import { AppError, errorMessage } from '../core/errors'
 import { minBigInt } from '../core/int64'
+import { linkedAbort } from '../core/time/linkedAbort'
+import { Waker } from '../core/time/scheduler'
 import { type ObjectEvent, pathOf, resourceName } from './apiEvent'
 import { rolledBackError, StatusError } from './callFailure'
 import { createLimiter } from './concurrency'
@@ -44,8 +46,8 @@ export const definitionsName = 'customresourcedefinitions.apiextensions.k8s.io'
  */
 export async function* watchCluster(options: WatchClusterOptions): AsyncGenerator<SourceItem> {
   const { client, clock, limits, head, failures, random = Math.random } = options
-  const sessionAbort = new AbortController()
-  const signal = AbortSignal.any([options.signal, sessionAbort.signal])
+  const sessionAbort = linkedAbort(options.signal)
+  const { signal } = sessionAbort
   const merger = new RevisionMerger<Received>(options.through.revision, limits)
   const progress = new WatchProgress(limits.holdMs)
   const followers = new Map<string, ResourceFollower>()
@@ -67,12 +69,10 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
   let discoverAtMs = clock.nowMs() + limits.discoverEveryMs
   let frontiersAtMs = clock.nowMs() + limits.frontiersEveryMs
   let isDiscovering = false
-  let sleepAbort = new AbortController()
+  const waker = new Waker(clock, signal)
   const blockedProducers: (() => void)[] = []
-  // Without a reason, each abort would create an error with a stack trace.
-  const wake = () => sleepAbort.abort(null)
+  const { wake } = waker
   const someFollower = (test: (follower: ResourceFollower) => boolean) => [...followers.values()].some(test)
-  signal.addEventListener('abort', wake)
 
   const limit = createLimiter(clock, limits)
   const read = { client, clock, limits, signal }
@@ -283,12 +283,10 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
       }
       const dueMs = runDueTasks(now)
       const untilMs = Math.min(released.wakeAtMs ?? dueMs, dueMs)
-      if (!sleepAbort.signal.aborted) await clock.sleep(Math.max(1, untilMs - clock.nowMs()), sleepAbort.signal)
-      sleepAbort = new AbortController()
+      await waker.sleep(Math.max(1, untilMs - clock.nowMs()))
     }
   } finally {
     sessionAbort.abort()
-    signal.removeEventListener('abort', wake)
     for (const resume of blockedProducers) resume()
     await Promise.all(running)
   }

@@ -8,6 +8,7 @@ import type { Clock } from '../core/clock'
 import { AppError, errorMessage } from '../core/errors'
 import type { FailureLog } from '../core/failureLog'
 import type { Log } from '../core/log'
+import { type LinkedAbort, linkedAbort } from '../core/time/linkedAbort'
 import { WatchHold } from '../etcd'
 import { scopeFilter } from '../kubernetes'
 import type { AsyncReader, ClusterRef, Ownership, StoreWriter } from '../store'
@@ -85,18 +86,24 @@ export async function collectCluster(context: CollectorContext): Promise<void> {
       continue
     }
     waiting = false
+    const ownedAbort = linkedAbort(signal)
     try {
-      await collectOwned(cluster, ownership, context)
+      await collectOwned(cluster, ownership, ownedAbort, context)
     } finally {
+      ownedAbort.release()
       shares.ended(settings.name)
     }
   }
 }
 
-async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: CollectorContext): Promise<void> {
+async function collectOwned(
+  cluster: ClusterRef,
+  ownership: Ownership,
+  ownedAbort: LinkedAbort,
+  context: CollectorContext,
+): Promise<void> {
   const { settings, writer, ingest, clock, log, failureLog, overload } = context
-  const ownedAbort = new AbortController()
-  const signal = AbortSignal.any([context.signal, ownedAbort.signal])
+  const { signal } = ownedAbort
   // Each of the cluster's loops waits on this signal, and Node would report more than ten as a leak.
   setMaxListeners(0, signal)
   const lastSnapshot = await writer.snapshotDocument(cluster)

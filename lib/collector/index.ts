@@ -6,6 +6,7 @@ import { AppError, errorMessage } from '../core/errors'
 import { FailureLog } from '../core/failureLog'
 import type { Log } from '../core/log'
 import { ownerName } from '../core/system/ownerName'
+import { linkedAbort } from '../core/time/linkedAbort'
 import { every } from '../core/time/scheduler'
 import type { AsyncReader, StoreWriter } from '../store'
 import { type AuditOptions, superviseAudit } from './audit/superviseAudit'
@@ -80,15 +81,15 @@ export function startCollector(options: CollectorOptions): Collector {
   const overload = detectOverload(clock, log, () => fleetFactor(running.size))
   const lifecycle = options.managesLifecycle ? createLifecycle({ writer, clock, log, signal }) : null
 
-  let audit = { settings: '', stop: new AbortController(), stopped: Promise.resolve() }
+  let audit = { settings: '', stop: linkedAbort(), stopped: Promise.resolve() }
   /** Restarts the readers of audit and etcd logs if their settings changed. They resume after the last stored event. */
   function configureAudit(): void {
     const clusters = [...running.keys()]
     const settings = JSON.stringify(clusters.map(logSettingsText).sort())
     if (options.audit === undefined || settings === audit.settings) return
     audit.stop.abort()
-    const stop = new AbortController()
-    const parts = { ...options.audit(clusters), clusters, clock, log, signal: AbortSignal.any([signal, stop.signal]) }
+    const stop = linkedAbort(signal)
+    const parts = { ...options.audit(clusters), clusters, clock, log, signal: stop.signal }
     setMaxListeners(0, parts.signal)
     audit = {
       settings,

@@ -5,6 +5,7 @@ import { auditLogIn } from '../config/clusters/demoCluster'
 import type { DemoStep } from '../contract'
 import { type Clock, systemClock } from '../core/clock'
 import { areFree } from '../core/system/freePorts'
+import { linkedAbort } from '../core/time/linkedAbort'
 import { type AuditLog, openAuditLog } from './audit/auditLog'
 import { clusterFilePath, endpointsOf, readClusterFile } from './etcd/clusterFile'
 import type { LocalCluster } from './etcd/localCluster'
@@ -60,8 +61,8 @@ export async function runningDemo(folder: string): Promise<{ pid: number; endpoi
 export async function startDemo(options: DemoOptions): Promise<Demo> {
   const { clock = systemClock } = options
   const cluster = await startWithHistory({ ...options, clock })
-  const shutdown = new AbortController()
-  const signal = AbortSignal.any([options.signal, shutdown.signal])
+  const shutdown = linkedAbort(options.signal)
+  const { signal } = shutdown
   const audit = openAuditLog(auditLogIn(options.folder), () => clock.nowMs())
   const workload = runWorkload(cluster, audit, { ...options, clock, signal })
 

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { MessagePort } from 'node:worker_threads'
 import type { ClusterSettings } from '../config/settings'
 import type { Clock } from '../core/clock'
+import { linkedAbort } from '../core/time/linkedAbort'
 import type { FoundProblems, ProblemsOfRules } from '../query/common/scope'
 
 /** Lets the pages ask the alerts thread for the problems that it has found (ADR 0073). */
@@ -37,10 +38,10 @@ export function askForProblems(port: MessagePort, clusters: Clusters, clock: Clo
   port.unref()
   return async (cluster) => {
     const id = ++lastId
-    const answered = new AbortController()
+    const answered = linkedAbort(closed.signal)
     const answer = new Promise<FoundProblems | null>((resolve) => waiting.set(id, resolve))
     port.postMessage({ id, cluster, redaction: redactionOf(clusters(), cluster) } satisfies Question)
-    const none = clock.sleep(deadlineMs, AbortSignal.any([answered.signal, closed.signal])).then(() => null)
+    const none = clock.sleep(deadlineMs, answered.signal).then(() => null)
     const found = await Promise.race([answer, none])
     answered.abort()
     waiting.delete(id)

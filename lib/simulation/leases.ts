@@ -1,4 +1,5 @@
 import type { Clock } from '../core/clock'
+import { linkedAbort } from '../core/time/linkedAbort'
 import { etcdError } from './etcdError'
 import type { Keyspace } from './keyspace'
 
@@ -14,7 +15,7 @@ export class Leases {
   readonly #clock: Clock
   readonly #ended: AbortSignal
   readonly #expiresMs = new Map<bigint, number>()
-  #sleepAbort = new AbortController()
+  #sleepAbort = linkedAbort()
   #isExpiring = false
 
   constructor(leader: LeaderAccess, clock: Clock, ended: AbortSignal) {
@@ -55,8 +56,8 @@ export class Leases {
       const [id, expiresMs] = [...this.#expiresMs].reduce((a, b) => (b[1] < a[1] ? b : a))
       const waitMs = expiresMs - this.#clock.nowMs()
       if (waitMs > 0) {
-        this.#sleepAbort = new AbortController()
-        await this.#clock.sleep(waitMs, AbortSignal.any([this.#sleepAbort.signal, this.#ended]))
+        this.#sleepAbort = linkedAbort(this.#ended)
+        await this.#clock.sleep(waitMs, this.#sleepAbort.signal).then(this.#sleepAbort.release)
         continue
       }
       this.#expiresMs.delete(id)

@@ -1,4 +1,5 @@
 import type { Clock } from '../core/clock'
+import { linkedAbort } from '../core/time/linkedAbort'
 import { type Commit, Keyspace } from './keyspace'
 
 /** A committed Raft entry. Each member applies the entries to its own state, in order. */
@@ -62,7 +63,7 @@ export class Member {
   readonly #ended: AbortSignal
   #queue: RaftEntry[] = []
   #applying = false
-  #sleepAbort = new AbortController()
+  #sleepAbort = linkedAbort()
   #waiting: { readonly index: bigint; readonly done: () => void }[] = []
 
   constructor(config: MemberConfig, id: bigint, clock: Clock, ended: AbortSignal) {
@@ -106,8 +107,8 @@ export class Member {
     for (let next = this.#queue[0]; next !== undefined && !this.#ended.aborted; next = this.#queue[0]) {
       const waitMs = next.committedMs + this.lagMs - this.#clock.nowMs()
       if (waitMs > 0) {
-        this.#sleepAbort = new AbortController()
-        await this.#clock.sleep(waitMs, AbortSignal.any([this.#sleepAbort.signal, this.#ended]))
+        this.#sleepAbort = linkedAbort(this.#ended)
+        await this.#clock.sleep(waitMs, this.#sleepAbort.signal).then(this.#sleepAbort.release)
       } else {
         this.#queue.shift()
         this.#run(next)

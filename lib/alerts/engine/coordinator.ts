@@ -1,6 +1,7 @@
 import { AppError, errorMessage } from '../../core/errors'
 import type { FailureLog } from '../../core/failureLog'
 import { dayMs } from '../../core/time/lengths'
+import { linkedAbort } from '../../core/time/linkedAbort'
 import { every, nextTick } from '../../core/time/scheduler'
 import { leaseRenewMs, leaseTtlMs, withLease } from '../../core/time/withLease'
 import type { EvaluationReport, Ownership } from '../../store'
@@ -62,8 +63,8 @@ export async function runCoordinator(options: CoordinatorOptions): Promise<void>
 
 async function coordinate(ownership: Ownership, held: AbortSignal, options: CoordinatorOptions): Promise<void> {
   const { store, clock, share } = options
-  const stop = new AbortController()
-  const signal = AbortSignal.any([held, stop.signal])
+  const stop = linkedAbort(held)
+  const { signal } = stop
 
   let storedRules: EngineSettings['rules'] | null = null
   let configured: string | null = null

@@ -6,6 +6,7 @@ import { buffer } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { constants, gunzipSync } from 'node:zlib'
 import { errorMessage } from '../../core/errors'
+import { linkedAbort } from '../../core/time/linkedAbort'
 import { archiveReaders } from '../archiveEntries'
 import { badFile } from '../badFile'
 import { type Decoder, decoderOf } from '../openSnapshot'
@@ -48,8 +49,8 @@ export async function attempt({ signal, progress, report }: InputContext, file: 
 
 /** Finds the plain files in directories and archives. Links within them are not followed. */
 export async function inputFiles(paths: readonly string[], outer: InputContext): Promise<InputFile[]> {
-  const overLimit = new AbortController()
-  const signal = AbortSignal.any([outer.signal, overLimit.signal])
+  const overLimit = linkedAbort(outer.signal)
+  const { signal } = overLimit
   const found: InputFile[] = []
   let [files, bytes, inflated] = [0, 0, 0]
   function onEntry(size: number) {
@@ -117,6 +118,10 @@ export async function inputFiles(paths: readonly string[], outer: InputContext):
   }
   const visit = (file: InputFile, depth: number, root?: string) =>
     attempt({ ...outer, signal }, file, async () => void (await open(file, depth, root)))
-  for (const name of new Set(paths)) await visit({ name, path: name }, 0)
+  try {
+    for (const name of new Set(paths)) await visit({ name, path: name }, 0)
+  } finally {
+    overLimit.release()
+  }
   return found
 }

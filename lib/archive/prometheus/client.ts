@@ -8,6 +8,7 @@ import { AppError, errorMessage, systemErrorCode } from '../../core/errors'
 import { ProxyFailure, proxyFor } from '../../core/outbound/proxyFor'
 import { sendRequest } from '../../core/outbound/sendRequest'
 import { shortenError } from '../../core/text/shortenError'
+import { linkedAbort } from '../../core/time/linkedAbort'
 
 /** Sends instant queries to Prometheus. A query such as `up[5m]` returns the raw samples with their scrape times. */
 
@@ -54,10 +55,10 @@ export function queryClient(settings: PrometheusSettings, signal: AbortSignal): 
   return async (query, atMs) => {
     const { authorization, tls } = settings
     const deadline = AbortSignal.timeout(timeoutMs)
+    const { signal: stop, release } = linkedAbort(signal, deadline)
     const { status, body } = await (async () => {
       // Without `nocache`, VictoriaMetrics evaluates functions 30 s in the past. Other servers ignore it.
       const params = { query, time: (atMs / 1000).toFixed(3), nocache: '1' }
-      const stop = AbortSignal.any([signal, deadline])
       if (apiServer) return { status: 200, body: await jsonOf(await apiServer.open(address, params, stop)) }
       const url = new URL(address)
       const response = await sendRequest(url, {
@@ -75,13 +76,15 @@ export function queryClient(settings: PrometheusSettings, signal: AbortSignal): 
         proxy: proxyFor(url),
       })
       return { status: response.statusCode ?? 0, body: await jsonOf(response) }
-    })().catch((error: unknown) => {
-      if (apiServer && error instanceof AppError) {
-        if (error.code !== 'PERMISSION_DENIED') throw error
-        throw new AppError(error.code, `Permission denied for ${settings.url} (403). Grant get on services/proxy.`)
-      }
-      throw failed(deadline.aborted ? `did not respond within ${timeoutMs / 1000} s` : connectionProblem(error))
-    })
+    })()
+      .finally(release)
+      .catch((error: unknown) => {
+        if (apiServer && error instanceof AppError) {
+          if (error.code !== 'PERMISSION_DENIED') throw error
+          throw new AppError(error.code, `Permission denied for ${settings.url} (403). Grant get on services/proxy.`)
+        }
+        throw failed(deadline.aborted ? `did not respond within ${timeoutMs / 1000} s` : connectionProblem(error))
+      })
     const quote = (text: string) =>
       shortenError(withoutCredentials(text, authorization), maxQuoteChars).replace(/\.$/, '')
     if (status !== 200) {

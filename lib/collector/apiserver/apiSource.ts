@@ -1,6 +1,7 @@
 import { apiLimits, createApiClient, HeadReader, ResourceFailures, RestoredError } from '../../apiserver'
 import { isClusterProblem } from '../../contract'
 import { earlierScope } from '../../core/cluster/recordingScope'
+import { linkedAbort } from '../../core/time/linkedAbort'
 import { unreadableSentences } from '../../format/unreadable'
 import type { RecordSource } from '../recording/recordSource'
 import { clusterIdOf, takeInventory, versionOf } from './apiInventory'
@@ -58,6 +59,7 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
         },
         async *watch(cursor, until) {
           const etcdClusterId = clusterId ?? cursor.etcdClusterId
+          const session = linkedAbort(until, guard.signal)
           try {
             const hasMoved = watched !== undefined && watched.destination !== destination
             const isInDoubt = clusterId === null && (watched === undefined || watched.clusterId !== null || hasMoved)
@@ -70,13 +72,15 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
             }
             if (head < cursor.revision)
               throw new RestoredError(`the newest revision fell from ${cursor.revision} to ${head}`, head)
-            yield* watchSession(source, inventory, cursor, AbortSignal.any([until, guard.signal]))
+            yield* watchSession(source, inventory, cursor, session.signal)
           } catch (error) {
             // The next contact identifies the cluster.
             if (guard.signal.aborted) return
             if (!(error instanceof RestoredError)) throw error
             const { fellTo, reason } = error
             yield { kind: 'restored', epochKind: 'restored', etcdClusterId, headRevision: head, fellTo, reason }
+          } finally {
+            session.release()
           }
         },
       }

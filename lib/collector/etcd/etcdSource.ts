@@ -3,6 +3,7 @@ import type { GapKind } from '../../contract/history/kindIds'
 import type { Clock } from '../../core/clock'
 import { earlierScope } from '../../core/cluster/recordingScope'
 import { AppError } from '../../core/errors'
+import { linkedAbort } from '../../core/time/linkedAbort'
 import {
   connectMember,
   findCompactRevision,
@@ -143,15 +144,15 @@ async function* watch(
   const [first] = options.endpoints
   // The first write to etcd has revision 2, so the history of an empty cluster is already complete.
   if (cursor.revision === 0n) yield { kind: 'progress', through: 1n }
-  const abandoned = new AbortController()
-  yield* watchPermittedRanges({
+  const abandoned = linkedAbort(signal)
+  const items = watchPermittedRanges({
     settings,
     endpoints: () => membership.endpoints.toSorted((a, b) => Number(b === first) - Number(a === first)),
     isReplacedBy: async (clusterId) => (await identifyCluster(options, signal)).clusterId === clusterId,
     afterRevision: cursor.revision,
     expectedClusterId: cursor.etcdClusterId,
     clock,
-    signal: AbortSignal.any([signal, abandoned.signal]),
+    signal: abandoned.signal,
     headRevision,
     newestRevision,
     hasDiverged,
@@ -170,6 +171,11 @@ async function* watch(
       }
     },
   })
+  try {
+    yield* items
+  } finally {
+    abandoned.release()
+  }
 }
 
 /** Connects to the first endpoint that has a quorum and, if `others` is given, has not diverged from the majority. */

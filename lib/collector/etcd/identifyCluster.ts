@@ -1,6 +1,7 @@
 import type { ClusterSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
 import { AppError } from '../../core/errors'
+import { linkedAbort } from '../../core/time/linkedAbort'
 import { foreignCluster, linearizableRead, type MemberConnection, mostSpecific, withMember } from '../../etcd'
 import type { ClusterRef, StoreWriter } from '../../store'
 import { type ClusterCandidate, chooseCluster } from './chooseCluster'
@@ -57,8 +58,8 @@ export async function identifyCluster(
 /** Each endpoint's cluster ID or error, in order of preference. */
 async function readClusterIds(recordedId: string | null, context: IdentifyContext, stop: AbortSignal) {
   const { settings, clock, membership } = context
-  const done = new AbortController()
-  const signal = AbortSignal.any([stop, done.signal])
+  const done = linkedAbort(stop)
+  const { signal } = done
   const reads = membership.endpoints.map(async (endpoint): Promise<[string, string | AppError]> => {
     try {
       const { clusterId } = await withMember(endpoint, settings, clock, (member) =>

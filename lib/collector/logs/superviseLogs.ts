@@ -6,6 +6,7 @@ import type { Clock } from '../../core/clock'
 import { AppError, errorMessage } from '../../core/errors'
 import { FailureLog } from '../../core/failureLog'
 import type { Log } from '../../core/log'
+import { linkedAbort } from '../../core/time/linkedAbort'
 import { every, nextTick } from '../../core/time/scheduler'
 import { knownMembers } from '../../logs/knownMembers'
 import { createLogIngest, type LogIngest } from '../../logs/logIngest'
@@ -156,8 +157,8 @@ async function readPods(source: PodSource, client: ApiClient, sessions: Map<stri
     const key = JSON.stringify(pod)
     sessions.set(key, previous.get(key) ?? (await openPod(client, pod, context)))
   }
-  const ended = new AbortController()
-  const stop = AbortSignal.any([signal, ended.signal])
+  const ended = linkedAbort(signal)
+  const stop = ended.signal
   const reading = [...sessions.values()].map(async (read) => {
     while (!stop.aborted) {
       await context.failures.run("failed to save the state of a Pod's log", () => read(stop))

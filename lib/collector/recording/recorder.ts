@@ -1,5 +1,6 @@
 import type { WatchReport } from '../../apiserver/watchProgress'
 import type { Clock } from '../../core/clock'
+import { linkedAbort } from '../../core/time/linkedAbort'
 import { nextTick } from '../../core/time/scheduler'
 import { isUnsettled, untilSettled } from '../../core/time/settledClock'
 import { traced } from '../../core/tracing'
@@ -83,8 +84,8 @@ export async function recordSession(
 ): Promise<SessionEnd> {
   const { renewals } = context
   const inbox = createInbox<LookaheadItem | OutOfBandItem>(inboxLimitBytes, renewals?.clock)
-  const sessionAbort = new AbortController()
-  const session = withLookahead(openSession(AbortSignal.any([signal, sessionAbort.signal])))
+  const sessionAbort = linkedAbort(signal)
+  const session = withLookahead(openSession(sessionAbort.signal))
   /** The items that were allowed to wait. Those of one wait share the time at which it ended. */
   const waits = new WeakMap<object, { endedMs: number | null }>()
   let wait: { endedMs: number | null } | null = null

@@ -1,4 +1,5 @@
 import { type Clock, startTimer } from '../clock'
+import { onAbort } from './linkedAbort'
 
 /**
  * Schedules background jobs on aligned ticks. A tick is a multiple of the job's interval on the clock, so a job with an
@@ -7,7 +8,7 @@ import { type Clock, startTimer } from '../clock'
 
 interface Tick {
   readonly waiting: Set<() => void>
-  readonly timer: AbortController
+  readonly cancelTimer: () => void
 }
 
 /** The pending ticks of each clock, by their time. */
@@ -42,19 +43,19 @@ function joinTick(clock: Clock, intervalMs: number, wake: () => void): () => voi
   const dueMs = (Math.floor((nowMs + earlyMs) / intervalMs) + 1) * intervalMs
   const pending = ticks.get(clock) ?? new Map<number, Tick>()
   ticks.set(clock, pending)
-  const tick = pending.get(dueMs) ?? { waiting: new Set(), timer: new AbortController() }
-  if (!pending.has(dueMs)) {
-    pending.set(dueMs, tick)
-    void clock.sleep(dueMs - nowMs, tick.timer.signal).then(() => {
-      if (pending.get(dueMs) === tick) pending.delete(dueMs)
+  const tick: Tick = pending.get(dueMs) ?? {
+    waiting: new Set(),
+    cancelTimer: startTimer(clock, dueMs - nowMs, () => {
+      pending.delete(dueMs)
       for (const waiter of tick.waiting) waiter()
-    })
+    }),
   }
+  pending.set(dueMs, tick)
   tick.waiting.add(wake)
   return () => {
     tick.waiting.delete(wake)
     // An unused timer would keep the process alive.
-    if (tick.waiting.size === 0 && pending.get(dueMs) === tick && pending.delete(dueMs)) tick.timer.abort()
+    if (tick.waiting.size === 0 && pending.get(dueMs) === tick && pending.delete(dueMs)) tick.cancelTimer()
   }
 }
 
@@ -95,12 +96,12 @@ export class Waker {
   async #wait(start: (done: () => void) => () => void): Promise<void> {
     if (!this.#isWoken && !this.signal.aborted) {
       let cancelTimer = () => {}
-      this.signal.addEventListener('abort', this.wake)
+      const stopListening = onAbort(this.signal, this.wake)
       await new Promise<void>((resolve) => {
         this.#wake = resolve
         cancelTimer = start(resolve)
       })
-      this.signal.removeEventListener('abort', this.wake)
+      stopListening()
       this.#wake = null
       cancelTimer()
     }

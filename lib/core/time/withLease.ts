@@ -1,4 +1,5 @@
 import type { Clock } from '../clock'
+import { linkedAbort } from './linkedAbort'
 import { every } from './scheduler'
 
 export interface LeaseOptions<Lease> {
@@ -27,8 +28,8 @@ export async function withLease<Lease, Result>(
   const first = await options.acquire(leaseTtlMs)
   if (first === null) return null
   let lease: Lease = first
-  const stop = new AbortController()
-  const signal = AbortSignal.any([options.signal, stop.signal])
+  const stop = linkedAbort(options.signal)
+  const { signal } = stop
   const renewing = every(options.clock, leaseRenewMs, signal, async () => {
     const renewed = await (options.renew?.(lease, leaseTtlMs) ?? options.acquire(leaseTtlMs))
     if (renewed === null) stop.abort()

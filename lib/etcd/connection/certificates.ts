@@ -5,6 +5,7 @@ import { connect, type DetailedPeerCertificate } from 'node:tls'
 import type { TlsSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
 import { secureContextOf } from '../../core/outbound/secureContext'
+import { Waker } from '../../core/time/scheduler'
 import { probeDeadlineMs } from '../limits'
 import { parseEndpoint } from './endpoint'
 
@@ -59,18 +60,15 @@ export async function readCertificateChain(
     for (let next = socket.getPeerCertificate(true); next?.raw && !chain.has(next); next = next.issuerCertificate)
       chain.add(next)
   }
-  const closed = new AbortController()
+  const closed = new Waker(clock, signal)
   // With TLS 1.2, a server that rejects our certificate ends the handshake before `secureConnect`, but after `keylog`.
   socket.on('keylog', readChain)
   socket.once('secureConnect', () => {
     readChain()
     socket.end()
   })
-  socket
-    .on('error', () => closed.abort())
-    .once('close', () => closed.abort())
-    .resume()
-  await clock.sleep(probeDeadlineMs, AbortSignal.any([signal, closed.signal]))
+  socket.on('error', closed.wake).once('close', closed.wake).resume()
+  await closed.sleep(probeDeadlineMs)
   socket.destroy()
   return [...chain].map(({ raw }) => new X509Certificate(raw))
 }

@@ -1,6 +1,7 @@
 import type { ClusterSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
 import { isTransient } from '../../core/errors'
+import { linkedAbort } from '../../core/time/linkedAbort'
 
 /**
  * The auth token that all connections to a cluster share. etcd appends each login to its Raft log, and every member
@@ -72,13 +73,12 @@ export function createLogin(): Login {
         if (!running) return await authenticate(connection)
         // Wait for the running login, which sets `current` or `rejection`. After a transient failure it sets neither,
         // and the next waiting connection starts its own login.
-        const done = new AbortController()
-        const stopped = connection.signal ? AbortSignal.any([done.signal, connection.signal]) : done.signal
+        const done = linkedAbort(connection.signal)
         const settled = running.then(
           () => true,
           () => true,
         )
-        const late = connection.clock.sleep(otherLoginWaitMs, stopped).then(() => false)
+        const late = connection.clock.sleep(otherLoginWaitMs, done.signal).then(() => false)
         const isSettled = await Promise.race([settled, late])
         done.abort()
         if (!isSettled) return await authenticate(connection)

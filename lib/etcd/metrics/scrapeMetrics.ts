@@ -6,6 +6,7 @@ import type { TlsSettings } from '../../config/settings'
 import { type Clock, startTimer, systemClock } from '../../core/clock'
 import { AppError } from '../../core/errors'
 import { secureContextOf } from '../../core/outbound/secureContext'
+import { linkedAbort } from '../../core/time/linkedAbort'
 import { type Endpoint, parseEndpoint } from '../connection/endpoint'
 import { codeOf, probeFailure, socketError } from '../connection/failureProbe'
 import { callDeadlineMs, metricsTextLimitBytes } from '../limits'
@@ -32,11 +33,10 @@ export async function scrapeMetrics(
   { deadlineMs = callDeadlineMs, signal, wanted = null, sparse, clock = systemClock, ...request }: ScrapeOptions = {},
 ): Promise<MetricFamily[]> {
   const endpoint = parseEndpoint(baseUrl)
-  const late = new AbortController()
+  const late = linkedAbort(signal)
   const cancelDeadline = startTimer(clock, deadlineMs, () => late.abort())
-  const stop = signal ? AbortSignal.any([signal, late.signal]) : late.signal
   const prefix = new URL(baseUrl).pathname.replace(/\/$/, '')
-  const read = (path: string) => fetchText(endpoint, path, tls, stop, request)
+  const read = (path: string) => fetchText(endpoint, path, tls, late.signal, request)
   try {
     // The path can be a proxy's prefix, or another page of the member itself, such as `/health`.
     const text = await read(`${prefix}/metrics`).catch((error: unknown) => {
@@ -54,6 +54,7 @@ export async function scrapeMetrics(
     throw await explain(endpoint, tls, error, clock)
   } finally {
     cancelDeadline()
+    late.release()
   }
 }
 

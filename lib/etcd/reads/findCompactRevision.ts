@@ -1,4 +1,5 @@
 import { AppError } from '../../core/errors'
+import { linkedAbort } from '../../core/time/linkedAbort'
 import { RevisionCompactedError } from '../connection/callFailure'
 import type { CallOptions, MemberConnection } from '../connection/memberConnection'
 import { watchOpenDeadlineMs } from '../limits'
@@ -16,8 +17,8 @@ export async function findCompactRevision(connection: MemberConnection, call: Ca
   } catch (error) {
     if (!(error instanceof RevisionCompactedError)) throw error
   }
-  const finished = new AbortController()
-  const signal = call.signal ? AbortSignal.any([call.signal, finished.signal]) : finished.signal
+  const wait = linkedAbort(call.signal)
+  let isFinished = false
   return await new Promise<bigint>((resolve, reject) => {
     const opening = connection.openWatch({
       onResponse: (response) => {
@@ -27,12 +28,13 @@ export async function findCompactRevision(connection: MemberConnection, call: Ca
       onEnd: (error) => done(() => reject(error)),
     })
     const done = (settle: () => void) => {
-      finished.abort()
+      isFinished = true
+      wait.abort()
       opening.then((stream) => stream.close(), reject)
       settle()
     }
-    void connection.clock.sleep(call.deadlineMs ?? watchOpenDeadlineMs, signal).then(() => {
-      if (finished.signal.aborted) return
+    void connection.clock.sleep(call.deadlineMs ?? watchOpenDeadlineMs, wait.signal).then(() => {
+      if (isFinished) return
       const message = `${connection.endpoint} did not report its compact revision in time.`
       done(() => reject(new AppError('UNREACHABLE', message)))
     })
@@ -41,5 +43,5 @@ export async function findCompactRevision(connection: MemberConnection, call: Ca
         create: { ...connection.ranges[0], startRevision: 1n, progressNotify: false, fragment: true, watchId: 1n },
       })
     }, reject)
-  })
+  }).finally(wait.release)
 }

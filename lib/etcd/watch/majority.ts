@@ -1,6 +1,7 @@
 import type { ClusterSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
 import { AppError } from '../../core/errors'
+import { linkedAbort } from '../../core/time/linkedAbort'
 import { parseEndpoint } from '../connection/endpoint'
 import { connectMember } from '../connection/memberConnection'
 import { linearizableRead } from '../reads/linearizableRead'
@@ -72,8 +73,8 @@ async function countConfirmations(
   endpoints: readonly string[],
   { settings, clock, signal }: MajorityOptions,
 ) {
-  const done = new AbortController()
-  const until = signal ? AbortSignal.any([signal, done.signal]) : done.signal
+  const done = linkedAbort(signal)
+  const until = done.signal
   const hasRevision = new Map([[header.memberId, true]])
   const count = () => {
     const holding = [...hasRevision.values()].filter((one) => one).length
@@ -93,7 +94,6 @@ async function countConfirmations(
       connection.close()
     }
   })
-  await Promise.race([Promise.all(reads), clock.sleep(confirmTimeoutMs, until)])
-  done.abort()
+  await Promise.race([Promise.all(reads), clock.sleep(confirmTimeoutMs, until)]).finally(() => done.abort())
   return count()
 }

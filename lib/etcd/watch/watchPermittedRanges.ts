@@ -1,4 +1,5 @@
 import { AppError } from '../../core/errors'
+import { linkedAbort } from '../../core/time/linkedAbort'
 import { withMember } from '../connection/memberConnection'
 import { rangesOf, wholeKeyspace } from '../reads/keyRanges'
 import { mergeWatches } from './mergeWatches'
@@ -12,8 +13,8 @@ import { type WatchKeyspaceOptions, watchKeyspace } from './watchSession'
 export async function* watchPermittedRanges(options: WatchKeyspaceOptions): AsyncGenerator<WatchItem> {
   const ranges = rangesOf(options.settings)
   if (ranges[0] === wholeKeyspace || (await mayReadAll(options))) return yield* watchKeyspace(options)
-  const ended = new AbortController()
-  const signal = AbortSignal.any([options.signal, ended.signal])
+  const ended = linkedAbort(options.signal)
+  const { signal } = ended
   const watches = ranges.map((range) => watchKeyspace({ ...options, range, signal }))
   try {
     yield* mergeWatches(watches, options.afterRevision)

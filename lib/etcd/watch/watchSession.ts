@@ -2,6 +2,7 @@ import type { ClusterSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
 import { AppError } from '../../core/errors'
 import { createBackoff } from '../../core/time/backoff'
+import { linkedAbort } from '../../core/time/linkedAbort'
 import { foreignCluster, mostSpecific } from '../connection/callFailure'
 import { parseEndpoint } from '../connection/endpoint'
 import { connectMember, type MemberConnection } from '../connection/memberConnection'
@@ -57,8 +58,8 @@ export interface WatchKeyspaceOptions extends Pick<MajorityOptions, 'headRevisio
 }
 
 export async function* watchKeyspace(options: WatchKeyspaceOptions): AsyncGenerator<WatchItem, void, undefined> {
-  const sessionAbort = new AbortController()
-  const signal = AbortSignal.any([options.signal, sessionAbort.signal])
+  const sessionAbort = linkedAbort(options.signal)
+  const { signal } = sessionAbort
   const session = new WatchSession({ ...options, signal })
   const running = session.run()
   try {

@@ -1,5 +1,7 @@
-import type { Clock } from '../../../core/clock'
+import { type Clock, startTimer } from '../../../core/clock'
 import { AppError, errorMessage } from '../../../core/errors'
+import { linkedAbort } from '../../../core/time/linkedAbort'
+import { Waker } from '../../../core/time/scheduler'
 import type { ScrapedFamily } from '../memberTransport'
 import { deadlineMs, type MetricsTarget } from './metricsTargets'
 
@@ -37,9 +39,9 @@ export class ScrapeRounds {
       return result ?? []
     })
     const started = targets.flatMap((target) => (this.#attempts.has(target) ? [] : this.#start(target, wanted, signal)))
-    const done = new AbortController()
-    await Promise.race([Promise.all(started), this.clock.sleep(waitMs, AbortSignal.any([signal, done.signal]))])
-    done.abort(null)
+    const waker = new Waker(this.clock, signal)
+    void Promise.all(started).then(waker.wake)
+    await waker.sleep(waitMs)
 
     // Responses that arrive together get one time, that of the last, so that their states can be compared.
     const results = [...this.#attempts.values()].flatMap(({ result }) => (result?.latencyMs == null ? [] : result.atMs))
@@ -59,14 +61,14 @@ export class ScrapeRounds {
     const startedMs = nowMs()
     const attempt: Attempt = { startedMs }
     this.#attempts.set(target, attempt)
-    const [late, done] = [new AbortController(), new AbortController()]
-    void this.clock.sleep(deadlineMs, done.signal).then(() => done.signal.aborted || late.abort())
+    const late = linkedAbort(signal)
+    const cancelDeadline = startTimer(this.clock, deadlineMs, () => late.abort())
     return target
-      .scrape(wanted, AbortSignal.any([signal, late.signal]))
+      .scrape(wanted, late.signal)
       .then(
         (families) => ({ name, startedMs, atMs: nowMs(), families, latencyMs: nowMs() - startedMs, error: null }),
         (error: unknown) => ({
-          ...failed(name, startedMs, late.signal.aborted ? overdue(name) : errorMessage(error)),
+          ...failed(name, startedMs, late.signal.aborted && !signal.aborted ? overdue(name) : errorMessage(error)),
           atMs: nowMs(),
           // Only the kubelet's report counts, because a tunnel or a proxy can refuse a direct connection.
           isRefused: error instanceof AppError && error.detail?.isRefused === true,
@@ -74,7 +76,8 @@ export class ScrapeRounds {
       )
       .then((result) => {
         attempt.result = result
-        done.abort(null)
+        cancelDeadline()
+        late.release()
       })
   }
 }
