@@ -3,7 +3,7 @@ import { createRequire } from 'node:module'
 import { join, posix, sep } from 'node:path'
 import { thirdPartyNotices } from './notices.mjs'
 import { at } from './project.mjs'
-import { serverBundle } from './serverBundle.mjs'
+import { serverBuilds } from './serverBundle.mjs'
 
 /** These packages find a binary or other modules relative to their own files, so they are copied instead of bundled. */
 const copiedPackages = {
@@ -20,20 +20,6 @@ const commonJsNames = `import { createRequire as __createRequire } from 'node:mo
 var require = __createRequire(import.meta.url), __dirname = import.meta.dirname;`
 
 /**
- * Lets esbuild drop the Kubernetes client's generated API classes, which are slow to load.
- *
- * @type {import('esbuild').Plugin}
- */
-const skipUnusedKubernetesApis = {
-  name: 'skip-unused-kubernetes-apis',
-  setup(build) {
-    build.onResolve({ filter: /^\..*\.js$/ }, ({ path, resolveDir }) =>
-      /client-node[\\/]dist/.test(resolveDir) ? { path: join(resolveDir, path), sideEffects: false } : undefined,
-    )
-  },
-}
-
-/**
  * Writes a copy of the current build that needs only Node.js, on any platform (ADR 0051).
  *
  * @param {string} target
@@ -41,18 +27,17 @@ const skipUnusedKubernetesApis = {
 export async function assemblePackage(target) {
   rmSync(target, { recursive: true, force: true })
   const { build } = await import('esbuild')
-  await build({
-    ...serverBundle,
-    outdir: join(target, 'dist'),
-    packages: 'bundle',
-    external: ['next', ...Object.keys(copiedPackages)],
-    plugins: [...(serverBundle.plugins ?? []), skipUnusedKubernetesApis],
-    banner: { js: commonJsNames },
-    sourcemap: false,
-    // Every thread keeps its source in memory. Names are not shortened, so stack traces stay readable.
-    minifyWhitespace: true,
-    lineLimit: 200,
-  })
+  const builds = serverBuilds.map((options) =>
+    build({
+      ...options,
+      outdir: join(target, 'dist'),
+      packages: 'bundle',
+      external: ['next', ...Object.keys(copiedPackages)],
+      banner: { js: commonJsNames },
+      sourcemap: false,
+    }),
+  )
+  await Promise.all(builds)
   const webUi = filesIn('.next')
   const traced = webUi
     .filter((file) => /^\.next\/(server\/.*|next-server\.js)\.nft\.json$/.test(file))

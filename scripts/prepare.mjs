@@ -8,7 +8,7 @@ import { adaptManifest } from './packedManifest.mjs'
 import { at, bin, projectDir } from './project.mjs'
 import { repairableStep } from './repairableStep.mjs'
 import { printLine, quietEnv, runRequiredStep, ScriptError, StepError, seconds } from './runStep.mjs'
-import { serverBundle, serverBundleStamp } from './serverBundle.mjs'
+import { serverBuilds, serverBundleStamp } from './serverBundle.mjs'
 import { stepFailure } from './stepFailure.mjs'
 
 const projectSettings = ['package.json', 'package-lock.json', 'tsconfig.json']
@@ -95,15 +95,17 @@ async function generatePrismaClient() {
 async function bundleServer() {
   const startedMs = performance.now()
   const { build, stop } = await import('esbuild')
-  const { metafile } = await build({ ...serverBundle, metafile: true }).catch((error) => {
-    // esbuild reports no signal. An error without a list of build errors means that its helper process has ended.
-    if (error.errors !== undefined || !/^The service (was stopped|is no longer running)/.test(error.message))
-      throw error
-    throw new StepError(stepFailure('Bundling the server', { code: 1, signal: 'SIGKILL', output: '' }))
-  })
+  const results = await Promise.all(serverBuilds.map((options) => build({ ...options, metafile: true }))).catch(
+    (error) => {
+      // esbuild reports no signal. An error without a list of build errors means that its helper process has ended.
+      if (error.errors !== undefined || !/^The service (was stopped|is no longer running)/.test(error.message))
+        throw error
+      throw new StepError(stepFailure('Bundling the server', { code: 1, signal: 'SIGKILL', output: '' }))
+    },
+  )
   // The server runs in this process later. Without `stop`, esbuild's helper process would run as long as the server.
   await stop()
-  const written = Object.keys(metafile.outputs).map((file) => basename(file))
+  const written = results.flatMap(({ metafile }) => Object.keys(metafile.outputs)).map((file) => basename(file))
   for (const file of readdirSync(at('dist'))) if (!written.includes(file)) rmSync(at('dist', file), { recursive: true })
   printLine(`Bundling the server: ${seconds(performance.now() - startedMs)}`)
 }

@@ -20,8 +20,34 @@ const skipUnusedModules = {
   },
 }
 
+const kubernetesClient = at('node_modules/@kubernetes/client-node')
+
 /**
- * The esbuild options for the programs in `dist/`. Only our own code is bundled. Packages load from node_modules.
+ * `KubeConfig` imports two names from the index of the generated API, whose other classes take 20 MiB. This bundles the
+ * files of the Kubernetes client that are used, and gives them an index of only those names.
+ *
+ * @type {import('esbuild').Plugin}
+ */
+const skipGeneratedKubernetesApi = {
+  name: 'skip-generated-kubernetes-api',
+  setup(build) {
+    build.onResolve({ filter: /^@kubernetes\/client-node\/dist\// }, ({ path }) => ({ path: at('node_modules', path) }))
+    build.onLoad({ filter: /client-node[\\/]dist[\\/]gen[\\/]index\.js$/ }, () => ({
+      contents: `export { createConfiguration } from './configuration.js'
+        export { ServerConfiguration } from './servers.js'`,
+    }))
+    // From `dist`, an import of the client's own dependencies would find another version than the client has asked for.
+    build.onResolve({ filter: /^[^.]/ }, ({ path, resolveDir }) => {
+      const isNested =
+        resolveDir.startsWith(kubernetesClient) && existsSync(join(kubernetesClient, 'node_modules', path))
+      if (!isNested || build.initialOptions.packages !== 'external') return undefined
+      return { errors: [{ text: `${path} must be at the top level of node_modules. Run npm dedupe.` }] }
+    })
+  },
+}
+
+/**
+ * The esbuild options for the programs in `dist/`. Other packages than the Kubernetes client load from node_modules.
  *
  * @type {import('esbuild').BuildOptions}
  */
@@ -45,10 +71,27 @@ export const serverBundle = {
   format: 'esm',
   // A command loads only the code that it uses.
   splitting: true,
-  plugins: [skipUnusedModules],
+  plugins: [skipUnusedModules, skipGeneratedKubernetesApi],
+  // Every thread keeps its source in memory. Names are not shortened, so stack traces stay readable.
+  minifyWhitespace: true,
+  lineLimit: 200,
   target: 'node20',
   sourcemap: true,
   logLevel: 'warning',
 }
+
+const { collector, alerts, ...otherPrograms } = /** @type {Record<string, string>} */ (serverBundle.entryPoints)
+
+/**
+ * `serverBundle` in separate builds. Within one build, a program that uses an `index.ts` loads all that any other program
+ * uses from it. The collector and the alert engine would each build every schema of the API, which takes 5 MiB.
+ *
+ * @type {import('esbuild').BuildOptions[]}
+ */
+export const serverBuilds = [
+  { ...serverBundle, entryPoints: otherPrograms },
+  { ...serverBundle, entryPoints: { collector }, chunkNames: 'collector-[name]-[hash]' },
+  { ...serverBundle, entryPoints: { alerts }, chunkNames: 'alerts-[name]-[hash]' },
+]
 
 export const serverBundleStamp = 'dist/.inputs'

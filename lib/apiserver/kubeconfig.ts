@@ -29,7 +29,7 @@ export interface Login {
   }
 }
 
-/** The library uses 70 MB, so it is loaded only if a cluster needs it. */
+/** The library's dependencies take several MiB, so it is loaded only if a cluster needs it. */
 const newConfig = async () => new (await import('./credentialLibrary')).KubeConfig()
 
 export async function accountLogin(root: string | undefined): Promise<Login> {
