@@ -17,6 +17,8 @@ COPY --from=build --chown=65532:65532 /data /data
 ENV NODE_ENV=production HOST=:: PORT=4380 DATABASE_URL=file:/data/etcdscope.db
 # With PostgreSQL, generated keys are stored below this directory.
 ENV XDG_DATA_HOME=/data
+# By default, glibc gives each thread its own pool of freed memory.
+ENV MALLOC_ARENA_MAX=2
 USER 65532:65532
 VOLUME /data
 EXPOSE 4380

@@ -1,12 +1,14 @@
 #!/usr/bin/env node
 import { existsSync, readFileSync } from 'node:fs'
 import { nodeVersionError } from './checkNode.mjs'
+import { limitAllocator } from './limitAllocator.mjs'
 
 /**
  * The `etcdscope` command. An installed package is already built. A checkout first builds what has changed. The working
  * directory stays the same, because relative paths in settings are resolved from it.
  */
 const args = process.argv.slice(2)
+limitAllocator(args)
 const isCheckout = existsSync(new URL('./prepare.mjs', import.meta.url))
 const versionError = nodeVersionError()
 

@@ -1,9 +1,11 @@
+import { limitAllocator } from './limitAllocator.mjs'
 import { projectDir } from './project.mjs'
 import { printLine, stopWithNpm } from './runStep.mjs'
 import { startFromCheckout } from './startFromCheckout.mjs'
 
 /** `npm start` and `npm run collector`. Relative paths in settings are resolved from the project directory. */
 
+limitAllocator(process.argv.slice(2))
 // Without `--`, npm keeps a flag as a setting of its own. The demo would then start instead of the named cluster.
 const keptByNpm = ['context', 'kubeconfig', 'endpoints'].find((flag) => process.env[`npm_config_${flag}`] !== undefined)
 if (keptByNpm !== undefined) {
