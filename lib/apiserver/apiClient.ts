@@ -1,7 +1,6 @@
 import { once } from 'node:events'
 import type { Duplex, Readable } from 'node:stream'
-import { promisify } from 'node:util'
-import { gunzip } from 'node:zlib'
+import { gunzipSync } from 'node:zlib'
 import type { KubeContext } from '../config/clusters/mergedKubeconfig'
 import type { KubernetesSettings } from '../config/settings'
 import { startTimer } from '../core/clock'
@@ -27,8 +26,8 @@ export interface ApiClient {
   /** Returns the body as text. Rejects if it stalls or exceeds the size limit. */
   text(path: string, query: SearchParams, signal: AbortSignal, accept?: string, onHeaders?: OnHeaders): Promise<string>
   json(path: string, query: SearchParams, signal: AbortSignal, accept?: string): Promise<JsonObject>
-  /** Returns the text of `/metrics`. It is requested with compression, which makes it about twenty times smaller. */
-  metrics(signal: AbortSignal): Promise<string>
+  /** Returns the body of `/metrics`. It is requested with compression, which makes it about twenty times smaller. */
+  metrics(signal: AbortSignal): Promise<Buffer>
   /** Connects to a Pod's port. The caller must destroy the stream. */
   portForward(target: PodPort, signal: AbortSignal): Promise<Duplex>
   /** Reads the credentials, which the first request would do otherwise. A plugin may wait for the user here. */
@@ -177,7 +176,7 @@ export function createApiClient({ settings, ...pluginContext }: ApiClientOptions
     }
   }
 
-  async function textOf(opening: Promise<ApiResponse>, onHeaders?: OnHeaders): Promise<string> {
+  async function bodyOf(opening: Promise<ApiResponse>, onHeaders?: OnHeaders): Promise<Buffer> {
     const response = await opening
     onHeaders?.(response)
     response.setTimeout(limits.responseTimeoutMs, () => response.destroy(new Error('the response stalled')))
@@ -202,13 +201,14 @@ export function createApiClient({ settings, ...pluginContext }: ApiClientOptions
     signIn: async () => void (await credentials(new AbortController().signal)),
     server: () => server,
     open,
-    text: (path, query, signal, accept, onHeaders) => textOf(open(path, query, signal, accept), onHeaders),
+    text: async (path, query, signal, accept, onHeaders) =>
+      String(await bodyOf(open(path, query, signal, accept), onHeaders)),
     metrics: (signal) =>
       withDeadline({ clock, signal }, 2 * limits.responseTimeoutMs, (until) =>
-        textOf(open(metricsPath, {}, until, 'text/plain')),
+        bodyOf(open(metricsPath, {}, until, 'text/plain')),
       ),
     json: async (path, query, signal, accept) =>
-      parseJson(await textOf(open(path, query, signal, accept)), `the response from ${path}`),
+      parseJson(String(await bodyOf(open(path, query, signal, accept))), `the response from ${path}`),
   }
 }
 
@@ -237,7 +237,7 @@ const proxyOf = (context: KubeContext | null) =>
 
 const metricsPath = '/metrics'
 
-export async function readBody(response: ApiResponse, limitBytes: number): Promise<string> {
+export async function readBody(response: ApiResponse, limitBytes: number): Promise<Buffer> {
   const chunks: Buffer[] = []
   let bytes = 0
   for await (const chunk of response) {
@@ -248,8 +248,20 @@ export async function readBody(response: ApiResponse, limitBytes: number): Promi
   // A truncated response would otherwise look like a complete, shorter one.
   if (!response.complete) throw new Error('the response was truncated')
   const body = Buffer.concat(chunks)
-  const isCompressed = response.headers['content-encoding'] === 'gzip'
-  return (isCompressed ? await promisify(gunzip)(body, { maxOutputLength: limitBytes }) : body).toString('utf8')
+  return response.headers['content-encoding'] === 'gzip' ? decompressed(body, limitBytes) : body
+}
+
+const minChunkBytes = 16 * 1024
+
+/**
+ * Decompresses into one buffer, which the next minor garbage collection frees. The asynchronous call returns to this
+ * thread after each small chunk, and its chunks then live long enough to wait for a major one.
+ */
+function decompressed(body: Buffer, limitBytes: number): Buffer {
+  // The last four bytes state the size. If they are wrong, the limit and zlib's own checks still apply.
+  const statedBytes = body.length < 4 ? 0 : body.readUInt32LE(body.length - 4)
+  const chunkSize = Math.max(minChunkBytes, Math.min(limitBytes, statedBytes + 1))
+  return gunzipSync(body, { maxOutputLength: limitBytes, chunkSize })
 }
 
 const errorBodyBytes = 16 * 1024

@@ -7,7 +7,7 @@ export { checkEndpoints, listMembers, otherMembers } from './connection/checkCon
 export { mayContact, normalUrl, parseEndpoint } from './connection/endpoint'
 export type { ClusterMember } from './connection/etcd3Responses'
 export { connectMember, type MemberConnection, withMember } from './connection/memberConnection'
-export { type MetricFamily, type MetricSeries, parseMetricsText } from './metrics/metricsText'
+export { type MetricFamily, type MetricSeries, parseMetricsText, textOfFamilies } from './metrics/metricsText'
 export { readServerVersion, scrapeMetrics } from './metrics/scrapeMetrics'
 export { findCompactRevision } from './reads/findCompactRevision'
 export { probeOf } from './reads/keyRanges'

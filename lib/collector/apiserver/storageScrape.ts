@@ -1,5 +1,5 @@
 import { storageErrorsMetric, storageLatencyMetric, storageObjectsMetric } from '../../contract'
-import { type MetricSeries, parseMetricsText } from '../../etcd'
+import { type MetricSeries, parseMetricsText, textOfFamilies } from '../../etcd'
 import { type Scrape, type ScrapedSeries, seriesKey } from '../members/metrics/scrape'
 import { processStartMetric } from '../members/metrics/wantedMetrics'
 import { loadFamilies, loadSeries, resourceOf } from './storageLoad'
@@ -32,6 +32,9 @@ export interface StorageScrape extends Scrape {
   /** The size of the largest database. Events can be stored in a separate etcd. */
   readonly sizeBytes: number | null
 }
+
+/** Returns the part of a response that `storageScrape` reads. */
+export const storageText = (body: Buffer): string => textOfFamilies(body, wanted)
 
 export function storageScrape(text: string, atMs: number): StorageScrape {
   const families = new Map(parseMetricsText(text, wanted).map(({ name, series }) => [name, series]))

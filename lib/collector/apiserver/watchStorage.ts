@@ -11,7 +11,7 @@ import type { ClusterRef, StoreWriter } from '../../store'
 import type { ApiView } from './apiView'
 import { providerQuotaBytes } from './providerQuota'
 import { createStorageSampler } from './storageSampler'
-import { storageScrape } from './storageScrape'
+import { storageScrape, storageText } from './storageScrape'
 
 interface StorageContext {
   readonly kubernetes: KubernetesSettings
@@ -45,7 +45,7 @@ export async function pollStorageMetrics(context: StorageContext): Promise<void>
   let lacksCredential = false
 
   async function scrape(): Promise<void> {
-    const text = await client.metrics(signal).catch((error: unknown) => {
+    const text = await client.metrics(signal).then(storageText, (error: unknown) => {
       if (signal.aborted) return null
       lacksCredential = error instanceof AppError && error.detail?.isUnsent === true
       const restriction = restrictionOf(error, contextTargetOf(settings))

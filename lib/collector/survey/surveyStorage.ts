@@ -25,12 +25,12 @@ export async function surveyStorage(
   const sample = createStorageSampler(settings.kubernetes?.etcdQuotaBytes)
   const { gitVersion } = await client.json('/version', {}, signal)
   const providerBytes = (await providerQuotaBytes(client, String(gitVersion), signal)) ?? null
-  const text = await client.metrics(signal)
+  const text = String(await client.metrics(signal))
   const { storage } = sample(storageScrape(text, clock.nowMs()), providerBytes)
   const facts = { storage: storage ?? undefined, secrets: secretsOf(text) }
   for (let count = 1; measuresLoad && count < maxScrapes; count++) {
     if (count === 1) await clock.sleep(loadPeriodMs, signal)
-    const next = await client.metrics(signal).catch(() => null)
+    const next = await client.metrics(signal).then(String, () => null)
     if (next === null) break
     const { samples } = sample(storageScrape(next, clock.nowMs()), providerBytes)
     const periodMs = Math.max(0, ...samples.map(({ spanMs }) => spanMs))

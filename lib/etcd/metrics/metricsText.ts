@@ -100,6 +100,34 @@ export function parseMetricsText(
   return [...families.values()].filter((family) => family.series.size > 0).map(buildFamily)
 }
 
+/**
+ * Decodes a large response without most families that are not `wanted`. `parseMetricsText` finds the same wanted
+ * families in the result as in the whole text, which would be a string of many megabytes.
+ */
+export function textOfFamilies(body: Buffer, wanted: ReadonlySet<string>): string {
+  const kept: string[] = []
+  const lineAt = (start: number) => body.toString('utf8', start, body.indexOf(newlineByte, start))
+  /** Makes the test of `skipFamily` on a block, which is a comment and the lines up to the next one. */
+  function isUnwanted(start: number, end: number): boolean {
+    const first = lineAt(start)
+    const type = typeLine(first, 0, first.length)
+    if (type === null || type.type === 'summary' || wanted.has(type.name)) return false
+    return isLineOf(type.name, lineAt(body.lastIndexOf(newlineByte, end - 2) + 1), 0)
+  }
+  let start = 0
+  // A search for one rare byte is many times faster than one for a newline and that byte.
+  for (let end = body.indexOf(hashByte, 1); end !== -1; end = body.indexOf(hashByte, end + 1)) {
+    if (body[end - 1] !== newlineByte) continue
+    if (!isUnwanted(start, end)) kept.push(body.toString('utf8', start, end))
+    start = end
+  }
+  kept.push(body.toString('utf8', start))
+  return kept.join('')
+}
+
+const newlineByte = 0x0a
+const hashByte = 0x23
+
 function typeLine(text: string, start: number, end: number): { name: string; type: MetricType } | null {
   if (!text.startsWith('# TYPE ', start)) return null
   const [name, type] = text
@@ -113,11 +141,12 @@ function typeLine(text: string, start: number, end: number): { name: string; typ
 function skipFamily(text: string, typeEnd: number, name: string): number {
   const next = text.indexOf('\n#', typeEnd)
   const last = text.lastIndexOf('\n', next - 1) + 1
-  const isSingleFamily =
-    next > typeEnd &&
-    text.startsWith(name, last) &&
-    /^(?:_bucket|_sum|_count)?[{ ]/.test(text.slice(last + name.length, last + name.length + 8))
-  return isSingleFamily ? next + 1 : typeEnd + 1
+  return next > typeEnd && isLineOf(name, text, last) ? next + 1 : typeEnd + 1
+}
+
+function isLineOf(family: string, text: string, start: number): boolean {
+  const nameEnd = start + family.length
+  return text.startsWith(family, start) && /^(?:_bucket|_sum|_count)?[{ ]/.test(text.slice(nameEnd, nameEnd + 8))
 }
 
 function isMetricType(type: string | undefined): type is MetricType {

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
-import { parseMetricsText } from '@/lib/etcd/metrics/metricsText'
+import { parseMetricsText, textOfFamilies } from '@/lib/etcd/metrics/metricsText'
 
 const fixture = (name: string) =>
   gunzipSync(readFileSync(path.resolve(import.meta.dirname, `../../fixtures/metrics/${name}.txt.gz`))).toString('utf8')
@@ -111,5 +111,36 @@ describe('the text format', () => {
     expect(parseMetricsText(text, new Set(['b_count']))).toEqual([
       { name: 'b_count', type: 'gauge', series: [{ labels: {}, value: 7 }] },
     ])
+  })
+})
+
+describe('textOfFamilies', () => {
+  it('keeps every line of the wanted families of an API server, and little else', () => {
+    const text = fixture('kube-apiserver-1.34.3-first')
+    const wanted = new Set([
+      'etcd_request_duration_seconds',
+      'process_start_time_seconds',
+      'go_gc_duration_seconds_sum',
+    ])
+    const kept = textOfFamilies(Buffer.from(text), wanted)
+    const linesOf = (all: string) => all.split('\n').filter((line) => [...wanted].some((name) => line.startsWith(name)))
+    expect(linesOf(kept)).toEqual(linesOf(text))
+    expect(parseMetricsText(kept, wanted)).toEqual(parseMetricsText(text, wanted))
+    expect(kept).not.toContain('\napiserver_request_duration_seconds_bucket')
+  })
+
+  it.each([
+    ['without a TYPE line', '# TYPE other gauge\nother 1\nmine 2\n# TYPE last gauge\nlast 3\n'],
+    ['without a final newline', '# TYPE other gauge\nother 1\n# TYPE mine gauge\nmine 2'],
+    [
+      'after a label that looks like a comment',
+      '# TYPE other gauge\nother{a="ä # TYPE mine"} 1\n# TYPE mine gauge\nmine 2\n#',
+    ],
+    ['after an empty family', '# TYPE other gauge\n# TYPE mine gauge\nmine 2\n'],
+    ['without any comment', 'mine 2\n'],
+  ])('keeps a series %s', (_, text) => {
+    const wanted = new Set(['mine'])
+    const families = parseMetricsText(textOfFamilies(Buffer.from(text), wanted), wanted)
+    expect(families).toMatchObject([{ name: 'mine', series: [{ value: 2 }] }])
   })
 })

@@ -96,7 +96,7 @@ function podTarget(client: ApiClient, name: string, target: PodPort): MetricsTar
         })
         if (response.statusCode !== 200)
           throw new Error(`${target.pod} returned HTTP ${response.statusCode} for /metrics.`)
-        return parseMetricsText(await readBody(response, metricsTextLimitBytes), wanted, sparseFamilies)
+        return parseMetricsText(String(await readBody(response, metricsTextLimitBytes)), wanted, sparseFamilies)
       } catch (error) {
         kept?.destroy()
         throw error
