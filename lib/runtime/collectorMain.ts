@@ -9,7 +9,7 @@ import { logFormat } from '../config/server/logFormat'
 import { AppError } from '../core/errors'
 import { logLine as log, openLog } from '../core/log'
 import { createSteadyClock, shareAcceptedTime } from '../core/time/steadyClock'
-import { onCommit, openCollectorStores, type StoreWriter } from '../store'
+import { onCommit, openCollectorStores, type StoreWriter, withSeriesIds } from '../store'
 import { withAddressMasking } from './addressMasking'
 import { runChild } from './childEntry'
 import { receiveSettings } from './childSettings'
@@ -53,7 +53,7 @@ runChild(async (child) => {
     startPrometheus: (context) => followPrometheus(reader, context),
     managesLifecycle: true,
     clusters,
-    writer,
+    writer: withSeriesIds(writer),
     reader,
     ingest,
     fingerprintKey,

@@ -33,7 +33,7 @@ import type {
   SeriesPoints,
   ValueRow,
 } from './interfaces/rows'
-import type { SampleInput, SampleReader } from './interfaces/samples'
+import type { EncodedScrape, SampleInput, SampleReader, SeriesIds } from './interfaces/samples'
 import type { WorkloadReader, WorkloadWriter } from './interfaces/workloads'
 
 export type * from './interfaces/change'
@@ -245,9 +245,9 @@ export interface StoreWriter
   writeSamples(
     cluster: ClusterRef,
     atMs: number,
-    samples: readonly SampleInput[],
+    samples: readonly SampleInput[] | EncodedScrape,
     shouldNotify?: boolean,
-  ): Promise<void>
+  ): Promise<SeriesIds>
   /** What `acceptRole` stored. It takes an ID, because on Citus the row is not among the cluster's tables. */
   roleAcceptedMs(clusterId: number): Promise<number | null>
   /** The stored alert rules, not validated. The collector reads them to find additional metrics to collect. */

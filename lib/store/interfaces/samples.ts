@@ -21,6 +21,19 @@ export interface SampleInput {
   }
 }
 
+/** The series of the finite samples that were written, in their order. */
+export interface SeriesIds {
+  /** The IDs are valid while the writer returns the same generation. A rollback or a lost connection starts a new one. */
+  readonly generation: string
+  readonly seriesIds: readonly number[]
+}
+
+/** A scrape of known series, as `encodeScrape` returns it. It is stored only if its IDs have the current generation. */
+export interface EncodedScrape {
+  readonly generation: string
+  readonly bytes: Uint8Array
+}
+
 export interface StoredSample {
   /** The time of the scrape. For a rollup, which aggregates the samples of a time bucket, the end of that bucket. */
   readonly atMs: number

@@ -1,5 +1,6 @@
-import { codeOf, kindCodes } from '../../codes'
-import { encodeHistogram } from '../../samples/histogram'
+import { randomUUID } from 'node:crypto'
+import type { SeriesIds } from '../../interfaces/samples'
+import { encoded, hasFiniteValue, seriesColumnsOf } from '../../samples/sampleInput'
 import { encodeScrape, type ScrapedSample } from '../../samples/scrape'
 import type { SampleInput, StoreWriter } from '../../store'
 import type { ChangeCounterWriter } from '../clusters/changeCounters'
@@ -9,19 +10,23 @@ import { asBucket, createSamplePages, type SampleRow } from './samplePages'
 
 export type SampleWriter = ReturnType<typeof createSampleWriter>
 
+type Scrape = Parameters<StoreWriter['writeSamples']>
+
 /** Bounds the cache, so that a hostile /metrics endpoint cannot exhaust memory with endless new series. */
 const maxCachedSeries = 200_000
 
 const scrapeRows: Insert = { table: 'sample_scrape', columns: ['cluster_id', 't_ms', 'samples'] }
 const seriesRows: Insert = { table: 'series', columns: ['cluster_id', 'metric', 'labels', 'kind', 'bounds'] }
 
-function encoded({ value, spanMs, histogram }: SampleInput): ScrapedSample {
-  return { value, spanMs, histogram: histogram === undefined ? null : encodeHistogram(histogram) }
-}
-
 /** Writes scraped samples in the caller's transaction. */
 export function createSampleWriter(statements: Statements, counters: ChangeCounterWriter) {
   const ids = new Map<string, number>()
+  /** Changes whenever `ids` is cleared, so a caller's copy of the IDs is valid exactly as long as this one. */
+  let generation = randomUUID()
+  function forgetAll(): void {
+    ids.clear()
+    generation = randomUUID()
+  }
   const select = statements
     .select({ id: int, metric: text, labels: text, kind: int, bounds: text })
     .from(`series WHERE cluster_id = ? AND metric ${statements.dialect.inTexts}`)
@@ -29,16 +34,13 @@ export function createSampleWriter(statements: Statements, counters: ChangeCount
   const insertScrape = statements.inserter(scrapeRows)
   const pages = createSamplePages(statements)
 
-  /** Maps series IDs to the samples with a finite value. If a series has two samples, the later one wins. */
-  function bySeriesId(clusterId: number, samples: readonly SampleInput[]): Map<number, ScrapedSample> {
-    if (ids.size >= maxCachedSeries) ids.clear()
-    const named = samples
-      .filter(({ value }) => Number.isFinite(value))
-      .map((sample) => {
-        const bounds = boundsText(sample.histogram?.bounds ?? [])
-        const identity = [clusterId, sample.metric, labelsText(sample.labels), codeOf(kindCodes, sample.kind), bounds]
-        return { sample, identity, name: identity.join('\n') }
-      })
+  /** Returns the series ID of each sample. */
+  function seriesIdsOf(clusterId: number, samples: readonly SampleInput[]): number[] {
+    if (ids.size >= maxCachedSeries) forgetAll()
+    const named = samples.map((sample) => {
+      const identity = [clusterId, ...seriesColumnsOf(sample)]
+      return { sample, identity, name: identity.join('\n') }
+    })
     for (const isNew of [false, true]) {
       const missing = [...new Map(named.filter(({ name }) => !ids.has(name)).map((one) => [one.name, one])).values()]
       if (missing.length === 0) break
@@ -47,23 +49,39 @@ export function createSampleWriter(statements: Statements, counters: ChangeCount
       for (const { id, metric, labels, kind, bounds } of select.all(clusterId, metrics))
         ids.set([clusterId, metric, labels, kind, bounds].join('\n'), id)
     }
-    return new Map(named.map(({ name, sample }) => [numberOf(ids.get(name)), encoded(sample)]))
+    return named.map(({ name }) => numberOf(ids.get(name)))
+  }
+
+  /** Maps series IDs to the samples with a finite value. If a series has two samples, the later one wins. */
+  function bySeriesId(clusterId: number, samples: readonly SampleInput[]) {
+    const finite = samples.filter(hasFiniteValue)
+    const seriesIds = seriesIdsOf(clusterId, finite)
+    const found = new Map<number, ScrapedSample>(finite.map((sample, at) => [numberOf(seriesIds[at]), encoded(sample)]))
+    return { seriesIds, found }
+  }
+
+  function writeScrape(...[cluster, atMs, samples]: Scrape): SeriesIds {
+    if ('generation' in samples) {
+      if (samples.generation === generation) insertScrape([cluster.id, atMs, samples.bytes])
+      return { generation, seriesIds: [] }
+    }
+    const { seriesIds, found } = bySeriesId(cluster.id, samples)
+    if (found.size > 0) insertScrape([cluster.id, atMs, encodeScrape(found)])
+    return { generation, seriesIds }
   }
 
   return {
-    write(scrapes: readonly Parameters<StoreWriter['writeSamples']>[]): undefined {
-      for (const [cluster, atMs, samples] of scrapes) {
-        const found = bySeriesId(cluster.id, samples)
-        if (found.size > 0) insertScrape([cluster.id, atMs, encodeScrape(found)])
-      }
+    write(scrapes: readonly Scrape[]): SeriesIds[] {
+      const results = scrapes.map((scrape) => writeScrape(...scrape))
       for (const [{ id }, , samples, shouldNotify = true] of scrapes)
-        if (samples.length > 0 && shouldNotify) counters.bump(id, 'metrics')
+        if (('generation' in samples || samples.length > 0) && shouldNotify) counters.bump(id, 'metrics')
+      return results
     },
     /** Writes many historical scrapes, which must be in ascending order. */
     writeAll(clusterId: number, scrapes: readonly { atMs: number; samples: readonly SampleInput[] }[]): void {
       const bySeries = new Map<number, SampleRow[]>()
       for (const { atMs, samples } of scrapes) {
-        for (const [id, sample] of bySeriesId(clusterId, samples)) {
+        for (const [id, sample] of bySeriesId(clusterId, samples).found) {
           const own = bySeries.get(id) ?? []
           if (own.length === 0) bySeries.set(id, own)
           own.push(asBucket({ tMs: atMs, ...sample }))
@@ -72,25 +90,8 @@ export function createSampleWriter(statements: Statements, counters: ChangeCount
       for (const [id, own] of bySeries) pages.put(id, 0, own)
       if (bySeries.size > 0) counters.bump(clusterId, 'metrics')
     },
-    forgetAll: () => ids.clear(),
+    forgetAll,
   }
-}
-
-/** Imported scrapes share their label objects, so their texts are cached. */
-const labelTexts = new WeakMap<Readonly<Record<string, string>>, string>()
-
-/** Sorts the labels by name, so that equal label sets produce equal texts. */
-function labelsText(labels: Readonly<Record<string, string>>): string {
-  const known = labelTexts.get(labels)
-  if (known !== undefined) return known
-  const text = JSON.stringify(Object.fromEntries(Object.entries(labels).sort(([a], [b]) => (a < b ? -1 : 1))))
-  labelTexts.set(labels, text)
-  return text
-}
-
-/** JSON cannot represent infinity, so it is stored as null. */
-function boundsText(bounds: readonly number[]): string {
-  return bounds.length === 0 ? '' : JSON.stringify(bounds.map((bound) => (Number.isFinite(bound) ? bound : null)))
 }
 
 export function boundsOf(text: string): number[] {
