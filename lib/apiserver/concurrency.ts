@@ -16,6 +16,34 @@ export async function mapConcurrently<T, R>(
   return results
 }
 
+/**
+ * Yields each item with its sequence, in order. The first values of up to `limit` sequences are requested at a time,
+ * including the one that was yielded last. A failure is thrown when its sequence is read.
+ */
+export function* startedAhead<Item, Value>(
+  items: readonly Item[],
+  limit: number,
+  open: (item: Item) => AsyncGenerator<Value>,
+): Generator<[Item, AsyncGenerator<Value>]> {
+  const started: [Item, AsyncGenerator<Value>][] = []
+  for (const item of items) {
+    const values = open(item)
+    const first = values.next()
+    // The caller may never read this sequence.
+    first.catch(() => undefined)
+    started.push([item, resumed(first, values)])
+    if (started.length >= limit) yield* started.splice(0, 1)
+  }
+  yield* started
+}
+
+async function* resumed<Value>(first: Promise<IteratorResult<Value>>, rest: AsyncGenerator<Value>) {
+  const { done, value } = await first
+  if (done) return
+  yield value
+  yield* rest
+}
+
 export type Limiter = <T>(work: () => Promise<T>) => Promise<T>
 
 /** Limits concurrent requests. Slow work loses its slot and continues, so that it cannot block the queue. */

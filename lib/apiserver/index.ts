@@ -2,7 +2,7 @@
 export { type ApiClient, createApiClient } from './apiClient'
 export { type ApiResource, namespacedPrefix, resourceName } from './apiEvent'
 export { isDeniedOrMissing } from './callFailure'
-export { createLimiter, mapConcurrently } from './concurrency'
+export { createLimiter, mapConcurrently, startedAhead } from './concurrency'
 export { discover } from './discovery'
 export type { PluginContext } from './execPlugin'
 export { causeOf, type FailureCause, isAboutResource, isSpecific, ResourceError } from './failureCause'

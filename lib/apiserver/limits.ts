@@ -45,6 +45,8 @@ export interface ApiLimits {
   readonly heldBytes: number
   /** The maximum number of concurrent discovery and list requests. */
   readonly requests: number
+  /** The number of lists that the first read requests at a time. Each holds one page in memory until its turn. */
+  readonly firstLists: number
   /** A slower request no longer counts towards `requests`. */
   readonly slotMs: number
   /** How long other resources wait for one that does not respond. See `readPage`. */
@@ -79,6 +81,7 @@ export const apiLimits: ApiLimits = {
   settleMs: 100,
   heldBytes: 64 * 1024 * 1024,
   requests: 8,
+  firstLists: 4,
   slotMs: 1_000,
   patienceMs: 3_000,
   retryAloneMs: 60_000,

@@ -11,7 +11,7 @@ import { setTimeout as passed } from 'node:timers/promises'
 import postgres from 'postgres'
 import { createDatabase, startPostgres } from '../support/postgresql/postgresServer'
 import { until } from '../support/until'
-import { buildVersion, thisCheckout, type Version, withCleanup } from './compare/versions'
+import { buildVersion, thisCheckout, together, type Version, withCleanup } from './compare/versions'
 import { fleets } from './fleets'
 import { cpuSeconds, processesUnder, programOf, pssMiB, quantile, report } from './measure'
 import { startMixinPrometheus } from './mixinPrometheus'
@@ -83,8 +83,8 @@ await withCleanup(async (defer) => {
   const scraped = names.map((name) => ({ name, ...fleet.scraped }))
   const prometheus = withPrometheus ? await startMixinPrometheus(folder, scraped) : null
   defer(() => prometheus?.stop())
-  const started: Awaited<ReturnType<typeof startVersion>>[] = []
-  for (const version of versions) started.push(await startVersion(version, configFile, defer))
+  // A version that started second would compete with the whole fleet of the first, which had the machine to itself.
+  const started = (await together(versions, 1, (version) => startVersion(version, configFile, defer))).flat()
   const { product, sql, startSeconds, memoryMiB } = started.at(-1)
   const get = async (route: string) => {
     const response = await fetch(`${product.address}/api/v1/${route}`)

@@ -5,8 +5,11 @@ import {
   namespacedPrefix,
   type ReadContext,
   resourceName,
+  startedAhead,
 } from '../../apiserver'
 import { AppError } from '../../core/errors'
+import { linkedAbort } from '../../core/time/linkedAbort'
+import { recordedResource } from '../../kubernetes'
 import { provisionalResources } from '../../workloads/provisional'
 import type { ResyncPage } from '../ingest/storePage'
 import type { KeyspaceSnapshot } from '../recording/recordSource'
@@ -17,7 +20,7 @@ import { prefixOf } from './resourceScope'
 import type { SourceContext } from './sourceContext'
 
 /** The workloads come first, so that they can be listed early (ADR 0073). */
-const turnOf = (resource: ApiResource) => (provisionalResources.includes(resourceName(resource)) ? 0 : 1)
+const turnOf = (resource: ApiResource) => (provisionalResources.includes(recordedResource(resource)) ? 0 : 1)
 
 /**
  * Lists all readable resources at one revision, to start an epoch. Earlier changes are not recorded. A resource that
@@ -42,12 +45,25 @@ export async function initialSnapshot(
   const listed = new Set<string>()
 
   async function* pages(): AsyncGenerator<ResyncPage> {
+    const { signal, abort } = linkedAbort(context.signal)
+    try {
+      yield* pagesUntil(signal)
+    } finally {
+      // Ends the lists that were started ahead.
+      abort()
+    }
+  }
+
+  async function* pagesUntil(signal: AbortSignal): AsyncGenerator<ResyncPage> {
     const stalledGroups = new Set<string>()
-    for (const range of ranges) {
-      const { resource } = range
+    async function* list(range: (typeof ranges)[number]): AsyncGenerator<ResyncPage> {
+      if (stalledGroups.has(range.resource.group)) return
+      yield* apiPages(range, start.revision, { ...context, signal, compareWith: head.read })
+    }
+    for (const [{ resource }, ownPages] of startedAhead(ranges, context.limits.firstLists, list)) {
       if (stalledGroups.has(resource.group)) continue
       try {
-        yield* apiPages(range, start.revision, { ...context, compareWith: head.read })
+        yield* ownPages
         listed.add(resourceName(resource))
       } catch (error) {
         // All lists have to start again if their revision is compacted, or if the whole server fails.
