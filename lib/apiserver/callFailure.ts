@@ -1,5 +1,6 @@
 import { type KubeContext, usesSystemCa } from '../config/clusters/mergedKubeconfig'
 import { AppError, type ErrorCode, errorMessage, systemErrorCode } from '../core/errors'
+import { connectionCause } from '../core/outbound/connectionCause'
 
 /** Converts request failures to errors with a short, actionable message. */
 
@@ -31,7 +32,7 @@ export function transportFailure(server: string, error: unknown): AppError {
     const reason = tlsReasons[code] ?? `the TLS handshake failed (${code})`
     return new AppError('TLS', `The apiserver ${server} is not trusted: ${reason}.`, { cause: error })
   }
-  const reason = code === '' ? errorMessage(error) : code
+  const reason = connectionCause(error) ?? (code || errorMessage(error))
   return new AppError('UNREACHABLE', `The apiserver ${server} cannot be reached: ${reason}.`, { cause: error })
 }
 

@@ -5,6 +5,7 @@ import { type ApiResponse, apiLimits, createApiClient } from '../../apiserver'
 import type { PrometheusSettings } from '../../config/settings'
 import { systemClock } from '../../core/clock'
 import { AppError, errorMessage, systemErrorCode } from '../../core/errors'
+import { connectionCauseOrCode } from '../../core/outbound/connectionCause'
 import { ProxyFailure, proxyFor } from '../../core/outbound/proxyFor'
 import { sendRequest } from '../../core/outbound/sendRequest'
 import { shortenError } from '../../core/text/shortenError'
@@ -143,7 +144,7 @@ function connectionProblem(error: unknown): string {
   if (error instanceof RangeError) return error.message
   if (error instanceof ProxyFailure) return `cannot be reached: ${errorMessage(error)}`
   const code = systemErrorCode(error)
-  return codeTexts.find(([pattern]) => pattern.test(code))?.[1] ?? `cannot be reached (${code})`
+  return codeTexts.find(([pattern]) => pattern.test(code))?.[1] ?? `cannot be reached: ${connectionCauseOrCode(error)}`
 }
 
 /** A gateway can repeat the request's credentials in its error. */

@@ -4,6 +4,7 @@ import { changedFrame, endpoints, problem, type ResponseOf } from '../../contrac
 import { systemClock } from '../../core/clock'
 import { AppError, type ErrorCode, errorCodes, isTransient } from '../../core/errors'
 import { parseExactJson } from '../../core/json/exactJson'
+import { connectionCause, isUntrustedCertificate } from '../../core/outbound/connectionCause'
 import { createBackoff } from '../../core/time/backoff'
 import { checkedInput } from './parameters'
 import type { ChangeNotification, Download, Parameters, QueryEndpoint, Source } from './source'
@@ -123,10 +124,9 @@ function codeOf(code: string, status: number): ErrorCode {
 /** Node reports only "fetch failed", with the actual error in `cause`. */
 function reasonOf(error: unknown): string {
   const cause = error instanceof Error && error.cause instanceof Error ? error.cause : null
-  const code = cause !== null && 'code' in cause ? String(cause.code) : ''
-  if (code === 'ECONNREFUSED') return ': connection refused'
-  if (code === 'ENOTFOUND') return ': host not found'
-  return cause === null ? '' : `: ${cause.message}`
+  if (cause === null) return ''
+  const advice = isUntrustedCertificate(cause) ? '. Add its CA to the file in NODE_EXTRA_CA_CERTS' : ''
+  return `: ${connectionCause(cause) ?? cause.message}${advice}`
 }
 
 async function* notificationsOf(

@@ -60,6 +60,15 @@ const fieldSchemas: Readonly<Record<ChannelField['type'], z.ZodType>> = {
         if (message !== null) context.addIssue({ code: 'custom', message })
       }),
   ),
+  certificates: z
+    .string('a certificate in PEM format')
+    .trim()
+    .max(16_000, { abort: true })
+    .refine((pem) => !pem.includes('PRIVATE KEY'), { message: 'certificates only, without a private key', abort: true })
+    .regex(
+      /^-----BEGIN CERTIFICATE-----\s[\s\w+/=]+^-----END CERTIFICATE-----/m,
+      'a certificate in PEM format, from its BEGIN line to its END line',
+    ),
   host: z
     .string('a mail server host name is required')
     .min(1, 'a mail server host name is required')
@@ -241,3 +250,6 @@ export const channelTestResponse = z.object({
   detail: z.string(),
   tookMs: z.number(),
 })
+
+export const isFromSettings = ({ id }: { readonly id?: string }): boolean =>
+  id?.startsWith(settingsChannelId('')) === true

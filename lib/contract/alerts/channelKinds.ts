@@ -29,6 +29,8 @@ interface FieldTypes {
   readonly json: string
   /** HTTP headers, one on each line. */
   readonly headers: string
+  /** One or more certificates in PEM format. */
+  readonly certificates: string
   readonly host: string
   readonly port: number
   readonly encryption: 'starttls' | 'implicit' | 'none'
@@ -264,6 +266,13 @@ export const channelKinds = {
         label: 'Greeting name',
         type: 'host',
         hint: "The name in EHLO. Defaults to this host's full name, or else the sender's domain.",
+        optional: true,
+      },
+      {
+        name: 'ca',
+        label: 'CA certificate',
+        type: 'certificates',
+        hint: "In PEM format. Needed if a private CA or the server itself has signed the mail server's certificate.",
         optional: true,
       },
     ],

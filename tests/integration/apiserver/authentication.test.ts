@@ -198,7 +198,7 @@ describe('connection errors', () => {
     const [server, recording] = await startRecording({}, {})
     await expectRecorded(server, recording)
     await server.stop()
-    await waitForError(recording, /cannot be reached: ECONNREFUSED/)
+    await waitForError(recording, /cannot be reached: connection refused/)
     await expect.poll(() => recording.status.view(null).state).toBe('reconnecting')
   })
 })

@@ -3,7 +3,7 @@ import { Select } from '@/app/_ui/Select'
 import { TextField } from '@/app/_ui/TextField'
 import type { ChannelField } from '@/lib/contract'
 import { channelKindNames, fieldsOf } from '@/lib/contract/plain'
-import { type ChannelDraft, channelKindLabel } from './channelDraft'
+import { type ChannelDraft, channelKindLabel, multilineExamples } from './channelDraft'
 
 const encryptions = [
   { value: 'starttls', label: 'STARTTLS' },
@@ -69,8 +69,8 @@ interface TargetFieldProps {
 function TargetField({ field, value, isStored, error, onChange }: TargetFieldProps) {
   const { label, hint, type, optional, secret } = field
   const storedNote = isStored ? 'Stored. Enter a new value to change it.' : undefined
-  if (type === 'json' || type === 'headers') {
-    const example = type === 'json' ? '{"text": "{{ title }}\\n\\n{{ text }}"}' : 'X-Api-Key: abc'
+  const example = multilineExamples[type]
+  if (example !== undefined) {
     return (
       <FormField label={`${label}, optional`} hint={hint} error={error}>
         <textarea

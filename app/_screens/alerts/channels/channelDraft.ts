@@ -1,5 +1,5 @@
 import type { Input } from '@/app/_client/api'
-import type { Channel, ChannelInput, ChannelKind, LabelMatcher, Severity } from '@/lib/contract'
+import type { Channel, ChannelField, ChannelInput, ChannelKind, LabelMatcher, Severity } from '@/lib/contract'
 import { channelKinds, fieldsOf } from '@/lib/contract/plain'
 import { readDuration } from '@/lib/core/parse/quantity'
 import { dayMs } from '@/lib/core/time/lengths'
@@ -115,11 +115,18 @@ export function bodyOf(draft: ChannelDraft): Input<'createChannel'>['body'] {
   return fields as Input<'createChannel'>['body']
 }
 
+/** The types of fields that have several lines, with an example of each. */
+export const multilineExamples: Partial<Record<ChannelField['type'], string>> = {
+  json: '{"text": "{{ title }}\\n\\n{{ text }}"}',
+  headers: 'X-Api-Key: abc',
+  certificates: '-----BEGIN CERTIFICATE-----',
+}
+
 function targetOf({ kind, target }: ChannelDraft): Record<string, unknown> {
   const fields: Record<string, unknown> = { kind }
   for (const { name, type } of fieldsOf(kind)) {
     const text = target[name] ?? ''
-    if (text === '' || ((type === 'json' || type === 'headers') && text.trim() === '')) continue
+    if (text === '' || (type in multilineExamples && text.trim() === '')) continue
     fields[name] = type === 'addresses' ? listOf(text) : type === 'port' && /^\d+$/.test(text) ? Number(text) : text
   }
   return fields

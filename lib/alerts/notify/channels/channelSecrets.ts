@@ -87,7 +87,8 @@ function shownUrl(url: string, target: ChannelTarget): string {
 function receiverOf(target: ReadonlyMap<string, unknown>): string {
   const url = target.get('url')
   if (typeof url === 'string') return new URL(url).origin
-  return `${target.get('host') ?? 'default'}:${target.get('port') ?? ''}`
+  // Whoever chooses the CA can impersonate the host.
+  return `${target.get('host') ?? 'default'}:${target.get('port') ?? ''} ${target.get('ca') ?? ''}`
 }
 
 const credentials = ['authorization', 'bearerToken', 'password']

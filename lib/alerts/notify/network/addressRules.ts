@@ -1,6 +1,7 @@
 import { BlockList, isIP } from 'node:net'
 import type { NotifySettings } from '../../../config/settings'
 import type { ChannelInput } from '../../../contract'
+import { isFromSettings } from '../../../contract'
 
 /**
  * Limits the addresses that a channel may connect to, to prevent SSRF. Any user who can edit channels could otherwise
@@ -13,11 +14,18 @@ export interface TargetPolicy {
   readonly allow: readonly string[]
   /** Allows `siteNetworks`. */
   readonly allowSite?: boolean
+  /** How to allow `siteNetworks` for this channel. Absent if they are allowed already, or cannot be. */
+  readonly siteAdvice?: string | undefined
 }
 
-export function policyOf(settings: NotifySettings, channel: Pick<ChannelInput, 'allowPrivateAddress'>): TargetPolicy {
+export function policyOf(
+  settings: NotifySettings,
+  channel: Pick<ChannelInput, 'allowPrivateAddress'> & { readonly id?: string },
+): TargetPolicy {
   const allowSite = channel.allowPrivateAddress === true && !settings.forbidPrivateTargets
-  return { allowPrivate: settings.allowPrivateTargets, allow: settings.allowTargets, allowSite }
+  const advice = isFromSettings(channel) ? 'set allowPrivateAddress: true' : 'select "Allow a private address"'
+  const siteAdvice = allowSite || settings.forbidPrivateTargets ? undefined : advice
+  return { allowPrivate: settings.allowPrivateTargets, allow: settings.allowTargets, allowSite, siteAdvice }
 }
 
 /** What an admin can allow for a channel. It excludes link-local addresses, where most clouds serve credentials. */
@@ -67,10 +75,20 @@ const global = new BlockList()
 global.addSubnet(...publicV6, 'ipv6')
 
 /** Whether a host and its resolved address are allowed. If the address is null (unknown), only the host decides. */
-export type AddressCheck = (host: string, address: string | null) => boolean
+export interface AddressCheck {
+  (host: string, address: string | null): boolean
+  /** Returns the policy's `siteAdvice` if it would allow this address. */
+  readonly siteAdviceFor?: (address: string) => string | undefined
+}
 
 /** Returns a function that tests whether a connection to a host may use one of its resolved addresses. */
 export function compilePolicy(policy: TargetPolicy): AddressCheck {
+  const siteAdviceFor = (address: string) =>
+    addressTest({ ...policy, allowSite: true })(address, address) ? policy.siteAdvice : undefined
+  return Object.assign(addressTest(policy), { siteAdviceFor })
+}
+
+function addressTest(policy: TargetPolicy): AddressCheck {
   if (policy.allowPrivate) return (_host, address) => address === null || isIP(address) !== 0
   const [allowed, site, metadata] = [listOf(policy.allow), listOf(siteNetworks), listOf(metadataNetworks)]
   const hosts = policy.allow.filter((entry) => networkOf(entry) === null).map((entry) => entry.toLowerCase())

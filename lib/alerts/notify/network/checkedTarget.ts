@@ -28,9 +28,10 @@ export async function checkedAddresses(
   const addresses = version === 0 ? await resolve(bare) : [{ address: bare, family: version }]
   const bad = addresses.find(({ address }) => !check(bare, address))
   if (bad !== undefined) {
+    const siteAdvice = check.siteAdviceFor?.(bad.address)
     throw new BlockedTargetError(
       `${bare} is ${bad.address === bare ? '' : `${bad.address}, `}a private, local or reserved address, so it is blocked. ` +
-        'An admin can select "Allow a private address" in the channel, or add it to alerts.allowTargets.',
+        `An admin can ${siteAdvice === undefined ? '' : `${siteAdvice} in the channel, or `}add it to alerts.allowTargets.`,
     )
   }
   if (addresses.length === 0) throw new BlockedTargetError(`${bare} does not resolve to an IP address.`)

@@ -74,7 +74,8 @@ export async function postJson(request: PostRequest, network: Network): Promise<
   } catch (error) {
     if (error instanceof BlockedTargetError) return notSent(error.message)
     if (timeout.aborted) return notSent(`${receiver} did not respond within ${network.timeoutMs / 1_000} s.`)
-    return notSent(`${target.hostname} cannot be reached: ${describeConnectionError(error)}.`)
+    const caAdvice = network.ca === null ? 'Set alerts.caFile to its CA' : 'The file in alerts.caFile lacks its CA'
+    return notSent(`${target.hostname} cannot be reached: ${describeConnectionError(error, caAdvice)}.`)
   }
 }
 

@@ -1,8 +1,10 @@
 import { createHash } from 'node:crypto'
 import { connect } from 'node:net'
 import { hostname } from 'node:os'
+import { isFromSettings } from '../../../contract'
+import { connectionCause } from '../../../core/outbound/connectionCause'
 import { tlsIdentity } from '../../../core/outbound/tlsIdentity'
-import type { Sender } from '../channels/decryptedChannel'
+import type { ChannelOf, Sender } from '../channels/decryptedChannel'
 import { bodyText, messageText } from '../message/messageText'
 import { BlockedTargetError, checkedAddresses, pinnedLookup } from '../network/checkedTarget'
 import { caOptions, type Network, quote } from '../network/postJson'
@@ -20,7 +22,7 @@ const maxTrackedEmails = 1_000
  * so a mail client can recognize a duplicate. All emails of an alert group form one thread.
  */
 export const sendEmail: Sender<'email'> = async (channel, delivery, network) => {
-  const { host, port, tls, from, user, password, hello } = channel.target
+  const { host, port, tls, from, user, password, hello, ca } = channel.target
   const accepted = acceptedBy.get(delivery.key) ?? new Set()
   const to = channel.target.to.filter((address) => !accepted.has(address))
   const message = messageText(channel, delivery)
@@ -51,7 +53,7 @@ export const sendEmail: Sender<'email'> = async (channel, delivery, network) => 
       secure: tls === 'implicit',
       requireTLS: tls === 'starttls',
       ignoreTLS: tls === 'none',
-      tls: { ...tlsIdentity(host), ...caOptions(network.ca) },
+      tls: { ...tlsIdentity(host), ...caOptions([network.ca, ca].filter(Boolean).join('\n') || null) },
       disableFileAccess: true,
       disableUrlAccess: true,
       greetingTimeout: network.timeoutMs,
@@ -80,7 +82,7 @@ export const sendEmail: Sender<'email'> = async (channel, delivery, network) => 
   } catch (error) {
     if (error instanceof BlockedTargetError) return notSent(error.message)
     if (deadline.aborted) return notSent(`${host} did not respond within ${network.timeoutMs / 1_000} s.`)
-    return failureOf(error, host, network)
+    return failureOf(error, channel, network)
   } finally {
     close()
   }
@@ -123,7 +125,7 @@ function recipientsOutcome(
 
 const reasonByCode: Readonly<Record<string, string>> = {
   EAUTH: 'authentication failed',
-  ETLS: 'it does not offer STARTTLS, or its certificate is not trusted',
+  ETLS: 'it does not offer STARTTLS, or the TLS handshake failed',
   EENVELOPE: 'the sender or a recipient was rejected',
   EMESSAGE: 'the message was rejected',
 }
@@ -132,11 +134,20 @@ const reasonByCode: Readonly<Record<string, string>> = {
 const greetingName = (from: string) =>
   /^[a-z\d.-]+\.(?!local(domain)?$)[a-z]+$/i.test(hostname()) ? hostname() : from.slice(from.lastIndexOf('@') + 1)
 
-function failureOf(error: unknown, host: string, network: Network): SendOutcome {
+function caAdviceFor(channel: ChannelOf<'email'>): string {
+  const setting = isFromSettings(channel) ? 'target.ca' : '"CA certificate"'
+  return channel.target.ca === undefined
+    ? `Add its CA, or that certificate itself, to the channel as ${setting}`
+    : `The channel's ${setting} does not verify it`
+}
+
+function failureOf(error: unknown, channel: ChannelOf<'email'>, network: Network): SendOutcome {
+  const { host } = channel.target
   const code = textOf(error, 'code')
   const status = numberOf(error, 'responseCode')
   const reason =
-    reasonByCode[code] ?? (status === null ? describeConnectionError(error) : 'the SMTP session was aborted')
+    (connectionCause(error) === null ? reasonByCode[code] : undefined) ??
+    (status === null ? describeConnectionError(error, caAdviceFor(channel)) : 'the SMTP session was aborted')
   // A 5xx response to the email itself is not retried. Other 5xx responses, such as a failed login, wait for the
   // maximum delay, because repeated failures can lock the account. Saving the channel retries at once.
   const isFinal = status !== null && status >= 500

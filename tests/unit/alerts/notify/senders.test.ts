@@ -473,6 +473,31 @@ describe('TLS', () => {
     expect(sink.mails).toMatchObject([{ encrypted: true, login: ':ann:sesame' }])
   })
 
+  it.each(['starttls', 'implicit'])(
+    'names an untrusted certificate with %s, and accepts its CA in the channel',
+    async (tls) => {
+      const sink = await startSmtpSink(certificate, tls === 'implicit')
+      const target = { kind: 'email', host: '127.0.0.1', port: sink.port, tls, from: 'a@b.org', to: ['c@d.org'] }
+      const send = (ca?: Buffer) =>
+        deliver()(fakeChannel('mail', { target: { ...target, ca: ca?.toString() } }), delivery())
+      expect((await send()).detail).toMatch(/signed by an unknown CA\. Add its CA.* as "CA certificate"\.$/)
+      expect((await send(certificates.otherCa)).detail).toMatch(
+        /unknown CA\. The channel's "CA certificate" does not verify it\.$/,
+      )
+      expect(sink.mails).toEqual([])
+      expect(await send(certificates.ca)).toMatchObject({ ok: true })
+      expect(sink.mails).toMatchObject([{ encrypted: true }])
+    },
+  )
+
+  it('names a mail server that does not use TLS on its port', async () => {
+    const { port } = await startSmtpSink()
+    const target = { kind: 'email', host: '127.0.0.1', port, tls: 'implicit', from: 'a@b.org', to: ['c@d.org'] }
+    expect((await deliver()(fakeChannel('mail', { target }), delivery())).detail).toContain(
+      'check that the port uses TLS',
+    )
+  })
+
   it('posts only to a trusted server whose certificate matches the hostname', async () => {
     const receiver = await startHttpReceiver(certificate)
     const { port } = new URL(receiver.url)
