@@ -1,12 +1,10 @@
 import { checkPrometheus } from '../archive/prometheus/checkPrometheus'
 import { Membership } from '../collector/etcd/membership'
-import { etcdctlCluster } from '../config/clusters/etcdctlCluster'
-import { adviceFor } from '../config/clusters/settingNames'
 import type { ClusterSettings } from '../config/settings'
 import { type ConnectionInput, clusterSnapshot, type EtcdLeasesResponse, type EtcdUsersResponse } from '../contract'
 import type { Clock } from '../core/clock'
 import { AppError, badRequest, type ErrorCode, errorMessage } from '../core/errors'
-import { keyFieldsOf } from '../core/text/keyBytes'
+import { isPrefixRange, keyFieldsOf } from '../core/text/keyBytes'
 import { timeOf } from '../core/time/instant'
 import type { Facts } from '../doctor/facts'
 import {
@@ -23,6 +21,8 @@ import { cacheFor } from '../query/common/readerCache'
 import type { LiveEtcd } from '../query/common/scope'
 import { distributionFacts } from '../query/members/distributionFacts'
 import type { StoreReader } from '../store'
+import { clusterOfEntry } from './connect/clusterOfEntry'
+import { entryOfForm, fieldOfSetting, formError } from './connect/formEntry'
 
 /** At most this many leases are listed. The others are only counted. */
 const leasesLimit = 500
@@ -152,47 +152,19 @@ function accessOf(found: Access | null): Pick<EtcdUsersResponse, 'enabled' | 'us
         type,
         from: keyFieldsOf(key),
         to: rangeEnd.length === 0 ? null : keyFieldsOf(rangeEnd),
-        prefix: isPrefix(key, rangeEnd),
+        prefix: isPrefixRange(key, rangeEnd),
       })),
     })),
   }
 }
 
-/** Tests for a range from `etcdctl --prefix`: the end is the key with its last byte incremented, or 0 for all keys. */
-function isPrefix(key: Uint8Array, rangeEnd: Uint8Array): boolean {
-  const isAll = rangeEnd.length === 1 && rangeEnd[0] === 0
-  if (isAll) return key.length === 0 || (key.length === 1 && key[0] === 0)
-  const last = key.length - 1
-  return (
-    last >= 0 &&
-    rangeEnd.length === key.length &&
-    key.every((byte, i) => rangeEnd[i] === (i === last ? byte + 1 : byte))
-  )
-}
-
-/** Maps form fields to etcdctl variables, so that the check uses the same parsing as a real configuration. */
-const variables = {
-  endpoints: 'ETCDCTL_ENDPOINTS',
-  user: 'ETCDCTL_USER',
-  password: 'ETCDCTL_PASSWORD',
-  caFile: 'ETCDCTL_CACERT',
-  certFile: 'ETCDCTL_CERT',
-  keyFile: 'ETCDCTL_KEY',
-} as const satisfies Partial<Record<keyof ConnectionInput, string>>
-
-function clusterFromInput(input: ConnectionInput): ClusterSettings | undefined {
-  // Without an endpoint, `etcdctlCluster` would default to localhost.
-  if (!input.endpoints?.trim()) {
-    throw badRequest('endpoints', 'Enter an endpoint as host:port or a URL.')
-  }
-  const fields = Object.entries(variables) as [keyof typeof variables, string][]
-  const env = Object.fromEntries(fields.map(([field, variable]) => [variable, input[field]]))
+function clusterFromInput(input: ConnectionInput): ClusterSettings {
   try {
-    const cluster = etcdctlCluster(env, 'new', process.cwd())
-    return cluster ? { ...cluster, origin: 'form' } : undefined
+    return clusterOfEntry(
+      { name: 'new', ...entryOfForm(input) },
+      { env: {}, subjectOf: fieldOfSetting, origin: 'form' },
+    )
   } catch (error) {
-    if (!(error instanceof AppError)) throw error
-    const subject = fields.find(([, variable]) => variable === error.subject)?.[0]
-    throw new AppError('BAD_REQUEST', adviceFor('form', error.message), subject === undefined ? {} : { subject })
+    throw error instanceof AppError ? formError(error, 'endpoints') : error
   }
 }

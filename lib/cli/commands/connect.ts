@@ -1,4 +1,5 @@
 import { accessSync, constants, statSync } from 'node:fs'
+import { splitList } from '../../config/clusters/scopeSettings'
 import { localPath } from '../../config/file/namedFile'
 import { isCheckout } from '../../config/installation'
 import { AppError, badRequest, systemErrorCode } from '../../core/errors'
@@ -22,6 +23,11 @@ export const connect = command(
     options: {
       ...connectionOptions,
       name: { value: 'NAME', help: 'name in the dashboard (default: from the context)' },
+      include: {
+        value: 'PREFIXES',
+        isList: true,
+        help: "record only these key prefixes, separated by commas ('' for all keys)",
+      },
       'audit-log': {
         value: 'FILE',
         completes: 'file',
@@ -48,6 +54,7 @@ export const connect = command(
     if (given.endpoints !== undefined && !given.name && !given.context)
       throw badRequest('name', '--endpoints needs --name.')
     const wanted = await wantedCluster(given, env)
+    if (given.include !== undefined) wanted.scope = { include: splitList(given.include) }
     if (given['audit-log'] !== undefined) wanted.audit = { logFile: auditLogPath(given['audit-log']) }
     const running = await runningInstance(dataDir)
     const configFile = running?.configFile ?? (env.ETCDSCOPE_CONFIG || null)

@@ -54,7 +54,7 @@ export const doctor = command(
 )
 
 async function examineLive(given: Given, context: CommandContext): Promise<Examined> {
-  const { clusterOfEntry } = await import('../../runtime/connect/testConnection')
+  const { clusterOfEntry } = await import('../../runtime/connect/clusterOfEntry')
   const { env } = await installationOf(context.env)
   if (given['metrics-urls'] && !given.endpoints && !given.context && !given.kubeconfig)
     throw badRequest('metrics-urls', '--metrics-urls needs --context or --endpoints.')

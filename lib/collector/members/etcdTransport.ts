@@ -1,4 +1,3 @@
-import { withAdviceFor } from '../../config/clusters/settingNames'
 import type { ClusterSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
 import { AppError, type ErrorCode } from '../../core/errors'
@@ -61,7 +60,8 @@ export function etcdTransport(
         sparse: sparseFamilies,
         agent: connections.agentFor(baseUrl),
         onDate: (dateMs) => offset.push(clockOffset(dateMs, sentMs, clock.nowMs())),
-      }).catch((error: unknown) => Promise.reject(withAdviceFor(settings.origin, error)))
+        origin: settings.origin,
+      })
       connections.noteMember(baseUrl, scrapedMemberId(families))
       return [...families, ...offset]
     },

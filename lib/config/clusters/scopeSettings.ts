@@ -6,7 +6,7 @@ type ListName = (typeof scopeLists)[number]
 type Lists = Readonly<Partial<Record<ListName, readonly string[] | undefined>>>
 
 /** The limits for included prefixes and namespaces are low, because each entry can need its own watches. */
-const maxEntries: Readonly<Record<ListName, number>> = {
+export const maxScopeEntries: Readonly<Record<ListName, number>> = {
   include: 32,
   exclude: 500,
   namespaces: 50,
@@ -22,8 +22,11 @@ export function recordingScopeOf(lists: Lists, where: (list: ListName) => string
         throw badSetting(where(name), `${where(name)} contains ${JSON.stringify(entry)}. ${rule}`)
       }),
     )
-    if (entries.length > maxEntries[name]) {
-      throw badSetting(where(name), `${where(name)} has ${entries.length} entries. The maximum is ${maxEntries[name]}.`)
+    if (entries.length > maxScopeEntries[name]) {
+      throw badSetting(
+        where(name),
+        `${where(name)} has ${entries.length} entries. The maximum is ${maxScopeEntries[name]}.`,
+      )
     }
     return [...new Set(entries)].sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)))
   }
@@ -61,9 +64,15 @@ const variables: Readonly<Record<ListName, string>> = {
   excludeNamespaces: 'ETCDSCOPE_EXCLUDE_NAMESPACES',
 }
 
+/** Splits a list as it is typed in a variable, a flag or a field. */
+export const splitList = (text: string): string[] =>
+  text
+    .split(/[,\n]/)
+    .map((entry) => entry.trim())
+    .filter(Boolean)
+
 export function environmentScope(env: Environment): RecordingScope | undefined {
-  const entries = (list: ListName) =>
-    (readText(env, variables[list]) ?? '').split(/[,\n]/).filter((entry) => entry.trim() !== '')
+  const entries = (list: ListName) => splitList(readText(env, variables[list]) ?? '')
   return recordingScopeOf(
     Object.fromEntries(scopeLists.map((list) => [list, entries(list)])),
     (list) => variables[list],

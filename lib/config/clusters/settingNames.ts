@@ -1,30 +1,32 @@
-import { AppError } from '../../core/errors'
-
 /** Where the user entered the connection of a cluster, unless it was in etcdctl's variables. */
 export type SettingsOrigin = 'file' | 'flags' | 'saved' | 'form'
 
-const names: Readonly<Record<string, readonly [file: string, flag: string, field: string]>> = {
-  ETCDCTL_ENDPOINTS: ['endpoints', '--endpoints', 'Endpoints'],
-  ETCDCTL_CACERT: ['tls.caFile', '--cacert', 'CA certificate'],
-  ETCDCTL_CERT: ['tls.certFile', '--cert', 'Client certificate'],
-  ETCDCTL_KEY: ['tls.keyFile', '--key', 'Client key'],
-  ETCDCTL_USER: ['auth.user', '--user', 'User'],
-  ETCDCTL_PASSWORD: ['auth.passwordFile', '--password-file', 'Password'],
-}
+const names = {
+  endpoints: { variable: 'ETCDCTL_ENDPOINTS', file: 'endpoints', flag: '--endpoints', field: 'Endpoints' },
+  caFile: { variable: 'ETCDCTL_CACERT', file: 'tls.caFile', flag: '--cacert', field: 'CA certificate' },
+  certFile: { variable: 'ETCDCTL_CERT', file: 'tls.certFile', flag: '--cert', field: 'Client certificate' },
+  keyFile: { variable: 'ETCDCTL_KEY', file: 'tls.keyFile', flag: '--key', field: 'Client key' },
+  user: { variable: 'ETCDCTL_USER', file: 'auth.user', flag: '--user', field: 'User' },
+  password: { variable: 'ETCDCTL_PASSWORD', file: 'auth.passwordFile', flag: '--password-file', field: 'Password' },
+  include: { variable: 'ETCDSCOPE_INCLUDE', file: 'scope.include', flag: '--include', field: 'Key prefixes' },
+  metricsUrls: {
+    variable: 'metricsUrls of a configuration file',
+    file: 'metricsUrls',
+    flag: '--metrics-urls',
+    field: null,
+  },
+} as const
 
-/** Advice is written with etcdctl's variables. This replaces them with the settings that apply to the cluster. */
-export function adviceFor(origin: SettingsOrigin | undefined, text: string): string {
-  if (origin === undefined) return text
-  return text.replace(/ETCDCTL_[A-Z]+/g, (variable, offset) => {
-    const [key, flag, field] = names[variable] ?? []
-    if (field === undefined) return variable
-    const saved = offset === text.indexOf('ETCDCTL_') ? `etcdscope connect ${flag}` : flag
-    return { file: key, flags: flag, saved, form: `"${field}"` }[origin] ?? variable
+export type ConnectionSetting = keyof typeof names
+
+export const isConnectionSetting = (key: string): key is ConnectionSetting => Object.hasOwn(names, key)
+
+/** Names settings as the user enters them for this cluster, such as `--user and --password-file`. */
+export function settingNames(origin: SettingsOrigin | undefined, ...settings: ConnectionSetting[]): string {
+  const spelled = settings.map((setting) => {
+    const { variable, file, flag, field } = names[setting]
+    const form = field === null ? flag : `"${field}"`
+    return origin === undefined ? variable : { file, flags: flag, saved: flag, form }[origin]
   })
-}
-
-/** Applies {@link adviceFor} to the message of an error, and keeps the error's class. */
-export function withAdviceFor<T>(origin: SettingsOrigin | undefined, error: T): T {
-  if (error instanceof AppError) error.message = adviceFor(origin, error.message)
-  return error
+  return `${origin === 'saved' ? 'etcdscope connect ' : ''}${spelled.join(' and ')}`
 }

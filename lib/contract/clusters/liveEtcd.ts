@@ -57,6 +57,7 @@ export const connectionInput = z.object({
   caFile: z.string().max(1000).optional().describe('Path on the etcdscope server, as in ETCDCTL_CACERT.'),
   certFile: z.string().max(1000).optional(),
   keyFile: z.string().max(1000).optional(),
+  include: z.string().max(4000).optional().describe('Comma-separated key prefixes to record. The default is all keys.'),
 })
 export type ConnectionInput = z.infer<typeof connectionInput>
 
@@ -68,6 +69,10 @@ const checkedEndpoint = z.object({
       outcome: z.enum(['passed', 'failed', 'not-needed', 'not-tried']),
       detail: z.string(),
       remedy: z.string().nullable().describe('How to fix the failure.'),
+      readablePrefixes: z
+        .array(z.string())
+        .optional()
+        .describe("After a denied read, the prefixes that the user's roles may read."),
     }),
   ),
 })
@@ -89,7 +94,7 @@ export const kubeContextsResponse = z.object({
 export const connectInput = z.strictObject({
   name: z.string().max(100).optional().describe('Name of the new cluster. Required with `endpoints`.'),
   context: z.string().max(1000).optional().describe('A context of the local kubeconfig. Set this or `endpoints`.'),
-  ...connectionInput.pick({ endpoints: true, user: true, password: true }).shape,
+  ...connectionInput.pick({ endpoints: true, user: true, password: true, include: true }).shape,
 })
 export type ConnectInput = z.infer<typeof connectInput>
 

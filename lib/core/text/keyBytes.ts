@@ -85,3 +85,15 @@ export function prefixOf(input: { prefix?: string | undefined; prefixBase64?: st
   }
   return new Uint8Array(Buffer.from(input.prefixBase64, 'base64'))
 }
+
+/** Tests for a range from `etcdctl --prefix`: the end is the key with its last byte incremented, or 0 for all keys. */
+export function isPrefixRange(key: Uint8Array, rangeEnd: Uint8Array): boolean {
+  const isAll = rangeEnd.length === 1 && rangeEnd[0] === 0
+  if (isAll) return key.length === 0 || (key.length === 1 && key[0] === 0)
+  const last = key.length - 1
+  return (
+    last >= 0 &&
+    rangeEnd.length === key.length &&
+    key.every((byte, i) => rangeEnd[i] === (i === last ? byte + 1 : byte))
+  )
+}

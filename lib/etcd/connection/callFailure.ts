@@ -1,12 +1,11 @@
 import { status as code, type ServiceError } from '@grpc/grpc-js'
-import { adviceFor, withAdviceFor } from '../../config/clusters/settingNames'
+import { settingNames } from '../../config/clusters/settingNames'
 import type { ClusterSettings } from '../../config/settings'
 import { type Clock, systemClock } from '../../core/clock'
 import { AppError } from '../../core/errors'
-import { etcdctlOnlyAt } from '../../format/clusterCommands'
-import { grantRootCommand } from '../../format/etcdctl'
 import { type Endpoint, parseEndpoint } from './endpoint'
 import { probeFailure, socketError } from './failureProbe'
+import { deniedCallText, deniedReadAdvice, deniedReadText } from './permissionAdvice'
 
 // Converts a failed gRPC call into an error whose message names the endpoint and the cause.
 
@@ -88,8 +87,8 @@ export async function explainFailure(failure: Failure): Promise<AppError> {
   if (error.code === code.DEADLINE_EXCEEDED) return noResponseError(endpoint, failure.deadlineMs)
   const asSocket = socketError(endpoint, new Error(error.details))
   if (asSocket && !/ECONNRESET|EPIPE/.test(error.details)) return asSocket
-  const found = await probeFailure(endpoint, settings.tls, failure.clock ?? systemClock)
-  if (found) return withAdviceFor(settings.origin, found)
+  const found = await probeFailure(endpoint, settings, failure.clock ?? systemClock)
+  if (found) return found
   if (asSocket) return asSocket
   const cause = connectErrorOf(error.details)
   if (cause !== undefined) {
@@ -119,8 +118,8 @@ export function explainErrorResponse(failure: Omit<Failure, 'deadlineMs' | 'cloc
     return new AppError('UNAUTHENTICATED', message, { subject: 'ETCDCTL_PASSWORD' })
   }
   if (isStaleToken(error) && !user) {
-    const message = `${at} requires authentication. Set ETCDCTL_USER and ETCDCTL_PASSWORD.`
-    return new AppError('UNAUTHENTICATED', adviceFor(settings.origin, message), { subject: 'ETCDCTL_USER' })
+    const message = `${at} requires authentication. Set ${settingNames(settings.origin, 'user', 'password')}.`
+    return new AppError('UNAUTHENTICATED', message, { subject: 'ETCDCTL_USER' })
   }
   if (isStaleToken(error)) {
     return new AppError('UNAUTHENTICATED', `${at} rejected the auth token of user ${user}, even after a new login.`)
@@ -130,8 +129,8 @@ export function explainErrorResponse(failure: Omit<Failure, 'deadlineMs' | 'cloc
   }
   if (/required revision has been compacted/.test(text)) return new RevisionCompactedError(endpoint)
   if (/not supported for learner/.test(text)) {
-    const message = `${at} is a learner and cannot serve a watch. Add a voting member to ETCDCTL_ENDPOINTS.`
-    return new AppError('UNSUPPORTED', adviceFor(settings.origin, message))
+    const message = `${at} is a learner and cannot serve a watch. Add a voting member to ${settingNames(settings.origin, 'endpoints')}.`
+    return new AppError('UNSUPPORTED', message)
   }
   if (/no leader/.test(text)) return new AppError('UNREACHABLE', `${at} has no leader.`)
   if (/^request timed out|leader changed/.test(text)) {
@@ -149,14 +148,9 @@ export function explainErrorResponse(failure: Omit<Failure, 'deadlineMs' | 'cloc
   return null
 }
 
-function permissionDenied({ authority, url }: Endpoint, { auth, scope }: ClusterSettings, method: string): AppError {
-  const lacks = `${auth ? `User ${auth.user}` : 'This client'} lacks permission to`
-  const grant = `To grant it to one of the user's roles, run: ${etcdctlOnlyAt(url)} role grant-permission ROLE read`
-  const prefixes = scope?.include ?? []
-  const message = !/Range|Watch/.test(method)
-    ? `${lacks} call ${method} on ${authority}. To grant it, run: ${grantRootCommand([url], auth?.user)}`
-    : prefixes.length > 0
-      ? `${lacks} read all keys under ${prefixes.join(', ')} on ${authority}. ${grant} PREFIX --prefix`
-      : `${lacks} read all keys on ${authority}. To record only the permitted prefixes, list them in scope.include or ETCDSCOPE_INCLUDE. ${grant} '' --from-key`
+function permissionDenied(endpoint: Endpoint, settings: ClusterSettings, method: string): AppError {
+  const message = /Range|Watch/.test(method)
+    ? `${deniedReadText(endpoint, settings)}. ${deniedReadAdvice(endpoint, settings)}`
+    : deniedCallText(endpoint, settings, method)
   return new AppError('PERMISSION_DENIED', message)
 }

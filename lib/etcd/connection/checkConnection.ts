@@ -1,6 +1,6 @@
 import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
-import { adviceFor } from '../../config/clusters/settingNames'
+import { settingNames } from '../../config/clusters/settingNames'
 import type { ClusterSettings } from '../../config/settings'
 import { connectionSteps } from '../../contract/api/constants'
 import { type Clock, systemClock } from '../../core/clock'
@@ -10,6 +10,8 @@ import { linearizableRead } from '../reads/linearizableRead'
 import { type Endpoint, parseEndpoint } from './endpoint'
 import { codeOf, connectFailure, securityFailure } from './failureProbe'
 import { connectMember, type MemberConnection, withMember } from './memberConnection'
+import { deniedReadAdvice, deniedReadText } from './permissionAdvice'
+import { readablePrefixes } from './readablePrefixes'
 
 type ConnectionStep = (typeof connectionSteps)[number]
 
@@ -20,12 +22,14 @@ interface CheckedStep {
   readonly detail: string
   /** How to fix a failure. Null if the detail already explains it, or no remedy is known. */
   readonly remedy: string | null
+  /** The prefixes that the user may read, if those that were asked for are not readable. */
+  readonly readablePrefixes?: string[]
 }
 
-type Outcome = Pick<CheckedStep, 'outcome' | 'detail'> & { readonly remedy?: string | null }
+type Outcome = Pick<CheckedStep, 'outcome' | 'detail' | 'readablePrefixes'> & { readonly remedy?: string | null }
 
 /** Remedies for network and TLS failures, matched against the error code and message. */
-const remedies: readonly [RegExp, string][] = [
+const remediesFor = ({ origin, tls }: ClusterSettings): [RegExp, string][] => [
   [
     /ENOTFOUND|EAI_AGAIN/,
     'Check the spelling of the host name and the DNS configuration of the machine that runs etcdscope.',
@@ -37,7 +41,7 @@ const remedies: readonly [RegExp, string][] = [
   ],
   [
     /SELF_SIGNED|UNABLE_TO|DEPTH_ZERO|CERT_SIGNATURE/,
-    'Set ETCDCTL_CACERT to the CA that signed the server certificate. With kubeadm, use /etc/kubernetes/pki/etcd/ca.crt.',
+    `${tls?.ca ? 'Use' : `Set ${settingNames(origin, 'caFile')} to`} the CA that signed the server certificate. With kubeadm, use /etc/kubernetes/pki/etcd/ca.crt.`,
   ],
   [
     /ALTNAME/,
@@ -118,22 +122,21 @@ async function checkEndpoint(
   const endpoint = parseEndpoint(endpointUrl)
   const connection = connectMember(endpointUrl, settings, clock)
   const checks: Readonly<Record<ConnectionStep, () => Promise<Outcome>>> = {
-    name: () => checkName(endpoint, clock),
-    tcp: async () => outcomeOf(await connectFailure(endpoint, clock), `${endpoint.authority} accepts connections`),
+    name: () => checkName(endpoint, settings, clock),
+    tcp: async () =>
+      outcomeOf(await connectFailure(endpoint, clock), `${endpoint.authority} accepts connections`, settings),
     tls: () => checkTls(endpoint, settings, clock),
     'sign-in': () => checkSignIn(connection, settings),
-    permission: () => checkPermission(connection, settings),
+    permission: () => checkPermission(endpoint, connection, settings),
     cluster: checkCluster,
-    version: () => checkVersion(connection),
+    version: () => checkVersion(connection, settings),
   }
   const checked: CheckedStep[] = []
-  const { origin } = settings
   try {
     for (const step of connectionSteps) {
       const isTried = checked.every(({ outcome }) => outcome !== 'failed')
       const found: Outcome = isTried ? await checks[step]() : { outcome: 'not-tried', detail: '' }
-      const { outcome, detail, remedy = null } = found
-      checked.push({ step, outcome, detail: adviceFor(origin, detail), remedy: remedy && adviceFor(origin, remedy) })
+      checked.push({ step, ...found, remedy: found.remedy ?? null })
     }
   } finally {
     connection.close()
@@ -141,7 +144,7 @@ async function checkEndpoint(
   return checked
 }
 
-async function checkName({ host }: Endpoint, clock: Clock): Promise<Outcome> {
+async function checkName({ host }: Endpoint, settings: ClusterSettings, clock: Clock): Promise<Outcome> {
   if (isIP(host) !== 0) return { outcome: 'not-needed', detail: `${host} is an IP address` }
   const finished = new AbortController()
   try {
@@ -151,37 +154,52 @@ async function checkName({ host }: Endpoint, clock: Clock): Promise<Outcome> {
     const found = await Promise.race([lookup(host, { all: true }), slow])
     return { outcome: 'passed', detail: `${host} resolves to ${found.map(({ address }) => address).join(', ')}` }
   } catch (error) {
-    return failed(new AppError('UNREACHABLE', `The host name ${host} cannot be resolved.`, { cause: error }))
+    return failed(new AppError('UNREACHABLE', `The host name ${host} cannot be resolved.`, { cause: error }), settings)
   } finally {
     finished.abort()
   }
 }
 
-async function checkTls(endpoint: Endpoint, { tls }: ClusterSettings, clock: Clock): Promise<Outcome> {
-  const failure = await securityFailure(endpoint, tls, clock)
+async function checkTls(endpoint: Endpoint, settings: ClusterSettings, clock: Clock): Promise<Outcome> {
+  const { tls } = settings
+  const failure = await securityFailure(endpoint, settings, clock)
   if (failure === null && !endpoint.secure) return { outcome: 'not-needed', detail: 'The endpoint does not use TLS' }
   const verified = tls?.insecureSkipVerify === true ? 'is not verified (verification is disabled)' : 'is valid'
   const accepted = tls?.cert ? ', and the client certificate was accepted' : ''
-  return outcomeOf(failure, `The server certificate ${verified}${accepted}`)
+  return outcomeOf(failure, `The server certificate ${verified}${accepted}`, settings)
 }
 
 const readRanges = (connection: MemberConnection) =>
   Promise.all(connection.ranges.map((range) => connection.range({ ...range, limit: 1n, keysOnly: true })))
 
-async function checkSignIn(connection: MemberConnection, { auth }: ClusterSettings): Promise<Outcome> {
+async function checkSignIn(connection: MemberConnection, settings: ClusterSettings): Promise<Outcome> {
+  const { auth } = settings
   const failure = await failureOf(readRanges(connection))
-  if (failure !== null && failure.code !== 'PERMISSION_DENIED') return failed(failure)
+  if (failure !== null && failure.code !== 'PERMISSION_DENIED') return failed(failure, settings)
   return auth === null
     ? { outcome: 'not-needed', detail: 'No password is required' }
     : { outcome: 'passed', detail: `Authenticated as ${auth.user}` }
 }
 
-async function checkPermission(connection: MemberConnection, { scope }: ClusterSettings): Promise<Outcome> {
+async function checkPermission(
+  endpoint: Endpoint,
+  connection: MemberConnection,
+  settings: ClusterSettings,
+): Promise<Outcome> {
+  const { scope, auth } = settings
   const keys = scope?.include.length ? `The keys under ${scope.include.join(', ')}` : 'All keys'
-  return outcomeOf(await failureOf(readRanges(connection)), `${keys} are readable`)
+  const failure = await failureOf(readRanges(connection))
+  if (failure?.code !== 'PERMISSION_DENIED') return outcomeOf(failure, `${keys} are readable`, settings)
+  const readable = auth === null ? [] : await readablePrefixes(connection, auth.user)
+  return {
+    outcome: 'failed',
+    detail: deniedReadText(endpoint, settings),
+    remedy: deniedReadAdvice(endpoint, settings, readable),
+    ...(readable.length > 0 && { readablePrefixes: readable }),
+  }
 }
 
-async function checkVersion(connection: MemberConnection): Promise<Outcome> {
+async function checkVersion(connection: MemberConnection, settings: ClusterSettings): Promise<Outcome> {
   try {
     const { version } = await connection.status()
     return { outcome: 'passed', detail: `etcd ${version}` }
@@ -190,7 +208,7 @@ async function checkVersion(connection: MemberConnection): Promise<Outcome> {
     if (error instanceof AppError && error.code === 'PERMISSION_DENIED') {
       return { outcome: 'not-needed', detail: 'Reading the version requires the root role' }
     }
-    return failed(error)
+    return failed(error, settings)
   }
 }
 
@@ -204,12 +222,12 @@ async function failureOf(call: Promise<unknown>): Promise<AppError | null> {
   }
 }
 
-const outcomeOf = (failure: AppError | null, passed: string): Outcome =>
-  failure === null ? { outcome: 'passed', detail: passed } : failed(failure)
+const outcomeOf = (failure: AppError | null, passed: string, settings: ClusterSettings): Outcome =>
+  failure === null ? { outcome: 'passed', detail: passed } : failed(failure, settings)
 
-function failed(error: unknown): Outcome {
+function failed(error: unknown, settings: ClusterSettings): Outcome {
   const cause = error instanceof Error && error.cause instanceof Error ? error.cause : null
   const causeText = cause === null ? '' : `${codeOf(cause)} ${cause.message}`
-  const remedy = remedies.find(([pattern]) => pattern.test(causeText))?.[1] ?? null
+  const remedy = remediesFor(settings).find(([pattern]) => pattern.test(causeText))?.[1] ?? null
   return { outcome: 'failed', detail: errorMessage(error).replace(/\.$/, ''), remedy }
 }

@@ -1,17 +1,18 @@
 import { ChannelCredentials, type ChannelOptions } from '@grpc/grpc-js'
-import type { TlsSettings } from '../../config/settings'
+import { settingNames } from '../../config/clusters/settingNames'
+import type { ClusterSettings } from '../../config/settings'
 import { AppError } from '../../core/errors'
 import { grpcCredentials } from '../../core/outbound/grpcCredentials'
 import { flowControlWindowBytes, keepaliveIntervalMs, keepaliveTimeoutMs, receiveLimitBytes } from '../limits'
 import type { Endpoint } from './endpoint'
 
 /** Throws BAD_SETTING if the certificate, key or CA is not valid. */
-export function channelCredentials(endpoint: Endpoint, tls: TlsSettings | null): ChannelCredentials {
+export function channelCredentials(endpoint: Endpoint, { tls, origin }: ClusterSettings): ChannelCredentials {
   if (!endpoint.secure) return ChannelCredentials.createInsecure()
   const cert = tls?.cert ?? null
   const key = tls?.key ?? null
   if ((cert === null) !== (key === null)) {
-    const message = 'A client certificate requires a private key. Set both ETCDCTL_CERT and ETCDCTL_KEY.'
+    const message = `A client certificate and its private key are both required. Set ${settingNames(origin, cert ? 'keyFile' : 'certFile')}.`
     throw new AppError('BAD_SETTING', message, { subject: cert ? 'ETCDCTL_KEY' : 'ETCDCTL_CERT' })
   }
   try {

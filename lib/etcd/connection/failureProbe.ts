@@ -1,5 +1,6 @@
 import { connect as connectTcp, type Socket } from 'node:net'
 import { connect as connectTls, type TLSSocket } from 'node:tls'
+import { type SettingsOrigin, settingNames } from '../../config/clusters/settingNames'
 import type { TlsSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
 import { AppError } from '../../core/errors'
@@ -12,14 +13,21 @@ import type { Endpoint } from './endpoint'
 // gRPC reports UNAVAILABLE for a wrong CA, a wrong host name, a missing client certificate and plain HTTP alike.
 // These probes open a separate socket to the endpoint to find out which one applies.
 
+export interface Probed {
+  readonly tls: TlsSettings | null
+  readonly origin?: SettingsOrigin | undefined
+}
+/** The setting that has the URL. */
+type UrlSetting = 'endpoints' | 'metricsUrls'
+
 /** Returns why a connection fails, or null if it succeeds. Error messages tell the user to correct `setting`. */
 export async function probeFailure(
   endpoint: Endpoint,
-  tls: TlsSettings | null,
+  probed: Probed,
   clock: Clock,
-  setting: 'ETCDCTL_ENDPOINTS' | 'metricsUrls' = 'ETCDCTL_ENDPOINTS',
+  urlSetting: UrlSetting = 'endpoints',
 ): Promise<AppError | null> {
-  return (await connectFailure(endpoint, clock)) ?? (await securityFailure(endpoint, tls, clock, setting))
+  return (await connectFailure(endpoint, clock)) ?? (await securityFailure(endpoint, probed, clock, urlSetting))
 }
 
 /** Returns why a TCP connection fails, or null if it succeeds. */
@@ -32,16 +40,17 @@ export async function connectFailure(endpoint: Endpoint, clock: Clock): Promise<
 /** Returns why the TLS settings or the URL's scheme do not match the server, or null if they do. */
 export async function securityFailure(
   endpoint: Endpoint,
-  tls: TlsSettings | null,
+  probed: Probed,
   clock: Clock,
-  setting: 'ETCDCTL_ENDPOINTS' | 'metricsUrls' = 'ETCDCTL_ENDPOINTS',
+  urlSetting: UrlSetting = 'endpoints',
 ): Promise<AppError | null> {
-  const error = await tlsFailure(endpoint, endpoint.secure ? tls : null, clock)
+  const setting = settingNames(probed.origin, urlSetting)
+  const error = await tlsFailure(endpoint, endpoint.secure ? probed.tls : null, clock)
   if (endpoint.secure) {
     if (error && /ECONNRESET|EPIPE/.test(codeOf(error)) && (await servesPlainHttp(endpoint, clock))) {
       return new AppError('TLS', plainHttpMessage(endpoint, setting))
     }
-    return error && (localValidityError(error, tls, clock.nowMs()) ?? tlsError(endpoint, error, setting))
+    return error && (localValidityError(error, probed, clock.nowMs()) ?? tlsError(endpoint, error, probed, setting))
   }
   // The URL uses http://. That is the wrong scheme if the server responds to a TLS handshake.
   return error === null || isCertificateProblem(codeOf(error))
@@ -143,28 +152,29 @@ function isCertificateProblem(code: string): boolean {
 }
 
 /** TLS errors do not say which certificate is out of date, so the configured files are checked first. */
-function localValidityError(error: Error, tls: TlsSettings | null, nowMs: number): AppError | null {
+function localValidityError(error: Error, { tls, origin }: Probed, nowMs: number): AppError | null {
   const [client] = parseCertificates(tls?.cert)
   const trusted = parseCertificates(tls?.ca)
   const code = codeOf(error)
   const invalid = (problem: string, atMs: number) => new AppError('TLS', `${problem} ${new Date(atMs).toISOString()}.`)
   if (code === 'CERT_HAS_EXPIRED' && trusted.length > 0) {
     const lastMs = Math.max(...trusted.map(expiryMs))
-    return lastMs < nowMs ? invalid('The CA certificate (ETCDCTL_CACERT) expired at', lastMs) : null
+    return lastMs < nowMs ? invalid(`The CA certificate (${settingNames(origin, 'caFile')}) expired at`, lastMs) : null
   }
   if (client === undefined || !/ALERT|ECONNRESET|EPIPE/.test(code)) return null
-  const subject = "etcdscope's client certificate (ETCDCTL_CERT)"
+  const subject = `etcdscope's client certificate (${settingNames(origin, 'certFile')})`
   if (expiryMs(client) < nowMs) return invalid(`${subject} expired at`, expiryMs(client))
   const validFromMs = Date.parse(client.validFrom)
   return validFromMs > nowMs ? invalid(`${subject} is not valid before`, validFromMs) : null
 }
 
-function tlsError(endpoint: Endpoint, error: Error, setting: string): AppError {
+function tlsError(endpoint: Endpoint, error: Error, { tls, origin }: Probed, setting: string): AppError {
   const at = endpoint.authority
   const code = codeOf(error)
   const text = `${code} ${error.message}`
+  const clientSettings = settingNames(origin, 'certFile', 'keyFile')
   const message = caProblems.has(code)
-    ? `The certificate of ${at} is not signed by the configured CA (ETCDCTL_CACERT).`
+    ? `The certificate of ${at} is not signed by ${tls?.ca ? 'the configured' : 'a trusted'} CA (${settingNames(origin, 'caFile')}).`
     : code === 'CERT_HAS_EXPIRED'
       ? `The certificate of ${at} has expired.`
       : code === 'CERT_NOT_YET_VALID'
@@ -172,7 +182,7 @@ function tlsError(endpoint: Endpoint, error: Error, setting: string): AppError {
         : code === 'ERR_TLS_CERT_ALTNAME_INVALID'
           ? `The certificate of ${at} does not match the host name: ${error.message.replace(/\.$/, '')}.`
           : /ALERT|HANDSHAKE_FAILURE|CERTIFICATE_REQUIRED|BAD_CERTIFICATE|alert (bad|unknown|certificate)/i.test(text)
-            ? `${at} requires a client certificate signed by a CA that it trusts (ETCDCTL_CERT, ETCDCTL_KEY).`
+            ? `${at} ${tls?.cert ? 'rejects the client certificate. It needs one that is' : 'requires a client certificate'} signed by a CA that it trusts (${clientSettings}).`
             : /WRONG_VERSION_NUMBER|packet length too long/i.test(text)
               ? plainHttpMessage(endpoint, setting)
               : null

@@ -82,7 +82,7 @@ export function connectMember(
   clock: Clock = systemClock,
 ): MemberConnection {
   const endpoint = parseEndpoint(endpointUrl)
-  const credentials = channelCredentials(endpoint, settings.tls)
+  const credentials = channelCredentials(endpoint, settings)
   const destroySockets = trackSockets(credentials)
   const client = new Client(endpoint.authority, credentials, channelOptions)
   const auth = settings.auth

@@ -2,13 +2,14 @@ import { type Agent, request as requestHttp } from 'node:http'
 import { request as requestHttps } from 'node:https'
 import { isIP } from 'node:net'
 import { checkServerIdentity, type PeerCertificate, type SecureContextOptions } from 'node:tls'
+import { type SettingsOrigin, settingNames } from '../../config/clusters/settingNames'
 import type { TlsSettings } from '../../config/settings'
 import { type Clock, startTimer, systemClock } from '../../core/clock'
 import { AppError } from '../../core/errors'
 import { secureContextOf } from '../../core/outbound/secureContext'
 import { linkedAbort } from '../../core/time/linkedAbort'
 import { type Endpoint, parseEndpoint } from '../connection/endpoint'
-import { codeOf, probeFailure, socketError } from '../connection/failureProbe'
+import { codeOf, type Probed, probeFailure, socketError } from '../connection/failureProbe'
 import { callDeadlineMs, metricsTextLimitBytes } from '../limits'
 import { type MetricFamily, parseMetricsText } from './metricsText'
 
@@ -20,6 +21,8 @@ export interface ScrapeOptions {
   /** In these families, series with the value 0 are omitted. */
   readonly sparse?: ReadonlySet<string>
   readonly clock?: Clock
+  /** Decides which settings an error names. */
+  readonly origin?: SettingsOrigin | undefined
   /** Keeps the connection open. Without it, the scrape uses a new connection. */
   readonly agent?: Agent | undefined
   /** Receives the time in the response's Date header, which is rounded down to a second. */
@@ -30,7 +33,15 @@ export interface ScrapeOptions {
 export async function scrapeMetrics(
   baseUrl: string,
   tls: TlsSettings | null,
-  { deadlineMs = callDeadlineMs, signal, wanted = null, sparse, clock = systemClock, ...request }: ScrapeOptions = {},
+  {
+    deadlineMs = callDeadlineMs,
+    signal,
+    wanted = null,
+    sparse,
+    clock = systemClock,
+    origin,
+    ...request
+  }: ScrapeOptions = {},
 ): Promise<MetricFamily[]> {
   const endpoint = parseEndpoint(baseUrl)
   const late = linkedAbort(signal)
@@ -51,16 +62,16 @@ export async function scrapeMetrics(
       const message = `No metrics from ${endpoint.authority} within ${deadlineMs / 1000} s.`
       throw new AppError('UNREACHABLE', message, { cause: error })
     }
-    throw await explain(endpoint, tls, error, clock)
+    throw await explain(endpoint, { tls, origin }, error, clock)
   } finally {
     cancelDeadline()
     late.release()
   }
 }
 
-async function explain(endpoint: Endpoint, tls: TlsSettings | null, error: unknown, clock: Clock): Promise<AppError> {
+async function explain(endpoint: Endpoint, probed: Probed, error: unknown, clock: Clock): Promise<AppError> {
   const cause = error instanceof Error ? error : new Error(String(error))
-  const found = await probeFailure(endpoint, tls, clock, 'metricsUrls')
+  const found = await probeFailure(endpoint, probed, clock, 'metricsUrls')
   if (found) return found
   const { authority: at } = endpoint
   // With --listen-client-http-urls, the client port serves only gRPC. An HTTP/1 request then fails with a parse error
@@ -69,7 +80,7 @@ async function explain(endpoint: Endpoint, tls: TlsSettings | null, error: unkno
   if (isGrpcOnly || cause instanceof HttpStatusError) {
     const what =
       cause instanceof HttpStatusError ? `returned HTTP status ${cause.status} for /metrics` : 'serves only gRPC'
-    const message = `${at} ${what}. Set metricsUrls or --metrics-urls to the URL in etcd's --listen-client-http-urls or --listen-metrics-urls.`
+    const message = `${at} ${what}. Set ${settingNames(probed.origin, 'metricsUrls')} to the URL in etcd's --listen-client-http-urls or --listen-metrics-urls.`
     return new AppError('UNREACHABLE', message, { subject: 'metricsUrls', cause })
   }
   const message = `The metrics of ${at} could not be read: ${cause.message}.`

@@ -7,11 +7,13 @@ import type { KubeContext } from '../../config/clusters/mergedKubeconfig'
 import type { Environment } from '../../config/environment'
 import type { ConfigCluster } from '../../config/schema/clusterSchema'
 import type { ConnectResponse } from '../../contract'
+import { scopeText } from '../../core/cluster/recordingScope'
 import { badRequest } from '../../core/errors'
+import { clusterOfEntry, type EntryOptions } from './clusterOfEntry'
 import { findEtcdSources } from './findEtcdSources'
 import { readSaved, savedWithContext, writeSaved } from './savedFile'
 import { requestSignIn } from './signInRequests'
-import { clusterOfEntry, type EntryOptions, testConnection } from './testConnection'
+import { testConnection } from './testConnection'
 
 export interface ConnectOptions extends EntryOptions {
   /** The default is derived from the context. */
@@ -34,15 +36,16 @@ export async function connectCluster(
   const { dataDir, env, isManaged } = options
   const saved = isManaged ? [] : readSaved(dataDir)
   const name = chooseName(wanted, saved, options)
-  const cluster = clusterOfEntry({ name, ...wanted }, options)
+  // Connecting again keeps what the user has added to the entry, such as redaction rules.
+  const { tls: _tls, auth: _auth, endpoints: _endpoints, ...kept } = saved.find((one) => one.name === name) ?? { name }
+  const scoped = (kept.scope || wanted.scope) && { scope: { ...kept.scope, ...wanted.scope } }
+  const cluster = clusterOfEntry({ name, ...wanted, ...scoped }, options)
   const { failures, context } = await testConnection(cluster, options.terminal)
   await requestSignIn(dataDir)
   const { kubernetes, endpoints, metricsUrls } = cluster
   const isDirect = endpoints.length > 0
   const sources = kubernetes && !isDirect && !options.apiOnly ? await findEtcdSources(kubernetes, metricsUrls) : null
-  // Connecting again keeps what the user has added to the entry, such as redaction rules.
-  const { tls: _tls, auth: _auth, endpoints: _endpoints, ...kept } = saved.find((one) => one.name === name) ?? { name }
-  const entry: ConfigCluster = { ...{ name }, ...sources?.settings, ...kept, ...wanted }
+  const entry: ConfigCluster = { ...{ name }, ...sources?.settings, ...kept, ...wanted, ...scoped }
   if (kubernetes) entry.kubernetes = { ...kept.kubernetes, ...wanted.kubernetes }
   // Another context can be another cluster, and commands must not go to the previous one.
   if (entry.kubernetes?.context !== kept.kubernetes?.context) delete entry.commandContext
@@ -54,9 +57,10 @@ export async function connectCluster(
   const data = ['history', isDirect ? 'members' : 'workloads', ...(sources?.found ?? [])]
   if (entry.audit?.logFile) data.push('audit log')
   const auth = entry.auth?.password === undefined ? entry.auth : { user: entry.auth.user, passwordEnv: 'ETCD_PASSWORD' }
+  const limit = cluster.scope ? ` The scope is ${scopeText(cluster.scope)}.` : ''
   return {
     name,
-    summary: `Connected to ${name} (${sources?.distribution ?? (isDirect ? 'etcd' : 'Kubernetes')}): ${data.join(', ')}.`,
+    summary: `Connected to ${name} (${sources?.distribution ?? (isDirect ? 'etcd' : 'Kubernetes')}): ${data.join(', ')}.${limit}`,
     notes: [...failures, ...(sources?.notes ?? []), ...environmentNotes(context, env)],
     snippet: isManaged ? stringify({ clusters: [{ ...entry, auth }] }) : null,
   }

@@ -1,9 +1,6 @@
 import type { PluginContext } from '../../apiserver'
 import { checkApiServer } from '../../collector/apiserver/checkApiServer'
-import { configClusters } from '../../config/clusters/configClusters'
 import { readKubeContext } from '../../config/clusters/mergedKubeconfig'
-import type { Environment } from '../../config/environment'
-import type { ConfigCluster } from '../../config/schema/clusterSchema'
 import type { ClusterSettings } from '../../config/settings'
 import { systemClock } from '../../core/clock'
 import { AppError } from '../../core/errors'
@@ -11,23 +8,6 @@ import { checkEndpoints } from '../../etcd'
 import { connectionStepLabels } from '../../format/connectionStepLabels'
 
 /** Tests a connection that a user has just described. */
-
-export interface EntryOptions {
-  readonly env: Environment
-  /** Maps the key of a setting to the flag or field that set it, for errors. */
-  readonly subjectOf: (key: string) => string
-  readonly origin: 'flags' | 'form'
-}
-
-export function clusterOfEntry(entry: ConfigCluster, { env, subjectOf, origin }: EntryOptions): ClusterSettings {
-  const config = {
-    content: { clusters: [entry] },
-    where: (path: readonly PropertyKey[]) => subjectOf(path.findLast((key) => typeof key === 'string') ?? ''),
-  }
-  const [cluster] = configClusters(config, { env, folder: process.cwd() })
-  if (cluster === undefined) throw new AppError('INTERNAL', 'The settings define no cluster.')
-  return { ...cluster, origin }
-}
 
 /** Rejects with the step that failed and its fix if no endpoint works. Otherwise, it returns the failures of the others. */
 export async function testConnection(cluster: ClusterSettings, terminal: PluginContext['terminal']) {

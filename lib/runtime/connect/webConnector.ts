@@ -5,6 +5,7 @@ import { AppError, badRequest, errorMessage } from '../../core/errors'
 import type { Connector } from '../../query/common/scope'
 import type { StoreReader } from '../../store'
 import type { Configuration } from '../configuration'
+import { entryOfForm, fieldOfSetting, formError } from './formEntry'
 import { localContexts } from './localContexts'
 
 const [pollMs, maxPolls] = [100, 100]
@@ -33,28 +34,27 @@ export function webConnector(
         return { items: [], problem: errorMessage(error) }
       }
     },
-    async connect({ name, context, endpoints, user, password }) {
+    async connect({ name, context, ...form }) {
       const { dataDir, clusters, role } = configuration.settings
       if (readFlag(env, 'ETCDSCOPE_DEMO'))
         throw badRequest('context', 'Start etcdscope without ETCDSCOPE_DEMO to connect a cluster.')
-      if (!context === !endpoints) throw badRequest('endpoints', 'Set either a context or endpoints.')
+      if (!context === !form.endpoints) throw badRequest('endpoints', 'Set either a context or endpoints.')
       if (clusters.some((one) => one.name === name)) throw badRequest('name', `The name ${name} is already in use.`)
-      const wanted = context
-        ? { kubernetes: kubernetesOf(context) }
-        : { endpoints: [endpoints ?? ''], ...(user && { auth: { user, password: password || undefined } }) }
+      if (context && form.include) throw badRequest('include', 'Key prefixes need endpoints.')
+      const wanted = context ? { kubernetes: kubernetesOf(context) } : entryOfForm(form)
       const { connectCluster } = await import('./connectCluster')
       const result = await connectCluster(wanted, {
         name,
         dataDir,
         env,
-        subjectOf: String,
+        subjectOf: fieldOfSetting,
         origin: 'form',
         taken: clusters.map((one) => one.name),
         // In the web role, the collector may have another data directory.
         isManaged: configuration.status.file !== null || role === 'web',
       }).catch((error: unknown) => {
         // A failed test is a problem with the request, not an outage of this server.
-        throw error instanceof AppError ? badRequest(error.subject ?? 'context', error.message) : error
+        throw error instanceof AppError ? formError(error, 'context') : error
       })
       if (result.snippet !== null) return result
       await configuration.reload()

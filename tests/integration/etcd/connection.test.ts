@@ -261,12 +261,12 @@ describe('TLS', () => {
     [
       'a missing CA',
       () => clusterSettings(cluster.endpoints, { tls: clientTls(cluster, { ca: null }) }),
-      /is not signed by the configured CA/,
+      /is not signed by a trusted CA/,
     ],
     [
       'a missing client certificate',
       () => clusterSettings(cluster.endpoints, { tls: clientTls(cluster, { cert: null, key: null }) }),
-      /requires a client certificate signed by a CA that it trusts \(ETCDCTL_CERT, ETCDCTL_KEY\)\.$/,
+      /requires a client certificate signed by a CA that it trusts \(ETCDCTL_CERT and ETCDCTL_KEY\)\.$/,
     ],
     [
       'a host name mismatch',
@@ -276,7 +276,7 @@ describe('TLS', () => {
     [
       'an http URL for a TLS endpoint',
       () => clusterSettings([`http://127.0.0.1:${portOf(cluster)}`]),
-      /^127\.0\.0\.1:\d+ requires TLS\. Use https:\/\/ in (ETCDCTL_ENDPOINTS|metricsUrls)\.$/,
+      /^127\.0\.0\.1:\d+ requires TLS\. Use https:\/\/ in (ETCDCTL_ENDPOINTS|metricsUrls of a configuration file)\.$/,
     ],
   ])('reports %s for calls, scrapes and watches', async (_, settingsOf, pattern) => {
     const settings = settingsOf()

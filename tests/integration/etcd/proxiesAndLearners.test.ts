@@ -130,11 +130,11 @@ describe('endpoints that serve only some requests', () => {
       const cluster = await start({ version: '3.5', httpUrl, ...(tls ? { tls } : {}) })
       const given = tls ? clientTls(cluster) : null
       await expect(scrapeMetrics(cluster.endpoints[0] ?? '', given)).rejects.toThrow(
-        /serves only gRPC\. Set metricsUrls or --metrics-urls to the URL in etcd's --listen-client-http-urls /,
+        /serves only gRPC\. Set metricsUrls of a configuration file to the URL in etcd's --listen-client-http-urls /,
       )
       expect((await scrapeMetrics(httpUrl, given)).length).toBeGreaterThan(50)
       await expect(scrapeMetrics(httpUrl.replace('http:', 'https:'), given)).rejects.toThrow(
-        /does not use TLS\. Use http:\/\/ in metricsUrls\.$/,
+        /does not use TLS\. Use http:\/\/ in metricsUrls of a configuration file\.$/,
       )
     },
   )

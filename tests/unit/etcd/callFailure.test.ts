@@ -25,7 +25,7 @@ describe('explainFailure', () => {
       'etcdserver: permission denied',
       'Range',
       'PERMISSION_DENIED',
-      "User ann lacks permission to read all keys on 10.0.4.13:2379. To record only the permitted prefixes, list them in scope.include or ETCDSCOPE_INCLUDE. To grant it to one of the user's roles, run: env -u ETCDCTL_ENDPOINTS etcdctl --endpoints=http://10.0.4.13:2379 role grant-permission ROLE read '' --from-key",
+      "User ann lacks permission to read all keys on 10.0.4.13:2379. To record only the permitted prefixes, list them in ETCDSCOPE_INCLUDE. To let a role of the user read all keys, run: env -u ETCDCTL_ENDPOINTS etcdctl --endpoints=http://10.0.4.13:2379 role grant-permission ROLE read '' --from-key",
     ],
     [
       status.PERMISSION_DENIED,

@@ -24,9 +24,10 @@ const fields = [
   { name: 'caFile', label: 'CA certificate', hint: 'A path on the machine that runs etcdscope' },
   { name: 'certFile', label: 'Client certificate', hint: 'Only if etcd requires it' },
   { name: 'keyFile', label: 'Client key', hint: 'The key of the client certificate' },
+  { name: 'include', label: 'Key prefixes', hint: 'Only to record a part of the keys, for example /team/, /shared/' },
 ] as const
 type Draft = Readonly<Record<(typeof fields)[number]['name'], string>>
-const empty: Draft = { endpoints: '', user: '', password: '', caFile: '', certFile: '', keyFile: '' }
+const empty: Draft = { endpoints: '', user: '', password: '', caFile: '', certFile: '', keyFile: '', include: '' }
 
 /** Tests a connection step by step, and says how to fix the step that failed. */
 export function ConnectScreen() {
@@ -39,8 +40,8 @@ export function ConnectScreen() {
     event.preventDefault()
     check.mutate(draft)
   }
-  const addEndpoints = (urls: readonly string[]) => {
-    const next = { ...draft, endpoints: [check.variables?.endpoints, ...urls].join(',') }
+  const testWith = (change: Partial<Draft>) => {
+    const next = { ...draft, ...change }
     setDraft(next)
     check.mutate(next)
   }
@@ -102,7 +103,8 @@ export function ConnectScreen() {
             <ConnectionOutcome
               result={check.data}
               draft={check.variables?.cluster === undefined ? (check.variables ?? null) : null}
-              onAdd={addEndpoints}
+              onAdd={(urls) => testWith({ endpoints: [check.variables?.endpoints, ...urls].join(',') })}
+              onLimit={(prefixes) => testWith({ include: prefixes.join(', ') })}
             />
           )}
         </Panel>

@@ -4,6 +4,7 @@ import { CopyButton } from '@/app/_ui/CopyButton'
 import { useConnect } from '@/app/_ui/frame/ContextPicker'
 import { StatusMark, type StatusTone } from '@/app/_ui/StatusMark'
 import { TextField } from '@/app/_ui/TextField'
+import { WithCode } from '@/app/_ui/WithCode'
 import type { ConnectionInput, ConnectionResponse } from '@/lib/contract'
 import { connectionStepLabels } from '@/lib/format/connectionStepLabels'
 import { connectCommand, summarizeConnectionTest } from './prepareConnection'
@@ -20,12 +21,16 @@ interface OutcomeProps {
   /** What was tested. Null for a cluster that is already configured. */
   readonly draft?: ConnectionInput | null
   readonly onAdd?: (endpoints: readonly string[]) => void
+  readonly onLimit?: (prefixes: readonly string[]) => void
 }
 
 /** Shows the result of a connection test, and how to fix a step that failed. */
-export function ConnectionOutcome({ result, draft = null, onAdd }: OutcomeProps) {
+export function ConnectionOutcome({ result, draft = null, onAdd, onLimit }: OutcomeProps) {
   const [showsAll, setShowsAll] = useState(false)
   const { works, sentence } = summarizeConnectionTest(result)
+  const readable = result.endpoints
+    .flatMap(({ steps }) => steps)
+    .find((step) => step.readablePrefixes)?.readablePrefixes
   return (
     <div className="connect-outcome">
       <p role="status">
@@ -47,6 +52,16 @@ export function ConnectionOutcome({ result, draft = null, onAdd }: OutcomeProps)
           </Button>
         </section>
       )}
+      {draft !== null && readable !== undefined && (
+        <section aria-label="Readable prefixes">
+          <p>
+            This user may read the keys under <span className="mono">{readable.join(', ')}</span>.
+          </p>
+          <Button icon="check" onClick={() => onLimit?.(readable)}>
+            Test with only these prefixes
+          </Button>
+        </section>
+      )}
       {[...result.endpoints, ...(result.prometheus ? [result.prometheus] : [])]
         .map(({ endpoint, steps }) => ({
           endpoint,
@@ -63,7 +78,11 @@ export function ConnectionOutcome({ result, draft = null, onAdd }: OutcomeProps)
                   <b>{connectionStepLabels[step]}</b>
                   <span>
                     {outcome === 'not-tried' ? 'skipped' : detail}
-                    {remedy !== null && <small>{remedy}</small>}
+                    {remedy !== null && (
+                      <small>
+                        <WithCode text={remedy} />
+                      </small>
+                    )}
                   </span>
                 </li>
               ))}
@@ -78,9 +97,14 @@ export function ConnectionOutcome({ result, draft = null, onAdd }: OutcomeProps)
 function RecordForm({ draft }: { draft: ConnectionInput }) {
   const [name, setName] = useState('etcd')
   const { connect, isPending, outcome } = useConnect()
-  const { endpoints, user, password, caFile, certFile, keyFile } = draft
+  const { endpoints, user, password, caFile, certFile, keyFile, include } = draft
   return (
     <section aria-label="Settings" className="form">
+      {include?.trim() && (
+        <p>
+          Only the keys under <span className="mono">{include}</span> will be recorded.
+        </p>
+      )}
       <TextField label="Cluster name" value={name} onText={setName} />
       {caFile || certFile || keyFile ? (
         <div>
@@ -93,7 +117,7 @@ function RecordForm({ draft }: { draft: ConnectionInput }) {
           <Button
             tone="ink"
             disabled={isPending}
-            onClick={() => connect({ name: name.trim(), endpoints, user, password })}
+            onClick={() => connect({ name: name.trim(), endpoints, user, password, include })}
           >
             Record this cluster
           </Button>

@@ -27,6 +27,7 @@ export function connectCommand(name: string, draft: ConnectionInput): string {
     cacert: draft.caFile,
     cert: draft.certFile,
     key: draft.keyFile,
+    include: draft.include,
   }
   const words = Object.entries(flags).flatMap(([flag, value]) => (value ? `--${flag}=${shellQuote(value.trim())}` : []))
   return ['etcdscope connect', ...words].join(' ')

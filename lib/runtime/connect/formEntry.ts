@@ -1,0 +1,48 @@
+import { splitList } from '../../config/clusters/scopeSettings'
+import { isConnectionSetting, settingNames } from '../../config/clusters/settingNames'
+import type { ConfigCluster } from '../../config/schema/clusterSchema'
+import type { ConnectionInput } from '../../contract'
+import { type AppError, badRequest } from '../../core/errors'
+
+/** Reads the connection form. The test and the saved cluster use the same entry, so they cannot differ. */
+
+const fields = ['endpoints', 'user', 'password', 'caFile', 'certFile', 'keyFile', 'include'] as const
+
+/** Maps the key of a setting to the label of its field. */
+export function fieldOfSetting(key: string): string {
+  if (key === 'tls') return settingNames('form', 'caFile').concat(' or ', settingNames('form', 'certFile'))
+  return isConnectionSetting(key) ? settingNames('form', key) : key
+}
+
+/** Attaches an error to the field whose label it names. */
+export function formError({ subject, message }: AppError, otherwise: string): AppError {
+  return badRequest(fields.find((field) => fieldOfSetting(field) === subject) ?? subject ?? otherwise, message)
+}
+
+export function entryOfForm(input: ConnectionInput): Omit<ConfigCluster, 'name'> {
+  if (!input.endpoints?.trim()) throw badRequest('endpoints', 'Enter an endpoint as host:port or a URL.')
+  const tls = {
+    caFile: input.caFile?.trim() || undefined,
+    certFile: input.certFile?.trim() || undefined,
+    keyFile: input.keyFile?.trim() || undefined,
+  }
+  const auth = authOf(input)
+  const include = splitList(input.include ?? '')
+  return {
+    endpoints: [input.endpoints],
+    ...(Object.values(tls).some(Boolean) && { tls }),
+    ...(auth && { auth }),
+    ...(include.length > 0 && { scope: { include } }),
+  }
+}
+
+/** As in etcdctl, the user can be `NAME:PASSWORD` if no password is given. */
+function authOf({ user = '', password }: ConnectionInput): ConfigCluster['auth'] {
+  const written = user.trim()
+  if (written === '' && !password) return undefined
+  if (written === '') throw badRequest('user', 'Enter the user that has this password.')
+  if (password) return { user: written, password }
+  const [, name, inline] = /^([^:]+):(.+)$/s.exec(written) ?? []
+  if (name === undefined) throw badRequest('password', 'Enter the password of this user.')
+  return { user: name, password: inline }
+}
