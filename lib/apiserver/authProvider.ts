@@ -13,7 +13,7 @@ export function oidcTokenOf({ context, user }: KubeContext): string | undefined 
   const token = String(config['id-token'] ?? '').trim()
   if (token !== '' && !hasExpired(token)) return token
   const advice = config['refresh-token']
-    ? `To renew it, run "kubectl version" with ${context.label}. The kubelogin plugin would renew it automatically.`
+    ? `To renew it, run \`kubectl version\` with ${context.label}. The kubelogin plugin would renew it automatically.`
     : 'It has no refresh-token, so sign in again and save the new id-token in that file.'
   const state = token === '' ? 'is missing' : 'has expired'
   throw new AppError('UNAUTHENTICATED', `The auth-provider token of ${user.label} ${state}. ${advice}`)

@@ -145,7 +145,7 @@ async function detectChecksum(file: string, inputPath: string): Promise<boolean>
 async function copyIfUnused(source: string, options: OpenOptions): Promise<string> {
   const inUseError = unsupportedFile(
     source,
-    'is in use by a running etcd. Save a snapshot with etcdctl snapshot save FILE and use that file',
+    'is in use by a running etcd. Save a snapshot with `etcdctl snapshot save FILE` and use that file',
   )
   const before = await stat(source, { bigint: true })
   if (await isLocked(before.ino)) throw inUseError

@@ -65,7 +65,7 @@ export const lackOfSettings = ({ origin, hasKubeconfig }: Facts) =>
     etcd: hasKubeconfig
       ? 'etcd does not show its variables or configuration file, and no spec of a Pod supplied them. Its log can show them.'
       : 'etcd does not show its variables or configuration file. The spec of its Pods (--context) or its log can show them.',
-    apiserver: "The settings are not in the spec of etcd's Pods. Run `etcdscope analyze` on the members' logs.",
+    apiserver: "The settings are not in the spec of etcd's Pods. Run `etcdscope analyze FILE` on the members' logs.",
     files: 'The files do not have the settings that each member logs at its start.',
   })[origin]
 

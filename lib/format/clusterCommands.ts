@@ -46,7 +46,13 @@ export const etcdctlOnlyAt = (endpoints: Argument): Shell => sh`env -u ETCDCTL_E
 
 /** For general advice, in which the reader chooses the member. */
 export const etcdctlAtMember = etcdctlAt(requiredVariable('MEMBER_URL'))
-export const etcdctlAtLeader = etcdctlAt(requiredVariable('LEADER_URL'))
+
+/** A member's ID, or a variable if it is not known. */
+export const memberIdOr = (id: string | null | undefined): string | Shell => id ?? requiredVariable('MEMBER_ID')
+
+/** Only the leader accepts this request. */
+export const moveLeaderCommand = (target: Argument = requiredVariable('NEW_LEADER_ID')): Shell =>
+  sh`${etcdctlAt(requiredVariable('LEADER_URL'))} move-leader ${target}`
 
 const endpointOf = (target: CommandTarget) => target.endpoint ?? requiredVariable(endpointVariable(target))
 
@@ -78,7 +84,7 @@ export const unguarded = (command: string): string =>
 /** Clusters can have members with the same names, so the variables that locate a member get the cluster's name too. */
 export const withClusterVariables = (command: string, cluster: string): string =>
   command.replace(
-    /"\$\{(MEMBER_URL|LEADER_URL|(?:CLIENT_URL|PEER_URL|ADDRESS|NAME)_OF_\w+):\?\}"/g,
+    /"\$\{(MEMBER_URL|LEADER_URL|MEMBER_ID|NEW_LEADER_ID|(?:CLIENT_URL|PEER_URL|ADDRESS|NAME)_OF_\w+):\?\}"/g,
     (_, name: string) => requiredVariable(`${name}_IN_${distinctName(cluster)}`).text,
   )
 

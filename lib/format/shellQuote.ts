@@ -17,7 +17,8 @@ const unprintable = /[\p{Cc}\p{Bidi_Control}\u2028\u2029`]/u
 
 export function shellQuote(word: string): string {
   if (/^[\w./-][\w@%+=:,./-]*$/.test(word)) return word
-  if (!unprintable.test(word)) return `'${word.replaceAll("'", "'\\''")}'`
+  // No quoted word contains `"$`, so a search for a required variable finds only those that `requiredVariable` wrote.
+  if (!unprintable.test(word)) return `'${word.replaceAll("'", "'\\''").replaceAll('"$', `"''$`)}'`
   // dash has no $'…', so that is used only for the final line breaks, which a substitution would drop.
   const body = word.replace(/\n+$/, '')
   const octal = (byte: number) => `\\${byte.toString(8).padStart(3, '0')}`

@@ -3,6 +3,7 @@ import { listText } from '../core/text/listText'
 import { timeOf } from '../core/time/instant'
 import { contains, hullOf, lengthOf, overlaps, widened } from '../core/time/timeSpan'
 import { withClusterVariables } from '../format/clusterCommands'
+import { withVariableHint } from '../format/commandVariables'
 import type { ClusterRef, StoreReader } from '../store/store'
 import type { Analysis } from './analyze'
 import { assess } from './confidence'
@@ -36,7 +37,9 @@ export async function diagnose(
   const causes = await Promise.all(incident.causes.slice(0, maxCauses).map((one) => withWriter(reader, cluster, one)))
   if (causes[0] !== undefined) causes[0] = ledByDifferences(causes[0])
   const named = causes.map((one) => {
-    const [first = '', later = ''] = partsOf(one.nextStep).map((text) => withClusterVariables(text, cluster.name))
+    const [first = '', later = ''] = partsOf(one.nextStep).map((text) =>
+      withVariableHint(withClusterVariables(text, cluster.name)),
+    )
     return { ...one, nextStep: [first, later] as const }
   })
   return diagnosisOf({ ...incident, causes: named }, analysis)

@@ -2,7 +2,7 @@ import type { CauseKind } from '../contract'
 import { compareVersions, minorVersion } from '../core/cluster/serverVersion'
 import { listText } from '../core/text/listText'
 import { comparedSetting } from '../doctor/settings'
-import { etcdctlAtMember } from '../format/clusterCommands'
+import { etcdctlAtMember, memberIdOr } from '../format/clusterCommands'
 import { convincingScore, type DetectorFinding, type Difference, partsOf } from './finding'
 import { linesIn, textOf } from './timeline/logLines'
 import { changeText, isAddress, labelOf, type Reading, settingsOf } from './timeline/memberSettings'
@@ -31,7 +31,7 @@ const produces: readonly (readonly [RegExp, readonly CauseKind[]])[] = [
 const absences = /^(failed-start|restart-loop|quorum-lost|data-loss|member-(down|stopped|crash))$/
 
 function adviceOn(timeline: Timeline, name: string, member: string, now: Reading, usual: Reading): string | null {
-  const id = timeline.historyOf(member)?.memberId
+  const id = memberIdOr(timeline.historyOf(member)?.memberId)
   if (name === 'peerAddress')
     return `Compare the peer URL of ${member} with \`etcdctl member list\`. If they differ, run \`${etcdctlAtMember} member update ${id} --peer-urls=NEW_URL\`, or restore the previous address.`
   if (name === 'clientAddress' && now.urls && now.urls.advertised === usual.urls?.advertised)
@@ -40,7 +40,7 @@ function adviceOn(timeline: Timeline, name: string, member: string, now: Reading
     return `${member} now advertises ${now.urls?.advertised} instead of ${usual.urls?.advertised}. Check that clients and etcdscope use the new address.`
   if (isAddress(name)) return null
   if (name === 'version' && compareVersions(minorVersion(now.text), minorVersion(usual.text)) < 0)
-    return `This is a downgrade. Unless etcdctl's \`downgrade enable\` prepared it, start etcd ${usual.text} on ${member} again.`
+    return `This is a downgrade. Unless it was enabled with etcdctl first, start etcd ${usual.text} on ${member} again.`
   if (name.endsWith('-dir')) return `Undo the change of \`--${name}\` on ${member}, or move its files to the new place.`
   if (name === 'version') return `Check ${member} against the upgrade notes for etcd ${usual.text} and ${now.text}.`
   if (now.value === undefined) return `Check why ${member} has ${name} ${now.text} instead of ${usual.text}.`

@@ -17,6 +17,7 @@ import { withAsOf } from '@/lib/format/heldAlert'
 import { ruleTitle } from '@/lib/format/ruleTitle'
 import { severityTone } from '@/lib/format/severity'
 import { formatRoundedDuration } from '@/lib/format/units'
+import { VariableValues } from '../VariableValues'
 import { AlertActions, AlertLinks } from './AlertActions'
 import { AlertChart } from './AlertChart'
 import { AlertEvidence } from './AlertEvidence'
@@ -38,6 +39,9 @@ export function AlertScreen({ parts: [id = ''] }: ScreenProps) {
     </div>
   )
 }
+
+/** A runbook can have a step that pauses a member, so the reader chooses that member. */
+const subjectOf = ({ labels: { member } }: Alert) => ({ members: member ? [member] : [], pausesMember: true })
 
 function AlertDetails({ alert }: { alert: Alert }) {
   const { nowMs } = useRange()
@@ -87,7 +91,17 @@ function AlertDetails({ alert }: { alert: Alert }) {
           </Panel>
         </div>
         <div className="stack">
-          {runbook !== null && <RunbookPanel runbook={runbook} />}
+          {runbook !== null && (
+            <RunbookPanel runbook={runbook}>
+              {!isResolved && (
+                <VariableValues
+                  cluster={alert.cluster}
+                  advice={runbook.mitigation.join(' ')}
+                  subject={subjectOf(alert)}
+                />
+              )}
+            </RunbookPanel>
+          )}
           <Panel title="Details">
             <dl className="kv">
               <dt>Severity</dt>

@@ -1,3 +1,4 @@
+import type { ReactNode } from 'react'
 import { Panel } from '@/app/_ui/Panel'
 import { WithCode } from '@/app/_ui/WithCode'
 import type { Runbook } from '@/lib/contract'
@@ -7,7 +8,7 @@ function scrollIfLinked(element: HTMLElement | null) {
   if (window.location.hash === '#runbook') element?.scrollIntoView({ block: 'center' })
 }
 
-export function RunbookPanel({ runbook }: { runbook: Runbook }) {
+export function RunbookPanel({ runbook, children }: { runbook: Runbook; children?: ReactNode }) {
   return (
     <Panel title="Runbook">
       <div id="runbook" className="runbook" ref={scrollIfLinked}>
@@ -23,6 +24,7 @@ export function RunbookPanel({ runbook }: { runbook: Runbook }) {
         <Steps steps={runbook.diagnosis} />
         <h3>Mitigation</h3>
         <Steps steps={runbook.mitigation} />
+        {children}
       </div>
     </Panel>
   )

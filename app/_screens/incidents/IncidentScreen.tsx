@@ -93,7 +93,7 @@ function Incident({ cluster, incident }: { cluster: string; incident: IncidentDe
         </p>
       )}
       <div className="incident-diagnosis">
-        <IncidentCauses incident={incident} />
+        <IncidentCauses cluster={cluster} incident={incident} />
         <IncidentFacts incident={incident} />
       </div>
       {hasMembers && <IncidentCharts cluster={cluster} incident={incident} />}

@@ -39,7 +39,7 @@ export const applicationRules: readonly BuiltInRule[] = [
     mitigation: [
       'With `failsafe_mode`, first check on its host that the last primary has stopped. Otherwise, restore its connection to etcd.',
       'Start the primary, or promote a replica with `patronictl failover`.',
-      'If the cluster was retired, remove its keys with `patronictl remove`.',
+      'If the cluster was retired, remove its keys with `patronictl remove CLUSTER`.',
     ],
   }),
   rule('ApplicationNotConverged', stateMeasure('application-unconverged-seconds'), '>', [['warning', 900, minute]], {

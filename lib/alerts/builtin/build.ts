@@ -7,6 +7,7 @@ import type {
   Runbook,
   Severity,
 } from '../../contract'
+import { withVariableHint } from '../../format/commandVariables'
 
 /** Constructors that keep the built-in rule definitions short. */
 
@@ -70,9 +71,14 @@ export function rule(
   measure: AlertMeasure,
   comparison: AlertRuleInput['comparison'],
   thresholds: readonly Threshold[],
-  { summary, description, checksFirst, pausesMember, ...runbook }: Texts,
+  { summary, description, checksFirst, pausesMember, ...texts }: Texts,
   overrides: Partial<Pick<AlertRuleInput, 'enabled' | 'missingData' | 'groupBy'>> = {},
 ): BuiltInRule {
+  const runbook = {
+    ...texts,
+    diagnosis: texts.diagnosis.map(withVariableHint),
+    mitigation: texts.mitigation.map(withVariableHint),
+  }
   const input: AlertRuleInput = {
     name,
     enabled: true,

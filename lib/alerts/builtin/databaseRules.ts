@@ -25,7 +25,7 @@ const quotaTexts = {
   ],
   mitigation: [
     freeSpaceStep,
-    'Compact the history, then defragment one member at a time, the leader last. Compaction alone does not shrink the file.',
+    'Follow "Compact and defragment" under What to do on Members. It saves a backup, compacts only what is recorded, and defragments one member at a time. Compaction alone does not shrink the file.',
     'If the data is needed, raise `--quota-backend-bytes` on every member.',
     `If NOSPACE was raised, run \`${etcdctlAtMember} alarm disarm\`.`,
     'If the source is the API server, the quota is assumed until you set `kubernetes.etcdQuota`.',
@@ -45,7 +45,7 @@ export const databaseRules: readonly BuiltInRule[] = [
       'For NOSPACE, compare the database size with the quota on Members. For CORRUPT, check there which member differs from the majority.',
     ],
     mitigation: [
-      'For NOSPACE, first restore any member that is down. Compact the history, then defragment one member at a time, the leader last.',
+      'For NOSPACE, first restore any member that is down. Then follow the steps of `etcdscope status`, or of What to do on Members: back up, compact, and defragment one member at a time.',
       'For CORRUPT, replace the affected member as described for etcdHashDivergence.',
       `Then run \`${etcdctlAtMember} alarm disarm\`.`,
     ],
@@ -144,7 +144,7 @@ export const databaseRules: readonly BuiltInRule[] = [
         'Check the age of the newest backup file.',
       ],
       mitigation: [
-        'Run `etcdctl snapshot save`. The Members page has the full command under What to do > Backups.',
+        'Run `etcdctl snapshot save FILE`. The Members page has the full command under What to do > Backups.',
         'Repair the backup job.',
       ],
     },
@@ -159,20 +159,20 @@ export const databaseRules: readonly BuiltInRule[] = [
       summary: '{{ cluster }}: the last good backup lacks the changes of {{ value }}',
       description: 'No newer good backup has been reported. The backup job or its check may have stopped.',
       meaning:
-        'The age counts from the first change that the last good backup lacks. The rule applies once `etcdscope check-backup` has reported a good backup. The default threshold suits a daily backup.',
+        'The age counts from the first change that the last good backup lacks. The rule applies once `etcdscope check-backup FILE` has reported a good backup. The default threshold suits a daily backup.',
       impact: 'A restore would lose every change of that time.',
       diagnosis: [
         'On the Members page, open What to do > Backups to see the last good backup and when it was checked.',
         'Check that the backup job and its check still run, and that the job does not read from a member that is behind.',
       ],
-      mitigation: ['Save a snapshot, and check it with `etcdscope check-backup --server`.', 'Repair the job.'],
+      mitigation: ['Save a snapshot, and check it with `etcdscope check-backup FILE --server URL`.', 'Repair the job.'],
     },
   ),
   rule('etcdBackupCheckFailed', { kind: 'state', state: 'backup-check-failed' }, '>', [['warning', 0, 0]], {
     summary: '{{ cluster }}: the backup {{ labels.file }} failed its check',
     description: 'The backup is bad or could not be checked.',
     meaning:
-      'The last verdict that `etcdscope check-backup` reported is not good. The alert resolves when a good backup is reported.',
+      'The last verdict that `etcdscope check-backup FILE` reported is not good. The alert resolves when a good backup is reported.',
     impact: 'A restore may have to use an older backup, and would then lose more changes.',
     diagnosis: ['On the Members page, open What to do > Backups to see the reason and the last good backup.'],
     mitigation: [

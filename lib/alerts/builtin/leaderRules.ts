@@ -1,5 +1,5 @@
 import { leaderChurnCondition as churn, leaderChurnRule } from '../../contract'
-import { etcdctlAtLeader } from '../../format/clusterCommands'
+import { moveLeaderCommand } from '../../format/clusterCommands'
 import { type BuiltInRule, compared, expression, latest, minute, number, rule, stateMeasure } from './build'
 
 export const leaderRules: readonly BuiltInRule[] = [
@@ -66,7 +66,7 @@ export const leaderRules: readonly BuiltInRule[] = [
         'If the same member keeps losing leadership, check its disk latency, CPU and restarts.',
       ],
       mitigation: [
-        `Fix the most frequent cause. In the meantime, \`${etcdctlAtLeader} move-leader\` moves leadership to a healthy member.`,
+        `Fix the most frequent cause. In the meantime, \`${moveLeaderCommand()}\` moves leadership to a healthy member.`,
         'On a network with high latency, raise `--heartbeat-interval` and `--election-timeout` on all members.',
       ],
     },

@@ -126,7 +126,7 @@ export const memberRules: readonly BuiltInRule[] = [
       'Confirm with `etcdctl endpoint hashkv --cluster --rev=REVISION`, using a recent revision.',
     ],
     mitigation: [
-      'Run `etcdctl snapshot save` against every running member, and do not stop or replace one before that.',
+      'Run `etcdctl snapshot save FILE` against every running member, and do not stop or replace one before that.',
       'Run `etcdscope recover`. Its steps compare the snapshots with each other and with the recorded history.',
       'If no majority decides, name the member with the right data in `etcdscope recover --intact NAME`.',
       'Add a member again only while a member with the right data leads, because it gets the data of the leader.',

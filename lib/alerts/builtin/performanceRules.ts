@@ -1,6 +1,6 @@
 import type { AlertMeasure } from '../../contract'
 import { limits } from '../../core/cluster/limits'
-import { etcdctlAtLeader } from '../../format/clusterCommands'
+import { moveLeaderCommand } from '../../format/clusterCommands'
 import {
   aggregated,
   type BuiltInRule,
@@ -158,7 +158,7 @@ export const performanceRules: readonly BuiltInRule[] = [
       ],
       mitigation: [
         'Stop the competing I/O, or move etcd to a dedicated SSD.',
-        `If the member is the leader, run \`${etcdctlAtLeader} move-leader\` to move leadership to a member with a healthy disk.`,
+        `If the member is the leader, run \`${moveLeaderCommand()}\` to move leadership to a member with a healthy disk.`,
       ],
     },
   ),

@@ -61,7 +61,7 @@ export const problemRules: readonly BuiltInRule[] = [
     checksFirst: true,
     diagnosis: ['Open Helm releases to see what the operation changed. Check that it is no longer running.'],
     mitigation: [
-      `Run \`${helm(unknownContext)} rollback\` to the last deployed revision. After a first installation, run \`${helm(unknownContext)} uninstall\`.`,
+      `Run \`${helm(unknownContext)} rollback RELEASE REVISION -n NAMESPACE\` with the last deployed revision. After a first installation, run \`${helm(unknownContext)} uninstall RELEASE -n NAMESPACE\`.`,
     ],
   }),
   problemRule('RunawayObjectCreation', 'problem-runaway-seconds', 60, {

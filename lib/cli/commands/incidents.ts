@@ -1,6 +1,7 @@
-import type { Incident, IncidentDetail } from '../../contract'
+import type { Incident, IncidentCause, IncidentDetail } from '../../contract'
 import { etcdInputs } from '../../contract/clusters/outdated'
 import { changeText } from '../../format/changedSeries'
+import { exportVariablesCommand, exportVariablesLabel } from '../../format/commandVariables'
 import {
   analyzingText,
   basisLabels,
@@ -14,6 +15,7 @@ import {
 import { factLines, factsHeading } from '../../format/incidentFacts'
 import { logGroupsHeading, logGroupText, unquotedLogGroups } from '../../format/logGroup'
 import { presentStep } from '../../format/presentStep'
+import type { Shell } from '../../format/shellQuote'
 import { formatTimestamp } from '../../format/units'
 import { timeHead } from '../changeColumns'
 import { clusterOption } from '../chosenCluster'
@@ -40,17 +42,23 @@ export const incidents = queryCommand(
     ],
   },
   async (values, { source, terminal, asJson, printJson }) => {
-    const cluster = (await clusterWithWarning(source, values.cluster, terminal, etcdInputs)).name
+    const present = await clusterWithWarning(source, values.cluster, terminal, etcdInputs)
+    const cluster = present.name
+    const describeWithValues = async (incident: Incident) => {
+      const members = incident.to === null ? (await source.request('members', { cluster })).items : []
+      return describe(incident, (advice, cause) => exportVariablesCommand(advice, cause, present, members))
+    }
     if (values.id !== undefined) {
       const incident = await source.request('incident', { cluster, id: values.id })
-      return asJson ? printJson(incident) : terminal.write(visibleLines(describe(incident)))
+      return asJson ? printJson(incident) : terminal.write(visibleLines(await describeWithValues(incident)))
     }
     const from = parseTimeOption(values.from ?? '24h', 'from')
     const response = await source.request('incidents', { cluster, from, to: parseTimeOption(values.to, 'to') })
     if (asJson) return printJson(response)
     const { items, truncatedBefore } = response
     await terminal.write(new Table(columns, terminal).lines(items))
-    for (const open of items.filter(({ to }) => to === null)) await terminal.write(visibleLines(`\n${describe(open)}`))
+    for (const open of items.filter(({ to }) => to === null))
+      await terminal.write(visibleLines(`\n${await describeWithValues(open)}`))
     if (response.analyzing) terminal.note(analyzingText)
     else if (items.length === 0) terminal.note('No incident was found in the recorded metrics and logs.')
     if (truncatedBefore !== null) terminal.note(`Incidents before ${timeOf(truncatedBefore)} are not listed.`)
@@ -73,7 +81,10 @@ const columns: readonly TerminalColumn<Incident>[] = [
 const section = (name: string, texts: readonly string[]) =>
   texts.length === 0 ? [] : ['', `${name}:`, ...texts.map((text) => `   ${text}`)]
 
-function describe(incident: Incident & Partial<IncidentDetail>): string {
+function describe(
+  incident: Incident & Partial<IncidentDetail>,
+  exportOf: (advice: string, cause: IncidentCause) => Shell | null,
+): string {
   // An older server sends none of the fields that have a default here.
   const { title, from, impact, causes, observations, precededBy = [], assessments = [], notes = [] } = incident
   const lines = [`${title}, from ${timeOf(from)}, ${incidentDuration(incident, Date.now())}`, impact.summary]
@@ -86,12 +97,14 @@ function describe(incident: Incident & Partial<IncidentDetail>): string {
   for (const [index, cause] of causes.entries()) {
     const { summary, evidence, unexplained = [], check } = cause
     const step = presentStep(incident, cause)
+    const values = exportOf(step.text, cause)
     lines.push('', `${index + 1}. ${causeLabel(cause, index)}: ${summary}`)
     lines.push(
       ...evidence.map(({ text, supports }) => `   ${supports ? '+' : '-'} ${text}`),
       ...unexplained.map(({ text }) => `   ${unexplainedLabel}: ${text}`),
       ...(check ? [`   To confirm: ${check}`] : []),
       `   ${step.label}: ${step.text}`,
+      ...(values ? [`   ${exportVariablesLabel}: ${values}`] : []),
     )
   }
   const sections = {

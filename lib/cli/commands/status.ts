@@ -9,7 +9,7 @@ import {
   type RecoveryPlan,
   roleOf,
 } from '../../contract'
-import { allInputs } from '../../contract/clusters/outdated'
+import { allInputs, etcdInputs } from '../../contract/clusters/outdated'
 import { isMissing } from '../../contract/history/gaps'
 import { beganWithRestore } from '../../contract/history/kinds'
 import { scopeText } from '../../core/cluster/recordingScope'
@@ -22,7 +22,7 @@ import {
   memberCountMissingFrom,
 } from '../../format/clusterHealth'
 import { formatBackupStatus, formatRecordingStatus, quotaStatus, recordedSince } from '../../format/clusterStatus'
-import { etcdctlSetup } from '../../format/etcdctl'
+import { clientUrl, etcdctlSetup } from '../../format/etcdctl'
 import { withAsOf } from '../../format/heldAlert'
 import { maintenanceProcedures } from '../../format/maintenance'
 import { outdatedWarnings } from '../../format/outdated'
@@ -87,7 +87,11 @@ export const status = queryCommand(
   {
     name: 'status',
     summary: 'show cluster health, recording state and firing alerts',
-    options: { ...clusterOption, check: { help: 'exit with code 1 if a cluster needs attention' } },
+    options: {
+      ...clusterOption,
+      check: { help: 'exit with code 1 if a cluster needs attention' },
+      urls: { help: 'list only the members, with their IDs and client URLs' },
+    },
     examples: [
       { line: 'etcdscope status', description: 'show the status of all clusters' },
       {
@@ -97,13 +101,14 @@ export const status = queryCommand(
     ],
     exitCodes: { 1: 'an error occurred or, with --check, a cluster needs attention or a critical alert is firing' },
   },
-  async ({ cluster: named, check }, { source, terminal, asJson, printJson }) => {
+  async ({ cluster: named, check, urls }, { source, terminal, asJson, printJson }) => {
     const { items } = await source.request('clusters', {})
     const clusters = named === undefined ? items : [await chosenCluster(source, named)]
     const found: ClusterStatus[] = []
     for (const cluster of clusters) found.push(await readClusterStatus(source, cluster))
     if (asJson) await printJson(found)
     else if (found.length === 0) terminal.note('No cluster has been recorded yet.')
+    else if (urls) await terminal.write(found.map((status) => formatAddresses(status, terminal)).join('\n'))
     else {
       const texts = found.map(async (one) => formatClusterStatus(one, await planFor(source, one), terminal))
       await terminal.write((await Promise.all(texts)).join('\n'))
@@ -188,6 +193,17 @@ function formatClusterStatus(
       .filter(({ isUrgent }) => isUrgent)
       .map(procedureText),
   ].join('')
+}
+
+function formatAddresses({ cluster, members }: ClusterStatus, terminal: Terminal): string {
+  const columns: TerminalColumn<Member>[] = [
+    ...memberColumns(cluster, members).slice(0, 3),
+    { head: 'ID', text: ({ id }) => id },
+    { head: 'CLIENT URL', text: (member) => clientUrl(member) ?? 'unknown' },
+  ]
+  const table = new Table(columns, terminal).lines(members) || 'The members are not known.\n'
+  const warnings = outdatedWarnings(cluster, ...etcdInputs).map((text) => `${visibleText(text)}\n`)
+  return `${terminal.paint('strong', cluster.name)}\n${indented([...warnings, table].join(''), 2)}`
 }
 
 function formatAlertCounts(firing: readonly Alert[], pending: readonly Alert[]): string {

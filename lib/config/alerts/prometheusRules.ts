@@ -117,7 +117,7 @@ function saltRule(alert: string, rule: unknown) {
 
 export const templateAdvice = (text: string) =>
   /\{\{-? *(if|include|template|\.Values|\.Release)\b/.test(text)
-    ? ' If this is a Helm template, render it with helm template first.'
+    ? ' If this is a Helm template, render it with `helm template CHART` first.'
     : ''
 
 const maxProblems = 10

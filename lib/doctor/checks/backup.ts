@@ -16,7 +16,7 @@ export const backup: Check = {
     const fix = [
       ...backupSteps(facts),
       distributionOf(facts).automatic?.backup ?? 'Do that at least once a day.',
-      'Check each snapshot with `etcdscope check-backup`.',
+      'Check each snapshot with `etcdscope check-backup FILE`.',
     ]
     const lostMs = goodBackup && nowMs - (goodBackup.outdatedSinceMs ?? nowMs)
     const isRecent = lostMs !== undefined && lostMs <= maxAgeMs
@@ -29,7 +29,9 @@ export const backup: Check = {
       return unknown('The metrics of all members are needed to show whether a snapshot was served.')
     const quietMs = nowMs - (snapshots.lastMs ?? snapshots.sinceMs)
     if (snapshots.wasServed && (snapshots.lastMs === undefined || quietMs <= maxAgeMs))
-      return unknown('A member has served a snapshot. Run `etcdscope check-backup` on it to see whether it is good.')
+      return unknown(
+        'A member has served a snapshot. Run `etcdscope check-backup FILE` on it to see whether it is good.',
+      )
     const quiet = `No member was seen serving a snapshot in the last ${formatSpan(quietMs)}.`
     if (quietMs <= maxAgeMs) return unknown(`${quiet} That is too short to show a daily backup.`)
     return warning([`${quiet} There may be no backup, unless the disks are copied.`], ...fix)

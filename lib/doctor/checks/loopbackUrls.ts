@@ -1,5 +1,6 @@
 import { isLoopbackUrl } from '../../core/system/loopback'
-import { etcdctlAtMember } from '../../format/clusterCommands'
+import { etcdctlAtMember, memberIdOr } from '../../format/clusterCommands'
+import { withVariableHint } from '../../format/commandVariables'
 import { type Check, distributionOf, etcdDocs, passedIfSeen, warning } from '../check'
 
 const clientFix =
@@ -26,7 +27,11 @@ export const loopbackUrls: Check = {
       return warning(
         [...peers, ...clients, 'The peer URLs show that the members are on separate hosts.'],
         ...(peers.length > 0
-          ? [`Change the peer URL with \`${etcdctlAtMember} member update\`. The flag alone has no effect.`]
+          ? [
+              withVariableHint(
+                `Change the peer URL with \`${etcdctlAtMember} member update ${memberIdOr(null)} --peer-urls=NEW_URL\`. The flag alone has no effect.`,
+              ),
+            ]
           : []),
         ...(clients.length > 0 ? [clientFix] : []),
       )

@@ -70,7 +70,7 @@ export const authRequired: Detector = {
           ...(harmsClients && {
             impact: { level: 'degraded', members: [], summary: 'Requests without a user failed.' },
           }),
-          nextStep: `Give ${harmsClients ? 'each client' : 'etcdscope'} a user with \`${etcdctlAtMember} user add\` and \`${etcdctlAtMember} user grant-role\`.${enabled !== null && harmsClients ? ` Until then, \`${etcdctlAtMember} --user=root auth disable\` lets all clients in again.` : ''}`,
+          nextStep: `Give ${harmsClients ? 'each client' : 'etcdscope'} a user with \`${etcdctlAtMember} user add NAME\` and \`${etcdctlAtMember} user grant-role NAME ROLE\`.${enabled !== null && harmsClients ? ` Until then, \`${etcdctlAtMember} --user=root auth disable\` lets all clients in again.` : ''}`,
           clues: [
             enabled !== null &&
               (logClue(0.7, enabled.line) || metricClue(0.7, 'authEnabled', 'An AuthEnable call succeeded.')),

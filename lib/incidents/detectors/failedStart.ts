@@ -130,7 +130,7 @@ function hangingStart(timeline: Timeline, outage: MemberOutage): Suspicion[] {
         rivals: ['a slow disk', '`fuser` shows whether another process has the file open.'] as const,
         title: `${member} cannot open its database`,
         summary: `${text} Another process may hold the lock on its database file.`,
-        nextStep: `Run \`fuser -v\` on member/snap/db in the data directory of ${member}, and stop the other process.`,
+        nextStep: `Run \`fuser -v member/snap/db\` in the data directory of ${member}, and stop the other process.`,
       }),
       clues: [{ weight: 0.8, source: 'log', text }, logClue(0.05, error)],
     },

@@ -1,5 +1,5 @@
 import type { TimeSpan } from '../../core/time/timeSpan'
-import { etcdctlAtLeader } from '../../format/clusterCommands'
+import { memberIdOr, moveLeaderCommand } from '../../format/clusterCommands'
 import { formatMetric } from '../../format/units'
 import { type Detector, metricClue } from '../finding'
 import { episodesOf, severityOfLoad, sustainedMs } from '../timeline/episodes'
@@ -49,7 +49,7 @@ export const leaderPlacement: Detector = {
         opens: severityOfLoad(episode, readS >= 0.1),
         title: `The new leader ${leader} is far from the majority`,
         summary: `Clients became slow when ${leader} became the leader. ${distance}`,
-        nextStep: `Move the leadership back to ${old} with \`${etcdctlAtLeader} move-leader\`.`,
+        nextStep: `Move the leadership back to ${old} with \`${moveLeaderCommand(memberIdOr(timeline.historyOf(old)?.memberId))}\`.`,
         clues: [
           metricClue(0.5, 'readLatency', `Reads through the leader rose from ${seconds(usualS)} to ${seconds(readS)}.`),
           metricClue(0.4, 'roundTrip', distance),

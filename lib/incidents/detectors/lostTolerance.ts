@@ -33,7 +33,7 @@ export const lostTolerance: Finder = {
         title: `No failure is tolerated since ${member} was removed`,
         summary: `${member} was removed and has not been replaced. Only ${voters} vote, so one more failure stops all writes.`,
         rivals: null,
-        nextStep: `Add a member with \`${etcdctlAtMember} member add --learner\`, and promote it. Do not restart a member until then.`,
+        nextStep: `Add a member with \`${etcdctlAtMember} member add NAME --learner --peer-urls=PEER_URL\`, and promote it. Do not restart a member until then.`,
         clues: [stateClue(0.9, `${member} left the member list.`)],
       }
     }),

@@ -42,7 +42,8 @@ const describeTls = (expired: Certificate['use'] | undefined) => (names: string)
         title: `TLS to ${names} fails`,
         suspectedTitle: `TLS to ${names} fails, possibly because of its certificate`,
         summary: `${failure} Its server certificate may be invalid.`,
-        nextStep: 'Check the expiry date, the CA and the names of both certificates with `openssl x509 -text`.',
+        nextStep:
+          'Check the expiry date, the CA and the names of both certificates with `openssl x509 -text -in FILE`.',
       }
     : {
         title: `TLS to ${names} fails, because ${certificate[expired]} has expired`,

@@ -19,7 +19,7 @@ const campaignGapMs = 2 * 60_000
 /** Each cause of a failed peer connection, with what to do about it. The first match counts. */
 const remedies: readonly (readonly [RegExp, string])[] = [
   [/cluster ID mismatch/, 'Give all members the same `--initial-cluster` and `--initial-cluster-token`.'],
-  [/x509|certificate/, 'Check the CA and the names of the peer certificates with `openssl x509 -text`.'],
+  [/x509|certificate/, 'Check the CA and the names of the peer certificates with `openssl x509 -text -in FILE`.'],
   [/tls: |HTTP response|EOF/, 'Check that the peers listen with the scheme of their URL, and accept this certificate.'],
   [/no such host|lookup /, 'Make the host names in `--initial-cluster` resolve on every member.'],
   [/refused/, 'Start etcd on the peers, and check that their `--listen-peer-urls` include these addresses.'],

@@ -25,6 +25,9 @@ function withFreeSpace(timeline: Timeline, alarm: TimeSpan) {
   }
 }
 
+const followProcedure = 'Follow What to do on Members, or `etcdscope status`'
+const defragmentAndDisarm = `run \`${etcdctlAtMember} defrag\` on one member at a time, and finally \`${etcdctlAtMember} alarm disarm\`.`
+
 export const quotaExceeded: Detector = {
   kind: 'quota-exceeded',
   rivals: ['a large file that has not raised the alarm', 'Run `etcdctl alarm list`.'],
@@ -58,10 +61,13 @@ export const quotaExceeded: Detector = {
       )
       const members = lowered.length > 0 ? lowered : episode.members
       const repair = isFragmented
-        ? `Run \`${etcdctlAtMember} defrag\` on one member at a time, and finally \`${etcdctlAtMember} alarm disarm\`.`
+        ? ([
+            `${followProcedure}: back up, defragment one member at a time, and disarm.`,
+            `Without a recorded cluster, save a backup. Then ${defragmentAndDisarm}`,
+          ] as const)
         : ([
-            `Compact the history and run \`${etcdctlAtMember} defrag\` on one member at a time. Then run \`${etcdctlAtMember} alarm disarm\`. Delete no keys yet.`,
-            'You can also raise `--quota-backend-bytes` on all members if their disks and memory allow it. Delete keys only if neither makes room.',
+            `${followProcedure}: back up, compact, defragment one member at a time, and disarm. Delete no keys yet.`,
+            `Without a recorded cluster, save a backup and compact the history. Then ${defragmentAndDisarm} You can also raise \`--quota-backend-bytes\` on all members if their disks and memory allow it. Delete keys only if neither makes room.`,
           ] as const)
       return {
         ...episode,

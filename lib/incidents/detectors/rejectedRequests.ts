@@ -1,6 +1,6 @@
 import { listText } from '../../core/text/listText'
 import { lengthOf } from '../../core/time/timeSpan'
-import { etcdctlAtMember } from '../../format/clusterCommands'
+import { etcdctlAtMember, memberIdOr } from '../../format/clusterCommands'
 import { formatCount } from '../../format/units'
 import { compareWithBaseline, type Detector, logClue, metricClue, quoteOf } from '../finding'
 import { type Episode, episodesWhere, severityOfLoad, sustainedMs } from '../timeline/episodes'
@@ -88,11 +88,12 @@ function peculiarity(timeline: Timeline, episode: Episode, facts: string) {
   const { members, fromMs } = episode
   const names = listText(members)
   if (timeline.othersThan(...members).length === 0) return null
+  const id = memberIdOr(members.length === 1 ? timeline.historyOf(names)?.memberId : null)
   if (areLearners(timeline, episode))
     return {
       suspectedTitle: `Clients send requests to the learner ${names}, which refuses them`,
       summary: `${names} is a learner, and a learner serves only serializable reads. ${facts}`,
-      nextStep: `Promote ${names} with \`${etcdctlAtMember} member promote\`, or take it out of the clients' endpoints.`,
+      nextStep: `Promote ${names} with \`${etcdctlAtMember} member promote ${id}\`, or take it out of the clients' endpoints.`,
     }
   const hasJustStarted = (member: string) =>
     timeline

@@ -1,7 +1,7 @@
 import { slowScrapeSeconds } from '../../contract'
 import { listText } from '../../core/text/listText'
 import { lengthOf, overlaps, widened } from '../../core/time/timeSpan'
-import { etcdctlAtLeader } from '../../format/clusterCommands'
+import { moveLeaderCommand } from '../../format/clusterCommands'
 import { formatDuration } from '../../format/units'
 import { appliedLag } from '../explainedInputs'
 import { compareWithBaseline, type Detector, type Finder, logClue, metricClue, type Suspicion } from '../finding'
@@ -152,7 +152,7 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
         ? 'Check the storage that the members share for exhausted IOPS limits and for other heavy users, such as backups.'
         : ([
             `Run \`iostat -x 1\` on ${names}, and look for other heavy users of the disk and for exhausted IOPS limits.`,
-            leads ? `Keep leadership on another member with \`${etcdctlAtLeader} move-leader\`.` : '',
+            leads ? `Keep leadership on another member with \`${moveLeaderCommand()}\`.` : '',
           ] as const),
     clues: [
       !isCommitOnly && fsync.clue(isHarmful ? 0.6 : 0.45),

@@ -5,12 +5,12 @@ export function tlsAdvice(error: string, member: string): string {
   if (/revoked/.test(error))
     return 'Replace the revoked certificate. If it was revoked by mistake, correct the certificate revocation list.'
   if (/expired|not yet valid/.test(error))
-    return 'Check the validity dates of the certificates at both ends with `openssl x509 -text`, and the clocks of both hosts.'
+    return 'Check the validity dates of the certificates at both ends with `openssl x509 -text -in FILE`, and the clocks of both hosts.'
   if (/unknown (certificate )?authority/.test(error))
-    return 'Check the issuer and the trusted CA at both ends with `openssl x509 -text`.'
+    return 'Check the issuer and the trusted CA at both ends with `openssl x509 -text -in FILE`.'
   if (/is valid for|not valid for any names|IP SANs|does not match any of/.test(error))
-    return 'Check the names and addresses in the certificates at both ends with `openssl x509 -text`.'
+    return 'Check the names and addresses in the certificates at both ends with `openssl x509 -text -in FILE`.'
   if (/didn't provide a certificate/.test(error))
     return 'Find out what connects without a certificate, and whether it should have one.'
-  return 'Read the error that the other end reports, and inspect the certificates at both ends with `openssl x509 -text`.'
+  return 'Read the error that the other end reports, and inspect the certificates at both ends with `openssl x509 -text -in FILE`.'
 }

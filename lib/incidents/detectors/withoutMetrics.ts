@@ -102,7 +102,7 @@ export const withoutMetrics: readonly Finder[] = [
       title: 'Database quota exceeded',
       pausesMember: true,
       summary: 'etcd raised the NOSPACE alarm, which rejects writes. The log does not show when it ended.',
-      nextStep: `Check that all members have the same \`--quota-backend-bytes\`. Then compact the history, run \`${etcdctlAtMember} defrag\` on one member at a time, and run \`${etcdctlAtMember} alarm disarm\`.`,
+      nextStep: `Check that all members have the same \`--quota-backend-bytes\`. Then save a backup, compact the history, run \`${etcdctlAtMember} defrag\` on one member at a time, and run \`${etcdctlAtMember} alarm disarm\`.`,
     }),
     isFullnessUnmeasured,
   ),

@@ -353,7 +353,7 @@ it('leaves an expired auth-provider token to kubectl, and uses the one that the 
   const settings = { kubeconfig: env.KUBECONFIG, context: null }
   const client = createApiClient({ settings, clock: systemClock, limits: apiLimits })
   const read = () => client.json('/version', {}, AbortSignal.timeout(60_000))
-  await expect(read()).rejects.toThrow(/has expired.* run "kubectl version"/)
+  await expect(read()).rejects.toThrow(/has expired.* run `kubectl version`/)
   await kubectl(env)
   expect(await observed(read)).toMatchObject({ authorization: [`Bearer ${oidc['id-token']}`] })
   expect(renewals).toBe(1)

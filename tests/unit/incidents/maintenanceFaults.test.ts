@@ -144,12 +144,12 @@ it('after the peer CA is replaced on a majority, the member with the old one is 
 })
 
 it.each([
-  [20, /reached its quota/, /Compact the history/],
-  [40, /reached its quota/, /Compact the history/],
+  [20, /reached its quota/, /^Follow What to do.*back up, compact/],
+  [40, /reached its quota/, /^Follow What to do.*back up, compact/],
   [
     70,
     /Space is available, but etcd rejects writes until you disarm the alarm/,
-    /^Run `etcdctl --endpoints=\S+MEMBER_URL_IN_\S+ alarm disarm`\.$/,
+    /^Run `etcdctl --endpoints=\S+MEMBER_URL_IN_\S+ alarm disarm`\. `etcdscope status --urls` lists the values\.$/,
   ],
 ])(
   '%i s after an alarm, during a rolling restart with a higher quota, the advice fits',

@@ -34,7 +34,7 @@ function explanation({ complete, outcome, workloads, changes, convergedMs }: Rel
   const job = workloads.find(({ item }) => item.kind === 'Job' && (item.available ?? 0) < (item.desired ?? 0))?.item
   if (outcome === 'failed' && job) return `${changeCount} Job ${job.name} has not completed.`
   if (outcome === 'failed')
-    return `${changeCount} No workload explains the failure. Run "helm history" for Helm's own error.`
+    return `${changeCount} No workload explains the failure. Helm's history of the release has its own error.`
   return convergedMs === null
     ? changeCount
     : `${changeCount} Its workloads converged after ${formatDuration(convergedMs)}.`

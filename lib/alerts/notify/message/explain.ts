@@ -2,6 +2,7 @@ import type { AlertRuleInput, Cluster } from '../../../contract'
 import { classificationOf } from '../../../contract/clusters/leaderTransition'
 import { etcdctlAtMember } from '../../../format/clusterCommands'
 import { defragmentAdvice, formatHealth, formatQuotaUsage, quotaProblems } from '../../../format/clusterHealth'
+import { withVariableHint } from '../../../format/commandVariables'
 import { likelyCauseLabel, unhedgedTitle } from '../../../format/incident'
 import { factsHeading } from '../../../format/incidentFacts'
 import { formatBytes } from '../../../format/units'
@@ -140,7 +141,10 @@ function withDefragmentStep(context: Context | null, { cluster, alert }: Explain
   if (context === null || advice === null || !isAboutMember || !isAboutQuota) return context
   return {
     ...context,
-    brief: { ...context.brief, next: `${advice}. Run \`${etcdctlAtMember} defrag\` for that member.` },
+    brief: {
+      ...context.brief,
+      next: withVariableHint(`${advice}. Run \`${etcdctlAtMember} defrag\` for that member.`),
+    },
   }
 }
 
