@@ -4,6 +4,7 @@ import { useApi } from '@/app/_client/useApi'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Time } from '@/app/_ui/Figures'
 import { screenHref } from '@/lib/contract/plain'
+import { prunedLabel } from '@/lib/format/pruned'
 
 /** Notes what retention has pruned, next to lists that may be incomplete. Renders nothing if nothing was pruned. */
 export function PrunedNote({ cluster }: { cluster: string }) {
@@ -19,7 +20,7 @@ export function PrunedNote({ cluster }: { cluster: string }) {
   const currentHorizons = horizons.filter(({ epoch }) => epoch === newest)
   return (
     <span className="dim">
-      Partly removed by retention:{' '}
+      {prunedLabel}:{' '}
       {currentHorizons.map(({ class: name, at }, index) => (
         <span key={name}>
           {index > 0 && ', '}

@@ -1,4 +1,6 @@
 import type { Change } from '../contract'
+import { foundLater } from '../format/changeLabels'
+import { estimatedMark, estimatedTimeMeaning } from '../format/estimatedTime'
 import { formatTimestamp, zoneOffsetMs } from '../format/units'
 import type { TerminalColumn } from './terminal/table'
 import type { Tone } from './terminal/terminal'
@@ -8,12 +10,29 @@ const isUtc = [0, 6].every((month) => zoneOffsetMs(Date.UTC(new Date().getFullYe
 /** Appends `(UTC)` or `(local)` to a header. A fixed offset would be wrong across a daylight saving time change. */
 export const timeHead = (head: string): string => `${head}(${isUtc ? 'UTC' : 'local'})`
 
-export const timeColumn: TerminalColumn<{ readonly at: string }> = {
-  head: timeHead('TIME'),
-  text: ({ at }) => formatTimestamp(Date.parse(at), Date.now()),
+interface Timed {
+  readonly at: string
+  readonly atSource?: Change['atSource'] | undefined
 }
 
-export function changeTone({ op, significance }: Change): Tone | null {
+export const timeColumn = {
+  head: timeHead('TIME'),
+  text: ({ at, atSource }: Timed) =>
+    `${atSource === 'bound' ? estimatedMark : ''}${formatTimestamp(Date.parse(at), Date.now())}`,
+  note: ({ atSource }: Pick<Timed, 'atSource'>) =>
+    atSource === 'bound' ? `${estimatedMark} ${estimatedTimeMeaning}` : null,
+} satisfies TerminalColumn<Timed>
+
+/** The mark comes first, because a narrow screen cuts the end. */
+export const changeColumn: TerminalColumn<Change> = {
+  head: 'CHANGE',
+  text: ({ summary, origin }) => (origin === 'resync' ? `[${foundLater.label}] ${summary}` : summary),
+  note: ({ origin }) => (origin === 'resync' ? `[${foundLater.label}] ${foundLater.meaning}` : null),
+  tone: changeTone,
+  minWidth: 20,
+}
+
+function changeTone({ op, significance }: Change): Tone | null {
   if (op === 'create') return 'good'
   if (op === 'delete') return 'bad'
   return significance === 'heartbeat' || significance === 'none' ? 'dim' : null

@@ -1,3 +1,5 @@
+import { formatTimestamp } from './units'
+
 /** The notes about results that retention has made less exact. */
 
 const mayDiffer = 'Its status, and fields that controllers or heartbeats set, may have differed.'
@@ -18,6 +20,17 @@ export const prunedHeadNote =
 /** Whether a comparison reaches into the time whose edits have expired. It then lacks some objects altogether. */
 export const hasExpiredEdits = (thinned: readonly { readonly class: string }[]): boolean =>
   thinned.some((horizon) => horizon.class === 'configuration')
+
+export const prunedLabel = 'Partly removed by retention'
+
+/** Names the latest time up to which each class of changes was pruned. */
+export function prunedText(horizons: readonly { readonly class: string; readonly at: string }[]): string {
+  const latest = new Map(
+    horizons.toSorted((a, b) => a.at.localeCompare(b.at)).map((horizon) => [horizon.class, horizon.at]),
+  )
+  const parts = [...latest].map(([name, at]) => `${name} up to ${formatTimestamp(Date.parse(at), Date.now())}`)
+  return `${prunedLabel}: ${parts.join(', ')}.`
+}
 
 export const expiredEditsNote = 'Retention removed configuration changes of that time, so differences may be missing.'
 

@@ -27,11 +27,6 @@ export function formatCounts(
   return `${more ? 'At least ' : ''}${parts.join(', ')}`
 }
 
-/** Whether a difference is hidden by default. Users rarely look for heartbeats, status updates and rewrites. */
-export function isNoise(item: CompareItem): boolean {
-  return item.significance !== 'spec' && item.significance !== 'metadata'
-}
-
 /** Returns an ID that is unique within one comparison. */
 export const itemId = (item: CompareItem): string => item.key ?? `base64 ${item.keyBase64}`
 

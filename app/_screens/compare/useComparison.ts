@@ -9,8 +9,8 @@ import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useUrlParam, writeParams } from '@/app/_client/useUrlState'
 import type { Cluster, CompareItem } from '@/lib/contract'
+import { isNoise } from '@/lib/format/compareNoise'
 import { nearestRecordedPoint, pointInTimeParam } from '../keys/pointInTime'
-import { isNoise } from './prepareCompare'
 
 /** The first page is small, so that the first rows and the progress appear soon. */
 const FIRST_PAGE_ITEMS = 100

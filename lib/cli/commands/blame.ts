@@ -6,7 +6,7 @@ import { isManagedField, managedFieldsOption } from '../managedFields'
 import { keyArgument, namespaceOption } from '../objectKey'
 import { keyWithWarning } from '../outdated'
 import { queryCommand } from '../queryCommand'
-import { Table, type TerminalColumn } from '../terminal/table'
+import { Table, type TerminalColumn, writeRows } from '../terminal/table'
 import { epochOption, parseRevisionOrTime } from '../timeOptions'
 
 export const blame = queryCommand(
@@ -34,7 +34,7 @@ export const blame = queryCommand(
     })
     if (asJson) return printJson(response)
     const isShown = ({ path }: Line) => more['show-managed-fields'] || !isManagedField(path)
-    await terminal.write(new Table(columns, terminal).lines(response.lines.filter(isShown)))
+    await writeRows(new Table(columns, terminal), response.lines.filter(isShown), terminal)
     if (response.note !== null) terminal.note(response.note)
   },
 )
@@ -43,7 +43,11 @@ type Line = ResponseOf<'blame'>['lines'][number]
 
 const columns: readonly TerminalColumn<Line>[] = [
   { head: 'REVISION', text: formatRevision, align: 'end' },
-  { ...timeColumn, text: ({ at }) => (at === null ? '' : timeColumn.text({ at })), tone: () => 'dim' },
+  {
+    ...timeColumn,
+    text: ({ at, atSource }) => (at === null ? '' : timeColumn.text({ at, atSource })),
+    tone: () => 'dim',
+  },
   {
     head: 'AUTHOR',
     text: ({ user, actingAs = null, manager }) =>

@@ -1,8 +1,15 @@
-import { type Change, filterWaitMs, type ResponseOf, significancesOfPeople } from '../../contract'
+import {
+  type Change,
+  filterWaitMs,
+  type ResponseOf,
+  type RetentionHorizon,
+  significancesOfPeople,
+} from '../../contract'
 import { badRequest } from '../../core/errors'
 import { parseInstant, timeOf } from '../../core/time/instant'
 import { authorOrManager } from '../../format/author'
-import { changeTone, timeColumn } from '../changeColumns'
+import { hasExpiredEdits, prunedText } from '../../format/pruned'
+import { changeColumn, timeColumn } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { followChanges, requestFeed } from '../followChanges'
 import { formatObject } from '../objectKey'
@@ -10,7 +17,7 @@ import { warn, warningsAt, warningsOfClusters } from '../outdated'
 import { allPages, firstItems, limitOption } from '../pages'
 import { queryCommand } from '../queryCommand'
 import type { Parameters, Source } from '../source/source'
-import { Table, type TerminalColumn } from '../terminal/table'
+import { Table, type TerminalColumn, writeRows } from '../terminal/table'
 import { visibleJson } from '../terminal/visibleText'
 import { parseTimeOption } from '../timeOptions'
 
@@ -103,14 +110,22 @@ export const changes = queryCommand(
     const table = new Table<Change & { cluster?: string }>(isAllClusters ? allClustersColumns : columns, terminal)
     const print = (items: readonly Change[]) => {
       if (values['search-all']) terminal.progress(null)
-      return terminal.write(asJson ? items.map((item) => `${visibleJson(item)}\n`).join('') : table.lines(items))
+      return asJson
+        ? terminal.write(items.map((item) => `${visibleJson(item)}\n`).join(''))
+        : writeRows(table, items, terminal)
     }
 
     if (follow && values.to !== undefined) throw badRequest('--to', '--follow cannot be used with --to.')
 
     const range = { from: parseTimeOption(values.from, 'from'), to: parseTimeOption(values.to, 'to') }
-    const noteLimit = <T extends Omit<ResponseOf<'changes'>, 'thinned'>>(page: T): T => {
+    let horizons: readonly RetentionHorizon[] = []
+    const noteRetention = () => {
+      const relevant = horizons.filter((horizon) => includesAllWrites || hasExpiredEdits([horizon]))
+      if (relevant.length > 0) terminal.note(prunedText(relevant))
+    }
+    const noteLimit = <T extends ResponseOf<'changes'>>(page: T): T => {
       const { valuesSearchedUntil: until, search, items } = page
+      horizons = page.thinned
       if (values['search-all'] && search !== undefined) {
         terminal.progress(`Searched as far as ${until} …`)
         return { ...page, items: items.slice(0, search.completeItems), nextCursor: search.cursor }
@@ -128,6 +143,7 @@ export const changes = queryCommand(
       await print(items.reverse())
       if (items.length === 0) terminal.note(noChangesNote)
       if (nextCursor !== null) terminal.note(olderChangesNote)
+      noteRetention()
       warn(terminal, await warningsOfClusters(source, undefined, ['objects']))
       return
     }
@@ -162,6 +178,7 @@ export const changes = queryCommand(
       if (nextCursor !== null && !follow) terminal.note(olderChangesNote)
     }
     if (isEmpty && !follow) terminal.note(noChangesNote)
+    noteRetention()
     warn(terminal, warningsAt(cluster, ['objects']))
     if (first === null) return
     for await (const items of followChanges(source, followed, first, abort.signal))
@@ -184,7 +201,7 @@ const columns: readonly TerminalColumn<Change>[] = [
   { head: 'REVISION', text: ({ revision }) => revision, align: 'end' },
   { head: 'AUTHOR', text: authorOrManager, wideOnly: true, minWidth: 9 },
   { head: 'OBJECT', text: formatObject, minWidth: 20, cut: 'start' },
-  { head: 'CHANGE', text: ({ summary }) => summary, tone: changeTone, minWidth: 20 },
+  changeColumn,
 ]
 
 const allClustersColumns: readonly TerminalColumn<Change & { cluster?: string }>[] = [

@@ -1,6 +1,8 @@
 import type { CompareItem } from '../../contract'
 import { badRequest } from '../../core/errors'
+import { isNoise } from '../../format/compareNoise'
 import { approximateDiffNote, expiredEditsNote, hasExpiredEdits } from '../../format/pruned'
+import { plural } from '../../format/units'
 import { clusterOption } from '../chosenCluster'
 import { formatObject } from '../objectKey'
 import { clusterWithWarning, inputsOfPrefix, warn, warningsOfClusters } from '../outdated'
@@ -16,7 +18,8 @@ export const compare = queryCommand(
     summary: 'compare keys between two points in time or two clusters',
     about:
       'Keys with equal values are omitted, even if they changed in between. Between clusters, fields set by ' +
-      'the API server and controllers are ignored. JSON output has one key per line.',
+      'the API server and controllers are ignored. The table hides routine differences unless you use --all. JSON output has one key per line, and ' +
+      'includes them, as does the exit code.',
     arguments: { prefix: { placeholder: 'PREFIX', help: 'filter by key prefix', optional: true, completes: 'key' } },
     options: {
       from: {
@@ -25,6 +28,8 @@ export const compare = queryCommand(
       },
       to: { value: 'REV|TIME', help: 'revision or time to compare with (default: now)' },
       with: { value: 'NAME', help: 'second cluster, which --to refers to', completes: 'cluster' },
+      namespace: { short: 'n', value: 'NAME', help: 'compare only the objects in this namespace' },
+      all: { short: 'a', help: 'also list differences in status, heartbeats and other routine work' },
       ...epochOption,
       ...clusterOption,
     },
@@ -41,7 +46,7 @@ export const compare = queryCommand(
     exitCodes: { 0: 'no differences', 1: 'differences found or unknown', 4: 'configuration, database or server error' },
     failureCode: 4,
   },
-  async ({ prefix, from, to, epoch, cluster, with: other }, { source, terminal, asJson }) => {
+  async ({ prefix, from, to, epoch, cluster, with: other, namespace, all }, { source, terminal, asJson }) => {
     if (from === undefined && other === undefined) {
       throw badRequest('--from', 'compare requires --from or --with.')
     }
@@ -57,6 +62,7 @@ export const compare = queryCommand(
       cluster: name,
       with: other,
       prefix,
+      namespace,
       epoch,
       from: from === undefined ? 'now' : parseRevisionOrTime(from, 'from'),
       to: parseRevisionOrTime(to, 'to'),
@@ -65,16 +71,23 @@ export const compare = queryCommand(
     let isSame = true
     let isApproximate = false
     let isIncomplete = false
+    let hiddenCount = 0
     const pages = allPages(async (page) => {
       const response = await source.request('compare', { ...parameters, ...page })
       isIncomplete ||= hasExpiredEdits(response.thinned)
       return response
     })
     for await (const items of pages) {
+      const shown = all || asJson ? items : items.filter((item) => !isNoise(item))
+      hiddenCount += items.length - shown.length
       isApproximate ||= items.some(({ approximate }) => approximate)
       isSame &&= items.length === 0
-      await terminal.write(asJson ? items.map((item) => `${visibleJson(item)}\n`).join('') : table.lines(items))
+      await terminal.write(asJson ? items.map((item) => `${visibleJson(item)}\n`).join('') : table.lines(shown))
     }
+    if (hiddenCount > 0)
+      terminal.note(
+        `Hidden: ${plural(hiddenCount, 'difference')} in status, heartbeats or other routine work. Use --all to show them.`,
+      )
     if (isApproximate && !asJson) terminal.note(approximateDiffNote)
     if (isIncomplete) warn(terminal, [expiredEditsNote])
     return isSame && !isIncomplete ? 0 : 1

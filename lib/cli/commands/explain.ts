@@ -10,12 +10,13 @@ import {
   stepAuthor,
   stepText,
 } from '../../format/explanation'
+import { sh } from '../../format/shellQuote'
 import { timeColumn } from '../changeColumns'
 import { clusterOption } from '../chosenCluster'
 import { keyArgument, namespaceOption, resolveKey } from '../objectKey'
 import { clusterWithWarning } from '../outdated'
 import { queryCommand } from '../queryCommand'
-import { Table, type TerminalColumn } from '../terminal/table'
+import { Table, type TerminalColumn, writeRows } from '../terminal/table'
 import { visibleLines } from '../terminal/visibleText'
 import { parseRevisionOrTime } from '../timeOptions'
 
@@ -61,11 +62,11 @@ export const explain = queryCommand(
         ? [`Same operation: ${operation.map((one) => `${one.resource}/${one.name}`).join(', ')}`]
         : []),
       ...(canRollBack
-        ? [`To undo it, run: etcdscope rollback ${quoted(key)} --undo ${revision} --cluster ${quoted(name)}`]
+        ? [`To undo it, run: ${sh`etcdscope rollback ${key} --undo ${revision} --cluster ${name}`}`]
         : []),
     ]
     if (symptom === null) terminal.note(`${objectName(result)} ${withoutSymptom(result)}`)
-    else await terminal.write(new Table(stepColumns, terminal).lines(shownSteps(result)))
+    else await writeRows(new Table(stepColumns, terminal), shownSteps(result), terminal)
     if (symptom === null && since === undefined) return terminal.note('If it fails anyway, add --since TIME.')
     if (root?.reverted) terminal.note(`The root cause was ${revertedText}.`)
     if (root !== undefined) for (const line of advice(root)) terminal.note(visibleLines(line))
@@ -83,18 +84,19 @@ export const explain = queryCommand(
     const others = otherChanges(result)
     if (others.length === 0) return
     terminal.note('These recent changes are not known to be related:')
-    await terminal.write(new Table(changeColumns, terminal).lines(others))
+    await writeRows(new Table(changeColumns, terminal), others, terminal)
   },
 )
 
 const withoutSymptom = ({ state }: Explanation) =>
   state === 'unknown' ? 'cannot be read as a Kubernetes object.' : 'has no problem that etcdscope can detect.'
 
-/** Quotes a word for the shell, because the names of RBAC objects can contain any character. */
-const quoted = (word: string) => (/^[\w./:-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)
-
 const stepColumns: readonly TerminalColumn<ExplanationStep>[] = [
-  timeColumn,
+  {
+    ...timeColumn,
+    text: (step) => timeColumn.text(step.change ?? step),
+    note: ({ change }) => timeColumn.note(change ?? {}),
+  },
   { head: 'REVISION', text: ({ revision }) => revision, align: 'end' },
   { head: 'OBJECT', text: objectName, minWidth: 20 },
   { head: 'AUTHOR', text: (step) => stepAuthor(step) ?? '', minWidth: 12 },

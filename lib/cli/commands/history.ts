@@ -1,13 +1,13 @@
 import type { Change } from '../../contract'
 import { authorOrManager } from '../../format/author'
-import { changeTone, timeColumn } from '../changeColumns'
+import { changeColumn, timeColumn } from '../changeColumns'
 import { clusterOption } from '../chosenCluster'
 import { type KeyArgument, keyArgument, namespaceOption } from '../objectKey'
 import { keyWithWarning } from '../outdated'
 import { firstItems, limitOption } from '../pages'
 import { queryCommand } from '../queryCommand'
 import type { Source } from '../source/source'
-import { Table, type TerminalColumn } from '../terminal/table'
+import { Table, type TerminalColumn, writeRows } from '../terminal/table'
 
 export const history = queryCommand(
   {
@@ -34,7 +34,7 @@ export const history = queryCommand(
     const parameters = { ...keyName, cluster: name }
     const { first, items, nextCursor } = await versionsOf(source, parameters, Number(limit ?? 50), all || asJson)
     if (asJson) return printJson({ ...first, items, nextCursor })
-    await terminal.write(new Table(columns, terminal).lines(items))
+    await writeRows(new Table(columns, terminal), items, terminal)
     if (first.meant !== undefined) terminal.note(`Showing ${first.meant} because ${key} was not found.`)
     if (nextCursor !== null) terminal.note('There are older versions. Use --limit to show more.')
     else if (first.items[0]?.revision !== items[0]?.revision)
@@ -59,5 +59,5 @@ const columns: readonly TerminalColumn<Change>[] = [
   timeColumn,
   { head: 'REVISION', text: ({ revision }) => revision, align: 'end' },
   { head: 'AUTHOR', text: authorOrManager, minWidth: 12 },
-  { head: 'CHANGE', text: ({ summary }) => summary, tone: changeTone, minWidth: 20 },
+  changeColumn,
 ]

@@ -24,6 +24,7 @@ import { history } from './history'
 import { importAudit, importLog, importMetrics, importSnapshot } from './imports'
 import { incidents } from './incidents'
 import { keys } from './keys'
+import { leaderChanges } from './leaderChanges'
 import { logs } from './logs'
 import { mcp } from './mcp'
 import { migrateStore } from './migrateStore'
@@ -48,6 +49,7 @@ export const commands: readonly Command[] = [
   check,
   checkConfig,
   status,
+  leaderChanges,
   incidents,
   recover,
   compareCopies,

@@ -1,4 +1,5 @@
 import type { KeyItem } from '../../contract'
+import { prunedText } from '../../format/pruned'
 import { exactNumber, formatBytes } from '../../format/units'
 import { clusterOption } from '../chosenCluster'
 import { formatKeyItem } from '../objectKey'
@@ -40,6 +41,8 @@ export const keys = queryCommand(
     await terminal.write(new Table(columns, terminal).lines(items))
     if (first.meant !== undefined) terminal.note(`Showing ${first.meant} because there are no keys under ${prefix}.`)
     else if (items.length === 0) terminal.note('No keys had this prefix at that time.')
+    if (nextCursor !== null) terminal.note('There are more keys. Use --limit to show more.')
+    if (first.thinned.length > 0) terminal.note(prunedText(first.thinned))
   },
 )
 

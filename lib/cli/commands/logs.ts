@@ -1,12 +1,12 @@
 import type { LogLine } from '../../contract/clusters/etcdLog'
+import { estimatedMark } from '../../format/estimatedTime'
 import { logText } from '../../format/logLine'
-import { formatTimestamp } from '../../format/units'
-import { timeHead } from '../changeColumns'
+import { timeColumn } from '../changeColumns'
 import { clusterOption } from '../chosenCluster'
 import { clusterWithWarning } from '../outdated'
 import { firstItems, limitOption } from '../pages'
 import { queryCommand } from '../queryCommand'
-import { Table, type TerminalColumn } from '../terminal/table'
+import { Table, type TerminalColumn, writeRows } from '../terminal/table'
 
 export const logs = queryCommand(
   {
@@ -33,7 +33,7 @@ export const logs = queryCommand(
       Number(limit ?? 50),
     )
     if (asJson) return printJson({ ...first, items, nextCursor })
-    await terminal.write(new Table(columns, terminal).lines(items.toReversed()))
+    await writeRows(new Table(columns, terminal), items.toReversed(), terminal)
     if (items.length === 0) terminal.note('No log lines are stored for this range.')
     if (nextCursor !== null) terminal.note('There are older lines. Use --limit to show more.')
     if (first.dropped > 0) terminal.note(`At least ${first.dropped} repetitive lines in this range were not stored.`)
@@ -41,7 +41,12 @@ export const logs = queryCommand(
 )
 
 const columns: readonly TerminalColumn<LogLine>[] = [
-  { head: timeHead('TIME'), text: ({ at }) => formatTimestamp(Date.parse(at), Date.now()) },
+  {
+    head: timeColumn.head,
+    text: ({ at, fields }) => `${fields.isTimeEstimated ? estimatedMark : ''}${timeColumn.text({ at })}`,
+    note: ({ fields }) =>
+      fields.isTimeEstimated ? `${estimatedMark} Estimated time. The line has no timestamp of its own.` : null,
+  },
   { head: 'MEMBER', text: ({ member }) => member },
   { head: 'LEVEL', text: ({ level }) => level },
   { head: 'MESSAGE', text: logText, minWidth: 30 },

@@ -65,6 +65,7 @@ export const workloads = queryCommand(
     await terminal.write(new Table(columnsAt(Date.parse(first.at)), terminal).lines(items))
     const { label: words, detail } = workloadsStatus(first)
     if (first.derivedThrough !== '0') terminal.note([words, detail].filter((part) => part !== '').join(': '))
+    if (nextCursor !== null) terminal.note('There are more workloads. Use --limit to show more.')
     if (first.unsearched) terminal.note(unsearchedNote(first.unsearched))
     const behind = derivationNote(first)
     if (behind !== null) terminal.note(behind)

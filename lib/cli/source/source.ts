@@ -3,6 +3,7 @@ import type { BackupReport, ChangedFrame, EndpointName, InputOf, ResponseOf } fr
 export const queryEndpoints = [
   'clusters',
   'members',
+  'leaderChanges',
   'incidents',
   'incident',
   'changes',

@@ -7,6 +7,8 @@ export interface TerminalColumn<Row> {
   /** The text may contain recorded data. The table escapes its control characters. */
   readonly text: (row: Row) => string
   readonly tone?: (row: Row) => Tone | null
+  /** Explains a mark in the cell. `writeRows` prints each note once. */
+  readonly note?: (row: Row) => string | null
   readonly align?: 'end'
   /** The width to which the column may be truncated on a narrow screen. Without it, the column is never truncated. */
   readonly minWidth?: number
@@ -29,6 +31,7 @@ export class Table<Row> {
   readonly #columns: readonly TerminalColumn<Row>[]
   readonly #terminal: Pick<Terminal, 'columns' | 'paint'>
   readonly #widest: number[]
+  readonly #notes = new Set<string>()
   #hasPrintedHeader = false
 
   constructor(columns: readonly TerminalColumn<Row>[], terminal: Pick<Terminal, 'columns' | 'paint'>) {
@@ -61,6 +64,14 @@ export class Table<Row> {
     return `${lines.join('\n')}\n`
   }
 
+  /** Returns the notes about these rows that no earlier call has returned. */
+  newNotes(rows: readonly Row[]): string[] {
+    const notes = new Set(rows.flatMap((row) => this.#columns.flatMap(({ note }) => note?.(row) ?? [])))
+    const added = [...notes].filter((note) => !this.#notes.has(note))
+    for (const note of added) this.#notes.add(note)
+    return added
+  }
+
   #line(
     cells: readonly string[],
     widths: readonly number[],
@@ -78,6 +89,16 @@ export class Table<Row> {
       })
       .join(columnGap)
   }
+}
+
+/** Prints rows, and explains their marks on standard error. */
+export async function writeRows<Row>(
+  table: Table<Row>,
+  rows: readonly Row[],
+  terminal: Pick<Terminal, 'write' | 'note'>,
+): Promise<void> {
+  await terminal.write(table.lines(rows))
+  for (const note of table.newNotes(rows)) terminal.note(note)
 }
 
 /** Shrinks the truncatable columns to fit the screen, always starting with the one that has the most spare width. */

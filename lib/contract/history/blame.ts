@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { atParam, int64, keyFields, meant, time } from '../api/common'
+import { change } from './change'
 
 export const blameQuery = z.object({
   key: z.string().min(1).max(2000).optional(),
@@ -12,6 +13,7 @@ export const blameQuery = z.object({
 const origin = {
   revision: int64.nullable(),
   at: time.nullable(),
+  atSource: change.shape.atSource.optional(),
   manager: z.string().nullable(),
   user: z.string().optional().describe('The user who made the request, if known from the audit log.'),
   actingAs: z.string().nullable().optional().describe('The impersonated user.'),

@@ -21,6 +21,7 @@ export async function changedFields(
   reader: StoreReader,
   cluster: ClusterRef,
   change: ChangeRow,
+  isFirstRead = false,
 ): Promise<ChangedFields> {
   const { epoch, key, revision, op, origin } = change
   const read = async (at: bigint) => (await keptValueAt(reader, cluster, epoch, key, at)) ?? null
@@ -33,7 +34,8 @@ export async function changedFields(
   const notes = [
     op !== 'create' && before.value === undefined ? 'The previous value is unknown.' : null,
     previous?.isApproximate ? approximateDiffNote : null,
-    origin === 'resync' ? 'Found by a re-list after a gap. It can combine several writes.' : null,
+    isFirstRead ? 'This is the state that the first read found. When it was written is not known.' : null,
+    origin === 'resync' && !isFirstRead ? 'Found by a re-list after a gap. It can combine several writes.' : null,
     ...new Set([before.note, after.note]),
   ]
   const [from, to] = [before, after].map(({ value }) => (previous?.isApproximate ? withoutStatus(value) : value))

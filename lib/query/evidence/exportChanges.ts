@@ -16,6 +16,7 @@ import { changeFilter } from '../changes/changes'
 import type { Export } from '../changes/export'
 import { type FoundChanges, findChanges, withNamespaceObjects } from '../changes/findChanges'
 import { changeItem } from '../common/changeItem'
+import { isFoundByFirstRead } from '../common/firstReads'
 import { kindNames } from '../common/kinds'
 import { clusterOf, type Scope } from '../common/scope'
 import { startProgress } from '../record/progress'
@@ -26,6 +27,8 @@ import { limitationsOf } from './limitations'
 const rowsPerRead = 500
 /** Concurrent reads share round trips to PostgreSQL. Each can return values of several megabytes. */
 const concurrentValues = 16
+
+const firstReadAuthor = 'unknown, because the first read found the object'
 
 /** Every matching change, oldest first. Changes that are recorded during the export are not included. */
 export async function exportChanges(scope: Scope, input: InputOf<'exportChanges'>): Promise<Export> {
@@ -75,6 +78,11 @@ async function* pieces(scope: Scope, cluster: ClusterRow, filter: ChangeFilter, 
     const byOf = await authorsOf(scope, cluster, candidates)
     const kept = candidates.filter((row) => {
       const by = byOf(row)
+      // A field manager shows who wrote an object at some time, and not that a person changed it in this range.
+      if (authorFilter?.people && by === undefined && isFoundByFirstRead(cluster, row)) {
+        exclude(firstReadAuthor, 1)
+        return false
+      }
       if (keeps({ ...row, by })) return true
       exclude(identityOf(by === undefined ? [] : candidatesOf(by), row.manager), 1)
       return false
@@ -83,7 +91,7 @@ async function* pieces(scope: Scope, cluster: ClusterRow, filter: ChangeFilter, 
     for (let from = 0; from < rows.length; from += concurrentValues) {
       const changes = rows.slice(from, from + concurrentValues).map(async (row) => ({
         ...changeItem(row, kinds, byOf(row)),
-        ...(await changedFields(scope.reader, cluster, row)),
+        ...(await changedFields(scope.reader, cluster, row, isFoundByFirstRead(cluster, row))),
       }))
       for (const change of await Promise.all(changes)) {
         totals.changes++

@@ -38,6 +38,9 @@ export async function limitationsOf(scope: Scope, cluster: ClusterRow, filter: C
   const warnings = [
     firstMs === null ? 'Nothing has been recorded.' : null,
     firstMs !== null && firstMs > fromMs ? `The history starts at ${timeOf(firstMs)}.` : null,
+    firstMs !== null && firstMs > fromMs && (cluster.epochs[0]?.firstMs ?? firstMs) < firstMs
+      ? 'Rows with an earlier time are objects that the first read found. Other writes of that time are not recorded.'
+      : null,
     lastMs !== null && lastMs < Math.min(toMs, scope.nowMs) - currentWithinMs
       ? `The history ends at ${timeOf(lastMs)}.`
       : null,

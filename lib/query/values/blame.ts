@@ -129,12 +129,19 @@ function unreadableVersion(revision: bigint): AppError {
 function originFields(
   origin: Origin | null,
   byOf: (row: ValueRow) => Change['by'] = () => undefined,
-): Pick<BlameResult['lines'][number], 'revision' | 'at' | 'manager' | 'user' | 'actingAs' | 'afterGap'> {
+): Pick<BlameResult['lines'][number], 'revision' | 'at' | 'atSource' | 'manager' | 'user' | 'actingAs' | 'afterGap'> {
   if (origin === null) return { revision: null, at: null, manager: null, afterGap: false }
   const { row, afterGap } = origin
   const by = byOf(row)
   const user = by === undefined || by.certainty === 'oneOf' ? {} : { user: by.user, actingAs: by.actingAs }
-  return { revision: String(row.revision), at: timeOf(row.atMs), manager: row.manager, ...user, afterGap }
+  return {
+    revision: String(row.revision),
+    at: timeOf(row.atMs),
+    atSource: row.atSource,
+    manager: row.manager,
+    ...user,
+    afterGap,
+  }
 }
 
 function itemsOf(root: BlameNode<Origin>): { items: BlameResult['items']; more: boolean } {

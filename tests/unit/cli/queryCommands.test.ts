@@ -35,7 +35,7 @@ describe('history', () => {
       const { code, out } = await run(`history ${key} --limit 2`)
       expect(code).toBe(0)
       expect(out.split('\n')[0]).toMatch(/^TIME\((UTC|local)\) +REVISION +AUTHOR +CHANGE$/)
-      expect(out.split('\n')[1]).toMatch(/^\d+ Nov \d\d:\d\d:\d\d +10786 +kubectl-set +image thumb: 1 → 2$/)
+      expect(out.split('\n')[1]).toMatch(/^≈\d+ Nov \d\d:\d\d:\d\d +10786 +kubectl-set +image thumb: 1 → 2$/)
       expect(out.trimEnd().split('\n')).toHaveLength(3)
     },
   )
@@ -75,7 +75,7 @@ describe('rollback', () => {
 describe('changes', () => {
   it('lists the newest last, and hides status updates and heartbeats by default', async () => {
     const revisions = (out: string) =>
-      [...out.matchAll(/^\d+ \w{3} \S+ +(\d+)/gm)].map(([, revision]) => Number(revision))
+      [...out.matchAll(/^≈?\d+ \w{3} \S+ +(\d+)/gm)].map(([, revision]) => Number(revision))
     const quiet = revisions((await run('changes --limit 4')).out)
     const all = revisions((await run('changes --limit 4 --all')).out)
     expect(quiet).toEqual([10786, 10788, 10789, 10790])

@@ -1,10 +1,10 @@
 // @module-tag slow
 
 import { describe, expect, it } from 'vitest'
-import { isNoise } from '@/app/_screens/compare/prepareCompare'
 import { limitedReader } from '@/lib/access/limitedReader'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { entriesOf } from '@/lib/format/changeEntries'
+import { isNoise } from '@/lib/format/compareNoise'
 import { farFutureMs } from '../../support/history/prunedHistory'
 import { replayedCluster } from '../../support/history/replayedCluster'
 import { scriptedWrites } from '../../support/history/scriptedWrites'

@@ -12,6 +12,7 @@ import { EmptyState, FailedState, LoadingState, UnknownState } from '@/app/_ui/S
 import type { Change } from '@/lib/contract'
 import { type KeyName, keyParams, objectHref } from '@/lib/contract/plain'
 import { shortUser } from '@/lib/format/author'
+import { estimatedMark, estimatedTimeMeaning } from '@/lib/format/estimatedTime'
 import { formatChangeId } from '../changeId'
 import { CodeText } from './CodeText'
 import { truncateLine } from './longLines'
@@ -108,7 +109,7 @@ function Row({ item: { line, number, first, age }, yaml, hrefOf }: RowProps) {
 }
 
 function Origin({
-  line: { revision, at, manager, user, afterGap },
+  line: { revision, at, atSource, manager, user, afterGap },
   hrefOf,
 }: {
   line: BlameLine
@@ -123,6 +124,7 @@ function Origin({
         <Revision value={revision} />
       </a>
       <small>
+        {atSource === 'bound' && <span title={estimatedTimeMeaning}>{estimatedMark}</span>}
         <Time value={at} as="ago" nowMs={nowMs} />
       </small>
       <small title={user ?? manager ?? undefined}>{user === undefined ? (manager ?? '') : shortUser(user)}</small>

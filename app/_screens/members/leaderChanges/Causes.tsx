@@ -3,25 +3,7 @@ import { WithCode } from '@/app/_ui/WithCode'
 import type { LeaderChange } from '@/lib/contract'
 import { likelyCauseLabel } from '@/lib/format/incident'
 import { factsHeading } from '@/lib/format/incidentFacts'
-
-const titles: Readonly<Record<string, string>> = {
-  unknown: 'No cause found',
-  'graceful-stop': 'Graceful shutdown',
-  'planned-move': 'Leadership transfer',
-  freeze: 'Unresponsive leader',
-  partition: 'Network partition',
-  'wal-fsync': 'Slow WAL fsync',
-  'backend-commit': 'Slow backend commit',
-  'peer-round-trip': 'High peer latency',
-  cpu: 'High CPU usage',
-}
-
-/** Formats the kind of a cause as a title, such as "Rolling restart". */
-export function causeTitle(cause: LeaderChange['causes'][number] | undefined): string {
-  const { kind = 'unknown' } = cause ?? {}
-  const words = kind.replaceAll('-', ' ')
-  return titles[kind] ?? words.charAt(0).toUpperCase() + words.slice(1)
-}
+import { causeTitle } from '@/lib/format/leaderChangeText'
 
 /** Returns "Likely cause: Rolling restart", for a place that has no such heading. */
 export const labelledCause = (cause: LeaderChange['causes'][number] | undefined) =>

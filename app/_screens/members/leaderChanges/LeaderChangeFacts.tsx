@@ -1,6 +1,7 @@
 import { Time } from '@/app/_ui/Figures'
 import type { LeaderChange } from '@/lib/contract'
-import { electionsText, LeaderlessTime, LeaderMove } from './LeaderChangesList'
+import { electionsText } from '@/lib/format/leaderChangeText'
+import { LeaderlessTime, LeaderMove } from './LeaderChangesList'
 
 const plannedText = { planned: 'Yes', unplanned: 'No', unknown: 'Unknown' } as const
 

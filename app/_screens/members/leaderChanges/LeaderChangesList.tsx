@@ -13,8 +13,8 @@ import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import type { LeaderChange } from '@/lib/contract'
 import { leaderChangeId } from '@/lib/contract/plain'
+import { causeTitle, electionsText, leaderChangeType, leaderlessText } from '@/lib/format/leaderChangeText'
 import { leaderMoveText } from '@/lib/format/leaderMove'
-import { causeTitle } from './Causes'
 
 export interface LeaderChangesListProps {
   readonly query: UseQueryResult<LeaderChange[]>
@@ -88,7 +88,7 @@ function changeColumns(nowMs: number): readonly Column<LeaderChange>[] {
       cell: (change) => (
         <span className="change-kind">
           <MarkTag kind={leaderChangeLabels[change.classification].mark} />
-          {change.imported?.source === 'prometheus' && !change.planned ? 'Prometheus' : change.classification}
+          {leaderChangeType(change)}
         </span>
       ),
     },
@@ -139,13 +139,10 @@ function changeColumns(nowMs: number): readonly Column<LeaderChange>[] {
   ]
 }
 
-/** For a change imported from Prometheus, the election count is a lower bound, because samples can miss elections. */
-export const electionsText = ({ elections, imported }: LeaderChange) => `${imported ? '≥ ' : ''}${elections}`
-
 const firstCause = ({ causes }: LeaderChange) => causeTitle(causes[0])
 
 export function LeaderlessTime({ change }: { change: LeaderChange }) {
-  if (change.classification !== 'unplanned') return change.planned ? 'None seen' : 'Unknown'
+  if (change.classification !== 'unplanned') return leaderlessText(change)
   return (
     <span title="Upper bound: from the last evidence of the old leader to the first poll that saw the new one">
       <span className="dim">≤ </span>

@@ -1,7 +1,7 @@
 // @module-tag slow
 
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { isNoise } from '@/app/_screens/compare/prepareCompare'
+import { isNoise } from '@/lib/format/compareNoise'
 import { revisionsSummary } from '../../../../app/_screens/revisions/revisionsSummary'
 import { seededRandom } from '../../../support/generators/seededRandom'
 import { diffQueryOf, prune, request, storedChanges } from '../../../support/history/prunedHistory'

@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { formatCounts, isNoise, itemHref } from '@/app/_screens/compare/prepareCompare'
+import { formatCounts, itemHref } from '@/app/_screens/compare/prepareCompare'
 import type { CompareItem } from '@/lib/contract'
 import { compareHref } from '@/lib/contract/plain'
+import { isNoise } from '@/lib/format/compareNoise'
 
 const item = (overrides: Partial<CompareItem> = {}): CompareItem => ({
   key: '/app/a b',

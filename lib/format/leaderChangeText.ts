@@ -1,0 +1,35 @@
+import type { LeaderChange } from '../contract'
+import { formatDuration } from './units'
+
+/** Describes a leader change in the same words on pages and in the terminal. */
+
+const titles: Readonly<Record<string, string>> = {
+  unknown: 'No cause found',
+  'graceful-stop': 'Graceful shutdown',
+  'planned-move': 'Leadership transfer',
+  freeze: 'Unresponsive leader',
+  partition: 'Network partition',
+  'wal-fsync': 'Slow WAL fsync',
+  'backend-commit': 'Slow backend commit',
+  'peer-round-trip': 'High peer latency',
+  cpu: 'High CPU usage',
+}
+
+/** Formats the kind of a cause as a title, such as "Rolling restart". */
+export function causeTitle(cause: LeaderChange['causes'][number] | undefined): string {
+  const { kind = 'unknown' } = cause ?? {}
+  const words = kind.replaceAll('-', ' ')
+  return titles[kind] ?? words.charAt(0).toUpperCase() + words.slice(1)
+}
+
+export const leaderChangeType = ({ imported, planned, classification }: LeaderChange): string =>
+  imported?.source === 'prometheus' && !planned ? 'Prometheus' : classification
+
+/** For a change imported from Prometheus, the election count is a lower bound, because samples can miss elections. */
+export const electionsText = ({ elections, imported }: LeaderChange) => `${imported ? '≥ ' : ''}${elections}`
+
+/** The time without a leader is an upper bound. */
+export function leaderlessText({ classification, planned, leaderlessMs }: LeaderChange): string {
+  if (classification !== 'unplanned') return planned ? 'None seen' : 'Unknown'
+  return `≤ ${formatDuration(leaderlessMs)}`
+}

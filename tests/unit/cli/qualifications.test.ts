@@ -1,0 +1,136 @@
+// @module-tag slow
+
+import { once } from 'node:events'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { openSource } from '@/lib/cli/source/openSource'
+import { queryEndpoints, type Source } from '@/lib/cli/source/source'
+import { routes } from '@/lib/contract'
+import { stringifyExactJson } from '@/lib/core/json/exactJson'
+import { unpackDatabase } from '../../support/history/releasedDatabase'
+import { runCli } from '../../support/product/runCli'
+
+/** Gives the CLI real responses with one qualification added, and requires it in the text. */
+
+type Edit = (response: never) => object
+const edits = new Map<string, Edit>()
+const folder = mkdtempSync(path.join(tmpdir(), 'etcdscope-cli-'))
+let source: Source
+
+const server = createServer(async (request, response) => {
+  const { pathname, searchParams } = new URL(request.url, 'http://localhost')
+  for (const name of queryEndpoints) {
+    const match = new RegExp(`^${routes[name].path.replace(/\{(\w+)\}/g, '(?<$1>[^/]+)')}$`).exec(pathname)
+    if (match === null) continue
+    const recorded = await source.request(name, { ...match.groups, ...Object.fromEntries(searchParams) })
+    // This history was backfilled, so its own times are estimates.
+    const answer = JSON.parse(stringifyExactJson(recorded).replaceAll('"bound"', '"observed"'))
+    response.setHeader('content-type', 'application/json')
+    response.end(stringifyExactJson({ ...answer, ...edits.get(name)?.(answer) }))
+  }
+})
+
+beforeAll(async () => {
+  const env = { DATABASE_URL: unpackDatabase('1', folder).databaseUrl }
+  source = await openSource({}, { env, abort: new AbortController() })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+})
+afterAll(async () => {
+  server.close()
+  await source.close()
+  rmSync(folder, { recursive: true, force: true })
+})
+
+async function textOf(line: string, endpoint = '', edit: Edit = () => ({})) {
+  edits.clear()
+  edits.set(endpoint, edit)
+  const { out, err, code } = await runCli(line.split(' '), {
+    env: { ETCDSCOPE_URL: `http://127.0.0.1:${server.address().port}` },
+  })
+  return { text: `${out}${err}`, out, code }
+}
+
+const key = 'deploy/media/thumbnailer'
+const at = '2026-11-22T12:10:00.000Z'
+const each = (list: string, fields: object) => (response) => ({
+  [list]: response[list].map((item) => ({ ...item, ...fields })),
+})
+const thinned = () => ({ thinned: [{ epoch: 1, class: 'configuration', revision: '5', at }] })
+const leaderChange = {
+  ...{ term: '3', fromMemberId: 'a', toMemberId: 'b', revision: null },
+  at,
+  fromName: 'm0',
+  toName: 'm1',
+  planned: false,
+  classification: 'unplanned',
+  leaderlessMs: 2000,
+  elections: 1,
+  causes: [],
+}
+const logLine = { id: '1', kind: 'other', at, member: 'm0', level: 'info', message: 'ready', fields: {} }
+const estimated = /^ *(\d+ +)?≈\d.*≈ Estimated time/ms
+
+it.each<[string, string, Edit, RegExp]>([
+  ['changes --limit 2', 'changes', each('items', { atSource: 'bound' }), estimated],
+  ['changes --limit 2', 'changes', each('items', { origin: 'resync' }), /\[found later\].*was not observed/s],
+  ['changes --limit 2', 'changes', thinned, /Partly removed by retention: configuration up to/],
+  ['changes --limit 2', 'changes', () => ({ valuesSearchedUntil: at }), /searched only as far as/],
+  [`history ${key} --limit 2`, 'changes', each('items', { atSource: 'bound' }), estimated],
+  [
+    `history ${key} --limit 2`,
+    'history',
+    () => ({ removed: [{ epoch: 1, fromRevision: '1', toRevision: '9', beforeRevision: '10', changes: 3 }] }),
+    /Retention removed 3 versions/,
+  ],
+  [`blame ${key}`, 'blame', each('lines', { atSource: 'bound' }), /\d +≈\d.*^≈ Estimated time/ms],
+  [`blame ${key}`, 'blame', each('lines', { revision: '7', afterGap: true }), /<=7/],
+  [`get ${key}`, 'value', () => ({ truncated: true }), /Only the first 2 MiB/],
+  [`diff ${key}`, 'diff', () => ({ approximate: true }), /last kept version is compared/],
+  [`diff ${key}`, 'diff', () => ({ truncated: true }), /too large to compare completely/],
+  ['keys /registry/', 'keys', thinned, /Partly removed by retention/],
+  ['keys /registry/ --limit 1', 'keys', () => ({}), /There are more keys/],
+  ['workloads --limit 1', 'workloads', () => ({}), /There are more workloads/],
+  ['workloads', 'workloads', () => ({ unsearched: 2 }), /2 workloads/],
+  ['compare --from 10780', 'compare', each('items', { approximate: true }), /last kept version is compared/],
+  ['compare --from 10780', 'compare', thinned, /differences may be missing/],
+  ['leader-changes', 'leaderChanges', () => ({ items: [leaderChange] }), /unplanned +m0 to m1 +≤ 2/],
+  [
+    'leader-changes',
+    'leaderChanges',
+    () => ({ items: [{ ...leaderChange, imported: { source: 'metrics', earliestAt: at } }] }),
+    /^≈\d.*≥ 1.*derived from metrics/ms,
+  ],
+  [
+    'leader-changes --limit 1',
+    'leaderChanges',
+    () => ({ items: [leaderChange, leaderChange] }),
+    /older leader changes/,
+  ],
+  ['logs', 'logLines', () => ({ items: [{ ...logLine, fields: { isTimeEstimated: true } }] }), estimated],
+])('marks a qualification in %s (%#)', async (line, endpoint, edit, mark) => {
+  const { text } = await textOf(line, endpoint, edit)
+  expect(text).toMatch(mark)
+  // No collector runs for this database, and it never had a log.
+  if (line !== 'logs') expect(text).toMatch(/^Warning: .*as of 2026-/m)
+  expect((await textOf(line.replace(' --limit 1', ''))).text).not.toMatch(mark)
+})
+
+it('hides routine differences only in the table of compare, and counts them', async () => {
+  const rowsOf = (text: string) => text.trimEnd().split('\n').filter(Boolean)
+  const json = await textOf('compare --from 10780 --json')
+  const items = rowsOf(json.out).map((line) => JSON.parse(line))
+  const edited = items.filter(({ significance }) => ['spec', 'metadata'].includes(significance))
+  const table = await textOf('compare --from 10780')
+  expect(edited.length).toBeGreaterThan(0)
+  expect(rowsOf(table.out)).toHaveLength(edited.length + 1)
+  expect(table.text).toContain(`Hidden: ${items.length - edited.length} differences`)
+  expect(rowsOf((await textOf('compare --from 10780 --all')).out)).toHaveLength(items.length + 1)
+
+  const inMedia = rowsOf((await textOf('compare --from 10780 -n media --json')).out).map((line) => JSON.parse(line))
+  expect(inMedia).toEqual(items.filter(({ namespace }) => namespace === 'media'))
+  const onlyRoutine = await textOf('compare --from 10780', 'compare', each('items', { significance: 'status' }))
+  expect(onlyRoutine).toMatchObject({ out: '', code: 1 })
+})
