@@ -1,10 +1,12 @@
 'use client'
 
-import dynamic from 'next/dynamic'
-import { type ReactNode, useMemo, useState } from 'react'
+import { isValidElement, type ReactNode, useDeferredValue, useMemo, useState } from 'react'
+import { useLazyCode } from '@/app/_client/lazyCode'
+import { LoadingState } from '@/app/_ui/States'
 import { ChartDialog } from './ChartDialog'
 import { useChartScope } from './ChartScope'
 import { describeSeries, seriesTable } from './chartTable'
+import { drawingCode } from './drawingCode'
 import { Legend, Reading, Swatch, useIsolation } from './Legend'
 import { MarkLegend } from './MarkLegend'
 import { type Band, BandLayer, GapLayer, MarkLayer, type Threshold } from './Overlays'
@@ -16,9 +18,8 @@ import { type ChartKind, type ChartSeries, MAX_SERIES } from './prepareSeries'
 import { useWidth } from './useWidth'
 import { ZoomButtons } from './ZoomButtons'
 
-// Recharts downloads while the screen's data loads, and does not delay the screen's text.
-if (typeof window !== 'undefined') void import('./Drawing').catch(() => undefined)
-const Drawing = dynamic(() => import('./Drawing'), { ssr: false })
+// Recharts downloads while the screen's data loads.
+if (typeof window !== 'undefined') void drawingCode.preload()
 
 interface Track {
   readonly title: string
@@ -90,12 +91,17 @@ function Plot(props: ChartProps & { readonly onEnlarge?: () => void }) {
   const { kind, unit, series, heightPx = 140, log = false, endMs, stepMs, track, legend = true } = props
   const { scale, gaps } = useChartScope()
   const [ref, widthPx] = useWidth<HTMLDivElement>()
+  const Drawing = useLazyCode(drawingCode)
   const { shown } = useIsolation(series)
   const prepared = useMemo(
     () => prepareLines(shown, { kind, unit, scale, gaps, widthPx, log, endMs, stepMs }),
     [shown, kind, unit, scale, gaps, widthPx, log, endMs, stepMs],
   )
   const description = useMemo(() => describeSeries(series, unit), [series, unit])
+  // Drawing empty axes takes about as long as drawing the data, and would delay it.
+  const isLoading = isValidElement(props.state) && props.state.type === LoadingState
+  // Tables and text are painted first.
+  const isDrawn = useDeferredValue(widthPx > 0 && !isLoading)
   const box = kind === 'stacked' || kind === 'bars'
   const hasHead = kind === 'step' && heightPx >= 100 && (props.bands !== undefined || props.markTags === true)
   return (
@@ -131,7 +137,7 @@ function Plot(props: ChartProps & { readonly onEnlarge?: () => void }) {
           onOpen={props.onOpenMark}
           selectedId={props.selectedMarkId}
         />
-        {widthPx > 0 && (
+        {isDrawn && widthPx > 0 && Drawing !== undefined && (
           <div data-stale={props.stale === true} data-empty={props.state != null}>
             <Drawing
               {...{ kind, prepared, log }}

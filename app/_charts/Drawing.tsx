@@ -44,6 +44,8 @@ const Y_AXIS_PX = 64
 const X_AXIS_PX = 20
 const TOP_PX = 8
 const margin = { top: TOP_PX, right: 0, bottom: 0, left: 0 }
+/** Recharts otherwise measures every label of the time axis, also for lines that it does not draw. */
+const noLines = () => []
 const wholeWidth = [0, 1]
 const dashes = { solid: 'none', dashed: '5 3', dotted: '1.5 2.5' } as const
 const staticProps = { dataKey: 'y', isAnimationActive: false, activeDot: false } as const
@@ -85,7 +87,12 @@ export default memo(function Drawing(props: DrawingProps) {
         {...(kind === 'bars' && { data: lines[0]?.points ?? [] })}
         accessibilityLayer={false}
       >
-        <CartesianGrid stroke="var(--chart-grid)" vertical={false} syncWithTicks />
+        <CartesianGrid
+          stroke="var(--chart-grid)"
+          vertical={false}
+          verticalCoordinatesGenerator={noLines}
+          syncWithTicks
+        />
         <XAxis
           {...axis}
           dataKey="x"

@@ -1,7 +1,6 @@
 'use client'
 
 import { keepPreviousData, useQuery, useQueryClient } from '@tanstack/react-query'
-import { useCallback } from 'react'
 import type { BacktestInput, Cluster, KeyName, ResponseOf } from '@/lib/contract'
 import { keyParams } from '@/lib/contract/plain'
 import { type QueryParams, type RangeParams, request } from './api'
@@ -126,7 +125,7 @@ async function readAlerts(params: QueryParams<'alerts'>, signal: AbortSignal): P
 
 const alertsQuery = <T>(params: QueryParams<'alerts'>) =>
   apiQuery<'alerts', T>('alerts', params, { queryFn: ({ signal }) => readAlerts(params, signal) })
-export const firingAlertsQuery = alertsQuery({ state: 'firing' })
+export const firingAlertsQuery = (cluster: string) => alertsQuery({ state: 'firing', cluster })
 
 export function useAlerts<T = ResponseOf<'alerts'>>(
   params: QueryParams<'alerts'>,
@@ -140,16 +139,6 @@ export function useAlerts<T = ResponseOf<'alerts'>>(
     ...(select && { select }),
     meta: { everyMs: SCRAPE_INTERVAL_MS * (1 + Math.floor(loaded / 500)) },
   })
-}
-
-/** The firing alerts of one cluster, or of all if `cluster` is null. All callers share one query. */
-export const useFiringAlerts = (cluster: string | null) => {
-  const select = useCallback(
-    (response: ResponseOf<'alerts'>) =>
-      cluster === null ? response : { ...response, items: response.items.filter((alert) => alert.cluster === cluster) },
-    [cluster],
-  )
-  return useAlerts({ state: 'firing' }, select)
 }
 
 /** Backtests a rule when the input changes. Live updates do not rerun it, because a backtest over days is slow. */

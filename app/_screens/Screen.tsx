@@ -1,7 +1,8 @@
 'use client'
 
-import { Component, type ComponentType, type ReactNode, useEffect, useState, useSyncExternalStore } from 'react'
+import { Component, type ComponentType, type ReactNode } from 'react'
 import { RecordedState } from '@/app/_client/freshness'
+import { LazyCode, useLazyCode } from '@/app/_client/lazyCode'
 import { useClustersSelector } from '@/app/_client/queries'
 import { usePageFailure } from '@/app/_client/usePageFailure'
 import { Button } from '@/app/_ui/Button'
@@ -53,42 +54,21 @@ const loaders: Readonly<Record<ScreenId, () => Promise<ScreenComponent>>> = {
   nodes: async () => (await import('./managed/NodesScreen')).NodesScreen,
   storage: async () => (await import('./managed/StorageScreen')).StorageScreen,
 }
-/** Caches the loaded screens. Each screen is loaded when it is first opened. */
-const screens = new Map<ScreenId, ScreenComponent>()
-
-async function load(path: ScreenId): Promise<void> {
-  if (!screens.has(path)) screens.set(path, await loaders[path]())
-}
+const screens = Object.fromEntries(
+  Object.entries(loaders).map(([path, download]) => [path, new LazyCode(download)]),
+) as Readonly<Record<ScreenId, LazyCode<ScreenComponent>>>
 
 /** Starts downloading a screen's code early, while the data that determines its time range is still loading. */
-export const loadScreen = (path: ScreenPath): void => void load(path).catch(() => undefined)
+export const loadScreen = (path: ScreenPath): Promise<void> => screens[path].preload()
 
 // Start loading the first screen while the layout is still hydrating.
 const initialScreen = typeof window === 'undefined' ? null : findScreen(window.location.pathname)
-if (initialScreen !== null) loadScreen(initialScreen.path)
+if (initialScreen !== null) void loadScreen(initialScreen.path)
 // With only one cluster, the landing page shows that cluster's overview, so start loading the overview too.
-if (initialScreen?.path === '') loadScreen('overview')
+if (initialScreen?.path === '') void loadScreen('overview')
 
-const subscribeToNothing = () => () => undefined
-
-/** Loads and renders a screen. It avoids Suspense, because Suspense delays content by about 300 ms after a fallback. */
 function LazyScreen({ path, ...props }: ScreenProps & { readonly path: ScreenId }) {
-  const [, setLoaded] = useState<ScreenId | null>(null)
-  const [failure, setFailure] = useState<{ readonly error: unknown } | null>(null)
-  useEffect(() => {
-    if (screens.has(path)) return
-    load(path).then(
-      () => setLoaded(path),
-      (error: unknown) => setFailure({ error }),
-    )
-  }, [path])
-  if (failure !== null) throw failure.error
-  // The server renders no screen. To match its HTML, an already loaded screen is shown only after hydration.
-  const ScreenComponent = useSyncExternalStore(
-    subscribeToNothing,
-    () => screens.get(path),
-    () => undefined,
-  )
+  const ScreenComponent = useLazyCode(screens[path])
   return ScreenComponent === undefined ? <LoadingState /> : <ScreenComponent {...props} />
 }
 

@@ -105,5 +105,5 @@ export const firstQueries: Partial<Record<ScreenPath, (address: ScreenAddress) =
     const root = { cluster: cluster.name, at: 'now', branch, pages: 1, isRoot: true, count: 0 }
     return { keys: !search.has('at') && levelQuery(client, root) }
   },
-  alerts: () => ({ alerts: firingAlertsQuery }),
+  alerts: ({ cluster }) => ({ alerts: firingAlertsQuery(cluster.name) }),
 }

@@ -1,6 +1,6 @@
 'use client'
 
-import { useAlerts, useFiringAlerts } from '@/app/_client/queries'
+import { useAlerts } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
 import { useApiItems } from '@/app/_client/useApi'
@@ -19,7 +19,7 @@ import './alerts.css'
 /** Lists the firing alerts, grouped by rule, next to the pending and resolved alerts. */
 export function AlertsScreen({ cluster }: Pick<ScreenProps, 'cluster'>) {
   const { nowMs } = useRange()
-  const firing = useFiringAlerts(cluster)
+  const firing = useAlerts({ state: 'firing', cluster })
   const pending = useAlerts({ state: 'pending', cluster })
   const silences = useApiItems('silences', {})
   const channels = useApiItems('channels', {})

@@ -1,6 +1,6 @@
 'use client'
 
-import { useFiringAlerts } from '@/app/_client/queries'
+import { useAlerts } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { groupAlerts } from '@/app/_screens/alerts/groupAlerts'
@@ -18,7 +18,7 @@ const MAX_GROUPS = 6
 
 /** Lists the firing alerts of these clusters, grouped by rule and most severe first. */
 export function FiringNow({ clusters }: { clusters: readonly Cluster[] }) {
-  const query = useFiringAlerts(null)
+  const query = useAlerts({ state: 'firing' })
   const { nowMs } = useRange()
   const shared = useSharedSearch()
   const names = new Set(clusters.map(({ name }) => name))

@@ -24,6 +24,7 @@ import { ConfigurationNote } from './ConfigurationNote'
 import { DemoStarting } from './DemoStarting'
 import { FreshnessNote } from './FreshnessNote'
 import { Header } from './Header'
+import { IdleCodeLoader } from './IdleCodeLoader'
 import { adaptTitle, hasRange, type NavSection, sectionOfScreen } from './navSections'
 import { OfflineBanner } from './OfflineBanner'
 import { ProgressNote } from './ProgressNote'
@@ -86,6 +87,7 @@ export function Frame() {
   if (found === null) return null
   return (
     <RangeProvider cluster={cluster} fits={rangeFitOf(found.path)} minTickMs={minTickMs[found.path] ?? 2_000}>
+      <IdleCodeLoader />
       <CursorProvider>
         {/* biome-ignore lint/a11y/useValidAnchor: the link works by itself on a screen without a list */}
         <a className="skip" href="#main" onClick={(event) => focusFirst(mainList) && event.preventDefault()}>

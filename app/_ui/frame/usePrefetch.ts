@@ -5,9 +5,9 @@ import { useEffect } from 'react'
 import { connectivity } from '@/app/_client/live/connectivity'
 import { screenLinkAt } from '@/app/_client/navigation'
 import { resolveRange } from '@/app/_client/pageRange'
-import { clustersQuery, useClusters } from '@/app/_client/queries'
+import { clustersQuery } from '@/app/_client/queries'
 import { serverNowMs } from '@/app/_client/serverClock'
-import { sessionQuery, useSession } from '@/app/_client/session'
+import { sessionQuery } from '@/app/_client/session'
 import { defaultRange, parseUrlState } from '@/app/_client/urlState'
 import { type FirstQuery, firstQueries } from '@/app/_screens/firstQueries'
 import { replacementOf } from '@/app/_screens/replacementOf'
@@ -41,39 +41,51 @@ function prefetch(client: QueryClient, found: FoundScreen, search: URLSearchPara
   return allowed
 }
 
-/** Loads the code and the first data of the present screen, and of a screen whose link is under the pointer. */
+/** The frame's queries are awaited directly, because a render would draw the whole empty screen before its effects run. */
+async function prefetchOnLoad(client: QueryClient): Promise<void> {
+  await Promise.all([client.prefetchQuery(clustersQuery), client.prefetchQuery(sessionQuery)])
+  const found = findScreen(window.location.pathname)
+  if (found !== null) prefetch(client, found, new URLSearchParams(window.location.search))
+}
+
+/** Loads the code and the first data of the present screen, and of a screen whose link is under the pointer or clicked. */
 export function usePrefetch(found: FoundScreen | null): void {
   const client = useQueryClient()
-  const hasSession = useSession().isSuccess
-  const isKnown = useClusters().isSuccess && hasSession
+  useEffect(() => void prefetchOnLoad(client), [client])
   useEffect(() => {
     if (found === null) return
-    loadScreen(found.path)
-    if (isKnown) prefetch(client, found, new URLSearchParams(window.location.search))
-  }, [client, found, isKnown])
+    void loadScreen(found.path)
+    prefetch(client, found, new URLSearchParams(window.location.search))
+  }, [client, found])
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined
     let hovered = { pathname: '', queries: [] as FirstQuery[] }
-    const onPointerOver = ({ target }: PointerEvent) => {
-      clearTimeout(timer)
+    const load = (target: EventTarget | null) => {
       const link = screenLinkAt(target)
-      const linked = link && link.pathname !== window.location.pathname ? findScreen(link.pathname) : null
-      const search = new URLSearchParams(link?.search)
+      if (link === null || link.pathname === window.location.pathname) return
+      const linked = findScreen(link.pathname)
+      const search = new URLSearchParams(link.search)
       // A paused page sends no requests.
       if (linked === null || search.has('paused') || connectivity.current().asOfMs !== null) return
-      timer = setTimeout(() => {
-        loadScreen(linked.path)
-        // The previous link is no longer wanted, unless it was clicked.
-        if (hovered.pathname !== window.location.pathname && hovered.pathname !== link?.pathname)
-          for (const { queryKey } of hovered.queries)
-            void client.cancelQueries({ queryKey, exact: true, type: 'inactive' })
-        hovered = { pathname: link?.pathname ?? '', queries: prefetch(client, linked, search) }
-      }, HOVER_MS)
+      void loadScreen(linked.path)
+      // The previous link is no longer wanted, unless it was clicked.
+      if (hovered.pathname !== window.location.pathname && hovered.pathname !== link.pathname)
+        for (const { queryKey } of hovered.queries)
+          void client.cancelQueries({ queryKey, exact: true, type: 'inactive' })
+      hovered = { pathname: link.pathname, queries: prefetch(client, linked, search) }
     }
+    const onPointerOver = ({ target }: PointerEvent) => {
+      clearTimeout(timer)
+      timer = setTimeout(() => load(target), HOVER_MS)
+    }
+    // The server works while the browser renders the empty screen.
+    const onClick = ({ target }: MouseEvent) => load(target)
     document.addEventListener('pointerover', onPointerOver)
+    document.addEventListener('click', onClick, { capture: true })
     return () => {
       clearTimeout(timer)
       document.removeEventListener('pointerover', onPointerOver)
+      document.removeEventListener('click', onClick, { capture: true })
     }
   }, [client])
 }

@@ -9,7 +9,8 @@ export interface MainScreen {
   readonly drawn: string
 }
 
-const plot = ':is(.recharts-area, .recharts-line, .recharts-bar) path'
+/** A chart without data has one invisible line. */
+const plot = ':is(.recharts-area, .recharts-line, .recharts-bar) path:not(.recharts-line-curve[stroke=none])'
 
 export const mainScreens = (workloads: Readonly<Record<string, string>>): Record<string, MainScreen> => ({
   overview: { path: 'overview', drawn: `main ${plot}` },
@@ -18,7 +19,8 @@ export const mainScreens = (workloads: Readonly<Record<string, string>>): Record
   ...Object.fromEntries(
     Object.entries(workloads).map(([name, path]) => [
       name,
-      { path: `workloads/${path}`, drawn: `.replicas-panel ${plot}` },
+      // A CronJob has no replicas.
+      { path: `workloads/${path}`, drawn: path.startsWith('CronJob') ? '.pod-lanes .lane' : `.replicas-panel ${plot}` },
     ]),
   ),
   history: { path: 'history', drawn: 'main .history-log [role=row][aria-rowindex="2"]' },
