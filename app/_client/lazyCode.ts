@@ -16,9 +16,12 @@ export class LazyCode<T> {
     this.value ??= await this.#download()
   }
 
-  /** Ignores a failure, which `useLazyCode` reports if the code is needed. */
-  preload(): Promise<void> {
-    return this.load().catch(() => undefined)
+  /** Returns whether the code has loaded. `useLazyCode` reports a failure if the code is needed. */
+  preload(): Promise<boolean> {
+    return this.load().then(
+      () => true,
+      () => false,
+    )
   }
 }
 

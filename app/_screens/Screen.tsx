@@ -59,7 +59,7 @@ const screens = Object.fromEntries(
 ) as Readonly<Record<ScreenId, LazyCode<ScreenComponent>>>
 
 /** Starts downloading a screen's code early, while the data that determines its time range is still loading. */
-export const loadScreen = (path: ScreenPath): Promise<void> => screens[path].preload()
+export const loadScreen = (path: ScreenPath): Promise<boolean> => screens[path].preload()
 
 // Start loading the first screen while the layout is still hydrating.
 const initialScreen = typeof window === 'undefined' ? null : findScreen(window.location.pathname)

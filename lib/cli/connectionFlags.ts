@@ -1,3 +1,4 @@
+import { splitList } from '../config/clusters/scopeSettings'
 import type { ConfigCluster } from '../config/schema/clusterSchema'
 import { badRequest } from '../core/errors'
 import type { CommandSpec, ParsedValues } from './command'
@@ -19,6 +20,11 @@ export const connectionOptions = {
   'insecure-skip-tls-verify': { help: "do not verify etcd's certificate" },
   user: { value: 'NAME', help: 'etcd user, or NAME:PASSWORD' },
   'password-file': file("file that contains the etcd user's password"),
+  include: {
+    value: 'PREFIXES',
+    isList: true,
+    help: "use only these key prefixes, separated by commas ('' for all keys)",
+  },
 } as const satisfies CommandSpec['options']
 
 type Given = ParsedValues<{ readonly options: typeof connectionOptions }>
@@ -64,6 +70,7 @@ export async function wantedCluster(given: Given, env: NodeJS.ProcessEnv): Promi
     ...(endpoints !== undefined && { endpoints: [endpoints] }),
     ...(Object.values(tls).some(Boolean) && { tls }),
     ...(user && { auth: { user, password, passwordFile } }),
+    ...(given.include !== undefined && { scope: { include: splitList(given.include) } }),
     ...(metricsUrls && { metricsUrls: metricsUrls.split(/[\s,]+/).filter(Boolean) }),
   }
 }

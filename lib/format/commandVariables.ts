@@ -41,8 +41,8 @@ export function exportVariablesCommand(
     ({ name, healthy, degraded, isLeader, isLearner }) =>
       healthy && !degraded && !isLeader && !isLearner && !subject.members.includes(name),
   )
-  // If the leadership has already left the members with the problem, nothing is left to move.
-  const needsMove = leader !== undefined && (subject.members.length === 0 || subject.members.includes(leader.name))
+  // The leadership may have left the member with the problem. After churn, a member that is healthy now can be its cause.
+  const needsMove = leader !== undefined && subject.members.includes(leader.name)
   const values: Readonly<Record<string, string | undefined>> = {
     MEMBER_URL: subject.pausesMember ? undefined : urlOf(follower ?? leader),
     LEADER_URL: urlOf(leader),
@@ -50,7 +50,9 @@ export function exportVariablesCommand(
   }
   const known = new Map([...advice.matchAll(memberVariable)].map(([, name = '', kind = '']) => [name, values[kind]]))
   const assignments = [...known].flatMap(([name, value]) => (value ? sh`${new Shell(name)}=${value}` : []))
-  return assignments.length === 0 ? null : sh`unset ETCDCTL_ENDPOINTS; export ${assignments}`
+  // A value from earlier advice must not fill a variable that the reader has to choose now.
+  const unknown = [...known].flatMap(([name, value]) => (value ? [] : name))
+  return assignments.length === 0 ? null : sh`unset ETCDCTL_ENDPOINTS ${unknown}; export ${assignments}`
 }
 
 export const exportVariablesLabel = 'Set the variables from the present members'

@@ -33,7 +33,7 @@ const absences = /^(failed-start|restart-loop|quorum-lost|data-loss|member-(down
 function adviceOn(timeline: Timeline, name: string, member: string, now: Reading, usual: Reading): string | null {
   const id = memberIdOr(timeline.historyOf(member)?.memberId)
   if (name === 'peerAddress')
-    return `Compare the peer URL of ${member} with \`etcdctl member list\`. If they differ, run \`${etcdctlAtMember} member update ${id} --peer-urls=NEW_URL\`, or restore the previous address.`
+    return `Compare ${member}'s peer URL with \`${etcdctlAtMember} member list\`. If they differ, run \`${etcdctlAtMember} member update ${id} --peer-urls=NEW_URL\`, or restore the previous address.`
   if (name === 'clientAddress' && now.urls && now.urls.advertised === usual.urls?.advertised)
     return `${member} now listens on ${now.urls.listened} instead of ${usual.urls.listened}, but still advertises ${now.urls.advertised}. Check its \`--listen-client-urls\`.`
   if (name === 'clientAddress')

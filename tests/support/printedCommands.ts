@@ -22,6 +22,7 @@ const sources = [
   'lib/format/commandVariables.ts',
   'lib/format/maintenance.ts',
   'lib/format/procedures.ts',
+  'lib/format/recovery/distributions.ts',
   'lib/format/unreadable.ts',
 ]
 

@@ -7,6 +7,7 @@ import { execFile } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
+import { builtInRules, runbookOf } from '@/lib/alerts/builtin'
 import { commands as ownCommands } from '@/lib/cli/commands'
 import { parseCommandLine } from '@/lib/cli/parseCommandLine'
 import { timestamp } from '@/lib/format/recovery/step'
@@ -116,6 +117,14 @@ it('knows every part of every command, and lists only commands that are printed'
   expect(found.length).toBeGreaterThan(60)
   expect(found.filter(({ command }) => command.includes(unknownPart))).toEqual([])
   expect(Object.keys(notRun).filter((start) => !found.some(({ command }) => command.startsWith(start)))).toEqual([])
+})
+
+it('has found the commands that the runbooks take from other modules', () => {
+  const spans = builtInRules.flatMap(
+    ({ name }) => JSON.stringify(runbookOf(name)).match(/`(etcdctl|kubectl|helm) [^`]+`/g) ?? [],
+  )
+  const known = found.map(({ command }) => JSON.stringify(`\`${command}\``).slice(1, -1))
+  expect(spans.filter((span) => !known.includes(span))).toEqual([])
 })
 
 it.each(found.filter(({ command }) => isOwn(command)))('accepts $command', ({ command }) => {

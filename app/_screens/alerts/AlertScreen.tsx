@@ -11,6 +11,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
 import type { Alert } from '@/lib/contract'
+import { withClusterVariables } from '@/lib/format/clusterCommands'
 import { clusterHealth, formatHealthWithCount } from '@/lib/format/clusterHealth'
 import { endExplanationOf } from '@/lib/format/endReasons'
 import { withAsOf } from '@/lib/format/heldAlert'
@@ -54,13 +55,17 @@ function AlertDetails({ alert }: { alert: Alert }) {
   const subject = alertLabelsText(alert.labels)
   const rules = useApiItems('alertRules', {})
   const rule = rules.data?.find(({ id }) => id === alert.ruleId)
-  const runbook = rule?.runbook ?? null
+  const general = rule?.runbook ?? null
+  const runbook = general && {
+    ...general,
+    mitigation: general.mitigation.map((step) => withClusterVariables(step, alert.cluster)),
+  }
   // Hide an annotation that repeats the runbook's mitigation. Unedited built-in rules have such an annotation.
   const annotations = Object.entries(alert.annotations).filter(
     ([name, text]) =>
       !/^(summary|change_(id|at|at_source|author))$/.test(name) &&
       text !== '' &&
-      text !== runbook?.mitigation.join(' '),
+      text !== general?.mitigation.join(' '),
   )
   return (
     <div className="stack">

@@ -18,7 +18,7 @@ async function loadMainScreens(signal: AbortSignal): Promise<void> {
     await nextIdleTime()
     // A script that has failed to load is not requested again before a reload.
     if (signal.aborted || connectivity.current().asOfMs !== null) return
-    await load()
+    if (!(await load())) return
   }
 }
 

@@ -25,7 +25,7 @@ const quotaTexts = {
   ],
   mitigation: [
     freeSpaceStep,
-    'Follow "Compact and defragment" under What to do on Members. It saves a backup, compacts only what is recorded, and defragments one member at a time. Compaction alone does not shrink the file.',
+    'Follow the steps under What to do on Members. They save a backup, compact only what is recorded, and defragment one member at a time. Compaction alone does not shrink the file.',
     'If the data is needed, raise `--quota-backend-bytes` on every member.',
     `If NOSPACE was raised, run \`${etcdctlAtMember} alarm disarm\`.`,
     'If the source is the API server, the quota is assumed until you set `kubernetes.etcdQuota`.',

@@ -32,12 +32,20 @@ export const blame = queryCommand(
       at: parseRevisionOrTime(at, 'at'),
       epoch,
     })
-    if (asJson) return printJson(response)
+    if (asJson)
+      return printJson({
+        ...response,
+        lines: response.lines.map(withoutSource),
+        items: response.items.map(withoutSource),
+      })
     const isShown = ({ path }: Line) => more['show-managed-fields'] || !isManagedField(path)
     await writeRows(new Table(columns, terminal), response.lines.filter(isShown), terminal)
     if (response.note !== null) terminal.note(response.note)
   },
 )
+
+/** The JSON of this command has no such field. */
+const withoutSource = <T extends { atSource?: unknown }>({ atSource: _, ...origin }: T) => origin
 
 type Line = ResponseOf<'blame'>['lines'][number]
 

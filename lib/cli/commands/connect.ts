@@ -1,5 +1,4 @@
 import { accessSync, constants, statSync } from 'node:fs'
-import { splitList } from '../../config/clusters/scopeSettings'
 import { localPath } from '../../config/file/namedFile'
 import { isCheckout } from '../../config/installation'
 import { AppError, badRequest, systemErrorCode } from '../../core/errors'
@@ -23,11 +22,6 @@ export const connect = command(
     options: {
       ...connectionOptions,
       name: { value: 'NAME', help: 'name in the dashboard (default: from the context)' },
-      include: {
-        value: 'PREFIXES',
-        isList: true,
-        help: "record only these key prefixes, separated by commas ('' for all keys)",
-      },
       'audit-log': {
         value: 'FILE',
         completes: 'file',
@@ -54,7 +48,6 @@ export const connect = command(
     if (given.endpoints !== undefined && !given.name && !given.context)
       throw badRequest('name', '--endpoints needs --name.')
     const wanted = await wantedCluster(given, env)
-    if (given.include !== undefined) wanted.scope = { include: splitList(given.include) }
     if (given['audit-log'] !== undefined) wanted.audit = { logFile: auditLogPath(given['audit-log']) }
     const running = await runningInstance(dataDir)
     const configFile = running?.configFile ?? (env.ETCDSCOPE_CONFIG || null)
@@ -77,6 +70,8 @@ export const connect = command(
         `To test it and look for new sources, run: ${sh`${program} connect ${flags}`}`,
       ])
     }
+    if (env.ETCDSCOPE_INCLUDE && given.include === undefined)
+      terminal.note('ETCDSCOPE_INCLUDE does not apply to this cluster. To record only some prefixes, use --include.')
     terminal.progress('Testing the connection')
     const { summary, notes, snippet } = await connectCluster(wanted, {
       name: given.name,

@@ -272,7 +272,7 @@ export const channelKinds = {
         name: 'ca',
         label: 'CA certificate',
         type: 'certificates',
-        hint: "In PEM format. Needed if a private CA or the server itself has signed the mail server's certificate.",
+        hint: "In PEM format. Needed if a private CA or the server itself has signed the mail server's certificate. If you change it, enter the password again.",
         optional: true,
       },
     ],

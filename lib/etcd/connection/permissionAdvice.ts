@@ -35,7 +35,7 @@ function offerOf({ origin }: ClusterSettings, readable: readonly string[]): stri
   const how = {
     file: `set ${setting} to ${JSON.stringify(readable)}`,
     flags: `use \`${setting}=${list}\``,
-    saved: `use \`${setting}=${list}\``,
+    saved: `repeat its \`etcdscope connect\` command with \`${settingNames('flags', 'include')}=${list}\``,
     form: `enter them in ${setting}`,
   }
   return `Its roles may read the keys under ${readable.join(', ')}. To record only those, ${origin ? how[origin] : `set \`${setting}=${list}\``}. `

@@ -1,5 +1,5 @@
 import type { DistributionId } from '../../contract/plain'
-import { etcdctlAtMember } from '../clusterCommands'
+import { etcdctlAtMember, memberIdOr } from '../clusterCommands'
 import { bitnami } from './bitnami'
 import type { Distribution } from './distribution'
 import { k0s } from './k0s'
@@ -24,9 +24,9 @@ export const distributions: Readonly<Record<DistributionId, Distribution>> = {
 /** The same advice in general terms, for the runbooks, which do not know the cluster. */
 export const recoveryAdvice = {
   keepOptions:
-    'Do not restart a member that still runs, and do not delete any data directory. Run `etcdctl snapshot save` against each member that responds, which works without a quorum.',
+    'Do not restart a member that still runs, and do not delete any data directory. Run `etcdctl snapshot save FILE` against each member that responds, which works without a quorum.',
   plan: 'Run `etcdscope recover`, or open Members. It lists the options by what they lose: start a majority with its data, rebuild from the newest survivor, or restore a backup.',
   restore:
     'A rebuild or restore needs the same file and a new `--initial-cluster-token` on every member, `--bump-revision` with `--mark-compacted`, and a restart of every client. Afterwards, run `etcdscope export --lost`.',
-  replace: `To replace a member, run \`etcdscope recover\` or open the Members page, which have the steps of your distribution. With plain etcd, move its data directory away, run \`${etcdctlAtMember} member remove\` and \`${etcdctlAtMember} member add --learner\`, start it with \`--initial-cluster-state=existing\` and promote it. Replace one member at a time.`,
+  replace: `To replace a member, run \`etcdscope recover\` or open the Members page, which have the steps of your distribution. With plain etcd, move its data directory away, run \`${etcdctlAtMember} member remove ${memberIdOr(null)}\` and \`${etcdctlAtMember} member add NAME --learner --peer-urls=PEER_URL\`, start it with \`--initial-cluster-state=existing\` and promote it. Replace one member at a time.`,
 } as const

@@ -40,7 +40,7 @@ export function entryOfForm(input: ConnectionInput): Omit<ConfigCluster, 'name'>
 function authOf({ user = '', password }: ConnectionInput): ConfigCluster['auth'] {
   const written = user.trim()
   if (written === '' && !password) return undefined
-  if (written === '') throw badRequest('user', 'Enter the user that has this password.')
+  if (written === '') throw badRequest('password', 'A password needs a user.')
   if (password) return { user: written, password }
   const [, name, inline] = /^([^:]+):(.+)$/s.exec(written) ?? []
   if (name === undefined) throw badRequest('password', 'Enter the password of this user.')

@@ -65,6 +65,10 @@ describe('a user who may read only some prefixes', () => {
     expect(code).not.toBe(0)
     expect(err).not.toMatch(/ETCDSCOPE_INCLUDE|scope\.include/)
     const flag = await shell(`printf %s ${/use `(--include=.*?)`/.exec(err)[1]}`, {})
+    const doctor = await runCli(['doctor', `--endpoints=${etcd.endpoints[0]}`, '--user=reader:sesame', flag], {
+      env: {},
+    })
+    expect(`${doctor.out}${doctor.err}`).not.toMatch(/lacks permission to read|Unknown option/)
     const scoped = { code: 0, out: expect.stringContaining("The scope is keys under /it's/, /pub/.") }
     expect(await connect(flag)).toMatchObject(scoped)
     expect(readFileSync(`${etcd.folder}/data/clusters.yaml`, 'utf8')).toContain('/pub/')
@@ -131,15 +135,16 @@ describe('a recorded cluster', () => {
   it('fills in no value that the present state does not support', async () => {
     const { cluster, members } = await presentState()
     const [advice] = runbookOf('etcdUnexplainedLeaderChurn').mitigation
-    const anyone = { members: [] }
+    const ofLeader = { members: [cluster.leader.name] }
     const stale = { ...cluster, freshness: { members: { asOf: new Date().toISOString(), reason: 'stopped' } } }
     const local = members.map((member) => ({ ...member, clientUrls: ['http://localhost:2379'] }))
     const follower = members.find(({ isLeader }) => !isLeader)
-    expect(exportVariablesCommand(advice, anyone, stale, members)).toBeNull()
-    expect(exportVariablesCommand(advice, anyone, { ...cluster, state: 'archived' }, members)).toBeNull()
-    expect(exportVariablesCommand(advice, anyone, cluster, local).text).not.toContain('LEADER_URL')
-    expect(exportVariablesCommand(advice, { members: [follower.name] }, cluster, members).text).not.toContain(
-      'NEW_LEADER_ID',
-    )
+    expect(exportVariablesCommand(advice, ofLeader, stale, members)).toBeNull()
+    expect(exportVariablesCommand(advice, ofLeader, { ...cluster, state: 'archived' }, members)).toBeNull()
+    expect(exportVariablesCommand(advice, ofLeader, cluster, local).text).not.toContain('LEADER_URL=')
+    for (const blamed of [[follower.name], []])
+      expect(exportVariablesCommand(advice, { members: blamed }, cluster, members).text).toMatch(
+        /^unset \w+ NEW_LEADER_ID; export LEADER_URL=\S+$/,
+      )
   })
 })

@@ -69,7 +69,7 @@ describeEachEtcd('etcd %s with users', (version) => {
     const steps = endpoints[0]?.steps ?? []
     const failed = steps.find(({ outcome }) => outcome === 'failed')
     expect(failed?.step ?? null).toBe(failing)
-    expect(failed?.detail ?? steps.at(-1)?.detail).toContain(detail)
+    expect(failed ? `${failed.detail}. ${failed.remedy}` : steps.at(-1)?.detail).toContain(detail)
     const after = steps.slice(steps.findIndex(({ outcome }) => outcome === 'failed') + 1)
     if (failing !== null) expect(after.every(({ outcome }) => outcome === 'not-tried')).toBe(true)
   })

@@ -64,7 +64,7 @@ describe('an API server with the captured cluster', () => {
     const [closedPort] = await freePorts(1)
     const edits: [RegExp, string, RegExp][] = [
       [/"token":/, '"tokenFile":', /✗ Credentials/],
-      [/127\.0\.0\.1:\d+/, `127.0.0.1:${closedPort}`, /✓ Credentials.*\n {2}✗ Connection .*ECONNREFUSED/],
+      [/127\.0\.0\.1:\d+/, `127.0.0.1:${closedPort}`, /✓ Credentials.*\n {2}✗ Connection .*connection refused/],
       [/certificate-authority/, 'ignored', /✓ Connection.*\n {2}✗ TLS .*not trusted/],
       [/token-of-[\w-]+/, 'wr0ng', /✓ TLS.*\n {2}✗ Login .*\(401\)/],
     ]
