@@ -21,7 +21,7 @@ export function VariableValues({ cluster: name, advice, subject }: VariableValue
   const command = cluster && members && exportVariablesCommand(advice, subject, cluster, members)?.text
   if (!command) return null
   return (
-    <div className="text-sm">
+    <div className="mt-2 text-sm">
       {exportVariablesLabel}:
       <div className="maintenance-command">
         <code>{command}</code>
