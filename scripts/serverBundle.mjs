@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { at, projectDir } from './project.mjs'
 
 /**
@@ -17,6 +18,22 @@ const skipUnusedModules = {
       const file = [`${base}.ts`, join(base, 'index.ts')].find(existsSync)
       return file === undefined ? undefined : { path: file, sideEffects: file.endsWith('withoutEval.ts') }
     })
+  },
+}
+
+/**
+ * Bundles the libraries that most threads load, and that consist of many ES modules. Loading zod file by file takes
+ * twice the time, and 8 MiB more in each thread.
+ *
+ * @type {import('esbuild').Plugin}
+ */
+const bundleCommonLibraries = {
+  name: 'bundle-common-libraries',
+  setup(build) {
+    if (build.initialOptions.packages !== 'external') return
+    build.onResolve({ filter: /^(zod|diff|cborg|lossless-json)(\/|$)/ }, ({ path }) => ({
+      path: fileURLToPath(import.meta.resolve(path)),
+    }))
   },
 }
 
@@ -47,7 +64,7 @@ const skipGeneratedKubernetesApi = {
 }
 
 /**
- * The esbuild options for the programs in `dist/`. Other packages than the Kubernetes client load from node_modules.
+ * The esbuild options for the programs in `dist/`. Packages load from node_modules, unless a plugin bundles them.
  *
  * @type {import('esbuild').BuildOptions}
  */
@@ -71,7 +88,7 @@ export const serverBundle = {
   format: 'esm',
   // A command loads only the code that it uses.
   splitting: true,
-  plugins: [skipUnusedModules, skipGeneratedKubernetesApi],
+  plugins: [skipUnusedModules, bundleCommonLibraries, skipGeneratedKubernetesApi],
   // Every thread keeps its source in memory. Names are not shortened, so stack traces stay readable.
   minifyWhitespace: true,
   lineLimit: 200,
