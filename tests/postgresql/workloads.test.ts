@@ -11,3 +11,4 @@ describe('derivation', async () => void (await import('../unit/workloads/derivat
 describe('paging', async () => void (await import('../unit/workloads/paging.test')))
 describe('provisional', async () => void (await import('../unit/workloads/provisional.test')))
 describe('checkpoint', async () => void (await import('../unit/workloads/checkpoint.test')))
+describe('keptRows', async () => void (await import('../unit/workloads/keptRows.test')))

@@ -110,7 +110,10 @@ export function writeDerivedInTransaction(
     counters.bump(batch.cluster.id, 'workloads', `${batch.epoch}:${batch.through}`)
 }
 
-/** Tells the readers which of their kept list rows are outdated. */
+/**
+ * Tells the readers which of their kept list rows are outdated. A batch need not advance `through`, so the mark is
+ * always above the object's previous mark and the stored `through`, which a reader may already have seen.
+ */
 function markChanged(statements: Statements, epochId: number, batch: DerivedBatch): void {
   const keyIds = new Set(
     [...batch.tracked, ...batch.steps, ...batch.insights, ...batch.rollouts].map(({ keyId }) => keyId),
@@ -119,9 +122,10 @@ function markChanged(statements: Statements, epochId: number, batch: DerivedBatc
   const newest = [...batch.steps, ...batch.insights].reduce((max, one) => maxBigInt(max, one.revision), batch.through)
   const { inIntegers, inLiterals } = statements.dialect
   statements
-    .run(`UPDATE workload SET changed_revision = max(changed_revision, ?)
+    .run(`UPDATE workload SET changed_revision = max(max(changed_revision + 1, ?),
+         coalesce((SELECT through FROM derivation WHERE epoch_id = ?), 0) + 1)
        WHERE epoch_id = ? AND role ${inLiterals([...roleCodes.keys()])} AND key_id ${inIntegers}`)
-    .run(newest, epochId, JSON.stringify([...keyIds]))
+    .run(newest, epochId, epochId, JSON.stringify([...keyIds]))
 }
 
 export function epochIdOf(statements: Statements, clusterId: number, epoch: number): number {

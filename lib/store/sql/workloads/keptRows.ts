@@ -1,5 +1,5 @@
 import { minBigInt } from '@/lib/core/int64'
-import { int, int64 } from '../engine/columns'
+import { int, int64, optional } from '../engine/columns'
 import { turnAfter } from '../engine/readTurns'
 import type { Statements } from '../engine/statements'
 import { sweepState } from '../retention/sweepLease'
@@ -16,8 +16,10 @@ const maxChanged = 10_000
 interface Kept {
   /** A rewind or a purge changes rows without marking their objects. */
   readonly generation: string
-  /** Every object whose rows were written after the read has at least this `changed_revision`. */
+  /** Every object whose rows were written after the read has a higher `changed_revision`. */
   readonly revision: bigint
+  /** The requested revision and the marks that were found. While both stay the same, so do the rows. */
+  readonly request: string
   readonly rows: readonly { readonly keyId: number }[]
 }
 
@@ -32,16 +34,20 @@ const keyOf = ({ epochId, role, name }: List) => `${epochId} ${role} ${name}`
 
 export function createKeptRows(statements: Statements, existing: ExistingWorkloads) {
   const cache = statements.createCache<string, Kept>(cacheBytes)
-  const progress = statements
-    .select({ through: int64, rewinds: int, purges: sweepState.purges })
-    .from('derivation WHERE epoch_id = ?')
-  function changedSince({ epochId, role }: List, revision: bigint): number[] {
+  const progress = { through: int64, rewinds: int, purges: sweepState.purges }
+  /** Reads the progress of the derivation and the objects that changed after a revision, in one round trip. */
+  function changesAfter({ epochId, role }: List, revision: bigint | null) {
+    if (revision === null)
+      return { state: statements.select(progress).from('derivation WHERE epoch_id = ?').get(epochId), changed: [] }
     const ids = existing(epochId, role, revision)
-    const select = statements
-      .select(int('key_id'))
-      .from(`workload WHERE epoch_id = ? AND role = ? AND changed_revision >= ?
-      ${ids ? `AND key_id ${statements.dialect.inIntegers}` : ''} LIMIT ${maxChanged}`)
-    return select.all(epochId, role, revision, ...(ids ? [JSON.stringify(ids)] : []))
+    const rows = statements
+      .select({ state: progress, changed: optional({ keyId: int, changedRevision: int64 }) })
+      .from(`derivation LEFT JOIN (SELECT key_id, changed_revision FROM workload
+          WHERE epoch_id = ? AND role = ? AND changed_revision > ?
+          ${ids ? `AND key_id ${statements.dialect.inIntegers}` : ''} LIMIT ${maxChanged}) AS changed ON true
+        WHERE epoch_id = ?`)
+      .all(epochId, role, revision, ...(ids ? [JSON.stringify(ids)] : []), epochId)
+    return { state: rows[0]?.state, changed: rows.flatMap(({ changed }) => changed ?? []) }
   }
 
   /**
@@ -52,20 +58,21 @@ export function createKeptRows(statements: Statements, existing: ExistingWorkloa
     list: List,
     scan: (keyIds?: readonly number[]) => AsyncIterable<Row[]>,
   ): Promise<readonly Row[]> => {
-    const { epochId, revision } = list
+    const { revision } = list
     const key = keyOf(list)
     const known = cache.get(key)
     // The progress is read first, so that a commit during the scan is read again by the next request.
-    const state = progress.get(epochId)
-    const changed = known === undefined ? [] : changedSince(list, minBigInt(known.revision, revision))
+    const { state, changed } = changesAfter(list, known === undefined ? null : minBigInt(known.revision, revision))
     const generation = `${state?.rewinds} ${state?.purges}`
     const isUsable = known?.generation === generation && changed.length < maxChanged
-    const outdated = new Set(changed)
+    // Every write raises the marks of its objects, and so their sum.
+    const request = `${revision} ${changed.length} ${changed.reduce((sum, row) => sum + row.changedRevision, 0n)}`
+    const outdated = new Set(isUsable && request === known.request ? [] : changed.map(({ keyId }) => keyId))
     // The cast is safe, because the key includes the columns.
     const rows = (isUsable ? known.rows.filter(({ keyId }) => !outdated.has(keyId)) : []) as Row[]
-    if (!isUsable || changed.length > 0)
-      for await (const some of scan(isUsable ? changed : undefined)) for (const row of some) rows.push(row)
-    const kept = { generation, revision: minBigInt(revision, state?.through ?? 0n), rows }
+    if (!isUsable || outdated.size > 0)
+      for await (const some of scan(isUsable ? [...outdated] : undefined)) for (const row of some) rows.push(row)
+    const kept = { generation, revision: minBigInt(revision, state?.through ?? 0n), request, rows }
     cache.set(key, kept, key.length + rowBytes * rows.length)
     return rows
   }
