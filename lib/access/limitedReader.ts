@@ -93,6 +93,8 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     usage: async () => ({ ...(await reader.usage()), ...(namespaces !== null && { databaseBytes: 0, usedBytes: 0 }) }),
     usedSpace: async () => (namespaces === null ? reader.usedSpace() : []),
     onCommit: reader.onCommit,
+    // They count the commits of all clusters.
+    topicCounters: async () => [],
     close: reader.close,
 
     clusters: async () => (await reader.clusters()).filter(isAllowed).map(visibleCluster),
@@ -134,6 +136,7 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
       ),
 
     changes: visibleChanges,
+    changeKinds: namespaces === null ? requireCluster(reader.changeKinds) : async () => null,
     excludedCounts: withVisibleFilter(reader.excludedCounts),
     history: (cluster, key, page) => visibleChanges(cluster, { key }, { ...page, order: 'desc' }),
     keysAt: (cluster, epoch, revision, range, page) =>

@@ -66,8 +66,10 @@ export function startCollector(options: CollectorOptions): Collector {
   const { writer, clock, log, fingerprintKey, ingest = createIngest(writer, clock) } = options
   const abort = new AbortController()
   const { signal } = abort
+  // Each background job listens to this signal, which Node would report as a leak.
+  setMaxListeners(0, signal)
   const owner = ownerName()
-  const namedMetrics = followNamedMetrics(writer, clock)
+  const namedMetrics = followNamedMetrics(writer, clock, signal)
   const { startPrometheus, reader } = options
   const shared = { namedMetrics, writer, reader, ingest, owner, clock, log, signal, startPrometheus }
   let list = clusterListOf(options.clusters)

@@ -4,6 +4,7 @@ import { FailureLog } from '../core/failureLog'
 import type { Log } from '../core/log'
 import { every } from '../core/time/scheduler'
 import type { ClusterLifecycleWriter, ClusterList } from '../store'
+import { JobWaker } from '../store/jobWaker'
 
 /** Archives the clusters that left the configuration, and erases those that an admin deleted (ADR 0029). */
 export interface Lifecycle {
@@ -14,7 +15,7 @@ export interface Lifecycle {
 }
 
 const listRetryMs = 2_000
-const eraseEveryMs = 4_000
+const eraseRetryMs = 4_000
 /** The pause between two erase steps, which gives recording priority. */
 const pauseMs = 20
 
@@ -48,11 +49,16 @@ export function createLifecycle(options: {
     return queue
   }
 
-  async function erase(): Promise<void> {
-    await failureLog.run('failed to erase a deleted cluster', async () => {
-      const erased = await writer.eraseDeletedClusters(() => clock.sleep(pauseMs, signal), signal)
-      if (erased > 0) log(`erased the history of ${erased} deleted ${erased === 1 ? 'cluster' : 'clusters'}`)
-    })
+  async function erase(): Promise<boolean> {
+    const erased = await writer.eraseDeletedClusters(() => clock.sleep(pauseMs, signal), signal)
+    if (erased) log(`erased the history of ${erased} deleted ${erased === 1 ? 'cluster' : 'clusters'}`)
+    return erased !== null
+  }
+
+  async function eraseAfterDeletions(): Promise<void> {
+    const waker = new JobWaker('settings', clock, signal)
+    for (await waker.nextWork(eraseRetryMs); !signal.aborted; await waker.nextWork(eraseRetryMs))
+      await failureLog.run('failed to erase a deleted cluster', () => waker.runIfAnnounced(erase))
   }
 
   return {
@@ -63,7 +69,7 @@ export function createLifecycle(options: {
     run: async () =>
       void (await Promise.all([
         every(clock, listRetryMs, signal, () => pending && storeList()),
-        every(clock, eraseEveryMs, signal, erase),
+        eraseAfterDeletions(),
       ])),
   }
 }

@@ -1,7 +1,7 @@
 import { keepAll, retentionPolicy } from '../contract'
 import { FailureLog } from '../core/failureLog'
-import { nextTick } from '../core/time/scheduler'
 import { isReplacedByFile } from '../store/interfaces/retention'
+import { JobWaker } from '../store/jobWaker'
 import { type ClusterPolicy, type RetentionOptions, RetentionRun } from './retentionRun'
 import { enforceSizeLimits } from './sizeLimit'
 
@@ -14,7 +14,8 @@ import { enforceSizeLimits } from './sizeLimit'
 const runIntervalMs = 3_600_000
 /** The wait after an error of the size limit. Its retry includes all clusters that have a limit. */
 const retryMs = 60_000
-const policyPollMs = 4_000
+/** How often the time is compared with the next run. A single long timer would stand still while the machine sleeps. */
+const tickMs = 4_000
 
 /** Resolves when the signal aborts. A failure in one cluster does not affect the others. */
 export async function superviseRetention(options: RetentionOptions): Promise<void> {
@@ -47,9 +48,24 @@ export async function superviseRetention(options: RetentionOptions): Promise<voi
     const nextMs = clock.nowMs() + (run.error === undefined ? runIntervalMs : retryMs)
     ran.set(run.cluster.id, { nextMs, policy: JSON.stringify(run.policy) })
   }
-  for (; !signal.aborted; await nextTick(clock, policyPollMs, signal)) {
+  const waker = new JobWaker('settings', clock, signal)
+  let known: { clusters: RetentionOptions['clusters']; policies: ClusterPolicy[] } | null = null
+  /** The policies are read again if the settings or the configuration have changed, and before every run. */
+  async function currentPolicies(): Promise<ClusterPolicy[]> {
+    await waker.runIfAnnounced(async () => {
+      known = null
+    })
+    const { clusters } = options
+    if (known !== null && isSameList(known.clusters, clusters) && !known.policies.some(isDue)) return known.policies
+    const policies = await policiesOf(options)
+    // A new cluster gets its row only when its recording starts.
+    const isComplete = clusters.every(({ name }) => policies.some(({ cluster }) => cluster.name === name))
+    known = isComplete ? { clusters, policies } : null
+    return policies
+  }
+  for (; !signal.aborted; await waker.nextTick(tickMs)) {
     await failureLog.run('retention', async () => {
-      const policies = await policiesOf(options)
+      const policies = await currentPolicies()
       const limited: RetentionRun[] = []
       const due = policies.filter(isDue)
       for (const each of due) {
@@ -74,6 +90,9 @@ export async function superviseRetention(options: RetentionOptions): Promise<voi
     })
   }
 }
+
+const isSameList = (a: readonly unknown[], b: readonly unknown[]) =>
+  a.length === b.length && a.every((item, at) => item === b[at])
 
 /** Returns the policy of each cluster. */
 async function policiesOf({ clusters, writer }: RetentionOptions): Promise<ClusterPolicy[]> {

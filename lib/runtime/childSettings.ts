@@ -1,9 +1,10 @@
 import { pluginCredentials } from '../apiserver/pluginCredentials'
 import { reloadedSettings } from '../config/changedSettings'
 import type { Settings } from '../config/settings'
+import { announceCommit } from '../store/commits'
 import type { ChildContext } from './childEntry'
 import { settingsFrom } from './configuration'
-import { configureMessage } from './messages'
+import { configureMessage, jobCommitMessage } from './messages'
 
 export interface ChildSettings {
   readonly settings: Settings
@@ -20,8 +21,19 @@ function accept(message: unknown) {
   return parsed
 }
 
+/** Returns the next message with settings. The commits that the parent reports before it are announced in this process. */
+async function nextSettingsMessage(child: ChildContext): Promise<unknown> {
+  for (;;) {
+    const message = await child.nextMessage()
+    const commit = jobCommitMessage.safeParse(message)
+    if (!commit.success) return message
+    announceCommit([commit.data.committed])
+  }
+}
+
 /** Waits for the settings from the main process. Returns null if this child is stopped before they arrive. */
-export async function receiveSettings({ nextMessage }: ChildContext): Promise<ChildSettings | null> {
+export async function receiveSettings(child: ChildContext): Promise<ChildSettings | null> {
+  const nextMessage = () => nextSettingsMessage(child)
   const first = await nextMessage()
   if (first === null) return null
   const { started, reloaded, demoEndpoints } = accept(first)

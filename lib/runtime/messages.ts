@@ -2,6 +2,7 @@ import type { MessagePort } from 'node:worker_threads'
 import { z } from 'zod'
 import type { PluginCredential } from '../apiserver/execPlugin'
 import { demoSteps, type StreamTopic } from '../contract/plain'
+import { jobTopics } from '../store/commits'
 
 /** The IPC messages between the main process and its children. Receivers validate every message. */
 
@@ -27,6 +28,10 @@ export const configureMessage = z.object({
   pluginCredentials: z.map(z.string(), z.custom<PluginCredential>()).optional(),
 })
 export type ConfigureMessage = z.infer<typeof configureMessage>
+
+/** Sent to the collector after a commit that can give one of its background jobs work. */
+export const jobCommitMessage = z.object({ committed: z.enum(jobTopics) })
+export type JobCommitMessage = z.infer<typeof jobCommitMessage>
 
 export interface AlertThreadData {
   readonly owner: string

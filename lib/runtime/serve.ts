@@ -30,6 +30,7 @@ import { loadFingerprintKey, loadSecretKeys, prepareDataFolder } from './dataFol
 import { setDefaultRetention } from './defaultRetention'
 import { type DemoProcess, startDemoProcess } from './demoProcess'
 import { deleteDemoHistory, demoMessageFor, untilDemoIsRecorded } from './demoStart'
+import { forwardJobCommits } from './forwardJobCommits'
 import { keepDiskReserve, unlessUnwritable } from './fullDisk'
 import { logRedactionWarnings } from './logRedactionWarnings'
 import type { AlertThreadData, ChildReport, ConfigureMessage } from './messages'
@@ -220,7 +221,7 @@ function startCollection(options: ServeOptions, demo: DemoProcess | null, onDemo
   const startCollector = () =>
     superviseChild({
       name: 'collector',
-      start: () => startProcess(join(options.projectDir, 'dist/collector.js'), options.env),
+      start: () => forwardJobCommits(startProcess(join(options.projectDir, 'dist/collector.js'), options.env)),
       message: (): ConfigureMessage => ({
         ...configuration.inputs,
         demoEndpoints: demo?.endpoints ?? null,

@@ -6,9 +6,9 @@ import type { Settings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import { errorMessage } from '../core/errors'
 import type { Log } from '../core/log'
-import { every } from '../core/time/scheduler'
 import { formatBytes } from '../format/units'
 import type { ChannelRow, StoreReader } from '../store'
+import { JobWaker } from '../store/jobWaker'
 import { loadSecretKeys } from './dataFolder'
 
 interface Options {
@@ -41,11 +41,16 @@ export function watchStorage({ configuration, reader, clock, log }: Options): ()
   let failingSinceMs: number | null = null
   let workerFailingSinceMs: number | null = null
 
+  const waker = new JobWaker('settings', clock, stop.signal)
+  async function readChannels(): Promise<void> {
+    stored = await reader.channels()
+  }
+
   async function check(): Promise<void> {
     const startedMs = clock.nowMs()
     const cause = await reader.writeError('locks').catch(errorMessage)
     // The stored channels are cached, so that they can still be notified while the database cannot be read.
-    if (cause === null) stored = await reader.channels().catch(() => stored)
+    if (cause === null) await waker.runIfAnnounced(readChannels).catch(() => undefined)
     failingSinceMs = cause === null ? null : (failingSinceMs ?? startedMs)
     const firing: DirectAlert[] = []
     if (failingSinceMs !== null && clock.nowMs() - failingSinceMs >= failingForMs) {
@@ -74,8 +79,11 @@ export function watchStorage({ configuration, reader, clock, log }: Options): ()
     if (!stop.signal.aborted) await alerts.update(firing, channels, clock.nowMs())
   }
 
-  const tryCheck = () => check().catch((error) => log(`The storage check failed: ${errorMessage(error)}`, 'warn'))
-  void tryCheck().then(() => every(clock, checkEveryMs, stop.signal, tryCheck))
+  async function run(): Promise<void> {
+    for (; !stop.signal.aborted; await waker.nextTick(checkEveryMs))
+      await check().catch((error) => log(`The storage check failed: ${errorMessage(error)}`, 'warn'))
+  }
+  void run()
   return async () => stop.abort()
 }
 

@@ -1,7 +1,9 @@
 import type { CollectorState, StreamTopic } from '../contract'
 import type { LeaderTransition } from '../contract/clusters/leaderTransition'
+import type { ChangeMark } from '../contract/history/kindIds'
 import type { RecordingScope } from '../core/cluster/recordingScope'
 import type { TimeSpan } from '../core/time/timeSpan'
+import type { CommitTopic } from './commits'
 import type { AlertReader } from './interfaces/alerts'
 import type { ApiResourceReader, ApiResourceWriter } from './interfaces/apiResources'
 import type { AuditReader, ExcludedCount } from './interfaces/audit'
@@ -266,6 +268,11 @@ export interface StoreWriter
   close(): Promise<void>
 }
 
+/** What a feed needs to know to rule out a change without reading it. */
+export type ChangeKind = Pick<ChangeRow, 'resource' | 'namespace' | 'significance'> & {
+  readonly marks: readonly ChangeMark[]
+}
+
 export interface StoreReader
   extends AlertReader,
     ApiResourceReader,
@@ -306,6 +313,8 @@ export interface StoreReader
     filter: ChangeFilter,
     page: { order: 'asc' | 'desc'; limit: number; after: ChangePosition | null; withoutSummaries?: boolean },
   ): Promise<ChangeRow[]>
+  /** The distinct kinds of the changes that were committed between two marks. Null if they are too many to scan. */
+  changeKinds(cluster: ClusterRef, committed: { after: CommitMark; through: CommitMark }): Promise<ChangeKind[] | null>
   /** Counts the changes that fail only the filter's `by`. It ignores `text`, `routine` and `committed`. */
   excludedCounts(cluster: ClusterRef, filter: ChangeFilter): Promise<ExcludedCount[]>
   /** The keys in [from, to) that exist at the revision, in key order, starting after `afterKey`. */
@@ -483,6 +492,8 @@ export interface StoreReader
    * seen: any counter above that has changed since.
    */
   changeCounters(): Promise<{ cluster: string; topic: StreamTopic; seq: number; cursor: string }[]>
+  /** A number for each topic, which changes with every commit to it. The server polls them. */
+  topicCounters(): Promise<{ topic: CommitTopic; seq: number }[]>
   close(): Promise<void>
 }
 

@@ -15,3 +15,4 @@ describe('resync', async () => void (await import('../unit/store/changes/resync.
 describe('longKeys', async () => void (await import('../unit/store/changes/longKeys.test')))
 describe('kinds', async () => void (await import('../unit/store/changes/kinds.test')))
 describe('searchCase', async () => void (await import('../unit/store/changes/searchCase.test')))
+describe('changeKinds', async () => void (await import('../unit/store/changes/changeKinds.test')))

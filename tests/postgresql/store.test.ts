@@ -14,3 +14,4 @@ describe('samples', async () => void (await import('../unit/store/samples/sample
 describe('schema', async () => void (await import('../unit/store/schema.test')))
 describe('lost sight', async () => void (await import('../unit/store/lostSight.test')))
 describe('unhashedRows', async () => void (await import('../unit/store/chain/unhashedRows.test')))
+describe('announcedJobs', async () => void (await import('../unit/collector/announcedJobs.test')))

@@ -2,6 +2,7 @@ import type { StreamTopic } from '../../contract'
 import type { Clock } from '../../core/clock'
 import { Waker } from '../../core/time/scheduler'
 import type { StoreReader } from '../../store'
+import { onJobCommit } from '../../store/commits'
 import type { ChangeCounters } from '../evaluation/view'
 
 interface Options {
@@ -17,10 +18,13 @@ interface Options {
  */
 export function watchCommits({ reader, clock, topics, signal }: Options): (untilMs: number) => Promise<void> {
   const waker = new Waker(clock, signal)
-  // A rule change is announced on the `alerts` topic.
-  const isRelevant = (topic: StreamTopic) => topic === 'alerts' || topics.includes(topic)
-  const stopListening = reader.onCommit((changed) => changed.some(isRelevant) && waker.wake())
-  signal.addEventListener('abort', stopListening)
+  const stops = [
+    reader.onCommit((changed) => changed.some((topic) => topics.includes(topic)) && waker.wake()),
+    onJobCommit('settings', waker.wake),
+  ]
+  signal.addEventListener('abort', () => {
+    for (const stopListening of stops) stopListening()
+  })
   return (untilMs) => waker.sleep(untilMs - clock.nowMs())
 }
 

@@ -4,7 +4,7 @@ import { isApplicationResource } from '../../core/cluster/resourceLabel'
 import { foldCase } from '../../core/text/foldCase'
 import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
 import type { Subscription } from '../../query/changes/feed/readFeed'
-import type { ChangeRow, ClusterRef, StoreReader } from '../../store'
+import type { ChangeKind, ClusterRef, StoreReader } from '../../store'
 import { changedPath } from './changeInspection'
 
 /** Converts a rule's selector to the parameters of History, and to a test of the three filters that only rules have. */
@@ -44,7 +44,7 @@ const namesObjects = ({ resources, name, key, prefix, path, managers, authors, u
   (name ?? key ?? prefix ?? path ?? managers?.[0] ?? user ?? text ?? search) !== undefined
 
 /** Returns false only for a change that the selector cannot match, such as a Lease renewal for a rule about Nodes. */
-export function mayMatch(where: ChangeSelector, change: ChangeRow): boolean {
+export function mayMatch(where: ChangeSelector, change: ChangeKind): boolean {
   const { significance, namespace, resource } = change
   if (where.significances?.some((one) => one === significance || one === typeAsEdit(change)) === false) return false
   if (namespace && where.namespaces?.includes(namespace) === false) return false

@@ -1,20 +1,18 @@
 import { type FeedCursor, hasReached, startFeed } from '../../query/changes/feed/feedCursor'
 import { type FeedScope, readFeed, type Subscription } from '../../query/changes/feed/readFeed'
 import { awaitsAuthors } from '../../query/changes/feed/undecided'
-import type { ChangeRow, ClusterRef, CommitMark, StoreReader } from '../../store'
+import type { ChangeKind, ClusterRef, CommitMark, StoreReader } from '../../store'
 import type { ChangeTally } from './changeTally'
 
 /** Adds the changes of one cluster to the tallies of the rules that measure a rate. Each feed starts one window in the past. */
 
 /** Limits each live read except the first, so that a large backfill is spread over several short evaluations. */
 const maxPagesPerRead = 50
-/** Loading this many changes without a filter costs less than the statements that resolve the filters. */
-const fewChanges = 32
 
 export interface CountedChanges extends Subscription {
   readonly windowMs: number
   /** A quick test that every matching change passes. It only saves reads. */
-  readonly mayMatch: (change: ChangeRow) => boolean
+  readonly mayMatch: (change: ChangeKind) => boolean
 }
 
 export interface FedTally {
@@ -59,20 +57,18 @@ export class TallyFeeds {
   }
 }
 
-/** Most commits have only a few heartbeats, so one read can advance the cursors of all feeds. */
+/** Most commits have nothing that a rule asks for, so one read can advance the cursors of all feeds. */
 export async function skipperOf(
   reader: StoreReader,
   cluster: ClusterRef,
   after: CommitMark | undefined,
   through: CommitMark,
 ) {
-  const isSmall =
-    after && !hasReached(startFeed(after), through) && Number(through.revision) - Number(after.revision) < fewChanges
-  const page = { order: 'asc', limit: fewChanges, after: null } as const
-  const rows = isSmall ? await reader.changes(cluster, { committed: { after, through } }, page) : []
-  const areKnown = isSmall && rows.length > 0 && rows.length < fewChanges
+  const isNew = after !== undefined && !hasReached(startFeed(after), through)
+  const kinds = (isNew && (await reader.changeKinds(cluster, { after, through }))) || []
+  const areKnown = isNew && kinds.length > 0
   return (cursor: FeedCursor, { mayMatch }: CountedChanges): FeedCursor =>
-    areKnown && hasReached(cursor, after) && !rows.some(mayMatch) ? { ...cursor, after: through } : cursor
+    areKnown && hasReached(cursor, after) && !kinds.some(mayMatch) ? { ...cursor, after: through } : cursor
 }
 
 async function fill(scope: FeedScope, feed: Feed, isBacktest: boolean): Promise<void> {

@@ -50,8 +50,8 @@ const messageSpecificStatuses: ReadonlySet<number | null> = new Set([200, 403, 5
 export const giveUpAfterMs = dayMs
 /** How often a worker with waiting messages checks whether a user has reset the channel's backoff. */
 const pollIntervalMs = 1_000
-/** How often an empty outbox is checked. This can be rare, because the planner wakes the worker for each message. */
-const idleMs = 15_000
+/** An empty outbox needs no poll, because the planner wakes the worker for each message. */
+const idleMs = dayMs
 
 interface MessageFailure {
   readonly atMs: number

@@ -6,6 +6,7 @@ import { FailureLog } from '../../core/failureLog'
 import type { Log } from '../../core/log'
 import { nextTick } from '../../core/time/scheduler'
 import type { AsyncReader, AuditStore, ClusterRef } from '../../store'
+import { JobWaker } from '../../store/jobWaker'
 import { followLog } from './followLog'
 
 export interface AuditOptions {
@@ -62,17 +63,24 @@ async function attributeContinuously(
   let known: ClusterRef | null = null
   let attributor: Attributor | null = null
   let droppedMs = Number.NEGATIVE_INFINITY
+  let pauseMs = intervalMs
+  /** Returns true if nothing is left to match. An open page waits for the recording, so no announcement closes it. */
+  async function attribute(): Promise<boolean> {
+    known ??= await reader.cluster(settings.name)
+    if (known === null) return false
+    if ((await store.openPages(known, { before: null, limit: 1 })).length === 0) return true
+    attributor ??= createAttributor({ ...options, cluster: known })
+    const startedMs = performance.now()
+    const isDone = await attributor.run(budgetMs)
+    const tookMs = performance.now() - startedMs
+    pauseMs = isDone ? Math.min(maxPauseMs, Math.max(intervalMs, tookMs * pauseFactor)) : tookMs
+    return false
+  }
+  const waker = new JobWaker('audit', clock, signal)
   while (!signal.aborted) {
-    let pauseMs = intervalMs
-    await failureLog.run(attributionFailed, async () => {
-      known ??= await reader.cluster(settings.name)
-      if (known === null) return
-      attributor ??= createAttributor({ ...options, cluster: known })
-      const startedMs = performance.now()
-      const isDone = await attributor.run(budgetMs)
-      const tookMs = performance.now() - startedMs
-      pauseMs = isDone ? Math.min(maxPauseMs, Math.max(intervalMs, tookMs * pauseFactor)) : tookMs
-    })
+    pauseMs = intervalMs
+    const { hasWork } = waker
+    await failureLog.run(attributionFailed, () => waker.runIfAnnounced(attribute))
     await failureLog.run('failed to delete expired audit events', async () => {
       const nowMs = clock.nowMs()
       if (known === null || nowMs - droppedMs < dropEveryMs) return
@@ -81,7 +89,10 @@ async function attributeContinuously(
       await store.drop(known, nowMs - keepMs, authorsBeforeMs, settings.automation)
       droppedMs = nowMs
     })
-    await (pauseMs === intervalMs ? nextTick(clock, pauseMs, signal) : clock.sleep(pauseMs, signal))
+    // Announcements do not shorten the pause after a run, because a webhook can deliver many batches a second.
+    if (pauseMs !== intervalMs) await clock.sleep(pauseMs, signal)
+    else if (hasWork) await nextTick(clock, intervalMs, signal)
+    else await waker.nextTick(intervalMs)
   }
 }
 

@@ -19,8 +19,8 @@ export interface ClusterLifecycleWriter {
    * of the list before a reload, or null at startup. Returns false while a listed cluster has not been created yet.
    */
   applyClusterList(list: ClusterList, previousId: string | null): Promise<boolean>
-  /** Erases the rows of deleted clusters in short transactions, and returns how many clusters it finished. */
-  eraseDeletedClusters(pause: () => Promise<void>, signal: AbortSignal): Promise<number>
+  /** Erases the rows of deleted clusters in short transactions. Returns their number, or null if work is left. */
+  eraseDeletedClusters(pause: () => Promise<void>, signal: AbortSignal): Promise<number | null>
 }
 
 /** The returned texts are notes about what the admin still has to change by hand. */

@@ -52,7 +52,7 @@ export function loggedChanges(client: MetadataClient, clock: Clock, by: string |
         for (const counter of changed) await db.$executeRawUnsafe(announceSql(...counter))
         return result
       })
-      announceCommit(changed.map(([topic]) => topic))
+      announceCommit(['settings', ...changed.map(([topic]) => topic)])
       return written
     },
   }

@@ -1,7 +1,7 @@
 import type { StreamTopic } from '../../contract'
 import { type Clock, systemClock } from '../../core/clock'
 import { AppError } from '../../core/errors'
-import { onCommit } from '../commits'
+import { jobTopics, onCommit } from '../commits'
 import { createMetadataClient } from '../metadata/client'
 import { createMetadataReader, type MetadataReader } from '../metadata/metadataReader'
 import type { StoreReader } from '../store'
@@ -10,6 +10,7 @@ import { createNotifyReader } from './alerts/notifyReader'
 import { createAuditReader } from './audit/auditReader'
 import { readNewestLink } from './chain/historyHead'
 import { createActivityReader } from './changes/read/activityReader'
+import { readChangeKinds } from './changes/read/changeKinds'
 import { createChangesReader } from './changes/read/changesReader'
 import { readCommitMark } from './changes/read/commitOrder'
 import { createCompareReader } from './changes/read/compareReader'
@@ -143,6 +144,7 @@ function createQueries(db: Database): Queries {
     commitMark: async (cluster) => readCommitMark(statements, cluster.id),
     chainHead: async (cluster) => readNewestLink(statements, cluster.id).hash?.toString('hex') ?? null,
     changes,
+    changeKinds: async (cluster, committed) => readChangeKinds(parts, cluster.id, committed),
     excludedCounts,
     ...createKeysReader(parts),
     valueAt,
@@ -173,6 +175,19 @@ function createQueries(db: Database): Queries {
         .all()
       return rows.flatMap((row) => {
         const topic = topics.find((known) => known === row.topic)
+        return topic === undefined ? [] : { ...row, topic }
+      })
+    },
+    async topicCounters() {
+      // Settings have no row in `pulse`, because they can change while there is no cluster.
+      const rows = statements
+        .select({ topic: text, seq: int })
+        .from(`(SELECT topic, max(seq) AS seq FROM pulse JOIN cluster ON cluster.id = pulse.cluster_id GROUP BY topic
+          UNION ALL SELECT 'settings', (SELECT coalesce(max(seq), 0) FROM operator_log)
+            + (SELECT coalesce(max(rules_revision), 0) FROM alert_engine)) AS counters`)
+        .all()
+      return rows.flatMap((row) => {
+        const topic = [...topics, ...jobTopics].find((known) => known === row.topic)
         return topic === undefined ? [] : { ...row, topic }
       })
     },

@@ -1,7 +1,6 @@
-import type { StreamTopic } from '../../contract'
 import { systemClock } from '../../core/clock'
 import { every } from '../../core/time/scheduler'
-import { announceCommit } from '../commits'
+import { announceCommit, type CommitTopic } from '../commits'
 import type { StoreReader } from '../store'
 
 /** The timeout for a trivial query. It is long enough that a busy machine is not mistaken for a hung database. */
@@ -14,7 +13,7 @@ const workingShare = 0.05
 const cpuMs = () => process.cpuUsage().user / 1000
 
 interface MonitorOptions {
-  readonly readCounters: StoreReader['changeCounters']
+  readonly readCounters: StoreReader['topicCounters']
   readonly pollMs: number
   readonly isOpening: () => boolean
   readonly onHung: () => void
@@ -27,7 +26,7 @@ interface MonitorOptions {
  * not respond.
  */
 export function monitorDatabase({ readCounters, pollMs, isOpening, onHung, signal }: MonitorOptions): () => boolean {
-  let seen: ReadonlyMap<StreamTopic, number> | null = null
+  let seen: ReadonlyMap<CommitTopic, number> | null = null
   let isHung = false
 
   async function poll(): Promise<void> {
@@ -47,7 +46,6 @@ export function monitorDatabase({ readCounters, pollMs, isOpening, onHung, signa
     clearInterval(timer)
     isHung = false
     if (counters === null) return
-    // The counters are sorted, so the map keeps the newest one of each topic.
     const newest = new Map(counters.map(({ topic, seq }) => [topic, seq]))
     announceCommit([...newest.keys()].filter((topic) => newest.get(topic) !== seen?.get(topic)))
     seen = newest

@@ -70,7 +70,7 @@ export function openServerStores(options: ServerStoreOptions): Promise<ServerSto
   const monitoring = new AbortController()
   const isHung = monitorDatabase({
     readCounters: () =>
-      shared.call({ store: 'reader', method: 'changeCounters' }) as ReturnType<StoreReader['changeCounters']>,
+      shared.call({ store: 'reader', method: 'topicCounters' }) as ReturnType<StoreReader['topicCounters']>,
     pollMs,
     isOpening: () => isOpening || isStarting?.() === true,
     onHung() {

@@ -114,6 +114,7 @@ export function fakeReader(record: FakeRecord): StoreReader {
     sizeBytes: () => read(() => 4096),
     writeError: () => read(() => record.writeError ?? null),
     commitMark: () => read(() => ({ epoch: 1, revision: String(record.rows.at(-1)?.revision ?? 0), lateSeq: 0 })),
+    changeKinds: () => read(() => null),
     auditPeriods: () => read(() => []),
     apiResources: () => read(() => []),
     clusters: () => read(() => record.clusters),

@@ -223,7 +223,7 @@ it('erases a deleted cluster in batches, survives an interruption, and leaves ot
 
   const stop = new AbortController()
   let steps = 0
-  expect(await writer.eraseDeletedClusters(async () => void (++steps === 6 && stop.abort()), stop.signal)).toBe(0)
+  expect(await writer.eraseDeletedClusters(async () => void (++steps === 6 && stop.abort()), stop.signal)).toBeNull()
   expect(await writer.eraseDeletedClusters(async () => {}, new AbortController().signal)).toBe(1)
   // On SQLite, the key row with the highest ID is emptied instead of deleted, so that the ID is not reused.
   if (!isPostgres()) expect(tables.rows('SELECT id FROM key WHERE length(key) = 0')).toEqual([{ id: highestKeyId }])

@@ -1,9 +1,6 @@
 import { hasMark } from '@/lib/contract/history/kinds'
-import type { ChangeRow } from '../../../store'
 import { explainWidening, isWidening } from '../rbacChanges'
 import type { ChangeCountState } from './state'
-
-const isOutsideWrite = (change: ChangeRow) => hasMark(change, 'outside-write')
 
 export const outsideWrites: ChangeCountState = {
   kind: 'changes',
@@ -11,9 +8,9 @@ export const outsideWrites: ChangeCountState = {
     params: {},
     // A write that bypasses the API server has no field manager.
     filter: { resources: [], orUnnamedWriter: true },
-    mayMatch: isOutsideWrite,
+    mayMatch: ({ marks }) => marks.includes('outside-write'),
     // A change that was reconstructed after a gap can combine several writes, so its metadata proves nothing.
-    accepts: (change) => change.origin === 'watch' && isOutsideWrite(change),
+    accepts: (change) => change.origin === 'watch' && hasMark(change, 'outside-write'),
     waitsFrom: null,
     groupOf: () => ({}),
     windowMs,

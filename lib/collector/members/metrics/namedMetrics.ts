@@ -2,6 +2,7 @@ import type { Clock } from '../../../core/clock'
 import { metricKind, totalSuffix } from '../../../promql/exposedMetrics'
 import { metricsNamedBy } from '../../../promql/namedMetrics'
 import type { StoreWriter } from '../../../store'
+import { JobWaker } from '../../../store/jobWaker'
 import type { ScrapedSeries } from './scrape'
 import { type WantedMetric, wantedMetric } from './wantedMetrics'
 
@@ -32,24 +33,26 @@ export function namedTotalOf({ metric, labels, value }: ScrapedSeries, { totals 
   return totals.has(metric) ? [{ metric: metric + totalSuffix, kind: 'gauge', labels, value }] : []
 }
 
-const refreshMs = 10_000
+const retryMs = 10_000
 
-/** Returns a getter that never waits for the database. The getter reloads outdated alert rules in the background. */
-export function followNamedMetrics(writer: Pick<StoreWriter, 'ruleDocuments'>, clock: Clock): () => NamedMetrics {
+/** Returns a getter that never waits for the database. The alert rules are read in the background when they change. */
+export function followNamedMetrics(
+  writer: Pick<StoreWriter, 'ruleDocuments'>,
+  clock: Clock,
+  signal: AbortSignal,
+): () => NamedMetrics {
   let named = noNamedMetrics
   let documents = ''
-  let readMs = Number.NEGATIVE_INFINITY
   async function reload(): Promise<void> {
     const rules = await writer.ruleDocuments()
     const text = JSON.stringify(rules)
     if (text !== documents) [named, documents] = [namedMetricsOf(rules), text]
   }
-  return () => {
-    if (Math.abs(clock.nowMs() - readMs) >= refreshMs) {
-      readMs = clock.nowMs()
-      // On failure the previous list stays in effect. The scrape's own writes report the database error.
-      reload().catch(() => undefined)
-    }
-    return named
+  async function follow(): Promise<void> {
+    const waker = new JobWaker('settings', clock, signal)
+    // On failure the previous list stays in effect. The scrape's own writes report the database error.
+    for (; !signal.aborted; await waker.nextWork(retryMs)) await waker.runIfAnnounced(reload).catch(() => undefined)
   }
+  void follow()
+  return () => named
 }

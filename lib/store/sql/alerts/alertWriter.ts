@@ -1,5 +1,6 @@
 import { AppError } from '@/lib/core/errors'
 import { isOwnerGone } from '@/lib/core/system/ownerName'
+import { announceCommit } from '../../commits'
 import type { AlertLease, AlertWriter } from '../../interfaces/alerts'
 import type { Ownership } from '../../interfaces/identity'
 import type { OperatorParts } from '../access/operatorParts'
@@ -116,6 +117,7 @@ export function createAlertWriter(parts: OperatorParts): AlertWriter {
         for (const [id, name, document] of wanted) insert.run(id, name, document, clock.nowMs())
         statements.run('UPDATE alert_engine SET rules_revision = rules_revision + 1').run()
         counters.bumpAll('alerts')
+        announceCommit(['settings'])
       }),
 
     dropAlerts: async (ownership, { resolvedMs, cancelledMs }) =>

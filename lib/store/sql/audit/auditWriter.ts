@@ -31,7 +31,7 @@ const startedWithinMs = 5_000
 
 type AuditWriter = Omit<AuditStore, 'close' | keyof LogWriter | 'saveBackupCheck'>
 
-export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'write'>): AuditWriter {
+export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'counters' | 'write'>): AuditWriter {
   const { statements } = parts
   let pageOf = createPageReader(statements)
   let known = new KnownIds(statements, pageOf)
@@ -81,6 +81,7 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
       .run(cluster.id, seq, firstMs, lastMs, requests.length, ids, packed, content, hash)
     addPeriod(statements, cluster.id, { connected, fromMs: firstMs, toMs: lastMs })
     indexRequests(cluster, Number(lastInsertRowid), requests)
+    parts.counters.bump(cluster.id, 'audit')
   }
 
   /** Writes the notable requests and the per-client load. A long-running request counts once, at its first event. */

@@ -1,5 +1,4 @@
-import type { StreamTopic } from '@/lib/contract'
-import { announceCommit } from '../../commits'
+import { announceCommit, type CommitTopic } from '../../commits'
 import { replaceCounter } from '../clusters/changeCounters'
 import type { Database } from '../engine/database'
 import { lockPart } from '../engine/postgresql/locks'
@@ -9,7 +8,7 @@ const retryMs = 500
 
 interface Bump {
   readonly clusterId: number
-  readonly topic: StreamTopic
+  readonly topic: CommitTopic
   readonly cursor: string | null
 }
 

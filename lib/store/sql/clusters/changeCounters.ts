@@ -1,5 +1,5 @@
 import type { StreamTopic } from '@/lib/contract'
-import { announceCommit } from '../../commits'
+import { announceCommit, type CommitTopic } from '../../commits'
 import type { Statements } from '../engine/statements'
 
 export type ChangeCounterWriter = ReturnType<typeof createChangeCounterWriter>
@@ -28,7 +28,7 @@ export function createChangeCounterWriter(statements: Statements) {
      * Increments a topic's change counter in the transaction of the write. Call it last, because it takes a lock that
      * blocks other writers. `cursor` defaults to the counter's value.
      */
-    bump(clusterId: number, topic: StreamTopic, cursor?: string): void {
+    bump(clusterId: number, topic: CommitTopic, cursor?: string): void {
       const { bumpAfterCommit } = statements.db
       if (bumpAfterCommit) return void bumpAfterCommit(topic, cursor ?? null)
       // The lock makes counters commit in increasing order. Readers would miss a lower number that committed later.

@@ -57,7 +57,7 @@ interface Parts {
   readonly sweepValues: RetentionWriter['sweepValues']
 }
 
-export async function eraseDeletedClusters(parts: Parts, pacing: SweepOptions): Promise<number> {
+export async function eraseDeletedClusters(parts: Parts, pacing: SweepOptions): Promise<number | null> {
   const { statements, write } = parts
   const deleted = statements.select({ id: int }).from('cluster WHERE deleted ORDER BY id').all()
   if (deleted.length === 0) return 0
@@ -68,7 +68,7 @@ export async function eraseDeletedClusters(parts: Parts, pacing: SweepOptions): 
     for (const owned of clusterTables) if (present.has(owned.table)) await erase(owned, JSON.stringify([cluster.id]))
   }
   // Values are shared between clusters, so they cannot be deleted by cluster. A sweep deletes the unused ones.
-  if (pacing.signal.aborted || (present.has('value') && !(await parts.sweepValues(pacing)).isComplete)) return 0
+  if (pacing.signal.aborted || (present.has('value') && !(await parts.sweepValues(pacing)).isComplete)) return null
   const remove = statements.run(`DELETE FROM cluster WHERE id ${statements.dialect.inIntegers}`)
   return write(() => remove.run(JSON.stringify(deleted.map(({ id }) => id))).changes)
 }

@@ -1,4 +1,4 @@
-import type { StreamTopic } from '@/lib/contract'
+import type { CommitTopic } from '../../commits'
 import type { StoreUsage } from '../../interfaces/retention'
 
 /**
@@ -52,7 +52,7 @@ export interface Database {
   /** If set, it returns the fraction of each cache's size that this cluster's store may use. */
   readonly cacheShare?: () => number
   /** If set, a transaction calls it instead of updating the cluster's change counter. */
-  readonly bumpAfterCommit?: (topic: StreamTopic, cursor: string | null) => void
+  readonly bumpAfterCommit?: (topic: CommitTopic, cursor: string | null) => void
   /** Without `bigIntegers`, reading an integer that a double cannot hold throws. */
   prepare(sql: string, bigIntegers?: boolean): Statement
   /**

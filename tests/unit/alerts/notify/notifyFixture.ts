@@ -3,7 +3,7 @@ import type { DecryptedChannel, Delivery } from '@/lib/alerts/notify/channels/de
 import { notSent, type SendOutcome, sent } from '@/lib/alerts/notify/sendOutcome'
 import { type Notifier, type NotifierOptions, startNotifier } from '@/lib/alerts/notify/startNotifier'
 import { channelInput } from '@/lib/contract'
-import type { AlertInput, Ownership, StoredPhase } from '@/lib/store'
+import type { AlertInput, NotifyWriter, Ownership, StoredPhase } from '@/lib/store'
 import { openAlertStore, openNotifyStore, openOperatorWriter } from '@/lib/store'
 import { FakeClock } from '@/tests/support/fakes/fakeClock'
 import { seededRandom } from '@/tests/support/generators/seededRandom'
@@ -34,7 +34,8 @@ export interface NotifyFixture {
   changeLeader(planned: boolean): Promise<void>
   setChannels(channels: readonly DecryptedChannel[]): Promise<void>
   silence(overrides: { id?: string; forMs: number; label?: readonly [string, string] }): Promise<void>
-  start(): Notifier
+  /** `replace` can replace methods of the notifier's writer. */
+  start(replace?: (writer: NotifyWriter) => Partial<NotifyWriter>): Notifier
   /** Formats the received messages: minutes since the start, channel, reason, firing IDs and resolved IDs. */
   summaries(): string[]
 }
@@ -155,12 +156,12 @@ export async function notifyFixture(
       // The first read of a silence loads a module in real time, which the fake clock does not wait for.
       await record.reader.silences(0)
     },
-    start() {
+    start(replace) {
       const writing = openNotifyStore({ databaseUrl, clock })
       const started = writing.then((writer) =>
         startNotifier({
           reader: record.reader,
-          writer,
+          writer: { ...writer, ...replace?.(writer) },
           loadChannels: async () => current,
           deliver,
           readIncidents,

@@ -27,6 +27,23 @@ describe('the outbox', () => {
     expect(new Set(fixture.received.map(({ key }) => key)).size).toBe(60)
   })
 
+  it('sends a message whose commit seemed to fail, and does not poll an empty outbox', async () => {
+    const fixture = await notifyFixture()
+    let reads = 0
+    fixture.start((writer) => ({
+      async commitPlan(plan) {
+        await writer.commitPlan(plan)
+        if (plan.notifications.length > 0) throw new Error('The connection was lost.')
+      },
+      waiting: (...args) => writer.waiting(...args).finally(() => reads++),
+    }))
+    await fixture.clock.advance(5 * minuteMs)
+    expect(reads).toBe(1)
+    await fixture.alert('a', 'firing')
+    await fixture.clock.advance(2_000)
+    expect(fixture.received).toHaveLength(1)
+  })
+
   it('retries with the same key, using exponential backoff with jitter', async () => {
     const fixture = await notifyFixture()
     const attempts: { key: string; atMs: number }[] = []

@@ -35,9 +35,10 @@ export function appendResyncInTransaction(
     }
   }
   if (lateTimes.length > 0) {
-    reopenPages(parts.statements, clusterId, lateTimes, state.lastMs ?? 0)
+    const hasReopened = reopenPages(parts.statements, clusterId, lateTimes, state.lastMs ?? 0)
     chain.coverLate(clusterId, state)
     parts.counters.bump(clusterId, 'changes', `${state.epoch}:${state.cursor}`)
+    if (hasReopened) parts.counters.bump(clusterId, 'audit')
   }
   if (changes.length > 0 && !state.resyncOpen) epochs.setResyncOpen(state.id, true)
   return { appended: changes.length }
