@@ -8,16 +8,16 @@ import { measureWork, type Phases } from './support/budget/measureWork'
 /** A commit that raises one of these numbers must say why. Lower a number when the work has become less. */
 const budgets: Phases = {
   idleMinute: {
-    statements: 1483,
-    rowsRead: 3067,
+    statements: 1340,
+    rowsRead: 1747,
     commits: 105,
     decodedValues: 36,
     unpackedValues: 0,
     ruleEvaluations: 694,
   },
   thousandChanges: {
-    statements: 4189,
-    rowsRead: 8327,
+    statements: 4012,
+    rowsRead: 6277,
     commits: 138,
     decodedValues: 1099,
     unpackedValues: 92,
@@ -27,8 +27,8 @@ const budgets: Phases = {
 
 const kubeconfigBudgets = {
   start: {
-    statements: 1888,
-    rowsRead: 3419,
+    statements: 1842,
+    rowsRead: 3143,
     commits: 82,
     decodedValues: 257,
     unpackedValues: 203,
@@ -36,8 +36,8 @@ const kubeconfigBudgets = {
     apiRequests: 212,
   },
   idleMinute: {
-    statements: 1601,
-    rowsRead: 2250,
+    statements: 1520,
+    rowsRead: 2191,
     commits: 115,
     decodedValues: 120,
     unpackedValues: 0,
