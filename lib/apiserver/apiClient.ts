@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import type { Duplex, Readable } from 'node:stream'
-import { gunzipSync } from 'node:zlib'
+import { promisify } from 'node:util'
+import { gunzip, gunzipSync } from 'node:zlib'
 import type { KubeContext } from '../config/clusters/mergedKubeconfig'
 import type { KubernetesSettings } from '../config/settings'
 import { startTimer } from '../core/clock'
@@ -252,16 +253,18 @@ export async function readBody(response: ApiResponse, limitBytes: number): Promi
 }
 
 const minChunkBytes = 16 * 1024
+/** More would block the thread that measures the latency of members for over 10 ms. */
+const maxSyncBytes = 4 * 1024 * 1024
 
 /**
  * Decompresses into one buffer, which the next minor garbage collection frees. The asynchronous call returns to this
  * thread after each small chunk, and its chunks then live long enough to wait for a major one.
  */
-function decompressed(body: Buffer, limitBytes: number): Buffer {
+function decompressed(body: Buffer, limitBytes: number): Buffer | Promise<Buffer> {
   // The last four bytes state the size. If they are wrong, the limit and zlib's own checks still apply.
   const statedBytes = body.length < 4 ? 0 : body.readUInt32LE(body.length - 4)
   const chunkSize = Math.max(minChunkBytes, Math.min(limitBytes, statedBytes + 1))
-  return gunzipSync(body, { maxOutputLength: limitBytes, chunkSize })
+  return (statedBytes > maxSyncBytes ? promisify(gunzip) : gunzipSync)(body, { maxOutputLength: limitBytes, chunkSize })
 }
 
 const errorBodyBytes = 16 * 1024

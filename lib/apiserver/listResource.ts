@@ -34,7 +34,8 @@ export async function* listResource(
   for (let next: string | null = ''; next !== null; ) {
     // After the first page, only the continue token specifies the revision.
     const position = next === '' ? exactly(revision) : { continue: next }
-    const text = await readPage(pathOf(resource), { limit: String(context.limits.pageObjects), ...position }, context)
+    const limit = Math.min(context.limits.pageObjects, (next === '' && context.firstPageObjects) || Infinity)
+    const text = await readPage(pathOf(resource), { limit: String(limit), ...position }, context)
     const page = parsePage(text, resource, revision)
     next = page.next
     yield page

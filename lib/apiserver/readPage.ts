@@ -15,6 +15,8 @@ export interface ReadContext {
    * abandoned if it is far slower than that request.
    */
   readonly compareWith?: (() => Promise<unknown>) | undefined
+  /** A lower limit for the first page of a list. */
+  readonly firstPageObjects?: number | undefined
 }
 
 const attempts = 3

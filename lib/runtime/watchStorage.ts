@@ -6,6 +6,7 @@ import type { Settings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import { errorMessage } from '../core/errors'
 import type { Log } from '../core/log'
+import { nextTick } from '../core/time/scheduler'
 import { formatBytes } from '../format/units'
 import type { ChannelRow, StoreReader } from '../store'
 import { JobWaker } from '../store/jobWaker'
@@ -80,7 +81,7 @@ export function watchStorage({ configuration, reader, clock, log }: Options): ()
   }
 
   async function run(): Promise<void> {
-    for (; !stop.signal.aborted; await waker.nextTick(checkEveryMs))
+    for (; !stop.signal.aborted; await nextTick(clock, checkEveryMs, stop.signal))
       await check().catch((error) => log(`The storage check failed: ${errorMessage(error)}`, 'warn'))
   }
   void run()

@@ -22,6 +22,11 @@ export class JobWaker extends Waker {
     return this.#hasWork
   }
 
+  /** Makes the next run look for work, for a job whose announcements can be lost. */
+  expectWork(): void {
+    this.#hasWork = true
+  }
+
   /** Runs `work` unless it has already finished with every announced commit. It returns false if it has not finished. */
   async runIfAnnounced(work: () => Promise<unknown>): Promise<void> {
     if (!this.#hasWork) return

@@ -59,8 +59,6 @@ export function startNotifier(options: NotifierOptions): Notifier {
   const waker = new Waker(clock, stop.signal)
   const stopListening = options.reader.onCommit((topics) => topics.includes('alerts') && waker.wake())
   let nextCleanUpMs = 0
-  /** A cycle can fail after its commit, so the next one wakes every worker. */
-  let hasFailed = false
 
   const runCycle = async (): Promise<number> => {
     const owner = ownership()
@@ -69,8 +67,7 @@ export function startNotifier(options: NotifierOptions): Notifier {
     if (isOutdated) planner = newPlanner()
     isOutdated = false
     const planned = await planner.plan(nowMs, owner)
-    syncWorkers(hasFailed ? new Set(workers.keys()) : planned.channelIds)
-    hasFailed = false
+    syncWorkers(planned.channelIds)
     if (planned.more) return 0
     if (nowMs >= nextCleanUpMs) {
       const before = { notificationsMs: nowMs - sentKeptMs, repeatsMs: nowMs - repeatsKeptMs }
@@ -106,7 +103,8 @@ export function startNotifier(options: NotifierOptions): Notifier {
       } catch (error) {
         const expected = error instanceof AppError && error.code === 'NOT_OWNER'
         if (!expected) failureLog.failed(failureMessage, error)
-        hasFailed = true
+        // The cycle can have committed messages before it failed.
+        for (const worker of workers.values()) worker.kick(worker.channel)
         waitMs = retryAfterMs
       }
       // Sleep even if `waitMs` is 0. Database calls block this thread, so other work needs a chance to run.

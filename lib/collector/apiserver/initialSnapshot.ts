@@ -4,6 +4,7 @@ import {
   isSpecific,
   namespacedPrefix,
   type ReadContext,
+  ResourceError,
   resourceName,
   startedAhead,
 } from '../../apiserver'
@@ -21,6 +22,9 @@ import type { SourceContext } from './sourceContext'
 
 /** The workloads come first, so that they can be listed early (ADR 0073). */
 const turnOf = (resource: ApiResource) => (provisionalResources.includes(recordedResource(resource)) ? 0 : 1)
+
+/** A first page waits in memory for its turn, so it is small. */
+const aheadObjects = 100
 
 /**
  * Lists all readable resources at one revision, to start an epoch. Earlier changes are not recorded. A resource that
@@ -42,6 +46,7 @@ export async function initialSnapshot(
     .map(([, resource]) => ({ resource, keyPrefix: prefixOf(settings, resource) }))
     .map((range) => ({ ...range, firstKey: Buffer.from(namespacedPrefix(range.keyPrefix, range.resource)) }))
     .sort((a, b) => turnOf(a.resource) - turnOf(b.resource) || Buffer.compare(a.firstKey, b.firstKey))
+  type Range = (typeof ranges)[number]
   const listed = new Set<string>()
 
   async function* pages(): AsyncGenerator<ResyncPage> {
@@ -56,14 +61,27 @@ export async function initialSnapshot(
 
   async function* pagesUntil(signal: AbortSignal): AsyncGenerator<ResyncPage> {
     const stalledGroups = new Set<string>()
-    async function* list(range: (typeof ranges)[number]): AsyncGenerator<ResyncPage> {
+    const read = (range: Range, firstPageObjects?: number) =>
+      apiPages(range, start.revision, { ...context, signal, compareWith: head.read, firstPageObjects })
+    const failedAhead = new Set<Range>()
+    let current = ranges[0]
+    async function* list(range: Range): AsyncGenerator<ResyncPage> {
       if (stalledGroups.has(range.resource.group)) return
-      yield* apiPages(range, start.revision, { ...context, signal, compareWith: head.read })
+      try {
+        yield* read(range, aheadObjects)
+      } catch (error) {
+        // By the turn of this list, nothing shows any more whether the whole server had failed.
+        if (range === current || error instanceof ResourceError) throw error
+        failedAhead.add(range)
+      }
     }
-    for (const [{ resource }, ownPages] of startedAhead(ranges, context.limits.firstLists, list)) {
+    for (const [range, ownPages] of startedAhead(ranges, context.limits.firstLists, list)) {
+      const { resource } = range
+      current = range
       if (stalledGroups.has(resource.group)) continue
       try {
         yield* ownPages
+        if (failedAhead.has(range)) yield* read(range)
         listed.add(resourceName(resource))
       } catch (error) {
         // All lists have to start again if their revision is compacted, or if the whole server fails.

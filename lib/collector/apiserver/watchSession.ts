@@ -2,7 +2,6 @@ import {
   type ApiResource,
   definitionsName,
   HeadReader,
-  mapConcurrently,
   namespacedPrefix,
   ObjectStream,
   type Position,
@@ -55,9 +54,11 @@ export async function* watchSession(
     watched: ReadonlyMap<string, ObjectStream>,
     absent: Position,
   ) {
-    for (const [name, resource] of served) watched.get(name)?.updateResource(resource)
-    const unwatched = [...served].flatMap(([name, resource]) => (watched.has(name) ? [] : [resource]))
-    const added = await mapConcurrently(unwatched, limits.requests, (resource) => streamOf(resource, absent))
+    const added: ObjectStream[] = []
+    for (const [name, resource] of served) {
+      watched.get(name)?.updateResource(resource)
+      if (!watched.has(name)) added.push(await streamOf(resource, absent))
+    }
     const definitions = [...watched.values(), ...added].find(
       ({ resource }) => resourceName(resource) === definitionsName,
     )

@@ -88,6 +88,8 @@ async function attributeContinuously(
       const authorsBeforeMs = keepAuthorsMs === undefined ? undefined : nowMs - keepAuthorsMs
       await store.drop(known, nowMs - keepMs, authorsBeforeMs, settings.automation)
       droppedMs = nowMs
+      // Citus announces after the commit, so a process that ends in between announces nothing.
+      waker.expectWork()
     })
     // Announcements do not shorten the pause after a run, because a webhook can deliver many batches a second.
     if (pauseMs !== intervalMs) await clock.sleep(pauseMs, signal)

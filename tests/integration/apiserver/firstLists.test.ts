@@ -41,3 +41,42 @@ it('lists four resources at a time with workloads first, and none that is in ano
   const rows = await allChanges(recording.reader, await recordedCluster(recording.reader, testClusterName), 1)
   expect(rows).toHaveLength(3)
 })
+
+it('lists a resource again at its turn if the server failed while the list was ahead', async () => {
+  const model = smallCluster()
+  const deployments = '/apis/apps/v1/deployments'
+  model.serve({ path: deployments, kind: 'Deployment', namespaced: true })
+  const server = await startApiserver(model)
+  onTestFinished(server.stop)
+  let release = () => {}
+  let isDown = true
+  const refused = new Set<string>()
+  const isList = (url: URL) => url.searchParams.get('limit') === '40'
+  for (const path of model.kinds.keys())
+    server.intercept(path, ({ url }, response) => {
+      if (!isList(url) || !isDown) return false
+      const metadata = { resourceVersion: url.searchParams.get('resourceVersion') }
+      if (path === deployments) release = () => response.end(JSON.stringify({ metadata, items: [] }))
+      else {
+        refused.add(path)
+        response.writeHead(502).end()
+      }
+      return true
+    })
+  const recording = await createApiRecording(server.url, { limits: { patienceMs: 600_000 } })
+  onTestFinished(recording.dispose)
+  recording.start()
+
+  await until('the refused lists', () => refused.size === 3)
+  // The collector has received the refusals once a later request has been answered.
+  await fetch(`${server.url}/version`)
+  const earlierCount = server.requests.length
+  isDown = false
+  release()
+  await recording.recorded(model.head)
+  // The watch session begins with another discovery.
+  const later = server.requests.slice(earlierCount)
+  const ofFirstRead = later.includes('/apis') ? later.slice(0, later.indexOf('/apis')) : later
+  const listed = ofFirstRead.filter((url) => url.includes('limit=40')).map((url) => url.split('?')[0])
+  expect(listed).toEqual(expect.arrayContaining([...refused]))
+})

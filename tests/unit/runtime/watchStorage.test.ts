@@ -42,7 +42,7 @@ it.each(['before', 'after'])(
     if (!isSaved) {
       isSaved = true
       announceCommit(['settings'])
-      await until('the second read', () => reads === 2)
+      await until('the second read', () => clock.advance(10_000).then(() => reads === 2))
     }
 
     cause = 'The database is not responding.'

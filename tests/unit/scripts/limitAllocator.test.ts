@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import { writeFileSync } from 'node:fs'
+import { closeSync, openSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import { temporaryFolder } from '../store/testDatabase'
@@ -8,7 +8,7 @@ const script = new URL('../../../scripts/limitAllocator.mjs', import.meta.url)
 /** Elsewhere, the process must go on unchanged. */
 const limit = process.platform === 'linux' && 'execve' in process ? '2' : null
 
-function start(args: string[], env: Record<string, string> = {}) {
+function start(args: string[], env: Record<string, string> = {}, descriptors: number[] = []) {
   const program = path.join(temporaryFolder(), 'program.mjs')
   writeFileSync(
     program,
@@ -20,7 +20,7 @@ function start(args: string[], env: Record<string, string> = {}) {
     console.log(JSON.stringify({ pid, args, execArgv, input: readFileSync(0, 'utf8'), limit: env.MALLOC_ARENA_MAX ?? null }))
     process.exitCode = 7`,
   )
-  const options = { env, input: 'typed', encoding: 'utf8' } as const
+  const options = { env, input: 'typed', encoding: 'utf8', stdio: ['pipe', 'pipe', 'pipe', ...descriptors] } as const
   const { pid, status, stdout, stderr } = spawnSync(process.execPath, ['--no-deprecation', program, ...args], options)
   const seen = JSON.parse(stdout)
   expect({ ...seen, status, stderr }).toMatchObject({
@@ -42,4 +42,7 @@ it("leaves alone a short command, the user's own limit and a service that was gi
   expect(start(['changes'])).toBeNull()
   expect(start(['serve'], { MALLOC_ARENA_MAX: '8' })).toBe('8')
   expect(start(['serve'], { KUBECONFIG: '/dev/fd/63' })).toBeNull()
+  const lock = openSync(path.join(temporaryFolder(), 'lock'), 'w')
+  expect(start(['serve'], {}, [lock])).toBeNull()
+  closeSync(lock)
 })

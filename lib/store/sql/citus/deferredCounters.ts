@@ -15,7 +15,7 @@ interface Bump {
 /**
  * The change counters of all clusters share a lock and a table on the coordinator, so a cluster's transaction must not
  * update them. They are updated shortly after the commit instead, many at once. If the process crashes in between,
- * open pages refresh with the next commit.
+ * open pages refresh with the next commit, and audit events are attributed with the next ones or the next cleanup.
  */
 export function createDeferredCounters(root: Database) {
   const pending = new Map<string, Bump>()
