@@ -75,6 +75,8 @@ export type Facts = {
   /** Whether the survey had a connection to an API server. */
   hasKubeconfig: boolean
   alarms: readonly Cluster['alarms'][number]['type'][]
+  /** True if the etcd user may not read the alarms. Absent without a direct connection. */
+  areAlarmsDenied: boolean
   /** Endpoints at which another cluster responds. */
   foreign: readonly string[]
   /** The IDs of members that the leader fails to reach, and that no source describes. */
@@ -141,6 +143,7 @@ export function withHistory(survey: Facts, history: Facts): Facts {
     problems: [...new Set([...survey.problems, ...history.problems])],
     // A survey that cannot read the alarms finds none, which must not hide a recorded one.
     alarms: [...(survey.alarms ?? []), ...(history.alarms ?? [])],
+    areAlarmsDenied: survey.areAlarmsDenied ?? history.areAlarmsDenied,
     compaction: isStillIdle ? { ...now, idleSinceMs: Math.min(...idleTimes) } : (now ?? past),
     snapshots: longerObserved(survey.snapshots, history.snapshots),
   }

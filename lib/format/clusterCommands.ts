@@ -71,11 +71,17 @@ export function contextNote(target: ContextTarget): string {
     : `Set ${contextVariable(target)} to your kubeconfig context for ${cluster}. The commands fail without it, because etcdscope knows no context that identifies the cluster.`
 }
 
+/** Without a trusted certificate, etcdctl retries without a message. */
+export const etcdctlCredentials =
+  'If etcd needs credentials, set ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY or ETCDCTL_USER.'
+
 /** The same for a transaction. */
 export const endpointNote = (target: CommandTarget): string =>
-  target.endpoint === null
-    ? `Set ${endpointVariable(target)} to a client URL of cluster ${target.cluster}. The command fails without it, because etcdscope knows no URL that identifies the cluster.`
-    : `The command acts on cluster ${target.cluster}, at ${target.endpoint}.`
+  `${
+    target.endpoint === null
+      ? `Set ${endpointVariable(target)} to a client URL of cluster ${target.cluster}. The command fails without it, because etcdscope knows no URL that identifies the cluster.`
+      : `The command acts on cluster ${target.cluster}, at ${target.endpoint}.`
+  } ${etcdctlCredentials}`
 
 /** Removes the flags that need a context variable. Only the API fields that existing scripts run have this form. */
 export const unguarded = (command: string): string =>

@@ -3,4 +3,4 @@
 export const estimatedMark = '≈'
 
 export const estimatedTimeMeaning =
-  'Estimated time. etcd stores no timestamps, and this change was not observed live. This is the latest known time up to this revision.'
+  'Estimated time. etcd stores no timestamps, and this change was not observed live. Its real time can be far from this one.'

@@ -1,14 +1,16 @@
 import type { Member } from '../contract/plain'
 import { isDefaultEtcdUrl, isLocalUrl } from '../core/system/loopback'
-import { etcdctlAt, etcdctlAtMember, etcdctlOnlyAt } from './clusterCommands'
+import { etcdctlAt, etcdctlAtMember, etcdctlCredentials, etcdctlOnlyAt } from './clusterCommands'
 import { type Argument, commaList, operands, requiredVariable, type Shell, sh } from './shellQuote'
 
 /** Builds etcdctl commands for the operator to run. etcdscope never runs them. */
 
 export type Addressed = Pick<Member, 'name'> & Record<'clientUrls' | 'peerUrls', readonly string[]>
 
-export const etcdctlSetup =
-  'Run one step at a time and stop if one fails. Unset ETCDCTL_ENDPOINTS first. If etcd needs credentials, set ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY or ETCDCTL_USER.'
+export const etcdctlSetup = `Run one step at a time and stop if one fails. Unset ETCDCTL_ENDPOINTS first. ${etcdctlCredentials}`
+
+/** Precedes a command that only root may run. */
+export const asRoot = 'give etcdctl the credentials of root and any certificates, and run:'
 
 /** By default, etcdctl gives up after 5 s while etcd keeps working. The next step would then block a second member. */
 export const longTimeout = '--command-timeout=10m'

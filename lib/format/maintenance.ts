@@ -107,11 +107,18 @@ function reclaimSpace(
   isDiverged: boolean,
 ): Procedure {
   const isFull = hasAlarm(cluster, 'NOSPACE')
+  const mayBeFull =
+    isFull ||
+    (!cluster.alarmsKnown && cluster.quotaBytes !== null && cluster.dbSizeBytes !== null && !hasFreeSpace(cluster))
   const procedure = (...steps: Step[]) => {
     return {
       title: isFull ? 'Clear the NOSPACE alarm' : 'Compact and defragment',
-      isUrgent: isFull,
-      isRepair: isFull,
+      isUrgent: mayBeFull,
+      isRepair: mayBeFull,
+      ...(mayBeFull &&
+        !isFull && {
+          lines: ['The alarms cannot be read. NOSPACE may be raised, because a database is near its quota.'],
+        }),
       steps,
     }
   }
@@ -136,7 +143,7 @@ function reclaimSpace(
       text: `Check the new sizes. ${stillFull}`,
       command: etcdctl(healthyVoters, 'endpoint', 'status', '--write-out=table'),
     },
-    ...(isFull ? [disarm(healthyVoters)] : []),
+    ...(mayBeFull ? [disarm(healthyVoters)] : []),
     ...(wasNeverCompacted(cluster) ? [{ text: autoCompaction }] : []),
   )
 }

@@ -9,6 +9,7 @@ import { badRequest } from '../../core/errors'
 import { parseInstant, timeOf } from '../../core/time/instant'
 import { authorOrManager } from '../../format/author'
 import { hasExpiredEdits, prunedText } from '../../format/pruned'
+import { changeCaveats, unknownAuthorsNote } from '../changeCaveats'
 import { changeColumn, timeColumn } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { followChanges, requestFeed } from '../followChanges'
@@ -26,6 +27,7 @@ const defaultLimit = 50
 const maxBufferedChanges = 100_000
 const olderChangesNote = 'There are older changes. Use --limit or --from to show more.'
 const noAuditLogNote = 'This cluster has no audit log, so field managers stand in for authors.'
+const noUsersNote = 'This cluster has no audit log, so no change has a user.'
 const noChangesNote = 'No matching changes were recorded.'
 
 export const changeFilterOptions = {
@@ -144,6 +146,13 @@ export const changes = queryCommand(
       if (items.length === 0) terminal.note(noChangesNote)
       if (nextCursor !== null) terminal.note(olderChangesNote)
       noteRetention()
+      for (const cluster of (await source.request('clusters', {})).items)
+        warn(
+          terminal,
+          changeCaveats(cluster, { ...range, prefix, isEmpty: items.length === 0 }).map(
+            (caveat) => `${cluster.name}: ${caveat}`,
+          ),
+        )
       warn(terminal, await warningsOfClusters(source, undefined, ['objects']))
       return
     }
@@ -152,7 +161,12 @@ export const changes = queryCommand(
       source.request('changes', { ...filter, ...range, ...page, cluster: cluster.name }).then(noteLimit)
     const selectsAuthors = values.people || (user ?? values.author) !== undefined
     const hasAuditLog = selectsAuthors && (await hasAuditEvents(source, cluster.name))
-    if (!hasAuditLog && (values.people || values.author !== undefined)) terminal.note(noAuditLogNote)
+    if (selectsAuthors && !hasAuditLog)
+      terminal.note(
+        cluster.contents.kubernetes === false ? unknownAuthorsNote : user === undefined ? noAuditLogNote : noUsersNote,
+      )
+    const question = { ...range, prefix }
+    const caveats = (isEmpty: boolean) => changeCaveats(cluster, { ...question, isEmpty })
     let followFrom: string | undefined
     if (follow && hasAuditLog) {
       // The newest changes can still lack their authors, so they are followed instead of listed.
@@ -179,6 +193,7 @@ export const changes = queryCommand(
     }
     if (isEmpty && !follow) terminal.note(noChangesNote)
     noteRetention()
+    warn(terminal, caveats(isEmpty))
     warn(terminal, warningsAt(cluster, ['objects']))
     if (first === null) return
     for await (const items of followChanges(source, followed, first, abort.signal))

@@ -1,5 +1,7 @@
 import type { Change } from '../../contract'
+import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { authorOrManager } from '../../format/author'
+import { unknownAuthorsNote } from '../changeCaveats'
 import { changeColumn, timeColumn } from '../changeColumns'
 import { clusterOption } from '../chosenCluster'
 import { type KeyArgument, keyArgument, namespaceOption } from '../objectKey'
@@ -35,6 +37,7 @@ export const history = queryCommand(
     const { first, items, nextCursor } = await versionsOf(source, parameters, Number(limit ?? 50), all || asJson)
     if (asJson) return printJson({ ...first, items, nextCursor })
     await writeRows(new Table(columns, terminal), items, terminal)
+    if (items.some((item) => !isKubernetesObject(item))) terminal.note(unknownAuthorsNote)
     if (first.meant !== undefined) terminal.note(`Showing ${first.meant} because ${key} was not found.`)
     if (nextCursor !== null) terminal.note('There are older versions. Use --limit to show more.')
     else if (first.items[0]?.revision !== items[0]?.revision)

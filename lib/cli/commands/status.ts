@@ -22,7 +22,7 @@ import {
   memberCountMissingFrom,
 } from '../../format/clusterHealth'
 import { formatBackupStatus, formatRecordingStatus, quotaStatus, recordedSince } from '../../format/clusterStatus'
-import { clientUrl, etcdctlSetup } from '../../format/etcdctl'
+import { asRoot, clientUrl, etcdctlSetup } from '../../format/etcdctl'
 import { withAsOf } from '../../format/heldAlert'
 import { maintenanceProcedures } from '../../format/maintenance'
 import { outdatedWarnings } from '../../format/outdated'
@@ -169,7 +169,13 @@ function formatClusterStatus(
     ...(cluster.prometheus ? [['note', prometheusNote(cluster.prometheus, nowMs).text] as const] : []),
     ...unreadableSentences((cluster.unreadable ?? []).filter(isClusterProblem)).map((text) => ['note', text] as const),
     ...cluster.restrictions.map(
-      ({ what, remedy }) => ['note', remedy === null ? what : `${what}. Run: ${remedy}`] as const,
+      ({ what, remedy }) =>
+        [
+          'note',
+          remedy === null
+            ? what
+            : `${what}. ${cluster.source === 'etcd' ? `To grant it, ${asRoot}` : 'Run:'} ${remedy}`,
+        ] as const,
     ),
     ['alerts', formatAlertCounts(countedAlerts(firing), pending)],
   ] as const

@@ -79,6 +79,7 @@ export async function surveyEndpoints(context: SurveyContext): Promise<Partial<F
     isComplete: listed.length > 0,
     foreign: configured.filter((one) => !own.includes(one)).map(({ url }) => url),
     alarms: alarms.map(({ type }) => type),
+    ...(visits.length > 0 && { areAlarmsDenied: visits.every(({ isStatusDenied }) => isStatusDenied) }),
     ...scrapedClusterFacts(ownScrapes, ownScrapes.length === known.filter((one) => !hasNotStarted(one)).length),
     ...certificates,
     ...keyspace,
@@ -117,6 +118,7 @@ async function visit(url: string, context: SurveyContext) {
       authority: Number(isLeader) + Number(hasLeader ?? false),
       // A gRPC proxy lists only itself, with the ID 0.
       list: list?.members.some(({ id }) => id !== '0') ? list : undefined,
+      isStatusDenied: status === undefined,
       errors: status?.errors ?? [],
       args,
       facts,

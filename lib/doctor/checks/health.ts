@@ -1,4 +1,5 @@
 import type { RecoveryStep } from '../../contract'
+import { limits } from '../../core/cluster/limits'
 import { etcdctlStep, longTimeout } from '../../format/etcdctl'
 import { type Check, defragmentSteps, etcdDocs, failed, namesOf, passed, unknown, warning } from '../check'
 import type { Facts } from '../facts'
@@ -24,8 +25,20 @@ export const health: Check = {
     const isFailing = alarms.length > 0 || problems.length > 0 || faulty.some(({ isLearner }) => !isLearner)
     if (details.length > 0) return (isFailing ? failed : warning)(details, ...repairs(facts))
     if (origin === 'files') return unknown('Files do not show whether the cluster is healthy now.')
+    const hasUnreadAlarms = facts.areAlarmsDenied ?? true
+    const full = members.filter(
+      ({ dbSizeBytes = 0, quotaBytes = 0 }) => quotaBytes > 0 && dbSizeBytes >= quotaBytes * limits.quotaShare.disarm,
+    )
+    if (hasUnreadAlarms && full.length > 0)
+      return warning(
+        [
+          `The alarms could not be read. NOSPACE may be raised, because the database of ${namesOf(full)} is near its quota.`,
+        ],
+        ...repairs({ ...facts, alarms: ['NOSPACE'] }),
+      )
     const unseen = expected.filter(({ isHealthy }) => !isHealthy)
     if (unseen.length > 0) return unknown(`There is no data from ${namesOf(unseen)}.`)
+    if (facts.areAlarmsDenied) return unknown('Every member responds, but reading the alarms requires the root role.')
     return isComplete ? passed('Every member responds and has a leader.') : unknown('The member list was not read.')
   },
 }

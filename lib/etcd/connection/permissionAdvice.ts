@@ -1,7 +1,7 @@
 import { settingNames } from '../../config/clusters/settingNames'
 import type { ClusterSettings } from '../../config/settings'
 import { etcdctlOnlyAt } from '../../format/clusterCommands'
-import { grantRootCommand } from '../../format/etcdctl'
+import { asRoot, grantRootCommand } from '../../format/etcdctl'
 import { type Shell, sh, shellQuote } from '../../format/shellQuote'
 import type { Endpoint } from './endpoint'
 
@@ -10,7 +10,7 @@ import type { Endpoint } from './endpoint'
 const lacks = ({ auth }: ClusterSettings) => `${auth ? `User ${auth.user}` : 'This client'} lacks permission to`
 
 export const deniedCallText = ({ authority, url }: Endpoint, settings: ClusterSettings, method: string): string =>
-  `${lacks(settings)} call ${method} on ${authority}. To grant it, run: ${grantRootCommand([url], settings.auth?.user)}`
+  `${lacks(settings)} call ${method} on ${authority}. To grant it, ${asRoot} ${grantRootCommand([url], settings.auth?.user)}`
 
 export function deniedReadText({ authority }: Endpoint, settings: ClusterSettings): string {
   const prefixes = settings.scope?.include ?? []
@@ -23,7 +23,7 @@ export function deniedReadAdvice({ url }: Endpoint, settings: ClusterSettings, r
   const keys = hasPrefixes ? sh`PREFIX --prefix` : sh`'' --from-key`
   const grant: Shell = sh`${etcdctlOnlyAt(url)} role grant-permission ROLE read ${keys}`
   const scope = readable.length > 0 ? offerOf(settings, readable) : hasPrefixes ? '' : listAdvice(settings)
-  return `${scope}To let a role of the user read ${hasPrefixes ? 'another prefix' : 'all keys'}, run: ${grant}`
+  return `${scope}To let its role ROLE read ${hasPrefixes ? 'another prefix' : 'all keys'}, ${asRoot} ${grant}`
 }
 
 const listAdvice = ({ origin }: ClusterSettings) =>

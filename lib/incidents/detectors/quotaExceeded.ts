@@ -62,7 +62,7 @@ export const quotaExceeded: Detector = {
       const members = lowered.length > 0 ? lowered : episode.members
       const repair = isFragmented
         ? ([
-            `${followProcedure}: back up, defragment one member at a time, and disarm.`,
+            `${followProcedure}: back up, compact, defragment one member at a time, and disarm.`,
             `Without a recorded cluster, save a backup. Then ${defragmentAndDisarm}`,
           ] as const)
         : ([

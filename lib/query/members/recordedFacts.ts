@@ -77,6 +77,7 @@ export async function recordedFacts(scope: Scope, row: ClusterRow): Promise<Fact
       ...cluster.diverged.map(({ name }) => `The data of ${name} differs from the others.`),
       ...(cluster.disputed ? ['The members have different data, and no majority shows which is right.'] : []),
     ],
+    areAlarmsDenied: cluster.source === 'etcd' && !cluster.alarmsKnown,
     alarms: isCurrent ? cluster.alarms.map(({ type }) => type) : undefined,
     notes: [],
     isComplete: items.length > 0 && !cluster.quorum.isPartial,

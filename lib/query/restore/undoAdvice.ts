@@ -1,5 +1,6 @@
 import { commandTargetOf, type RollbackAdvice } from '../../contract'
 import { routineMarkOf } from '../../contract/history/routine'
+import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { keyTextOf, type ObjectHistory } from '../../explain/objectHistory'
 import { maxScanned, operationOf } from '../../explain/operation'
 import { workloadResources } from '../../explain/ownership'
@@ -93,6 +94,8 @@ export async function canRollBack(history: ObjectHistory, change: ObjectChange):
     (row.resource === 'pods' && objectsIn(before?.object, 'metadata.ownerReferences').length > 0)
   )
     return false
+  // A rollback leaves out a key with a lease.
+  if (before !== null && !isKubernetesObject(row) && (await history.rowAt(key, revision - 1n))?.leaseId) return false
   // The earlier value of a redacted object, such as a Secret, is not stored.
   if (before !== null) return after === null || row.fingerprint === null
   const created = await history.rowAt(key, revision)

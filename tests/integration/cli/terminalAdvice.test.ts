@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { promisify } from 'node:util'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { runbookOf } from '@/lib/alerts/builtin'
 import { systemClock } from '@/lib/core/clock'
 import { exportVariablesCommand } from '@/lib/format/commandVariables'
@@ -14,6 +14,7 @@ import { etcdBinary } from '../../support/etcd/etcdBinaries'
 import { headRevision } from '../../support/etcd/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { runCli } from '../../support/product/runCli'
+import { runDoctor } from '../../support/product/runDoctor'
 import { until } from '../../support/until'
 
 async function shell(command: string, env: Record<string, string>) {
@@ -78,6 +79,43 @@ describe('a user who may read only some prefixes', () => {
     await shell(grant, { ETCDCTL_ENDPOINTS: etcd.endpoints[0], ETCDCTL_USER: 'root:root' })
     expect(await connect('--include=')).toMatchObject({ code: 0, out: expect.not.stringContaining('scope is') })
   })
+})
+
+it('gives a limited user no all-clear for what it cannot see', async () => {
+  const etcd = await startEtcd({ version: '3.5', auth: { password: 'root' }, args: ['--quota-backend-bytes=2000000'] })
+  onTestFinished(() => etcd.stop())
+  for (const line of [
+    'role add pay',
+    'role grant-permission pay read /pay/ --prefix',
+    'user add pat:sesame',
+    'user grant-role pat pay',
+  ])
+    await etcd.etcdctl(...line.split(' '))
+  const beforeRecording = new Date().toISOString()
+  await etcd.etcdctl('put', '/pay/early', 'v')
+  const harness = await createCollectorHarness(etcd)
+  onTestFinished(() => harness.dispose())
+  const scope = { include: ['/pay/'], exclude: [], namespaces: [], excludeNamespaces: [] }
+  await harness.start({ auth: { user: 'pat', password: 'sesame' }, scope })
+  await harness.recorded(await headRevision(etcd))
+  const cli = (line: string) => runCli(line.split(' '), { env: { DATABASE_URL: harness.databaseUrl } })
+  const healthAs = async (user: string) =>
+    (await runDoctor([`--endpoints=${etcd.endpoints[0]}`, `--user=${user}`, '--include=/pay/'])).checks.health
+
+  expect((await cli('changes /hr/')).err).toContain('outside the recorded scope')
+  expect((await cli(`changes /pay/ --to ${beforeRecording}`)).err).toContain('The recording began at')
+  expect((await cli('changes /pay/')).err).not.toContain('Warning')
+  expect((await cli('changes --user pat')).err).toContain('authors of plain keys are unknown')
+  expect([(await healthAs('root:root')).status, (await healthAs('pat:sesame')).status]).toEqual(['passed', 'unknown'])
+
+  await until('the alarm', async () => {
+    await etcd.etcdctl('put', '/pay/large', 'x'.repeat(100_000)).catch(() => {})
+    return (await etcd.etcdctl('alarm', 'list')).includes('NOSPACE')
+  })
+  expect(JSON.stringify(await healthAs('pat:sesame'))).toMatch(/NOSPACE may be raised.*compaction.*alarm disarm/)
+  await until('the steps', async () =>
+    /NOSPACE may be raised.*snapshot save.*alarm disarm/s.test((await cli('status')).out),
+  )
 })
 
 describe('a recorded cluster', () => {

@@ -25,14 +25,14 @@ describe('explainFailure', () => {
       'etcdserver: permission denied',
       'Range',
       'PERMISSION_DENIED',
-      "User ann lacks permission to read all keys on 10.0.4.13:2379. To record only the permitted prefixes, list them in ETCDSCOPE_INCLUDE. To let a role of the user read all keys, run: env -u ETCDCTL_ENDPOINTS etcdctl --endpoints=http://10.0.4.13:2379 role grant-permission ROLE read '' --from-key",
+      "User ann lacks permission to read all keys on 10.0.4.13:2379. To record only the permitted prefixes, list them in ETCDSCOPE_INCLUDE. To let its role ROLE read all keys, give etcdctl the credentials of root and any certificates, and run: env -u ETCDCTL_ENDPOINTS etcdctl --endpoints=http://10.0.4.13:2379 role grant-permission ROLE read '' --from-key",
     ],
     [
       status.PERMISSION_DENIED,
       'etcdserver: permission denied',
       'HashKV',
       'PERMISSION_DENIED',
-      'User ann lacks permission to call HashKV on 10.0.4.13:2379. To grant it, run: env -u ETCDCTL_ENDPOINTS etcdctl --endpoints=http://10.0.4.13:2379 user grant-role ann root',
+      'User ann lacks permission to call HashKV on 10.0.4.13:2379. To grant it, give etcdctl the credentials of root and any certificates, and run: env -u ETCDCTL_ENDPOINTS etcdctl --endpoints=http://10.0.4.13:2379 user grant-role ann root',
     ],
     [status.UNAVAILABLE, 'etcdserver: no leader', 'Watch', 'UNREACHABLE', '10.0.4.13:2379 has no leader.'],
     [
@@ -91,7 +91,7 @@ describe('explainFailure', () => {
       'auth: permission denied',
       'HashKV',
       'PERMISSION_DENIED',
-      'User ann lacks permission to call HashKV on 10.0.4.13:2379. To grant it, run: env -u ETCDCTL_ENDPOINTS etcdctl --endpoints=http://10.0.4.13:2379 user grant-role ann root',
+      'User ann lacks permission to call HashKV on 10.0.4.13:2379. To grant it, give etcdctl the credentials of root and any certificates, and run: env -u ETCDCTL_ENDPOINTS etcdctl --endpoints=http://10.0.4.13:2379 user grant-role ann root',
     ],
     [
       status.UNAVAILABLE,
