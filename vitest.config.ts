@@ -34,13 +34,14 @@ const withPrograms = { maxWorkers: Math.min(8, availableParallelism()), sequence
 const timeoutMs = 300_000
 
 /** Like the tag of a program, it keeps a file out of `npm test`. */
+const exhaustiveTag = { name: 'exhaustive', description: 'Runs in the complete run, and not in the gate.' }
 const slowTag = { name: 'slow', description: 'Takes more than about a second.' }
 const replayTag = { name: 'replay', description: 'Is slow, and only computes on recorded data.', timeout: 900_000 }
 const gateTag = { name: 'gate', description: 'Uses real programs, and is part of `npm test -- --gate`.' }
 
 export default defineConfig({
   test: {
-    tags: [slowTag, replayTag, gateTag, ...requirementTags()],
+    tags: [exhaustiveTag, slowTag, replayTag, gateTag, ...requirementTags()],
     // A worker keeps its modules, because loading them takes longer than many files run.
     isolate: false,
     setupFiles: ['tests/support/eachFile.ts'],

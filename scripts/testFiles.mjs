@@ -43,6 +43,6 @@ export const isQuick = ({ suite, tags }) => quickSuites.includes(suite) && tags.
  * @param {TestFile[]} files
  */
 export const gateOf = (files) => ({
-  inProcess: files.filter(({ suite }) => quickSuites.includes(suite)),
+  inProcess: files.filter(({ suite, tags }) => quickSuites.includes(suite) && !tags.includes('exhaustive')),
   core: files.filter(({ suite, tags }) => programSuites.includes(suite) && tags.includes('gate')),
 })

@@ -1,3 +1,4 @@
+// @module-tag exhaustive
 // @module-tag replay
 
 import { mkdtemp, rm } from 'node:fs/promises'

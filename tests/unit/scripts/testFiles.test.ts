@@ -17,12 +17,13 @@ it('lists no long test', () => {
   expect(files.filter(({ path }) => path.includes('.long.'))).toEqual([])
 })
 
-it('has every in-process file in the gate, and only the tagged files with real programs', () => {
+it('has the in-process files in the gate unless they are exhaustive, and only the tagged files with real programs', () => {
   const quick = { suite: 'smoke', tags: [] }
   const replay = { suite: 'unit', tags: ['replay'] }
   const tagged = { suite: 'e2e', tags: ['gate', 'etcd'] }
   const other = { suite: 'e2e', tags: ['etcd'] }
-  expect(gateOf([quick, replay, tagged, other])).toEqual({ inProcess: [quick, replay], core: [tagged] })
+  const exhaustive = { ...replay, tags: ['replay', 'exhaustive'] }
+  expect(gateOf([quick, replay, exhaustive, tagged, other])).toEqual({ inProcess: [quick, replay], core: [tagged] })
 })
 
 it.each([
