@@ -20,22 +20,6 @@ const commonJsNames = `import { createRequire as __createRequire } from 'node:mo
 var require = __createRequire(import.meta.url), __dirname = import.meta.dirname;`
 
 /**
- * Copies Prisma's query compilers instead of bundling them. They take 4 MiB, and each build would have its own.
- *
- * @type {import('esbuild').Plugin}
- */
-const shareQueryCompilers = {
-  name: 'share-query-compilers',
-  setup(build) {
-    build.onResolve({ filter: /^@prisma\/client\/.*\.wasm-base64\.mjs$/ }, ({ path }) => {
-      const name = posix.basename(path)
-      cpSync(at('node_modules', path), join(build.initialOptions.outdir ?? '', name))
-      return { path: `./${name}`, external: true }
-    })
-  },
-}
-
-/**
  * Writes a copy of the current build that needs only Node.js, on any platform (ADR 0051).
  *
  * @param {string} target
@@ -49,7 +33,6 @@ export async function assemblePackage(target) {
       outdir: join(target, 'dist'),
       packages: 'bundle',
       external: ['next', ...Object.keys(copiedPackages)],
-      plugins: [...(options.plugins ?? []), shareQueryCompilers],
       banner: { js: commonJsNames },
       sourcemap: false,
     }),

@@ -1,5 +1,5 @@
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
+import { existsSync, readFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { at, projectDir } from './project.mjs'
 
@@ -64,6 +64,38 @@ const skipGeneratedKubernetesApi = {
 }
 
 /**
+ * Prisma imports its query compiler as a module of base64 text, which a thread would keep twice and forever (4 MiB).
+ * This writes the compiler to a binary file that all builds share. Prisma passes `wasm` to `Buffer.from`, which calls
+ * `valueOf`, so the bytes are garbage once they are compiled.
+ *
+ * @type {import('esbuild').Plugin}
+ */
+const readQueryCompilerFromFile = {
+  name: 'read-query-compiler-from-file',
+  setup(build) {
+    build.onResolve({ filter: /^@prisma\/client\/.*\.wasm-base64\.mjs$/ }, ({ path }) => ({
+      path: basename(path, '-base64.mjs'),
+      namespace: 'compiler-module',
+    }))
+    build.onLoad({ filter: /./, namespace: 'compiler-module' }, ({ path }) => ({
+      contents: `import { readFileSync } from 'node:fs'
+        import file from '${path}'
+        export const wasm = { valueOf: () => readFileSync(new URL(file, import.meta.url)) }`,
+    }))
+    build.onResolve({ filter: /\.wasm$/, namespace: 'compiler-module' }, ({ path }) => ({
+      path,
+      namespace: 'compiler',
+    }))
+    build.onLoad({ filter: /./, namespace: 'compiler' }, ({ path }) => {
+      // The server can run in this process later, so an import would keep the text too.
+      const source = readFileSync(at('node_modules/@prisma/client/runtime', `${path}-base64.mjs`), 'utf8')
+      const [, base64] = source.split('"')
+      return { contents: Buffer.from(base64, 'base64'), loader: 'file' }
+    })
+  },
+}
+
+/**
  * The esbuild options for the programs in `dist/`. Packages load from node_modules, unless a plugin bundles them.
  *
  * @type {import('esbuild').BuildOptions}
@@ -88,7 +120,7 @@ export const serverBundle = {
   format: 'esm',
   // A command loads only the code that it uses.
   splitting: true,
-  plugins: [skipUnusedModules, bundleCommonLibraries, skipGeneratedKubernetesApi],
+  plugins: [skipUnusedModules, bundleCommonLibraries, skipGeneratedKubernetesApi, readQueryCompilerFromFile],
   // Every thread keeps its source in memory. Names are not shortened, so stack traces stay readable.
   minifyWhitespace: true,
   lineLimit: 200,
@@ -100,6 +132,15 @@ export const serverBundle = {
 const { collector, alerts, ...otherPrograms } = /** @type {Record<string, string>} */ (serverBundle.entryPoints)
 
 /**
+ * Nothing runs these entry points. They make esbuild split the alert engine into several files. Parsing a file takes
+ * nine times its size, and glibc does not return that memory from a thread's own arena.
+ */
+const partsOfAlerts = {
+  'alerts-kubernetes': 'lib/kubernetes/index.ts',
+  'alerts-recorders': 'lib/incidents/record/runRecorders.ts',
+}
+
+/**
  * `serverBundle` in separate builds. Within one build, a program that uses an `index.ts` loads all that any other program
  * uses from it. The collector and the alert engine would each build every schema of the API, which takes 5 MiB.
  *
@@ -108,7 +149,7 @@ const { collector, alerts, ...otherPrograms } = /** @type {Record<string, string
 export const serverBuilds = [
   { ...serverBundle, entryPoints: otherPrograms },
   { ...serverBundle, entryPoints: { collector }, chunkNames: 'collector-[name]-[hash]' },
-  { ...serverBundle, entryPoints: { alerts }, chunkNames: 'alerts-[name]-[hash]' },
+  { ...serverBundle, entryPoints: { alerts, ...partsOfAlerts }, chunkNames: 'alerts-[name]-[hash]' },
 ]
 
 export const serverBundleStamp = 'dist/.inputs'

@@ -23,7 +23,7 @@ export function normaliseEndpoints(subject: string, written: readonly string[], 
 }
 
 function entriesOf(text: string): string[] {
-  const quotesAndSeparators = /[\s,;|"'`“”„‘’‚«»\u200b]+/
+  const quotesAndSeparators = /[\s,;|"'`\u201c\u201d\u201e\u2018\u2019\u201a«»\u200b]+/
   return text.split(/[\r\n]+/).flatMap((line) => {
     const wanted = clientUrlsOf(line) ?? line
     return wanted.split(quotesAndSeparators).filter((entry) => entry !== '')

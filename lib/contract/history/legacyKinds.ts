@@ -27,12 +27,12 @@ export function legacyFellTo(reason: string | null): bigint | undefined {
 const patterns: Readonly<Partial<Record<ChangeMark, RegExp>>> = {
   'deletion-requested': /deletion requested/,
   'grace-period-shortened': /grace period shortened/,
-  'value-removed': /→ (unset|"")|\] removed/,
+  'value-removed': /\u2192 (unset|"")|\] removed/,
   'outside-write': /^written outside the apiserver/,
-  'holder-changed': /^holder (.*) → (.*)$/s,
-  'number-changed': /^\d+ → \d+$/,
+  'holder-changed': /^holder (.*) \u2192 (.*)$/s,
+  'number-changed': /^\d+ \u2192 \d+$/,
   'cordon-changed': /unschedulable/,
-  uncordoned: /unschedulable true →/,
+  uncordoned: /unschedulable true \u2192/,
   'target-port-changed': /targetPort/,
 }
 

@@ -6,7 +6,7 @@ const unitMs: Readonly<Record<string, number>> = { ns: 1e-6, us: 1e-3, ms: 1, s:
 export function goDurationMs(value: unknown): number | undefined {
   if (typeof value !== 'string' || value.length > 40) return undefined
   if (/^\d+(\.\d+)?ms$/.test(value)) return Math.round(Number.parseFloat(value) * 1000) / 1000
-  const text = value.replace(/[µμ]/, 'u')
+  const text = value.replace(/[µ\u03bc]/, 'u')
   if (!/^-?(\d+(\.\d+)?(ns|us|ms|s|m|h))+$/.test(text)) return undefined
   let ms = 0
   for (const [, amount, unit = ''] of text.matchAll(/([\d.]+)([a-z]+)/g)) ms += Number(amount) * (unitMs[unit] ?? 0)
