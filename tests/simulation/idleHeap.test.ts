@@ -3,7 +3,8 @@
 import { readFileSync } from 'node:fs'
 import { Session } from 'node:inspector/promises'
 import path from 'node:path'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
+import { SampleSeries } from '@/lib/alerts/evaluation/view'
 import '@/lib/apiserver/credentialLibrary'
 import { loadSettings } from '@/lib/config/loadSettings'
 import { systemClock as clock } from '@/lib/core/clock'
@@ -21,20 +22,26 @@ import { installVirtualTime } from './support/virtualTime'
 
 const minuteMs = 60_000
 const dayMs = 24 * 60 * minuteMs
-/** The windows of the rules fill for four hours, so only the week can expect a constant number of all objects. */
+/** The windows of the rules fill for eight hours, so only the week can expect a constant number of all objects. */
 const settleMs = shortOrLong(2 * minuteMs, dayMs)
 const measuredMs = shortOrLong(5 * minuteMs, 6 * dayMs)
 /**
  * What may come and go between two readings. The three members are scraped 180 times in the short run, and 310,000
  * times in the week. A signal that stays linked to its parent keeps several functions.
+ * Expired samples are dropped in batches, so their number swings by about 9,000. One series that is never trimmed
+ * would add at least 100,000.
  */
-const tolerance = { entriesOfSignals: 50, functions: 400, ...(isLongRun && { objects: 5_000, bytes: 4 * 1024 * 1024 }) }
+const tolerance = {
+  entriesOfSignals: 50,
+  functions: 400,
+  ...(isLongRun && { samples: 12_000, otherObjects: 5_000, bytes: 4 * 1024 * 1024 }),
+}
 
 /** Counts after a full garbage collection. Unlike the bytes, the counts do not depend on what V8 has compiled. */
 async function liveHeap() {
   const session = new Session()
   session.connect()
-  async function countOf(className: string, count: (instances: object[]) => number): Promise<number> {
+  async function countOf<T = object>(className: string, count: (instances: T[]) => number): Promise<number> {
     const { result } = await session.post('Runtime.evaluate', { expression: `${className}.prototype` })
     const { objectId } = (await session.post('Runtime.queryObjects', { prototypeObjectId: result.objectId })).objects
     const counted = await session.post('Runtime.callFunctionOn', {
@@ -46,7 +53,12 @@ async function liveHeap() {
     return counted.result.value
   }
   try {
-    const objects = isLongRun ? await countOf('Object', ({ length }) => length) : 0
+    // The inspector finds only global names.
+    vi.stubGlobal('SampleSeries', SampleSeries)
+    const samples = isLongRun
+      ? await countOf<SampleSeries>('SampleSeries', (series) => series.reduce((sum, { rows }) => sum + rows.length, 0))
+      : 0
+    const otherObjects = isLongRun ? (await countOf('Object', ({ length }) => length)) - samples : 0
     const functions = await countOf('Function', ({ length }) => length)
     // The collections in which Node.js tracks the dependents of a signal do not inherit from Object, nor do their entries.
     const entriesOfSignals = await countOf('AbortSignal', (signals) =>
@@ -54,8 +66,9 @@ async function liveHeap() {
         .flatMap((signal) => Object.getOwnPropertySymbols(signal).map((key) => signal[key]?.size ?? 0))
         .reduce((sum, size) => sum + size, 0),
     )
-    return { objects, functions, entriesOfSignals, bytes: process.memoryUsage().heapUsed }
+    return { samples, otherObjects, functions, entriesOfSignals, bytes: process.memoryUsage().heapUsed }
   } finally {
+    vi.unstubAllGlobals()
     session.disconnect()
   }
 }
