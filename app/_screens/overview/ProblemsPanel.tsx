@@ -3,10 +3,13 @@
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { useAsOf } from '@/app/_client/freshness'
+import { useClustersSelector } from '@/app/_client/queries'
+import { serverNowMs } from '@/app/_client/serverClock'
 import { useDenialReason } from '@/app/_client/session'
 import { useApi } from '@/app/_client/useApi'
 import { queryState } from '@/app/_ui/States'
 import { screenHref } from '@/lib/contract/plain'
+import { clusterProblems } from '@/lib/format/clusterHealth'
 import { useStorageError } from '../useStorageError'
 import { problemsQuery } from './overviewQueries'
 import { ProblemRow } from './ProblemRow'
@@ -32,7 +35,12 @@ export function ProblemsPanel({
   const [asOfMs, storageError] = [useAsOf(cluster), useStorageError()]
   const isLimited = useDenialReason('incidents') !== null
   const isOutdated = !isArchive && (asOfMs !== null || storageError !== null)
-  const none = query.isError || truncated ? '' : emptyListText({ alerts, isOutdated, isLimited, isArchive })
+  const healthProblem = useClustersSelector((clusters) => {
+    const present = clusters.find(({ name }) => name === cluster)
+    return present && clusterProblems(present, serverNowMs()).find(({ tone }) => tone === 'critical')?.label
+  })
+  const none =
+    query.isError || truncated ? '' : emptyListText({ alerts, healthProblem, isOutdated, isLimited, isArchive })
   const [showsAll, setShowsAll] = useState(false)
   const hidden = open.length - firstRows(open).length
   return (

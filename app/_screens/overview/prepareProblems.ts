@@ -15,6 +15,8 @@ export function firstRows(open: readonly TriageItem[]): TriageItem[] {
 interface Sight {
   /** For example, "2 alerts firing". */
   readonly alerts: string | undefined
+  /** The cluster's critical state, such as "Not reachable". Its incident opens only after some seconds. */
+  readonly healthProblem?: string | undefined
   readonly isOutdated: boolean
   /** True if the viewer may not see etcd's incidents and alerts. */
   readonly isLimited: boolean
@@ -22,9 +24,10 @@ interface Sight {
 }
 
 /** What an empty list of problems means. */
-export function emptyListText({ alerts, isOutdated, isLimited, isArchive }: Sight): string {
+export function emptyListText({ alerts, healthProblem, isOutdated, isLimited, isArchive }: Sight): string {
   if (isOutdated) return 'Unknown, because the recording is interrupted'
   if (isArchive) return 'No open incident. The objects of an archive are not examined'
+  if (healthProblem !== undefined) return `${healthProblem}, and no incident is listed`
   if (alerts !== undefined) return `None found, but ${alerts}`
   return isLimited ? 'None found in your namespaces' : 'No problems found'
 }

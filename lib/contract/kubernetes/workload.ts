@@ -530,7 +530,8 @@ export const workloadResponse = z.object({
   ...removedStates,
   timeline: z.array(timelineStep).describe('Oldest first. The first entry is the state at `from`.'),
   truncated: z.boolean().describe('True if the range has more than 20,000 transitions. Only the newest are returned.'),
-  rollouts: z.array(rollout).describe('Rollouts that overlap the range, newest first.'),
+  rollouts: z.array(rollout).describe('The newest 500 rollouts that overlap the range, newest first.'),
+  rolloutsTotal: z.number().int().optional().describe('The number of all rollouts that overlap the range.'),
   lastRolloutAt: time.nullable().describe('When the latest rollout started, which may be before the range.'),
   converge: percentiles.describe(
     'Durations of all rollouts that had converged by the end of the range, excluding scaling.',
@@ -547,7 +548,9 @@ export const workloadResponse = z.object({
         .number()
         .int()
         .nullable()
-        .describe('If set, `timeline` or the steps of a Service have mainly the worst state of each such interval.'),
+        .describe(
+          'If set, `timeline` or the steps of a Service have only the failures and the worst periods of each such interval.',
+        ),
     })
     .optional()
     .describe('Set for `detail=brief`, which also leaves `ownership` empty.'),

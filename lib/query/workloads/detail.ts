@@ -14,7 +14,7 @@ import { identityOf, shownStatus, stepReplicaCounts, textOrNull, workloadItems }
 import { podLanes } from './podLanes'
 import { withPodRejections } from './podRejections'
 import { relatedObjectsOf } from './relatedObjects'
-import { rolloutItems, rolloutsIn } from './rolloutItems'
+import { maxRollouts, rolloutItems, rolloutsIn } from './rolloutItems'
 import { convergedBy, percentilesOf, rolloutsAsOf } from './rolloutSpans'
 import { workloadServices } from './services'
 import { type EpochSpan, removalsIn, spanOf, startingAt } from './span'
@@ -60,10 +60,11 @@ export async function workload(scope: Scope, input: InputOf<'workload'>): Promis
     descendants,
     isBrief ? briefLimits.events + 1 : undefined,
   )
+  const rolloutsTotal = rolloutsIn(rollouts, span).length
   const brief = {
     pods: descendants.pods.length,
     existingPods: existingPods.length,
-    rollouts: rolloutsIn(rollouts, span).length,
+    rollouts: Math.min(rolloutsTotal, maxRollouts),
     hasMoreEvents: events.length > briefLimits.events,
     intervalMs,
   }
@@ -79,6 +80,7 @@ export async function workload(scope: Scope, input: InputOf<'workload'>): Promis
     timeline,
     truncated: read.length > maxSteps,
     rollouts: await rolloutItems(scope, cluster, span, found.key, rollouts, isBrief ? briefLimits.rollouts : undefined),
+    rolloutsTotal,
     lastRolloutAt: lastRollout === undefined ? null : timeOf(lastRollout.startedMs),
     converge: percentilesOf(convergedBy(rollouts, to)),
     pods: await podLanes(source, isBrief ? { ...descendants, pods: firstPods(descendants.pods, to) } : descendants),

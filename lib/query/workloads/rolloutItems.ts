@@ -9,10 +9,10 @@ import type { EpochSpan } from './span'
 
 /** Lists the rollouts of one workload, newest first. Each is compared with similar ones that converged before it. */
 
-const maxRollouts = 500
+export const maxRollouts = 500
 
 export const rolloutsIn = (rows: readonly RolloutRow[], { from }: EpochSpan): RolloutRow[] =>
-  rows.filter((row) => row.endedRevision === null || row.endedRevision >= from).slice(-maxRollouts)
+  rows.filter((row) => row.endedRevision === null || row.endedRevision >= from)
 
 /** `rows` must be the workload's rollouts as of the end of the range, oldest first. */
 export async function rolloutItems(

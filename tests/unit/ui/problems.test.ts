@@ -17,6 +17,7 @@ it('reports no problems only if nothing fires and the viewer sees the whole clus
   expect(emptyListText(clear)).toBe('No problems found')
   expect(emptyListText({ ...clear, alerts: '1 alert firing' })).toContain('1 alert firing')
   expect(emptyListText({ ...clear, isOutdated: true })).toMatch(/^Unknown/)
+  expect(emptyListText({ ...clear, healthProblem: 'Not reachable' })).toBe('Not reachable, and no incident is listed')
   expect(emptyListText({ ...clear, isArchive: true })).toContain('not examined')
   expect(emptyListText({ ...clear, isLimited: true })).toContain('your namespaces')
 })

@@ -27,11 +27,15 @@ it.each([1, 2, 3])('keeps every failure and the state at the end of each interva
   const toMs = Math.ceil(atMs / 30) * 30
   const intervalMs = toMs / 30
   const thinned = thinnedSteps(steps, { fromMs: 0, toMs }, 30)
-  expect(thinned.length).toBeLessThanOrEqual(151)
+  expect(thinned.length).toBeLessThanOrEqual(10 * 30)
   expect(thinned[0]).toBe(steps[0])
   const shownAt = (ms: number) => thinned.findLast((step) => step.atMs <= ms)
   for (const { atMs: failedMs } of steps.filter(({ health, status }) => health === 'Degraded' && status === 'Current'))
     expect(shownAt(failedMs).health === 'Degraded' || shownAt(failedMs).status === 'unrecorded').toBe(true)
+  const shownProgressing = steps.filter(
+    ({ atMs }) => shownAt(atMs).health === 'Progressing' && shownAt(atMs).status === 'Current',
+  )
+  expect(shownProgressing.filter(({ health, status }) => health !== 'Progressing' || status !== 'Current')).toEqual([])
   for (let fromMs = 0; fromMs < toMs; fromMs += intervalMs) {
     const within = (all) => all.filter((step) => step.atMs >= fromMs && step.atMs < fromMs + intervalMs)
     const hasFailure = (all) => within(all).some(({ health }) => health === 'Degraded')
@@ -49,6 +53,16 @@ it('does not draw one short failure as long as its interval', () => {
     ready: 1,
   }))
   expect(thinnedSteps(steps, { fromMs: 0, toMs: 100 }, 1).map(({ atMs }) => atMs)).toEqual([0, 10, 11, 99])
+})
+
+it('keeps the longest rollout and the lowest point of an interval, and does not join them', () => {
+  const steps = Array.from({ length: 100 }, (_, atMs) => ({
+    atMs,
+    status: 'Current',
+    health: atMs % 10 === 3 || (atMs > 50 && atMs < 70) ? 'Progressing' : 'Healthy',
+    ready: atMs === 13 ? 0 : 1,
+  }))
+  expect(thinnedSteps(steps, { fromMs: 0, toMs: 100 }, 1).map(({ atMs }) => atMs)).toEqual([0, 13, 14, 51, 70, 99])
 })
 
 describe('in a busy history', () => {
@@ -93,7 +107,7 @@ describe('in a busy history', () => {
   it('fits the range to the latest rollout, and keeps it for a workload without one', async () => {
     const fitted = await ask('workload', { from: '1m', fit: 'true' }, storefront)
     const unfitted = await ask('workload', { from: '1m' }, storefront)
-    expect(unfitted.rollouts).toEqual([])
+    expect(unfitted).toMatchObject({ rollouts: [], rolloutsTotal: 0 })
     expect(fitted.rollouts[0].startedAt).toBe(fitted.lastRolloutAt)
     expect(await ask('workload', { from: '2h', fit: 'true' }, backup)).toEqual(
       await ask('workload', { from: '2h' }, backup),

@@ -133,11 +133,11 @@ function noteOf({ current, podsTotal }: WorkloadResponse, existingPods: number):
   return parts.join('; ')
 }
 
-function omissionsOf({ brief, rollouts }: WorkloadResponse): string | undefined {
+function omissionsOf({ brief, rollouts, rolloutsTotal = 0 }: WorkloadResponse): string | undefined {
   const sentences = [
     brief?.intervalMs != null &&
-      `The charts show the worst state of each ${formatSpan(brief.intervalMs)}. Zoom in for every step.`,
-    rollouts.length < (brief?.rollouts ?? 0) && `The newest ${rollouts.length} rollouts are marked.`,
+      `The charts show only the failures and the worst periods of each ${formatSpan(brief.intervalMs)}. Zoom in for every step.`,
+    rollouts.length < rolloutsTotal && `The newest ${rollouts.length} rollouts are marked.`,
   ]
   return sentences.filter(Boolean).join(' ') || undefined
 }

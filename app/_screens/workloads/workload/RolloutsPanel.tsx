@@ -34,22 +34,29 @@ interface RolloutsPanelProps {
 /** Lists the rollouts in the time range, with their outcome and their duration compared with earlier ones. */
 export function RolloutsPanel({ cluster, workload, endMs, selected, onSelect, onShowAll }: RolloutsPanelProps) {
   const { rollouts, converge, key } = workload
-  const total = workload.brief?.rollouts ?? rollouts.length
+  const listable = workload.brief?.rollouts ?? rollouts.length
+  const total = workload.rolloutsTotal ?? listable
+  const unlistedNote =
+    total > listable
+      ? ` Only the newest ${listable} can be listed. For the others, which can include failed ones, choose an earlier range.`
+      : ''
   const columns = useMemo(() => rolloutColumns({ cluster, key, rollouts, endMs }), [cluster, key, rollouts, endMs])
   return (
     <Panel
       className="rollouts-panel"
       title="Rollouts"
-      note={`${formatCount(total)} in this range; ${describeConvergeHistory(converge)}`}
+      note={`${formatCount(total)} in this range. Whole history: ${describeConvergeHistory(converge)}`}
       actions={
-        total > rollouts.length && (
+        listable > rollouts.length && (
           <button type="button" className="link text-xs" onClick={onShowAll}>
-            Show {formatCount(total - rollouts.length)} older
+            Show {formatCount(listable - rollouts.length)} older
           </button>
         )
       }
       foot={
-        rollouts.length === 0 ? undefined : 'A rollout has converged when the actual state matches the desired one.'
+        rollouts.length === 0
+          ? undefined
+          : `A rollout has converged when the actual state matches the desired one.${unlistedNote}`
       }
       flush
     >

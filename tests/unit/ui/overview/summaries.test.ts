@@ -12,7 +12,7 @@ it('names the largest writer with its share of all changes, and none without cha
     { name: 'leases', total: 1200 },
     { name: 'other, 7', total: 2800, isOther: true },
   ]
-  expect(withShares(parts).summary).toBe('Most written in this range: leases, 30% of 4,000 recorded changes')
+  expect(withShares(parts).summary).toBe('Most written in this range: leases, 30% of about 4,000 recorded changes')
   expect(withShares([{ name: 'leases', total: 0 }])).toEqual({ stack: [], summary: undefined })
 })
 
