@@ -39,7 +39,7 @@ async function liveView() {
 it('reads neither workloads nor leader changes again after a Lease renewal', async () => {
   const { calls, evaluateAfter } = await liveView()
   expect(await evaluateAfter(nodeLease(1))).toEqual({ notReady: 0, leaderChanges: 0, nodeWrites: 1 })
-  expect(calls.filter((name) => name !== 'samples')).toEqual(['commitMark', 'changes'])
+  expect(calls.filter((name) => name !== 'samples')).toEqual(['commitMark', 'changeKinds'])
 })
 
 it('sees a failed Node and a leader change at the next evaluation', async () => {

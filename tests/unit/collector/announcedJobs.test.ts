@@ -85,11 +85,12 @@ it('looks for audit requests only after some were stored, and until the recordin
   const countOpen = async () => (await store.openPages(cluster, { before: null, limit: 9 })).length
   jobs.push(superviseAudit({ ...parts, clusters: [prod], store: { ...store, openPages } }))
   await clock.advance(5 * minuteMs)
-  expect(openPages).toHaveBeenCalledTimes(1)
+  // At the start, and after the first cleanup.
+  expect(openPages).toHaveBeenCalledTimes(2)
 
   const [request] = readAuditRequests()
   await store.append(cluster, [request])
-  await until('the announcement', () => openPages.mock.calls.length > 1)
+  await until('the announcement', () => openPages.mock.calls.length > 2)
   await clock.advance(minuteMs)
   expect(await countOpen()).toBe(1)
   await append([change({ revision: 5n, atMs: request.atMs + 60 * minuteMs })])
@@ -100,6 +101,9 @@ it('looks for audit requests only after some were stored, and until the recordin
   openPages.mockClear()
   await clock.advance(5 * minuteMs)
   expect(openPages).not.toHaveBeenCalled()
+  // An announcement can be lost.
+  await clock.advance(60 * minuteMs)
+  expect(openPages).toHaveBeenCalledTimes(1)
 })
 
 it('has a counter of the settings that changes even if no cluster is left', async () => {
