@@ -127,7 +127,7 @@ it('installs the package of the current build offline within its size budget, an
   // Many libraries load on first use, so the demo alone would not show that bundling broke one.
   const dist = path.join(unpacked, 'node_modules/etcdscope/bundle/dist')
   const imports = readdirSync(dist)
-    .filter((name) => name.includes('-'))
+    .filter((name) => name.includes('-') && name.endsWith('.js'))
     .map((name) => `import './${name}'`)
   execFileSync(process.execPath, ['--input-type=module'], { cwd: dist, input: imports.join('\n') })
 
