@@ -198,5 +198,5 @@ it('stops --follow when its output pipe is closed', async () => {
   const { stdout, stderr } = await following.finally(() => clearInterval(writing))
   expect(stdout.trimEnd().split('\n')).toHaveLength(3)
   expect(stdout).toMatch(/\n0\n$/)
-  expect(stderr).toBe('')
+  expect(stderr).toMatch(/^(≈ Estimated time.*\n)?$/)
 })

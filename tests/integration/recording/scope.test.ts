@@ -59,9 +59,9 @@ describeNewestEtcd('a user limited to two prefixes on etcd %s', (version) => {
     await etcd?.stop()
   })
 
-  it('records nothing and suggests scope.include if no scope is configured', async () => {
+  it('records nothing and suggests a scope if no scope is configured', async () => {
     await harness.start({ auth })
-    await until('the error', () => harness.log.some((line) => line.includes('list them in scope.include')))
+    await until('the error', () => harness.log.some((line) => line.includes('list them in ETCDSCOPE_INCLUDE')))
     await harness.stop()
     expect(await keysOf(harness, 1)).toEqual([])
   })
