@@ -39,7 +39,9 @@ export const health: Check = {
     const unseen = expected.filter(({ isHealthy }) => !isHealthy)
     if (unseen.length > 0) return unknown(`There is no data from ${namesOf(unseen)}.`)
     if (facts.areAlarmsDenied) return unknown('Every member responds, but reading the alarms requires the root role.')
-    return isComplete ? passed('Every member responds and has a leader.') : unknown('The member list was not read.')
+    if (!isComplete) return unknown('The member list was not read.')
+    const caveats = origin === 'apiserver' ? ['An alarm can be missed without a direct connection to etcd.'] : []
+    return passed('Every member responds and has a leader.', ...caveats)
   },
 }
 

@@ -152,3 +152,11 @@ it.each([
   const [{ settings }] = await withMeasurements(reader, {}, membersOf(1), nowMs, '')
   expect(settings['force-new-cluster']).toBe(expected)
 })
+
+it.each([
+  ['a kubeconfig', { origin: 'apiserver' }, true],
+  ['a direct connection', { areAlarmsDenied: false }, false],
+])('healthy members through %s say whether an alarm can be missed', (_, connection, canMissAlarm) => {
+  const { health } = checksOf(runChecks(factsOf(membersOf(3), connection)))
+  expect(JSON.stringify(health).includes('An alarm can be missed')).toBe(canMissAlarm)
+})
