@@ -126,9 +126,13 @@ const BAND_ENDS_PX = 10
 /** If `widthPx` is given, labels that do not fit their band are omitted. */
 export function BandLayer({ bands, widthPx }: { bands: readonly Band[]; widthPx?: number }) {
   const { scale } = useChartScope()
+  // Over a long range, many bands share a pixel. The last one drawn is the one that shows.
+  const criticalLast = [...bands].sort(
+    (left, right) => Number(left.tone === 'critical') - Number(right.tone === 'critical'),
+  )
   return (
     <>
-      {bands.map((band) => {
+      {criticalLast.map((band) => {
         const from = Math.max(0, scale.positionOf(band.fromMs))
         const to = Math.min(1, scale.positionOf(band.toMs))
         if (to <= from) return null
