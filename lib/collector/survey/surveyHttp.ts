@@ -39,7 +39,8 @@ export async function surveyHttp(
   context: SurveyContext,
 ): Promise<Pages[]> {
   const { settings, signal, note } = context
-  const scrapeAt = (url: string) => scrapeMetrics(url, settings.tls, { wanted: surveyedFamilies, deadlineMs, signal })
+  const scrapeAt = (url: string) =>
+    scrapeMetrics(url, settings.tls, { wanted: surveyedFamilies, deadlineMs, signal, origin: settings.origin })
 
   async function readMetricsUrl(url: string): Promise<Pages> {
     const scrape = await scrapeAt(url)
