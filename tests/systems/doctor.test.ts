@@ -98,8 +98,10 @@ it('finds no failure in the default configuration of kubeadm, and names the reso
   )
   expect(warnings).toEqual([])
   expect(idsWith(report, 'passed')).toEqual(
-    expect.arrayContaining(['health', 'voters', 'unsafe-flags', 'equal-settings', 'exposure', 'flow-control']),
+    expect.arrayContaining(['voters', 'unsafe-flags', 'equal-settings', 'exposure', 'flow-control']),
   )
+  expect(checks.health.status).toBe('unknown')
+  expect(checks.health.text).toMatch(/^Every member responds, but an alarm can be missed/)
   expect(checks.secrets.text).toMatch(/has not encrypted or decrypted any/)
   expect(checks.certificates.text).toMatch(/expires in 36[45] days\. No certificate was read from the peer ports\.$/)
   expect(report.load.listed[0].name).toBe('events')

@@ -25,7 +25,7 @@ export const health: Check = {
     const isFailing = alarms.length > 0 || problems.length > 0 || faulty.some(({ isLearner }) => !isLearner)
     if (details.length > 0) return (isFailing ? failed : warning)(details, ...repairs(facts))
     if (origin === 'files') return unknown('Files do not show whether the cluster is healthy now.')
-    const hasUnreadAlarms = facts.areAlarmsDenied ?? true
+    const hasUnreadAlarms = origin === 'apiserver' || (facts.areAlarmsDenied ?? true)
     const full = members.filter(
       ({ dbSizeBytes = 0, quotaBytes = 0 }) => quotaBytes > 0 && dbSizeBytes >= quotaBytes * limits.quotaShare.disarm,
     )
@@ -40,8 +40,9 @@ export const health: Check = {
     if (unseen.length > 0) return unknown(`There is no data from ${namesOf(unseen)}.`)
     if (facts.areAlarmsDenied) return unknown('Every member responds, but reading the alarms requires the root role.')
     if (!isComplete) return unknown('The member list was not read.')
-    const caveats = origin === 'apiserver' ? ['An alarm can be missed without a direct connection to etcd.'] : []
-    return passed('Every member responds and has a leader.', ...caveats)
+    if (origin === 'apiserver')
+      return unknown('Every member responds, but an alarm can be missed without a direct connection to etcd.')
+    return passed('Every member responds and has a leader.')
   },
 }
 

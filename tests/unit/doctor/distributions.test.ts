@@ -154,9 +154,11 @@ it.each([
 })
 
 it.each([
-  ['a kubeconfig', { origin: 'apiserver' }, true],
-  ['a direct connection', { areAlarmsDenied: false }, false],
-])('healthy members through %s say whether an alarm can be missed', (_, connection, canMissAlarm) => {
-  const { health } = checksOf(runChecks(factsOf(membersOf(3), connection)))
-  expect(JSON.stringify(health).includes('An alarm can be missed')).toBe(canMissAlarm)
+  ['a kubeconfig', { origin: 'apiserver' }, 'unknown', 'warning'],
+  ['a recorded kubeconfig', { origin: 'apiserver', areAlarmsDenied: false }, 'unknown', 'warning'],
+  ['a direct connection', { areAlarmsDenied: false }, 'passed', 'passed'],
+])('healthy members through %s pass only if the alarms were read', (_, connection, status, statusNearQuota) => {
+  const statusOf = (members) => checksOf(runChecks(factsOf(members, connection))).health.status
+  expect(statusOf(membersOf(3))).toBe(status)
+  expect(statusOf(membersOf(3, { dbSizeBytes: 99e6, quotaBytes: 100e6 }))).toBe(statusNearQuota)
 })
