@@ -1,4 +1,4 @@
-/** "Now" is the server's time, because recorded times and relative ranges come from that clock (ADR 0085). */
+/** "Now" is the server's time, because recorded times and relative ranges come from that clock (ADR 0014). */
 
 /** A smaller correction is not worth a redraw before the next tick. */
 const VISIBLE_CORRECTION_MS = 1000

@@ -3,7 +3,10 @@
 import { createContext, type ReactNode, use, useState } from 'react'
 import { Icon } from './Icon'
 
-/** If the value is true, the panels inside show only their titles until the user opens them. */
+/**
+ * If the value is true, the panels inside show only their titles until the user opens them. The browser's search does not
+ * find their text. Never fold evidence against a cause, or the writes that a restore lost.
+ */
 export const Folded = createContext(false)
 
 export interface PanelProps {

@@ -3,7 +3,7 @@ import { type KubeContext, kubeconfigPaths, readKubeContext } from '../config/cl
 import { pinContext, pinnedContext } from '../config/clusters/pinnedContexts'
 import { errorMessage } from '../core/errors'
 
-/** Reads one context of a kubeconfig, and reads it again by its name after the files have changed (ADR 0083). */
+/** Reads one context of a kubeconfig, and reads it again by its name after the files have changed (ADR 0066). */
 export class ContextReader {
   /** Why the files cannot be used now, if `read` returned an earlier state of the context. */
   problem: string | null = null

@@ -1,5 +1,5 @@
 import { Pauses } from '../core/time/pauses'
-/** Decides when a failing credential plugin runs again. Each run can open a browser tab (ADR 0083). */
+/** Decides when a failing credential plugin runs again. Each run can open a browser tab (ADR 0066). */
 
 /** What a client can tell about its connection while it has no credential. */
 export interface RetrySigns {

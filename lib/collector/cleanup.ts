@@ -3,7 +3,7 @@ import type { RetentionPolicy } from '../contract'
 import { dayMs } from '../core/time/lengths'
 import { type Cutoffs, cutoffsOf } from '../store/interfaces/retention'
 
-/** The cleanup frees unused values and thins derived data. It reads whole tables, so most runs skip it (ADR 0100). */
+/** The cleanup frees unused values and thins derived data. It reads whole tables, so most runs skip it (ADR 0005). */
 
 /** These equal the lifetimes of the one-minute and ten-minute rollups of metrics. */
 const [minDetailsMs, minDerivedMs] = [14 * dayMs, 400 * dayMs]

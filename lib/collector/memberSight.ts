@@ -23,7 +23,7 @@ interface Observation {
   readonly servedMs: number | null
 }
 
-/** Tells etcdscope's own lost sight of the members from a failure of the cluster (ADR 0093). */
+/** Tells etcdscope's own lost sight of the members from a failure of the cluster (ADR 0059). */
 export class MemberSight {
   #lost: LostSight | undefined
   #describedMs: number

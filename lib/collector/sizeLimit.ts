@@ -7,7 +7,7 @@ import type { ClusterRef, StoreWriter } from '../store'
 import { maxWaitMs, OldestFirst, type OtherCluster } from './oldestFirst'
 import { type ClusterPolicy, type RetentionRun, rarePositionIn, stoppedSinceMsIn } from './retentionRun'
 
-/** Enforces `maxDatabaseSize`. Configuration is removed last, after a warning, and only if that helps (ADR 0090). */
+/** Enforces `maxDatabaseSize`. Configuration is removed last, after a warning, and only if that helps (ADR 0005). */
 
 /** The size limit never removes the last hour, because users are viewing it. */
 const keptForSizeMs = hourMs

@@ -20,7 +20,7 @@ import {
 import { type RoutineSetting, routineSettingOf } from '../kubernetes/routine/routineSetting'
 import type { ExpiringWrite, SeriesOf, WriteSeries } from '../store'
 
-/** Tells retention which writes repeat each other. Retention counts them, and keeps the rare ones (ADR 0108). */
+/** Tells retention which writes repeat each other. Retention counts them, and keeps the rare ones (ADR 0005). */
 
 const maxPlainDifferences = 60
 

@@ -16,7 +16,7 @@ export const basisLabels: Readonly<Record<IncidentDetail['assessments'][number][
   'later-evidence': 'With later evidence',
 }
 
-/** Whatever its confidence, a cause is only likely. In text, "confirmed" is a person's verdict (ADR 0075). */
+/** Whatever its confidence, a cause is only likely. In text, "confirmed" is a person's verdict (ADR 0034). */
 export const likelyCauseLabel = 'Likely cause'
 export const unexplainedLabel = 'Not explained by this'
 export const symptomsHeading = 'Symptoms and other findings'

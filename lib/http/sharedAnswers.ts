@@ -18,7 +18,7 @@ interface SharedRequest {
   readonly acceptsReady: boolean
 }
 
-/** Lets equal concurrent requests share one answer (ADR 0087). */
+/** Lets equal concurrent requests share one answer (ADR 0033). */
 export class SharedAnswers {
   readonly #clock: Pick<Clock, 'sleep'>
   readonly #answers = new Map<string, Answer>()

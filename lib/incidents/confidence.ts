@@ -9,7 +9,7 @@ import { convincingScore, type DetectorFinding } from './finding'
 import type { IncidentGroup } from './groupIncidents'
 import type { Symptom } from './symptoms'
 
-/** Only this file confirms a cause. A stored fact must state it, and it must leave nothing unexplained (ADR 0075). */
+/** Only this file confirms a cause. A stored fact must state it, and it must leave nothing unexplained (ADR 0034). */
 
 /** Scrapes can show a cause and its effect this far apart. */
 const lagMs = 15_000

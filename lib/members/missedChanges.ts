@@ -1,7 +1,7 @@
 import { contains, type TimeSpan, widened } from '../core/time/timeSpan'
 import type { LeaderChangeInput } from '../store'
 
-/** Compares the elections in the log with the stored ones, so that each is stored once, at its own time (ADR 0093). */
+/** Compares the elections in the log with the stored ones, so that each is stored once, at its own time (ADR 0058). */
 
 interface MissedChange {
   readonly change: LeaderChangeInput

@@ -5,7 +5,7 @@ import type { Clock } from '../core/clock'
 import { linkedAbort } from '../core/time/linkedAbort'
 import type { FoundProblems, ProblemsOfRules } from '../query/common/scope'
 
-/** Lets the pages ask the alerts thread for the problems that it has found (ADR 0073). */
+/** Lets the pages ask the alerts thread for the problems that it has found (ADR 0036). */
 
 type Clusters = () => readonly ClusterSettings[]
 

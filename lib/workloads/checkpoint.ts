@@ -16,7 +16,7 @@ type Version = Pick<ObjectRow, 'keyId' | 'revision'>
 type Known = Version & { readonly facts: ObjectFacts | null }
 
 /**
- * The facts of each object's newest version, which are stored so that a restart need not decode every object (ADR 0056).
+ * The facts of each object's newest version, which are stored so that a restart need not decode every object (ADR 0006).
  * Invariant: facts are used only for the revision that they were read from, so a stale or missing page costs only time.
  */
 export class Checkpoint {

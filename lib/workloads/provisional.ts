@@ -5,7 +5,7 @@ import { readFacts } from './readFacts'
 import type { AssessedRow } from './scripts/scriptedHealth'
 import { stepOf } from './steps'
 
-/** Lists workloads from their own status while the first read of a cluster is still running (ADR 0073). */
+/** Lists workloads from their own status while the first read of a cluster is still running (ADR 0006). */
 
 /** Their status has the desired and the actual counts, so it is useful without their Pods. They are read first. */
 export const provisionalResources: readonly string[] = ['deployments', 'statefulsets', 'daemonsets']

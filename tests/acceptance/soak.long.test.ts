@@ -14,7 +14,7 @@ import { expiryTimes } from './soak/expectedRetention'
 import { dayMs, startInstallation, timeZone } from './soak/installation'
 import { api, cli, type Reading, takeReading, untilStored } from './soak/observer'
 
-/** docs/adr/0057-soak-test.md describes the clock, and what this test does not exercise. */
+/** docs/adr/0067-test-tiers.md describes the clock, and what this test does not exercise. */
 
 const days = Number(process.env.ETCDSCOPE_TEST_SOAK_DAYS ?? 400)
 const seed = Number(process.env.ETCDSCOPE_TEST_SOAK_SEED ?? 1)

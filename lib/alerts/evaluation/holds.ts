@@ -8,7 +8,7 @@ import type { HoldOf } from './stateMachine'
 import { metricsInput, type RuleInput } from './states/stateInputs'
 import type { MetricView } from './view'
 
-/** Decides which alerts stay as they are, because what their rule reads is not known up to now (ADR 0082). */
+/** Decides which alerts stay as they are, because what their rule reads is not known up to now (ADR 0074). */
 
 /** After a pause, workloads and problems must be derived. */
 const settleMs = 20_000

@@ -1,6 +1,6 @@
 import { compareValues } from '../../core/text/compareValues'
 
-/** Chooses among the copies of a cluster's members (ADR 0072). */
+/** Chooses among the copies of a cluster's members (ADR 0063). */
 
 export interface Copy {
   readonly file: string

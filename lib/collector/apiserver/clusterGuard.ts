@@ -3,7 +3,7 @@ import { AppError } from '../../core/errors'
 
 /**
  * Keeps the responses of another cluster out of an epoch. Any request can be the first to reach one, so each connection
- * is checked before its first response is used (ADR 0083).
+ * is checked before its first response is used (ADR 0066).
  */
 export class ClusterGuard {
   readonly #tripped = new AbortController()

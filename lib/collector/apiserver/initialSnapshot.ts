@@ -20,7 +20,7 @@ import { ResourcePositions } from './resourcePositions'
 import { prefixOf } from './resourceScope'
 import type { SourceContext } from './sourceContext'
 
-/** The workloads come first, so that they can be listed early (ADR 0073). */
+/** The workloads come first, so that they can be listed early (ADR 0006). */
 const turnOf = (resource: ApiResource) => (provisionalResources.includes(recordedResource(resource)) ? 0 : 1)
 
 /** A first page waits in memory for its turn, so it is small. */

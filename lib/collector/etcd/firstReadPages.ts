@@ -7,7 +7,7 @@ import type { ResyncPage } from '../ingest/storePage'
 /** Fewer keys are read in about a second, so their order does not matter. */
 const minKeys = 1_000n
 
-/** Reads the keyspace at the start of an epoch. The workloads come first, so that they can be listed early (ADR 0073). */
+/** Reads the keyspace at the start of an epoch. The workloads come first, so that they can be listed early (ADR 0006). */
 export async function* firstReadPages(
   connection: MemberConnection,
   revision: bigint,

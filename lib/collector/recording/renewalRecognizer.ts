@@ -5,7 +5,7 @@ import { keyPrefixes, parseKeyText, textOfKey } from '../../kubernetes/decode/pa
 import { parseContainer } from '../../kubernetes/decode/recogniseValue'
 
 /**
- * Decides whether a write is a renewal: it repeats what the key said before, and only its progress moves on (ADR 0061).
+ * Decides whether a write is a renewal: it repeats what the key said before, and only its progress moves on (ADR 0045).
  * It is cautious, because a write that it does not recognize only costs a commit.
  */
 

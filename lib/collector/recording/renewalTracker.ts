@@ -5,7 +5,7 @@ import type { WriteSilence } from './writeSilence'
 
 /**
  * Follows the renewals in a watch. Kubernetes and many other applications always write heartbeats, so a cluster that
- * writes nothing else counts as quiet, and its renewals wait for a shared commit (ADR 0061).
+ * writes nothing else counts as quiet, and its renewals wait for a shared commit (ADR 0045).
  */
 
 /** Renewals are committed at the multiples of this interval, or earlier together with any other change. */

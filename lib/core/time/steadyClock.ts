@@ -8,7 +8,7 @@ import { type Clock, systemClock } from '../clock'
  *
  * Small drift and the time that the machine spends suspended are applied immediately. A jump is accepted only after it
  * has persisted for `acceptJumpAfterMs`, or when another clock confirms it. Until then, the clock keeps counting from
- * the time before the jump. The pause of a virtual machine looks like a jump, because its uptime stops too (ADR 0082).
+ * the time before the jump. The pause of a virtual machine looks like a jump, because its uptime stops too (ADR 0012).
  */
 
 /** Differences up to this size are harmless to history and count as drift. NTP corrects larger ones with a jump. */

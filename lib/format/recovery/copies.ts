@@ -3,7 +3,7 @@ import { option, requiredVariable, type Shell, sh } from '../shellQuote'
 import type { Host, Recovery, Source } from './distribution'
 import { change, copies, namesOf, onHost, requires, type Step, step, verifies, withOperator } from './step'
 
-/** The steps that secure the data before anything replaces it, and that choose the newest copy (ADR 0072). */
+/** The steps that secure the data before anything replaces it, and that choose the newest copy (ADR 0063). */
 
 export const backupPath = requiredVariable('BACKUP')
 

@@ -4,7 +4,7 @@ import { unguarded } from '../clusterCommands'
 import type { Addressed } from '../etcdctl'
 import { requiredVariable, type Shell, sh } from '../shellQuote'
 
-/** A step of a procedure, with what it does to the data. A test checks the order of these effects (ADR 0072). */
+/** A step of a procedure, with what it does to the data. A test checks the order of these effects (ADR 0063). */
 
 export type Named = Addressed & { readonly id?: string | null | undefined }
 

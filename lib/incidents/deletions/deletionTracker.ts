@@ -31,7 +31,7 @@ const youngMs = 10 * 60_000
 /** The first backfill gives old deletions the time at which it read them. It is over within this time. */
 const firstBackfillMs = 3_600_000
 
-/** Follows the deleted configuration keys of a period. Each read covers only the revisions that are new (ADR 0064). */
+/** Follows the deleted configuration keys of a period. Each read covers only the revisions that are new (ADR 0034). */
 export class DeletionTracker {
   readonly #rows: ChangeRow[] = []
   /** The last revision that was read, by epoch. */

@@ -10,7 +10,7 @@ import { baselineMs, middle } from '../timeline/timeline'
 
 /**
  * Ranks all stored series by how much they changed, against their own past and against the other members. Maintenance
- * scores as high as a fault, so the result is only shown, and nothing may act on it (ADR 0064).
+ * scores as high as a fault, so the result is only shown, and nothing may act on it (ADR 0034).
  */
 
 const maxRows = 12

@@ -10,7 +10,7 @@ import { textOf } from '../timeline/logLines'
 import { baselineMs } from '../timeline/timeline'
 import { isLarge, patternOf, readWarnings, rootErrorOf, type Warnings } from './warnings'
 
-/** Finds the log messages that are new in a period, or much more frequent than before it (ADR 0064). */
+/** Finds the log messages that are new in a period, or much more frequent than before it (ADR 0034). */
 
 const maxGroups = 3
 /** A message that a member logged before counts only if it has become this many times as frequent. */

@@ -7,7 +7,7 @@ import { isOwnMismatch } from '../timeline/logLines'
 import { baselineMs } from '../timeline/timeline'
 import { patternOf, readWarnings, rootErrorOf } from './warnings'
 
-/** Finds errors that etcd has begun to log repeatedly. They open an incident if nothing else does (ADR 0064). */
+/** Finds errors that etcd has begun to log repeatedly. They open an incident if nothing else does (ADR 0034). */
 
 const minLines = 5
 /** The errors of a routine restart end sooner. */

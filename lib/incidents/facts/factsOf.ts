@@ -17,7 +17,7 @@ import type { Signal } from '../timeline/signals'
 import type { Timeline } from '../timeline/timeline'
 
 /**
- * Everything that etcdscope calls observed is created here, from stored rows and without any finding (ADR 0075). A
+ * Everything that etcdscope calls observed is created here, from stored rows and without any finding (ADR 0034). A
  * sentence states only what its rows contain, so it stays true whatever else is missing or happens later.
  */
 

@@ -1,7 +1,7 @@
 import type { LeaderTransition } from '../../contract/clusters/leaderTransition'
 import type { MemberLeaderView, TermLeader } from './leaderView'
 
-/** Decides how leadership changed hands. docs/adr/0018-leader-change-evidence.md explains the evidence. */
+/** Decides how leadership changed hands. docs/adr/0058-one-model-of-the-cluster.md explains the evidence. */
 
 /** The end of the idle connection to the leader. */
 export interface Disconnect {

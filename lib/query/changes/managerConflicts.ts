@@ -15,7 +15,7 @@ import { isBookkeeping, isContested, isRequest, scalers, type Write } from './in
 /** Finds field manager conflicts: fields that keep returning to an earlier value, other than by design. */
 
 const [pageSize, maxPages] = [2_000, 10]
-/** The list reads no further page once its changes span this long (ADR 0103). */
+/** The list reads no further page once its changes span this long (ADR 0099). */
 const listedMs = 7 * dayMs
 const maxWritesPerKey = 100
 /** Only this many of an object's writes are read at first, because most busy objects never repeat a value. */

@@ -87,7 +87,7 @@ export async function currentProblems(
 const readersOfRules = new Map<string, WeakRef<Scope['reader']>>()
 
 /**
- * Answers a page from the search that the alert rules of this thread keep up (ADR 0073). Returns null if they do not
+ * Answers a page from the search that the alert rules of this thread keep up (ADR 0036). Returns null if they do not
  * search this cluster. A result that a page would not reuse is renewed, and is never returned as finished.
  */
 export async function problemsOfRules(cluster: ClusterRow, clock: Clock): Promise<FoundProblems | null> {

@@ -3,7 +3,14 @@ import type { ClusterRef } from '../../store'
 import { perReader } from '../common/readerCache'
 import { clusterOf, type Scope } from '../common/scope'
 
-/** Tracks the long requests of this process. A caller sees only those of callers with the same access (ADR 0101). */
+/**
+ * Tracks the verifications and exports of this process, whose responses have fixed formats that cannot carry progress.
+ * A caller sees only those of callers with the same access.
+ *
+ * A request has no ID, because an older server rejects an unknown parameter. The progress is therefore unknown while a
+ * task runs twice for one cluster. Behind a load balancer, another instance reports none, or that of its own request.
+ * The progress of an export is a share of its time range, so it advances unevenly.
+ */
 
 interface Running {
   readonly clusterId: number

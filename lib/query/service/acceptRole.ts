@@ -3,7 +3,7 @@ import { plural } from '../../format/units'
 import { freshnessOf } from '../common/freshness'
 import { clusterOf, type Scope, type WriteScope } from '../common/scope'
 
-/** Accepts the permissions that are lost now. A later loss alerts again (ADR 0093). */
+/** Accepts the permissions that are lost now. A later loss alerts again (ADR 0059). */
 export async function acceptRole(
   scope: Scope & Pick<WriteScope, 'operator'>,
   { cluster }: { readonly cluster: string },

@@ -9,7 +9,7 @@ import { perReader } from '../common/readerCache'
 import { readInBatches } from '../common/readInBatches'
 import type { Scope } from '../common/scope'
 
-/** Reads the labels and images of workloads from their stored objects, and decodes each version once (ADR 0105). */
+/** Reads the labels and images of workloads from their stored objects, and decodes each version once (ADR 0054). */
 
 export interface LabelsAndImages {
   readonly labels: JsonObject

@@ -107,7 +107,7 @@ async function derivedList(scope: Scope, cluster: ClusterRow, { at, role, query,
   return { point, derivedThrough, failures, page: { ...page, rows: addInsights(page.rows, addedInsights) } }
 }
 
-/** Lists the present workloads from their own status until the first read is derived (ADR 0073). Otherwise null. */
+/** Lists the present workloads from their own status until the first read is derived (ADR 0006). Otherwise null. */
 async function provisionalList(scope: Scope, cluster: ClusterRow, selection: Selection, isContinued: boolean) {
   const { at, role, query, search } = selection
   const epoch = cluster.epochs.at(-1)?.epoch

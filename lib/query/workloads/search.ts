@@ -5,7 +5,7 @@ import { matchesSelector } from '../../kubernetes/dependencies/selectors'
 import type { TrackedPage, TrackedQuery } from '../../store/interfaces/workloads'
 import type { LabelsAndImages } from './labelsAndImages'
 
-/** Filters a list of workloads by labels and images, which the derived rows lack (ADR 0105). */
+/** Filters a list of workloads by labels and images, which the derived rows lack (ADR 0054). */
 
 /** In a longer list, a word that matches names is not also looked for in every object. */
 const maxReadForWord = 5_000

@@ -24,7 +24,7 @@ export const unavailable = (message: string) => new AppError('UNREACHABLE', mess
 
 /**
  * A job that can wait for the database has a thread to itself, so that it delays no other. Jobs that only compute take
- * turns in a busy thread if none is idle (ADR 0087).
+ * turns in a busy thread if none is idle (ADR 0033).
  */
 export class ThreadPool {
   readonly #all = new Set<Thread>()

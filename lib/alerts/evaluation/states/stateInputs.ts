@@ -1,7 +1,7 @@
 import type { AlertStateName, FreshnessInput } from '@/lib/contract'
 import type { Labels } from '../measured'
 
-/** What each state reads from a cluster. Only these inputs can hold its alerts (ADR 0082). */
+/** What each state reads from a cluster. Only these inputs can hold its alerts (ADR 0074). */
 
 export interface RuleInput {
   /**

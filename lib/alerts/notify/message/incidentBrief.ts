@@ -13,7 +13,7 @@ const maxWords = 59
 const maxImpactWords = 10
 const maxOtherFaults = 3
 
-/** Fits an incident into one message. The step is never cut, because its end can be what makes it safe (ADR 0097). */
+/** Fits an incident into one message. The step is never cut, because its end can be what makes it safe (ADR 0080). */
 export function incidentBrief(incident: Incident, health: string | undefined, heading: string, nowMs: number): Brief {
   const [cause] = incident.causes
   const impact = impactOf(incident)

@@ -8,7 +8,7 @@ import type { Timing } from './statusRound'
  * Replaces most polls of a quiet cluster with one linearizable read, which the members serve in turn. Every election
  * raises the Raft term, and such a read needs the leader and a quorum. A prompt response with the known term therefore
  * proves that the leader has not changed. Any other outcome leads to a full poll at once (ADR 0045).
- * A cluster whose only writes are renewals is quiet too, as long as the watch has delivered them (ADR 0061).
+ * A cluster whose only writes are renewals is quiet too, as long as the watch has delivered them (ADR 0045).
  */
 
 /** To count as quiet, a cluster must have been healthy under one leader for this long. */

@@ -1,7 +1,7 @@
 import { AppError } from '@/lib/core/errors'
 
 /**
- * Shares a thread between reads, and lets another thread cancel each of them (ADR 0087). A read runs in turns, which
+ * Shares a thread between reads, and lets another thread cancel each of them (ADR 0033). A read runs in turns, which
  * end when it calls `nextTurn`. The read that has used the least time goes next, so a scan cannot hold up a quick read.
  */
 

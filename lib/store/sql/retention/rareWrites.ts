@@ -10,7 +10,7 @@ import type { Statements } from '../engine/statements'
 import { createExpiringWrites, type SeriesRow, writesPerRead } from './expiringWrites'
 import { replacesEditSql } from './horizons'
 
-/** Finds the routine writes that must not expire early, because their series does not repeat often (ADR 0108). */
+/** Finds the routine writes that must not expire early, because their series does not repeat often (ADR 0005). */
 
 /** A write is routine if its series has this many writes in its own hour and the hours around it. */
 const minRepeats = 20

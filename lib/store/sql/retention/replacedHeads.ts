@@ -5,7 +5,7 @@ import type { RetentionEntry } from './retentionEntry'
 
 /**
  * A read-only command can print the hash of any link as a head, and cannot record that it did. Retention therefore
- * keeps a short digest of every link that it replaces (ADR 0090).
+ * keeps a short digest of every link that it replaces (ADR 0005).
  */
 
 /** After a year of two links per second, a wrong head matches with a probability of 2 in 10 million. */

@@ -6,7 +6,7 @@ import { readPurgeEntry } from '../purge/purgeEntry'
 import { isEditSql } from './horizons'
 import { sweepState } from './sweepLease'
 
-/** Decides what is still known about a key inside a pruned range (ADR 0090). */
+/** Decides what is still known about a key inside a pruned range (ADR 0005). */
 
 export interface KeyAt {
   readonly keyId: number

@@ -8,7 +8,7 @@ import type { Statements } from '../engine/statements'
 import { PageCollector } from './pageCollector'
 
 /**
- * Keeps the workloads that are listed during a first read (ADR 0073). They are JSON pages of the cache
+ * Keeps the workloads that are listed during a first read (ADR 0006). They are JSON pages of the cache
  * `workload_checkpoint`, numbered from -1 downwards, so no query of derived state and no alert rule can see them.
  */
 

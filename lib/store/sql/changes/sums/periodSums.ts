@@ -5,7 +5,7 @@ import { int } from '../../engine/columns'
 import type { Statements } from '../../engine/statements'
 
 /**
- * The table `period_sum` has the counts of closed hours and days (ADR 0103). A row is exact, or it is missing and
+ * The table `period_sum` has the counts of closed hours and days (ADR 0099). A row is exact, or it is missing and
  * readers count that period themselves. So whatever changes a closed period deletes its rows in the same transaction.
  */
 
