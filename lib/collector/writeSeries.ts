@@ -12,6 +12,7 @@ import {
   fieldsOfDifferences,
   fieldsOfUpdate,
   followsWorkload,
+  inputsOfCreation,
   isGeneratedByOwner,
   isOwnedRun,
   isShortLived,
@@ -66,7 +67,8 @@ function ofObject(write: ExpiringWrite, before: JsonObject | null, after: JsonOb
     author,
     mayBeBulk: op !== 'create' && !followsWorkload(named),
   })
-  if (op !== 'update') return amongObjects(op === 'create' ? fieldsOfCreation(named) : '')
+  if (op === 'create') return { ...amongObjects(fieldsOfCreation(named)), inputs: inputsOfCreation(named) }
+  if (op !== 'update') return amongObjects('')
   const isReadable = before !== null && after !== null
   const fields = isReadable ? fieldsOfUpdate(resource, before, after) : write.significance === 'none' ? '' : '?'
   if (fields === '') return 'expires'

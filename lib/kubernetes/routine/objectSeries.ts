@@ -1,3 +1,4 @@
+import { stringifyExactJson } from '../../core/json/exactJson'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { objectAt, objectsAt } from '../decode/fields'
 import { controllerOf, metadataOf } from '../decode/identity'
@@ -94,6 +95,30 @@ export function fieldsOfCreation({ resource, object }: NamedObject): string {
   }
   if (object !== null && !isWorkingState(resource)) visit(objectAt(object, 'spec'), '')
   return [...paths].sort().join()
+}
+
+const inputLists = new Set(['command', 'args', 'env', 'envFrom', 'params', 'parameters'])
+/** The later elements of a list count as one input. */
+const maxInputsPerList = 100
+
+/** The images, arguments and variables of a new object. They are named by position, because names can be generated. */
+export function inputsOfCreation({ resource, object }: NamedObject): Map<string, string> {
+  const inputs = new Map<string, string>()
+  function visit(value: unknown, name: string, path: string): void {
+    if (name === 'image' && typeof value === 'string') inputs.set(path, value)
+    else if (inputLists.has(name) && Array.isArray(value)) {
+      const elements = value.map((element) => stringifyExactJson(element))
+      // Some clients build the variables from a map, in any order.
+      if (name === 'env') elements.sort()
+      inputs.set(path, `${elements.length} ${elements.slice(maxInputsPerList)}`)
+      for (const [at, element] of elements.slice(0, maxInputsPerList).entries()) inputs.set(`${path}.${at}`, element)
+    } else if (Array.isArray(value) || isJsonObject(value))
+      for (const [field, inner] of Object.entries(value)) visit(inner, field, `${path}.${field}`)
+  }
+  // Such an object has its inputs from its owner. A Job that was started by hand can also name a CronJob as its owner.
+  const isFromOwner = resource !== 'jobs' && ownersOf(object).some(({ kind }) => builtInOwners.has(String(kind)))
+  if (object !== null && !isFromOwner && !isWorkingState(resource)) visit(objectAt(object, 'spec'), '', '')
+  return inputs
 }
 
 /** Elements are often named by position or address, which differ between writes that do the same. */

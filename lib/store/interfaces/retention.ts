@@ -75,6 +75,8 @@ export interface RepeatableWrite {
   readonly id: string
   readonly author?: string | undefined
   readonly mayBeBulk?: boolean
+  /** What a run was given, by field. Some series vary a field in each run, and others never do. */
+  readonly inputs?: ReadonlyMap<string, string>
 }
 export type SeriesOf = (write: ExpiringWrite) => WriteSeries
 

@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto'
 import { firstIndex } from '@/lib/core/firstIndex'
 import { maxBigInt, minBigInt } from '@/lib/core/int64'
 import { hourMs } from '@/lib/core/time/lengths'
@@ -9,6 +8,7 @@ import { int, int64 } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { createExpiringWrites, type SeriesRow, writesPerRead } from './expiringWrites'
 import { replacesEditSql } from './horizons'
+import { createInputCheck, createInputCounter, hashOfText, type InputCounts } from './inputCounts'
 
 /** Finds the routine writes that must not expire early, because their series does not repeat often (ADR 0005). */
 
@@ -33,15 +33,18 @@ export interface KeyRevision {
 }
 export const idOf = ({ keyId, revision }: KeyRevision) => `${keyId} ${revision}`
 
-/** The series of one hour, sorted. Each number is the hash of a series, followed by five bits with its count. */
-type HourCounts = Float64Array
-const noCounts: HourCounts = new Float64Array()
+interface HourCounts {
+  /** The series of one hour, sorted. Each number is the hash of a series, followed by five bits with its count. */
+  readonly series: Float64Array
+  readonly inputs: InputCounts
+}
+const noCounts: HourCounts = { series: new Float64Array(), inputs: new Float64Array() }
 const countRange = 32
-const hashOf = (series: string) => createHash('sha1').update(series).digest().readUIntBE(0, 6) * countRange
+const hashOf = (series: string) => hashOfText(series) * countRange
 
 const authoredId = ({ id, author }: RepeatableWrite) => (author === undefined ? id : `${id}\n${author}`)
 
-function countIn(counts: HourCounts, hash: number): number {
+function countIn(counts: Float64Array, hash: number): number {
   const found = counts[firstIndex(0, counts.length, (at) => (counts[at] ?? 0) >= hash)] ?? hash
   return found - hash < countRange ? found - hash : 0
 }
@@ -94,16 +97,19 @@ export function createRareWrites(
     const last = epochs.revisionAt(epoch, (hour + 1) * hourMs - 1) ?? -1n
     const isOfClass = `c.significance ${ofClass === 'status' ? '<' : '>='} ${FIRST_INSIGNIFICANT}`
     const found = new Map<string, { count: number; readonly mayBeBulk: boolean | undefined }>()
+    const inputs = createInputCounter()
     for await (const { series } of writesWithin(first.revision, last, isOfClass)) {
       if (typeof series === 'string') continue
+      inputs.add(series)
       // Authors can be removed before their writes are judged, so each write also counts without its author.
       for (const id of new Set([series.id, authoredId(series)]))
         found.set(id, { count: (found.get(id)?.count ?? 0) + 1, mayBeBulk: series.mayBeBulk })
     }
-    return Float64Array.from(found, ([id, { count, mayBeBulk }]) => {
+    const series = Float64Array.from(found, ([id, { count, mayBeBulk }]) => {
       const counted = mayBeBulk ? Math.max(Math.min(count, maxBulkCount), Math.floor(count * bulkShare)) : count
       return hashOf(id) + Math.min(counted, minRepeats)
     }).sort()
+    return { series, inputs: inputs.counts() }
   }
 
   async function countsOf(hour: number, ofClass: 'status' | 'heartbeats'): Promise<HourCounts> {
@@ -115,14 +121,18 @@ export function createRareWrites(
     return counts
   }
 
-  async function repeatsOften({ atMs, significance }: SeriesRow, series: string): Promise<boolean> {
+  async function repeatsOften({ atMs, significance }: SeriesRow, series: RepeatableWrite): Promise<boolean> {
     const ofClass = significance === 'status' ? 'status' : 'heartbeats'
     const hour = Math.floor(atMs / hourMs)
-    const hash = hashOf(series)
+    const hash = hashOf(authoredId(series))
+    const checkInputs = createInputCheck(series, minRepeats)
     let repeats = 0
     for (const offset of offsets) {
-      if (hour + offset <= lastHour) repeats += countIn(await countsOf(hour + offset, ofClass), hash)
-      if (repeats >= minRepeats) return true
+      if (hour + offset > lastHour) continue
+      const counts = await countsOf(hour + offset, ofClass)
+      repeats += countIn(counts.series, hash)
+      const hasUsualInputs = checkInputs(counts.inputs)
+      if (hasUsualInputs && repeats >= minRepeats) return true
     }
     return false
   }
@@ -143,7 +153,7 @@ export function createRareWrites(
     for await (const row of rows) {
       const { series } = row
       if (series === 'expires' || !wanted.has(idOf(row))) continue
-      if (series === 'first' || !(await repeatsOften(row, authoredId(series)))) found.push(row)
+      if (series === 'first' || !(await repeatsOften(row, series))) found.push(row)
     }
     return found
   }

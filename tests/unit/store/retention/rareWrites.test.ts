@@ -149,6 +149,25 @@ describe('a series', () => {
     repeat(script, 30, 5 * minuteMs, (count) => runPod(script, agent(count), ciPod(usual), by('ci')))
     return runPod(script, agent(99), ciPod({ ...usual, ...spec }), by('ci'))
   }
+  const cleanup = () => ({ args: ['--dry-run', '--old'], env: [{ name: 'DB', value: 'test' }] })
+  const build = (count: number) => ({
+    image: `web:${count}`,
+    args: [`--commit=${count}`, '--test'],
+    env: [{ name: `BUILD_${count}`, value: `${count}` }],
+  })
+  const hourlyRuns = (script, containerOf, times = 30) =>
+    repeat(script, times, hourMs, (count) => {
+      const key = `/registry/jobs/shop/cleanup-${29_012_345 + count}`
+      const spec = { template: { spec: containers(containerOf(count)) } }
+      const job = { apiVersion: 'batch/v1', kind: 'Job', metadata: ownedBy('CronJob', 'cleanup'), spec }
+      const creation = script.create(key, job, controlPlane)
+      script.patch(key, { status: { conditions: [{ type: 'Complete', status: 'True' }] } }, ofStatus)
+      return [creation, script.remove(key)]
+    })
+  const oddRun =
+    (usualOf, difference: object, others = 30) =>
+    (script) =>
+      hourlyRuns(script, (count) => ({ ...usualOf(count), ...(count === 10 && difference) }), others + 1).slice(20, 22)
   const backup = (count: number) => `/registry/example.com/backups/shop/nightly-2027010${count}`
   const finished = {
     apiVersion: 'example.com/v1',
@@ -181,8 +200,30 @@ describe('a series', () => {
     ['a CI Pod with another image', lastAgentWith(containers({ ...agentProgram, image: 'toolbox:1' })), 'kept'],
     ['a CI Pod with another program', lastAgentWith(containers({ command: ['nsenter', '1'] })), 'kept'],
     ['a CI Pod with another service account', lastAgentWith({ serviceAccountName: 'admin1' }), 'kept'],
-    ['a CI Pod with another tag', lastAgentWith(containers({ ...agentProgram, image: 'web:next' })), 'removed'],
-    ['a CI Pod with other arguments', lastAgentWith(containers({ command: ['make', 'docs'] })), 'removed'],
+    ['a CI Pod with another tag', lastAgentWith(containers({ ...agentProgram, image: 'web:next' })), 'kept'],
+    ['a CI Pod with other arguments', lastAgentWith(containers({ command: ['make', 'docs'] })), 'kept'],
+    ['a run with one more argument', oddRun(cleanup, { args: ['--dry-run', '--old', '--drop-all'] }), 'kept'],
+    ['a run with one argument fewer', oddRun(cleanup, { args: ['--dry-run'] }), 'kept'],
+    ['a run with another variable', oddRun(cleanup, { env: [{ name: 'DB', value: 'prod' }] }), 'kept'],
+    ['a run that differs from only 19 others', oddRun(cleanup, { image: 'web:2' }, 19), 'kept'],
+    ['a run that differs where builds agree', oddRun(build, { args: ['--commit=x', '--drop-all'] }), 'kept'],
+    [
+      'the runs around one that differs',
+      (script) =>
+        hourlyRuns(script, (count) => ({ ...cleanup(), ...(count === 10 && { image: 'web:2' }) })).toSpliced(20, 2),
+      'removed',
+    ],
+    ['runs that each have their own tag, argument and variable', (script) => hourlyRuns(script, build), 'removed'],
+    [
+      'runs of which every second has its own tag',
+      (script) => hourlyRuns(script, (count) => build(count % 2 && count), 48),
+      'removed',
+    ],
+    [
+      'runs before and after a release',
+      (script) => hourlyRuns(script, (count) => build(Number(count < 24)), 48),
+      'removed',
+    ],
     [
       "another account's deletion of a CI Pod",
       (script) => {
