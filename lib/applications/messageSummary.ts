@@ -23,7 +23,7 @@ export function objectMessageSummary(before: JsonObject | null, after: JsonObjec
   const hide = (list: readonly Difference[]) => list.map((one) => withoutValues(one, [before, after], after))
   // The status usually follows from an edit, so it is listed only without one.
   const change = { desired, metadata: hide(metadata), status: desired.length > 0 ? [] : hide(status), isPartial }
-  return updateSummary(kindOf(after), change, shown, before, (one) => messagePhrase(one, before, after))
+  return updateSummary(kindOf(after), change, shown, before, (one) => messagePhrase(one, before, after), forMessage)
 }
 
 /** Formats one difference in the desired state of an object. */

@@ -40,11 +40,12 @@ export function updateSummary(
   after: JsonObject,
   before: JsonObject,
   phraseOf: (desired: Difference) => string = desiredPhrase,
+  quote = asRecorded,
 ): string | null {
   const special = kind === 'Event' ? eventText(after) : kind === 'Lease' ? leaseText(change, after) : null
   if (special !== null) return truncateSummary(special)
   const isDerived = (d: Difference) => derivedAnnotations.test(d.path[2] ?? '')
-  const grants = rbacPhrases(before, after)
+  const grants = grantPhrases(before, after, quote)
   const phrases = [
     ...change.metadata.filter((d) => d.path[1] === 'deletionTimestamp').map(metadataPhrase),
     ...grants,
@@ -97,23 +98,27 @@ function statusFallback({ status, isPartial }: ObjectDifferences): string {
   return truncateSummary(`${joinPhrases(names, isPartial)} updated`)
 }
 
-type Quote = (kind: 'name' | 'image', text: string) => string
+type Quote = (kind: 'name' | 'image' | 'grant', text: string) => string
+const asRecorded: Quote = (_kind, text) => text
+
+const grantPhrases = (before: JsonObject | null, after: JsonObject | null, quote: Quote) =>
+  rbacPhrases(before, after).map((phrase) => quote('grant', phrase))
 
 /** Example: `created, owner checkout-5d4, 3 replicas, image web: nginx:1.4`. */
-export function createSummary(kind: string, object: JsonObject, quote: Quote = (_kind, text) => text): string {
+export function createSummary(kind: string, object: JsonObject, quote = asRecorded): string {
   if (kind === 'Event') return truncateSummary(eventText(object))
   const phrases = [
     ownerPhrase(object),
-    joinPhrases(rbacPhrases(null, object)),
+    joinPhrases(grantPhrases(null, object, quote)),
     ...contentPhrases(kind, object, quote),
   ].filter((phrase) => phrase !== null)
   return truncateSummary(['created', ...phrases].join(', '))
 }
 
-export function deleteSummary(object: JsonObject | null): string {
+export function deleteSummary(object: JsonObject | null, quote = asRecorded): string {
   const owner = object === null ? null : ownerPhrase(object)
   return truncateSummary(
-    ['deleted', owner, joinPhrases(rbacPhrases(object, null))].filter((phrase) => phrase !== null).join(', '),
+    ['deleted', owner, joinPhrases(grantPhrases(object, null, quote))].filter((phrase) => phrase !== null).join(', '),
   )
 }
 

@@ -4,12 +4,13 @@ import { knownPartsOf } from './knownErrors'
 /**
  * - `name`: the name of a field, an entry, a flag or a list element. `context` is the name of its map or list.
  * - `image`: the value of a field that should have an image reference.
+ * - `grant`: a phrase about a role or a binding. The name of a user can have the form of a URL or of a login.
  * - `error`: the free text of a controller, a container or a webhook.
  * - `words`: a field manager or a reason, or etcdscope's own words around such names. `context` is the name of the
  *   object that the words are about, which is kept whatever it looks like.
  * - `symptom`: such words, and after the first colon an error.
  */
-export type RecordedKind = 'name' | 'image' | 'error' | 'words' | 'symptom'
+export type RecordedKind = 'name' | 'image' | 'grant' | 'error' | 'words' | 'symptom'
 
 /** Returns the part of a recorded text that a notification may contain. All such text passes through here (ADR 0092). */
 export function forMessage(kind: RecordedKind, text: string, context = ''): string {
@@ -18,6 +19,8 @@ export function forMessage(kind: RecordedKind, text: string, context = ''): stri
       return isHarmlessName(text) && !credentialMap.test(context) ? text : hidden
     case 'image':
       return isImage(text) ? text : hidden
+    case 'grant':
+      return withoutUuids(text).replace(/[\w-]+/g, (word) => (hasToken(word) ? hidden : word))
     case 'error':
       return withoutTokens(knownPartsOf(text), context)
     case 'words':
@@ -45,8 +48,19 @@ const looksRandom = (name: string) => /[a-z\d]{16}/i.test(name) && /(\d+[a-z]+){
 
 const hasToken = (word: string) => word.split(/[^\w-]+/).some(looksLikeToken) || word.split(/[\W_]+/).some(looksRandom)
 
+/** Matches ten or more mixed capitals, small letters and digits that form no words. */
+function isShortToken(word: string): boolean {
+  if (word.length < 10 || ![/[A-Z]/, /[a-z]/, /\d/].every((kind) => kind.test(word))) return false
+  const pieces = word.match(/[A-Z]?[a-z]+|[A-Z]+(?![a-z])|\d+/g) ?? []
+  return word.length < 1.8 * pieces.length && !/[a-z]{4}/.test(word)
+}
+
 const isHarmlessName = (name: string) =>
-  mayQuoteChanged('', name) && !uuid.test(name) && !looksRandom(name) && !hasToken(name)
+  mayQuoteChanged('', name) &&
+  !uuid.test(name) &&
+  !looksRandom(name) &&
+  !hasToken(name) &&
+  !name.split(/[\W_]+/).some(isShortToken)
 
 /** The names of objects often have a UUID, and the tags of images a commit, so this hides less than for a name. */
 function withoutTokens(text: string, objectName: string): string {

@@ -44,7 +44,7 @@ function withoutEntryTokens(summary: string, fingerprints: readonly (Uint8Array 
 function describe(cluster: ClusterRow, row: ChangeRow, before: Uint8Array | null, after: Uint8Array | null) {
   const objectIn = (value: Uint8Array | null) => (value && isKubernetesObject(row) ? decodeStored(value).object : null)
   const [old, fresh] = [objectIn(before), objectIn(after)]
-  if (row.op === 'delete') return deleteSummary(old)
+  if (row.op === 'delete') return deleteSummary(old, forMessage)
   if (row.significance === 'none') return rewrittenSummary
   if (after === null) return null
   if (fresh !== null) return old === null && row.op === 'update' ? null : objectMessageSummary(old, fresh)

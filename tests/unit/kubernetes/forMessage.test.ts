@@ -20,3 +20,14 @@ it.each([
 ])('shows the image %s', (image) => {
   expect(forMessage('image', image)).toBe(image)
 })
+
+it.each(['xK9mQ2vL7p', 'client-7Hq2Zr9XwB4t'])('hides the short token in the name %s', (name) => {
+  expect(forMessage('name', name, 'data')).toBe('…')
+})
+
+it.each(['oauth2ProxyV2', 'e2eK8sTests', 'ipv6DualStack', 'S3_BUCKET_V2', 'web-5d8f7c9b6d', 'x509v3CaCrt'])(
+  'shows the name %s',
+  (name) => {
+    expect(forMessage('name', name, 'data')).toBe(name)
+  },
+)

@@ -10,11 +10,15 @@ import { createDescriber } from '@/lib/applications'
 import { objectMessageSummary, plainMessageSummary } from '@/lib/applications/messageSummary'
 import { systemClock } from '@/lib/core/clock'
 import { FailureLog } from '@/lib/core/failureLog'
+import { messageSummaryOf } from '@/lib/query/changes/messageSummaryOf'
 import { openAlertStore, openNotifyStore } from '@/lib/store'
 import { startHttpReceiver } from '@/tests/support/alerts/httpReceiver'
 import { configMap, custom, deployment, places, plain, type Version } from '@/tests/support/generators/plantedEdits'
 import { seededRandom } from '@/tests/support/generators/seededRandom'
 import { eachChangeRule, feedHistory } from '@/tests/support/history/feedHistory'
+import { storedChanges } from '@/tests/support/history/prunedHistory'
+import { replayedCluster } from '@/tests/support/history/replayedCluster'
+import { scriptedWrites } from '@/tests/support/history/scriptedWrites'
 import { until } from '@/tests/support/until'
 import { alertOf, deliver, deliveryOf, externalUrl } from './messageFixture'
 import { fakeChannel } from './notifyFixture'
@@ -223,4 +227,33 @@ it.each([
     Buffer.from(JSON.stringify({ [map]: one })),
   )
   expect(plainMessageSummary('/svc/gateway', before, after)).toBe(`${map}.${shown} changed`)
+})
+
+it.each([
+  ['oidc:123e4567-e89b-12d3-a456-426614174000', 'oidc:…'],
+  [`ghp_${'madeUp'.repeat(6)}`, '…'],
+  ['oidc:ada@example.com', 'oidc:ada@example.com'],
+  ['https://login.example.com#ada', 'https://login.example.com#ada'],
+  ['system:serviceaccount:ci:token-cleaner', 'system:serviceaccount:ci:token-cleaner'],
+])('describes the subject %s as %s', async (name, shown) => {
+  const key = '/registry/rolebindings/shop/staff'
+  const subjects = [{ kind: 'User', name }]
+  const roleRef = { kind: 'Role', name: 'view' }
+  const writer = { manager: 'kubectl' }
+  const script = scriptedWrites(Date.parse('2027-01-01T00:00:00Z'))
+  script.create(key, { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'RoleBinding', roleRef, subjects }, writer)
+  script.patch(key, { subjects: [] }, writer)
+  script.patch(key, { subjects }, writer)
+  script.remove(key)
+  const replayed = await replayedCluster({ setup: [], startMs: script.startMs - 1, writes: script.writes, rules: [] })
+  await replayed.runUntil(script.atMs + 10_000, 10_000)
+  const cluster = await replayed.reader.cluster(replayed.cluster.name)
+  const rows = await storedChanges(replayed)
+  expect(await Promise.all(rows.map((row) => messageSummaryOf(replayed.reader, cluster, row)))).toEqual([
+    `created, grants Role view to User ${shown}`,
+    `revokes Role view from User ${shown}`,
+    `grants Role view to User ${shown}`,
+    `deleted, revokes Role view from User ${shown}`,
+  ])
+  for (const { summary } of rows.filter(() => name.startsWith('oidc:'))) expect(summary).toContain(name)
 })
