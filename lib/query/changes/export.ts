@@ -2,6 +2,7 @@ import type { InputOf } from '../../contract'
 import { AppError, badRequest } from '../../core/errors'
 import { keyIfGiven, keyRange, prefixOf, prefixRange, textOfBytes } from '../../core/text/keyBytes'
 import type { ClusterRow } from '../../store/store'
+import { prunedAt } from '../common/pruned'
 import { scopeNotice } from '../common/recordedScope'
 import { resolveCoveredPoint } from '../common/resolvePoint'
 import { clusterOf, type Scope } from '../common/scope'
@@ -20,7 +21,7 @@ import { restoreFile } from '../restore/restoreFile'
 import { discardedEdits, editsAfter } from '../restore/singleChange'
 import { txnFile, txnScript } from '../restore/txnFile'
 import { versionAt } from '../values/value'
-import { ndjsonLine, unknownLine } from './exportLines'
+import { ndjsonLine, thinnedLine, unknownLine } from './exportLines'
 
 export interface Export {
   readonly fileName: string
@@ -123,6 +124,8 @@ async function* ndjsonPieces(scope: Scope, source: Source): AsyncGenerator<strin
   if (source.row !== null) yield ndjsonLine(source.row)
   const members = await appMembersOf(scope, source, true)
   for (const selection of source.selections) yield* linesOf(scope, source, selection, members)
+  const thinned = source.row === null ? await prunedAt(scope, source.cluster, [source.point]) : []
+  if (thinned.length > 0) yield thinnedLine(thinned)
 }
 
 async function* linesOf(

@@ -1,3 +1,4 @@
+import type { RetentionHorizon } from '../../contract'
 import { stringifyExactJson } from '../../core/json/exactJson'
 import { keyFieldsOf } from '../../core/text/keyBytes'
 import { printYaml } from '../../core/text/printYaml'
@@ -123,6 +124,11 @@ const canFinish = ({ kind, spec }: JsonObject) =>
 /** Lists a key whose version was removed by retention, so that it is not mistaken for a key that did not exist. */
 export function unknownLine(key: Uint8Array): string {
   return `${JSON.stringify({ ...keyFieldsOf(key), unknown: 'removed by retention' })}\n`
+}
+
+/** Stands for the keys whose whole history has expired. A reader that skips lines with `unknown` skips it too. */
+export function thinnedLine(thinned: readonly RetentionHorizon[]): string {
+  return `${JSON.stringify({ unknown: 'keys may be missing because retention removed changes', thinned })}\n`
 }
 
 export function unknownPart(key: Uint8Array): YamlPart {

@@ -157,3 +157,13 @@ it('names it in a comparison of two clusters', async () => {
   const compared = await request({ reader }, 'compare', { from: '4', to: '4', with: 'copy', namespace: 'shop' })
   expect(unknownIn(compared)).toEqual(['shop/web'])
 })
+
+it.each(['yaml', 'ndjson'])('says in %s that keys may be missing, but only at a pruned time', async (format) => {
+  const writes = ['kept create', 'gone create', 'gone delete', 'later create'].map(
+    (write) => `configmaps/shop/${write}`,
+  )
+  const record = await pruned(writes, 3)
+  expect(await request(record, 'export', { at: '2', format })).toContain('keys may be missing')
+  await record.append([change({ revision: 5n, atMs: minute(5) })])
+  expect(await request(record, 'export', { at: '5', format })).not.toContain('keys may be missing')
+})
