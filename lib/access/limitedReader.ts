@@ -2,6 +2,7 @@ import { type Grant, needsAllClustersMessage, needsAllNamespacesMessage } from '
 import { AppError } from '../core/errors'
 import type { AlertRow, ChangeFilter, ClusterRef, ClusterRow, StoreReader } from '../store'
 import { canAccessCluster, isLimited } from './caller'
+import { createAlertLimiter } from './limitedAlerts'
 import { withoutClient } from './limitedLogEntry'
 import { isSilenceShown } from './limitedOperator'
 import { ruleWithinClusters, ruleWithinNamespaces } from './limitedRules'
@@ -220,14 +221,22 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     storedSizes: requireAllNamespaces(reader.storedSizes),
     storedValues: requireAllNamespaces(reader.storedValues),
 
-    alerts: (filter, page) => reader.alerts({ ...filter, within }, page),
+    alerts: async (filter, page) =>
+      (await reader.alerts({ ...filter, within }, page)).map(await createAlertLimiter(reader, namespaces)),
     async alert(id) {
       const found = await reader.alert(id)
       const isWithin =
         found !== null && isAllowed(found.cluster) && (namespaces?.includes(found.labels.namespace ?? '') ?? true)
-      return isWithin ? found : null
+      return isWithin ? (await createAlertLimiter(reader, namespaces))(found) : null
     },
-    alertHistory: (filter, page) => reader.alertHistory({ ...filter, within }, page),
+    async alertHistory(filter, page) {
+      const limit = await createAlertLimiter(reader, namespaces)
+      return (await reader.alertHistory({ ...filter, within }, page)).map((transition) => ({
+        ...transition,
+        alert: limit(transition.alert),
+        summary: limit({ ...transition.alert, summary: transition.summary, evaluatedMs: transition.atMs }).summary,
+      }))
+    },
     alertTransitionsAfter: () =>
       Promise.reject(new AppError('INTERNAL', 'Only the notifier may read all alert state transitions.')),
     async alertCounts() {

@@ -1,4 +1,5 @@
 import { isJsonObject, type JsonObject } from '../core/json/jsonObject'
+import { parseKeyText } from '../kubernetes/decode/parseKey'
 import type { AlertRuleRow } from '../store'
 import { leadsToNamespaces } from './limitedScope'
 
@@ -12,9 +13,34 @@ export function ruleWithinClusters(row: AlertRuleRow, isAllowed: (name: string) 
   return clusters.length === 0 ? null : { ...row, document: { ...document, clusters } }
 }
 
+/** Whether a selector of changes, or a list of label matchers, matches nothing outside the namespaces. */
+function selectsOnly(where: unknown, namespaces: readonly string[], roots: readonly string[]): boolean {
+  const isOwn = (name: unknown) => typeof name === 'string' && namespaces.includes(name)
+  if (Array.isArray(where))
+    return where
+      .filter(isJsonObject)
+      .some(({ name, op = '=', value }) => name === 'namespace' && op === '=' && isOwn(value))
+  if (!isJsonObject(where)) return false
+  if (Array.isArray(where.namespaces) && where.namespaces.length > 0 && where.namespaces.every(isOwn)) return true
+  return [where.key, where.prefix].some(
+    (key) => typeof key === 'string' && isOwn(parseKeyText(`${key}x`, roots)?.namespace),
+  )
+}
+
+/** Whether a rule is known to cover only these namespaces. The texts of any other rule can be about the others. */
+export function coversOnly(
+  { document }: AlertRuleRow,
+  namespaces: readonly string[],
+  roots: readonly string[],
+): boolean {
+  return (
+    isJsonObject(document) && isJsonObject(document.measure) && selectsOnly(document.measure.where, namespaces, roots)
+  )
+}
+
 /**
- * Removes other namespaces from a rule's selectors. Returns null if the rule is about something outside, because its
- * name and its texts then are too. A built-in rule stays listed, without its edits.
+ * Removes other namespaces from a rule's selectors, and its texts if it covers others. Returns null if the rule is
+ * about something outside, because its name then is too. A built-in rule stays listed, without its edits.
  */
 export function ruleWithinNamespaces(
   row: AlertRuleRow,
@@ -29,8 +55,9 @@ export function ruleWithinNamespaces(
     const visible = listed.filter((name) => namespaces.includes(name))
     hiddenNames.push(...listed.filter((name) => !visible.includes(name)).map(String))
     const keys = [where.key, where.prefix].filter((key) => key !== undefined).map(String)
-    // Without a namespace, the name of an object can be from any of them.
-    const hasBareName = listed.length + keys.length === 0 && (where.name ?? where.text ?? where.search) !== undefined
+    // The name of an object can be from any namespace that the selector covers.
+    const hasBareName =
+      !selectsOnly(where, namespaces, roots) && (where.name ?? where.text ?? where.search) !== undefined
     isOutside ||=
       hasBareName ||
       (listed.length > 0 && visible.length === 0) ||
@@ -49,11 +76,13 @@ export function ruleWithinNamespaces(
 
   if (!isJsonObject(row.document)) return row
   const { measure, labels, enabled } = row.document
-  const document = measure === undefined ? row.document : { ...row.document, measure: visiblePart(measure, '') }
+  const { annotations: _annotations, runbookUrl: _runbookUrl, ...withoutTexts } = row.document
+  const shown = coversOnly(row, namespaces, roots) ? row.document : withoutTexts
+  const document = measure === undefined ? shown : { ...shown, measure: visiblePart(measure, '') }
   if (isJsonObject(labels) && labels.namespace !== undefined)
     isOutside ||= !namespaces.includes(String(labels.namespace))
-  // The name or the texts of a rule for several namespaces can list them.
-  const texts = JSON.stringify([row.name, row.document.annotations, labels]).toLowerCase()
+  // The name or the labels of a rule for several namespaces can list them.
+  const texts = JSON.stringify([row.name, labels]).toLowerCase()
   isOutside ||= hiddenNames.some((name) => texts.includes(name))
   if (!isOutside) return { ...row, document }
   return row.source === 'builtin' ? { ...row, document: { enabled } } : null

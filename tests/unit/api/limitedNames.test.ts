@@ -31,6 +31,7 @@ const measures = {
   Nested: { kind: 'expression', expression: { op: 'changes', where: { prefix: '/k3s/pods/bank/' }, windowMs: 60_000 } },
   Matcher: { kind: 'metric', metric: 'up', agg: 'last', where: [{ name: 'namespace', value: 'bank' }] },
   'shop-and-bank': changesOf({ namespaces: ['bank', 'shop'] }),
+  SharedName: changesOf({ namespaces: ['bank', 'shop'], name: 'bank-db' }),
   KeptShared: changesOf({ namespaces: ['bank', 'shop'] }),
   KeptOwn: changesOf({ key: '/k3s/secrets/shop/db' }),
   KeptEverywhere: changesOf({ resources: ['roles'] }),
