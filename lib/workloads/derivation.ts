@@ -17,6 +17,7 @@ import type {
   TrackedRole,
   WorkloadStepRow,
 } from '../store'
+import { stepAt } from '../store/interfaces/workloads'
 import type { Checkpoint } from './checkpoint'
 import { type CrashLoop, nextCrashLoop } from './crashLoops'
 import { gapAffects } from './gaps'
@@ -348,7 +349,8 @@ export class Derivation {
   }
 
   #writeStep(track: Track, step: WorkloadStepRow): void {
-    if (track.last === null || !sameStep(track.last, step)) {
+    // The end of an overdue period needs a step, even if no write gave it one at its start.
+    if (track.last === null || !sameStep(track.last, step) || stepAt(track.last, step.atMs).health !== step.health) {
       this.#out.steps.push(step)
       track.crashLoop = nextCrashLoop(track.crashLoop, step)
     }

@@ -1,5 +1,12 @@
 import { groupBy } from '../../core/groupBy'
-import { type StatusLane, stepAt, type TrackedRow } from '../../store/interfaces/workloads'
+import {
+  deadlineInsights,
+  type StatusLane,
+  type StoredInsight,
+  stepAt,
+  type TrackedRow,
+  type WorkloadStepRow,
+} from '../../store/interfaces/workloads'
 import type { ClusterRow, StoreReader } from '../../store/store'
 import { derivedUntil } from '../../workloads/derivedUntil'
 import { stateCoverage } from '../common/coverage'
@@ -50,4 +57,47 @@ export function withOverdue(lanes: readonly StatusLane[], overdue: readonly Trac
   return [...groupBy<StatusLane, number>([...lanes, ...added], ({ keyId }) => keyId).values()].flatMap((parts) =>
     parts[0] === undefined ? [] : { ...parts[0], steps: parts.flatMap(({ steps }) => steps) },
   )
+}
+
+/**
+ * Adds a step for each deadline that passed between two stored steps, or after the last one. The steps must have been
+ * read `withEarlierInsights`. `end` has the last insights, and the result of `knownUntil`.
+ */
+export function withDeadlineSteps(
+  cluster: ClusterRow,
+  steps: readonly WorkloadStepRow[],
+  end: { readonly epoch: number; readonly atMs: number; readonly insights: readonly StoredInsight[] },
+): WorkloadStepRow[] {
+  return steps.flatMap((step, index) => {
+    if (step.status === 'gone' || step.status === 'unrecorded') return step
+    const next = steps[index + 1]
+    const { insights, atMs } = next ?? end
+    // A step that starts a gap can be dated at its end, and the awaited write may have been lost in it.
+    const gap =
+      next?.status === 'unrecorded'
+        ? cluster.gaps.find(
+            ({ epoch, fromRevision, toRevision }) =>
+              epoch === end.epoch && fromRevision <= next.revision && next.revision <= toRevision,
+          )
+        : undefined
+    const untilMs = Math.min(atMs, gap?.beforeMs ?? atMs)
+    const timesMs = insights.flatMap(({ fromMs }) => (fromMs !== null && fromMs < untilMs ? fromMs : []))
+    const shown = [step]
+    for (const dueMs of timesMs.sort((a, b) => a - b)) {
+      const later = stepAt({ ...step, insights }, dueMs)
+      if (later.health !== shown.at(-1)?.health) shown.push({ ...later, atMs: Math.max(step.atMs, dueMs) })
+    }
+    return shown
+  })
+}
+
+/** The step of a passed deadline is stored with the next write. This dates it at the deadline instead. */
+export function datedAtDeadlines(lane: StatusLane): StatusLane {
+  const steps = lane.steps.map((step, index) => {
+    const isLate =
+      deadlineInsights.some((kind) => kind === step.healthReason) &&
+      step.healthSinceMs > (lane.steps[index - 1]?.atMs ?? step.atMs)
+    return isLate ? { ...step, atMs: Math.min(step.atMs, step.healthSinceMs) } : step
+  })
+  return { ...lane, steps }
 }

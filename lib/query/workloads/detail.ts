@@ -9,6 +9,7 @@ import { clusterOf, type Scope } from '../common/scope'
 import { briefIntervals, briefLimits, firstPods, intervalMsOf, thinnedSteps } from './brief'
 import { workloadCauseOf } from './cause'
 import { staleConfig, workloadConfig } from './config'
+import { knownUntil, withDeadlineSteps } from './deadlines'
 import { eventsAbout } from './events'
 import { identityOf, shownStatus, stepReplicaCounts, textOrNull, workloadItems } from './items'
 import { podLanes } from './podLanes'
@@ -37,8 +38,15 @@ export async function workload(scope: Scope, input: InputOf<'workload'>): Promis
   const fitted = input.fit === 'true' ? durationSince(timesMs, scope.nowMs) : null
   const span = fitted === null ? requested : await startingAt(scope, cluster, requested, `-${fitted}`)
   const source = { reader, cluster, span }
-  const read = await reader.workloadSteps(cluster, epoch, found.keyId, { from: span.from, to, limit: maxSteps + 1 })
-  const steps = read.slice(-maxSteps)
+  const read = await reader.workloadSteps(cluster, epoch, found.keyId, {
+    from: span.from,
+    to,
+    limit: maxSteps + 1,
+    withEarlierInsights: true,
+  })
+  const knownMs = await knownUntil(reader, cluster, { epoch, revision: to, atMs: span.toMs })
+  const end = { epoch, atMs: knownMs, insights: step?.insights ?? [] }
+  const steps = withDeadlineSteps(cluster, read.slice(-maxSteps), end)
   const last = steps.at(-1)
   const current = step && (await stateAt(scope, cluster, span, { ...found, step }))
   const isBrief = input.detail === 'brief'

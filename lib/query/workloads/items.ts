@@ -27,7 +27,7 @@ import { keptValueAt } from '../common/keptValue'
 import { readInBatches } from '../common/readInBatches'
 import type { Scope } from '../common/scope'
 import { briefIntervals, thinnedSteps } from './brief'
-import { knownUntil } from './deadlines'
+import { knownUntil, withDeadlineSteps } from './deadlines'
 import { insightItem, insightMessage } from './insightItems'
 import { convergedBy, isScaling, rolloutsAsOf, spanOfRollout, usualDuration } from './rolloutSpans'
 import { seriesIdOf } from './seriesFailures'
@@ -75,7 +75,8 @@ export async function workloadItems(
       row,
     )
     const results = run && resultsBySeries.get(seriesId(row.kind, row.namespace, run))
-    const steps = stepsFrom === null ? { steps: null } : await shownSteps(scope, cluster, point, row.keyId, stepsFrom)
+    const steps =
+      stepsFrom === null ? { steps: null } : await shownSteps(scope, cluster, point, row, stepsFrom, knownUntilMs)
     // The stored time of a repeated failure is that of its series, which can precede the run.
     const createdMs = run?.state === 'repeated' ? Date.parse(parts.createdAt ?? '') || 0 : 0
     return {
@@ -217,11 +218,14 @@ async function shownSteps(
   { reader }: Scope,
   cluster: ClusterRow,
   { epoch, revision, atMs }: TimedPoint,
-  keyId: number,
+  { keyId, step: { insights } }: TrackedRow,
   start: StepsStart,
+  knownUntilMs: number,
 ): Promise<Pick<WorkloadItem, 'steps' | 'stepsTruncated'>> {
-  const all = await reader.workloadSteps(cluster, epoch, keyId, { from: start.revision, to: revision, limit: maxSteps })
-  const isTruncated = all.length >= maxSteps && (all[0]?.revision ?? 0n) > start.revision
+  const range = { from: start.revision, to: revision, limit: maxSteps, withEarlierInsights: true }
+  const stored = await reader.workloadSteps(cluster, epoch, keyId, range)
+  const isTruncated = stored.length >= maxSteps && (stored[0]?.revision ?? 0n) > start.revision
+  const all = withDeadlineSteps(cluster, stored, { epoch, atMs: knownUntilMs, insights })
   const shown = start.isBrief ? thinnedSteps(all, { fromMs: start.atMs, toMs: atMs }, briefIntervals.row) : all
   const steps = shown.map((step) => ({
     t: step.atMs,

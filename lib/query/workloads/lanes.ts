@@ -6,7 +6,7 @@ import { timeOf } from '../../core/time/instant'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { StatusLane } from '../../store/interfaces/workloads'
 import { clusterOf, type Scope } from '../common/scope'
-import { overdueWorkloads, withOverdue } from './deadlines'
+import { datedAtDeadlines, overdueWorkloads, withOverdue } from './deadlines'
 import { laneReplicas } from './laneReplicas'
 import { failedRunsUntil, laneOfPeriod, rememberedPeriods } from './seriesFailures'
 import { derivedSpanOf } from './span'
@@ -41,7 +41,7 @@ export async function workloadLanes(
   const end = { epoch: range.epoch, revision: range.to, atMs: range.toMs }
   const overdue = await overdueWorkloads(scope.reader, cluster, end)
   const remembered = rememberedPeriods(await failedRunsUntil(scope.reader, cluster, end), range).map(laneOfPeriod)
-  const lanes = [...withOverdue(stored, overdue), ...remembered]
+  const lanes = [...withOverdue(stored.map(datedAtDeadlines), overdue), ...remembered]
     .map((lane) => laneOf(lane, range))
     .filter(({ spans }) => spans.length > 0)
   const ranked = [

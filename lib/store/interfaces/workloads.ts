@@ -522,12 +522,15 @@ export interface WorkloadReader {
     epoch: number,
     wanted: WorkloadIdentity | { key: Uint8Array },
   ): Promise<(StoredKeyName & { readonly kind: string; readonly group: string }) | null>
-  /** The transition in effect at `from` and the later ones up to `to`, oldest first. `limit` drops the oldest. */
+  /**
+   * The transition in effect at `from` and the later ones up to `to`, oldest first. `limit` drops the oldest. They have no
+   * insights, except that `withEarlierInsights` gives each those of the revision before it.
+   */
   workloadSteps(
     cluster: ClusterRef,
     epoch: number,
     keyId: number,
-    range: { from: bigint; to: bigint; limit: number },
+    range: { from: bigint; to: bigint; limit: number; withEarlierInsights?: boolean },
   ): Promise<WorkloadStepRow[]>
   /** The status changes of the objects that needed attention or were unreadable at some time in the range. */
   troubledLanes(

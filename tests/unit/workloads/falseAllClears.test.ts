@@ -202,3 +202,39 @@ describe('a CronJob', () => {
     expect(await Promise.all(states)).toEqual(['Unknown NoSuccessYet', 'Unknown NoSuccessYet', 'Healthy', 'Healthy'])
   })
 })
+
+describe('the timeline of a Certificate that expires after an hour', () => {
+  function issue(script, name: string, hours: number, isNew = true) {
+    const key = `/registry/cert-manager.io/certificates/ops/${name}`
+    if (isNew) script.create(key, { apiVersion: 'cert-manager.io/v1', kind: 'Certificate', spec: {} }, status)
+    const conditions = [{ type: 'Ready', status: 'True', reason: 'Ready' }]
+    script.patch(key, { status: { conditions, notAfter: new Date(startMs + hours * hourMs).toISOString() } }, status)
+  }
+  const minutesOf = (time: string | number) => Math.round((new Date(time).getTime() - startMs) / minuteMs)
+  const changesOf = (steps) =>
+    steps
+      .filter((step, at) => minutesOf(step.at ?? step.t) > 0 && step.health !== steps[at - 1]?.health)
+      .map((step) => `${step.health} ${minutesOf(step.at ?? step.t)}`)
+
+  it.each([
+    ['nothing is written afterwards', 'other', 30, ['Degraded 60']],
+    ['another workload is written later', 'other', 90, ['Degraded 60']],
+    ['its renewal is the next write', 'web', 90, ['Degraded 60', 'Healthy 90']],
+    ['it is renewed in time', 'web', 30, []],
+  ])('is right if %s', async (_, name, minutes, expected) => {
+    const play = (script) => {
+      issue(script, 'web', 1)
+      script.atMs += minutes * minuteMs
+      issue(script, name, 24, name !== 'web')
+    }
+    const cluster = await played(play, { forMs: hourMs, stepMs: 10 * minuteMs })
+    const from = new Date(startMs).toISOString()
+    const { timeline } = await cluster.request('workload', { kind: 'Certificate', namespace: 'ops', name: 'web', from })
+    expect(changesOf(timeline)).toEqual(expected)
+    const { items } = await cluster.request('workloads', { from })
+    expect(changesOf(items.find((item) => item.name === 'web').steps)).toEqual(expected)
+    if (name === 'web') return
+    const [lane] = (await cluster.request('workloadLanes', { from })).items
+    expect(minutesOf(lane.spans.at(-1).from)).toBe(60)
+  })
+})

@@ -121,10 +121,13 @@ export function createWorkloadReader(parts: ReadParts): WorkloadReader {
     },
 
     workloadSteps: batchCalls((calls: readonly Parameters<WorkloadReader['workloadSteps']>[]) => {
-      const select = statements
-        .select(stepColumns(labels))
-        .from(`workload_step AS s WHERE ${transitionsInRange} ORDER BY s.revision DESC LIMIT ?`)
-      const found = statements.each(calls, ([cluster, epoch, keyId, { from, to, limit }]) => {
+      const source = `workload_step AS s WHERE ${transitionsInRange} ORDER BY s.revision DESC LIMIT ?`
+      const plain = statements.select(stepColumns(labels)).from(source)
+      const withInsights = statements
+        .select(stepColumns(labels, insightsAt('s.key_id', 's.epoch_id', 's.revision - 1')))
+        .from(source)
+      const found = statements.each(calls, ([cluster, epoch, keyId, { from, to, limit, withEarlierInsights }]) => {
+        const select = withEarlierInsights ? withInsights : plain
         const epochId = epochIdOf(cluster, epoch)
         return [select, keyId, epochId, to, keyId, epochId, minBigInt(from, to), limit]
       })
