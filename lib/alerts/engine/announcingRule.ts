@@ -1,5 +1,4 @@
-import { type AlertRuleInput, type ChangeRecord, hasAlertPerChange, isReachedByOneChange } from '../../contract'
-import { severityRank } from '../../format/severity'
+import { type AlertRuleInput, type ChangeRecord, hasAlertPerChange } from '../../contract'
 import { countedSeries } from '../evaluation/countedSeries'
 import { seriesLimit } from '../evaluation/evaluate'
 import { eventSeries } from '../evaluation/eventSeries'
@@ -8,6 +7,7 @@ import { evaluateWithHolds, type PreparedRule, prepareRule } from '../evaluation
 import type { AlertState, RuleState, RuleUpdate } from '../evaluation/ruleState'
 import { advanceRuleState, type TransitionOptions } from '../evaluation/stateMachine'
 import type { MetricView } from '../evaluation/view'
+import { splitAtBurst } from '../rules/burstRule'
 import type { FedRule } from './eventFeeds'
 
 export interface AnnouncedUpdate extends RuleUpdate {
@@ -27,12 +27,10 @@ export class AnnouncingRule {
   readonly burst: PreparedRule | null
 
   constructor(rule: AlertRuleInput) {
-    const reached = rule.thresholds.filter((threshold) => isReachedByOneChange(rule.comparison, threshold))
-    const rank = Math.max(...reached.map(({ severity }) => severityRank[severity]))
-    const higher = rule.thresholds.filter(({ severity }) => severityRank[severity] > rank)
-    this.#rule = { ...rule, thresholds: rule.thresholds.filter((threshold) => !higher.includes(threshold)) }
+    const { announcing, burst } = splitAtBurst(rule)
+    this.#rule = announcing
     this.#isPerChange = hasAlertPerChange(rule)
-    this.burst = higher.length === 0 ? null : prepareRule({ ...rule, thresholds: higher })
+    this.burst = burst && prepareRule(burst)
   }
 
   /** Whether the stored alert needs no update. That of a single change stays as it was first written. */
@@ -88,11 +86,13 @@ function asEvent(alert: AlertState): AlertState {
   return { ...alert, changes: { recent, talliedThrough: id } }
 }
 
-/** A burst has the labels of the alert that announces its changes, unless that is an overflow. */
+/** A burst has the labels of the alerts that announce its changes, except `revision`, unless they are an overflow. */
 function withLastChange(burst: AlertState, announcing: readonly AlertState[]): AlertState {
-  const own = announcing.find(({ labels }) => labelsKey(labels) === labelsKey(burst.labels))
-  const lastChangeMs = own?.changes?.recent.at(-1)?.atMs
-  return lastChangeMs === undefined ? burst : { ...burst, lastChangeMs }
+  const key = labelsKey(burst.labels)
+  const timesMs = announcing
+    .filter(({ labels: { revision: _, ...labels } }) => labelsKey(labels) === key)
+    .flatMap(({ changes }) => changes?.recent.at(-1)?.atMs ?? [])
+  return timesMs.length === 0 ? burst : { ...burst, lastChangeMs: Math.max(...timesMs) }
 }
 
 /** In a flood, the series that reach no threshold would exceed the limit, and hide a burst among them. */

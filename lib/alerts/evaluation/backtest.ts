@@ -1,9 +1,10 @@
 import type { AlertRuleInput, BacktestResponse, Severity } from '../../contract'
-import { backtestPointsLimit, hasAlertPerChange } from '../../contract'
+import { backtestPointsLimit, firesAtFirstChange, hasAlertPerChange } from '../../contract'
 import { badRequest } from '../../core/errors'
 import { firstIndex } from '../../core/firstIndex'
 import { dayMs } from '../../core/time/lengths'
 import type { ClusterRef, StoreReader } from '../../store'
+import { groupsByRevision, splitAtBurst } from '../rules/burstRule'
 import { eventSourceOf } from './changeSource'
 import { openClusterView } from './clusterView'
 import { evaluate } from './evaluate'
@@ -69,11 +70,11 @@ export async function backtest(options: BacktestOptions): Promise<BacktestRespon
       0,
       firstIndex(0, changes.length, (at) => nowMs < lastMs && (changes[at]?.atMs ?? 0) > nowMs),
     )
-  view.setDependencies(events === null ? [prepared.dependencies] : [])
-  const runs = [
-    new RuleReplay(rule, options),
-    ...options.thresholds.map((value) => new RuleReplay(atThreshold(rule, value), options)),
-  ]
+  const parts = groupsByRevision(rule) && firesAtFirstChange(rule) ? splitAtBurst(rule) : null
+  const ownRun = new RuleReplay(parts?.announcing ?? rule, options)
+  const burst = parts?.burst && { ...prepareRule(parts.burst), run: new RuleReplay(parts.burst, options, ownRun.log) }
+  view.setDependencies(events === null ? [prepared.dependencies, ...(burst ? [burst.dependencies] : [])] : [])
+  const runs = [ownRun, ...options.thresholds.map((value) => new RuleReplay(atThreshold(rule, value), options))]
   const points = options.series ? new MeasuredPoints(rule.comparison, evaluations) : null
   const { expression } = prepared
   const withoutData = new Set(expression.op === 'promql' ? expression.selectors.map(({ metric }) => metric) : [])
@@ -89,6 +90,7 @@ export async function backtest(options: BacktestOptions): Promise<BacktestRespon
     for (const metric of withoutData) if (now.series(metric).length > 0) withoutData.delete(metric)
     const stepOptions = stepOptionsAt(prepared, now, { maxStepMs: maxStepOf(intervalMs) })
     for (const run of runs) run.advance(conditionAt(run.rule, prepared.dependencies, now), measured, nowMs, stepOptions)
+    burst?.run.advance(burst.rule, evaluate(burst.expression, now), nowMs, stepOptions)
     // Before recording began, a 0 only means that there is no data, so the chart omits it. If imported samples exist by
     // that time, the 0 is a real value and is kept.
     const isObserved =
@@ -150,9 +152,9 @@ class RuleReplay {
   readonly rule: AlertRuleInput
   state: RuleState | null = null
 
-  constructor(rule: AlertRuleInput, { fromMs, toMs }: Pick<BacktestOptions, 'fromMs' | 'toMs'>) {
+  constructor(rule: AlertRuleInput, { fromMs, toMs }: Pick<BacktestOptions, 'fromMs' | 'toMs'>, log?: FiringLog) {
     this.rule = rule
-    this.log = new FiringLog(rule, { fromMs, toMs })
+    this.log = log ?? new FiringLog(rule, { fromMs, toMs })
   }
 
   advance(condition: RuleCondition, measured: readonly Measured[], nowMs: number, options: TransitionOptions): void {

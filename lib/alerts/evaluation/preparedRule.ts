@@ -1,6 +1,7 @@
 import { type AlertRuleInput, quotaGuessedMetric } from '../../contract'
 import { median } from '../../core/median'
 import type { Expression } from '../../promql/expression'
+import { reachableMeasure } from '../rules/burstRule'
 import { expressionOf } from '../rules/expressionOf'
 import { unitOf } from '../rules/unitOf'
 import { type Dependencies, lookbackMs, ruleDependencies } from './dependencies'
@@ -26,7 +27,7 @@ export interface PreparedRule {
 }
 
 export function prepareRule(rule: AlertRuleInput): PreparedRule {
-  const expression = expressionOf(rule.measure)
+  const expression = expressionOf(reachableMeasure(rule))
   const dependencies = ruleDependencies([expression])
   if (readsQuota(dependencies)) dependencies.metrics.set(quotaGuessedMetric, lookbackMs)
   const reportsMissing =

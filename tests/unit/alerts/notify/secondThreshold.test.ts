@@ -1,6 +1,7 @@
 // @module-tag slow
 
 import { expect, it, onTestFinished } from 'vitest'
+import { backtest } from '@/lib/alerts/evaluation/backtest'
 import { incidentSteps } from '@/lib/alerts/notify/senders/incident'
 import { plannedMessages } from '@/tests/support/alerts/plannedMessages'
 import { authorsIn, counting, each, pager, twoThresholds, watching } from '@/tests/support/alerts/watchedChanges'
@@ -12,7 +13,7 @@ const withSeverity = (messages, severity: string) => messages.filter(({ alerts }
 
 it.each([
   ['per object', escalating, ['firing', 'resolved']],
-  ['per change', { ...each, thresholds: twoThresholds }, []],
+  ['per change', { ...each, thresholds: twoThresholds }, ['firing', 'resolved']],
 ])('announces each change below, above and after a second threshold: %s', async (_, rule, bursts) => {
   const { restart, edit, wait, messages } = await watching(rule, { groupIntervalMs: 10_000 })
   for (const user of users) {
@@ -67,16 +68,19 @@ it.each(['n 1 → 2', null])('links the end of a burst to the change that its ti
   expect(text).toContain(`at=e1-${/^\[RESOLVED\].* user(\d)/.exec(title)[1]}`)
 })
 
-it('does not page for the changes of a silence when it ends, but for a burst that goes on', async () => {
-  const { edit, wait, silence, messages } = await watching(escalating)
-  await wait(5)
-  await silence(60)
-  for (const user of users) await edit(user, 5)
-  await wait(90)
-  expect(messages).toEqual([])
-  await edit('user6', 30)
-  expect(withSeverity(messages, 'critical').map(authorsIn)).toEqual([['user6']])
-})
+it.each([counting, each])(
+  'does not page for the changes of a silence when it ends, but for a burst that goes on',
+  async (rule) => {
+    const { edit, wait, silence, messages } = await watching({ ...rule, thresholds: twoThresholds })
+    await wait(5)
+    await silence(60)
+    for (const user of users) await edit(user, 5)
+    await wait(90)
+    expect(messages).toEqual([])
+    await edit('user6', 30)
+    expect(withSeverity(messages, 'critical').map(authorsIn)).toEqual([['user6']])
+  },
+)
 
 it('announces further changes after a rule has measured a rate for a while', async () => {
   const { history, edit, wait, authors } = await watching(counting, { groupIntervalMs: 10_000 })
@@ -117,4 +121,20 @@ it('tells a new channel of the last changes at once, and does not count those th
   }
   expect(messages.map(authorsIn)).toEqual([['user6']])
   expect(messages[0].title).toContain('20')
+})
+
+it.each([
+  ['a second threshold and one object', twoThresholds, each.measure.by, () => 'prices', 1],
+  ['a second threshold and several objects', twoThresholds, each.measure.by, (user) => user, 0],
+  ['only a high threshold', twoThresholds.slice(1), each.measure.by, () => 'prices', 1],
+  ['a limit on the size of a transaction', twoThresholds.slice(1), ['revision'], () => 'prices', 0],
+])('fires and previews a rule by revision with %s', async (_, thresholds, by, nameOf, count) => {
+  const rule = { ...each, measure: { ...each.measure, by }, thresholds }
+  const { history, edit } = await watching(rule)
+  const { reader, cluster, nowMs: fromMs } = history
+  for (const user of users) await edit(user, 10, { name: nameOf(user) })
+  const range = { fromMs, toMs: history.nowMs, intervalMs: 5_000 }
+  const { firings } = await backtest({ reader, cluster, rule, ...range, thresholds: [], elapsedMs: () => 0 })
+  for (const alerts of [await history.fired(), firings])
+    expect(alerts.filter(({ severity }) => severity === 'critical')).toHaveLength(count)
 })
