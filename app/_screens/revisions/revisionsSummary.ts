@@ -38,6 +38,8 @@ const completeShare = 0.95
 /** The first writes of a recording would give an absurd rate. */
 export const minCountedMs = 10_000
 
+const estimatedNote = 'Writes made while etcdscope was not watching have estimated times, and can appear at its return.'
+
 /** Summarizes the write rate, the share of configuration changes and the hot loops. */
 export function revisionsSummary(input: {
   readonly changes: SeriesResponse | undefined
@@ -58,6 +60,8 @@ export function revisionsSummary(input: {
   const isPartial = recordedMs < spanMs * completeShare
   if (total === 0 && recordedMs === 0) return { sentence: 'This range was not recorded', reasons: '' }
   const period = isPartial ? `the recorded ${formatRoundedDuration(recordedMs)}` : 'this range'
+  if (total === 0 && changes.hasEstimatedPause)
+    return { sentence: `No write is dated in ${period}`, reasons: estimatedNote }
   if (total === 0) return { sentence: `Nothing was written in ${period}`, reasons: '' }
   const countedMs = Math.max(minCountedMs, recordedMs)
   const seconds = countedMs / 1000
@@ -70,8 +74,9 @@ export function revisionsSummary(input: {
       ? 'No loop rewrites an object without changing it.'
       : `${plural(loops.length, 'hot loop')} ${loops.length === 1 ? 'rewrites an object' : 'rewrite objects'} without a meaningful change, ${formatShare(loopShare)} of all bytes.`
   const limit = keptMs < spanMs ? ` Loops are known only for the last ${formatSpan(keptMs)} of the range.` : ''
+  const caveat = changes.hasEstimatedPause ? `${estimatedNote} ` : ''
   return {
     sentence: `${formatRate(total / seconds, 'changes')}, ${formatMetric(totalBytes / seconds, 'bytes/s')} on average in ${period}`,
-    reasons: `${formatShare(configuration / total)} change configuration.${input.loops && keptMs > 0 ? ` ${loopText}${limit}` : ''}`,
+    reasons: `${caveat}${formatShare(configuration / total)} change configuration.${input.loops && keptMs > 0 ? ` ${loopText}${limit}` : ''}`,
   }
 }

@@ -30,6 +30,13 @@ export const seriesResponse = z.object({
     .number()
     .optional()
     .describe('Only for counts of writes: how much of the buckets was recorded. Divide by it to get a mean rate.'),
+  hasEstimatedPause: z
+    .boolean()
+    .optional()
+    .describe(
+      'Only for counts of writes: set if one of the three longest pauses ends with a change whose time is estimated. ' +
+        'Writes that were made in that pause may be counted at another time.',
+    ),
   thinned: thinned
     .optional()
     .describe(

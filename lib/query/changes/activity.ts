@@ -7,6 +7,7 @@ import { derivedFromMs, prunedSince } from '../common/pruned'
 import { snapshotOf } from '../common/recordedSnapshot'
 import { clusterOf, type Scope } from '../common/scope'
 import { bucketsOf, type TimeGrid, timeGrid } from '../common/timeGrid'
+import { hasEstimatedPause } from './estimatedPause'
 import { withPrunedKeys } from './withPrunedKeys'
 
 const defaultBucketCount = 120
@@ -50,7 +51,10 @@ export function countedRange(cluster: ClusterRow, { fromMs, toMs }: TimeSpan): T
  * changes is 0 if it was recorded and null if it was not.
  */
 export async function activity(scope: Scope, input: InputOf<'activity'>): Promise<ResponseOf<'activity'>> {
-  return activityOf(scope, await clusterOf(scope, input.cluster), input)
+  const cluster = await clusterOf(scope, input.cluster)
+  const counts = await activityOf(scope, cluster, input)
+  const isEstimated = await hasEstimatedPause(scope.reader, cluster, counts, parseRange(input, scope.nowMs).fromMs)
+  return { ...counts, ...(isEstimated && { hasEstimatedPause: true }) }
 }
 
 export async function activityOf(
