@@ -12,7 +12,7 @@ import { Pager, usePage } from '@/app/_ui/Pager'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState, StaleNote, UnknownState } from '@/app/_ui/States'
 import type { WorkloadsResponse } from '@/lib/contract'
-import { workloadHref } from '@/lib/contract/plain'
+import { screenHref, workloadHref } from '@/lib/contract/plain'
 import { unsearchedNote } from '@/lib/format/clusterStatus'
 import { NotCovered } from './NotCovered'
 import { formatListCount, groupTitles, type ListRow, prepareListRows, rowRank } from './prepareList'
@@ -57,6 +57,12 @@ export function WorkloadsPanel({ cluster, query, listKey, onClear }: WorkloadsPa
           <>
             <span>{formatListCount(data)} listed</span>
             {data.unsearched !== undefined && <span>{unsearchedNote(data.unsearched)}</span>}
+            <span>
+              Findings do not include{' '}
+              <a className="link" href={screenHref(cluster, 'workloads/configuration', {}, shared)}>
+                stale config
+              </a>
+            </span>
             <Pager id="workloads" total={data.total} />
             {query.isError && <StaleNote>Outdated: the refresh failed</StaleNote>}
           </>
