@@ -206,15 +206,10 @@ export interface StoreWriter
   ): Promise<void>
 
   /**
-   * The live (not deleted) keys in [fromKey, toKey), in key order. A resync compares them with the keys that it reads
-   * from the cluster. An empty `toKey` means no upper bound.
+   * The live (not deleted) keys of each span, in key order. A resync compares them with the keys that it reads from
+   * the cluster. Small spans share one round trip.
    */
-  liveKeys(
-    cluster: ClusterRef,
-    epoch: number,
-    fromKey: Uint8Array,
-    toKey: Uint8Array,
-  ): Promise<{ key: Uint8Array; modRevision: bigint; createRevision: bigint; version: bigint }[]>
+  liveKeys(cluster: ClusterRef, epoch: number, spans: readonly KeySpan[]): Promise<LiveKey[][]>
   /** For each key, the nearest other stored keys that have the prefix. Deleted keys count too. */
   keysAround(cluster: ClusterRef, wanted: readonly { key: Uint8Array; prefix: Uint8Array }[]): Promise<Uint8Array[][]>
   /**
@@ -499,3 +494,16 @@ export interface StoreReader
 
 /** The reader without `engine` and `onCommit`, which leaves only methods that return promises. */
 export type AsyncReader = Omit<StoreReader, 'engine' | 'onCommit'>
+
+/** The keys in [fromKey, toKey). An empty `toKey` means no upper bound. */
+export interface KeySpan {
+  readonly fromKey: Uint8Array
+  readonly toKey: Uint8Array
+}
+
+export interface LiveKey {
+  readonly key: Uint8Array
+  readonly modRevision: bigint
+  readonly createRevision: bigint
+  readonly version: bigint
+}

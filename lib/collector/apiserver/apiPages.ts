@@ -6,16 +6,22 @@ import {
   type ReadContext,
   ResourceError,
 } from '../../apiserver'
+import type { KeySpan } from '../../store'
 import type { ResyncPage } from '../ingest/storePage'
+
+export interface ResourcePage extends Pick<ResyncPage, 'kvs'> {
+  readonly fromKey: Uint8Array
+  readonly nextKey: Uint8Array
+}
 
 /** Lists a resource at the revision `pinned`, and yields its objects as pages of an etcd keyspace. */
 export async function* apiPages(
   { keyPrefix, resource }: { readonly keyPrefix: string; readonly resource: ApiResource },
   pinned: bigint,
   context: ReadContext,
-): AsyncGenerator<ResyncPage> {
-  const end = prefixEnd(namespacedPrefix(keyPrefix, resource))
-  let fromKey: Uint8Array = Buffer.from(namespacedPrefix(keyPrefix, resource))
+): AsyncGenerator<ResourcePage> {
+  const span = resourceSpan(keyPrefix, resource)
+  let { fromKey } = span
   for await (const page of listResource(resource, pinned, context)) {
     const kvs = page.objects
       .map((object) => ({
@@ -34,13 +40,14 @@ export async function* apiPages(
       throw new ResourceError('server-error', `The apiserver listed ${resource.plural} out of order.`)
     }
     const last = kvs.at(-1)?.key
-    const nextKey = page.next === null || last === undefined ? end : Buffer.concat([last, Buffer.of(0)])
+    const nextKey = page.next === null || last === undefined ? span.toKey : Buffer.concat([last, Buffer.of(0)])
     yield { kvs, fromKey, nextKey }
     fromKey = nextKey
   }
 }
 
-/** Returns the first key after all keys with this prefix. The prefix must end in a slash. */
-export function prefixEnd(prefix: string): Buffer {
-  return Buffer.from(`${prefix.slice(0, -1)}0`)
+/** Returns the span of a resource's keys. Its prefix ends in a slash, and `0` is the next character. */
+export function resourceSpan(keyPrefix: string, resource: ApiResource): KeySpan {
+  const prefix = namespacedPrefix(keyPrefix, resource)
+  return { fromKey: Buffer.from(prefix), toKey: Buffer.from(`${prefix.slice(0, -1)}0`) }
 }

@@ -15,7 +15,8 @@ import { provisionalResources } from '../../workloads/provisional'
 import type { ResyncPage } from '../ingest/storePage'
 import type { KeyspaceSnapshot } from '../recording/recordSource'
 import { type ApiInventory, findUnreadable } from './apiInventory'
-import { apiPages } from './apiPages'
+import { apiPages, type ResourcePage } from './apiPages'
+import { joinSmallPages } from './joinSmallPages'
 import { ResourcePositions } from './resourcePositions'
 import { prefixOf } from './resourceScope'
 import type { SourceContext } from './sourceContext'
@@ -48,24 +49,24 @@ export async function initialSnapshot(
     .sort((a, b) => turnOf(a.resource) - turnOf(b.resource) || Buffer.compare(a.firstKey, b.firstKey))
   type Range = (typeof ranges)[number]
   const listed = new Set<string>()
+  let current = ranges[0]
 
   async function* pages(): AsyncGenerator<ResyncPage> {
     const { signal, abort } = linkedAbort(context.signal)
     try {
-      yield* pagesUntil(signal)
+      yield* joinSmallPages(pagesUntil(signal), () => current !== undefined && turnOf(current.resource) === 0)
     } finally {
       // Ends the lists that were started ahead.
       abort()
     }
   }
 
-  async function* pagesUntil(signal: AbortSignal): AsyncGenerator<ResyncPage> {
+  async function* pagesUntil(signal: AbortSignal): AsyncGenerator<ResourcePage> {
     const stalledGroups = new Set<string>()
     const read = (range: Range, firstPageObjects?: number) =>
       apiPages(range, start.revision, { ...context, signal, compareWith: head.read, firstPageObjects })
     const failedAhead = new Set<Range>()
-    let current = ranges[0]
-    async function* list(range: Range): AsyncGenerator<ResyncPage> {
+    async function* list(range: Range): AsyncGenerator<ResourcePage> {
       if (stalledGroups.has(range.resource.group)) return
       try {
         yield* read(range, aheadObjects)

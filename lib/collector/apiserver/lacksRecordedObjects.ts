@@ -1,9 +1,9 @@
-import { isAboutResource, keyTail, listResource, namespacedPrefix, type ReadContext } from '../../apiserver'
+import { isAboutResource, keyTail, listResource, type ReadContext } from '../../apiserver'
 import { AppError } from '../../core/errors'
 import { minBigInt } from '../../core/int64'
 import type { Cursor } from '../../store'
 import type { ApiInventory } from './apiInventory'
-import { prefixEnd } from './apiPages'
+import { resourceSpan } from './apiPages'
 import { prefixOf } from './resourceScope'
 import type { SourceContext } from './sourceContext'
 
@@ -24,8 +24,7 @@ export async function lacksRecordedObjects(
   let hasCompared = false
   for (const resource of served.values()) {
     const keyPrefix = prefixOf(settings, resource)
-    const start = namespacedPrefix(keyPrefix, resource)
-    const live = await writer.liveKeys(cluster, epoch, Buffer.from(start), prefixEnd(start))
+    const [live = []] = await writer.liveKeys(cluster, epoch, [resourceSpan(keyPrefix, resource)])
     if (live.length === 0) continue
     const recorded = new Map(live.map(({ key, modRevision }) => [Buffer.from(key).toString('utf8'), modRevision]))
     async function hasRecordedAt(pinned: bigint): Promise<boolean> {

@@ -2,7 +2,6 @@ import {
   type ApiResource,
   definitionsName,
   HeadReader,
-  namespacedPrefix,
   ObjectStream,
   type Position,
   RestoredError,
@@ -10,17 +9,20 @@ import {
   watchCluster,
 } from '../../apiserver'
 import { scopeFilter } from '../../kubernetes'
-import type { Cursor } from '../../store'
+import type { Cursor, LiveKey } from '../../store'
 import type { SessionItem } from '../recording/recorder'
 import { revisionBump } from '../recording/revisionBump'
 import { type ApiInventory, discoverServed, type Served } from './apiInventory'
-import { prefixEnd } from './apiPages'
+import { resourceSpan } from './apiPages'
 import { createCursorSaver } from './cursorSaver'
 import { ResourcePositions } from './resourcePositions'
 import { groupOf, prefixOf, resourceNamed } from './resourceScope'
 import { sessionItems } from './sessionItems'
 import type { SourceContext } from './sourceContext'
 import { verifyHistory } from './verifyHistory'
+
+/** The keys of this many resources are read together. More would raise the peak memory for a large cluster. */
+const resourcesPerRead = 16
 
 /** Watches all served resources, each from its saved position. */
 export async function* watchSession(
@@ -36,15 +38,24 @@ export async function* watchSession(
   const isRecorded = scopeFilter(settings.scope ?? null, settings.kubernetesPrefixes)
 
   /** Creates the stream of a resource at its saved frontier. Without one, the stream starts with a list. */
-  async function streamOf(resource: ApiResource, absent: Position): Promise<ObjectStream> {
+  function streamOf(resource: ApiResource, live: readonly LiveKey[], absent: Position): ObjectStream {
     const name = resourceName(resource)
     const keyPrefix = prefixOf(settings, resource)
-    const start = namespacedPrefix(keyPrefix, resource)
-    const live = await writer.liveKeys(cluster, cursor.epoch, Buffer.from(start), prefixEnd(start))
     const known = live.map((own) => [Buffer.from(own.key).toString('utf8').slice(keyPrefix.length), own] as const)
     const stream = new ObjectStream(resource, keyPrefix, positions.frontierOf(name), known, isRecorded)
     const since = stream.frontier === 0n ? positions.noteMissing(name, absent) : through
     return Object.assign(stream, { missingAfter: since.revision, knownAtMs: since.atMs })
+  }
+
+  async function createStreams(resources: readonly ApiResource[], absent: Position): Promise<ObjectStream[]> {
+    const created: ObjectStream[] = []
+    for (let from = 0; from < resources.length; from += resourcesPerRead) {
+      const batch = resources.slice(from, from + resourcesPerRead)
+      const spans = batch.map((resource) => resourceSpan(prefixOf(settings, resource), resource))
+      const live = await writer.liveKeys(cluster, cursor.epoch, spans)
+      created.push(...batch.map((resource, at) => streamOf(resource, live[at] ?? [], absent)))
+    }
+    return created
   }
 
   /** The recorded resources of the groups that fail discovery. Their watches resume when discovery recovers. */
@@ -54,18 +65,19 @@ export async function* watchSession(
     watched: ReadonlyMap<string, ObjectStream>,
     absent: Position,
   ) {
-    const added: ObjectStream[] = []
+    const unwatched: ApiResource[] = []
     for (const [name, resource] of served) {
       watched.get(name)?.updateResource(resource)
-      if (!watched.has(name)) added.push(await streamOf(resource, absent))
+      if (!watched.has(name)) unwatched.push(resource)
     }
+    const added = await createStreams(unwatched, absent)
     const definitions = [...watched.values(), ...added].find(
       ({ resource }) => resourceName(resource) === definitionsName,
     )
     const unserved = new Map<string, ObjectStream>()
     for (const name of parked) {
       if (!served.has(name) && !unknownGroups.has(groupOf(name)))
-        unserved.set(name, await streamOf(resourceNamed(name), absent))
+        for (const stream of await createStreams([resourceNamed(name)], absent)) unserved.set(name, stream)
     }
     const knowsDefinitions =
       definitions !== undefined && definitions.frontier > 0n && failures.get(definitionsName) === undefined

@@ -1,7 +1,7 @@
 import type { Describer } from '../../applications'
 import { byteText } from '../../core/text/byteText'
 import type { KeyEvent } from '../../etcd'
-import type { ChangeInput, ClusterRef, Ownership, StoreWriter } from '../../store'
+import type { ChangeInput, ClusterRef, KeySpan, LiveKey, Ownership, StoreWriter } from '../../store'
 import type { Deriver } from '../../workloads/deriver'
 import { contradictionInSnapshot } from '../recording/contradictions'
 import { changeOf } from '../recording/describeEvents'
@@ -14,6 +14,8 @@ export interface ResyncPage {
   readonly kvs: readonly KeyEvent[]
   /** The start of the page, if it does not follow the previous page directly. The keys in between were not read. */
   readonly fromKey?: Uint8Array
+  /** Further spans that this page covers completely, if it was joined from several pages. */
+  readonly earlierSpans?: readonly KeySpan[]
   /** The number of keys from the start of this page on, if the source reports it. */
   readonly count?: bigint
   /** Set if the page is read out of turn. A later page has its keys again, so they do not count as progress. */
@@ -49,7 +51,8 @@ const maxPreviousOfDeleted = 200
 /** Stages a page's differences from the recorded state. Returns the reason if the page contradicts that state. */
 export async function storePage(page: PageToStore, context: PageContext): Promise<string | null> {
   const { writer, cluster, epoch, ownership } = context
-  const known = await writer.liveKeys(cluster, epoch, page.fromKey, page.nextKey ?? EMPTY)
+  const spans = [...(page.earlierSpans ?? []), { fromKey: page.fromKey, toKey: page.nextKey ?? EMPTY }]
+  const known = (await writer.liveKeys(cluster, epoch, spans)).flat()
   const contradiction = await firstContradiction(page, known, context)
   if (contradiction !== null) return contradiction
   for (const changes of slicesOf(await pageChanges(page, known, context), batchLimits)) {
@@ -61,8 +64,6 @@ export async function storePage(page: PageToStore, context: PageContext): Promis
   }
   return null
 }
-
-type LiveKey = Awaited<ReturnType<StoreWriter['liveKeys']>>[number]
 
 async function firstContradiction(
   { kvs, recordedThrough: revision }: PageToStore,

@@ -1,5 +1,5 @@
 import type { KeyEvent } from '../../etcd'
-import type { LastChange, StoreWriter } from '../../store'
+import type { LastChange, LiveKey } from '../../store'
 
 /**
  * Detects that a cluster's history differs from the recorded one. That happens if the cluster was restored from a
@@ -43,8 +43,6 @@ export interface HistoryMismatch {
    */
   readonly ifRecordedAt: bigint | null
 }
-
-type LiveKey = Awaited<ReturnType<StoreWriter['liveKeys']>>[number]
 
 /**
  * Compares a key that was read at a later revision with its recorded state. `known` is undefined if the key is not live

@@ -298,8 +298,8 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
         ownership,
         end,
       ),
-    liveKeys: async (cluster, epoch, fromKey, toKey) =>
-      liveKeys(statements, cluster.id, epochs.current(cluster.id, epoch).id, fromKey, toKey),
+    liveKeys: async (cluster, epoch, spans) =>
+      liveKeys(statements, cluster.id, epochs.current(cluster.id, epoch).id, spans),
     keysAround: async (cluster, wanted) => keysAround(statements, cluster.id, wanted),
     lastChanged: async (cluster, epoch, through, count) =>
       lastChanged({ statements, values }, epochs.current(cluster.id, epoch), through, count),

@@ -54,7 +54,9 @@ describe('keys that exceed the size of an index entry', () => {
       const page = await reader.keysAt(cluster, 1, last, everyKey, { limit: 2, afterKey })
       expect(names(page)).toEqual(sorted.slice(at + 1, at + 3).map(nameOf))
     }
-    expect(names(await writer.liveKeys(cluster, 1, noEnd, noEnd))).toEqual(sorted.map(nameOf))
+    expect(names((await writer.liveKeys(cluster, 1, [{ fromKey: noEnd, toKey: noEnd }]))[0])).toEqual(
+      sorted.map(nameOf),
+    )
   })
 
   it('uses them as range bounds, in filters and in comparisons', async () => {
@@ -85,7 +87,7 @@ describe('keys that exceed the size of an index entry', () => {
     await append(many.map((key, at) => change({ revision: BigInt(at + 1), key })))
     const expected = many.map(nameOf)
     expect(names(await reader.keysAt(cluster, 1, 4_500n, everyKey, { limit: 5_000, afterKey: null }))).toEqual(expected)
-    expect(names(await writer.liveKeys(cluster, 1, noEnd, noEnd))).toEqual(expected)
+    expect(names((await writer.liveKeys(cluster, 1, [{ fromKey: noEnd, toKey: noEnd }]))[0])).toEqual(expected)
   })
 
   it('finds them by a text near their end', async () => {

@@ -137,7 +137,9 @@ describe('resync', () => {
     const record = await beforeTheGap()
     const { writer, cluster } = record
     const live = async (from: Uint8Array, to: Uint8Array) =>
-      (await writer.liveKeys(cluster, 1, from, to)).map((one) => `${text(one.key)}@${one.modRevision}`)
+      (await writer.liveKeys(cluster, 1, [{ fromKey: from, toKey: to }]))[0].map(
+        (one) => `${text(one.key)}@${one.modRevision}`,
+      )
     expect(await live(noEnd, noEnd)).toEqual(['a@2', 'b@3'])
     await resync(record, [staged(20n, 'a'), removed(30n, 'b'), staged(21n, 'new')])
     expect(await live(noEnd, noEnd)).toEqual(['a@20', 'new@21'])

@@ -1,6 +1,6 @@
 import { minBigInt } from '@/lib/core/int64'
 import { OP_DELETE } from '../../../codes'
-import type { KeyVersion, LastChange, StoreWriter } from '../../../store'
+import type { KeySpan, KeyVersion, LastChange, LiveKey } from '../../../store'
 import { blob, flag, int, int64, lazy, ofTable, type RowOf } from '../../engine/columns'
 import type { Dialect } from '../../engine/dialect'
 import type { Statements } from '../../engine/statements'
@@ -10,36 +10,42 @@ import type { Keyed, KeyWriter } from '../keys'
 
 /** The collector's reads of the newest state of keys. Only `lastChanged` ignores the rows of an unfinished resync. */
 
-type LiveKey = Awaited<ReturnType<StoreWriter['liveKeys']>>[number]
-
 /** Joins the newest change `c` of the key `k`. Binds the epoch ID twice. */
 const newestChange = (dialect: Dialect) => `c.key_id = k.id AND c.epoch_id = ? AND c.revision =
   (SELECT max(revision) FROM change ${dialect.indexedBy('change_key')} WHERE key_id = k.id AND epoch_id = ?)`
+
+/** Several spans are read in smaller pages, so that one round does not block the thread for long. */
+const keysPerSharedPage = 500
 
 export async function liveKeys(
   statements: Statements,
   clusterId: number,
   epochId: number,
-  fromKey: Uint8Array,
-  toKey: Uint8Array,
-): Promise<LiveKey[]> {
+  spans: readonly KeySpan[],
+): Promise<LiveKey[][]> {
   const { dialect } = statements
   const state = ofTable('c', { modRevision: int64('c.revision'), createRevision: int64, version: int64 })
   const columns = { key: blob('k.key'), isLive: flag(`c.op <> ${OP_DELETE}`), state: lazy(state) }
-  const live: LiveKey[] = []
-  for (let from = fromKey; ; ) {
-    const { sql, values } = keysWithin(statements, clusterId, from, toKey)
-    const rows = statements
-      .select(columns)
-      .from(`(SELECT id, key FROM key WHERE ${sql} ${dialect.firstKeys(keysPerPage)}) AS k
+  const readers = spans.map(({ fromKey, toKey }) => ({ fromKey, toKey, live: [] as LiveKey[] }))
+  for (let open = readers; open.length > 0; ) {
+    const limit = open.length === 1 ? keysPerPage : keysPerSharedPage
+    const pages = statements.each(open, ({ fromKey, toKey }) => {
+      const { sql, values } = keysWithin(statements, clusterId, fromKey, toKey)
+      const select = statements
+        .select(columns)
+        .from(`(SELECT id, key FROM key WHERE ${sql} ${dialect.firstKeys(limit)}) AS k
         ${dialect.leftLookupJoin('change', 'c', newestChange(dialect))} ORDER BY k.key`)
-      .all(...values, epochId, epochId)
-    for (const { key, isLive, state } of rows) if (isLive) live.push({ key, ...state() })
-    const last = rows.at(-1)
-    if (last === undefined || rows.length < keysPerPage) return live
-    from = justAfter(last.key)
-    await new Promise(setImmediate)
+      return [select, ...values, epochId, epochId]
+    })
+    open = open.flatMap(({ toKey, live }, at) => {
+      const rows = pages[at] ?? []
+      for (const { key, isLive, state } of rows) if (isLive) live.push({ key, ...state() })
+      const last = rows.at(-1)
+      return last === undefined || rows.length < limit ? [] : [{ fromKey: justAfter(last.key), toKey, live }]
+    })
+    if (open.length > 0) await new Promise(setImmediate)
   }
+  return readers.map(({ live }) => live)
 }
 
 const maxScannedChanges = 500

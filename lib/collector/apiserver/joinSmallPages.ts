@@ -1,0 +1,38 @@
+import type { KeyEvent } from '../../etcd'
+import type { KeySpan } from '../../store'
+import type { ResyncPage } from '../ingest/storePage'
+import type { ResourcePage } from './apiPages'
+
+/** A page that reaches one of these limits is passed on. */
+const joinLimits = { objects: 200, bytes: 512 * 1024, spans: 32 }
+
+/**
+ * Most resources have few objects or none, and storing a page takes about ten round trips to PostgreSQL. A joined page
+ * lists the spans of its parts, because the keys between them were not read and must not count as deleted.
+ */
+export async function* joinSmallPages(
+  pages: AsyncIterable<ResourcePage>,
+  isUrgent: () => boolean,
+): AsyncGenerator<ResyncPage> {
+  const parts: ResourcePage[] = []
+  for await (const page of pages) {
+    parts.push(page)
+    if (isUrgent() || isFull(parts)) yield* joined(parts.splice(0))
+  }
+  yield* joined(parts)
+}
+
+const objectsOf = (parts: readonly ResourcePage[]): KeyEvent[] => parts.flatMap(({ kvs }) => kvs)
+
+function isFull(parts: readonly ResourcePage[]): boolean {
+  const objects = objectsOf(parts)
+  const bytes = objects.reduce((sum, { value }) => sum + value.length, 0)
+  return parts.length >= joinLimits.spans || objects.length >= joinLimits.objects || bytes >= joinLimits.bytes
+}
+
+function joined(parts: readonly ResourcePage[]): ResyncPage[] {
+  const last = parts.at(-1)
+  if (last === undefined) return []
+  const earlierSpans = parts.slice(0, -1).map(({ fromKey, nextKey }): KeySpan => ({ fromKey, toKey: nextKey }))
+  return [{ kvs: objectsOf(parts), fromKey: last.fromKey, nextKey: last.nextKey, earlierSpans }]
+}
