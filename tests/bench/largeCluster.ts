@@ -7,6 +7,9 @@ const podsPerApplication = 3
 const applicationsPerNamespace = 20
 /** An application has six objects, and etcd accepts 128 operations and 1.5 MiB in a transaction. */
 const applicationsPerTransaction = 20
+const podsPerNode = 100
+const changedApplications = 300
+const pendingPod = '/registry/pods/team-0/too-large'
 
 type Put = readonly [key: string, value: string | Buffer]
 
@@ -72,4 +75,38 @@ export async function loadLargeCluster(client: Etcd3, podCount: number): Promise
   const applications = Array.from({ length: Math.ceil(podCount / podsPerApplication) }, (_, index) => index)
   while (applications.length > 0) await write(applications.splice(0, applicationsPerTransaction).flatMap(applicationOf))
   await client.kv.compact({ revision, physical: true })
+}
+
+/** Adds Nodes, changes some applications twice, and adds a Pod that no Node has room for. */
+export async function changeLargeCluster(client: Etcd3, pods: number): Promise<void> {
+  const [node] = readRecordedLists()['/api/v1/nodes'].items
+  const nodes = Array.from({ length: pods / podsPerNode }, (_, index) => {
+    const metadata = { ...node.metadata, name: `node-${index}`, uid: `node-${index}`, resourceVersion: undefined }
+    return [`/registry/minions/${metadata.name}`, JSON.stringify({ ...node, kind: 'Node', apiVersion: 'v1', metadata })]
+  })
+  const objects = Array.from({ length: changedApplications }, (_, index) => applicationOf(index)).flat()
+  const annotated = (step: number) =>
+    objects.map(([key, value]) => {
+      const object = JSON.parse(String(value))
+      object.metadata.annotations = { ...object.metadata.annotations, changed: `${Date.now()}-${step}` }
+      return [key, JSON.stringify(object)]
+    })
+  for (const puts of [nodes, annotated(1), annotated(2)]) {
+    while (puts.length > 0) await Promise.all(puts.splice(0, 100).map(([key, value]) => client.put(key).value(value)))
+  }
+  const creationTimestamp = new Date().toISOString()
+  const message = `0/${pods / podsPerNode} nodes are available: ${pods / podsPerNode} Insufficient cpu.`
+  await client.delete().key(pendingPod)
+  await client.put(pendingPod).value(
+    JSON.stringify({
+      kind: 'Pod',
+      apiVersion: 'v1',
+      metadata: { name: 'too-large', namespace: 'team-0', uid: creationTimestamp, creationTimestamp },
+      spec: { containers: [{ name: 'app', image: 'app:1', resources: { requests: { cpu: '1' } } }] },
+      status: {
+        phase: 'Pending',
+        conditions: [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message }],
+      },
+    }),
+  )
 }

@@ -21,53 +21,37 @@ export function processesUnder(pid: number): number[] {
   return [pid, ...children.flatMap(processesUnder)]
 }
 
-export function programOf(pid: number): string {
-  return /(collector|alerts)\.js/.exec(readFileSync(`/proc/${pid}/cmdline`, 'utf8'))?.[1] ?? 'web'
-}
+export const totalPssMiB = (pids: readonly number[]): number => pids.reduce((sum, pid) => sum + pssMiB(pid), 0)
 
-/** Returns the total CPU time of the live threads of the processes. */
-export function cpuSeconds(pids: readonly number[]): number {
-  const threads = pids.flatMap((pid) => readdirSync(`/proc/${pid}/task`).map((id) => `/proc/${pid}/task/${id}`))
-  return (
-    threads.reduce((sum, thread) => sum + Number(readFileSync(`${thread}/schedstat`, 'utf8').split(' ')[0]), 0) / 1e9
+/** Returns the CPU time of the processes, with that of their ended threads and children. Throws if one has exited. */
+export const cpuSeconds = (pids: readonly number[]): number => pids.reduce((sum, pid) => sum + cpuSecondsOf(pid), 0)
+
+function cpuSecondsOf(pid: number): number {
+  const threadNanoseconds = (id: string) =>
+    Number.parseInt(readFileSync(`/proc/${pid}/task/${id}/schedstat`, 'utf8'), 10)
+  const nanoseconds = retryAfterExit(() =>
+    readdirSync(`/proc/${pid}/task`).reduce((sum, id) => sum + threadNanoseconds(id), 0),
   )
+  const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
+  const [user, system, childrenUser, childrenSystem] = stat
+    .slice(stat.lastIndexOf(')'))
+    .split(' ')
+    .slice(12)
+    .map(Number)
+  // `schedstat` is exact, but omits ended threads. `stat` has them, in steps of 10 ms, which are coarse for an idle peer.
+  return Math.max(nanoseconds / 1e9, (user + system) / 100) + (childrenUser + childrenSystem) / 100
 }
 
-/** Samples the resident memory of processes. The returned function stops sampling and returns each peak. */
-export function watchMemory(
-  processes: Readonly<Record<string, () => number | undefined>>,
-): () => Record<string, number> {
-  const peak: Record<string, number> = {}
-  const timer = setInterval(() => {
-    for (const [name, pidOf] of Object.entries(processes)) {
-      const pid = pidOf()
-      if (pid === undefined) continue
-      try {
-        peak[name] = Math.max(peak[name] ?? 0, residentMiB(pid) || 0)
-      } catch {
-        // The process has exited. Its earlier peak is kept.
-      }
-    }
-  }, 100)
-  return () => {
-    clearInterval(timer)
-    return peak
+/** Repeats a read of `/proc`, because a thread or child can exit after it was listed. */
+export function retryAfterExit<T>(read: () => T, attempts = 5): T {
+  try {
+    return read()
+  } catch (error) {
+    if (attempts === 1) throw error
+    return retryAfterExit(read, attempts - 1)
   }
 }
 
-export interface Goal {
-  readonly bound: number
-  readonly sense: 'at least' | 'at most'
-  /** Printed if the goal is missed. It explains the cause and what meeting the goal would cost. */
-  readonly why?: string
-}
-
-/** Prints a result with its goal, and returns whether the goal was met. A miss makes the benchmark exit with 1. */
-export function report(name: string, value: number, unit: string, goal: Goal, detail: string): boolean {
-  const met = goal.sense === 'at least' ? value >= goal.bound : value <= goal.bound
-  const shown = Number.isInteger(value) ? String(value) : value.toFixed(value < 10 ? 2 : 1)
-  console.log(`${met ? 'met ' : 'MISS'}  ${name}: ${shown}${unit} (${goal.sense} ${goal.bound}${unit})  ${detail}`)
-  if (!met && goal.why !== undefined) console.log(`        ${goal.why}`)
-  if (!met) process.exitCode = 1
-  return met
-}
+/** Returns the bytes that a process has written, including those to `/dev/null`. */
+export const writtenBytes = (pid: number): number =>
+  Number(/^wchar: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))?.[1])

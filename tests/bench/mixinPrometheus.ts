@@ -3,14 +3,16 @@ import path from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { freePorts } from '../support/network/freePorts'
 import { startPrometheusProgram } from '../support/prometheus/prometheusPrograms'
+import { untilValue } from '../support/until'
 
 /** The default is the copy of etcd's monitoring mixin in Debian's etcd-server package. */
 const ruleFile = process.env.ETCDSCOPE_TEST_RULE_FILE ?? '/usr/share/doc/etcd-server/op-guide/etcd3_alert.rules.yml.gz'
 
+export const prometheusName = 'Prometheus'
+
 export interface Monitored {
   readonly name: string
   readonly endpoints: readonly string[]
-  readonly tls?: { readonly caFile: string; readonly certFile: string; readonly keyFile: string }
 }
 
 /** Starts a Prometheus that scrapes the clusters and evaluates the mixin, each every 15 seconds. */
@@ -21,11 +23,9 @@ export async function startMixinPrometheus(folder: string, clusters: readonly Mo
   const prometheus = await startPrometheusProgram('prometheus', port, folder, {
     global: { scrape_interval: '15s', evaluation_interval: '15s' },
     rule_files: [rules],
-    scrape_configs: clusters.map(({ name, endpoints, tls }) => ({
+    scrape_configs: clusters.map(({ name, endpoints }) => ({
       // The mixin selects the jobs whose names contain "etcd".
       job_name: `etcd-${name}`,
-      scheme: tls ? 'https' : 'http',
-      tls_config: { ca_file: tls?.caFile, cert_file: tls?.certFile, key_file: tls?.keyFile },
       static_configs: [{ targets: endpoints.map((url) => new URL(url).host) }],
     })),
   })
@@ -33,5 +33,8 @@ export async function startMixinPrometheus(folder: string, clusters: readonly Mo
     const { data } = await (await fetch(`${prometheus.url}/api/v1/query?query=sum(up)`)).json()
     return Number(data.result[0]?.value[1] ?? 0)
   }
-  return { ...prometheus, targetsUp }
+  const targets = clusters.flatMap(({ endpoints }) => endpoints).length
+  /** A Prometheus that scrapes nothing would look cheap. */
+  const requireScrapes = () => untilValue(`Prometheus to scrape ${targets} members`, targetsUp, (up) => up === targets)
+  return { ...prometheus, requireScrapes }
 }

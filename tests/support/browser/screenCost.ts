@@ -65,19 +65,13 @@ export async function firstViewOf(page: Page, url: string, { drawn }: MainScreen
 
 /** Runs in the browser. Resolves with the page's time at the first frame that has the element. */
 const whenDrawn = (selector: string) =>
-  new Promise<number>((resolve) => {
+  new Promise<number>((resolve, reject) => {
+    setTimeout(() => reject(new Error(`${location.href} did not draw ${selector}`)), 60_000)
     const check = () => (document.querySelector(selector) ? resolve(performance.now()) : requestAnimationFrame(check))
     check()
   })
 
-/** Returns the milliseconds from the start of a page load until its main panel is drawn. */
-export async function loadMs(page: Page, url: string, { drawn }: MainScreen): Promise<number> {
-  await page.goto('about:blank')
-  await page.goto(url, { waitUntil: 'commit' })
-  return page.evaluate(whenDrawn, drawn)
-}
-
-/** Like `loadMs`, for a click in an open tab. The pointer does not rest on the link first. */
+/** Returns the milliseconds from a click until the main panel is drawn. The pointer does not rest on the link first. */
 export async function clickMs(page: Page, url: string, { drawn }: MainScreen): Promise<number> {
   const startMs = await page.evaluate((href) => {
     const link = document.body.appendChild(Object.assign(document.createElement('a'), { href }))

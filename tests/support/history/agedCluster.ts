@@ -21,7 +21,6 @@ export interface WrittenBatch {
   readonly auditEvents: readonly ReturnType<typeof eventOf>[]
 }
 
-const tickMs = 10 * minuteMs
 /** The demo's episodes happen this many times less often. */
 const slowdown = 15
 
@@ -90,8 +89,11 @@ function createCluster(fromMs: number) {
   }
 }
 
-/** A day has 120 Jobs, 16 builds, 8 releases and 30 other edits. Every 30 days, a release is stuck for an hour. */
-export function* smallCluster(fromMs: number, toMs: number): Generator<WrittenBatch> {
+/**
+ * A day has 120 Jobs, 16 builds, 8 releases and 30 other edits. Every 30 days, a release is stuck for an hour.
+ * The cluster acts once per tick, so a longer `tickMs` gives fewer of each.
+ */
+export function* smallCluster(fromMs: number, toMs: number, tickMs = 10 * minuteMs): Generator<WrittenBatch> {
   const { world, clock, schedule, repeat, step, read, take } = createCluster(fromMs)
   repeat(0, 15 * minuteMs, () => nodes(world))
   repeat(0, 65 * minuteMs, () => autoscalers(world))
@@ -104,49 +106,12 @@ export function* smallCluster(fromMs: number, toMs: number): Generator<WrittenBa
       step()
       idle = world.objects.takeChanged('Pod').length > 0 ? 0 : idle + 1
     }
-    for (const minutes of [4, 7, 9]) {
-      clock.atMs = startMs + minutes * minuteMs
-      read()
+    for (let offsetMs = 0; offsetMs < tickMs; offsetMs += 10 * minuteMs) {
+      for (const minutes of [4, 7, 9]) {
+        clock.atMs = startMs + offsetMs + minutes * minuteMs
+        read()
+      }
     }
     yield take()
-  }
-}
-
-/** 100 nodes at their real rate, with about 6,000 Pods a day, two commits a second and one audit batch a second. */
-export function* hundredNodes(fromMs: number, toMs: number): Generator<WrittenBatch> {
-  const { world, clock, repeat, step, read, take } = createCluster(fromMs)
-  const { objects } = world
-  const [[node], [cron]] = [objects.list('Node'), objects.list('CronJob')]
-  const kubelet = { manager: 'kubelet' }
-  for (let at = 5; at < 100; at++) {
-    const { spec, status } = structuredClone(node)
-    objects.create('Node', { metadata: { name: `worker-${at}` }, spec, status }, kubelet)
-  }
-  for (let at = 0; at < 4; at++) {
-    const spec = { ...structuredClone(cron.spec), schedule: '* * * * *' }
-    const metadata = { name: `task-${at}`, namespace: 'data' }
-    objects.create('CronJob', { metadata, spec, status: {} }, { manager: 'helm' })
-  }
-  nodes(world)
-  // The demo renews a Lease every 30 seconds. With these renewals, the rate is that of a kubelet.
-  for (const [at, { metadata }] of objects.list('Lease').entries()) {
-    repeat(at * 140, 14_000, () =>
-      objects.update<'Lease'>(objects.get('Lease', metadata.namespace, metadata.name), kubelet, (draft) => {
-        draft.spec.renewTime = objects.microTime()
-      }),
-    )
-  }
-  const half = (atMs: number) => {
-    clock.atMs = Math.max(clock.atMs, atMs)
-    step()
-    nodes(world)
-    autoscalers(world)
-    read()
-    return take()
-  }
-  for (let atMs = fromMs; atMs < toMs; atMs += 1_000) {
-    const [first, second] = [half(atMs), half(atMs + 500)]
-    yield { ...first, auditEvents: [] }
-    yield { ...second, auditEvents: [...first.auditEvents, ...second.auditEvents] }
   }
 }

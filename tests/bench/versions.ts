@@ -1,26 +1,14 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { type Product, startProduct } from '../../support/product/product'
-import { until } from '../../support/until'
+import { type Product, startProduct } from '../support/product/product'
 
-const projectDir = path.resolve(import.meta.dirname, '../../..')
+const projectDir = path.resolve(import.meta.dirname, '../..')
 
 export interface Version {
   readonly name: string
   /** Starts this version with a new database, unless `env` names one. */
   start(env: Record<string, string>): Promise<Product>
-}
-
-export interface Figure {
-  readonly name: string
-  /** The values of all rounds, with one list for each version. */
-  readonly rounds: readonly (readonly number[])[]
-  /** These two targets apply only if the checkout runs alone, because a second version shares its cores and memory. */
-  readonly atMost?: number
-  readonly atLeast?: number
-  /** The target for the checkout's value divided by that of the commit in the same round. */
-  readonly ratioAtMost?: number
 }
 
 export const thisCheckout: Version = { name: 'checkout', start: (env) => startProduct(env) }
@@ -57,21 +45,3 @@ export async function together<S, T>(subjects: readonly S[], rounds: number, mea
 
 /** Selects one value from the results of `together`. */
 export const pick = <T>(results: readonly T[][], value: (result: T) => number) => results.map((all) => all.map(value))
-
-export async function waitUntilStored(product: Product, revision: number): Promise<void> {
-  const isStored = async () => {
-    const { items } = await (await fetch(`${product.address}/api/v1/clusters`)).json()
-    return Number(items[0]?.storedRevision) >= revision
-  }
-  await until(`revision ${revision} to be stored`, isStored, 300_000)
-}
-
-/** Calls `use`, and afterwards runs the cleanups that it registered, in reverse order. */
-export async function withCleanup<T>(use: (defer: (cleanup: () => unknown) => void) => Promise<T>): Promise<T> {
-  const cleanups: (() => unknown)[] = []
-  try {
-    return await use((cleanup) => cleanups.unshift(cleanup))
-  } finally {
-    for (const cleanup of cleanups) await cleanup()
-  }
-}

@@ -1,0 +1,42 @@
+import { copyFile, stat, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import { dayMs, hourMs } from '../../../lib/core/time/lengths'
+import { mainScreens } from '../../support/browser/screenCost'
+import { smallCluster } from '../../support/history/agedCluster'
+import { agedName, writeAgedHistory } from '../../support/history/agedHistory'
+import { openTables } from '../../support/history/databaseTables'
+import { clickFigures, timeFirstClicks } from '../firstClicks'
+import type { Bench, Figures } from '../scenario'
+import { agedDays, rounds } from '../settings'
+import { together } from '../versions'
+
+/** The cluster acts this rarely so that its history is recorded in a few minutes. */
+const tickMs = 2 * hourMs
+const screens = mainScreens({ Deployment: 'Deployment/shop/storefront', CronJob: 'CronJob/data/backup' })
+
+/** Opens the screens over the whole of a long history. The checkout records it, and each version gets a copy. */
+export async function* aged({ versions, folder }: Bench): Figures {
+  const recorded = path.join(folder, 'recorded.db')
+  const toMs = Math.floor(Date.now() / tickMs) * tickMs
+  const fromMs = toMs - agedDays * dayMs
+  await writeAgedHistory(`file:${recorded}`, smallCluster(fromMs, toMs, tickMs), fromMs, toMs)
+  const tables = openTables(recorded)
+  const kept = Number(tables.cell('SELECT count(*) FROM change')).toLocaleString('en')
+  tables.close()
+  const title = `${agedDays} days of history`
+  const megabytes = (await stat(recorded)).size / 1e6
+  if (versions.length === 1)
+    yield { name: `${title}: disk for ${kept} kept changes`, unit: 'MB', rounds: [[megabytes]] }
+
+  const configFile = path.join(folder, 'config.yaml')
+  await writeFile(configFile, 'clusters: []')
+  for (const { name } of versions) await copyFile(recorded, path.join(folder, `${name}.db`))
+  const results = await together(versions, rounds, async ({ name, start }) => {
+    const product = await start({
+      DATABASE_URL: `file:${path.join(folder, `${name}.db`)}`,
+      ETCDSCOPE_CONFIG: configFile,
+    })
+    return timeFirstClicks(`${product.address}/c/${agedName}`, screens, `${agedDays}d`).finally(product.dispose)
+  })
+  yield* clickFigures(title, results)
+}
