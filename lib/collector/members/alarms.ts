@@ -26,12 +26,12 @@ export function alarmsOf(statusErrors: readonly string[]): MemberAlarm[] {
  * raised since the member started, so older alarms may be missing.
  */
 export function scrapedAlarms(series: readonly ScrapedPoint[]): MemberAlarm[] {
-  const raised = series.filter(({ value, labels }) => value > 0 && /^[0-9a-f]{1,16}$/.test(labels.server_id ?? ''))
-  return uniqueAlarms(
-    raised.map(({ labels }) => ({
-      memberId: labels.server_id ?? clusterWideMemberId,
-      type: typeOf(labels.alarm_type),
-    })),
+  return uniqueAlarms(alarmGauges(series).flatMap(({ alarm, value }) => (value > 0 ? alarm : [])))
+}
+
+export function alarmGauges(series: readonly ScrapedPoint[]): { alarm: MemberAlarm; value: number }[] {
+  return series.flatMap(({ labels: { server_id: memberId = '', alarm_type: type }, value }) =>
+    /^[0-9a-f]{1,16}$/.test(memberId) ? { alarm: { memberId, type: typeOf(type) }, value } : [],
   )
 }
 
@@ -63,8 +63,10 @@ export function clusterAlarms(
   return { alarms: alarmsOf(current.flatMap(({ errors }) => errors ?? [])), alarmsKnown: true }
 }
 
+export const alarmKey = ({ memberId, type }: MemberAlarm): string => `${memberId} ${type}`
+
 export function uniqueAlarms(alarms: readonly MemberAlarm[]): MemberAlarm[] {
-  const keyed = new Map(alarms.map((alarm) => [`${alarm.memberId} ${alarm.type}`, alarm]))
+  const keyed = new Map(alarms.map((alarm) => [alarmKey(alarm), alarm]))
   return [...keyed].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, alarm]) => alarm)
 }
 

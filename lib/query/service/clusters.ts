@@ -126,7 +126,7 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
     },
     alarms: lastSnapshot?.alarms ?? [],
     restrictions: lastSnapshot?.restrictions ?? [],
-    alarmsKnown: lastSnapshot?.alarmsKnown ?? true,
+    alarmsKnown: lastSnapshot?.alarmsKnown ?? false,
     foreign: staleness === null ? (lastSnapshot?.foreign ?? []) : [],
     backup: members.length === 0 || !isReadable ? null : await ifAllowed(backupOf(scope.reader, row, scope.nowMs)),
     ...(!isReadable && { historyUnavailable: true }),

@@ -87,12 +87,13 @@ describe('other values of a scrape', () => {
     expect(scrapeOf(family('etcd_server_quota_backend_bytes', one(given))).quotaBytes).toBe(quotaBytes)
   })
 
-  it('reads the active alarms by member', () => {
+  it('reads the alarm gauges by member', () => {
     const alarm = (value: number, server_id: string, alarm_type: string) => one(value, { server_id, alarm_type })
     const raised = [alarm(1, 'a1', 'NOSPACE'), alarm(0, 'b2', 'NOSPACE'), alarm(1, '0', 'CORRUPT')]
-    expect(scrapeOf(family('etcd_debugging_server_alarms', ...raised)).alarms).toEqual([
-      { memberId: '0', type: 'CORRUPT' },
-      { memberId: 'a1', type: 'NOSPACE' },
+    expect(scrapeOf(family('etcd_debugging_server_alarms', ...raised)).alarmReading.gauges).toEqual([
+      { alarm: { memberId: 'a1', type: 'NOSPACE' }, value: 1 },
+      { alarm: { memberId: 'b2', type: 'NOSPACE' }, value: 0 },
+      { alarm: { memberId: '0', type: 'CORRUPT' }, value: 1 },
     ])
   })
 

@@ -1,9 +1,9 @@
 import { clusterWideMemberId } from '../../../contract'
 import type { SampleInput } from '../../../store'
-import { type ClusterAlarms, type NamedAlarm, scrapedAlarms } from '../alarms'
+import type { ClusterAlarms, NamedAlarm } from '../alarms'
 import { agreementOf, type ComparisonResults } from '../consistency/agreement'
-import type { ScrapedPoint } from '../memberTransport'
 import type { KnownMember } from '../polling/knownMembers'
+import type { AlarmState } from './alarmTracker'
 import { gauge } from './scrape'
 
 /** Converts alarms and data consistency to samples, so that rules can query them for any past time. */
@@ -42,15 +42,14 @@ export function clusterSamples(
   return samples
 }
 
-/** Converts the alarms in the members' metrics. An alarm that no member reports is unknown, because a restart forgets it. */
+/** Converts the alarms that the members' metrics have shown. Any other is unknown, and has no sample. */
 export function scrapedAlarmSamples(
   members: readonly Pick<KnownMember, 'id' | 'name'>[],
-  series: readonly ScrapedPoint[],
+  states: readonly AlarmState[],
 ): SampleInput[] {
-  const raised = scrapedAlarms(series)
-  return scrapedAlarms(series.map((point) => ({ ...point, value: 1 }))).map(({ memberId, type }) => {
+  return states.flatMap(({ alarm: { memberId, type }, state }) => {
+    if (state === 'inherited') return []
     const name = members.find(({ id }) => id === memberId)?.name
-    const isRaised = raised.some((one) => one.memberId === memberId && one.type === type)
-    return gauge('etcdscope_alarm', isRaised, { ...(name && { member: name }), member_id: memberId, type })
+    return gauge('etcdscope_alarm', state === 'raised', { ...(name && { member: name }), member_id: memberId, type })
   })
 }

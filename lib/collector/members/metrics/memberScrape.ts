@@ -1,6 +1,7 @@
-import { type MemberAlarm, scrapedAlarms } from '../alarms'
+import { alarmGauges } from '../alarms'
 import type { IndexReading } from '../consistency/revisionCheck'
 import type { ScrapedFamily, ScrapedPoint } from '../memberTransport'
+import type { AlarmReading } from './alarmTracker'
 import { derivedSeries } from './derivedSeries'
 import { namedTotalOf, noNamedMetrics } from './namedMetrics'
 import { type Scrape, type ScrapedSeries, seriesKey, sortedLabels } from './scrape'
@@ -26,7 +27,7 @@ export interface MemberScrape extends Scrape {
   readonly compactRevision: bigint | null
   /** Null if the member has no leader, or has applied nothing since it started. */
   readonly indexReading: IndexReading | null
-  readonly alarms: readonly MemberAlarm[]
+  readonly alarmReading: AlarmReading
   /** The stored labels for each set of parsed labels. The next scrape reuses them, unless a name has changed. */
   readonly relabelled: { readonly names: string; readonly labels: WeakMap<Labels, Labels> }
 }
@@ -91,7 +92,16 @@ export function memberScrape(
     // etcd reports -1 until the first compaction.
     compactRevision: compacted === null ? null : BigInt(Math.max(0, Math.round(compacted))),
     indexReading: indexReadingOf(families),
-    alarms: scrapedAlarms(familyNamed(families, alarmsMetric)?.series ?? []),
+    alarmReading: alarmReadingOf(families),
+  }
+}
+
+function alarmReadingOf(families: readonly ScrapedFamily[]): AlarmReading {
+  const role = singleValue(families, 'etcd_server_is_leader') === 1 ? 'leader' : 'follower'
+  return {
+    gauges: alarmGauges(familyNamed(families, alarmsMetric)?.series ?? []),
+    puts: singleValue(families, 'etcd_mvcc_put_total'),
+    role: singleValue(families, 'etcd_server_has_leader') === 1 ? role : null,
   }
 }
 

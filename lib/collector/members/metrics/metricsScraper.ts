@@ -5,6 +5,7 @@ import { type MemberAlarm, uniqueAlarms } from '../alarms'
 import type { IndexReading } from '../consistency/revisionCheck'
 import type { MemberTransport, ScrapedFamily } from '../memberTransport'
 import { restartWindowMs } from '../polling/degradation'
+import { type AlarmComparison, type AlarmState, AlarmTracker, readingAtStart } from './alarmTracker'
 import { samplesBetween } from './counterRates'
 import { type MemberScrape, memberScrape, type ScrapedMember, scrapedMemberId } from './memberScrape'
 import { noNamedMetrics } from './namedMetrics'
@@ -32,7 +33,7 @@ export class MetricsScraper {
   /** Addresses that serve no metrics with the current configuration, and the reason for each. */
   readonly #misconfigured = new Map<string, string>()
   readonly #quotaBytes = new Map<string, number>()
-  readonly #alarms = new Map<string, readonly MemberAlarm[]>()
+  #alarms: AlarmTracker
   readonly #readings = new Map<string, readonly IndexReading[]>()
   /** When each recent restart was noticed, by member ID. */
   readonly #restartsMs = new Map<string, readonly number[]>()
@@ -44,7 +45,9 @@ export class MetricsScraper {
     metricsUrls: readonly string[],
     nowMs: () => number,
     log: Log,
+    storedAlarms: readonly MemberAlarm[] = [],
   ) {
+    this.#alarms = new AlarmTracker(storedAlarms)
     this.#transport = transport
     this.#metricsUrls = metricsUrls
     this.#nowMs = nowMs
@@ -61,9 +64,13 @@ export class MetricsScraper {
     return [...this.#misconfigured.values()]
   }
 
-  /** The active alarms that the members' metrics report. Alarms from before a member's start are missing. */
+  /** The alarms that the members' metrics have shown, and whose end they have not. Others may be active too. */
   get alarms(): readonly MemberAlarm[] {
-    return uniqueAlarms([...this.#alarms.values()].flat())
+    return uniqueAlarms(this.alarmStates.flatMap(({ alarm, state }) => (state === 'cleared' ? [] : alarm)))
+  }
+
+  get alarmStates(): readonly AlarmState[] {
+    return this.#alarms.states
   }
 
   /** Returns and clears the member's index readings. Returns none until there are enough. */
@@ -95,6 +102,7 @@ export class MetricsScraper {
   /** Drops the state of all members and the compact revision, because a different cluster now responds. */
   forget(): void {
     this.#compactRevision = null
+    this.#alarms = new AlarmTracker([])
     this.#retainOnly([])
   }
 
@@ -108,6 +116,7 @@ export class MetricsScraper {
       this.#metricsUrls.length > 0
         ? this.#metricsUrls.map((url) => ({ url, member: null }))
         : members.flatMap((m) => (m.endpoint === null ? [] : [{ url: m.endpoint, member: m }]))
+    const comparisons: AlarmComparison[] = []
     const results = await Promise.all(
       targets.map(async ({ url, member }) => {
         const families = await this.#scrape(url, signal)
@@ -120,12 +129,14 @@ export class MetricsScraper {
           return []
         }
         this.#logged.delete(`${url}/metrics`)
-        return this.#samplesOf(
-          memberScrape(families, source, names, atMs, named, this.#previous.get(source.id)),
-          source,
-        )
+        const previous = this.#previous.get(source.id) ?? null
+        const scrape = memberScrape(families, source, names, atMs, named, previous ?? undefined)
+        const before = hasRestarted(previous, scrape) ? readingAtStart : (previous?.alarmReading ?? null)
+        comparisons.push({ before, after: scrape.alarmReading })
+        return this.#samplesOf(scrape, source)
       }),
     )
+    this.#alarms.update(comparisons)
     this.#retainOnly(members)
     const addresses = new Set(targets.map(({ url }) => url))
     for (const url of this.#misconfigured.keys()) if (!addresses.has(url)) this.#misconfigured.delete(url)
@@ -148,9 +159,8 @@ export class MetricsScraper {
     if (scrape.overLimit > 0)
       this.#logOnce(member.name, `exceeds the series limit: ${scrape.overLimit} series were dropped`)
     if (scrape.quotaBytes !== null) this.#quotaBytes.set(member.id, scrape.quotaBytes)
-    this.#alarms.set(member.id, scrape.alarms)
     const previous = this.#previous.get(member.id) ?? null
-    if ((scrape.processStart ?? 0) - (previous?.processStart ?? Number.POSITIVE_INFINITY) > startJitterSeconds) {
+    if (hasRestarted(previous, scrape)) {
       this.#restartsMs.set(member.id, [...this.#recentRestartsMs(member.id), scrape.atMs])
     }
     // Readings from before a restart cannot be paired with later ones.
@@ -171,11 +181,14 @@ export class MetricsScraper {
 
   #retainOnly(members: readonly ScrapeTarget[]): void {
     const present = new Set(members.map((m) => m.id))
-    for (const map of [this.#previous, this.#quotaBytes, this.#alarms, this.#readings, this.#restartsMs]) {
+    for (const map of [this.#previous, this.#quotaBytes, this.#readings, this.#restartsMs]) {
       for (const id of map.keys()) if (!present.has(id)) map.delete(id)
     }
   }
 }
+
+const hasRestarted = (previous: MemberScrape | null, scrape: MemberScrape): boolean =>
+  (scrape.processStart ?? 0) - (previous?.processStart ?? Number.POSITIVE_INFINITY) > startJitterSeconds
 
 /** Returns the member on the URL's host, or null unless there is exactly one. */
 function memberAt(url: string, members: readonly ScrapeTarget[]): ScrapeTarget | null {

@@ -70,7 +70,8 @@ export function withScrapedMembers(api: MemberWatch, context: Context): MemberWa
   /** The members' state at the last stored scrape, and the number of rounds since then. */
   let sampled = { state: '', rounds: 0 }
   const taken = { scrape: async (name: string) => scraped.results.find((one) => one.name === name)?.families ?? [] }
-  const scraper = new MetricsScraper(taken, [], () => scraped.atMs, context.log)
+  const storedAlarms = clusterSnapshot.pick({ alarms: true }).safeParse(context.lastSnapshot).data?.alarms
+  const scraper = new MetricsScraper(taken, [], () => scraped.atMs, context.log, storedAlarms)
 
   /** After a failure, the known targets stay in use, because the API server fails whenever etcd does. */
   async function list(): Promise<void> {
@@ -156,6 +157,7 @@ export function withScrapedMembers(api: MemberWatch, context: Context): MemberWa
       isPartial,
       own.members.map(({ id, isLeader, isLearner, healthy }) => [id, isLeader, isLearner, healthy]),
       results.map(alarmSeriesOf),
+      scraper.alarmStates,
     ])
     const isHealthy = own.members.every(({ healthy }) => healthy) && members.all.every((one) => one.slowScrapes === 0)
     const factor = settings.fixedIntervals?.includes('metrics') ? 1 : (context.overload?.intervalFactor() ?? 1)
@@ -173,7 +175,6 @@ export function withScrapedMembers(api: MemberWatch, context: Context): MemberWa
         .filter((one) => one.observed && results.some(({ name, isRefused }) => isRefused && name === one.name))
         .flatMap((one) => gauge('etcdscope_member_connect_error', 1, { ...labelsOf(one), reason: 'refused' })),
       ...memberQuorumSamples(own.members, null, isPartial),
-      ...scrapedAlarmSamples(own.members, results.flatMap(alarmSeriesOf)),
     ]
     for (const timeMs of new Set([...results.map((one) => one.atMs), atMs])) {
       scraped = { atMs: timeMs, results: results.filter((one) => one.atMs === timeMs && one.latencyMs !== null) }
@@ -181,15 +182,17 @@ export function withScrapedMembers(api: MemberWatch, context: Context): MemberWa
         const result = scraped.results.find(({ name }) => name === one.name)
         return { ...one, endpoint: result?.name ?? null, latencyMs: result?.latencyMs ?? null }
       })
+      const metrics = await scraper.scrapeAll(listed, signal, named)
+      const alarms = results.some(({ latencyMs }) => latencyMs !== null) ? scraper.alarmStates : []
       await writer.writeSamples(cluster, timeMs, [
-        ...(timeMs === atMs ? health : []),
+        ...(timeMs === atMs ? [...health, ...scrapedAlarmSamples(own.members, alarms)] : []),
         // One slow response has usually waited for the end of an outage.
         ...listed.flatMap(({ latencyMs, ...one }) =>
           latencyMs === null || one.slowScrapes === 1
             ? []
             : gauge(scrapeDurationMetric, latencyMs / 1000, labelsOf(one)),
         ),
-        ...(await scraper.scrapeAll(listed, signal, named)),
+        ...metrics,
       ])
     }
   }
