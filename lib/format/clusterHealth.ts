@@ -294,15 +294,25 @@ export function defragmentAdvice({ quota: { mostlyFree } }: Cluster): string | n
   return `${caution === null ? '' : `${caution} `}Defragment ${member}: ${formatShare(share)} of its file is free`
 }
 
+/** A member that missed a defragmentation has such a file. It does not grow, so it has no forecast. */
+function isFullOfFreePages({ dbSizeBytes: size, dbSizeInUseBytes: inUse, quotaBytes }: Cluster): boolean {
+  if (!size || inUse === null || !quotaBytes) return false
+  return size / quotaBytes >= limits.quotaShare.warning && 1 - inUse / size > limits.freeShare.warning
+}
+
 export function quotaProblems(cluster: Cluster, nowMs: number): HealthProblem[] {
+  if (cluster.alarms.some(({ type }) => type === 'NOSPACE')) return []
   const forecast = timeToQuota(cluster, nowMs)
   const detail = formatQuotaUsage(cluster)
-  if (forecast === null || forecast.tone === 'neutral' || detail === null) return []
-  if (cluster.alarms.some(({ type }) => type === 'NOSPACE')) return []
-  const { tone, left } = forecast
+  if (detail === null) return []
+  const tone = forecast === null || forecast.tone === 'neutral' ? null : forecast.tone
   // Free pages are filled before a file grows, so the time of the forecast would be too early.
   const advice = defragmentAdvice(cluster)
-  if (advice !== null)
-    return [{ tone, label: 'Database needs defragmenting', detail: advice, predicate: `has a large file (${advice})` }]
+  if (advice !== null && (tone !== null || isFullOfFreePages(cluster))) {
+    const label = `Database of ${cluster.quota.mostlyFree?.member} needs defragmenting`
+    return [{ tone: tone ?? 'warn', label, detail: advice, predicate: `has a large file (${advice})` }]
+  }
+  if (forecast === null || tone === null) return []
+  const { left } = forecast
   return [{ tone, label: `Database full in ${left}`, detail, predicate: `reaches its quota in ${left} (${detail})` }]
 }

@@ -8,6 +8,7 @@ import type { EndReason, EndVerdict } from '../rules/endReasons'
 import { lostAuditOf } from './lostAudit'
 import { type EndingAlert, lostKeysOf } from './lostKeys'
 import { lostRunOf } from './lostRun'
+import { mayHaveUnseenAlarm } from './unseenAlarm'
 
 /** An alert also ends if there is nothing left to measure. This check looks for that in the database. */
 export type EndCheck = (rule: AlertRuleInput, alert: EndingAlert, nowMs: number) => Promise<EndVerdict>
@@ -37,6 +38,7 @@ async function lostSubjectOf(
 
 async function hasLastingFault(scope: Scope, row: ClusterRow, id: string): Promise<boolean> {
   const found = await scope.reader.incident(row, id)
+  if (found !== null && (await mayHaveUnseenAlarm(scope, row, found.record))) return true
   // The critical alert of an open incident ends with the critical part.
   if (found === null || found.record.isOpen) return false
   const status = await presentStatus(scope.reader, row.name, scope.nowMs)

@@ -169,6 +169,31 @@ describe('a notification', () => {
     expect(await endCheckOf(fakeReader(record), record.clusters[0])(churn, ended, nowMs)).toBe(reason ?? null)
   })
 
+  it.each([
+    ['no put follows', { puts: 0 }, 'end-unseen'],
+    ['a put follows', { puts: 4 }, null],
+    ['a write is recorded', { changes: [{}] }, null],
+    ['the alarms can be read', { alarmsKnown: true }, null],
+    ['it had another cause', { kind: 'slow-disk' }, null],
+  ])('says whether an alarm can outlast its incident if %s', async (_, given, reason) => {
+    const { puts = 0, changes = [], alarmsKnown = false, kind = 'quota-exceeded' } = given
+    const record = recordOf({ alarmsKnown })
+    const diagnosis = { causes: [{ kind, members: [], evidence: [] }], faults: [] }
+    const toMs = nowMs - minuteMs
+    const samples = [
+      { atMs: toMs + 10_000, spanMs: 30_000, value: 9 },
+      { atMs: toMs + 40_000, spanMs: 30_000, value: puts },
+    ]
+    const reader = {
+      ...fakeReader(record),
+      incident: async () => ({ record: { id: 'i', fromMs: 0, toMs, isOpen: false, diagnosis } }),
+      samples: async () => [{ metric: 'etcd_mvcc_put_total', samples }],
+      changes: async () => changes,
+    }
+    const ended = { labels: { incident: 'i' }, activeMs: 0, startsMs: 0, endsMs: nowMs }
+    expect(await endCheckOf(reader, record.clusters[0])(churn, ended, nowMs)).toBe(reason)
+  })
+
   it('dates churn by the elections that its rule counts', async () => {
     const ago = (minutes: number) => nowMs - minutes * minuteMs
     expect((await withContext({ activeMs: nowMs })).event).toEqual({ fromMs: ago(31), toMs: null })
@@ -204,6 +229,19 @@ describe('a notification', () => {
     const { surroundings } = await withContext({}, recordOf(), [], { incidents })
     expect(surroundings.includes('Incident: m1 crashed. Check its disk.')).toBe(isQuoted)
     expect(surroundings.includes('The log of m1 shows whether')).toBe(!isQuoted)
+  })
+
+  it.each([
+    [62, 'At 03:00: 3 of 3 members healthy. Database of m1 needs defragmenting.'],
+    [30, 'At 03:00: 3 of 3 members healthy.'],
+  ])('resolves with a mostly free file of %d of 64 MiB that does not grow', async (size, health) => {
+    const members = recordOf().clusters[0].snapshot.document.members.map((member) => ({
+      ...member,
+      dbSizeBytes: (member.name === 'm1' ? size : 4) * mib,
+      dbSizeInUseBytes: 3 * mib,
+    }))
+    const { brief } = await withContext({ firing: false, endsMs: nowMs }, recordOf({ members }))
+    expect(brief.health).toBe(health)
   })
 
   it('states the member count once if one member is down and another is degraded', async () => {
