@@ -484,3 +484,75 @@ it('applies a sample of random undos, which give what the later edits alone woul
   }
   expect(applied).toBeGreaterThan(25)
 })
+
+it('prints no command in an export or a saved manifest that overwrites an edit', async () => {
+  const inPlain = (line: string) => plane.kubectl([...line.split(' '), '-n', 'plain'])
+  await inPlain('create namespace plain')
+  for (const name of ['edited', 'gone']) await inPlain(`create cm ${name} --from-literal=v=good`)
+  const at = await settle()
+  await inPlain('patch cm edited -p {"data":{"v":"bad"}}')
+  await inPlain('delete cm gone')
+  const { err } = await prepare('-n', 'plain', '--at', at)
+  const files = [readFileSync(/Saved (\S+yaml)/.exec(err)[1], 'utf8')]
+  for (const selection of ['--namespace=plain', '--key=/registry/configmaps/plain/edited'])
+    files.push((await runCli(['export', selection, '--at', at], { env: { DATABASE_URL: etcd.databaseUrl } })).out)
+  await inPlain('patch cm edited -p {"data":{"v":"later"}}')
+  for (const file of files) {
+    writeFileSync('FILE', file)
+    for (const command of file.match(/kubectl --context .*? FILE/g) ?? []) await run(command)
+  }
+  expect(await inPlain('get cm edited gone -o jsonpath={..v}')).toBe('later good')
+})
+
+it('replaces an object with its uncommented manifest, but not after a later edit', async () => {
+  await plane.kubectl('create cm filled --from-literal=v=good --from-literal=db=postgres://a:c4n4ry-1@db/a'.split(' '))
+  const at = await settle()
+  async function uncomment() {
+    const { err } = await prepare('cm/default/filled', '--at', at)
+    const [object] = /^# ---\n.*(?=^# end)/ms.exec(readFileSync(/Saved (\S+yaml)/.exec(err)[1], 'utf8'))
+    return object.replace(/^# /gm, '')
+  }
+  await edit('cm/filled', { data: { v: 'bad' } })
+  const outdated = await uncomment()
+  await edit('cm/filled', { data: { v: 'later' } })
+  expect((await plane.tryKubectl(['replace', '-f', '-'], outdated)).err).toContain('Conflict')
+  await plane.kubectl(['replace', '-f', '-'], await uncomment())
+  expect((await read('cm/filled')).data.v).toBe('good')
+})
+
+it('does not give Helm a field that was edited after the preview', async () => {
+  const manifest = JSON.stringify({
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: 'owned' },
+    data: { v: '1', size: '1' },
+  })
+  const upgrade = (text = manifest) =>
+    plane.tryKubectl(['apply', '--server-side', '--field-manager=helm', '-f', '-'], text)
+  await upgrade()
+  const undo = async () => ['cm/default/owned', '--undo', await edit('cm/owned', { data: { v: 'bad' } })]
+  expect((await rollBack(...(await undo()))).exitCodes).toEqual([0])
+  const next = manifest.replace('"v":"1"', '"v":"2"')
+  expect((await upgrade(next)).code).toBe(0)
+
+  const { commands } = await prepare(...(await undo()))
+  await edit('cm/owned', { data: { size: 'later' } })
+  await run(commands[0])
+  expect((await upgrade(next)).err).toContain('conflict')
+  expect((await read('cm/owned')).data).toEqual({ v: '2', size: 'later' })
+})
+
+it.each(['secret generic', 'configmap'])('spares a %s of the cluster that only --raw reaches', async (type) => {
+  const [kind] = type.split(' ')
+  const create = (name: string) => plane.kubectl(`create ${type} ${name} --field-manager=${name}`.split(' '))
+  await create('meant')
+  await create('twin')
+  const [printed] = (await prepare(`${kind}/default/meant`)).commands
+  // The twin stands for an object of the other cluster with the same name and resource version.
+  const misdirected = printed
+    .replace('/meant?', '/twin?')
+    .replace(/(?<=resourceVersion=)\d+/, (await read(`${kind}/twin`)).metadata.resourceVersion)
+  expect((await run(misdirected)).stderr).toContain('Conflict')
+  expect((await run(printed)).stderr).toBe('')
+  expect((await run(misdirected)).stderr).toContain('Conflict')
+})

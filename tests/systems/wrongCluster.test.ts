@@ -187,7 +187,8 @@ ${configMap('edited', 'good')}`,
 
     const { out } = await cli(source, `export -n ${ns} --at ${good}`)
     write('FILE', out)
-    await follow(out, 5)
+    await follow(out, 4)
+    await follow((await cli(source, `rollback cm/edited -n ${ns} --at ${good}`)).out, 1)
     expect([await prodValue('edited', ns), await prodValue('later', ns)]).toEqual(['good', ''])
     expect(await inProd(`kubectl get -n ${ns} -f widget.yaml -o name`)).toContain('blue')
   },
@@ -215,7 +216,7 @@ it('undoes an operation on several objects only in prod', async () => {
   // On a busy machine, the two writes can be too far apart to count as one operation.
   for (const name of names)
     if ((await prodValue(name, 'default')) === 'bad') {
-      const { out } = await cli('named', `rollback cm/default/${name}`)
+      const { out } = await cli('named', `rollback cm/default/${name} --related`)
       await follow(out, out.match(/^--- ConfigMap/gm).length)
     }
   expect(await Promise.all(names.map((name) => prodValue(name, 'default')))).toEqual(['good', 'good'])

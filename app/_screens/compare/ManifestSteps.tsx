@@ -1,9 +1,10 @@
 'use client'
 
-import { useMemo } from 'react'
+import { useMemo, useState } from 'react'
 import { endpointHref, type QueryParams } from '@/app/_client/api'
 import { plural } from '@/app/_client/format'
 import { useApi } from '@/app/_client/useApi'
+import { Button } from '@/app/_ui/Button'
 import { download, saveFile } from '@/app/_ui/SaveButton'
 import { queryState } from '@/app/_ui/States'
 import type { RollbackResponse } from '@/lib/contract'
@@ -22,9 +23,10 @@ import { Steps } from './Steps'
  * large for that, it is downloaded from the export endpoint.
  */
 export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryParams<'rollback'> }) {
+  const [withRelated, setWithRelated] = useState(false)
   const query = useApi(
     'rollback',
-    { cluster, ...what },
+    { cluster, ...what, related: withRelated ? 'true' : undefined },
     {
       gcTime: 0,
 
@@ -37,7 +39,7 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
   const targetNote = commandTarget && contextNote(commandTarget)
   const isPatchSame = patch?.isLatest === true && file !== null && objects.length === 1
   const isOptional = isFileOptional({ file, commands })
-  const { noPatchReason } = query.data
+  const { noPatchReason, related } = query.data
   // A patch is only missed if the rollback discards later changes, or leaves the object out.
   const isPatchMissed =
     noPatchReason !== undefined &&
@@ -58,6 +60,13 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
         </p>
       )}
       <AdviceList label="Warnings" advice={advice} />
+      {related !== undefined && (
+        <p>
+          <Button onClick={() => setWithRelated(!withRelated)}>
+            {withRelated ? 'Undo only this change' : `Also undo ${plural(related, 'related change')}`}
+          </Button>
+        </p>
+      )}
       {patch && !(isPatchSame && isOptional) && (
         <PatchSteps hasSameResult={isPatchSame} patch={patch} targetNote={targetNote} />
       )}

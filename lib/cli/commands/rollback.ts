@@ -4,6 +4,7 @@ import { contextNote, endpointNote } from '../../format/clusterCommands'
 import { simplifiedDiffNote } from '../../format/diffNotes'
 import { guardedRollback, isFileOptional } from '../../format/guardedRollback'
 import { noPatchText, patchConflictText } from '../../format/patchConflict'
+import { plural } from '../../format/units'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { type KeyArgument, keyArgument, resolveKey } from '../objectKey'
 import { plainRollback } from '../plainRollback'
@@ -35,6 +36,7 @@ export const rollback = queryCommand(
       },
       app: { value: 'NAME', help: 'restore only this application of the namespace' },
       patch: { help: 'undo only that change of KEY, and keep later ones' },
+      related: { help: 'also undo the writes that seem to be from the same command' },
       'dry-run': { help: 'do not save the manifest' },
       ...clusterOption,
     },
@@ -52,6 +54,8 @@ export const rollback = queryCommand(
     if (key !== undefined && app !== undefined) throw badRequest('--app', 'Specify either KEY or --app, not both.')
     if (more.patch && (key === undefined || at !== undefined))
       throw badRequest('--patch', '--patch needs KEY, and cannot be used with --at.')
+    if (more.related && (at !== undefined || more.patch))
+      throw badRequest('--related', '--related cannot be used with --at or --patch.')
     const chosen = await chosenCluster(source, cluster)
     const { name } = chosen
     const keyName = key === undefined ? null : await resolveKey(source, name, key, namespace)
@@ -60,8 +64,10 @@ export const rollback = queryCommand(
         ? await latestEdit(source, name, keyName)
         : { undo, at: parseRevisionOrTime(at, 'at') }
     const plain = keyName && (await plainRollback(source, chosen, keyName, point))
+    const related = more.related ? 'true' : undefined
     const response =
-      plain ?? (await source.request('rollback', { cluster: name, ...(keyName ?? { namespace, app }), ...point }))
+      plain ??
+      (await source.request('rollback', { cluster: name, ...(keyName ?? { namespace, app }), ...point, related }))
     if (asJson) return printJson(response)
 
     const { file, commands, objects, warnings, advice, truncated, patch, commandTarget } =
@@ -91,6 +97,8 @@ export const rollback = queryCommand(
     for (const warning of warnings) terminal.note(visibleLines(`Warning: ${warning}`))
     if (patch?.file && advice.some(({ kind }) => kind === 'later-changes'))
       terminal.note(`To keep the later changes, use --undo ${patch.revision} --patch.`)
+    if (response.related && !more.related)
+      terminal.note(`To also undo ${plural(response.related, 'related change')}, use --related.`)
     if (file !== null && !more['dry-run']) {
       const content = file.text ?? source.download('export', { ...file.exportQuery, cluster: name })
       await (plain ? saveOnce : saveManifest)(basename(file.name), content)

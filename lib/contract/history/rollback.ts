@@ -12,6 +12,10 @@ export const rollbackQuery = exportQuery.omit({ format: true, owned: true, pinne
       'Rolls back the change that this revision made to `key`, instead of restoring the state at `at`. A deleted ' +
         'Namespace or CustomResourceDefinition is restored with its objects.',
     ),
+  related: z
+    .enum(['true', 'false'])
+    .optional()
+    .describe('With `undo`, also rolls back the writes in that namespace that seem to be from the same command.'),
 })
 
 const advice = z.object({
@@ -61,6 +65,7 @@ export const rollbackResponse = z.object({
     )
     .describe('The objects that the commands change.'),
   unchanged: z.number().int().describe('The number of objects in the file that already have this state.'),
+  related: z.number().int().optional().describe('The number of other objects that `related=true` covers, if any.'),
   truncated: z.boolean().describe('True if the file changes more objects than are listed, or may do so.'),
   warnings: z.array(z.string()).describe('What to know first, such as a GitOps tool that would undo the rollback.'),
   advice: z.array(advice).default([]).describe('The same warnings, each with its kind.'),

@@ -46,7 +46,7 @@ const alternatives = [
   ['httpGet', 'tcpSocket', 'exec', 'grpc'],
 ]
 
-const pointer = (path: string, name: string | number) =>
+export const pointer = (path: string, name: string | number) =>
   `${path}/${String(name).replaceAll('~', '~0').replaceAll('/', '~1')}`
 
 function userFields({ status: _status, ...object }: JsonObject): JsonObject {

@@ -7,7 +7,7 @@ import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { objectAt, textAt } from '../../kubernetes/decode/fields'
 import { metadataOf } from '../../kubernetes/decode/identity'
 import { obstacleOfPatch } from '../../kubernetes/restore/obstacles'
-import { type PatchOperation, undoPatch } from '../../kubernetes/restore/undoPatch'
+import { type PatchOperation, pointer, undoPatch } from '../../kubernetes/restore/undoPatch'
 import type { ClusterRow } from '../../store/store'
 import { previewPointOf } from './exportTarget'
 import { patchCommandOf } from './patchCommand'
@@ -70,7 +70,7 @@ const pinnedWarning =
   'After a conflict, prepare the rollback again.'
 const forceWarning = 'Run the next Helm upgrade with --force-conflicts.'
 const handoverWarning =
-  'The patch of managedFields returns the fields to Helm. Without it, the next upgrade fails with a conflict.'
+  'The patch of managedFields returns the fields to Helm. It fails after another edit. Without it, the next upgrade fails with a conflict.'
 
 function handoverAdvice(handovers: readonly (string | null)[]): RollbackAdvice[] {
   return handovers.length === 0 ? [] : adviceOf('manifest', handovers.includes(null) ? forceWarning : handoverWarning)
@@ -94,7 +94,7 @@ function revertsOf(objects: readonly Written[], target: ContextTarget): Map<Writ
 /** kubectl becomes the owner of the fields that it writes, so a second write restores the recorded owners. */
 function handoverOf({ isExisting, recorded, document }: Written, target: ContextTarget): string | null {
   const handover = { op: 'add', path: '/metadata/managedFields', value: metadataOf(recorded).managedFields } as const
-  if (isExisting) return inlinePatchOf(document, [handover], target)
+  if (isExisting) return inlinePatchOf(document, [...contentTests(recorded, document), handover], target)
   const release = textAt(objectAt(metadataOf(document), 'annotations'), 'meta.helm.sh/release-name')
   if (release === null) return null
   // This also runs if `create` has failed, because Helm or someone else has taken the name.
@@ -104,6 +104,24 @@ function handoverOf({ isExisting, recorded, document }: Written, target: Context
     { op: 'test', path: '/metadata/managedFields/0/operation', value: 'Update' },
   ]
   return inlinePatchOf(document, [...tests, handover], target)
+}
+
+/** The recorded owners fit only the recorded content. Helm would overwrite a later edit that it was made the owner of. */
+function contentTests(recorded: JsonObject, document: JsonObject): PatchOperation[] {
+  const test = (value: unknown, ...names: string[]): PatchOperation => ({
+    op: 'test',
+    path: names.reduce(pointer, ''),
+    value,
+  })
+  const { apiVersion: _apiVersion, kind: _kind, metadata: _metadata, ...sections } = document
+  const { labels } = metadataOf(recorded)
+  // Controllers change their own annotations in response to the rollback.
+  const annotations = Object.entries(objectAt(metadataOf(document), 'annotations'))
+  return [
+    ...Object.keys(sections).map((name) => test(recorded[name], name)),
+    ...(labels === undefined ? [] : [test(labels, 'metadata', 'labels')]),
+    ...annotations.map(([name, value]) => test(value, 'metadata', 'annotations', name)),
+  ]
 }
 
 function inlinePatchOf(object: JsonObject, operations: readonly PatchOperation[], target: ContextTarget) {

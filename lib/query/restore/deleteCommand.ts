@@ -1,5 +1,5 @@
 import { type ContextTarget, kubectl, unknownContext } from '../../format/clusterCommands'
-import { sh } from '../../format/shellQuote'
+import { operands, sh } from '../../format/shellQuote'
 import { textAt } from '../../kubernetes/decode/fields'
 import { metadataOf } from '../../kubernetes/decode/identity'
 import { type ParsedKey, parseKey } from '../../kubernetes/decode/parseKey'
@@ -57,7 +57,12 @@ function guardedCommandOf(row: ValueRow, parsed: ParsedKey, target: ContextTarge
   })
   // kubectl has no flag for a precondition.
   const path = `/${segments.map(encodeURIComponent).join('/')}?${query}`
-  return sh`${kubectl(target)} delete --raw ${path}`.text
+  if (uid !== null) return sh`${kubectl(target)} delete --raw ${path}`.text
+  // For --raw, older versions of kubectl drop the path of the server's URL, and can reach another cluster. A resource
+  // version can match there, but not a UID that is read without --raw. The API server would ignore an empty one.
+  const flags = [namespace === null ? [] : ['-n', namespace], '-o', 'jsonpath={.metadata.uid}']
+  const readUid = sh`${kubectl(target)} get ${flags} ${operands(resource, name)} || echo unknown`
+  return sh`${kubectl(target)} delete --raw ${`${path}&uid=`}"$(${readUid})"`.text
 }
 
 /** Deleting these also deletes data or other objects, so a rollback never contains a command for them. */

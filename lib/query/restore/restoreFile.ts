@@ -42,6 +42,8 @@ type Listed = { readonly key: Uint8Array } & (
 /** A part of the file, with what a preview needs to know about it. */
 interface Piece {
   readonly text: string
+  /** The header of a file with preconditions, which has other commands. */
+  readonly pinnedHeader?: string
   /** The recorded version that this part restores, and the current state of its key. */
   readonly source?: YamlPart & {
     readonly row: ValueRow
@@ -68,12 +70,16 @@ export function restoreFile(
   const cluster = pinned === undefined ? target.cluster : asPreviewed(target.cluster, pinned)
   return (async function* () {
     for await (const piece of restorePieces(scope, { ...target, cluster }, { owned, isRollback: pinned !== undefined }))
-      yield pinned === undefined ? piece.text : pinnedTextOf(piece)
+      yield pinned === undefined ? plainTextOf(piece) : pinnedTextOf(piece)
   })()
 }
 
-export const pinnedTextOf = ({ text, source }: Piece): string =>
-  source === undefined ? text : pinnedText({ ...source, text }, source.live.revision ?? source.row.revision)
+export const pinnedTextOf = ({ text, pinnedHeader = text, source }: Piece): string =>
+  source === undefined ? pinnedHeader : pinnedText({ ...source, text }, source.live.revision ?? source.row.revision)
+
+/** A commented-out object always has its precondition, because only `replace` can revert it. */
+export const plainTextOf = (piece: Piece): string =>
+  piece.source?.needsCompletion && piece.source.live.isExisting ? pinnedTextOf(piece) : piece.text
 
 export async function* restorePieces(
   scope: Scope,
@@ -101,7 +107,9 @@ export async function* restorePieces(
   }
   const { needed, ofApp, unknown: unknownPrerequisites } = await prerequisitesOf(scope, target, listed, members)
   const definitions = needed.filter(({ key }) => prefixOfInstances(key) !== null)
-  yield { text: await headerOf(scope, target, definitions), definitions }
+  const header = await headerOf(scope, target, definitions)
+  const { plain, pinned = plain } = await commandsOf(scope, target)
+  yield { text: header(plain), pinnedHeader: header(pinned), definitions }
 
   const added = new Map([...needed, ...ofApp].map((row) => [textOfBytes(row.key), { key: row.key, row }]))
   const others = listed.filter(({ key }) => !added.has(textOfBytes(key)))
@@ -231,7 +239,7 @@ async function* laterObjects(
   }
 }
 
-async function headerOf(scope: Scope, target: ExportTarget, definitions: readonly ValueRow[]): Promise<string> {
+async function headerOf(scope: Scope, target: ExportTarget, definitions: readonly ValueRow[]) {
   const { cluster, point } = target
   const writtenMs = await scope.reader.timeOf(cluster, point.epoch, point.revision)
   const thinned = target.row === null ? await prunedAt(scope, cluster, [point]) : []
@@ -239,51 +247,62 @@ async function headerOf(scope: Scope, target: ExportTarget, definitions: readonl
   const missing = thinned.map((each) => `${each.class} up to revision ${each.revision}`).join(', ')
   const commandTarget = commandTargetOf(cluster)
   const wait = waitCommandOf(definitions, commandTarget)
-  return [
-    `# etcdscope ${scope.version} rollback manifest: review it before use`,
-    `# cluster ${cluster.name}, epoch ${point.epoch}, revision ${point.revision}`,
-    `# time ${writtenMs === null ? 'unknown' : timeOf(writtenMs)}`,
-    ...(missing === '' ? [] : [`# keys may be missing because retention removed changes: ${missing}`]),
-    ...(partial === null ? [] : [comment(partial).trimEnd()]),
-    ...(target.app === null
-      ? []
-      : [comment(`includes only the app ${target.app} and the objects it references`).trimEnd()]),
-    comment(contextNote(commandTarget)).trimEnd(),
-    ...(await commandOf(scope, target)),
-    ...(wait === null
-      ? []
-      : [
-          '# a deleted CustomResourceDefinition is included, and create can reject its objects until it is established, so then run:',
-          `#   ${wait}; ${kubectl(commandTarget)} create -f FILE`,
-        ]),
-    '# left out: status, other server-managed fields, and the data of Secrets and other redacted values\n',
-  ].join('\n')
+  return (commands: readonly string[]) =>
+    [
+      `# etcdscope ${scope.version} rollback manifest: review it before use`,
+      `# cluster ${cluster.name}, epoch ${point.epoch}, revision ${point.revision}`,
+      `# time ${writtenMs === null ? 'unknown' : timeOf(writtenMs)}`,
+      ...(missing === '' ? [] : [`# keys may be missing because retention removed changes: ${missing}`]),
+      ...(partial === null ? [] : [comment(partial).trimEnd()]),
+      ...(target.app === null
+        ? []
+        : [comment(`includes only the app ${target.app} and the objects it references`).trimEnd()]),
+      comment(contextNote(commandTarget)).trimEnd(),
+      ...commands,
+      ...(wait === null
+        ? []
+        : [
+            '# a deleted CustomResourceDefinition is included, and create can reject its objects until it is established, so then run:',
+            `#   ${wait}; ${kubectl(commandTarget)} create -f FILE`,
+          ]),
+      '# left out: status, other server-managed fields, and the data of Secrets and other redacted values\n',
+    ].join('\n')
 }
 
-/** Suggests `replace` or `create`, because `kubectl apply` would keep fields that were added later. */
-async function commandOf(scope: Scope, target: ExportTarget): Promise<string[]> {
+/**
+ * Suggests `replace` or `create`, because `kubectl apply` would keep fields that were added later. Only a pinned file
+ * gets `replace`, because its preview showed the edits that it reverts, and its preconditions protect all others.
+ */
+async function commandsOf(scope: Scope, target: ExportTarget): Promise<{ plain: string[]; pinned?: string[] }> {
   const program = kubectl(commandTargetOf(target.cluster))
   if (target.row !== null) {
     const live = await latestStateOf(scope, target, target.row)
-    if (!live.isExisting) return [`# the object no longer exists: ${program} create -f FILE`]
-    if (restorePart(target.row, live, true).document === undefined) return []
-    return [
-      `# the object still exists: ${program} replace -f FILE   (apply would keep fields that were added later)`,
-      ...overwriteNote,
-    ]
+    if (!live.isExisting) return { plain: [`# the object no longer exists: ${program} create -f FILE`] }
+    if (restorePart(target.row, live, true).document === undefined) return { plain: [] }
+    return {
+      plain: ['# the object still exists', ...revertNote],
+      pinned: [
+        `# the object still exists: ${program} replace -f FILE   (apply would keep fields that were added later)`,
+      ],
+    }
   }
-  if (await isAllGone(scope, target)) return [`# none of these objects exist any more: ${program} create -f FILE`]
-  return [
-    `# ${program} replace -f FILE; ${program} create -f FILE`,
-    '#   replace reverts changes, including added fields (apply would keep them), and reports NotFound for deleted objects;',
-    '#   create restores the deleted objects and reports AlreadyExists for the others (an existing Job is reported as invalid)',
-    ...overwriteNote,
-  ]
+  if (await isAllGone(scope, target))
+    return { plain: [`# none of these objects exist any more: ${program} create -f FILE`] }
+  const createNote =
+    '#   create restores the deleted objects and reports AlreadyExists for the others (an existing Job is reported as invalid)'
+  return {
+    plain: [`# ${program} create -f FILE`, createNote, ...revertNote],
+    pinned: [
+      `# ${program} replace -f FILE; ${program} create -f FILE`,
+      '#   replace reverts changes, including added fields (apply would keep them), and reports NotFound for deleted objects;',
+      createNote,
+    ],
+  }
 }
 
-const overwriteNote = [
-  '# WARNING: replace overwrites every later edit of an object that has no resourceVersion in this file.',
-  '#   The commands of "etcdscope rollback" and of the Roll back dialog fail instead.',
+const revertNote = [
+  '# to revert an existing object, use the commands of "etcdscope rollback" or of the Roll back dialog',
+  '# WARNING: this file has no preconditions, so replace or apply would overwrite edits that you have not seen',
 ]
 
 /** Whether none of the exported keys exist now, as after a namespace deletion. Stops at the first key that does. */

@@ -5,7 +5,7 @@ import { keyIfGiven, keyRange } from '../../core/text/keyBytes'
 import { printYaml } from '../../core/text/printYaml'
 import { readObjectChange } from '../../explain/lastBreak'
 import type { ObjectHistory } from '../../explain/objectHistory'
-import { operationOf } from '../../explain/operation'
+import { operationOf, writerOf } from '../../explain/operation'
 import { lastDeployed, releaseIn } from '../../explain/rules/release'
 import { isReverted } from '../../explain/suspects'
 import type { ObjectChange } from '../../explain/version'
@@ -42,7 +42,7 @@ import { type ExportTarget, latestRowOf, latestStateOf } from './exportTarget'
 import { overwriteWarnings } from './overwriteWarnings'
 import { prefixOfInstances } from './prerequisites'
 import { manifestOf, recordedObject } from './recordedObject'
-import { pinnedTextOf, restorePieces, waitCommandOf } from './restoreFile'
+import { pinnedTextOf, plainTextOf, restorePieces, waitCommandOf } from './restoreFile'
 import { scalingWarnings } from './scalingWarnings'
 import { discardedEdits, editsAfter, patchFor } from './singleChange'
 import {
@@ -78,7 +78,7 @@ const nothingToApply = { file: null, commands: [], objects: [], unchanged: 0, tr
 export async function rollback(scope: Scope, input: Input): Promise<RollbackResponse> {
   const cluster = await clusterOf(scope, input.cluster)
   const plan = await prepare(scope, cluster, input)
-  const { rewrites = [], patch, noPatchReason, unchanged, truncated, objects } = plan
+  const { rewrites = [], patch, noPatchReason, unchanged, truncated, objects, related } = plan
   const found = { objects, unchanged, truncated, noPatchReason, ...checkedCommands(plan, cluster) }
   const status = { freshness: freshnessOf(cluster, scope.nowMs) }
   const key = keyIfGiven(input)
@@ -94,6 +94,7 @@ export async function rollback(scope: Scope, input: Input): Promise<RollbackResp
   const advice = [...outdated, ...scalings, ...found.advice, ...restarts]
   return withScriptForms({
     ...found,
+    ...(related && { related }),
     commandTarget: commandTargetOf(cluster),
     objects: found.objects.map((one) => withDiff(one, latestLabel(status, one.input))),
     advice,
@@ -128,7 +129,10 @@ async function undo(scope: Scope, cluster: ClusterRow, input: Input, revision: b
     throw new AppError('NOT_FOUND', `Revision ${revision} did not change this key.`, { subject: 'undo' })
   }
   const change = await readObjectChange(history, row)
-  const writes = await operationOf(history, change)
+  const operation = await operationOf(history, change)
+  // Only their time ties the writes of a command together, so the user decides whether they are undone too.
+  const related = (await writerOf(history, change))?.tool === 'command' ? operation.length - 1 : 0
+  const writes = related > 0 && input.related !== 'true' ? [change] : operation
   let found = await helmRollback(scope, history, change, writes)
   if (found === null) {
     const rankOf = (one: ObjectChange) => restoreRank(one.row.key, kubernetesPrefixesOf(scope, cluster))
@@ -138,7 +142,7 @@ async function undo(scope: Scope, cluster: ClusterRow, input: Input, revision: b
       parts.push(await undoWrite(scope, cluster, selection, write))
     }
     const plan = combined(parts, `rollback-r${revision}.yaml`)
-    found = { ...plan, advice: [...(await leftOutAdvice(history, change, writes)), ...plan.advice] }
+    found = { ...plan, related, advice: [...(await leftOutAdvice(history, change, writes)), ...plan.advice] }
   }
   const offer = await patchFor(scope, cluster, row, await operationAdvice(history, change))
   if (found.commands.length === 0) return { ...found, ...offer, file: found.needsCompletion ? found.file : null }
@@ -186,7 +190,7 @@ function combined(parts: readonly Plan[], name: string): Plan {
         : 0,
     truncated: objects.length > maxObjects || parts.some(({ truncated }) => truncated),
     advice: [
-      ...adviceOf('operation', `The rollback covers ${parts.length} objects that one operation wrote.`),
+      ...adviceOf('operation', `The rollback covers ${parts.length} objects that were written together.`),
       ...new Map(advice.map((one) => [one.text, one])).values(),
     ],
   }
@@ -393,6 +397,7 @@ async function restore(scope: Scope, cluster: ClusterRow, input: Input, alsoKey?
   const {
     cluster: _cluster,
     undo: _undo,
+    related: _related,
     ...selection
   } = { ...input, at: target.point.revision, epoch: target.point.epoch }
   const exportQuery = Object.fromEntries(
@@ -434,7 +439,8 @@ async function restore(scope: Scope, cluster: ClusterRow, input: Input, alsoKey?
 }
 
 const mixedWarning = 'Expect "already exists" errors from create.'
-const uncommentRemark = 'no command applies it, and replacing it with the completed file overwrites any later edit'
+const uncommentRemark =
+  'the diff does not show it, so compare the completed object with the present one; replacing it fails after any further write'
 const definitionWarning =
   'The file re-creates a deleted CustomResourceDefinition. If the first create reports "no matches for kind", the ' +
   'second creates those objects. Expect "already exists" errors from the second.'
@@ -458,7 +464,7 @@ async function readFile(scope: Scope, target: ExportTarget) {
   }
   for await (const piece of restorePieces(scope, target, { owned: false, isRollback: true })) {
     if (piece.unknown !== undefined) found.unknown.push(piece.unknown)
-    found.text += piece.text
+    found.text += plainTextOf(piece)
     found.pinnedText += pinnedTextOf(piece)
     if ((found.text?.length ?? 0) > maxFileChars) return { ...found, text: null, pinnedText: null }
     found.definitions.push(...(piece.definitions ?? []))

@@ -2,7 +2,7 @@ import { commandTargetOf, type RollbackAdvice } from '../../contract'
 import { routineMarkOf } from '../../contract/history/routine'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { keyTextOf, type ObjectHistory } from '../../explain/objectHistory'
-import { maxScanned, operationOf } from '../../explain/operation'
+import { maxScanned, operationOf, writerOf } from '../../explain/operation'
 import { workloadResources } from '../../explain/ownership'
 import { lastDeployed, releaseIn, releaseOf } from '../../explain/rules/release'
 import { isReverted } from '../../explain/suspects'
@@ -80,7 +80,9 @@ export async function leftOutAdvice(history: ObjectHistory, change: ObjectChange
   if (others.length === 0) return []
   const count = `${writes.length > maxScanned ? 'at least ' : ''}${plural(others.length, 'other object')}`
   const names = `${others.length > maxNamedObjects ? 'Among them' : 'Left out'}: ${others.slice(0, maxNamedObjects).join(', ')}`
-  return adviceOf('operation', `The same operation wrote ${count}, which this does not undo. ${names}.`)
+  const isGuess = (await writerOf(history, change))?.tool === 'command'
+  const writer = isGuess ? 'The same command, or another at that time,' : 'The same operation'
+  return adviceOf('operation', `${writer} wrote ${count}, which this does not undo. ${names}.`)
 }
 
 export async function canRollBack(history: ObjectHistory, change: ObjectChange): Promise<boolean> {

@@ -61,10 +61,10 @@ const upgrade = (name: string, value: string) => run(`helm upgrade --install ${n
 const stateOf = (name: string) =>
   run(`kubectl get cm/${name} deploy/${name} -o jsonpath={.items[0].data.mode},{.items[1].spec..image}`)
 
-async function rollBack(object: string) {
+async function rollBack(object: string, ...flags: string[]) {
   const { header } = JSON.parse(await plane.etcd.etcdctl('get', 'none', '-w', 'json'))
   await etcd.recorded(BigInt(header.revision))
-  const { code, out, err } = await runCli(['rollback', object, '-n', 'default', '--json'], {
+  const { code, out, err } = await runCli(['rollback', object, '-n', 'default', '--json', ...flags], {
     env: { DATABASE_URL: etcd.databaseUrl },
   })
   expect(code, err).toBe(0)
@@ -113,7 +113,7 @@ it('undoes everything that one kubectl command applied', async () => {
     writeFileSync(join(folder, 'plain.yaml'), await run(`helm template plain ./chart --set v=${value}`))
     await run(`kubectl ${value === 1 ? 'create' : 'replace'} -f plain.yaml`)
   }
-  await rollBack('deploy/plain')
+  await rollBack('deploy/plain', '--related')
   expect(await stateOf('plain')).toBe('1,app:1')
 })
 

@@ -354,7 +354,8 @@ describe('a rollback manifest', () => {
       '# left out: "/registry/jobs/bank/done", revision 22: it had finished and would run again if restored\n',
     )
     expect(text).toMatch(/# {3}kubectl --context \S+ delete --raw '\/api\/v1\/namespaces\/bank\/configmaps\/extra\?/)
-    expect(text).toMatch(/# (kubectl --context \S+) replace -f FILE; \1 create -f FILE\n/)
+    expect(text).toMatch(/# kubectl --context \S+ create -f FILE\n/)
+    expect(text).not.toContain('replace -f')
   })
   it('can be limited to one application and the objects that its Pods reference', async () => {
     const { objects, text } = await yamlOf({ namespace: 'bank', app: 'api', at: beforeDeletions })
@@ -384,7 +385,13 @@ describe('a rollback manifest', () => {
   it('uses the current owner references, and names the command that restores the object', async () => {
     const alive = await yamlOf({ key: '/registry/configmaps/bank/rates', at: beforeDeletions })
     expect(alive.objects[0].metadata.ownerReferences).toEqual([{ kind: 'App', name: 'bank', uid: 'u-2' }])
-    expect(alive.text).toMatch(/# the object still exists: kubectl --context \S+ replace -f FILE/)
+    expect(alive.text).toMatch(/# the object still exists\n.*etcdscope rollback/)
+    const pinned = await yamlOf({
+      key: '/registry/configmaps/bank/rates',
+      at: beforeDeletions,
+      pinned: `1:${beforeDeletions}`,
+    })
+    expect(pinned.text).toMatch(/# the object still exists: kubectl --context \S+ replace -f FILE/)
     const gone = await yamlOf({ key: '/registry/persistentvolumeclaims/bank/data', at: beforeDeletions })
     expect(gone.text).toMatch(/# the object no longer exists: kubectl --context \S+ create -f FILE\n/)
   })

@@ -28,16 +28,21 @@ it('exports only a key that is untouched and has no obstacle, and gives a reason
 })
 
 const rbac = '/apis/rbac.authorization.k8s.io/v1'
+const uidFlag = "-o 'jsonpath={.metadata.uid}'"
 const withheld = (key: string) => ({ key: Buffer.from(`/registry/${key}`), value: null, revision: 7n })
 
 it.each([
-  ['clusterrolebindings/ada@example.com', `${rbac}/clusterrolebindings/ada%40example.com`],
-  ['roles/shop/read only', `${rbac}/namespaces/shop/roles/read%20only`],
-  ['roles/shop/--all', `${rbac}/namespaces/shop/roles/--all`],
-  ['clusterroles/--all', `${rbac}/clusterroles/--all`],
-])('deletes only the object %s', (key, url) => {
+  [
+    'clusterrolebindings/ada@example.com',
+    `${rbac}/clusterrolebindings/ada%40example.com`,
+    `${uidFlag} clusterrolebindings ada@example.com`,
+  ],
+  ['roles/shop/read only', `${rbac}/namespaces/shop/roles/read%20only`, `-n shop ${uidFlag} roles 'read only'`],
+  ['roles/shop/--all', `${rbac}/namespaces/shop/roles/--all`, `-n shop ${uidFlag} -- roles --all`],
+  ['clusterroles/--all', `${rbac}/clusterroles/--all`, `${uidFlag} -- clusterroles --all`],
+])('deletes only the object %s', (key, url, lookup) => {
   expect(deletionOf(withheld(key), [], { context: 'prod' })).toEqual({
-    command: `kubectl --context prod delete --raw '${url}?resourceVersion=7&propagationPolicy=Background'`,
+    command: `kubectl --context prod delete --raw '${url}?resourceVersion=7&propagationPolicy=Background&uid='"$(kubectl --context prod get ${lookup} || echo unknown)"`,
   })
 })
 
