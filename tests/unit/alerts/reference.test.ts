@@ -20,11 +20,13 @@ const steps = (title: string, items: readonly string[]) =>
   items.length === 1
     ? `**${title}.** ${items[0]}`
     : `**${title}**\n\n${items.map((item, at) => `${at + 1}. ${item}`).join('\n')}`
+/** The product repeats this sentence after each command. The page states it once. */
+const valuesHint = ' `etcdscope status --urls` lists the values.'
 const advice = ({ runbook }: BuiltInRule) =>
   [
     `**Impact.** ${runbook.impact}`,
     steps('Diagnosis', runbook.diagnosis),
-    steps('Mitigation', runbook.mitigation),
+    steps('Mitigation', runbook.mitigation).replaceAll(valuesHint, ''),
   ].join('\n\n')
 
 function table(header: readonly string[], rows: readonly (readonly string[])[]): string {
@@ -90,7 +92,7 @@ test('the runbooks in the manual match those in the product', async () => {
   const text = page([
     '# Runbooks',
     generated,
-    'Each built-in rule has a runbook, which also appears on the alert page. Names such as Members and Revisions refer to screens in etcdscope. For conditions and thresholds, see [Built-in alerts](../reference/alerts.md).',
+    'Each built-in rule has a runbook, which also appears on the alert page. Names such as Members and Revisions refer to screens in etcdscope. `etcdscope status --urls` lists the values of variables such as `MEMBER_URL`. For conditions and thresholds, see [Built-in alerts](../reference/alerts.md).',
     ...topics.flatMap(([topic, rules]) => [`## ${topic}`, ...rules.flatMap(section)]),
   ])
   expect(text).not.toContain('{{')

@@ -89,13 +89,16 @@ it('every scraped metric is in the catalogue with the type that it is stored as'
 
 const usualUnits: Readonly<Record<string, string>> = { gauge: 'count', counter: '1/s', histogram: 'seconds' }
 
-function catalogueList(includes: (name: string) => boolean): string {
+function catalogueList(includes: (name: string) => boolean, { withHelp = true } = {}): string {
   const metrics = [...metricCatalogue.values()].filter(({ name }) => includes(name))
   return [...new Set(metrics.map(({ kind }) => kind))]
     .map((type) => {
       const items = metrics
         .filter(({ kind }) => kind === type)
-        .map(({ name, unit, help }) => `- ${code(name)}${unit === usualUnits[type] ? '' : ` (${unit})`}: ${help}`)
+        .map(
+          ({ name, unit, help }) =>
+            `- ${code(name)}${unit === usualUnits[type] ? '' : ` (${unit})`}${withHelp ? `: ${help}` : ''}`,
+        )
       return `These are ${type}s:\n\n${items.join('\n')}`
     })
     .join('\n\n')
@@ -132,9 +135,9 @@ ${catalogueList(isMeasured)}
 
 ### Scraped from etcd
 
-Not every etcd version provides every metric. A few cumulative values that etcd exposes as gauges are stored as counters.
+The **Metrics** page and etcd's own \`/metrics\` describe these. Not every etcd version provides every metric. A few cumulative values that etcd exposes as gauges are stored as counters.
 
-${catalogueList((name) => !isMeasured(name) && wantedMetric(name) !== undefined)}
+${catalogueList((name) => !isMeasured(name) && wantedMetric(name) !== undefined, { withHelp: false })}
 `
   await expect(page).toMatchFileSnapshot('../../../docs/reference/metrics.md')
 })

@@ -29,6 +29,9 @@ const flags = (options: readonly Option[]) => options.map(([name]) => code(`--${
 
 /** These pages cover a command's description and examples, so the reference links to them instead. */
 const guides: Readonly<Record<string, string>> = {
+  doctor: '[the guide](../guides/doctor.md)',
+  recover: '[Recover a broken cluster](../guides/recovery.md)',
+  'check-backup': '[Checking etcd backups](../guides/etcd-backups.md)',
   connect: '[Connecting a cluster](../operations/connecting.md)',
   report: '[Reports](../guides/incidents.md#reports)',
   analyze: '[Importing data](../guides/importing.md#analyze-files-without-a-server)',
@@ -86,7 +89,7 @@ function sectionOf(spec: CommandSpec): string {
     `${summary.charAt(0).toUpperCase()}${summary.slice(1)}. ${guide ? `See ${guide}.` : about}`.trim(),
     items.join('\n'),
     common.length > 0 && `[Common options](#common-options): ${flags(common)}.`,
-    example && `\`\`\`sh\n# ${example.description}\n${example.line}\n\`\`\``,
+    example && `Example: ${code(example.line)}`,
   ]
     .filter(Boolean)
     .join('\n\n')

@@ -62,12 +62,11 @@ function defaultOf({ path, kind, required, schema: { default: value } }: Key): s
   return ['null', '[]', '{}'].includes(json) ? '' : json
 }
 
-function rowOf(key: Key): string[] {
-  const { path, kind, schema } = key
+function cellsOf(key: Key): string[] {
+  const { path, schema } = key
   const choices =
     path === 'measure.state' ? 'see [States](alerts.md#states)' : (schema.items ?? schema).enum?.map(code).join(', ')
   return [
-    kind === undefined ? code(path) : `${code(path)} (${kind})`,
     `${describedElsewhere[path] ?? schema.description}${choices === undefined ? '' : ` Values: ${choices}.`}${path in sameAs ? ` It has the same keys as ${code(sameAs[path])}.` : ''}`,
     defaultOf(key),
   ]
@@ -96,8 +95,19 @@ const isSecretForm = ({ path }: Key) =>
   )
 const isRepeated = (key: Key) =>
   isSecretForm(key) || [...Object.keys(sameAs), redactionDefaults].some((parent) => isChildOf(parent, key))
+
+/** A key that means the same for several kinds has one row. */
+function rowsOf(keys: readonly Key[]): string[][] {
+  const meaningOf = (key: Key) => [key.path, ...cellsOf(key)].join('\n')
+  return keys.flatMap((key) => {
+    const same = keys.filter((other) => meaningOf(other) === meaningOf(key))
+    if (same[0] !== key) return []
+    const kinds = key.kind === undefined ? '' : ` (${same.map(({ kind }) => kind).join(', ')})`
+    return [[code(key.path) + kinds, ...cellsOf(key)]]
+  })
+}
 const table = (keys: readonly Key[]) =>
-  markdownTable(['Key', 'Description', 'Default'], keys.filter((key) => !isRepeated(key)).map(rowOf))
+  markdownTable(['Key', 'Description', 'Default'], rowsOf(keys.filter((key) => !isRepeated(key))))
 
 const fileKeys = allKeys(configFile).filter(({ path }) => !/^alerts\.(rules|channels)\[\]/.test(path))
 const ruleKeys = allKeys(alertRuleInput).filter(({ path }) => !path.includes('.expression.'))

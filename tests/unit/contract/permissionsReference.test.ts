@@ -27,17 +27,20 @@ function restriction(endpoint: AnyEndpoint): string {
   return denied.length === 0 ? '### Allowed for limited callers' : `### Denied if limited to ${denied.join(' or ')}`
 }
 
-const item = ({ method = 'GET', path, summary }: AnyEndpoint) => `- ${code(`${method} ${path}`)}: ${summary}`
+/** The methods of one path share an item. */
+function itemsOf(group: readonly AnyEndpoint[]): string[] {
+  return [...new Set(group.map(({ path }) => path))].map((path) => {
+    const methods = group.filter((endpoint) => endpoint.path === path).map(({ method = 'GET' }) => method)
+    return `- ${methods.join(', ')} ${code(path)}`
+  })
+}
 
 it('docs/reference/permissions.md matches the permissions of each endpoint', async () => {
   const sections = Object.entries(headings).flatMap(([role, heading]) => {
     const ofRole = Object.values<AnyEndpoint>(endpoints).filter(({ needs }) => needs === role)
     const groups = [...new Set(ofRole.map(restriction))].flatMap((text) => [
       text,
-      ofRole
-        .filter((endpoint) => restriction(endpoint) === text)
-        .map(item)
-        .join('\n'),
+      itemsOf(ofRole.filter((endpoint) => restriction(endpoint) === text)).join('\n'),
     ])
     return [`## ${heading}`, ...groups]
   })
@@ -46,7 +49,7 @@ it('docs/reference/permissions.md matches the permissions of each endpoint', asy
 ${generatedNotice('permissionsReference')}
 
 This page lists every endpoint under the [role](../operations/authentication.md#roles) that it needs. If a caller is limited to
-clusters or namespaces, an allowed request covers only those.
+clusters or namespaces, an allowed request covers only those. The [OpenAPI document](api.md) describes each endpoint.
 
 ${sections.join('\n\n')}
 `
