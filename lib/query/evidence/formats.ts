@@ -4,7 +4,7 @@ import { csvLine } from '../../core/text/csv'
 import type { ChangedFields } from './changedFields'
 import type { limitationsOf } from './limitations'
 
-/** The header of an export of changes. docs/guides/auditing.md describes the CSV and NDJSON formats. */
+/** The header of an export of changes. docs/reference/auditing.md describes the CSV and NDJSON formats. */
 
 export interface Header extends Awaited<ReturnType<typeof limitationsOf>> {
   readonly cluster: string

@@ -47,7 +47,7 @@ export interface AuditRequest {
 /** The `detail` of a request that stored nothing. */
 export const dryRun = 'dry run'
 
-/** How certain it is that a request caused a change. docs/guides/auditing.md defines the levels. */
+/** How certain it is that a request caused a change. docs/reference/auditing.md defines the levels. */
 export type AuditCertainty = 'exact' | 'likely' | 'oneOf'
 
 export interface StoredRequest {

@@ -8,7 +8,10 @@ const isMarkdown = (name: string) => name.endsWith('.md')
 const manual = readdirSync(path.join(root, 'docs'), { recursive: true, encoding: 'utf8' })
   .filter(isMarkdown)
   .map((name) => path.join('docs', name))
-const pages = [...readdirSync(root).filter(isMarkdown), ...manual]
+const moduleReadmes = readdirSync(path.join(root, 'lib'))
+  .map((name) => path.join('lib', name, 'README.md'))
+  .filter((page) => existsSync(path.join(root, page)))
+const pages = [...readdirSync(root).filter(isMarkdown), ...manual, ...moduleReadmes]
 
 function localLinks(page: string) {
   return [...read(page).matchAll(/\]\((?![a-z]+:)([^)#\s]*)(?:#([^)\s]+))?[^)]*\)/g)].map(([, target, anchor]) => ({

@@ -7,16 +7,17 @@ import { readText } from '../../support/readText'
 
 const page = resolve(import.meta.dirname, '../../../docs/reference/security.md')
 const text = readText(page)
-const section = (title: string) => text.split(/^## /m).find((part) => part.startsWith(title)) ?? ''
-const rowsOf = (title: string) =>
-  section(title)
+const guarantees = resolve(import.meta.dirname, '../../../lib/access/README.md')
+const section = (title: string, source: string) => source.split(/^## /m).find((part) => part.startsWith(title)) ?? ''
+const rowsOf = (title: string, source = text) =>
+  section(title, source)
     .split('\n')
     .filter((line) => line.startsWith('| '))
     .slice(1)
 
 describe('docs/reference/security.md', () => {
-  it.each(rowsOf('Guarantees'))('links to an existing test: %s', (row) => {
-    const tests = [...row.matchAll(/\]\(([^)]+\.test\.ts)\)/g)].map(([, path]) => join(dirname(page), path ?? ''))
+  it.each(rowsOf('Guarantees', readText(guarantees)))('links to an existing test: %s', (row) => {
+    const tests = [...row.matchAll(/\]\(([^)]+\.test\.ts)\)/g)].map(([, path]) => join(dirname(guarantees), path ?? ''))
     expect(tests).not.toEqual([])
     expect(tests.filter((path) => !existsSync(path))).toEqual([])
   })
