@@ -1,17 +1,18 @@
 import type { Page } from 'playwright-core'
 import { launchBrowser } from '../support/browser/browser'
+import { mainTasks, startDemoAfterMonthEnd } from '../support/browser/followMainTasks'
 import { followTutorial } from '../support/browser/followTutorial'
-import { startProduct } from '../support/product/product'
+import { type Product, startProduct } from '../support/product/product'
 import { followGuides } from './manual/followGuides'
 import { saveScreenshot } from './manual/saveScreenshot'
 
 /**
- * Follows the tutorial and the guides' examples in Chromium, and writes their screenshots to docs/images.
+ * Follows the tutorial and the guides in Chromium, and writes their screenshots to docs/images.
  *
  *   npm run build && node --import @oxc-node/core/register tests/bench/tutorial.ts
  */
 
-async function showOverview(page: Page): Promise<void> {
+async function showOverview(page: Page, product: Product): Promise<void> {
   const main = page.getByRole('main')
   await page.getByRole('complementary', { name: 'Demo' }).waitFor()
   // The one-hour range keeps the period before the demo's history out of the screenshot.
@@ -26,21 +27,32 @@ async function showOverview(page: Page): Promise<void> {
   await page.goto(product.address)
 }
 
-// An empty PATH hides etcd, so the demo simulates its members as it does for a new user.
-const product = await startProduct({ ETCDSCOPE_DEMO: '1', PATH: '' })
-try {
-  const browser = await launchBrowser()
+async function visit(product: Product, follow: (page: Page, product: Product) => Promise<void>): Promise<void> {
   try {
-    const page = await browser.newPage({ viewport: { width: 1440, height: 900 }, timezoneId: 'UTC' })
-    await page.goto(product.address)
-    await showOverview(page)
-    await followGuides(page, product.address)
-    await page.goto(product.address)
-    await followTutorial(page, (name) => saveScreenshot(page, name))
-    console.log('Completed the tutorial and the examples. The screenshots are in docs/images.')
+    const browser = await launchBrowser()
+    try {
+      const page = await browser.newPage({ viewport: { width: 1440, height: 900 }, timezoneId: 'UTC' })
+      await follow(page, product)
+    } finally {
+      await browser.close()
+    }
   } finally {
-    await browser.close()
+    await product.dispose()
   }
-} finally {
-  await product.dispose()
 }
+
+await visit(await startDemoAfterMonthEnd(), async (page, product) => {
+  for (const follow of Object.values(mainTasks)) {
+    await page.goto(product.address)
+    await follow(page, (name) => saveScreenshot(page, name))
+  }
+})
+// An empty PATH hides etcd, so the demo simulates its members as it does for a new user.
+await visit(await startProduct({ ETCDSCOPE_DEMO: '1', PATH: '' }), async (page, product) => {
+  await page.goto(product.address)
+  await showOverview(page, product)
+  await followGuides(page, product.address)
+  await page.goto(product.address)
+  await followTutorial(page, (name) => saveScreenshot(page, name))
+})
+console.log('Completed the tutorial and the guides. The screenshots are in docs/images.')

@@ -1,40 +1,8 @@
 import type { Page } from 'playwright-core'
-import { startHttpReceiver } from '../../support/alerts/httpReceiver'
-import { until } from '../../support/until'
 import { saveScreenshot, settleMs } from './saveScreenshot'
 
 const navigate = (page: Page, name: string) =>
   page.getByRole('navigation', { name: 'Main' }).getByRole('link', { name }).click()
-
-async function alertOnLeaderChurn(page: Page): Promise<void> {
-  let stopReceiver = async () => {}
-  const receiver = await startHttpReceiver(undefined, (stop) => {
-    stopReceiver = stop
-  })
-  try {
-    await navigate(page, 'Members')
-    await page.getByRole('link', { name: 'Alert on this' }).first().click()
-    await page.getByRole('button', { name: 'Add a channel' }).click()
-    const form = page.getByRole('complementary', { name: 'Channel' })
-    await form.getByRole('textbox', { name: 'Name' }).fill('on call')
-    await form.getByLabel('URL').fill(receiver.url)
-    await form.getByLabel('Allow a private address').check()
-    await form.getByRole('button', { name: 'Create and test' }).click()
-    await form.getByText('returned HTTP 200').waitFor()
-    const { body } = await until('the notification', async () =>
-      receiver.requests.find((request) => request.body.includes('"alertname":"etcdUnexplainedLeaderChurn"')),
-    )
-    await page.goto(new URL(new URL(JSON.parse(body).alerts[0].generatorURL).pathname, page.url()).href)
-    await page.getByRole('button', { name: 'Acknowledge' }).waitFor()
-    await saveScreenshot(page, 'guide-alert')
-    // The tutorial's pictures show a demo without channels.
-    const channels = new URL('/api/v1/channels', page.url()).href
-    const [{ id }] = (await (await page.request.get(channels)).json()).items
-    await page.request.delete(`${channels}/${id}`, { failOnStatusCode: true })
-  } finally {
-    await stopReceiver()
-  }
-}
 
 async function investigateIncident(page: Page): Promise<void> {
   await navigate(page, 'Incidents')
@@ -67,9 +35,8 @@ async function auditRole(page: Page): Promise<void> {
   await saveScreenshot(page, 'guide-rollback')
 }
 
-/** Follows the examples of docs/guides on the demo. The alert comes first, because it resolves within minutes. */
+/** Follows the examples of docs/guides on the demo. */
 export async function followGuides(page: Page, address: string): Promise<void> {
-  await alertOnLeaderChurn(page)
   await investigateIncident(page)
   await auditRole(page)
   for (const screen of ['members', 'metrics', 'workloads']) {

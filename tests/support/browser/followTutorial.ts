@@ -1,32 +1,13 @@
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import type { Page } from 'playwright-core'
+import { documentedSteps } from './documentedSteps'
 
 /**
  * Follows docs/getting-started/tutorial.md on an open page of the demo, and waits for the result of each step. It fails
  * if the tutorial's bold labels differ from the ones used here. `screenshot` is called where the tutorial has a picture.
  */
 export async function followTutorial(page: Page, screenshot = async (_name: string) => {}): Promise<void> {
-  const tutorial = readFileSync(join(import.meta.dirname, '../../../docs/getting-started/tutorial.md'), 'utf8')
-  const unvisited = new Set([...tutorial.matchAll(/\*\*(.+?)\*\*/g)].map(([, text]) => text))
-  function label(text: string): string {
-    if (!tutorial.includes(`**${text}**`)) throw new Error(`The tutorial does not mention "${text}".`)
-    unvisited.delete(text)
-    return text
-  }
-
+  const { label, navigate, select, checkAllVisited } = documentedSteps(page, 'getting-started/tutorial.md')
   const main = page.getByRole('main')
-  const navigate = (navigation: string, text: string) =>
-    page
-      .getByRole('navigation', { name: navigation })
-      .getByRole('link', { name: label(text) })
-      .click()
-  const select = (text: string) =>
-    main
-      .getByRole('link', { name: label(text) })
-      .or(main.getByRole('button', { name: text }))
-      .first()
-      .click()
   const see = (text: string) => main.getByText(label(text)).first().waitFor()
 
   await navigate('Main', 'Members')
@@ -102,5 +83,5 @@ export async function followTutorial(page: Page, screenshot = async (_name: stri
   await select('Reset to default')
   await select('Reset to default')
   await page.waitForURL(/alerts\/rules(\?|$)/)
-  if (unvisited.size > 0) throw new Error(`These tutorial labels were not visited: ${[...unvisited].join(', ')}.`)
+  checkAllVisited()
 }
