@@ -11,26 +11,35 @@ export async function createAlertLimiter(reader: StoreReader, namespaces: readon
   if (namespaces === null) return (alert: AcknowledgeableAlert) => alert
   const rules = new Map((await reader.alertRules()).map((row) => [row.id, row]))
   const roots = rules.size === 0 ? [] : kubernetesRootsOf(await reader.clusters())
+  const textChanges = new Map((await reader.ruleTextChanges()).map(({ name, atMs }) => [name, atMs]))
   return (alert: AcknowledgeableAlert) => {
     const rule = rules.get(alert.ruleId)
-    // A rule can have covered more before its last edit.
-    const isOwn = rule !== undefined && rule.updatedMs <= alert.evaluatedMs && coversOnly(rule, namespaces, roots)
-    return isOwn ? alert : withoutRuleTexts(alert, rule)
+    // A built-in rule has no stored document unless it is edited, and its original texts are public.
+    const isBuiltIn = rule === undefined ? alert.ruleId.startsWith('builtin-') : rule.source === 'builtin'
+    // An alert and its history keep the texts of earlier versions of the rule, which can have covered more.
+    const isUnchanged = rule !== undefined && rule.updatedMs <= alert.activeMs
+    if (isUnchanged && coversOnly(rule, namespaces, roots)) return alert
+    const areTextsKnown = isBuiltIn ? (textChanges.get(alert.rule) ?? 0) <= alert.activeMs : isUnchanged
+    if (areTextsKnown) return withoutRuleTexts(alert, rule, isBuiltIn)
+    return { ...withoutRuleTexts(alert, rule, false), summary: plainSummary(alert) }
   }
 }
 
-function withoutRuleTexts(alert: AcknowledgeableAlert, rule: AlertRuleRow | undefined): AcknowledgeableAlert {
-  // A built-in rule has no stored document until it is edited, and its original texts are public.
-  const isBuiltIn = rule === undefined ? alert.ruleId.startsWith('builtin-') : rule.source === 'builtin'
+function plainSummary({ rule, labels: { key, namespace, name } }: AcknowledgeableAlert): string {
+  return `${rule}: ${name === undefined ? (key ?? namespace) : `${namespace}/${name}`}`
+}
+
+function withoutRuleTexts(
+  alert: AcknowledgeableAlert,
+  rule: AlertRuleRow | undefined,
+  isBuiltIn: boolean,
+): AcknowledgeableAlert {
   const edits = isJsonObject(rule?.document) ? rule.document : {}
   const isShown = (name: string) =>
     !(isJsonObject(edits.annotations) && name in edits.annotations) && (isBuiltIn || engineAnnotation.test(name))
-  const { key, namespace, name } = alert.labels
-  const subject = name === undefined ? (key ?? namespace) : `${namespace}/${name}`
   return {
     ...alert,
-    summary:
-      alert.annotations.summary === undefined || isShown('summary') ? alert.summary : `${alert.rule}: ${subject}`,
+    summary: alert.annotations.summary === undefined || isShown('summary') ? alert.summary : plainSummary(alert),
     annotations: Object.fromEntries(Object.entries(alert.annotations).filter(([field]) => isShown(field))),
     runbookUrl: isBuiltIn && edits.runbookUrl === undefined ? alert.runbookUrl : null,
   }

@@ -234,7 +234,7 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
       return (await reader.alertHistory({ ...filter, within }, page)).map((transition) => ({
         ...transition,
         alert: limit(transition.alert),
-        summary: limit({ ...transition.alert, summary: transition.summary, evaluatedMs: transition.atMs }).summary,
+        summary: limit({ ...transition.alert, summary: transition.summary }).summary,
       }))
     },
     alertTransitionsAfter: () =>
@@ -245,6 +245,8 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
       const ids = await allowedClusterIds()
       return (await reader.alertCounts()).filter(({ clusterId }) => ids.has(clusterId))
     },
+    ruleTextChanges: () =>
+      Promise.reject(new AppError('INTERNAL', 'Only the access check may read the changes of rules.')),
     async ruleErrors() {
       const ids = await allowedClusterIds()
       return (await reader.ruleErrors()).filter(({ clusterId }) => ids.has(clusterId))

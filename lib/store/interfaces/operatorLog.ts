@@ -32,6 +32,8 @@ export interface OperatorLogRow {
 export interface OperatorLogReader {
   /** Newest first. `beforeSeq` is the last entry of the previous page. */
   operatorLog(page: { limit: number; beforeSeq: number | null }): Promise<OperatorLogRow[]>
+  /** For each rule's name, its last change from a version that had its own annotations or runbook. */
+  ruleTextChanges(): Promise<{ name: string; atMs: number }[]>
   /**
    * Recomputes the hash of every entry. `head` is the newest hash in hex, or empty if the log is empty.
    * `holdsKnownHead` is whether the log still contains the previously saved `knownHead`, or null if none was given.

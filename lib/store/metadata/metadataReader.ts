@@ -14,6 +14,7 @@ export const metadataReads = [
   'channel',
   'channelHealth',
   'operatorLog',
+  'ruleTextChanges',
   'verifyOperatorLog',
 ] as const
 
@@ -57,6 +58,12 @@ export function createMetadataReader({ read }: MetadataClient): MetadataReader {
         if (kind === undefined) throw new TypeError(`unknown operator log entry kind: ${row.kind}`)
         return { ...withTimes(row), kind, before: parse(row.before), after: parse(row.after) }
       })
+    },
+    async ruleTextChanges() {
+      const hadTexts = ['"annotations":', '"runbookUrl":'].map((field) => ({ before: { contains: field } }))
+      const where = { kind: 'alert rule', OR: hadTexts }
+      const rows = await read((db) => db.operatorLog.groupBy({ by: ['name'], where, _max: { atMs: true } }))
+      return rows.map(({ name, _max }) => ({ name, atMs: Number(_max.atMs) }))
     },
     async verifyOperatorLog(knownHead) {
       let newest: { seq: number; hash: Uint8Array } | null = null

@@ -224,6 +224,7 @@ export function fakeReader(record: FakeRecord): StoreReader {
     analysisResults: () => read(() => []),
     analysisProgress: () => read(() => ({ version: 0, throughMs: 0, queued: [] })),
     ruleErrors: () => read(() => []),
+    ruleTextChanges: () => read(() => []),
     silences: () => read(() => []),
     silence: () => read(() => null),
     channels: () => read(() => []),

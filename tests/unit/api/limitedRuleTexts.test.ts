@@ -1,7 +1,8 @@
 // @module-tag slow
 
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import { limitedReader } from '@/lib/access/limitedReader'
+import { openOperatorWriter } from '@/lib/store'
 import { eachChangeRule, feedHistory } from '@/tests/support/history/feedHistory'
 
 const texts = {
@@ -74,4 +75,52 @@ it('withholds only the edited texts of a built-in rule', async () => {
   const results = (await read(['shop'])).join()
   expect(results).toContain(texts.annotations.summary)
   expect(results).not.toContain(texts.annotations.description)
+})
+
+/** Fires a stored rule with the texts. `read` returns the texts of its history that a viewer of `shop` gets. */
+async function firedAndStored(id: string, source: string, stored?: object) {
+  const history = await feedHistory()
+  const clock = { nowMs: () => history.nowMs }
+  const operator = await openOperatorWriter({ databaseUrl: history.databaseUrl, clock })
+  onTestFinished(() => operator.close())
+  const plain = eachChangeRule(id, {})
+  const rule = { ...plain, measure: { ...plain.measure, by: ['namespace', 'name'] } }
+  const store = (document: object) => operator.saveAlertRule({ id, name: id, source, document })
+  await store(stored ?? { ...rule, ...texts })
+  history.save({ ...rule, ...texts })
+  await history.append([history.write({ significance: 'spec' })])
+  await history.evaluate()
+  history.nowMs += 1_000
+  async function read() {
+    const reader = limitedReader(history.reader, { role: 'viewer', clusters: null, namespaces: ['shop'] })
+    const transitions = await reader.alertHistory({}, page)
+    expect(transitions).not.toEqual([])
+    return JSON.stringify(transitions.map(({ summary, alert }) => [summary, alert.annotations, alert.runbookUrl]))
+  }
+  return { history, operator, rule, store, read }
+}
+
+it.each([
+  ['withholds the edited texts', texts, false],
+  ['shows the original texts', { enabled: true }, true],
+])('%s of a built-in rule that was reset', async (_, edits, isShown) => {
+  const { operator, read } = await firedAndStored('builtin-x', 'builtin', edits)
+  await operator.deleteAlertRule('builtin-x')
+  expect((await read()).includes('payroll')).toBe(isShown)
+})
+
+it('withholds a summary that was removed while the alert fired', async () => {
+  const { history, rule, store, read } = await firedAndStored('Edits', 'database')
+  await store(rule)
+  history.save(rule)
+  await history.evaluate(400_000)
+  expect(await read()).not.toContain('payroll')
+})
+
+it('withholds the earlier texts of a rule that was narrowed and disabled', async () => {
+  const { history, store, read } = await firedAndStored('Edits', 'database')
+  await store({ ...eachChangeRule('Edits', { namespaces: ['shop'] }), enabled: false })
+  history.remove('Edits')
+  await history.evaluate()
+  expect(await read()).not.toContain('payroll')
 })
