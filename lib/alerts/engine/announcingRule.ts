@@ -89,8 +89,9 @@ function asEvent(alert: AlertState): AlertState {
 /** A burst has the labels of the alerts that announce its changes, except `revision`, unless they are an overflow. */
 function withLastChange(burst: AlertState, announcing: readonly AlertState[]): AlertState {
   const key = labelsKey(burst.labels)
+  const withoutRevision = ({ revision: _, ...labels }: AlertState['labels']) => labels
   const timesMs = announcing
-    .filter(({ labels: { revision: _, ...labels } }) => labelsKey(labels) === key)
+    .filter(({ labels }) => labelsKey('revision' in burst.labels ? labels : withoutRevision(labels)) === key)
     .flatMap(({ changes }) => changes?.recent.at(-1)?.atMs ?? [])
   return timesMs.length === 0 ? burst : { ...burst, lastChangeMs: Math.max(...timesMs) }
 }

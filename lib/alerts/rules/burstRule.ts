@@ -10,7 +10,10 @@ export function splitAtBurst(rule: AlertRuleInput): { announcing: AlertRuleInput
   const higher = rule.thresholds.filter(({ severity }) => severityRank[severity] > rank)
   return {
     announcing: { ...rule, thresholds: rule.thresholds.filter((threshold) => !higher.includes(threshold)) },
-    burst: higher.length === 0 ? null : { ...rule, measure: acrossRevisions(rule), thresholds: higher },
+    burst:
+      higher.length === 0
+        ? null
+        : { ...rule, measure: reachableMeasure({ ...rule, thresholds: higher }), thresholds: higher },
   }
 }
 

@@ -127,6 +127,7 @@ it.each([
   ['a second threshold and one object', twoThresholds, each.measure.by, () => 'prices', 1],
   ['a second threshold and several objects', twoThresholds, each.measure.by, (user) => user, 0],
   ['only a high threshold', twoThresholds.slice(1), each.measure.by, () => 'prices', 1],
+  ['a second threshold on the size of a transaction', twoThresholds, ['revision'], () => 'prices', 0],
   ['a limit on the size of a transaction', twoThresholds.slice(1), ['revision'], () => 'prices', 0],
 ])('fires and previews a rule by revision with %s', async (_, thresholds, by, nameOf, count) => {
   const rule = { ...each, measure: { ...each.measure, by }, thresholds }
