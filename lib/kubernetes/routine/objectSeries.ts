@@ -97,11 +97,21 @@ export function fieldsOfCreation({ resource, object }: NamedObject): string {
   return [...paths].sort().join()
 }
 
-const inputLists = new Set(['command', 'args', 'env', 'envFrom', 'params', 'parameters'])
+const inputLists = new Set([
+  'command',
+  'args',
+  'env',
+  'envFrom',
+  'params',
+  'parameters',
+  'volumes',
+  'volumeMounts',
+  'workspaces',
+])
 /** The later elements of a list count as one input. */
 const maxInputsPerList = 100
 
-/** The images, arguments and variables of a new object. They are named by position, because names can be generated. */
+/** The images, arguments, variables and volumes of a new object. They are named by position, because names can be generated. */
 export function inputsOfCreation({ resource, object }: NamedObject): Map<string, string> {
   const inputs = new Map<string, string>()
   function visit(value: unknown, name: string, path: string): void {

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { firstIndex } from '@/lib/core/firstIndex'
 import type { RepeatableWrite } from '../../interfaces/retention'
 
-/** Counts the values that the runs of a series have for each input, such as an argument (ADR 0108). */
+/** Counts the values that the runs of a series have for each input, such as an argument (ADR 0005). */
 
 /** An input with this many values varies by itself, as the tag of a build does. */
 const minValuesOfVarying = 10

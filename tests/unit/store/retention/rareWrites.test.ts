@@ -202,6 +202,16 @@ describe('a series', () => {
     ['a CI Pod with another service account', lastAgentWith({ serviceAccountName: 'admin1' }), 'kept'],
     ['a CI Pod with another tag', lastAgentWith(containers({ ...agentProgram, image: 'web:next' })), 'kept'],
     ['a CI Pod with other arguments', lastAgentWith(containers({ command: ['make', 'docs'] })), 'kept'],
+    [
+      'a CI Pod that mounts another claim',
+      (script) => {
+        const withClaim = (claimName: string) =>
+          ciPod({ volumes: [{ name: 'data', persistentVolumeClaim: { claimName } }] })
+        repeat(script, 30, 5 * minuteMs, (count) => runPod(script, agent(count), withClaim('test'), by('ci')))
+        return runPod(script, agent(99), withClaim('prod'), by('ci'))
+      },
+      'kept',
+    ],
     ['a run with one more argument', oddRun(cleanup, { args: ['--dry-run', '--old', '--drop-all'] }), 'kept'],
     ['a run with one argument fewer', oddRun(cleanup, { args: ['--dry-run'] }), 'kept'],
     ['a run with another variable', oddRun(cleanup, { env: [{ name: 'DB', value: 'prod' }] }), 'kept'],
