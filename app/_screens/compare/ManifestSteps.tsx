@@ -26,7 +26,7 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
   const [withRelated, setWithRelated] = useState(false)
   const query = useApi(
     'rollback',
-    { cluster, ...what, related: withRelated ? 'true' : undefined },
+    { cluster, ...what, related: withRelated ? 'true' : 'false' },
     {
       gcTime: 0,
 

@@ -64,7 +64,8 @@ export const rollback = queryCommand(
         ? await latestEdit(source, name, keyName)
         : { undo, at: parseRevisionOrTime(at, 'at') }
     const plain = keyName && (await plainRollback(source, chosen, keyName, point))
-    const related = more.related ? 'true' : undefined
+    // JSON has the default of the API, on which scripts rely.
+    const related = more.related || asJson ? undefined : 'false'
     const response =
       plain ??
       (await source.request('rollback', { cluster: name, ...(keyName ?? { namespace, app }), ...point, related }))

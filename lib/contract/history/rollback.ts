@@ -15,7 +15,9 @@ export const rollbackQuery = exportQuery.omit({ format: true, owned: true, pinne
   related: z
     .enum(['true', 'false'])
     .optional()
-    .describe('With `undo`, also rolls back the writes in that namespace that seem to be from the same command.'),
+    .describe(
+      'With `undo`, whether to roll back the writes in that namespace that seem to be from the same command. The default is true.',
+    ),
 })
 
 const advice = z.object({

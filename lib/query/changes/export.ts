@@ -125,7 +125,8 @@ async function* ndjsonPieces(scope: Scope, source: Source): AsyncGenerator<strin
   const members = await appMembersOf(scope, source, true)
   for (const selection of source.selections) yield* linesOf(scope, source, selection, members)
   const thinned = source.row === null ? await prunedAt(scope, source.cluster, [source.point]) : []
-  if (thinned.length > 0) yield thinnedLine(thinned)
+  const [only, ...others] = source.selections
+  if (thinned.length > 0) yield thinnedLine(only && others.length === 0 ? only.from : new Uint8Array(), thinned)
 }
 
 async function* linesOf(

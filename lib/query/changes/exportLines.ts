@@ -126,9 +126,9 @@ export function unknownLine(key: Uint8Array): string {
   return `${JSON.stringify({ ...keyFieldsOf(key), unknown: 'removed by retention' })}\n`
 }
 
-/** Stands for the keys whose whole history has expired. A reader that skips lines with `unknown` skips it too. */
-export function thinnedLine(thinned: readonly RetentionHorizon[]): string {
-  return `${JSON.stringify({ unknown: 'keys may be missing because retention removed changes', thinned })}\n`
+/** Stands for the keys under a prefix whose whole history has expired. It has the fields of `unknownLine`. */
+export function thinnedLine(prefix: Uint8Array, thinned: readonly RetentionHorizon[]): string {
+  return `${JSON.stringify({ ...keyFieldsOf(prefix), unknown: 'keys may be missing because retention removed changes', thinned })}\n`
 }
 
 export function unknownPart(key: Uint8Array): YamlPart {
