@@ -54,7 +54,7 @@ export async function initialSnapshot(
   async function* pages(): AsyncGenerator<ResyncPage> {
     const { signal, abort } = linkedAbort(context.signal)
     try {
-      yield* joinSmallPages(pagesUntil(signal), () => current !== undefined && turnOf(current.resource) === 0)
+      yield* joinSmallPages(pagesUntil(signal), () => current !== undefined && turnOf(current.resource) === 0, clock)
     } finally {
       // Ends the lists that were started ahead.
       abort()

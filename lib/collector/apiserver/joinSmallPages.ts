@@ -1,10 +1,11 @@
+import type { Clock } from '../../core/clock'
 import type { KeyEvent } from '../../etcd'
 import type { KeySpan } from '../../store'
 import type { ResyncPage } from '../ingest/storePage'
 import type { ResourcePage } from './apiPages'
 
-/** A page that reaches one of these limits is passed on. */
-const joinLimits = { objects: 200, bytes: 512 * 1024, spans: 32 }
+/** A page that reaches one of these limits is passed on. The backfill is throttled only between pages. */
+const joinLimits = { objects: 200, bytes: 512 * 1024, spans: 32, waitMs: 1_000 }
 
 /**
  * Most resources have few objects or none, and storing a page takes about ten round trips to PostgreSQL. A joined page
@@ -13,11 +14,15 @@ const joinLimits = { objects: 200, bytes: 512 * 1024, spans: 32 }
 export async function* joinSmallPages(
   pages: AsyncIterable<ResourcePage>,
   isUrgent: () => boolean,
+  clock: Pick<Clock, 'nowMs'>,
 ): AsyncGenerator<ResyncPage> {
   const parts: ResourcePage[] = []
+  let startedMs = clock.nowMs()
   for await (const page of pages) {
     parts.push(page)
-    if (isUrgent() || isFull(parts)) yield* joined(parts.splice(0))
+    if (!isUrgent() && !isFull(parts) && clock.nowMs() - startedMs < joinLimits.waitMs) continue
+    yield* joined(parts.splice(0))
+    startedMs = clock.nowMs()
   }
   yield* joined(parts)
 }

@@ -11,7 +11,13 @@ import { openWorkloadDatabase } from '../../support/history/workloadDatabase'
 const spanOf = (resource: string) => ({ fromKey: Buffer.from(`/${resource}/`), toKey: Buffer.from(`/${resource}0`) })
 
 async function* pagesOf(lists: Iterable<[string, string[]]>, modRevision: bigint, valueBytes = 1) {
-  const version = { value: Buffer.alloc(valueBytes, 'x'), modRevision, createRevision: modRevision, version: 1n, leaseId: 0n }
+  const version = {
+    value: Buffer.alloc(valueBytes, 'x'),
+    modRevision,
+    createRevision: modRevision,
+    version: 1n,
+    leaseId: 0n,
+  }
   for (const [resource, keys] of lists) {
     const { fromKey, toKey } = spanOf(resource)
     yield { fromKey, nextKey: toKey, kvs: keys.map((key) => ({ type: 'put', key: Buffer.from(key), ...version })) }
@@ -34,7 +40,7 @@ it.each([1, 2, 3])('deletes only the missing keys of the resources that were rea
     const readable = [...expected.keys()].filter(() => random() < 0.7)
     const lists = new Map(readable.map((resource) => [resource, randomKeys(resource)]))
     for (const [resource, keys] of lists) expected.set(resource, keys)
-    const pages = joinSmallPages(pagesOf(lists, revision - 1n), () => false)
+    const pages = joinSmallPages(pagesOf(lists, revision - 1n), () => false, { nowMs: () => 0 })
     const cursor = await writer.cursor(cluster)
     expect(await resync(pages, revision, cursor, { kind: 'lost', reason: 'test' }, context)).toBeNull()
     const live = await writer.liveKeys(cluster, 1, [...expected.keys()].map(spanOf))
@@ -45,10 +51,14 @@ it.each([1, 2, 3])('deletes only the missing keys of the resources that were rea
 it.each([
   { name: 'joins small pages', isUrgent: false, valueBytes: 1, sizes: [3] },
   { name: 'does not delay an urgent page', isUrgent: true, valueBytes: 1, sizes: [1, 1, 1] },
+  { name: 'lets the throttle see each slow list', isUrgent: false, valueBytes: 1, listMs: 2_000, sizes: [1, 1, 1] },
   { name: 'does not collect large values', isUrgent: false, valueBytes: 1_000_000, sizes: [1, 1, 1] },
-])('$name', async ({ isUrgent, valueBytes, sizes }) => {
+])('$name', async ({ isUrgent, valueBytes, sizes, listMs = 0 }) => {
+  let readings = 0
+  const clock = { nowMs: () => listMs * readings++ }
   const lists = new Map(['a', 'b', 'c'].map((resource) => [resource, [`/${resource}/1`]]))
   const found: number[] = []
-  for await (const { kvs } of joinSmallPages(pagesOf(lists, 2n, valueBytes), () => isUrgent)) found.push(kvs.length)
+  for await (const { kvs } of joinSmallPages(pagesOf(lists, 2n, valueBytes), () => isUrgent, clock))
+    found.push(kvs.length)
   expect(found).toEqual(sizes)
 })
