@@ -20,8 +20,12 @@ export async function mayHaveUnseenAlarm(
   const endedAt = isOpen ? diagnosis.faults?.find(({ id }) => id === 'quota-exceeded' || id === 'corruption')?.to : null
   const fromMs = (endedAt ? Date.parse(endedAt) : toMs) + marginMs
   const puts = await reader.samples(row, { metrics: ['etcd_mvcc_put_total'], afterMs: fromMs, toMs: nowMs })
-  if (puts.some(({ samples }) => samples.some(({ atMs, spanMs, value }) => value > 0 && atMs - spanMs >= fromMs)))
-    return false
+  const laterPuts = puts
+    .map(({ samples }) => samples.filter(({ atMs, spanMs }) => atMs - spanMs >= fromMs))
+    .filter((samples) => samples.length > 0)
+  // A member that catches up replays old puts, so all must have some.
+  if (laterPuts.length > 0 && laterPuts.every((samples) => samples.some(({ value }) => value > 0))) return false
   const page = { order: 'desc', limit: 1, after: null } as const
-  return (await reader.changes(row, { fromMs, ops: ['create', 'update'] }, page)).length === 0
+  const [newest] = await reader.changes(row, { fromMs, ops: ['create', 'update'] }, page)
+  return newest === undefined || newest.atSource === 'bound'
 }

@@ -39,6 +39,8 @@ async function scraped(rounds: (Reading | Reading[])[], stored = []) {
 }
 
 const raised = [{ puts: 5 }, { gauge: 3, puts: 9 }, { gauge: 3, puts: 9 }]
+const followerPuts = (length: number) =>
+  Array.from({ length }, (_, round) => ({ leads: 0, gauge: 3, puts: 10 + round }))
 const restarted = [...raised, { start: 200 }, { start: 200 }]
 
 it.each([
@@ -46,6 +48,7 @@ it.each([
   ['a restart with a lower gauge', [...raised, { start: 200, gauge: 1 }]],
   ['it is raised again from -1 to 0', [...restarted, { start: 200, gauge: -1 }, { start: 200, gauge: 0 }]],
   ['puts that were counted during its first scrape', [{}, { gauge: 1, puts: 9 }, { gauge: 1, puts: 10 }]],
+  ['a follower catches up while no leader responds', [...raised, ...followerPuts(3)]],
   ['a follower catches up', [...restarted, ...[1, 50].map((puts) => [{ start: 200 }, { leads: 0, puts }])]],
 ])('keeps an alarm after %s', async (_, rounds) => {
   expect((await scraped(rounds)).alarms).toEqual([alarm])
@@ -65,6 +68,7 @@ it.each([
       ],
     ],
   ],
+  ['only a follower can be scraped, and it keeps applying puts', [...raised, ...followerPuts(70)]],
   ['a put succeeds after a restart', [...restarted, { start: 200, puts: 1 }]],
 ])('ends an alarm if %s', async (_, rounds) => {
   expect((await scraped(rounds)).alarms).toEqual([])

@@ -26,10 +26,14 @@ export interface AlarmState {
 
 export const readingAtStart: AlarmReading = { gauges: [], puts: null, role: null }
 
+/** Followers stand in for a leader that cannot be scraped, but not for one that has only missed some rounds. */
+const roundsUntilFollowersCount = 60
+
 export class AlarmTracker {
   readonly #states = new Map<string, AlarmState>()
   /** A scrape is not atomic, so the one after a rise can still count puts that preceded the alarm. */
   #hasJustRisen = false
+  #roundsWithoutLeader = Number.POSITIVE_INFINITY
 
   constructor(stored: readonly MemberAlarm[]) {
     this.#set(stored, 'inherited')
@@ -42,7 +46,9 @@ export class AlarmTracker {
   update(round: readonly AlarmComparison[]): void {
     // A follower that catches up replays old puts and alarms.
     const leaders = round.filter(({ after }) => after.role === 'leader')
-    const current = leaders.length > 0 ? leaders : round.filter(({ after }) => after.role !== null)
+    this.#roundsWithoutLeader = leaders.length > 0 ? 0 : this.#roundsWithoutLeader + 1
+    const current =
+      this.#roundsWithoutLeader < roundsUntilFollowersCount ? leaders : round.filter(({ after }) => after.role !== null)
     const witnesses = current.filter(({ before, after }) => before?.role === after.role)
     const acceptsPuts =
       !this.#hasJustRisen && witnesses.some(({ before, after }) => (after.puts ?? 0) > (before?.puts ?? Infinity))

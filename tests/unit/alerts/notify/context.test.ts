@@ -172,11 +172,13 @@ describe('a notification', () => {
   it.each([
     ['no put follows', { puts: 0 }, 'end-unseen'],
     ['a put follows', { puts: 4 }, null],
+    ['only one of two members has puts', { puts: 4, idleMembers: 1 }, 'end-unseen'],
+    ['a write has an estimated time', { changes: [{ atSource: 'bound' }] }, 'end-unseen'],
     ['a write is recorded', { changes: [{}] }, null],
     ['the alarms can be read', { alarmsKnown: true }, null],
     ['it had another cause', { kind: 'slow-disk' }, null],
   ])('says whether an alarm can outlast its incident if %s', async (_, given, reason) => {
-    const { puts = 0, changes = [], alarmsKnown = false, kind = 'quota-exceeded' } = given
+    const { puts = 0, idleMembers = 0, changes = [], alarmsKnown = false, kind = 'quota-exceeded' } = given
     const record = recordOf({ alarmsKnown })
     const diagnosis = { causes: [{ kind, members: [], evidence: [] }], faults: [] }
     const toMs = nowMs - minuteMs
@@ -187,7 +189,10 @@ describe('a notification', () => {
     const reader = {
       ...fakeReader(record),
       incident: async () => ({ record: { id: 'i', fromMs: 0, toMs, isOpen: false, diagnosis } }),
-      samples: async () => [{ metric: 'etcd_mvcc_put_total', samples }],
+      samples: async () => [
+        { metric: 'etcd_mvcc_put_total', samples },
+        ...Array(idleMembers).fill({ samples: [{ ...samples[1], value: 0 }] }),
+      ],
       changes: async () => changes,
     }
     const ended = { labels: { incident: 'i' }, activeMs: 0, startsMs: 0, endsMs: nowMs }
