@@ -17,9 +17,9 @@ export async function createAlertLimiter(reader: StoreReader, namespaces: readon
     // A built-in rule has no stored document unless it is edited, and its original texts are public.
     const isBuiltIn = rule === undefined ? alert.ruleId.startsWith('builtin-') : rule.source === 'builtin'
     // An alert and its history keep the texts of earlier versions of the rule, which can have covered more.
-    const isUnchanged = rule !== undefined && rule.updatedMs <= alert.activeMs
+    const isUnchanged = rule !== undefined && rule.updatedMs < alert.activeMs
     if (isUnchanged && coversOnly(rule, namespaces, roots)) return alert
-    const areTextsKnown = isBuiltIn ? (textChanges.get(alert.rule) ?? 0) <= alert.activeMs : isUnchanged
+    const areTextsKnown = isBuiltIn ? (textChanges.get(alert.rule) ?? 0) < alert.activeMs : isUnchanged
     if (areTextsKnown) return withoutRuleTexts(alert, rule, isBuiltIn)
     return { ...withoutRuleTexts(alert, rule, false), summary: plainSummary(alert) }
   }
