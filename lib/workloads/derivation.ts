@@ -27,6 +27,7 @@ import { OwnerLinks } from './ownerLinks'
 import { readFacts } from './readFacts'
 import { type RevisionTime, RolloutTracker } from './rollouts'
 import { byStartOfRun, Series } from './series'
+import { skippedOverdueStep } from './skippedOverdueStep'
 import { departuresIn, emptyStep, leavesCurrent, podStepOf, sameInsights, samePodStep, sameStep, stepOf } from './steps'
 
 /**
@@ -349,6 +350,7 @@ export class Derivation {
   }
 
   #writeStep(track: Track, step: WorkloadStepRow): void {
+    if (track.last !== null) this.#out.steps.push(...skippedOverdueStep(track.last, step))
     // The end of an overdue period needs a step, even if no write gave it one at its start.
     if (track.last === null || !sameStep(track.last, step) || stepAt(track.last, step.atMs).health !== step.health) {
       this.#out.steps.push(step)

@@ -225,6 +225,7 @@ describe('the timeline of a Certificate that expires after an hour', () => {
     const play = (script) => {
       issue(script, 'web', 1)
       script.atMs += minutes * minuteMs
+      script.create('/registry/leases/ops/lock', { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease' }, status)
       issue(script, name, 24, name !== 'web')
     }
     const cluster = await played(play, { forMs: hourMs, stepMs: 10 * minuteMs })
@@ -233,8 +234,8 @@ describe('the timeline of a Certificate that expires after an hour', () => {
     expect(changesOf(timeline)).toEqual(expected)
     const { items } = await cluster.request('workloads', { from })
     expect(changesOf(items.find((item) => item.name === 'web').steps)).toEqual(expected)
-    if (name === 'web') return
-    const [lane] = (await cluster.request('workloadLanes', { from })).items
-    expect(minutesOf(lane.spans.at(-1).from)).toBe(60)
+    const spans = (await cluster.request('workloadLanes', { from })).items.flatMap((lane) => lane.spans)
+    const degraded = spans.filter(({ health }) => health === 'Degraded')
+    expect(degraded.map((span) => `Degraded ${minutesOf(span.from)}`)).toEqual(expected.slice(0, 1))
   })
 })
