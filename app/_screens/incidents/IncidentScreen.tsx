@@ -70,7 +70,7 @@ function Incident({ cluster, incident }: { cluster: string; incident: IncidentDe
           </>
         }
       />
-      {faults.length > 1 && (
+      {(faults.length > 1 || faults.some(({ isEndUnseen }) => isEndUnseen)) && (
         <Panel title="Faults">
           <FaultList faults={faults} />
         </Panel>

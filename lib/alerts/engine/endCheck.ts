@@ -1,6 +1,7 @@
 import type { AlertRuleInput } from '../../contract'
 import { incidentOf } from '../../incidents/findIncidents'
 import { clusterOf, type Scope } from '../../query/common/scope'
+import { mayHaveUnseenAlarm } from '../../query/incidents/unseenAlarm'
 import { clusterItem } from '../../query/service/clusters'
 import type { ClusterRef, ClusterRow, StoreReader } from '../../store'
 import { isSeenOver, presentStatus } from '../notify/incidents/presentStatus'
@@ -8,7 +9,6 @@ import type { EndReason, EndVerdict } from '../rules/endReasons'
 import { lostAuditOf } from './lostAudit'
 import { type EndingAlert, lostKeysOf } from './lostKeys'
 import { lostRunOf } from './lostRun'
-import { mayHaveUnseenAlarm } from './unseenAlarm'
 
 /** An alert also ends if there is nothing left to measure. This check looks for that in the database. */
 export type EndCheck = (rule: AlertRuleInput, alert: EndingAlert, nowMs: number) => Promise<EndVerdict>

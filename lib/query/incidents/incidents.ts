@@ -1,4 +1,4 @@
-import type { InputOf, ResponseOf } from '../../contract'
+import type { IncidentFault, InputOf, ResponseOf } from '../../contract'
 import { AppError, badRequest } from '../../core/errors'
 import { parseRange } from '../../core/time/instant'
 import { widened } from '../../core/time/timeSpan'
@@ -6,6 +6,7 @@ import { findIncidents, incidentOf, isAnalyzing } from '../../incidents/findInci
 import { timeOfId } from '../../incidents/incidentIds'
 import type { ClusterRef } from '../../store'
 import { clusterOf, type Scope, type WriteScope } from '../common/scope'
+import { alarmFaultIds, mayHaveUnseenAlarm } from './unseenAlarm'
 
 const maxIncidents = 500
 /** Earlier versions derived an ID from the start time on each read, so the ID in an old link can differ by this much. */
@@ -38,7 +39,22 @@ export async function incident(
   const { id, assessments, mergedInto, isOpen } = record
   const notes = (await scope.reader.incidentNotes(cluster, [id])).map(({ note }) => note)
   const review = notes.findLast(({ verdict }) => verdict !== null) ?? null
-  return { ...incidentOf(record), review, notes, assessments, mergedInto, ...metrics, ...(isOpen && { charts: null }) }
+  const shown = incidentOf(record)
+  const isEndedAlarm = (fault: IncidentFault) => fault.to !== null && alarmFaultIds(record.diagnosis).includes(fault.id)
+  const isInDoubt = shown.faults?.some(isEndedAlarm) && (await mayHaveUnseenAlarm(scope, cluster, record))
+  const faults = shown.faults?.map((fault) =>
+    isInDoubt && isEndedAlarm(fault) ? { ...fault, isEndUnseen: true } : fault,
+  )
+  return {
+    ...shown,
+    ...(faults && { faults }),
+    review,
+    notes,
+    assessments,
+    mergedInto,
+    ...metrics,
+    ...(isOpen && { charts: null }),
+  }
 }
 
 export async function addIncidentNote(

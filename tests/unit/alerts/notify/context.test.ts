@@ -12,6 +12,7 @@ import { defaultSummary } from '@/lib/alerts/rules/defaultSummary'
 import { topicOf } from '@/lib/alerts/rules/topicOf'
 import { alertRuleInput } from '@/lib/contract'
 import { FailureLog } from '@/lib/core/failureLog'
+import { incident as readIncident } from '@/lib/query/incidents/incidents'
 import type { ChangeFilter } from '@/lib/store'
 import { startHttpReceiver } from '@/tests/support/alerts/httpReceiver'
 import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '@/tests/support/fakes/fakeReader'
@@ -180,7 +181,10 @@ describe('a notification', () => {
   ])('says whether an alarm can outlast its incident if %s', async (_, given, reason) => {
     const { puts = 0, idleMembers = 0, changes = [], alarmsKnown = false, kind = 'quota-exceeded' } = given
     const record = recordOf({ alarmsKnown })
-    const diagnosis = { causes: [{ kind, members: [], evidence: [] }], faults: [] }
+    const diagnosis = {
+      causes: [{ kind, members: [], evidence: [] }],
+      faults: [{ id: kind, to: new Date(nowMs - minuteMs).toISOString() }],
+    }
     const toMs = nowMs - minuteMs
     const samples = [
       { atMs: toMs + 10_000, spanMs: 30_000, value: 9 },
@@ -194,9 +198,12 @@ describe('a notification', () => {
         ...Array(idleMembers).fill({ samples: [{ ...samples[1], value: 0 }] }),
       ],
       changes: async () => changes,
+      incidentNotes: async () => [],
     }
     const ended = { labels: { incident: 'i' }, activeMs: 0, startsMs: 0, endsMs: nowMs }
     expect(await endCheckOf(reader, record.clusters[0])(churn, ended, nowMs)).toBe(reason)
+    const shown = await readIncident({ reader, nowMs }, { cluster: record.clusters[0].name, id: '20270105T140210Z' })
+    expect(shown.faults[0].isEndUnseen === true).toBe(reason !== null)
   })
 
   it('dates churn by the elections that its rule counts', async () => {
