@@ -1,8 +1,8 @@
 import { groupBy } from '../../core/groupBy'
 import {
-  deadlineInsights,
   type StatusLane,
   type StoredInsight,
+  startOfStep,
   stepAt,
   type TrackedRow,
   type WorkloadStepRow,
@@ -91,13 +91,7 @@ export function withDeadlineSteps(
   })
 }
 
-/** The step of a passed deadline is stored with the next write. This dates it at the deadline instead. */
-export function datedAtDeadlines(lane: StatusLane): StatusLane {
-  const steps = lane.steps.map((step, index) => {
-    const isLate =
-      deadlineInsights.some((kind) => kind === step.healthReason) &&
-      step.healthSinceMs > (lane.steps[index - 1]?.atMs ?? step.atMs)
-    return isLate ? { ...step, atMs: Math.min(step.atMs, step.healthSinceMs) } : step
-  })
-  return { ...lane, steps }
-}
+export const datedAtDeadlines = (lane: StatusLane): StatusLane => ({
+  ...lane,
+  steps: lane.steps.map((step, index) => ({ ...step, atMs: startOfStep(step, lane.steps[index - 1]?.atMs) })),
+})

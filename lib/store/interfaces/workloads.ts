@@ -81,6 +81,15 @@ export function stepAt<Step extends JudgedStep>(step: Step, atMs: number): Step 
   return { ...step, insights, health: passed.health, healthReason: passed.kind, healthSinceMs }
 }
 
+/** The step of a passed deadline is stored with the next write. This returns the time of the deadline instead. */
+export function startOfStep(
+  { atMs, healthReason, healthSinceMs }: Pick<WorkloadStepRow, 'atMs' | 'healthReason' | 'healthSinceMs'>,
+  previousMs = atMs,
+): number {
+  const isLate = healthSinceMs > previousMs && deadlineInsights.some((kind) => kind === healthReason)
+  return isLate ? Math.min(atMs, healthSinceMs) : atMs
+}
+
 /** The object's Pod counts. For a Service, `current` counts all endpoints and `ready` counts the ready endpoints. */
 export interface StepReplicaCounts {
   readonly desired: number | null

@@ -237,5 +237,7 @@ describe('the timeline of a Certificate that expires after an hour', () => {
     const spans = (await cluster.request('workloadLanes', { from })).items.flatMap((lane) => lane.spans)
     const degraded = spans.filter(({ health }) => health === 'Degraded')
     expect(degraded.map((span) => `Degraded ${minutesOf(span.from)}`)).toEqual(expected.slice(0, 1))
+    const { unhealthy } = (await cluster.request('workloadSummary', { from })).cluster
+    expect(unhealthy.findLast(([atMs]) => minutesOf(atMs) <= 70)?.[1] ?? 0).toBe(degraded.length)
   })
 })

@@ -9,6 +9,7 @@ import type {
   TrackedRole,
   WorkloadReader,
 } from '../../interfaces/workloads'
+import { startOfStep } from '../../interfaces/workloads'
 import type { ClusterRef } from '../../store'
 import type { ReadParts } from '../changes/changeColumns'
 import { code, flag, int, mapped, ofTable, type RowOf, type RowShape } from '../engine/columns'
@@ -157,12 +158,15 @@ export function createRangeReader(
       const replicasOf = (count: string) =>
         `CASE WHEN ${isOfKinds(replicatedKinds)} THEN coalesce(${count}, 0) ELSE 0 END`
       const [desired, available] = [replicasOf('s.desired'), replicasOf('s.available, s.ready')]
+      const { health, healthReason, healthSinceMs } = healthColumns(labels)
       const needsKey = by === 'namespace' || namespaces !== undefined
       const columns = {
         ...state,
         kind,
         label: by === 'kind' ? kind : namespace,
-        health: healthColumns(labels).health,
+        health,
+        healthReason,
+        healthSinceMs,
         isCounted: flag(isCounted),
         desired: int(desired),
         available: int(available),
@@ -194,7 +198,7 @@ export function createRangeReader(
       let previous: RowOf<typeof columns> | undefined
       const at = { epochId: epochIdOf(cluster, epoch), role: 'workload', ...range } as const
       await scan(at, columns, { joins, rest }, (row) => {
-        const atMs = Math.max(fromMs, row.atMs)
+        const atMs = Math.max(fromMs, previous?.keyId === row.keyId ? startOfStep(row, previous.atMs) : row.atMs)
         if (previous?.keyId === row.keyId) count(previous, atMs, -1)
         count(row, atMs, 1)
         previous = row
