@@ -58,7 +58,7 @@ export const leaderRules: readonly BuiltInRule[] = [
       description:
         'Handovers that were seen to be planned are not counted. Changes of unknown type are{{ labels.cause }}.',
       meaning:
-        'The cluster keeps electing new leaders, and maintenance does not explain it. Crashes of the leader count, and so do changes of unknown type, unless etcdscope was stopped or overloaded at the time.',
+        'The cluster keeps electing new leaders, and maintenance does not explain it. Crashes of the leader count, and so do changes of unknown type, unless they fit one rolling restart, or etcdscope was stopped or overloaded at the time.',
       impact:
         'Writes pause during each election. Clients see timeouts, and Kubernetes controllers can lose their leases.',
       diagnosis: [

@@ -840,6 +840,30 @@ describe('built-in rules', () => {
     expect(measure({ nowMs, series: () => [] })).toMatchObject([{ value: 2, details }])
   })
 
+  test.each([
+    ['each leader restarts once', 'abc', 2, 0],
+    ['the first leader restarts again', 'aba', 2, 1],
+    ['a fourth leader restarts', 'abca', 2, 1],
+    ['a second rolling restart follows much later', 'abcabc', 6, 0],
+  ])('tells restarts of unknown type from a rolling restart if %s', async (_, leaders, minutesApart, alerts) => {
+    const restarts = [...leaders].map((member, turn) => ({ member, minute: 30.3 + turn * minutesApart }))
+    const fill = (record: FakeHistory) => {
+      for (const member of members) {
+        const lastRestart = (now: number) =>
+          restarts.findLast((restart) => restart.member === member && now > restart.minute)
+        record.gauge(
+          'process_start_time_seconds',
+          memberLabels(member),
+          (now) => atMinute(lastRestart(now)?.minute ?? -1_440) / 1000,
+        )
+        record.gauge('etcdscope_raft_term', memberLabels(member), always(2))
+      }
+      for (const { member, minute } of restarts)
+        record.leaderChange(minute - 0.1, { fromMemberId: `id-${member}`, transition: 'metrics' })
+    }
+    expect(await firingsOf('etcdUnexplainedLeaderChurn', fill)).toHaveLength(alerts)
+  })
+
   test('a crash-looping leader counts as churn, although a restart explains each change', async () => {
     const fires = (r: FakeHistory) => {
       const restarts = [30.3, 32.3, 34.3, 36.3]

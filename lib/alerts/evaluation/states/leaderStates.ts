@@ -1,4 +1,5 @@
 import { classificationOf } from '@/lib/contract/clusters/leaderTransition'
+import { groupBy } from '@/lib/core/groupBy'
 import { formatCount, plural } from '@/lib/format/units'
 import { mayBeSlowTransfer } from '@/lib/members/handovers'
 import { type RoleReport, scrapedChanges } from '@/lib/members/scrapedChanges'
@@ -11,7 +12,7 @@ import type { RecordedState, StateView } from './state'
 /**
  * These rule inputs count all leader changes in the window, or only the unplanned ones. `lib/members` decides which are
  * planned. Older or imported data may show neither a handover nor a failure. Such a change is not counted if the old
- * leader restarted, unless that member is in a crash loop.
+ * leader restarted, unless there are more such restarts than a rolling restart has.
  */
 
 const overloadMetric = 'etcdscope_collector_overloaded'
@@ -31,12 +32,17 @@ const maxScrapeIntervalMs = 60_000
 /** `crashLoopRestarts` restarts within this time are a crash loop. A rolling restart causes only one or two. */
 const crashLoopMs = 3_600_000
 const crashLoopRestarts = 3
+/** Two rolling restarts are seldom closer together than this. */
+const repeatedLossMs = 15 * 60_000
 const failures = new Set<LeaderChangeInput['transition']>(['crash', 'unresponsive', 'isolated', 'timeout'])
 
-export const leaderChanges = countState(() => true)
-export const unplannedLeaderChanges = countState((change, view) => !isExcused(change, view))
+export const leaderChanges = countState((changes) => changes)
+export const unplannedLeaderChanges = countState((changes, view) => {
+  const repeatsMs = repeatedLosses(changes, view)
+  return changes.filter((change) => !isExcused(change, view, repeatsMs))
+})
 
-function countState(counts: (change: LeaderChangeInput, view: StateView) => boolean): RecordedState {
+function countState(counted: (changes: LeaderChangeInput[], view: StateView) => LeaderChangeInput[]): RecordedState {
   return {
     kind: 'record',
     follows: 'leader',
@@ -67,7 +73,7 @@ function countState(counts: (change: LeaderChangeInput, view: StateView) => bool
             ),
         )
         const all = [...recorded, ...inferred]
-        const found = all.filter((change) => counts(change, view))
+        const found = counted(all, view)
         return [{ labels: {}, value: found.length, ...detailsOf(found, all.length, causes) }]
       }
     },
@@ -128,13 +134,23 @@ function detailsOf(
   }
 }
 
+/** Returns the times at which a leader restarted for the second time. In a rolling restart, each does so only once. */
+function repeatedLosses(changes: readonly LeaderChangeInput[], view: StateView): number[] {
+  const losses = changes.filter((change) => !change.planned && !wasMissed(change, view))
+  return [...groupBy(losses, ({ fromMemberId }) => fromMemberId)].flatMap(([memberId, own]) => {
+    if (memberId === null || restartsBefore(rowsOf(view, processStart, memberId), view.nowMs) < 2) return []
+    const timesMs = own.map(({ atMs }) => atMs).sort((a, b) => a - b)
+    return timesMs.filter((atMs, at) => atMs - (timesMs[at - 1] ?? Number.NEGATIVE_INFINITY) <= repeatedLossMs)
+  })
+}
+
 /** Whether a change is planned, or of unknown type for a harmless reason. */
-function isExcused(change: LeaderChangeInput, view: StateView): boolean {
+function isExcused(change: LeaderChangeInput, view: StateView, repeatsMs: readonly number[]): boolean {
   if (change.planned) return true
   if (failures.has(change.transition)) return awaitsCounter(change, view)
   if (wasMissed(change, view)) return true
   const memberId = change.fromMemberId
-  if (memberId === null) return false
+  if (memberId === null || repeatsMs.some((atMs) => Math.abs(atMs - change.atMs) <= repeatedLossMs)) return false
   const lastLedMs = change.atMs - change.leaderlessMs - clockSlackMs
   const exitedByMs = change.atMs + stopLagMs
   const starts = rowsOf(view, processStart, memberId)
