@@ -4,6 +4,7 @@ import path from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { compareVersions } from '../../../lib/core/cluster/serverVersion'
 import { type MemberWatching, watchMembers } from '../../support/collector/memberWatching'
+import { corruptCheckFlags } from '../../support/etcd/corruptCheckFlags'
 import { etcdBinary } from '../../support/etcd/etcdBinaries'
 import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { until } from '../../support/until'
@@ -16,7 +17,7 @@ let isBefore36: boolean
 
 beforeAll(async () => {
   isBefore36 = compareVersions((await etcdBinary('3.5')).version, '3.6') < 0
-  const flag = isBefore36 ? '--experimental-corrupt-check-time' : '--corrupt-check-time'
+  const flag = (await corruptCheckFlags()).interval
   cluster = await startEtcd({ version: '3.5', members: 3, args: [flag, '2s'] })
   const saved = (name: string) => path.join(cluster.folder, name)
   const save = (name: string) => cluster.etcdctl(`--endpoints=${cluster.endpoints[0]}`, 'snapshot', 'save', saved(name))

@@ -3,6 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import type { RecoveryPlan } from '@/lib/contract'
+import { corruptCheckFlags } from '../../support/etcd/corruptCheckFlags'
 import type { EtcdMember } from '../../support/etcd/etcdMember'
 import { until } from '../../support/until'
 import { patienceMs, startRecorded } from './recordedCluster'
@@ -60,7 +61,7 @@ it.each(['leader', 'follower'])('repairs a corrupt %s beside an intact member th
   await tamper(corrupt)
   await etcd.makeLeader(role === 'leader' ? corrupt : intact)
   await refusing.stop()
-  refusing.spawn(['--experimental-initial-corrupt-check=true'])
+  refusing.spawn([`${(await corruptCheckFlags()).initial}=true`])
   await until('the exit', () => refusing.pid === null, patienceMs)
 
   const tie = await planWhen(
@@ -90,7 +91,7 @@ it.each(['leader', 'follower'])('repairs a corrupt %s beside an intact member th
 })
 
 it('replaces a corrupt leader that has raised the alarm, without a decision of the operator', async () => {
-  const cluster = await startWithValues(['--experimental-corrupt-check-time=2s'])
+  const cluster = await startWithValues([`${(await corruptCheckFlags()).interval}=2s`])
   const { etcd, operator, etcdctl, planWhen, tamper, printed, expectRightValues } = cluster
   const [, , corrupt] = etcd.members
   await tamper(corrupt)

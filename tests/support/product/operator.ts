@@ -4,6 +4,7 @@ import { copyFile, mkdir, readFile, rename, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import type { RecoveryStep } from '../../../lib/contract'
+import { corruptCheckFlags } from '../etcd/corruptCheckFlags'
 import type { EtcdBinaries } from '../etcd/etcdBinaries'
 import type { EtcdMember } from '../etcd/etcdMember'
 import type { EtcdCluster } from '../etcd/etcdServer'
@@ -85,7 +86,7 @@ export async function createOperator({ etcd, binaries, env, clients, moveTo, rec
         named(text.split(' with `')[0] ?? '')[0]?.spawn(await flagsIn(/`(.*)`/.exec(text)?.[1] ?? ''))
       } else if (/^Start etcd on/.test(text)) {
         const flags = /corruption check turned off/.test(text)
-          ? ['--experimental-initial-corrupt-check=false']
+          ? [`${(await corruptCheckFlags()).initial}=false`]
           : undefined
         for (const member of named(text)) if (member.pid === null && !gone.includes(member.name)) member.spawn(flags)
       } else if (/^Stop etcd on .* to a safe place/.test(text)) {
