@@ -126,7 +126,11 @@ export function inputsOfCreation({ resource, object }: NamedObject): Map<string,
       for (const [field, inner] of Object.entries(value)) visit(inner, field, `${path}.${field}`)
   }
   // Such an object has its inputs from its owner. A Job that was started by hand can also name a CronJob as its owner.
-  const isFromOwner = resource !== 'jobs' && ownersOf(object).some(({ kind }) => builtInOwners.has(String(kind)))
+  const isFromOwner =
+    resource !== 'jobs' &&
+    ownersOf(object).some(
+      ({ kind, controller }) => builtInOwners.has(String(kind)) || (resource === 'pods' && controller === true),
+    )
   if (object !== null && !isFromOwner && !isWorkingState(resource)) visit(objectAt(object, 'spec'), '', '')
   return inputs
 }
