@@ -59,7 +59,7 @@ export function WorkloadsPanel({ cluster, query, listKey, onClear }: WorkloadsPa
             {data.unsearched !== undefined && <span>{unsearchedNote(data.unsearched)}</span>}
             <span>
               Findings do not include{' '}
-              <a className="link" href={screenHref(cluster, 'workloads/configuration', {}, shared)}>
+              <a className="link link-in-text" href={screenHref(cluster, 'workloads/configuration', {}, shared)}>
                 stale config
               </a>
             </span>
