@@ -1,3 +1,4 @@
+// @module-tag exhaustive
 // @module-tag replay
 
 import { readFileSync, writeFileSync } from 'node:fs'

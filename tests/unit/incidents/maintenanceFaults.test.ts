@@ -1,3 +1,4 @@
+// @module-tag exhaustive
 // @module-tag replay
 
 import { afterAll, describe, expect, it } from 'vitest'

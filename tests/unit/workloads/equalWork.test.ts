@@ -1,3 +1,4 @@
+// @module-tag exhaustive
 // @module-tag slow
 
 import { describe, expect, it } from 'vitest'
