@@ -1,3 +1,4 @@
+// @module-tag gate
 // @module-tag etcd
 // @module-tag browser
 // @module-tag prometheus
