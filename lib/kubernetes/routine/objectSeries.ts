@@ -111,12 +111,11 @@ const inputLists = new Set([
 /** The later elements of a list count as one input. */
 const maxInputsPerList = 100
 
-/** The images, arguments, variables and volumes of a new object. They are named by position, because names can be generated. */
+/** The values in the `spec` of a new object. Arguments, variables and volumes are named by position, because names can be generated. */
 export function inputsOfCreation({ resource, object }: NamedObject): Map<string, string> {
   const inputs = new Map<string, string>()
   function visit(value: unknown, name: string, path: string): void {
-    if (name === 'image' && typeof value === 'string') inputs.set(path, value)
-    else if (inputLists.has(name) && Array.isArray(value)) {
+    if (inputLists.has(name) && Array.isArray(value)) {
       const elements = value.map((element) => stringifyExactJson(element))
       // Some clients build the variables from a map, in any order.
       if (name === 'env') elements.sort()
@@ -124,6 +123,8 @@ export function inputsOfCreation({ resource, object }: NamedObject): Map<string,
       for (const [at, element] of elements.slice(0, maxInputsPerList).entries()) inputs.set(`${path}.${at}`, element)
     } else if (Array.isArray(value) || isJsonObject(value))
       for (const [field, inner] of Object.entries(value)) visit(inner, field, `${path}.${field}`)
+    // The series already tells which fields are set.
+    else if (value) inputs.set(path, stringifyExactJson(value))
   }
   // Such an object has its inputs from its owner. A Job that was started by hand can also name a CronJob as its owner.
   const isFromOwner =

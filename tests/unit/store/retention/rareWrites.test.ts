@@ -155,6 +155,8 @@ describe('a series', () => {
     args: [`--commit=${count}`, '--test'],
     env: [{ name: `BUILD_${count}`, value: `${count}` }],
   })
+  const cpuLimit = (cpu: string) => ({ resources: { limits: { cpu } } })
+  const asUser = (runAsUser: number) => ({ securityContext: { runAsUser } })
   const hourlyRuns = (script, containerOf, times = 30) =>
     repeat(script, times, hourMs, (count) => {
       const key = `/registry/jobs/shop/cleanup-${29_012_345 + count}`
@@ -215,6 +217,14 @@ describe('a series', () => {
     ['a run with one more argument', oddRun(cleanup, { args: ['--dry-run', '--old', '--drop-all'] }), 'kept'],
     ['a run with one argument fewer', oddRun(cleanup, { args: ['--dry-run'] }), 'kept'],
     ['a run with another variable', oddRun(cleanup, { env: [{ name: 'DB', value: 'prod' }] }), 'kept'],
+    ['a run with another limit', oddRun(() => cpuLimit('1'), cpuLimit('64')), 'kept'],
+    ['a run with another script', oddRun(() => ({ script: 'make test' }), { script: 'make drop' }), 'kept'],
+    ['a run as another user', oddRun(() => asUser(1000), asUser(999)), 'kept'],
+    [
+      'runs that each have their own limit',
+      (script) => hourlyRuns(script, (count) => cpuLimit(`${count}m`)),
+      'removed',
+    ],
     ['a run that differs from only 19 others', oddRun(cleanup, { image: 'web:2' }, 19), 'kept'],
     ['a run that differs where builds agree', oddRun(build, { args: ['--commit=x', '--drop-all'] }), 'kept'],
     [
