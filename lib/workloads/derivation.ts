@@ -492,7 +492,9 @@ export class Derivation {
   #close(keyId: number, status: 'gone' | 'unrecorded', at: RevisionTime, track: Track): void {
     // A run keeps its result through a gap.
     const { run, healthSinceMs } = (status === 'unrecorded' && track.last) || { run: null, healthSinceMs: 0 }
-    this.#out.steps.push({ ...emptyStep(keyId, status, at), ...(run && { run, healthSinceMs }) })
+    const step = { ...emptyStep(keyId, status, at), ...(run && { run, healthSinceMs }) }
+    if (track.last !== null) this.#out.steps.push(...skippedOverdueStep(track.last, step))
+    this.#out.steps.push(step)
     if (track.insights.length > 0) {
       this.#out.insights.push({ keyId, revision: at.revision, insights: [] })
     }

@@ -212,6 +212,28 @@ describe('a gap in the history', () => {
     ])
   })
 
+  it.each([
+    ['before', 5, ['Healthy', 'Degraded', 'Unknown']],
+    ['inside', 15, ['Healthy', 'Unknown']],
+  ])('stores an expiry %s it only if the cluster was observed then', async (_, expiry, expected) => {
+    const certificate = {
+      apiVersion: 'cert-manager.io/v1',
+      kind: 'Certificate',
+      metadata: { name: 'web', namespace: 'shop' },
+      spec: {},
+      status: { conditions: [{ type: 'Ready', status: 'True' }], notAfter: isoOf(expiry) },
+    }
+    const history = await derived([
+      change(1, 'certificates.cert-manager.io', certificate, 'web', { op: 'create' }),
+      change(10, 'leases', { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease' }, 'lock', { op: 'create' }),
+    ])
+    const gap = { fromRevision: 11n, toRevision: 20n, reason: 'compacted', atMs: timeOf(20) }
+    await history.writer.finishResync(history.cluster, 1, history.ownership, { through: 20n, gap })
+    await history.derive()
+    const steps = await stepsOf(history, (await tracked(history, 1)).keyId)
+    expect(steps.filter(({ revision }) => revision < 20n).map(({ health }) => health)).toEqual(expected)
+  })
+
   it('keeps the initial Pod templates if it precedes the history, so a return to one is a rollback', async () => {
     record = await openWorkloadDatabase()
     const { writer, cluster, ownership } = record

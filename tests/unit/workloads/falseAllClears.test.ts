@@ -240,4 +240,20 @@ describe('the timeline of a Certificate that expires after an hour', () => {
     const { unhealthy } = (await cluster.request('workloadSummary', { from })).cluster
     expect(unhealthy.findLast(([atMs]) => minutesOf(atMs) <= 70)?.[1] ?? 0).toBe(degraded.length)
   })
+
+  it.each([
+    [90, [[60, 90]]],
+    [30, []],
+  ])('is charted right if its deletion after %i minutes is the next write', async (minutes, expected) => {
+    const play = (script) => {
+      issue(script, 'web', 1)
+      script.atMs += minutes * minuteMs
+      script.create('/registry/leases/ops/lock', { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease' }, status)
+      script.remove('/registry/cert-manager.io/certificates/ops/web')
+    }
+    const cluster = await played(play, { forMs: hourMs, stepMs: 10 * minuteMs })
+    const { items } = await cluster.request('workloadLanes', { from: new Date(startMs).toISOString() })
+    const degraded = items.flatMap((lane) => lane.spans).filter(({ health }) => health === 'Degraded')
+    expect(degraded.map((span) => [minutesOf(span.from), minutesOf(span.to)])).toEqual(expected)
+  })
 })
