@@ -58,8 +58,12 @@ export function ruleWithinNamespaces(
     // The name of an object can be from any namespace that the selector covers.
     const hasBareName =
       !selectsOnly(where, namespaces, roots) && (where.name ?? where.text ?? where.search) !== undefined
+    const accounts = JSON.stringify([where.authors, where.user]).matchAll(/serviceaccount:([a-z0-9-]+)/g)
+    const hasOutsideAccount =
+      !selectsOnly(where, namespaces, roots) && [...accounts].some(([, name = '']) => !namespaces.includes(name))
     isOutside ||=
       hasBareName ||
+      hasOutsideAccount ||
       (listed.length > 0 && visible.length === 0) ||
       keys.some((key) => !leadsToNamespaces(key, namespaces, roots))
     return listed.length === 0 ? where : { ...where, namespaces: visible }

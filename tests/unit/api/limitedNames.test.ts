@@ -32,9 +32,10 @@ const measures = {
   Matcher: { kind: 'metric', metric: 'up', agg: 'last', where: [{ name: 'namespace', value: 'bank' }] },
   'shop-and-bank': changesOf({ namespaces: ['bank', 'shop'] }),
   SharedName: changesOf({ namespaces: ['bank', 'shop'], name: 'bank-db' }),
+  Account: changesOf({ user: 'system:serviceaccount:bank:deployer' }),
   KeptShared: changesOf({ namespaces: ['bank', 'shop'] }),
   KeptOwn: changesOf({ key: '/k3s/secrets/shop/db' }),
-  KeptEverywhere: changesOf({ resources: ['roles'] }),
+  KeptEverywhere: changesOf({ resources: ['roles'], user: 'system:serviceaccount:shop:deployer' }),
 }
 
 async function recordedCluster() {
