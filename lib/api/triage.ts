@@ -10,14 +10,15 @@ import {
 } from '../contract/plain'
 import { parseRange } from '../core/time/instant'
 import { objectName, stepAuthor, stepText } from '../format/explanation'
-import { impactLabels, incidentDuration, isStatedByFact, unexplainedText } from '../format/incident'
+import { hasUnseenEnd, impactLabels, incidentDuration, isStatedByFact, unexplainedText } from '../format/incident'
 import { mainFacts } from '../format/incidentFacts'
 import { needsRecovery } from '../format/recovery/needsRecovery'
 import { bySeverity } from '../format/severity'
-import { findIncidents, openIncidents } from '../incidents/findIncidents'
+import { openIncidents } from '../incidents/findIncidents'
 import { isFullyRecorded } from '../query/common/freshness'
 import { snapshotOf, stalenessMessage } from '../query/common/recordedSnapshot'
 import { clusterOf, type WriteScope } from '../query/common/scope'
+import { checkedIncidents } from '../query/incidents/unseenAlarm'
 import { membersOf } from '../query/members/members'
 import { problems } from '../query/problems/problems'
 import { type StoppedController, stoppedControllers } from '../query/problems/stoppedControllers'
@@ -38,7 +39,7 @@ export async function triage(scope: WriteScope, input: InputOf<'triage'>): Promi
   const isLive = snapshot?.document.state === 'live' && isFullyRecorded(row, scope.nowMs)
   const [open, recent, found, stopped, firing] = await Promise.all([
     seesIncidents ? openIncidents(scope, row) : [],
-    seesIncidents ? findIncidents(scope, row, range, 50) : [],
+    seesIncidents ? checkedIncidents(scope, row, range, 50) : [],
     input.kubernetes === 'true'
       ? problems(scope, { cluster, at: 'now' })
       : { items: [], truncated: false, unfinished: false },
@@ -83,7 +84,7 @@ function incidentItem(cluster: string, incident: Incident, nowMs: number): Triag
     ...(to !== null && { ended: to }),
     ...(to === null && needsRecovery(incident) && { needsRecovery: true }),
     subject: { text: title, href },
-    symptom: `${to === null ? 'Open' : 'Ended'} incident: ${impactLabels[impact.level]}, ${incidentDuration(incident, nowMs)}`,
+    symptom: `${to === null ? 'Open' : hasUnseenEnd(incident) ? 'Earlier' : 'Ended'} incident: ${impactLabels[impact.level]}, ${incidentDuration(incident, nowMs)}`,
     ...(facts && { facts }),
     ...(faults.length > 1 && { faults }),
     ...(omitted > 0 && { omittedFacts: omitted }),

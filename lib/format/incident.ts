@@ -46,10 +46,15 @@ export function noteHeading({ by, verdict, cause }: IncidentNote): string {
 }
 
 /** Returns how long an incident lasted, such as "45 s" or "open for 3 min". */
-export function incidentDuration({ from, to }: Pick<Incident, 'from' | 'to'>, nowMs: number): string {
+export function incidentDuration(incident: Pick<Incident, 'from' | 'to' | 'faults'>, nowMs: number): string {
+  const { from, to } = incident
   const length = formatSpan(Math.max(0, (to === null ? nowMs : Date.parse(to)) - Date.parse(from)))
-  return to === null ? `open for ${length}` : length
+  if (to === null) return `open for ${length}`
+  return hasUnseenEnd(incident) ? `at least ${length} (end not seen)` : length
 }
+
+export const hasUnseenEnd = ({ faults = [] }: Pick<Incident, 'faults'>): boolean =>
+  faults.some(({ isEndUnseen }) => isEndUnseen)
 
 /** Returns the period to chart. It starts before the incident, to show normal values, and never ends in the future. */
 export function incidentChartSpan(

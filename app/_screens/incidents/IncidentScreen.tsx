@@ -14,7 +14,7 @@ import { queryState } from '@/app/_ui/States'
 import { WithCode } from '@/app/_ui/WithCode'
 import type { IncidentCause, IncidentDetail } from '@/lib/contract'
 import { incidentHref, leaderChangeHref, leaderChangeId, recoveryHref, screenHref } from '@/lib/contract/plain'
-import { incidentChartSpan, incidentDuration, noteHeading } from '@/lib/format/incident'
+import { hasUnseenEnd, incidentChartSpan, incidentDuration, noteHeading } from '@/lib/format/incident'
 import { leaderMoveText } from '@/lib/format/leaderMove'
 import { presentStep } from '@/lib/format/presentStep'
 import { needsRecovery } from '@/lib/format/recovery/needsRecovery'
@@ -70,7 +70,7 @@ function Incident({ cluster, incident }: { cluster: string; incident: IncidentDe
           </>
         }
       />
-      {(faults.length > 1 || faults.some(({ isEndUnseen }) => isEndUnseen)) && (
+      {(faults.length > 1 || hasUnseenEnd(incident)) && (
         <Panel title="Faults">
           <FaultList faults={faults} />
         </Panel>

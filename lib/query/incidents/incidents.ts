@@ -1,12 +1,12 @@
-import type { IncidentFault, InputOf, ResponseOf } from '../../contract'
+import type { InputOf, ResponseOf } from '../../contract'
 import { AppError, badRequest } from '../../core/errors'
 import { parseRange } from '../../core/time/instant'
 import { widened } from '../../core/time/timeSpan'
-import { findIncidents, incidentOf, isAnalyzing } from '../../incidents/findIncidents'
+import { isAnalyzing } from '../../incidents/findIncidents'
 import { timeOfId } from '../../incidents/incidentIds'
 import type { ClusterRef } from '../../store'
 import { clusterOf, type Scope, type WriteScope } from '../common/scope'
-import { alarmFaultIds, mayHaveUnseenAlarm } from './unseenAlarm'
+import { checkedIncident, checkedIncidents } from './unseenAlarm'
 
 const maxIncidents = 500
 /** Earlier versions derived an ID from the start time on each read, so the ID in an old link can differ by this much. */
@@ -17,7 +17,7 @@ export async function incidents(scope: Scope, input: InputOf<'incidents'>): Prom
   const cluster = await clusterOf(scope, input.cluster)
   const range = parseRange(input, scope.nowMs)
   const analyzing = await isAnalyzing(scope, cluster, range)
-  const found = await findIncidents(scope, cluster, range, maxIncidents + 1)
+  const found = await checkedIncidents(scope, cluster, range, maxIncidents + 1)
   const notes = await scope.reader.incidentNotes(
     cluster,
     found.map(({ id }) => id),
@@ -39,15 +39,8 @@ export async function incident(
   const { id, assessments, mergedInto, isOpen } = record
   const notes = (await scope.reader.incidentNotes(cluster, [id])).map(({ note }) => note)
   const review = notes.findLast(({ verdict }) => verdict !== null) ?? null
-  const shown = incidentOf(record)
-  const isEndedAlarm = (fault: IncidentFault) => fault.to !== null && alarmFaultIds(record.diagnosis).includes(fault.id)
-  const isInDoubt = shown.faults?.some(isEndedAlarm) && (await mayHaveUnseenAlarm(scope, cluster, record))
-  const faults = shown.faults?.map((fault) =>
-    isInDoubt && isEndedAlarm(fault) ? { ...fault, isEndUnseen: true } : fault,
-  )
   return {
-    ...shown,
-    ...(faults && { faults }),
+    ...(await checkedIncident(scope, cluster, record)),
     review,
     notes,
     assessments,

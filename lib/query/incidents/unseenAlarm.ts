@@ -1,4 +1,7 @@
+import type { Incident, IncidentFault } from '../../contract'
+import type { TimeSpan } from '../../core/time/timeSpan'
 import { faultIdsOf } from '../../format/incidentFaults'
+import { incidentOf } from '../../incidents/findIncidents'
 import type { ClusterRow, IncidentRecord } from '../../store'
 import { snapshotOf } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
@@ -7,7 +10,7 @@ import type { Scope } from '../common/scope'
 const marginMs = 5_000
 
 /** The IDs of the faults whose cause raises an alarm. */
-export const alarmFaultIds = ({ causes }: IncidentRecord['diagnosis']): string[] =>
+const alarmFaultIds = ({ causes }: IncidentRecord['diagnosis']): string[] =>
   causes
     .filter(({ kind }) => kind === 'quota-exceeded' || kind === 'corruption')
     .map((cause) => faultIdsOf(cause).join())
@@ -36,4 +39,24 @@ export async function mayHaveUnseenAlarm(
     .filter((samples) => samples.length > 0)
   // A member that catches up replays old puts, so all must have some.
   return laterPuts.length === 0 || !laterPuts.every((samples) => samples.some(({ value }) => value > 0))
+}
+
+/** Returns an incident, and marks each of its alarms whose end was not seen. */
+export async function checkedIncident(scope: Scope, row: ClusterRow, record: IncidentRecord): Promise<Incident> {
+  const incident = incidentOf(record)
+  const { faults = [] } = incident
+  const isEndedAlarm = (fault: IncidentFault) => fault.to !== null && alarmFaultIds(record.diagnosis).includes(fault.id)
+  if (!faults.some(isEndedAlarm) || !(await mayHaveUnseenAlarm(scope, row, record))) return incident
+  return { ...incident, faults: faults.map((fault) => (isEndedAlarm(fault) ? { ...fault, isEndUnseen: true } : fault)) }
+}
+
+/** Like `findIncidents`, for lists that show how each incident ended. */
+export async function checkedIncidents(
+  scope: Scope,
+  row: ClusterRow,
+  range: TimeSpan,
+  limit: number,
+): Promise<Incident[]> {
+  const records = await scope.reader.incidents(row, range, limit)
+  return Promise.all(records.map((record) => checkedIncident(scope, row, record)))
 }

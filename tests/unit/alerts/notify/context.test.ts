@@ -12,7 +12,8 @@ import { defaultSummary } from '@/lib/alerts/rules/defaultSummary'
 import { topicOf } from '@/lib/alerts/rules/topicOf'
 import { alertRuleInput } from '@/lib/contract'
 import { FailureLog } from '@/lib/core/failureLog'
-import { incident as readIncident } from '@/lib/query/incidents/incidents'
+import { incidentDuration } from '@/lib/format/incident'
+import { incidents, incident as readIncident } from '@/lib/query/incidents/incidents'
 import type { ChangeFilter } from '@/lib/store'
 import { startHttpReceiver } from '@/tests/support/alerts/httpReceiver'
 import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '@/tests/support/fakes/fakeReader'
@@ -199,11 +200,16 @@ describe('a notification', () => {
       ],
       changes: async () => changes,
       incidentNotes: async () => [],
+      incidents: async () => [(await reader.incident()).record],
+      analysisProgress: async () => ({ throughMs: nowMs, queued: [] }),
     }
     const ended = { labels: { incident: 'i' }, activeMs: 0, startsMs: 0, endsMs: nowMs }
     expect(await endCheckOf(reader, record.clusters[0])(churn, ended, nowMs)).toBe(reason)
     const shown = await readIncident({ reader, nowMs }, { cluster: record.clusters[0].name, id: '20270105T140210Z' })
     expect(shown.faults[0].isEndUnseen === true).toBe(reason !== null)
+    const { items } = await incidents({ reader, nowMs }, { cluster: record.clusters[0].name, from: '-1h', to: 'now' })
+    expect(items[0].faults).toEqual(shown.faults)
+    expect(incidentDuration(items[0], nowMs).startsWith('at least')).toBe(reason !== null)
   })
 
   it('dates churn by the elections that its rule counts', async () => {
