@@ -10,6 +10,7 @@ import { useDeferredRows } from '@/app/_ui/useStableRows'
 import type { Cluster } from '@/lib/contract'
 import { allHistoryHref, screenHref } from '@/lib/contract/plain'
 import { mayContinue } from '@/lib/format/changeEntries'
+import { plural } from '@/lib/format/units'
 import { ChangeSummary, ChangeTime, Writer } from '../history/change/ChangeParts'
 import { rowIdOf } from '../history/changeId'
 import { GroupSummary, groupNameParts } from '../history/log/GroupParts'
@@ -79,7 +80,7 @@ export function RecentChangesPanel({ clusters, isAllClusters, noise }: RecentCha
       foot={
         <span>
           <a className="link link-in-text" href={historyHref({ noise: '1' })}>
-            {noise === null ? 'Routine' : `${formatCount(noise)} routine`} writes
+            {noise === null ? 'Routine writes' : plural(noise, 'routine write')}
           </a>{' '}
           hidden in this range
           {data > 0 && `. At least ${formatCount(data)} writes of data keys and counters are listed only in History`}

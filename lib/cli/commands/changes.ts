@@ -70,7 +70,7 @@ export const changes = queryCommand(
       follow: { short: 'f', help: 'stream new changes until you press Ctrl+C' },
       all: { short: 'a', help: 'include status updates, heartbeats and other routine work' },
       from: { value: 'TIME', help: 'start time, such as 1h, yesterday or 2026-01-31 14:00 (lifts the default limit)' },
-      to: { value: 'TIME', help: 'end time' },
+      to: { value: 'TIME', help: 'end time (a date includes that day)' },
       ...changeFilterOptions,
       'search-all': { help: 'continue --search through all changed lines, which can take minutes' },
       limit: { ...limitOption, help: 'maximum number of changes (default: 50)' },

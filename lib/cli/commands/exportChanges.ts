@@ -22,7 +22,7 @@ export const exportChanges = sourceCommand(
       from: { value: 'TIME', help: 'start time, such as 7d, yesterday or 2026-01-31 14:00' },
       'from-revision': { value: 'REV', help: 'first revision' },
       ...epochOption,
-      to: { value: 'TIME', help: 'end time' },
+      to: { value: 'TIME', help: 'end time (a date includes that day)' },
       ...changeFilterOptions,
       ...clusterOption,
     },

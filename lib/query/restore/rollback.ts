@@ -190,7 +190,10 @@ function combined(parts: readonly Plan[], name: string): Plan {
         : 0,
     truncated: objects.length > maxObjects || parts.some(({ truncated }) => truncated),
     advice: [
-      ...adviceOf('operation', `The rollback covers ${parts.length} objects that were written together.`),
+      ...adviceOf(
+        'operation',
+        `The rollback covers ${parts.length} objects that seem to be from one operation. Check each in the diff.`,
+      ),
       ...new Map(advice.map((one) => [one.text, one])).values(),
     ],
   }

@@ -17,6 +17,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { queryState, StaleNote } from '@/app/_ui/States'
 import type { Change } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
+import { plural } from '@/lib/format/units'
 import { PrunedNote } from '../../PrunedNote'
 import { matchesChangeId, parseChangeId, rowIdOf } from '../changeId'
 import { hidesNoise, isClusterWide } from '../filters/historyFilters'
@@ -221,7 +222,7 @@ function Foot({ cluster, read, pastNoise, histogram, onRetry, hidden, onShow }: 
       )}
       {hidden !== null && (
         <span>
-          {formatCount(hidden)} routine writes hidden in this range{' '}
+          {plural(hidden, 'routine write')} hidden in this range{' '}
           {hidden > 0 && (
             <button type="button" className="link" onClick={onShow}>
               Show

@@ -1,10 +1,11 @@
 'use client'
 
-import { formatCount, formatTimestamp } from '@/app/_client/format'
+import { formatTimestamp } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { useApi } from '@/app/_client/useApi'
 import { Button, LinkButton } from '@/app/_ui/Button'
 import { objectHref } from '@/lib/contract/plain'
+import { plural } from '@/lib/format/units'
 import { activeFilters, describeSearch, hidesNoise, requestParams } from '../filters/historyFilters'
 import type { FilterActions } from '../filters/useHistoryFilters'
 
@@ -42,7 +43,7 @@ export function EmptyLog({ cluster, actions, hidden }: EmptyLogProps) {
         <p className="mid">No recorded change matches.</p>
       )}
       {hidesNoise(filters) && hidden !== null && hidden > 0 && (
-        <p className="mid">{formatCount(hidden)} routine writes are hidden.</p>
+        <p className="mid">{plural(hidden, 'routine write is', 'routine writes are')} hidden.</p>
       )}
       <p className="empty-actions">
         {hidesNoise(filters) && hidden !== 0 && <Button onClick={() => actions.setNoise(true)}>Show noise</Button>}
