@@ -29,7 +29,7 @@ export function looksLikeToken(word: string): boolean {
 }
 
 const credentialValue =
-  /-----BEGIN |:\/\/[^/\s:@]*:[^/\s@]+@|^[^\s:]+:\S+@tcp\(|^eyJ[\w-]+\.[\w-]+|^(AKIA|ASIA)[A-Z0-9]{12,}|\b(gh[pousr]|glpat|xox[abprs]|sk|hvs)[-_][\w-]{10,}|hooks\.slack\.com\/services\/|\bmysql\w* [^\n]{0,200}?(?<= )-p[^\s$"']|\b(Bearer|Basic) [\w+/=.-]{12,}/
+  /-----BEGIN |:\/\/[^/\s:@]*:[^/\s@]+@|^[^\s:]+:\S+@(tcp\(|[(/])|^eyJ[\w-]+\.[\w-]+|^(AKIA|ASIA)[A-Z0-9]{12,}|\b(gh[pousr]|glpat|xox[abprs]|sk|hvs)[-_][\w-]{10,}|hooks\.slack\.com\/services\/|\bmysql\w* [^\n]{0,200}?(?<= )-p[^\s$"']|\b(Bearer|Basic) [\w+/=.-]{12,}/
 const credentialWords = '(?:password|passwd|pwd|secret|token|(?:api|access|secret)[-_.]?key)'
 const mentioned = new RegExp(String.raw`${credentialWords}["']?\s*[:=]`, 'i')
 /** Matches `password=x` or `password: x` in a file, unless `x` is a variable reference or a boolean. */

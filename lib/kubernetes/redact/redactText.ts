@@ -174,7 +174,7 @@ export const privateKeys: TextPattern = {
 
 /** Matches variable references, templates and example passwords from documentation. */
 const notAPassword =
-  /^(\$[A-Z_][A-Z0-9_]*|\$\{.*\}|\$\(.*\)|\{\{.*|\{\w*\}|%.?[sv]|<.*>|\[.*|\*+|pass|passwd|password|pwd)$/
+  /^(\$[A-Z_][A-Z0-9_]*|\$\{.*\}|\$\(.*\)|\{\{.*|\{\w*\}|%.?[sv]|<.*>|\[redacted.*|\[.*\]|\*+|pass|passwd|password|pwd)$/
 const escapes = String.raw`\\+u00[0-9a-f]{2}`
 const slash = String.raw`\\*/`
 /** Matches the password in `://user:password@`. It can contain `@`, and also `/` unless it looks like `port/path`. */
@@ -198,11 +198,22 @@ const notAToken = /^([$<{[:#*]|%.?[sv]$|[A-Z_]+$|(true|false|null|none|token|\d{
 /** Matches a user name without a password, or in front of a redacted one. Other schemes have IDs in this place. */
 const httpUser = new RegExp(String.raw`(https?:${slash}${slash})([\w.~+=-]{14,512})(?=:?@|:\[redacted, )`, 'gi')
 
-const beforeGoAddress = /(?=@(?:tcp[46]?|unix)\()/
+const goHost = String.raw`\([\w.:$(){}[\]-]{2,260}\)${slash}`
+const goDatabase = String.raw`${slash}(?:\?|\$[({]?)?\w{2}(?![\w-]{0,64}(?:\.|${slash}))`
+/** The less an address has, the more text must precede it, because random bytes have `@/` too. */
+const beforeGoAddress = new RegExp(
+  [
+    String.raw`(?=@(?:tcp[46]?|unix)\()`,
+    String.raw`(?=@(?:${goHost}|${goDatabase}))(?<=[\w)}]{2}:[!-~]{3,512})`,
+    String.raw`(?=@${slash}(?![\w.-]{2}))(?<=[\w)}]{3}:[!-~]{6,512})`,
+  ].join('|'),
+)
 /** Reads backward from `lastIndex` to the start of a word. Control characters separate the fields of protobuf. */
 const lastWord = /(?<=((?:\\{1,8}(?:\/|u00[0-9a-f]{2})|[!#-[\]-\uffff]){0,512}))/y
 /** The colon must not belong to a scheme, a port or a shell variable's default, and no variable may follow it. */
-const goPassword = new RegExp(String.raw`([\w)}]:)(?!-|${slash}${slash}|\d+\)|\$[{(])(.+)`)
+const goPassword = new RegExp(
+  String.raw`([\w)}]:)(?!(?<=\$\{\w{1,128}:)|${slash}${slash}|(?<=@\w{0,4}\(\S{1,260}:)\d+\)|\$[{(])(.+)`,
+)
 
 /** Redacts the password in Go's `user:password@tcp(host)`. */
 function redactGoPasswords(text: string, key: Uint8Array): string {
@@ -224,7 +235,7 @@ const replaceToken = (key: Uint8Array) => (match: string, before: string, token:
   notAToken.test(unescaped(token)) ? match : before + inlinePlaceholder(unescaped(token), key)
 
 const scheme = Buffer.from('://')
-const otherMarkers = ['\\/', 'jdbc:oracle:', '@tcp', '@unix('].map((marker) => Buffer.from(marker))
+const otherMarkers = ['\\/', 'jdbc:oracle:', '@tcp', '@unix(', '@(', '@/'].map((marker) => Buffer.from(marker))
 
 /** Whether `@` or `=` follows a URL scheme before the URL ends. Most URLs, such as container IDs, have neither. */
 function mayHaveUrlPassword(bytes: Buffer): boolean {

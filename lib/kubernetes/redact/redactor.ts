@@ -19,6 +19,7 @@ import { isPlaceholder, placeholderOf } from './placeholder'
 import { compileRules, noRules, type RedactionPlan } from './redactionRules'
 import { PathNotEvaluated, replaceAll } from './redactPaths'
 import type { TextPattern } from './redactText'
+import { withSeparateFields } from './separateFields'
 import type { RedactionSubject } from './subject'
 
 /** Decides which parts of a value may be stored. Recording, masking on read and purging all use it. */
@@ -131,7 +132,7 @@ function redactPatterns(patterns: readonly TextPattern[], value: Buffer, key: Ui
   if (text === null) {
     const raw = value.toString('latin1')
     if (apply(raw) === raw) return null
-    return (isKubernetesProtobuf(value) ? redactProtobuf(value, apply, key) : undefined) ?? 'whole'
+    return isKubernetesProtobuf(value) ? redactProtobuf(value, apply, key) : 'whole'
   }
   const redacted = apply(text)
   if (redacted === text) return null
@@ -139,18 +140,18 @@ function redactPatterns(patterns: readonly TextPattern[], value: Buffer, key: Ui
   return isBroken ? 'whole' : Buffer.from(redacted)
 }
 
-/**
- * Replacing text would break protobuf's length prefixes, so the redacted object is stored as JSON. Returns undefined if
- * no decoded field contains the match.
- */
-function redactProtobuf(value: Buffer, apply: (text: string) => string, key: Uint8Array): Buffer | undefined {
+/** Replacing text would break protobuf's length prefixes, so the redacted object is stored as JSON. */
+function redactProtobuf(value: Buffer, apply: (text: string) => string, key: Uint8Array): Redacted {
   const recognised = recogniseValue(value)
-  if (recognised.encoding !== 'kubernetes') return undefined
+  if (recognised.encoding !== 'kubernetes') return 'whole'
   const json = stringifyExactJson(recognised.object)
   // Fields of type bytes are base64 in JSON, so they are decoded and checked separately.
   const redacted = apply(json).replace(/(?<=[:,[]")(?:base64:)?([A-Za-z0-9+/]{12,}={0,2})(?=")/g, (field, encoded) => {
     const bytes = Buffer.from(encoded, 'base64').toString('latin1')
     return apply(bytes) === bytes ? field : placeholderOf(encoded, key)
   })
-  return redacted === json || parseContainer(redacted) === undefined ? undefined : Buffer.from(redacted)
+  if (redacted !== json) return parseContainer(redacted) === undefined ? 'whole' : Buffer.from(redacted)
+  // A match in the raw bytes can run on into the next field, which makes `password=$(NAME)` look like a password.
+  const separated = withSeparateFields(value.toString('latin1'), recognised.object)
+  return apply(separated) === separated ? null : 'whole'
 }

@@ -16,6 +16,25 @@ const encodings = (text: string) => [
   Buffer.from(JSON.stringify({ file: `a: b\n${text}\n` }).replaceAll('&', '\\u0026')),
   Buffer.from(JSON.stringify({ url: text }).replaceAll('/', '\\/')),
   protobufOf('v1', 'ConfigMap', 'k8s.io.api.core.v1.ConfigMap', { metadata: { name: 'a:b' }, data: { url: text } }),
+  // In these, the tag of another field follows the text.
+  protobufOf('v1', 'ConfigMap', 'k8s.io.api.core.v1.ConfigMap', {
+    metadata: { name: 'x' },
+    data: { url: text, z: '1' },
+  }),
+  protobufOf('v1', 'Pod', 'k8s.io.api.core.v1.Pod', {
+    metadata: { name: 'x' },
+    spec: {
+      containers: [
+        {
+          name: 'main',
+          env: [
+            { name: 'A', value: text },
+            { name: 'B', value: 'b'.repeat(40) },
+          ],
+        },
+      ],
+    },
+  }),
 ]
 
 it.each([
@@ -30,6 +49,15 @@ it.each([
   ['shop:SECRET@tcp(db:3306)/shop?parseTime=true', 'pear'],
   ['--dsn=shop:SECRET@tcp(db)/shop', 'p@ar:tr/ee'],
   ['$(DB_USER):SECRET@unix(/run/mysql.sock)/shop', 'pear'],
+  ['exporter:SECRET@(db:3306)/', 'pear'],
+  ['shop:SECRET@/shop?parseTime=true', 'pear'],
+  ['shop:SECRET@/shop', 'pear'],
+  ['root:SECRET@/', 'pear-tree'],
+  ['root:SECRET@/?parseTime=true', 'pear'],
+  ['root:SECRET@/$(DB)', 'pear'],
+  ['shop:SECRET@tcp(db:3306)/shop', '-pear'],
+  ['shop:SECRET@tcp(db:3306)/shop', '[pear'],
+  ['shop:SECRET@tcp(db:3306)/shop', '42)pear'],
   ['mysql://shop:SECRET@tcp(db:3306)/shop', 'pear'],
 ])('redacts only the credential in %s', (template, secret) => {
   for (const value of encodings(template.replace('SECRET', secret))) {
@@ -66,13 +94,18 @@ it.each([
   'https://a.example?token=true https://a.example?token=&a=b https://a.example?token=%s',
   'shop@tcp(db:3306)/shop,shop@tcp(replica:3306)/shop',
   'mysql://shop@tcp(db:3306)/shop',
+  'jdbc:postgresql://db/shop?user=a&password=$(DB_PASSWORD)',
+  'https://a.example?api_key=',
+  'shop:[password]@tcp(db:3306)/shop [username[:password]@][protocol[(address)]]/dbname',
+  'postgresql://shop@/shop shop@(db:3306)/shop shop:$(DB_PASSWORD)@/shop',
+  'curl -F meta:file=@/tmp/report.json; ls web:logs/@(a|b)/',
   'shop:@tcp(db:3306)/shop',
   'shop:$(DB_PASSWORD)@tcp(db:3306)/shop %s:%s@tcp(%s)/%s',
   // biome-ignore lint/suspicious/noTemplateCurlyInString: These are shell variables.
   '${DB_USER:-shop}:${DB_PASSWORD}@tcp(db:3306)/shop',
   'mysql://shop:$(DB_PASSWORD)@tcp(db:3306)/shop',
 ])('keeps %s', (text) => {
-  expect(encodings(text).map(redact)).toEqual([null, null, null, null])
+  expect(encodings(text).map(redact)).toEqual(encodings(text).map(() => null))
 })
 
 it.each([
@@ -84,4 +117,10 @@ it.each([
   const random = seededRandom(1)
   const token = () => Array.from({ length }, () => letters[Math.floor(random() * letters.length)]).join('')
   expect(Array.from({ length: 1_000 }, token).filter(looksLikeToken).length).toBeGreaterThan(950)
+})
+
+it('keeps compressed and encrypted values, whose bytes are random', () => {
+  const random = seededRandom(2)
+  const values = Array.from({ length: 20 }, () => Buffer.alloc(500_000).map(() => Math.floor(random() * 256)))
+  expect(values.map(redact)).toEqual(values.map(() => null))
 })
