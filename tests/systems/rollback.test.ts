@@ -135,6 +135,33 @@ async function edit(object: string, patch: object, type = 'strategic') {
 }
 const read = async (object: string) => JSON.parse(await plane.kubectl(['get', object, '-o', 'json']))
 
+it('makes a released volume available instead of reclaiming it, if its policy returns to Delete', async () => {
+  const accessModes = ['ReadWriteOnce']
+  const size = { storage: '1Gi' }
+  const create = (kind: string, spec: object) =>
+    plane.kubectl(['create', '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind, metadata: { name: 'disk' }, spec }))
+  const phase = async () => (await read('pv/disk')).status.phase
+  // The controller cannot delete an NFS volume, so its attempt shows as the phase Failed.
+  const nfs = { server: 'nfs.example', path: '/' }
+  await create('PersistentVolume', { accessModes, capacity: size, nfs, persistentVolumeReclaimPolicy: 'Delete' })
+  await create('PersistentVolumeClaim', { accessModes, resources: { requests: size }, volumeName: 'disk' })
+  await expect.poll(phase).toBe('Bound')
+  const retained = await edit('pv/disk', { spec: { persistentVolumeReclaimPolicy: 'Retain' } })
+  const {
+    commands: [outdated],
+  } = await prepare('pv/disk', '--undo', retained)
+  await plane.kubectl(['delete', 'pvc/disk'])
+  await expect.poll(phase).toBe('Released')
+
+  expect.soft((await run(outdated)).stderr).toContain('Conflict')
+  await rollBack('pv/disk', '--undo', retained)
+  await expect.poll(phase).not.toBe('Released')
+  expect(await read('pv/disk')).toMatchObject({
+    spec: { persistentVolumeReclaimPolicy: 'Delete' },
+    status: { phase: 'Available' },
+  })
+})
+
 it('restores any text with a patch, and advises the same restart as the other ways do', async () => {
   const latin1 = String.fromCharCode(...Array.from({ length: 256 }, (_, code) => code))
   const text = `${latin1} \u2028 \u2029 \ufeff\ufffe\uffff 日本語 🚀 <a&b> \u202e `

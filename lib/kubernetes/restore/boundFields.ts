@@ -1,5 +1,6 @@
 /** Removes fields that belong to one instance of an object. Re-creating it with them would fail or cause damage. */
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
+import { objectAt } from '../decode/fields'
 
 export const isJob = ({ kind }: JsonObject) => kind === 'Job'
 
@@ -95,14 +96,26 @@ function withEphemeralContainers(pod: JsonObject, live: JsonObject): JsonObject 
  * the disk. A bound volume therefore keeps its current `claimRef`. Any other volume keeps the claim's name but no UID.
  */
 function withSafeClaimRef(volume: JsonObject, live: JsonObject | null) {
-  const claim = isJsonObject(volume.spec) ? volume.spec.claimRef : undefined
-  if (!isJsonObject(claim) || !isJsonObject(volume.spec)) return { object: volume, remarks: [] }
-  const now = live !== null && phaseOf(live) === 'Bound' && isJsonObject(live.spec) ? live.spec.claimRef : undefined
-  const claimRef = isJsonObject(now) ? now : withoutField(withoutField(claim, ['uid']), ['resourceVersion'])
-  const policy = String(volume.spec.persistentVolumeReclaimPolicy ?? 'Retain')
-  const check = live === null ? [`check first that its disk still exists (its reclaim policy was ${policy})`] : []
-  return { object: { ...volume, spec: { ...volume.spec, claimRef } }, remarks: check }
+  const spec = objectAt(volume, 'spec')
+  const liveSpec = objectAt(live ?? {}, 'spec')
+  const policy = String(spec.persistentVolumeReclaimPolicy ?? 'Retain')
+  const isEndingRetain = liveSpec.persistentVolumeReclaimPolicy === 'Retain' && policy !== 'Retain'
+  const remarks = isEndingRetain
+    ? [`its reclaim policy returns to ${policy}, so deleting its claim deletes its data`]
+    : []
+  // The disk has the data of its last claim, which no other claim may get.
+  const claim = objectAt(liveSpec, 'claimRef').uid ? liveSpec.claimRef : spec.claimRef
+  if (!isJsonObject(claim)) return { object: volume, remarks }
+  const isBound = live !== null && phaseOf(live) === 'Bound' && claim === liveSpec.claimRef
+  const claimRef = isBound ? claim : withoutField(withoutField(claim, ['uid']), ['resourceVersion'])
+  if (live === null) remarks.push(`check first that its disk still exists (its reclaim policy was ${policy})`)
+  return { object: { ...volume, spec: { ...spec, claimRef } }, remarks }
 }
+
+/** Such a patch can delete the disk, also if the claim is deleted after the preview. Only a pinned manifest is safe. */
+export const mayReclaimVolume = ({ kind }: JsonObject, operations: readonly { op: string; path: string }[]): boolean =>
+  kind === 'PersistentVolume' &&
+  operations.some(({ op, path }) => op !== 'test' && /^\/spec($|\/claimRef|\/persistentVolumeReclaimPolicy)/.test(path))
 
 function phaseOf({ status }: JsonObject): unknown {
   return isJsonObject(status) ? status.phase : undefined

@@ -6,6 +6,7 @@ import { sh } from '../../format/shellQuote'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { objectAt, textAt } from '../../kubernetes/decode/fields'
 import { metadataOf } from '../../kubernetes/decode/identity'
+import { mayReclaimVolume } from '../../kubernetes/restore/boundFields'
 import { obstacleOfPatch } from '../../kubernetes/restore/obstacles'
 import { type PatchOperation, pointer, undoPatch } from '../../kubernetes/restore/undoPatch'
 import type { ClusterRow } from '../../store/store'
@@ -85,7 +86,7 @@ function revertsOf(objects: readonly Written[], target: ContextTarget): Map<Writ
     if (live === null || uid === null || live.apiVersion !== document.apiVersion) return null
     const { operations } = undoPatch({ before: document, after: manifestOf(live), live })
     const command = inlinePatchOf(live, [{ op: 'test', path: '/metadata/uid', value: uid }, ...operations], target)
-    if (operations.length === 0 || command === null) return null
+    if (operations.length === 0 || command === null || mayReclaimVolume(live, operations)) return null
     reverts.set(object, command)
   }
   return reverts

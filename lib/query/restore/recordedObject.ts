@@ -17,4 +17,8 @@ export function isOfApp(row: ValueRow, app: string): boolean {
 }
 
 /** Converts a live object to the format of a rollback manifest, so that a diff shows only what the rollback changes. */
-export const manifestOf = (live: JsonObject): JsonObject => restorableObject(live, live)?.object ?? live
+export function manifestOf(live: JsonObject): JsonObject {
+  const manifest = restorableObject(live, live)?.object ?? live
+  // A rollback removes the UID of a deleted claim, which must count as a difference.
+  return live.kind === 'PersistentVolume' ? { ...manifest, spec: live.spec } : manifest
+}

@@ -8,6 +8,7 @@ import { approximateUndoWarning } from '../../format/pruned'
 import { sh } from '../../format/shellQuote'
 import { plural } from '../../format/units'
 import { changeOfObject } from '../../kubernetes/describe/objectChange'
+import { mayReclaimVolume } from '../../kubernetes/restore/boundFields'
 import { obstacleOfPatch } from '../../kubernetes/restore/obstacles'
 import { undoPatch } from '../../kubernetes/restore/undoPatch'
 import type { ChangeRow, ClusterRow } from '../../store/store'
@@ -105,6 +106,8 @@ export async function patchFor(
   const subject = { revision: String(revision), summary: change.summary ?? '', conflicts }
   if (conflicts.length > 0) return { patch: { ...subject, file: null, command: null, advice: [...aboutOperation] } }
   if (operations.length === 0) return noPatch('The change is already undone, or changed only what the server manages.')
+  if (mayReclaimVolume(live, operations))
+    return noPatch("A patch of a volume's claim or reclaim policy can delete its disk. Roll back the whole object.")
   const obstacle = obstacleOfPatch(operations)
   if (obstacle !== null) return noPatch(obstacle)
   const advice = [

@@ -348,3 +348,62 @@ it('labels each diff by the freshness of its own resource', async () => {
   ])
   expect(warnings[0]).toContain('no longer permitted to read deployments.apps')
 })
+
+describe('the rollback of a volume', () => {
+  const key = '/registry/persistentvolumes/disk'
+  function volume(revision: number, policy: string, phase: string, uid: string | null = 'old', labels = {}) {
+    const claim = uid && { claimRef: { name: 'data', namespace: 'shop', uid } }
+    const parts = { spec: { persistentVolumeReclaimPolicy: policy, ...claim }, status: { phase } }
+    const manifest = object('v1', 'PersistentVolume', 'disk', parts, { namespace: undefined, labels })
+    return change(revision, 'persistentvolumes', manifest, 'disk', { key: Buffer.from(key), namespace: null })
+  }
+  const undone = async (...changes: ChangeInput[]) => (await recorded(changes)).prepare({ key, undo: '2' })
+  const restored = ({ file }) => parseAllDocuments(file.text)[0].toJS()
+
+  it.each([
+    ['Released', undefined],
+    ['Bound', 'old'],
+  ])('never leaves the policy Delete with a deleted claim if it is %s', async (phase, uid) => {
+    const plan = await undone(volume(1, 'Delete', 'Bound'), volume(2, 'Retain', 'Bound'), volume(3, 'Retain', phase))
+    expect(plan).toMatchObject({
+      commands: [expect.stringContaining(' replace ')],
+      noPatchReason: expect.stringContaining('disk'),
+    })
+    expect(restored(plan).metadata.resourceVersion).toBe('3')
+    expect(restored(plan).spec.claimRef.uid).toBe(uid)
+  })
+
+  it.each([
+    ['Released', 'old'],
+    ['Available', null],
+  ])('keeps the present claim if it was %s', async (phase, uid) => {
+    const plan = await undone(
+      volume(1, 'Retain', phase, uid),
+      volume(2, 'Retain', phase, 'new'),
+      volume(3, 'Delete', 'Bound', 'new'),
+    )
+    expect(plan.patch).toBeUndefined()
+    expect(restored(plan).spec.claimRef.uid).toBe('new')
+  })
+
+  it('makes a released one available for its claim', async () => {
+    const { prepare } = await recorded([volume(1, 'Retain', 'Bound'), volume(2, 'Retain', 'Released')])
+    const plan = await prepare({ key, at: '1' })
+    expect(plan.commands).toHaveLength(1)
+    expect(restored(plan).spec.claimRef).toEqual({ name: 'data', namespace: 'shop' })
+  })
+
+  it('does not offer the data of a released one to any claim, and warns of the policy Delete', async () => {
+    const { prepare } = await recorded([volume(1, 'Delete', 'Available', null), volume(2, 'Retain', 'Released')])
+    const plan = await prepare({ key, at: '1' })
+    expect(restored(plan).spec.claimRef).toEqual({ name: 'data', namespace: 'shop' })
+    expect(plan.warnings.join()).toContain('deletes its data')
+  })
+
+  it('patches any other field', async () => {
+    const plan = await undone(
+      ...[1, 2].map((revision) => volume(revision, 'Delete', 'Bound', 'old', { tier: `${revision}` })),
+    )
+    expect([...plan.commands, plan.patch.command]).toEqual(Array(2).fill(expect.stringContaining(' patch ')))
+  })
+})
