@@ -114,6 +114,7 @@ const maxInputsPerList = 100
 /** The values in the `spec` of a new object. Arguments, variables and volumes are named by position, because names can be generated. */
 export function inputsOfCreation({ resource, object }: NamedObject): Map<string, string> {
   const inputs = new Map<string, string>()
+  const emptyFields: string[] = []
   function visit(value: unknown, name: string, path: string): void {
     if (inputLists.has(name) && Array.isArray(value)) {
       const elements = value.map((element) => stringifyExactJson(element))
@@ -123,8 +124,8 @@ export function inputsOfCreation({ resource, object }: NamedObject): Map<string,
       for (const [at, element] of elements.slice(0, maxInputsPerList).entries()) inputs.set(`${path}.${at}`, element)
     } else if (Array.isArray(value) || isJsonObject(value))
       for (const [field, inner] of Object.entries(value)) visit(inner, field, `${path}.${field}`)
-    // The series already tells which fields are set.
     else if (value) inputs.set(path, stringifyExactJson(value))
+    else emptyFields.push(path)
   }
   // Such an object has its inputs from its owner. A Job that was started by hand can also name a CronJob as its owner.
   const isFromOwner =
@@ -133,6 +134,8 @@ export function inputsOfCreation({ resource, object }: NamedObject): Map<string,
       ({ kind, controller }) => builtInOwners.has(String(kind)) || (resource === 'pods' && controller === true),
     )
   if (object !== null && !isFromOwner && !isWorkingState(resource)) visit(objectAt(object, 'spec'), '', '')
+  // A run also differs if it lacks a value, or sets one to 0 or false.
+  if (inputs.size > 0) inputs.set('fields', `${[...inputs.keys()].sort()} ${emptyFields.sort()}`)
   return inputs
 }
 

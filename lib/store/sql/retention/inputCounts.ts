@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { firstIndex } from '@/lib/core/firstIndex'
 import type { RepeatableWrite } from '../../interfaces/retention'
 
@@ -11,7 +11,7 @@ const minValuesOfVarying = 10
 export type InputCounts = Float64Array
 const tripleLength = 3
 
-export const hashOfText = (text: string): number => createHash('sha1').update(text).digest().readUIntBE(0, 6)
+export const hashOfText = (text: string): number => Number.parseInt(hash('sha1', text).slice(0, 12), 16)
 
 function hashedInputs({ id, inputs }: RepeatableWrite) {
   if (!inputs?.size) return []

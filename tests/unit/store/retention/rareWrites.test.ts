@@ -157,6 +157,7 @@ describe('a series', () => {
   })
   const cpuLimit = (cpu: string) => ({ resources: { limits: { cpu } } })
   const asUser = (runAsUser: number) => ({ securityContext: { runAsUser } })
+  const dropping = (...drop: string[]) => ({ securityContext: { capabilities: { drop } } })
   const hourlyRuns = (script, containerOf, times = 30) =>
     repeat(script, times, hourMs, (count) => {
       const key = `/registry/jobs/shop/cleanup-${29_012_345 + count}`
@@ -225,6 +226,8 @@ describe('a series', () => {
       (script) => hourlyRuns(script, (count) => cpuLimit(`${count}m`)),
       'removed',
     ],
+    ['a run as root', oddRun(cleanup, asUser(0)), 'kept'],
+    ['a run that drops one capability fewer', oddRun(() => dropping('KILL', 'NET_RAW'), dropping('KILL')), 'kept'],
     ['a run that differs from only 19 others', oddRun(cleanup, { image: 'web:2' }, 19), 'kept'],
     ['a run that differs where builds agree', oddRun(build, { args: ['--commit=x', '--drop-all'] }), 'kept'],
     [
