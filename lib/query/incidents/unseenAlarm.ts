@@ -1,4 +1,5 @@
 import type { Incident, IncidentFault } from '../../contract'
+import { hourMs } from '../../core/time/lengths'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import { faultIdsOf } from '../../format/incidentFaults'
 import { incidentOf } from '../../incidents/findIncidents'
@@ -33,12 +34,19 @@ export async function mayHaveUnseenAlarm(
   const page = { order: 'desc', limit: 1, after: null } as const
   const [newest] = await reader.changes(row, { fromMs, ops: ['create', 'update'] }, page)
   if (newest !== undefined && newest.atSource !== 'bound') return false
-  const puts = await reader.samples(row, { metrics: ['etcd_mvcc_put_total'], afterMs: fromMs, toMs: nowMs })
+  // The first hour usually has a put, which saves reading all samples since an old incident.
+  for (const untilMs of new Set([Math.min(nowMs, fromMs + hourMs), nowMs]))
+    if (await hasPuts(reader, row, { fromMs, toMs: untilMs })) return false
+  return true
+}
+
+async function hasPuts(reader: Scope['reader'], row: ClusterRow, { fromMs, toMs }: TimeSpan): Promise<boolean> {
+  const puts = await reader.samples(row, { metrics: ['etcd_mvcc_put_total'], afterMs: fromMs, toMs })
   const laterPuts = puts
     .map(({ samples }) => samples.filter(({ atMs, spanMs }) => atMs - spanMs >= fromMs))
     .filter((samples) => samples.length > 0)
   // A member that catches up replays old puts, so all must have some.
-  return laterPuts.length === 0 || !laterPuts.every((samples) => samples.some(({ value }) => value > 0))
+  return laterPuts.length > 0 && laterPuts.every((samples) => samples.some(({ value }) => value > 0))
 }
 
 /** Returns an incident, and marks each of its alarms whose end was not seen. */
