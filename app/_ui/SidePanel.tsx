@@ -45,7 +45,10 @@ export function SidePanel({ title, label, onClose, actions, foot, takesFocus = t
           <IconButton icon="x" label="Close" onClick={onClose} />
         </div>
       </div>
-      <div className="side-panel-body">{children}</div>
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, so the keyboard must reach it */}
+      <div className="side-panel-body" tabIndex={0}>
+        {children}
+      </div>
       {foot !== undefined && <div className="panel-foot">{foot}</div>}
     </aside>
   )
