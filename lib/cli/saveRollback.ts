@@ -18,22 +18,26 @@ export async function saveOnce(name: string, content: Content): Promise<void> {
   else if (existing !== (typeof content === 'string' ? content : await text(content))) throw existsError(name)
 }
 
-/** A manifest changes with the cluster's present state, so it ends with a checksum that shows whether it was edited. */
-export async function saveManifest(name: string, content: Content): Promise<void> {
+/**
+ * A manifest changes with the cluster's present state, so it ends with a checksum that shows whether it was edited.
+ * The checksum also covers what was selected, because the rollbacks of different objects can have the same file name.
+ */
+export async function saveManifest(name: string, content: Content, selection: string): Promise<void> {
   const existing = await readFile(name).catch(() => null)
-  if (existing !== null && !isUnedited(existing)) return saveOnce(name, content)
-  await writeFile(name, withChecksum(content), { flag: existing === null ? 'wx' : 'w' })
+  if (existing !== null && !isUnedited(existing, selection)) return saveOnce(name, content)
+  await writeFile(name, withChecksum(content, selection), { flag: existing === null ? 'wx' : 'w' })
 }
 
-function isUnedited(file: Buffer): boolean {
+function isUnedited(file: Buffer, selection: string): boolean {
   const end = Math.max(0, file.lastIndexOf(checksumPrefix))
   return (
-    file.subarray(end).toString() === checksumLine(createHash('sha256').update(file.subarray(0, end)).digest('hex'))
+    file.subarray(end).toString() ===
+    checksumLine(createHash('sha256').update(selection).update(file.subarray(0, end)).digest('hex'))
   )
 }
 
-async function* withChecksum(content: Content): AsyncGenerator<string | Uint8Array> {
-  const hash = createHash('sha256')
+async function* withChecksum(content: Content, selection: string): AsyncGenerator<string | Uint8Array> {
+  const hash = createHash('sha256').update(selection)
   for await (const chunk of typeof content === 'string' ? [content] : content) {
     hash.update(chunk)
     yield chunk

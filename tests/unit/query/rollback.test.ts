@@ -333,6 +333,26 @@ it('saves a manifest that is too large to inline, can save it again, and never o
   expect((await run()).err).toContain('already exists with other content')
 })
 
+it('does not overwrite the manifest of another object with the same name', async () => {
+  const { append, databaseUrl } = await testDatabase()
+  await append([
+    web(1, 'a', {}, created),
+    change(2, 'configmaps', object('v1', 'ConfigMap', 'web'), 'web', created),
+    change(3, 'configmaps', null, 'web'),
+    change(4, 'deployments', null, 'web'),
+  ])
+  const startFolder = process.cwd()
+  process.chdir(temporaryFolder())
+  onTestFinished(() => process.chdir(startFolder))
+  const run = (key: string) => runCli(['rollback', key, '--at', '2'], { env: { DATABASE_URL: databaseUrl } })
+
+  expect([(await run(webKey)).code, (await run('deploy/shop/web')).code]).toEqual([0, 0])
+  const other = await run('cm/shop/web')
+  expect(other.err).toContain('already exists with other content')
+  expect(other.out).not.toContain('kubectl')
+  expect(kindsIn(readFileSync('web-r2.yaml', 'utf8'))).toEqual(['Deployment'])
+})
+
 it('labels each diff by the freshness of its own resource', async () => {
   const settings = (revision: number, more = {}) =>
     change(revision, 'configmaps', object('v1', 'ConfigMap', 'app', { data: { pool: `${revision}` } }), 'app', more)
