@@ -133,8 +133,10 @@ function reclaimSpace(
   const deleteKeys =
     'Delete unneeded keys or raise --quota-backend-bytes, because compaction does not free live keys. Then open these steps again, so that the compaction includes the deletions.'
   const stillFull = 'If a database is still near its quota, delete keys and repeat, or raise --quota-backend-bytes.'
+  const checkAlarms = 'List the alarms. Stop if one is CORRUPT, because disarming would clear it too.'
   return procedure(
     ...cautionSteps(installed.members),
+    ...(mayBeFull && !cluster.alarmsKnown ? [etcdctlStep(checkAlarms, healthyVoters, 'alarm', 'list')] : []),
     backUp(source, installed),
     ...(isFullOfLiveKeys(cluster) ? [{ text: deleteKeys }] : []),
     ...compact(cluster, source),

@@ -137,7 +137,7 @@ function oldRevision(timeline: Timeline, episode: Episode) {
 /** An alarm outlives the member that raised it, so no member's size or alarm need explain it. */
 const noSpace = {
   suspectedTitle: 'Writes fail, probably because of a NOSPACE alarm',
-  nextStep: `Run \`${etcdctlAtMember} alarm list\`. If the databases are below their quota, run \`${etcdctlAtMember} alarm disarm\`.`,
+  nextStep: `Run \`${etcdctlAtMember} alarm list\`. If it lists only NOSPACE and the databases are below their quota, run \`${etcdctlAtMember} alarm disarm\`.`,
 }
 
 export const rejectedRequests: Detector = {

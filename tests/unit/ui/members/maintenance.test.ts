@@ -44,6 +44,11 @@ describe('maintenance procedures', () => {
     ])
   })
 
+  it('lists unread alarms before it disarms them', () => {
+    const [{ commands }] = proceduresOf(threeMembers(), { alarmsKnown: false, dbSizeBytes: 2000 })
+    expect([commands[0], commands.at(-1)]).toEqual([disarm.replace('disarm', 'list'), disarm])
+  })
+
   it('suggests no step besides disarming the alarm if space is available', () => {
     expect(proceduresOf(threeMembers(), { alarms })[0]?.commands).toEqual([disarm])
   })
