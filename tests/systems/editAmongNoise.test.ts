@@ -10,7 +10,7 @@ import { Agent, request } from 'node:https'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { promisify } from 'node:util'
-import type { BrowserContext, Locator } from 'playwright-core'
+import type { BrowserContext, Locator, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { entriesOf } from '@/lib/format/changeEntries'
@@ -152,6 +152,21 @@ afterAll(async () => {
   for (const step of cleanups.reverse()) await step()
 })
 
+/** The overview starts with its charts, where an edit is a mark. Edits that are close together share a mark with a menu. */
+async function bottomOfMark(page: Page, name: RegExp) {
+  const marks = page.getByRole('group', { name: 'Edits' })
+  const link = marks.getByRole('link', { name })
+  if (await link.isVisible()) return bottomOf(link)
+  for (const shared of await marks.getByRole('button').all()) {
+    await shared.click()
+    await page.getByRole('menu').waitFor()
+    const hasEdit = await page.getByRole('menuitem', { name }).isVisible()
+    await page.keyboard.press('Escape')
+    if (hasEdit) return bottomOf(shared)
+  }
+  return null
+}
+
 it.each(['direct', 'kube', 'bare'])('shows the edit on the overview and on History of %s', async (cluster) => {
   for (const [screen, selector] of [
     [cluster, '.lately tbody tr'],
@@ -161,9 +176,12 @@ it.each(['direct', 'kube', 'bare'])('shows the edit on the overview and on Histo
     const row = (hasText: string | RegExp) => page.locator(selector, { hasText })
     await row('400 rewrites').waitFor()
     const edit = row(/apple.*10 → 99/)
-    expect(await edit.innerText()).toContain(cluster === 'bare' ? 'kubectl-patch' : ben)
+    const author = cluster === 'bare' ? 'kubectl-patch' : ben
+    expect(await edit.innerText()).toContain(author)
+    const bottom = () =>
+      screen === cluster ? bottomOfMark(page, new RegExp(`shop/prices, by ${author}`)) : bottomOf(edit)
     // The default range of a young history grows every 30 seconds, and the list then loads its older pages again.
-    await expect.poll(() => bottomOf(edit)).toBeLessThan(size.height)
+    await expect.poll(bottom).toBeLessThan(size.height)
     await expect
       .poll(() => row(/search/).allInnerTexts())
       .toEqual([expect.stringMatching(/Helm install of search.*42 changes/s)])
@@ -193,7 +211,7 @@ it('shows the edit again in another range, also after an older page has failed t
 
 it('opens an operation from the overview, and shows whole authors beside the panel', async () => {
   const { page } = await open('direct')
-  await page.getByRole('link', { name: 'Helm install of search, revision 1' }).click()
+  await page.locator('.lately').getByRole('link', { name: 'Helm install of search, revision 1' }).click()
   const members = page.locator('.dt-row:has(.group-member)')
   await members.filter({ hasText: 'ConfigMap' }).first().waitFor()
   const author = members.first().locator('[data-label=Author]')
