@@ -28,8 +28,13 @@ export function looksLikeToken(word: string): boolean {
   return pieces.length >= 7 && pieces.join('').length < 3.5 * pieces.length
 }
 
-const credentialValue =
-  /-----BEGIN |:\/\/[^/\s:@]*:[^/\s@]+@|^[^\s:]+:\S+@(tcp\(|[(/])|^eyJ[\w-]+\.[\w-]+|^(AKIA|ASIA)[A-Z0-9]{12,}|\b(gh[pousr]|glpat|xox[abprs]|sk|hvs)[-_][\w-]{10,}|hooks\.slack\.com\/services\/|\bmysql\w* [^\n]{0,200}?(?<= )-p[^\s$"']|\b(Bearer|Basic) [\w+/=.-]{12,}/
+/** Rejects an `@/` that starts a value, as in `alias:path=@/lib`. Bundlers and curl write paths that way. */
+export const notAPathValue = String.raw`(?!(?=@\\*/)(?<=:[a-z][a-z_.-]{2,40}=|[:=(,]'))`
+/** Matches Go's `user:password@(host)/database` and `user:password@/database`. */
+const shortGoAddress = String.raw`^[^\s:]+:(?!//|\$[({])\S+${notAPathValue}@[(/]`
+const credentialFormats =
+  /-----BEGIN |:\/\/[^/\s:@]*:[^/\s@]+@|^[^\s:]+:\S+@tcp\(|^eyJ[\w-]+\.[\w-]+|^(AKIA|ASIA)[A-Z0-9]{12,}|\b(gh[pousr]|glpat|xox[abprs]|sk|hvs)[-_][\w-]{10,}|hooks\.slack\.com\/services\/|\bmysql\w* [^\n]{0,200}?(?<= )-p[^\s$"']|\b(Bearer|Basic) [\w+/=.-]{12,}/
+const credentialValue = new RegExp(`${credentialFormats.source}|${shortGoAddress}`)
 const credentialWords = '(?:password|passwd|pwd|secret|token|(?:api|access|secret)[-_.]?key)'
 const mentioned = new RegExp(String.raw`${credentialWords}["']?\s*[:=]`, 'i')
 /** Matches `password=x` or `password: x` in a file, unless `x` is a variable reference or a boolean. */

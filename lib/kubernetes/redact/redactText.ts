@@ -1,4 +1,4 @@
-import { looksLikeToken } from './credentials'
+import { looksLikeToken, notAPathValue } from './credentials'
 import { replaceDerKeys, replaceWebKeys } from './keyForms'
 import { placeholderOf } from './placeholder'
 
@@ -204,8 +204,8 @@ const goDatabase = String.raw`${slash}(?:\?|\$[({]?)?\w{2}(?![\w-]{0,64}(?:\.|${
 const beforeGoAddress = new RegExp(
   [
     String.raw`(?=@(?:tcp[46]?|unix)\()`,
-    String.raw`(?=@(?:${goHost}|${goDatabase}))(?<=[\w)}]{2}:[!-~]{3,512})`,
-    String.raw`(?=@${slash}(?![\w.-]{2}))(?<=[\w)}]{3}:[!-~]{6,512})`,
+    String.raw`(?=@(?:${goHost}|${goDatabase}))${notAPathValue}(?<=[\w)}]{2}:[!-~]{3,512})`,
+    String.raw`(?=@${slash}(?![\w.-]{2}))${notAPathValue}(?<=[\w)}]{3}:[!-~]{6,512})`,
   ].join('|'),
 )
 /** Reads backward from `lastIndex` to the start of a word. Control characters separate the fields of protobuf. */

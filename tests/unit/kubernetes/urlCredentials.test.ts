@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest'
 import { createRedactor } from '@/lib/applications'
-import { looksLikeToken } from '@/lib/kubernetes/redact/credentials'
+import { looksLikeToken, mayQuote } from '@/lib/kubernetes/redact/credentials'
 import { protobufOf } from '../../support/generators/plantedCredentials'
 import { seededRandom } from '../../support/generators/seededRandom'
 
@@ -52,6 +52,9 @@ it.each([
   ['exporter:SECRET@(db:3306)/', 'pear'],
   ['shop:SECRET@/shop?parseTime=true', 'pear'],
   ['shop:SECRET@/shop', 'pear'],
+  ['shop:SECRET@/shop', 'cGVhcnM='],
+  ['shop:SECRET@(db:3306)/shop', 'pear='],
+  ['shop:SECRET@/shop', "pear'"],
   ['root:SECRET@/', 'pear-tree'],
   ['root:SECRET@/?parseTime=true', 'pear'],
   ['root:SECRET@/$(DB)', 'pear'],
@@ -99,6 +102,9 @@ it.each([
   'shop:[password]@tcp(db:3306)/shop [username[:password]@][protocol[(address)]]/dbname',
   'postgresql://shop@/shop shop@(db:3306)/shop shop:$(DB_PASSWORD)@/shop',
   'curl -F meta:file=@/tmp/report.json; ls web:logs/@(a|b)/',
+  'alias:path=@/components',
+  'alias:source=@/',
+  "{name:'shop',alias:'@/components'}",
   'shop:@tcp(db:3306)/shop',
   'shop:$(DB_PASSWORD)@tcp(db:3306)/shop %s:%s@tcp(%s)/%s',
   // biome-ignore lint/suspicious/noTemplateCurlyInString: These are shell variables.
@@ -106,6 +112,20 @@ it.each([
   'mysql://shop:$(DB_PASSWORD)@tcp(db:3306)/shop',
 ])('keeps %s', (text) => {
   expect(encodings(text).map(redact)).toEqual(encodings(text).map(() => null))
+})
+
+it.each([
+  ['postgresql://shop@/shop', true],
+  ['shop:$(DB_PASSWORD)@/shop', true],
+  ['shop:$(DB_PASSWORD)@(db:3306)/shop', true],
+  ['alias:path=@/components', true],
+  ["{name:'shop',alias:'@/components'}", true],
+  ['postgresql://shop:pear@/shop', false],
+  ['shop:pear@/shop', false],
+  ['shop:cGVhcnM=@/shop', false],
+  ['shop:pear=@(db:3306)/shop', false],
+])('takes %s for a value without a credential: %s', (text, expected) => {
+  expect(mayQuote('address', text)).toBe(expected)
 })
 
 it.each([
