@@ -1,3 +1,4 @@
+import { codeOf, linkCodes } from '../../codes'
 import { int, int64 } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { horizonBody, readHorizons } from '../retention/horizons'
@@ -55,14 +56,16 @@ export function readHistoryHead(statements: Statements, clusterId: number): Hist
     ...row,
     epoch: row.identity.epoch,
     gaps: readGaps(statements, row.id).map((gap) => JSON.stringify(gapBody(gap))),
-    strayLate: strayLate(statements, row.id, links),
+    strayLate: strayLate(statements, clusterId, row.id),
     horizons: JSON.stringify(horizonBody(readHorizons(statements, row.id))),
     prunedRangesSum: sums.get(row.id) ?? emptyRangesSum,
   }))
   return { links, hash, epochs: facts }
 }
 
-function strayLate(statements: Statements, epochId: number, links: number): bigint | null {
-  const from = 'late_change WHERE epoch_id = ? AND seq > ? ORDER BY revision LIMIT 1'
-  return statements.select(int64('revision')).from(from).get(epochId, links) ?? null
+function strayLate(statements: Statements, clusterId: number, epochId: number): bigint | null {
+  const from = `late_change AS l WHERE l.epoch_id = ? AND NOT EXISTS (SELECT 1 FROM chain_link AS k
+      WHERE k.cluster_id = ? AND k.seq = l.seq AND k.epoch_id = l.epoch_id AND k.kind = ${codeOf(linkCodes, 'late')})
+    ORDER BY revision LIMIT 1`
+  return statements.select(int64('revision')).from(from).get(epochId, clusterId) ?? null
 }

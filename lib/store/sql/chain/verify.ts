@@ -49,7 +49,7 @@ async function verifySnapshot(
   let checkedValues = 0
   let isKnown = false
   let hasLostHeads = false
-  const purged = { changes: 0, lastMs: 0 }
+  let purged: { changes: number; lastMs: number } | null = null
   const chainFinding = await verifyChain(statements, {
     cluster,
     head,
@@ -59,7 +59,9 @@ async function verifySnapshot(
       advance(chainShare)
       if (change.value !== null) checkedValues++
     },
-    onPurge: ({ changes, atMs }) => Object.assign(purged, { changes: purged.changes + changes, lastMs: atMs }),
+    onPurge: ({ changes, atMs }) => {
+      purged = { changes: (purged?.changes ?? 0) + changes, lastMs: atMs }
+    },
     onLink: (hash) => {
       isKnown ||= hash.toString('hex') === knownHead
     },
@@ -80,7 +82,7 @@ async function verifySnapshot(
     checkedAuthors: authors?.checked ?? 0,
     uncheckedAuthors: authors?.unchecked ?? 0,
     firstBad: rowFinding ?? authors?.finding ?? null,
-    purged: purged.changes === 0 ? null : purged,
+    purged,
     chain: {
       links: head.links,
       head: head.hash?.toString('hex') ?? '',

@@ -3,6 +3,9 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
 import { openWriter } from '@/lib/store'
+import { createChainWriter } from '@/lib/store/sql/chain/chainWriter'
+import { openForWriting } from '@/lib/store/sql/engine/openDatabase'
+import { createStatements } from '@/lib/store/sql/engine/statements'
 import { hashOf } from '@/lib/store/value/encoding'
 import { type DatabaseTables, openTables } from '../../../support/history/databaseTables'
 import { shortOrLong } from '../../../support/longRun'
@@ -65,6 +68,26 @@ describe(`the hash chain (seed ${seed})`, () => {
     expect(await verified(record)).toMatchObject({ firstBad: null, checkedChanges: 2 })
     opened(record).exec('UPDATE change SET value_bytes = 20 WHERE revision = 2')
     expect((await verified(record)).firstBad?.revision).toBe(2n)
+  })
+
+  it.each([0, 1, 2, 99])('finds an inserted change that claims to be late in link %i', async (seq) => {
+    const record = await testDatabase()
+    await record.append([change({ revision: 2n }), change({ revision: 4n })])
+    opened(record).exec(`INSERT INTO change SELECT epoch_id, 3, 0, key_id, kind, at_ms, 1, 0, value_bytes, value_id,
+        manager_id, summary_id, lease_id, fingerprint, marks, holders FROM change WHERE revision = 2;
+      INSERT INTO late_change VALUES (1, 3, 0, ${seq})`)
+    expect((await verified(record)).firstBad?.revision).toBe(3n)
+  })
+
+  it('reports a purge that claims to have changed nothing', async () => {
+    const record = await testDatabase()
+    await record.append([change({ revision: 2n })])
+    expect((await verified(record)).purged).toBeNull()
+    const db = openForWriting(record.path)
+    onTestFinished(() => db.close())
+    const entry = { atMs: 5, changes: 0, digests: {} }
+    createChainWriter(createStatements(db)).recordAction(record.cluster.id, { id: 1, epoch: 1 }, 'purge', entry)
+    expect(await verified(record)).toMatchObject({ firstBad: null, purged: { changes: 0, lastMs: 5 } })
   })
 
   it('contains a saved head until the history up to it is truncated', async () => {
