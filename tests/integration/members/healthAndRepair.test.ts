@@ -44,8 +44,8 @@ async function startMonitoredCluster(options: StartEtcdOptions) {
     status: () => runCli(['status', '--check'], { env: { DATABASE_URL: collector.databaseUrl } }),
     shell: (command: string) => promisify(exec)(command, { cwd: etcd.folder, env: { PATH, NODE_ENV: 'test' } }),
     when: (what: string, test: (now: Cluster) => boolean) => untilValue(what, () => cluster(scope(), input), test),
-    async advice() {
-      const [first] = maintenanceProcedures(await cluster(scope(), input), await memberList())
+    async advice(changes: Partial<Cluster> = {}) {
+      const [first] = maintenanceProcedures({ ...(await cluster(scope(), input)), ...changes }, await memberList())
       return first?.steps.flatMap(({ command }) => command ?? []) ?? []
     },
     async expectRule(name: string, values: readonly object[]) {
@@ -162,6 +162,9 @@ describeNewestEtcd('maintenance on etcd %s', (version) => {
     expect(full.backup?.lastSnapshotAt ?? null).toBeNull()
     await expect.poll(async () => (await status()).out).toContain('its history has never been compacted')
     expect((await status()).out).toMatch(/^ +members +1 of 1 member healthy$/m)
+
+    const [listAlarms] = await advice({ alarms: [], alarmsKnown: false, dbSizeBytes: full.quotaBytes })
+    expect((await shell(listAlarms)).stdout).toContain('alarm:NOSPACE')
 
     const startedMs = Date.now()
     const commands = await advice()
