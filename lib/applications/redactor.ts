@@ -1,7 +1,9 @@
 import type { ProfileInput } from '../contract'
 import type { HeartbeatRule } from '../contract/history/heartbeats'
+import { parseJsonPath } from '../core/json/jsonPath'
 import type { DefaultRule } from '../kubernetes/redact/defaultRules'
 import { type Redactor, type RedactorOptions, redactorOf } from '../kubernetes/redact/redactor'
+import { type PathSegments, segmentsOf, segmentsOfName } from '../kubernetes/redact/redactPaths'
 import type { RoutineSettings } from '../kubernetes/routine/routineWork'
 import { builtInProfiles } from './profiles'
 import { patternOf } from './recognize'
@@ -21,11 +23,16 @@ export function createRedactor(options: DescriberOptions): Redactor {
       const { secret } = rule
       if (secret === undefined) return []
       const applies: DefaultRule['applies'] = ({ text }) => patternOf(rule)(text, null) !== null
-      return [
-        secret === true
-          ? { applies, whole: true }
-          : { applies, paths: secret.map((path) => path.replace(/^\$/, '').replace(/\[\*?\]/g, '.*')) },
-      ]
+      return [secret === true ? { applies, whole: true } : { applies, paths: secret.flatMap(meaningsOf) }]
     }),
   ])
+}
+
+/** `users[0].pin` can be a path, or the name of one field, as in Spring's properties. Both are redacted. */
+function meaningsOf(path: string): PathSegments[] {
+  const literal = segmentsOfName(path.replace(/^\$/, '').replace(/\[\*?\]/g, '.*'))
+  // The syntax of paths has no `**`, so it is escaped to stay one segment.
+  const steps = parseJsonPath(path.replaceAll('**', String.raw`\*\*`))
+  const parsed = steps === null ? literal : segmentsOf(steps)
+  return parsed.join('.') === literal.join('.') ? [literal] : [literal, parsed]
 }

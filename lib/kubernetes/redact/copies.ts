@@ -2,14 +2,21 @@ import type { PathSegments } from './redactPaths'
 
 /** Controllers copy fields to other objects and paths. A rule for the original field also covers those copies. */
 
-/** For each resource, the path at which its objects contain a copy of their owner's pod template. */
-const podTemplates: Readonly<Record<string, PathSegments>> = {
-  controllerrevisions: ['data', 'spec', 'template'],
-  jobs: ['spec', 'template'],
-  pods: [],
-  replicasets: ['spec', 'template'],
-  replicationcontrollers: ['spec', 'template'],
-}
+/** The resources and paths at which objects contain an exact copy of their owner's pod template. */
+const podTemplates: readonly (readonly [resource: string, template: PathSegments])[] = [
+  ['controllerrevisions', ['data', 'spec', 'template']],
+  // A revision inherits its owner's annotations, which include the configuration that kubectl applied.
+  ['controllerrevisions', ['spec', 'template']],
+  ['jobs', ['spec', 'template']],
+  ['replicasets', ['spec', 'template']],
+  ['replicationcontrollers', ['spec', 'template']],
+]
+
+/** Admission webhooks prepend elements to these lists of a Pod, so an index can differ from that in its template. */
+const injectedLists = new Set(['containers', 'initcontainers', 'env', 'volumes'])
+
+const pathInPod = (path: PathSegments): PathSegments =>
+  path.map((segment, at) => (/^\d+$/.test(segment) && injectedLists.has(path[at - 1] ?? '') ? '*' : segment))
 
 /**
  * Returns the resources and paths that a pod template field is copied to, or an empty list for any other `path`. Owners
@@ -19,7 +26,10 @@ export function podTemplateCopies(path: PathSegments): { resource: string; path:
   const at = path.findLastIndex((segment, i) => segment === 'template' && /^(spec|metadata)$/.test(path[i + 1] ?? ''))
   const rest = path.slice(at + 1)
   if (at < 0 || rest.length < 2) return []
-  return Object.entries(podTemplates).map(([resource, template]) => ({ resource, path: [...template, ...rest] }))
+  return [
+    { resource: 'pods', path: pathInPod(rest) },
+    ...podTemplates.map(([resource, template]) => ({ resource, path: [...template, ...rest] })),
+  ]
 }
 
 /** Returns the paths to which operators such as Argo CD may copy a spec field, under `status` and `operation`. */

@@ -1,5 +1,6 @@
 import type { RedactionDefault } from '../../core/cluster/redactionRule'
 import { privateWebKeyFields } from './keyForms'
+import type { PathSegments } from './redactPaths'
 import { privateKeys, type TextPattern, urlPasswords } from './redactText'
 import type { RedactionSubject } from './subject'
 
@@ -13,7 +14,7 @@ export interface DefaultRule {
   /** Dotted paths of the strings to redact. `*` is any field or element, and `**` is any depth. */
   readonly fields?: readonly string[]
   /** Like `fields`, but they match values of any type. */
-  readonly paths?: readonly string[]
+  readonly paths?: readonly PathSegments[]
   readonly text?: TextPattern
   readonly whole?: true
 }

@@ -65,7 +65,7 @@ export function compileRules(
       return {
         paths: [
           ...parts.filter(({ covers }) => covers(subject)).map(({ path }) => path),
-          ...applicable.flatMap(({ paths = [] }) => paths.map(segmentsOfName)),
+          ...applicable.flatMap(({ paths = [] }) => paths),
         ],
         fields: applicable.flatMap(({ fields = [] }) => fields.map(segmentsOfName)),
         patterns: [...patterns, ...applicable.flatMap(({ text }) => text ?? [])],

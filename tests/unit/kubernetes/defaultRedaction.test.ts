@@ -121,6 +121,13 @@ const deployment = (container: object) => ({
   metadata,
   spec: { template: { spec: { containers: [{ name: 'till', ...container }] } } },
 })
+const applied = (object: object) => ({
+  ...object,
+  metadata: {
+    ...metadata,
+    annotations: { 'kubectl.kubernetes.io/last-applied-configuration': JSON.stringify(object) },
+  },
+})
 const env = [
   { name: 'DB_PASSWORD', value: canary },
   { name: 'MODE', value: 'kept' },
@@ -145,6 +152,52 @@ describe('a rule for a pod template', () => {
     )
     expect([hasCanary(kept), kept.includes('"kept"')]).toEqual([false, true])
   })
+
+  it("covers the owner's applied configuration, which a ControllerRevision inherits", () => {
+    const owner = { ...deployment({ env }), kind: 'StatefulSet' }
+    const revision = { apiVersion: 'apps/v1', kind: 'ControllerRevision', metadata: applied(owner).metadata }
+    const kept = stored(record('/registry/controllerrevisions/shop/x', [revision], rule))
+    expect([hasCanary(kept), kept.includes('kept')]).toEqual([false, true])
+  })
+
+  it.each(['env[name=DB_PASSWORD]', 'env[0]'])(
+    'covers containers[0].%s after a webhook has prepended to it',
+    (step) => {
+      const containers = [{ name: 'proxy' }, { name: 'till', image: 'kept', env: [{ name: 'AGENT' }, ...env] }]
+      const pod = { apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers } }
+      const paths = [{ resource: 'deployments', path: `spec.template.spec.containers[0].${step}.value` }]
+      const kept = stored(record('/registry/pods/shop/x', [pod], { paths }))
+      expect([hasCanary(kept), kept.includes('"image":"kept"')]).toEqual([false, true])
+      expect(stored(record('/registry/deployments/shop/x', [deployment({ env })], { paths }))).toContain('"kept"')
+    },
+  )
+})
+
+it.each([
+  ['postgresql://shop@/shop', true],
+  ['{"alias":"@/components"}', true],
+  ['alias:"@/components"', true],
+  ['shop:pear@/shop', false],
+])('credentialConfigMaps keeps an applied ConfigMap with %s: %s', (url, isKept) => {
+  const configMap = applied({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { url } })
+  expect(record('/registry/configmaps/shop/x', [configMap], { credentialConfigMaps: true }).value !== null).toBe(isKept)
+})
+
+it.each([
+  ["['db.pin']", { 'db.pin': canary, mode: 'kept' }],
+  ['users[0].pin', { users: [{ pin: canary }, { pin: 'kept' }] }],
+  ['users[0].pin', { 'users[0].pin': canary, mode: 'kept' }],
+  ['$.users[*].pin', { users: [{ pin: canary, mode: 'kept' }] }],
+  ['{.db.pin}', { db: { pin: canary, mode: 'kept' } }],
+  ['env[name=DB_PASSWORD].value', { env }],
+  ['app.**.env[name=DB_PASSWORD].value', { app: { web: { main: { env } } } }],
+  ['**.pin', { app: { pin: canary, mode: 'kept' } }],
+])("a profile's secret covers %s", (path, object) => {
+  const profiles = [{ name: 'billing', keys: [{ key: 'settings', resource: 'settings', secret: [path] }] }]
+  const redactor = createRedactor({ prefixes: [], fingerprintKey, profiles })
+  const value = bytes(object)
+  const kept = String(redactor.redact(redactor.subjectOf(Buffer.from('/prod/billing/settings'), value), value) ?? value)
+  expect([hasCanary(kept), kept.includes('"kept"')]).toEqual([false, true])
 })
 
 it('a rule for the spec of an Argo CD Application covers the copies in its status', () => {
