@@ -104,6 +104,9 @@ function isSilenceWithinGrant({ clusters, namespaces }: Grant, { matchers }: Pic
 /** Returns true if the grant may see the silence. The silence must name no cluster or namespace outside the grant. */
 export function isSilenceShown({ clusters, namespaces }: Grant, { matchers }: Pick<SilenceRow, 'matchers'>): boolean {
   const limits = { cluster: clusters, namespace: namespaces } as const
+  // Without a namespace, any other label can name an object or a rule outside the grant.
+  const hasNames = matchers.some(({ name }) => name !== 'cluster' && name !== 'severity')
+  if (namespaces !== null && hasNames && !matchers.some(({ name }) => name === 'namespace')) return false
   return matchers.every(({ name, op, value }) => {
     const allowed = name === 'cluster' || name === 'namespace' ? limits[name] : null
     return allowed === null || (op === '=' && allowed.includes(value))

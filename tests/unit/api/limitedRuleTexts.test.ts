@@ -124,3 +124,17 @@ it('withholds the earlier texts of a rule that was narrowed and disabled', async
   await history.evaluate()
   expect(await read()).not.toContain('payroll')
 })
+
+it.each([
+  [{ key: '/registry/secrets/bank/payroll' }, false],
+  [{ cluster: 'prod', name: 'payroll' }, false],
+  [{ alertname: 'PayrollEdited' }, false],
+  [{ namespace: 'bank' }, false],
+  [{ namespace: 'shop', name: 'menu' }, true],
+  [{ cluster: 'prod', severity: 'warning' }, true],
+])('shows a silence for %j to a viewer of shop: %s', async (labels, isShown) => {
+  const row = { matchers: Object.entries(labels).map(([name, value]) => ({ name, op: '=', value })) }
+  const read = (grant) => limitedReader({ silence: async () => row }, { role: 'viewer', ...grant }).silence('a')
+  expect(await read({ clusters: null, namespaces: ['shop'] })).toBe(isShown ? row : null)
+  expect(await read({ clusters: ['prod'], namespaces: null })).toBe(row)
+})
