@@ -31,7 +31,7 @@ export function looksLikeToken(word: string): boolean {
 /** Rejects an `@/` that starts a value, as in `alias:path=@/lib`. Bundlers and curl write paths that way. */
 export const notAPathValue = String.raw`(?!(?=@\\*/)(?<=:[a-z][a-z_.-]{2,40}=|[:=(,]'))`
 /** Matches Go's `user:password@(host)/database` and `user:password@/database`. */
-const shortGoAddress = String.raw`^[^\s:"]+:(?!//|\$[({])[^\s"]+${notAPathValue}@[(/]`
+const shortGoAddress = String.raw`^[^\s:"]+:(?!//|"|\$[({])\S*[^\s"]${notAPathValue}@[(/]`
 const credentialFormats =
   /-----BEGIN |:\/\/[^/\s:@]*:[^/\s@]+@|^[^\s:]+:\S+@tcp\(|^eyJ[\w-]+\.[\w-]+|^(AKIA|ASIA)[A-Z0-9]{12,}|\b(gh[pousr]|glpat|xox[abprs]|sk|hvs)[-_][\w-]{10,}|hooks\.slack\.com\/services\/|\bmysql\w* [^\n]{0,200}?(?<= )-p[^\s$"']|\b(Bearer|Basic) [\w+/=.-]{12,}/
 const credentialValue = new RegExp(`${credentialFormats.source}|${shortGoAddress}`)

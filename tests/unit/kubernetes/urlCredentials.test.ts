@@ -122,6 +122,7 @@ it.each([
   ["{name:'shop',alias:'@/components'}", true],
   ['postgresql://shop:pear@/shop', false],
   ['shop:pear@/shop', false],
+  ['shop:pe"ar7@/shop', false],
   ['shop:cGVhcnM=@/shop', false],
   ['shop:pear=@(db:3306)/shop', false],
 ])('takes %s for a value without a credential: %s', (text, expected) => {
