@@ -62,6 +62,7 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
       hasExpiredValues ||= !apply && (await purger.hasUnsweptValues(cluster))
       logTexts += await purger.purgeLog(cluster, {
         scrubNote: withoutCredentials,
+        scrubMessage: masker.maskMessage,
         scrub: rescrub,
         scrubUnknown: (text) => rescrub(withoutQuoted(text)),
         apply,

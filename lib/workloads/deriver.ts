@@ -89,6 +89,8 @@ const healthVersion = 7
 interface Position {
   readonly epoch: number
   readonly derivation: Derivation
+  /** The count of purges before the derivation's objects were read. */
+  readonly purges: number
   through: bigint
   written: bigint
   /** The last hash chain link that was checked for late changes: those inserted at revisions already processed. */
@@ -139,6 +141,11 @@ export function createDeriver(context: DeriverContext): Deriver {
 
   async function followAll(): Promise<void> {
     for (const epoch of await writer.derivation(cluster, filter, current)) {
+      if (current !== null && current.purges !== epoch.purges) {
+        // The state in memory can have purged messages, which it would store again.
+        current = null
+        return followAll()
+      }
       const through = current?.epoch === epoch.epoch ? current.through : (epoch.derivedThrough ?? -1n)
       if (epoch.lateFrom !== null && (epoch.isOutdated || epoch.lateFrom <= through)) {
         // Changes were missed, so a rewind is needed. If the last rewind was too recent, pause until it is allowed.
@@ -204,7 +211,7 @@ export function createDeriver(context: DeriverContext): Deriver {
       await loadObjects(derivation, epoch.epoch, through)
       derivation.restore(saved, gaps, new PartialGaps(gaps).lostAt(through))
     }
-    return { epoch: epoch.epoch, derivation, through, written: through, chainSeq: epoch.chainSeq }
+    return { epoch: epoch.epoch, derivation, through, written: through, chainSeq: epoch.chainSeq, purges: epoch.purges }
   }
 
   async function beginAfterGap(
@@ -221,7 +228,14 @@ export function createDeriver(context: DeriverContext): Deriver {
     const saved = await writer.derivationResumeState(cluster, epoch.epoch, 0)
     const revision = gap.toRevision
     await loadObjects(derivation, epoch.epoch, revision)
-    const position = { epoch: epoch.epoch, derivation, through: revision, written: -1n, chainSeq: epoch.chainSeq }
+    const position = {
+      epoch: epoch.epoch,
+      derivation,
+      through: revision,
+      written: -1n,
+      chainSeq: epoch.chainSeq,
+      purges: epoch.purges,
+    }
     let objects = 0
     for (const _ of derivation.begin(saved, { revision, atMs: gap.atMs }, partial.lostAt(revision))) {
       if (++objects % objectsPerWrite !== 0) continue

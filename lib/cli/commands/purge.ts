@@ -54,7 +54,8 @@ export const purge = command(
 
 function conclusion({ resources, logTexts, engine, isErased }: PurgeResult, apply: boolean): string {
   const count = resources.reduce((sum, { changes }) => sum + changes, 0)
-  const texts = logTexts === 0 ? '' : ` and ${plural(logTexts, 'text')} from etcd's log or incident notes`
+  const texts =
+    logTexts === 0 ? '' : ` and ${plural(logTexts, 'text')} from etcd's log, incident notes or status messages`
   const changes = `${exactNumber(count)} ${count === 1 ? 'change' : 'changes'}${texts}`
   if (apply && !isErased) {
     return `Purged ${changes}, but a long-running read keeps old pages in the write-ahead log. Run the command again.`

@@ -11,6 +11,15 @@ export function shortenError(text: string, maxLength = 240): string {
   return `${start}${gap}${endOf(text, half)}`
 }
 
+/** Redacts a text that was shortened too early. Its end can be a URL whose scheme was left out. */
+export function redactShortened(text: string, redact: (text: string) => string): string {
+  const scheme = 'https://'
+  return text
+    .split(gap)
+    .map((part, index) => (index === 0 ? redact(part) : redact(scheme + part).slice(scheme.length)))
+    .join(gap)
+}
+
 /** Returns the last words of a text that fit into `length`, or its last characters if no word does. */
 export const endOf = (text: string, length: number): string =>
   text.slice(-length - 1).replace(/^\S*\s+(?=\S)|^.[\udc00-\udfff]?/s, '')

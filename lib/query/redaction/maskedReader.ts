@@ -11,6 +11,7 @@ import type {
   ValueRow,
 } from '../../store'
 import { mapInBatches } from '../common/mapInBatches'
+import { maskedWorkloads } from './maskedWorkloads'
 import { createMasker, type Masker } from './masker'
 import { redactionForReading } from './recordedRedaction'
 import { summariesToRedact } from './summariesToRedact'
@@ -88,6 +89,7 @@ export function maskedReader(
   }
 
   const masked: Partial<StoreReader> = {
+    ...maskedWorkloads(reader, maskerOf),
     changes,
     history: (cluster, key, page) => changes(cluster, { key }, { ...page, order: 'desc' }),
     valueAt: async (cluster, ...rest) => maskVersion(cluster, await reader.valueAt(cluster, ...rest)),

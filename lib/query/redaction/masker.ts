@@ -4,6 +4,7 @@ import { hasMark, holdersOf, marksOf } from '../../contract/history/kinds'
 import { createBoundedCache } from '../../core/boundedCache'
 import { AppError } from '../../core/errors'
 import { byteText } from '../../core/text/byteText'
+import { redactShortened } from '../../core/text/shortenError'
 import { outsideWritePrefix } from '../../kubernetes/describe/outsideWrite'
 import type { ClusterRef, PurgeCandidate, PurgedFields, StoreReader } from '../../store'
 import { coversRbac } from './coversRbac'
@@ -15,6 +16,8 @@ export interface Masker {
   /** Whether a redaction rule covers this key. If so, the summaries of its changes may quote redacted text. */
   covers(key: Uint8Array): boolean
   maskSummary(summary: string | null): string | null
+  /** Masks a status message that an insight or a rollout quotes. */
+  maskMessage(message: string): string
   /** The gains of an alert quote several roles and bindings, so a rule for any of them hides the whole text. */
   maskGains(gains: string): string
   maskValue(key: Uint8Array, value: Uint8Array): Uint8Array | null
@@ -75,6 +78,7 @@ export function createMasker(
 
   return {
     maskSummary,
+    maskMessage: (message) => message && redactShortened(message, redactor.redactText),
     maskGains: (gains) => (coversRbac(redaction) ? 'Who gained what is redacted.' : redactor.redactText(gains)),
     covers(key) {
       const text = byteText(key)

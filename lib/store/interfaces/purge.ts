@@ -23,10 +23,11 @@ export interface TextPurge extends Pick<PurgeOptions, 'apply' | 'signal'> {
   /** Replaces `scrub` for the message of a line whose kind is unknown. */
   readonly scrubUnknown: (text: string) => string
   readonly scrubNote: (text: string) => string
+  readonly scrubMessage: (text: string) => string
 }
 
 export interface Purger {
-  /** Scrubs log lines, their quotes, notes and member URLs. Returns the number of changed texts. */
+  /** Scrubs log lines, their quotes, notes, member URLs and the status messages of workloads. Returns the number of changed texts. */
   purgeLog(cluster: ClusterRef, options: TextPurge & Pick<PurgeOptions, 'by'>): Promise<number>
   /** Rewrites changes in short transactions, so a collector can keep writing. Rejects if verification fails. */
   purge(cluster: ClusterRef, options: PurgeOptions): Promise<void>

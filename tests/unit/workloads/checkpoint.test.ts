@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto'
 import { inflateSync } from 'node:zlib'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
 import { workloadResources } from '@/lib/kubernetes/kinds/kinds'
 import { openPurger } from '@/lib/store'
@@ -90,7 +90,8 @@ it('keeps no purged text, although a running deriver still has it in memory', as
   const { writer, cluster, databaseUrl } = database
   const firstPage = () => writer.checkpointPage(cluster, 0).then((bytes) => bytes && String(inflateSync(bytes)))
   let nowMs = startMs
-  const running = start(database, { ...systemClock, nowMs: () => nowMs })
+  const derivation = vi.fn(writer.derivation)
+  const running = start({ ...database, writer: { ...writer, derivation } }, { ...systemClock, nowMs: () => nowMs })
   await database.append([change(1, 'replicasets', replicaSet('a', 'hunter2'), 'a'), ...filler(2)])
   await running.catchUp()
   expect(await firstPage()).toContain('hunter2')
@@ -100,7 +101,12 @@ it('keeps no purged text, although a running deriver still has it in memory', as
     row.revision === 1n
       ? { summary: null, fingerprint: null, value: Buffer.from(JSON.stringify(replicaSet('a', 'redacted'))) }
       : null
-  await purger.purge(cluster, { replace, apply: true, by: 'test', signal }).finally(purger.close)
+  // The purge happens just after the deriver has looked for one.
+  derivation.mockImplementationOnce(async (...query) => {
+    const epochs = await writer.derivation(...query)
+    await purger.purge(cluster, { replace, apply: true, by: 'test', signal }).finally(purger.close)
+    return epochs
+  })
   nowMs += 3_600_000
   await database.append(filler(3, 100))
   await running.catchUp()

@@ -1,8 +1,7 @@
 import { withoutUserInfo } from '../../../core/text/withoutUserInfo'
 import type { TextPurge } from '../../interfaces/purge'
-import { int, int64, text } from '../engine/columns'
+import { int, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import { insightsColumn, textOfInsights } from '../workloads/workloadColumns'
 
 /** Purges the text that is stored outside the hash chain. */
 
@@ -65,17 +64,4 @@ export async function purgeLogTexts(
     }
   }
   return count
-}
-
-/** A health script can quote any part of an object in any form, so its messages are removed whole. */
-export function purgeScriptMessages(statements: Statements, epochId: number, keyId: number): void {
-  const where = 'WHERE key_id = ? AND epoch_id = ?'
-  const rows = statements.select({ revision: int64, insights: insightsColumn }).from(`workload_insight ${where}`)
-  const update = statements.run(`UPDATE workload_insight SET insights = ? ${where} AND revision = ?`)
-  for (const { revision, insights } of rows.all(keyId, epochId)) {
-    const purged = textOfInsights(
-      insights.map((one) => (one.kind.startsWith('HealthCheck') ? { ...one, detail: 'The message was purged.' } : one)),
-    )
-    if (purged !== textOfInsights(insights)) update.run(purged, keyId, epochId, revision)
-  }
 }

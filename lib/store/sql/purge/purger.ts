@@ -16,7 +16,8 @@ import { sweepValues } from '../retention/sweepValues'
 import { createValueWriter } from '../values/valueWriter'
 import { LinkMismatch, type LinkPlan, planPurge } from './planPurge'
 import type { PurgeEntry } from './purgeEntry'
-import { purgeLogTexts, purgeScriptMessages } from './purgeTexts'
+import { purgeOwnMessages, scrubMessages } from './purgeMessages'
+import { purgeLogTexts } from './purgeTexts'
 import { replaceSummaries } from './replaceSummaries'
 
 /** These keep a transaction short enough for a collector to wait for it. */
@@ -95,7 +96,7 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
       if (isIndexed(markBits)) index.run(epoch.id, revision, ordinal, markBits)
       keyIds.add(keyId)
     }
-    for (const keyId of keyIds) purgeScriptMessages(statements, epoch.id, keyId)
+    for (const keyId of keyIds) purgeOwnMessages(statements, epoch.id, keyId)
   }
 
   const log = (cluster: ClusterRef, by: string, note: string) =>
@@ -163,7 +164,8 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
   return {
     purge,
     async purgeLog(cluster, options) {
-      const count = await purgeLogTexts(statements, write, cluster.id, options)
+      const logTexts = await purgeLogTexts(statements, write, cluster.id, options)
+      const count = logTexts + (await scrubMessages(statements, write, cluster.id, options))
       if (options.apply && count > 0) announce(cluster, options.by, `Log texts purged: ${count}.`)
       return count
     },

@@ -119,7 +119,7 @@ export function textOfInsights(insights: readonly StoredInsight[]): string | nul
   )
 }
 
-function insightsOfText(text: string | null): readonly StoredInsight[] {
+export function insightsOfText(text: string | null): readonly StoredInsight[] {
   if (text === null) return none
   // The cast is safe, because only textOfInsights writes this JSON.
   const stored = JSON.parse(text) as [number, number, number, number, string, ...number[]][]
@@ -180,7 +180,7 @@ export function textOfFailures(failures: readonly RolloutFailure[]): string | nu
   return JSON.stringify(failures.map((one) => [String(one.revision), one.atMs, one.keyId, one.reason, one.message]))
 }
 
-function failuresOfText(text: string | null): RolloutFailure[] {
+export function failuresOfText(text: string | null): RolloutFailure[] {
   if (text === null) return []
   // The cast is safe, because only textOfFailures writes this JSON.
   const stored = JSON.parse(text) as [string, number, number, string, string | null][]
