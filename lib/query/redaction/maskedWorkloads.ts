@@ -12,12 +12,21 @@ export function maskedWorkloads(
     const masker = await maskerOf(cluster)
     return rows.map((row) => mask(row, masker))
   }
+
+  /** Searches again if only hidden text matched. Otherwise, a user could guess that text and confirm it with a search. */
+  const trackedPage: StoreReader['trackedPage'] = async (cluster, epoch, revision, role, query) => {
+    const { matchedDetails = [], ...page } = await reader.trackedPage(cluster, epoch, revision, role, query)
+    const details = [...matchedDetails]
+    const shown = await maskAll(cluster, details, (detail, { maskMessage }) => maskMessage(detail).toLowerCase())
+    const hidden = details.filter((_, at) => !shown[at]?.includes(query.text ?? ''))
+    if (hidden.length === 0) return { ...page, rows: await maskAll(cluster, page.rows, maskTracked) }
+    const ignoredDetails = new Set([...(query.ignoredDetails ?? []), ...hidden])
+    return trackedPage(cluster, epoch, revision, role, { ...query, ignoredDetails })
+  }
+
   return {
     trackedAt: async (cluster, ...rest) => maskAll(cluster, await reader.trackedAt(cluster, ...rest), maskTracked),
-    async trackedPage(cluster, ...rest) {
-      const page = await reader.trackedPage(cluster, ...rest)
-      return { ...page, rows: await maskAll(cluster, page.rows, maskTracked) }
-    },
+    trackedPage,
     async trackedStep(cluster, ...rest) {
       const step = await reader.trackedStep(cluster, ...rest)
       return step && maskStep(step, await maskerOf(cluster))

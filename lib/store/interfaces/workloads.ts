@@ -464,6 +464,8 @@ export interface TrackedQuery {
   readonly kinds?: readonly string[] | undefined
   /** In lower case. It must occur in the kind, namespace, name, a reason or an insight. */
   readonly text?: string | undefined
+  /** The details of insights that `text` must not match. */
+  readonly ignoredDetails?: ReadonlySet<string>
   /** The key IDs of further objects in which the caller has found `text`. */
   readonly withText?: ReadonlySet<number>
   /** Lists and counts only these key IDs. */
@@ -485,6 +487,8 @@ export interface TrackedQuery {
 }
 
 export interface TrackedPage {
+  /** The details of insights through which `text` matched, on any page. */
+  readonly matchedDetails?: ReadonlySet<string>
   readonly rows: TrackedRow[]
   /** With `groupsRuns`, the number of runs that each listed run stands for, by key ID. */
   readonly runCounts: Map<number, number>

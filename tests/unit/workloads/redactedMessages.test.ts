@@ -62,6 +62,11 @@ async function failingRollout(message: string, { conditions = [], redact = {} } 
   }
   return {
     addPod,
+    async search(text: string) {
+      const query = { text, atMs: Date.now(), offset: 0, limit: 9 }
+      const masked = maskedReader(reader, clusters, fingerprintKey)
+      return (await masked.trackedPage(cluster, 1, revision, 'workload', query)).rows.length
+    },
     stored: () => textsOf(reader),
     shown: () => textsOf(maskedReader(reader, clusters, fingerprintKey)),
     purge: (apply: boolean) => purgeHistory({ settings: { databaseUrl, clusters }, fingerprintKey, apply, signal }),
@@ -86,6 +91,11 @@ it.each([
   await addPod('web-2', 'timeout')
   expectRedacted(await stored())
   expect((await purge(false)).logTexts).toBe(0)
+})
+
+it('does not let a search confirm the hidden part of a message', async () => {
+  const { search } = await failingRollout(`cannot fetch https://registry.example/web?token=${secret}`)
+  expect([await search('token=pear'), await search('cannot fetch')]).toEqual([0, 1])
 })
 
 it('keeps a message without a credential', async () => {

@@ -35,6 +35,7 @@ interface Ranked {
 
 /** Counts all objects of a list, but keeps only the candidates for the first `offset + limit` positions. */
 export class PageCollector {
+  readonly matchedDetails = new Set<string>()
   readonly counts: Omit<TrackedPage, 'rows'> = {
     counts: { total: 0, Current: 0, InProgress: 0, Failed: 0, Terminating: 0, Unknown: 0 },
     healthCounts: { total: 0, Healthy: 0, Progressing: 0, Degraded: 0, Suspended: 0, Unknown: 0 },
@@ -138,16 +139,17 @@ export class PageCollector {
 
   #isCounted(row: Listed, insights: readonly StoredInsight[]): boolean {
     const { keyId, kind, group, keyName, reason, healthReason } = row
-    const { kinds, notNamespaces, text, withText, among } = this.query
+    const { kinds, notNamespaces, text, withText, among, ignoredDetails } = this.query
     if (among?.has(keyId) === false) return false
     if (kinds && !kinds.includes(kind.toLowerCase()) && !kinds.includes(`${kind}.${group}`.toLowerCase())) return false
     if (notNamespaces?.includes(keyName.namespace ?? '')) return false
     if (!text || withText?.has(keyId)) return true
     const has = (value: string | null) => value?.toLowerCase().includes(text)
-    return (
-      [kind, keyName.namespace, keyName.name, reason, healthReason].some(has) ||
-      insights.some((one) => has(one.kind) || has(one.detail))
-    )
+    if ([kind, keyName.namespace, keyName.name, reason, healthReason].some(has)) return true
+    if (insights.some((insight) => has(insight.kind))) return true
+    const matched = insights.filter(({ detail }) => has(detail) && !ignoredDetails?.has(detail))
+    for (const { detail } of matched) this.matchedDetails.add(detail)
+    return matched.length > 0
   }
 
   #sortValueOf({ keyName, health, sortValue }: Listed, insights: readonly StoredInsight[]): SortValue {

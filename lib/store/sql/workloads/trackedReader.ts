@@ -238,7 +238,11 @@ export function createTrackedReader(
         rows.push(...found.map((row) => ({ ...row, step: asLatest(row.step), isRemembered: true })))
       }
       const byId = new Map(rows.map((row) => [row.keyId, row]))
-      return { ...collector.counts, rows: keyIds.flatMap((keyId) => byId.get(keyId) ?? []) }
+      return {
+        ...(query.text && { matchedDetails: collector.matchedDetails }),
+        ...collector.counts,
+        rows: keyIds.flatMap((keyId) => byId.get(keyId) ?? []),
+      }
     },
   }
 }
