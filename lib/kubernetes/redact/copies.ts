@@ -12,12 +12,6 @@ const podTemplates: readonly (readonly [resource: string, template: PathSegments
   ['replicationcontrollers', ['spec', 'template']],
 ]
 
-/** Admission webhooks prepend elements to these lists of a Pod, so an index can differ from that in its template. */
-const injectedLists = new Set(['containers', 'initcontainers', 'env', 'volumes'])
-
-const pathInPod = (path: PathSegments): PathSegments =>
-  path.map((segment, at) => (/^\d+$/.test(segment) && injectedLists.has(path[at - 1] ?? '') ? '*' : segment))
-
 /**
  * Returns the resources and paths that a pod template field is copied to, or an empty list for any other `path`. Owners
  * are not checked, so a rule for a field of Deployments also covers that field in the Pods of a Job.
@@ -27,7 +21,7 @@ export function podTemplateCopies(path: PathSegments): { resource: string; path:
   const rest = path.slice(at + 1)
   if (at < 0 || rest.length < 2) return []
   return [
-    { resource: 'pods', path: pathInPod(rest) },
+    { resource: 'pods', path: rest },
     ...podTemplates.map(([resource, template]) => ({ resource, path: [...template, ...rest] })),
   ]
 }

@@ -12,6 +12,9 @@ import { isPlaceholder } from './placeholder'
 /** A path split at dots and slashes. `*` matches any field, `**` any depth, and `=x` the element named x. */
 export type PathSegments = readonly string[]
 
+/** Whether the segment can select elements of a list. */
+export const isSelector = (segment: string): boolean => /^(\d+$|\*$|=)/.test(segment)
+
 export function segmentsOf(path: readonly PathStep[]): PathSegments {
   return path.flatMap((step) => {
     if (typeof step !== 'object') return segmentsOfName(String(step))

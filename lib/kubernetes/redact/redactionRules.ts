@@ -10,6 +10,7 @@ import { matchesObjectType, matchesResource } from '../decode/typedResource'
 import { podTemplateCopies, statusCopies } from './copies'
 import { mayQuote } from './credentials'
 import { type DefaultRule, defaultRules } from './defaultRules'
+import { pathsInPod } from './pathsInPod'
 import { type PathSegments, segmentsOf, segmentsOfName } from './redactPaths'
 import type { TextPattern } from './redactText'
 import type { RedactionSubject } from './subject'
@@ -33,6 +34,11 @@ export interface CompiledRules {
 }
 
 type Covers = (subject: RedactionSubject) => boolean
+
+interface PathRule {
+  readonly covers: Covers
+  readonly pathsIn: (value: Buffer) => readonly PathSegments[]
+}
 
 /** `prefixes` are the Kubernetes key prefixes, as keyPrefixes returns them. */
 export function compileRules(
@@ -64,7 +70,7 @@ export function compileRules(
       if (applicable.some((rule) => rule.whole)) return 'whole'
       return {
         paths: [
-          ...parts.filter(({ covers }) => covers(subject)).map(({ path }) => path),
+          ...parts.filter(({ covers }) => covers(subject)).flatMap(({ pathsIn }) => pathsIn(value)),
           ...applicable.flatMap(({ paths = [] }) => paths),
         ],
         fields: applicable.flatMap(({ fields = [] }) => fields.map(segmentsOfName)),
@@ -79,13 +85,13 @@ export function compileRules(
   }
 }
 
-function pathRulesOf(rule: RedactionRule, prefixes: readonly string[]): { path: PathSegments; covers: Covers }[] {
+function pathRulesOf(rule: RedactionRule, prefixes: readonly string[]): PathRule[] {
   if (rule.path === null) return []
   const [segments, covers] = [segmentsOf(rule.path), matcherOf(rule, prefixes)]
   return [
-    ...[segments, ...statusCopies(segments)].map((path) => ({ path, covers })),
+    ...[segments, ...statusCopies(segments)].map((path) => ({ pathsIn: () => [path], covers })),
     ...podTemplateCopies(segments).map(({ resource, path }) => ({
-      path,
+      pathsIn: (value: Buffer) => (resource === 'pods' ? pathsInPod(path, value) : [path]),
       covers: (subject: RedactionSubject) =>
         (subject.type === null ? subject.resource : `${subject.type.kind.toLowerCase()}s`) === resource,
     })),
