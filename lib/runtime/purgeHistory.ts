@@ -5,6 +5,7 @@ import { AppError } from '../core/errors'
 import { byteText } from '../core/text/byteText'
 import { withoutCredentials } from '../kubernetes/redact/credentials'
 import { rescrub, withoutQuoted } from '../logs/parse/scrub'
+import { errorsToRedact } from '../query/redaction/errorsToRedact'
 import { createMasker, type Masker } from '../query/redaction/masker'
 import { redactionForReading } from '../query/redaction/recordedRedaction'
 import { summariesToRedact } from '../query/redaction/summariesToRedact'
@@ -56,13 +57,16 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
     for (const cluster of clusters) {
       const redaction = await redactionForReading(reader, settings.clusters, cluster.name)
       const masker = createMasker(reader, cluster, redaction, fingerprintKey)
-      // Purge alerts first. The text to remove from them is looked up in the changes' original summaries.
-      if (apply) await purgeAlerts(reader, purger, cluster, masker)
+      const messagePurge = { messages: masker, apply, signal, by: `${accountName()} (command line)` }
+      // Purge alerts and messages first. The text to remove from them is looked up in the original changes.
+      logTexts += await purgeAlerts(reader, purger, cluster, masker, request)
+      logTexts += await purger.purgeMessages(cluster, messagePurge)
       resources.push(...(await purgeCluster(purger, cluster, masker, request)))
+      // Until its source was purged, a running deriver could store a message again.
+      if (apply) logTexts += await purger.purgeMessages(cluster, messagePurge)
       hasExpiredValues ||= !apply && (await purger.hasUnsweptValues(cluster))
       logTexts += await purger.purgeLog(cluster, {
         scrubNote: withoutCredentials,
-        scrubMessage: masker.maskMessage,
         scrub: rescrub,
         scrubUnknown: (text) => rescrub(withoutQuoted(text)),
         apply,
@@ -106,16 +110,33 @@ async function purgeCluster(purger: Purger, cluster: ClusterRef, masker: Masker,
   return [...found].map(([resource, entry]) => ({ ...entry, cluster: cluster.name, resource, keys: entry.keys.size }))
 }
 
-async function purgeAlerts(reader: StoreReader, purger: Purger, cluster: ClusterRef, masker: Masker): Promise<void> {
+/** Returns the number of affected errors. Summaries are counted with their changes. */
+async function purgeAlerts(
+  reader: StoreReader,
+  purger: Purger,
+  cluster: ClusterRef,
+  masker: Masker,
+  { apply, signal }: PurgeRequest,
+): Promise<number> {
+  async function earlierTextsOf(alertId: string) {
+    const transitions = await reader.alertHistory({ alertId }, { limit: 500, beforeSeq: null })
+    return { summaries: transitions.map(({ summary }) => summary), errors: await purger.notifiedErrors(alertId) }
+  }
+  let count = 0
   const filter = { clusterId: cluster.id }
   for (let page = await reader.alerts(filter, { limit: 500, after: null }); page.length > 0; ) {
     for (const alert of page) {
-      for (const { before, after } of await summariesToRedact(reader, masker, alert)) {
+      signal.throwIfAborted()
+      const errors = alert.quotedError ? await errorsToRedact(masker, alert, await earlierTextsOf(alert.id)) : []
+      count += errors.length
+      if (!apply) continue
+      for (const { before, after } of [...(await summariesToRedact(reader, masker, alert)), ...errors]) {
         await purger.replaceInAlert(alert.id, before, after)
       }
     }
     page = await reader.alerts(filter, { limit: 500, after: page.at(-1) ?? null })
   }
+  return count
 }
 
 /** Returns the OS user name, or else the user ID. A container can run under a user ID that has no name. */

@@ -8,6 +8,7 @@ usePostgresql()
 // These unit tests run on SQLite by default. Importing them runs them again on PostgreSQL.
 describe('sweeps', async () => void (await import('../unit/store/retention/sweeps.test')))
 describe('redactedMessages', async () => void (await import('../unit/workloads/redactedMessages.test')))
+describe('redactedErrors', async () => void (await import('../unit/alerts/notify/redactedErrors.test')))
 describe('purge', async () => void (await import('../unit/store/retention/purge.test')))
 describe('lifecycle', async () => void (await import('../unit/store/lifecycle.test')))
 describe('kept edits', async () => void (await import('../unit/store/retention/keptEdits.test')))

@@ -11,6 +11,8 @@ export function shortenError(text: string, maxLength = 240): string {
   return `${start}${gap}${endOf(text, half)}`
 }
 
+export const piecesOfShortened = (text: string): string[] => text.split(gap)
+
 /** Redacts a text that was shortened too early. Its end can be a URL whose scheme was left out. */
 export function redactShortened(text: string, redact: (text: string) => string): string {
   const scheme = 'https://'

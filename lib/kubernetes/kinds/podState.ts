@@ -55,6 +55,16 @@ const crashReasons = new Set(['CrashLoopBackOff', 'RunContainerError', 'StartErr
 /** Waiting reasons that are part of a normal startup. */
 const startupReasons = new Set(['', 'ContainerCreating', 'PodInitializing'])
 
+const unreadyReasons = new Set(['Pending', 'NotReady', 'ContainersNotReady', 'ReadinessGatesNotReady', 'NodeNotReady'])
+const exitReasons = new Set(['Error', 'OOMKilled', 'ContainerCannotRun', 'ContainerStatusUnknown'])
+
+/** What the detail of a problem with this reason can quote. */
+export function quotedByPod(reason: string): 'image' | 'names' | 'message' {
+  if (imageReasons.has(reason)) return 'image'
+  const withoutMessage = [crashReasons, startupReasons, unreadyReasons, exitReasons]
+  return withoutMessage.some((reasons) => reasons.has(reason)) ? 'names' : 'message'
+}
+
 interface ContainerState {
   readonly name: string
   readonly image: string

@@ -11,6 +11,7 @@ import type {
   ValueRow,
 } from '../../store'
 import { mapInBatches } from '../common/mapInBatches'
+import { errorsToRedact } from './errorsToRedact'
 import { maskedWorkloads } from './maskedWorkloads'
 import { createMasker, type Masker } from './masker'
 import { redactionForReading } from './recordedRedaction'
@@ -127,14 +128,16 @@ export function maskedReader(
     alertHistory: async (...query) => Promise.all((await reader.alertHistory(...query)).map(maskStep)),
   }
 
-  const textMasker = async (alert: AcknowledgeableAlert) => {
-    const quotes = await summariesToRedact(reader, await maskerOf(alert.cluster), alert)
+  const textMasker = async (alert: AcknowledgeableAlert, summaries: readonly string[] = []) => {
+    const masker = await maskerOf(alert.cluster)
+    const errors = await errorsToRedact(masker, alert, { summaries })
+    const quotes = [...(await summariesToRedact(reader, masker, alert)), ...errors]
     return (text: string) => quotes.reduce((all, { before, after }) => all.replaceAll(before, () => after), text)
   }
   const maskAlert = async (alert: AcknowledgeableAlert) => withTexts(alert, await textMasker(alert))
 
   async function maskStep(step: AlertTransitionRow): Promise<AlertTransitionRow> {
-    const mask = await textMasker(step.alert)
+    const mask = await textMasker(step.alert, [step.summary])
     return { ...step, alert: withTexts(step.alert, mask), summary: mask(step.summary) }
   }
 
@@ -152,11 +155,13 @@ function isSameOnceMasked({ before, after, unknown }: DifferenceRow): boolean {
 }
 
 function withTexts(alert: AcknowledgeableAlert, mask: (text: string) => string): AcknowledgeableAlert {
-  const { summary, annotations, newestChange } = alert
+  const { summary, annotations, newestChange, quotedError } = alert
   return {
     ...alert,
     summary: mask(summary),
     annotations: Object.fromEntries(Object.entries(annotations).map(([name, text]) => [name, mask(text)])),
+    // The notifier looks for this message in the texts, to withhold it.
+    quotedError: quotedError && { ...quotedError, message: mask(quotedError.message) },
     newestChange: newestChange && {
       ...newestChange,
       summary: mask(newestChange.summary),

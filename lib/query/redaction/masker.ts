@@ -4,20 +4,23 @@ import { hasMark, holdersOf, marksOf } from '../../contract/history/kinds'
 import { createBoundedCache } from '../../core/boundedCache'
 import { AppError } from '../../core/errors'
 import { byteText } from '../../core/text/byteText'
-import { redactShortened } from '../../core/text/shortenError'
+import { rbacResources } from '../../kubernetes/dependencies/rbacObjects'
 import { outsideWritePrefix } from '../../kubernetes/describe/outsideWrite'
+import { grantFields } from '../../kubernetes/redact/quotedFields'
 import type { ClusterRef, PurgeCandidate, PurgedFields, StoreReader } from '../../store'
-import { coversRbac } from './coversRbac'
+import type { MessageMasker } from '../../store/interfaces/purge'
+import { canRedact } from './canRedact'
+import { createErrorMasker, type ErrorMasker } from './errorMasker'
+import { createMessageMasker } from './messageMasker'
 
 /** Applies the current redaction rules to a stored change. Both masking on read and purging use the result. */
-export interface Masker {
+export interface Masker extends MessageMasker {
   /** Null if the change stays as it is. */
   mask(change: PurgeCandidate): Promise<PurgedFields | null>
   /** Whether a redaction rule covers this key. If so, the summaries of its changes may quote redacted text. */
   covers(key: Uint8Array): boolean
   maskSummary(summary: string | null): string | null
-  /** Masks a status message that an insight or a rollout quotes. */
-  maskMessage(message: string): string
+  readonly maskError: ErrorMasker
   /** The gains of an alert quote several roles and bindings, so a rule for any of them hides the whole text. */
   maskGains(gains: string): string
   maskValue(key: Uint8Array, value: Uint8Array): Uint8Array | null
@@ -27,7 +30,7 @@ const coveredKeysBytes = 256 * 1024
 
 /** `reader` must return the values as stored, so it cannot be a `maskedReader`. */
 export function createMasker(
-  reader: Pick<StoreReader, 'valueAt'>,
+  reader: StoreReader,
   cluster: ClusterRef,
   redaction: ClusterRedaction,
   fingerprintKey: Uint8Array,
@@ -39,6 +42,7 @@ export function createMasker(
   const coveredKeys = createBoundedCache<string, boolean>(coveredKeysBytes)
   const redacted = (key: Uint8Array, value: Uint8Array | null) =>
     value && redactor.redact(redactor.subjectOf(key, value), value)
+  const coversRbac = rbacResources.some((resource) => canRedact(redaction, { resource }, grantFields))
   const maskSummary = (summary: string | null) => summary && redactor.redactText(summary)
 
   async function previousOf({ epoch, key, revision, op }: PurgeCandidate) {
@@ -78,8 +82,9 @@ export function createMasker(
 
   return {
     maskSummary,
-    maskMessage: (message) => message && redactShortened(message, redactor.redactText),
-    maskGains: (gains) => (coversRbac(redaction) ? 'Who gained what is redacted.' : redactor.redactText(gains)),
+    ...createMessageMasker(reader, cluster, redaction, redactor),
+    maskError: createErrorMasker(reader, cluster, redaction, redactor),
+    maskGains: (gains) => (coversRbac ? 'Who gained what is redacted.' : redactor.redactText(gains)),
     covers(key) {
       const text = byteText(key)
       const known = coveredKeys.get(text)

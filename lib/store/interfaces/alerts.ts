@@ -53,6 +53,11 @@ export interface Acknowledged {
   readonly note: string
 }
 
+export interface QuotedError {
+  readonly message: string
+  readonly safeMessage?: string | undefined
+}
+
 export interface AcknowledgeableAlert extends AlertRow {
   readonly acknowledged: Acknowledged | null
   /** Set while the alert is held, to the time until which its input is known. */
@@ -73,7 +78,7 @@ export interface AcknowledgeableAlert extends AlertRow {
   /** For a burst of changes, the time of the newest one. */
   readonly lastChangeMs?: number | undefined
   /** The error that the alert's texts can quote, and its form without values. Releases before 1.5 stored no such form. */
-  readonly quotedError?: { readonly message: string; readonly safeMessage?: string | undefined } | undefined
+  readonly quotedError?: QuotedError | undefined
 }
 
 export interface AlertTransitionInput {

@@ -1,5 +1,7 @@
+import type { QuotedError } from './alerts'
 import type { ClusterRef } from './identity'
 import type { ValueRow } from './rows'
+import type { RolloutFailure, StoredInsight } from './workloads'
 
 /** Removing credentials from stored history. docs/adr/0003-hash-chain.md explains the method. */
 
@@ -18,17 +20,38 @@ export interface PurgeOptions {
   readonly signal: AbortSignal
 }
 
+export const purgedMessage = 'The message was purged.'
+
+export interface WorkloadVersion {
+  readonly epoch: number
+  readonly keyId: number
+  readonly revision: bigint
+}
+
+/** Returns the status messages that a workload has quoted, as the current redaction rules allow them. */
+export interface MessageMasker {
+  maskDetail(workload: WorkloadVersion, insight: StoredInsight): Promise<string>
+  maskFailure(workload: Omit<WorkloadVersion, 'revision'>, failure: RolloutFailure): Promise<string | null>
+}
+
+export interface MessagePurge extends Pick<PurgeOptions, 'apply' | 'signal' | 'by'> {
+  readonly messages: MessageMasker
+}
+
 export interface TextPurge extends Pick<PurgeOptions, 'apply' | 'signal'> {
   readonly scrub: (text: string, message?: string) => string
   /** Replaces `scrub` for the message of a line whose kind is unknown. */
   readonly scrubUnknown: (text: string) => string
   readonly scrubNote: (text: string) => string
-  readonly scrubMessage: (text: string) => string
 }
 
 export interface Purger {
-  /** Scrubs log lines, their quotes, notes, member URLs and the status messages of workloads. Returns the number of changed texts. */
+  /** Scrubs log lines, their quotes, notes and member URLs. Returns the number of changed texts. */
   purgeLog(cluster: ClusterRef, options: TextPurge & Pick<PurgeOptions, 'by'>): Promise<number>
+  /** Scrubs the status messages in insights and rollouts. Returns the number of changed rows. */
+  purgeMessages(cluster: ClusterRef, options: MessagePurge): Promise<number>
+  /** The errors that the stored notifications about an alert quote. */
+  notifiedErrors(alertId: string): Promise<QuotedError[]>
   /** Rewrites changes in short transactions, so a collector can keep writing. Rejects if verification fails. */
   purge(cluster: ClusterRef, options: PurgeOptions): Promise<void>
   /** Replaces the text `before` with `after` in an alert, its transitions and its notifications. */

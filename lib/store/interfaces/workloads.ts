@@ -35,6 +35,9 @@ export interface StoredInsight {
   readonly keyIds: readonly number[]
 }
 
+/** Whether an insight of this kind, or a failure with this reason, has the message of a health script. */
+export const isFromScript = (reason: string): boolean => reason === 'HealthCheck' || reason === 'HealthCheckFailed'
+
 /** Returns the insights that apply at the given time. */
 export function insightsAt(insights: readonly StoredInsight[], atMs: number): StoredInsight[] {
   return insights.filter(
@@ -464,7 +467,7 @@ export interface TrackedQuery {
   readonly kinds?: readonly string[] | undefined
   /** In lower case. It must occur in the kind, namespace, name, a reason or an insight. */
   readonly text?: string | undefined
-  /** The details of insights that `text` must not match. */
+  /** The insights whose detail `text` must not match, as `insightId` names them. */
   readonly ignoredDetails?: ReadonlySet<string>
   /** The key IDs of further objects in which the caller has found `text`. */
   readonly withText?: ReadonlySet<number>
@@ -486,9 +489,16 @@ export interface TrackedQuery {
   readonly limit: number
 }
 
+export interface InsightOfWorkload {
+  readonly keyId: number
+  readonly insight: StoredInsight
+}
+
+export const insightId = ({ keyId, insight }: InsightOfWorkload): string => `${keyId} ${insight.kind}`
+
 export interface TrackedPage {
-  /** The details of insights through which `text` matched, on any page. */
-  readonly matchedDetails?: ReadonlySet<string>
+  /** The insights through whose detail `text` matched, on any page. */
+  readonly matchedDetails?: readonly InsightOfWorkload[]
   readonly rows: TrackedRow[]
   /** With `groupsRuns`, the number of runs that each listed run stands for, by key ID. */
   readonly runCounts: Map<number, number>

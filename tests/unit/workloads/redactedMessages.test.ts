@@ -1,48 +1,41 @@
-import { expect, it } from 'vitest'
+// @module-tag slow
+
+import { describe, expect, it } from 'vitest'
 import { redactOf } from '@/lib/config/clusters/redactSettings'
 import { systemClock } from '@/lib/core/clock'
 import { maskedReader } from '@/lib/query/redaction/maskedReader'
 import { purgeHistory } from '@/lib/runtime/purgeHistory'
+import { databasePath, openForWriting } from '@/lib/store/sql/engine/openDatabase'
 import { createDeriver } from '@/lib/workloads/deriver'
+import { scopedToCluster } from '../../support/history/databaseTables'
 import { change, testDatabase } from '../store/testDatabase'
 
 const fingerprintKey = Buffer.alloc(32, 7)
 const { signal } = new AbortController()
 const secret = 'pear12345'
 
-/** Stores a Deployment whose Pod cannot start, as a version without the redaction rule would. */
-async function failingRollout(message: string, { conditions = [], redact = {} } = {}) {
+/** Stores objects as a version without the redaction rules would. */
+async function unredactedCluster(redact: object, healthScripts = []) {
   const { cluster, writer, reader, ownership, databaseUrl, append } = await testDatabase()
   const log = (line: string) => expect.unreachable(line)
   const context = { cluster, writer, fingerprintKey, signal, log, clock: systemClock, ownership: () => ownership }
-  const deriver = createDeriver(context)
+  const deriver = createDeriver({ ...context, healthScripts })
   let revision = 1n
   async function put(kind: string, name: string, owner: string | null, content: object, update = {}) {
     revision++
-    const resource = `${kind.toLowerCase()}s`
+    const [resource, folder = resource] =
+      kind === 'Mouse' ? ['mice.example.com', 'example.com/mice'] : [`${kind.toLowerCase()}s`]
     const ownerReferences = owner
       ? [{ apiVersion: 'apps/v1', kind: owner, name: 'web', uid: `${owner}-web`, controller: true }]
       : []
     const metadata = { name, namespace: 'shop', uid: `${kind}-${name}`, generation: 1, ownerReferences }
     const object = { apiVersion: kind === 'Pod' ? 'v1' : 'apps/v1', kind, metadata, ...content }
-    const key = Buffer.from(`/registry/${resource}/shop/${name}`)
+    const key = Buffer.from(`/registry/${folder}/shop/${name}`)
     const value = Buffer.from(JSON.stringify(object))
     const version = { revision, createRevision: revision, version: 1n, op: 'create', significance: 'spec' }
     await append([change({ ...version, ...update, key, value, resource, namespace: 'shop', name })])
     await deriver.catchUp()
   }
-  const addPod = (name: string, text: string) => {
-    const containerStatuses = [{ name: 'web', state: { waiting: { reason: 'CreateContainerError', message: text } } }]
-    return put('Pod', name, 'ReplicaSet', {
-      spec: { nodeName: 'a' },
-      status: { phase: 'Pending', containerStatuses },
-    })
-  }
-  await put('Deployment', 'web', null, { spec: { replicas: 2 }, status: { observedGeneration: 1, conditions } })
-  await put('ReplicaSet', 'web', 'Deployment', { spec: { replicas: 2 } })
-  await addPod('web-1', message)
-  const withPod = { spec: { replicas: 2 }, status: { observedGeneration: 1, replicas: 1, conditions } }
-  await put('Deployment', 'web', null, withPod, { op: 'update', createRevision: 2n, version: 2n })
 
   const clusters = [{ name: 'prod', kubernetesPrefixes: [], redact: redactOf({ redact }, String) }]
   async function textsOf(source: typeof reader) {
@@ -61,7 +54,15 @@ async function failingRollout(message: string, { conditions = [], redact = {} } 
     return results.map((result) => JSON.stringify(result, (_, value) => (typeof value === 'bigint' ? 0 : value)))
   }
   return {
-    addPod,
+    put,
+    /** Removes the Pods' keys and changes, as retention does. */
+    expirePods() {
+      const db = openForWriting(databasePath(databaseUrl))
+      const pods = '(SELECT key_id FROM pod_step)'
+      for (const rows of ['change WHERE key_id', 'key WHERE id'])
+        scopedToCluster(db).prepare(`DELETE FROM ${rows} IN ${pods}`).run()
+      db.close()
+    },
     async search(text: string) {
       const query = { text, atMs: Date.now(), offset: 0, limit: 9 }
       const masked = maskedReader(reader, clusters, fingerprintKey)
@@ -72,6 +73,50 @@ async function failingRollout(message: string, { conditions = [], redact = {} } 
     purge: (apply: boolean) => purgeHistory({ settings: { databaseUrl, clusters }, fingerprintKey, apply, signal }),
   }
 }
+
+/** Stores a Deployment whose Pod cannot start. */
+async function failingRollout(message: string, { conditions = [], redact = {}, podStatus = {} } = {}) {
+  const recorded = await unredactedCluster(redact)
+  const { put } = recorded
+  const addPod = (name: string, text: string) => {
+    const containerStatuses = [{ name: 'web', state: { waiting: { reason: 'CreateContainerError', message: text } } }]
+    return put('Pod', name, 'ReplicaSet', {
+      spec: { nodeName: 'a' },
+      status: { phase: 'Pending', containerStatuses, ...podStatus },
+    })
+  }
+  await put('Deployment', 'web', null, { spec: { replicas: 2 }, status: { observedGeneration: 1, conditions } })
+  await put('ReplicaSet', 'web', 'Deployment', { spec: { replicas: 2 } })
+  await addPod('web-1', message)
+  const withPod = { spec: { replicas: 2 }, status: { observedGeneration: 1, replicas: 1, conditions } }
+  await put('Deployment', 'web', null, withPod, { op: 'update', createRevision: 2n, version: 2n })
+  return { ...recorded, addPod }
+}
+
+/** Expects that the secret is hidden at once and removed by a purge, and that `kept` stays in every read. */
+async function expectHiddenAndPurged({ stored, shown, purge, search }, kept: string) {
+  const expectRedacted = (texts: string[]) => {
+    for (const text of texts) expect([text.includes(secret), text.includes(kept)], text).toEqual([false, true])
+  }
+  expect((await purge(false)).logTexts).toBeGreaterThan(0)
+  expect((await stored()).join()).toContain(secret)
+  expectRedacted(await shown())
+  expect(await search(secret)).toBe(0)
+  await purge(true)
+  expectRedacted(await stored())
+  expect((await purge(false)).logTexts).toBe(0)
+}
+
+async function expectKept({ stored, shown, purge }, text: string) {
+  const before = await stored()
+  expect(before.join()).toContain(text)
+  expect(await shown()).toEqual(before)
+  expect((await purge(true)).logTexts).toBe(0)
+  expect([await stored(), await shown()]).toEqual([before, before])
+}
+
+const rule = (resource: string, path: string) => ({ paths: [{ resource, path }] })
+const waitingMessage = (selector: string) => rule('pods', `status.containerStatuses${selector}.state.waiting.message`)
 
 it.each([
   ['a URL', `cannot fetch https://registry.example/web?token=${secret}`],
@@ -105,12 +150,83 @@ it('keeps a message without a credential', async () => {
   expect([await stored(), await shown()]).toEqual([before, before])
 })
 
-it("purges a workload's own messages with its value, because they can quote any of its fields", async () => {
-  const conditions = [{ type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate', message: `denied: ${secret}` }]
-  const redact = { paths: [{ resource: 'deployments', path: 'status.conditions[*].message' }] }
-  const { stored, purge } = await failingRollout('timeout', { conditions, redact })
-  for (const text of await stored()) expect(text).toContain(secret)
-  await purge(true)
-  for (const text of await stored())
-    expect([text.includes(secret), text.includes('timeout')], text).toEqual([false, true])
+const refusal = (message: string) => [{ type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate', message }]
+
+it("redacts a workload's own message, and keeps that of its Pod", async () => {
+  const redact = rule('deployments', 'status.conditions[*].message')
+  await expectHiddenAndPurged(
+    await failingRollout('timeout', { conditions: refusal(`denied: ${secret}`), redact }),
+    'timeout',
+  )
+})
+
+describe.each([false, true])("a Pod's message, after the Pod has expired: %s", (isExpired) => {
+  it.each([
+    waitingMessage('[*]'),
+    waitingMessage('[name=web]'),
+    rule('Pod', 'status'),
+    { resources: ['po'] },
+    { keyPrefixes: ['pods/shop/web-'] },
+  ])('is redacted by %j', async (redact) => {
+    const recorded = await failingRollout(`bad PIN ${secret}`, { redact })
+    if (isExpired) recorded.expirePods()
+    await expectHiddenAndPurged(recorded, 'CreateContainerError')
+  })
+
+  it.each([
+    rule('deployments', 'spec.template.spec.nodeName'),
+    rule('deployments', 'spec.replicas'),
+    rule('pods', 'spec.nodeName'),
+    rule('pods', 'status.containerStatuses[*].image'),
+    { keyPrefixes: ['pods/bank/'] },
+  ])("and its workload's are kept with %j", async (redact) => {
+    const recorded = await failingRollout('timeout', { conditions: refusal('over quota'), redact })
+    if (isExpired) recorded.expirePods()
+    await expectKept(recorded, 'over quota')
+  })
+})
+
+it('keeps the shortened message of another container than the rule names', async () => {
+  const message = `timeout\n${'of a layer '.repeat(40)}`
+  await expectKept(await failingRollout(message, { redact: waitingMessage('[name=proxy]') }), 'timeout')
+})
+
+it('keeps an exit code, which is no message', async () => {
+  const containerStatuses = [{ name: 'web', state: { terminated: { reason: 'OOMKilled', exitCode: 137 } } }]
+  const podStatus = { phase: 'Failed', containerStatuses }
+  await expectKept(await failingRollout('', { podStatus, redact: rule('pods', 'status.message') }), 'exit code 137')
+})
+
+it("redacts an autoscaler's message", async () => {
+  const recorded = await failingRollout('timeout', { redact: rule('hpa', 'status.conditions.message') })
+  await recorded.put('HorizontalPodAutoscaler', 'web', null, {
+    apiVersion: 'autoscaling/v2',
+    spec: { scaleTargetRef: { kind: 'Deployment', name: 'web' } },
+    status: { conditions: [{ type: 'ScalingActive', status: 'False', message: `bad key ${secret}` }] },
+  })
+  await expectHiddenAndPurged(recorded, 'timeout')
+})
+
+describe('the failure of a custom resource', () => {
+  async function failedMouse(path: string, status: object, scripts = []) {
+    const recorded = await unredactedCluster(rule('Mouse', path), scripts)
+    const content = { spec: { replicas: 1, pin: secret }, status: { observedGeneration: 1, ...status } }
+    await recorded.put('Mouse', 'web', null, { apiVersion: 'example.com/v1', ...content })
+    return recorded
+  }
+
+  it('is redacted if it came from a redacted field', async () => {
+    const syncStatus = { phase: 'Failed', message: `bad PIN ${secret}` }
+    await expectHiddenAndPurged(await failedMouse('status.syncStatus', { syncStatus }), 'Failed')
+  })
+
+  it('is redacted if a health script has quoted a redacted field', async () => {
+    const source = 'return { status = "Degraded", message = "bad PIN " .. obj.spec.pin }'
+    const scripts = [{ pattern: 'example.com/Mouse', source }]
+    await expectHiddenAndPurged(await failedMouse('spec.pin', { phase: 'Failed' }, scripts), 'Failed')
+  })
+
+  it.each(['spec.pin', 'status.token'])('is kept with a rule for %s', async (path) => {
+    await expectKept(await failedMouse(path, { phase: 'Failed', token: secret }), 'The status is')
+  })
 })

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import type { Clock } from '@/lib/core/clock'
+import type { QuotedError } from '../../interfaces/alerts'
 import type { ClusterRef } from '../../interfaces/identity'
 import type { PurgeOptions, Purger } from '../../interfaces/purge'
 import { appendToOperatorLog } from '../access/operatorLog'
@@ -7,7 +8,7 @@ import { checksumBytes, createChainWriter } from '../chain/chainWriter'
 import { encodeMarks, isIndexed } from '../changes/markColumns'
 import { perCluster } from '../citus/perCluster'
 import { createChangeCounterWriter } from '../clusters/changeCounters'
-import { int } from '../engine/columns'
+import { int, text } from '../engine/columns'
 import type { Database } from '../engine/database'
 import { databasePath, openForWriting, storeError } from '../engine/openDatabase'
 import { createStatements } from '../engine/statements'
@@ -16,7 +17,7 @@ import { sweepValues } from '../retention/sweepValues'
 import { createValueWriter } from '../values/valueWriter'
 import { LinkMismatch, type LinkPlan, planPurge } from './planPurge'
 import type { PurgeEntry } from './purgeEntry'
-import { purgeOwnMessages, scrubMessages } from './purgeMessages'
+import { purgeScriptMessages, scrubMessages } from './purgeMessages'
 import { purgeLogTexts } from './purgeTexts'
 import { replaceSummaries } from './replaceSummaries'
 
@@ -96,7 +97,7 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
       if (isIndexed(markBits)) index.run(epoch.id, revision, ordinal, markBits)
       keyIds.add(keyId)
     }
-    for (const keyId of keyIds) purgeOwnMessages(statements, epoch.id, keyId)
+    for (const keyId of keyIds) purgeScriptMessages(statements, epoch.id, keyId)
   }
 
   const log = (cluster: ClusterRef, by: string, note: string) =>
@@ -164,11 +165,22 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
   return {
     purge,
     async purgeLog(cluster, options) {
-      const logTexts = await purgeLogTexts(statements, write, cluster.id, options)
-      const count = logTexts + (await scrubMessages(statements, write, cluster.id, options))
+      const count = await purgeLogTexts(statements, write, cluster.id, options)
       if (options.apply && count > 0) announce(cluster, options.by, `Log texts purged: ${count}.`)
       return count
     },
+    async purgeMessages(cluster, options) {
+      const count = await scrubMessages(statements, write, cluster.id, options)
+      if (options.apply && count > 0) announce(cluster, options.by, `Status messages purged: ${count}.`)
+      return count
+    },
+    notifiedErrors: async (alertId) =>
+      statements
+        .select(text('document'))
+        .from('notification WHERE id IN (SELECT notification_id FROM notification_alert WHERE alert_id = ?)')
+        .all(alertId)
+        .flatMap((document): { id: string; quotedError?: QuotedError | null }[] => JSON.parse(document)?.alerts ?? [])
+        .flatMap(({ id, quotedError }) => (id === alertId && quotedError) || []),
     async replaceInAlert(alertId, before, after) {
       const inJson = [before, after].map((text) => JSON.stringify(text).slice(1, -1))
       const replace = (table: string, column: string, texts: readonly string[], where = '', ...ids: string[]) =>
@@ -183,6 +195,7 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
         for (const table of ['notification', 'notify_group'])
           replace(table, 'document', inJson, 'AND instr(document, ?) > 0', alertId)
       })
+      await clock.sleep(pauseMs)
     },
     hasUnsweptValues: async () => hasUnsweptValues(statements),
     async erase(signal) {

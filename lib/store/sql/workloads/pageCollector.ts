@@ -2,6 +2,8 @@ import { isRunningInTime, isTroubled, type RunHealth, seriesId } from '@/lib/cor
 import { hasNoneAvailable, sectionOf, workloadSections, worstHealthFirst } from '@/lib/core/cluster/workloadOrder'
 import { compareValues, type SortValue } from '@/lib/core/text/compareValues'
 import {
+  type InsightOfWorkload,
+  insightId,
   insightsAt,
   type StepStatus,
   type StoredInsight,
@@ -35,7 +37,7 @@ interface Ranked {
 
 /** Counts all objects of a list, but keeps only the candidates for the first `offset + limit` positions. */
 export class PageCollector {
-  readonly matchedDetails = new Set<string>()
+  readonly matchedDetails: InsightOfWorkload[] = []
   readonly counts: Omit<TrackedPage, 'rows'> = {
     counts: { total: 0, Current: 0, InProgress: 0, Failed: 0, Terminating: 0, Unknown: 0 },
     healthCounts: { total: 0, Healthy: 0, Progressing: 0, Degraded: 0, Suspended: 0, Unknown: 0 },
@@ -147,8 +149,10 @@ export class PageCollector {
     const has = (value: string | null) => value?.toLowerCase().includes(text)
     if ([kind, keyName.namespace, keyName.name, reason, healthReason].some(has)) return true
     if (insights.some((insight) => has(insight.kind))) return true
-    const matched = insights.filter(({ detail }) => has(detail) && !ignoredDetails?.has(detail))
-    for (const { detail } of matched) this.matchedDetails.add(detail)
+    const matched = insights.filter(
+      (insight) => has(insight.detail) && !ignoredDetails?.has(insightId({ keyId, insight })),
+    )
+    for (const insight of matched) this.matchedDetails.push({ keyId, insight })
     return matched.length > 0
   }
 

@@ -1,0 +1,43 @@
+import type { ClusterRedaction } from '../../config/clusters/redactSettings'
+import type { RedactionRule } from '../../core/cluster/redactionRule'
+import { keyPrefixes } from '../../kubernetes/decode/parseKey'
+import { storagePrefix } from '../../kubernetes/decode/storagePrefix'
+import { matchesObjectType, matchesResource } from '../../kubernetes/decode/typedResource'
+import { statusCopies } from '../../kubernetes/redact/copies'
+import { reachesField } from '../../kubernetes/redact/quotedFields'
+import { matchedPrefixes } from '../../kubernetes/redact/redactionRules'
+import { type PathSegments, segmentsOf } from '../../kubernetes/redact/redactPaths'
+
+/** The objects that a stored text can have come from. An omitted namespace or name stands for any. */
+export interface QuotedObjects {
+  readonly resource: string
+  readonly kind?: string | undefined
+  readonly namespace?: string | null | undefined
+  readonly name?: string | null | undefined
+}
+
+/** Whether a configured rule can redact any of these fields. It needs no value, so it also works after retention. */
+export function canRedact(
+  { redact, kubernetesPrefixes }: ClusterRedaction,
+  objects: QuotedObjects,
+  fields: readonly PathSegments[],
+): boolean {
+  return (redact?.rules ?? []).some((rule) => {
+    const path = segmentsOf(rule.path ?? [])
+    const isReached = (field: PathSegments) => [path, ...statusCopies(path)].some((copy) => reachesField(copy, field))
+    return fields.some(isReached) && selects(rule, objects, kubernetesPrefixes)
+  })
+}
+
+function selects(rule: RedactionRule, objects: QuotedObjects, kubernetesPrefixes: readonly string[]): boolean {
+  const { resource, kind, namespace, name } = objects
+  const [plural = '', group = ''] = resource.split(/\.(.*)/)
+  if (rule.resource !== null) {
+    const isKind = kind !== undefined && matchesObjectType(rule.resource, { apiVersion: `${group}/`, kind })
+    return isKind || matchesResource(rule.resource, resource)
+  }
+  const prefixes = rule.keyPrefix === null ? [] : matchedPrefixes(rule.keyPrefix, kubernetesPrefixes)
+  return keyPrefixes(kubernetesPrefixes)
+    .map((root) => `${storagePrefix(root, { group, plural })}${namespace ? `${namespace}/` : ''}${name ?? ''}`)
+    .some((start) => prefixes.some((prefix) => start.startsWith(prefix) || (!name && prefix.startsWith(start))))
+}
