@@ -54,10 +54,12 @@ export function createPasswords(options: {
   return {
     async signIn(input, request) {
       const user = await store.userNamed(input.name)
-      if (!(await check(user, input, request)) || user === null) {
-        throw new AppError('UNAUTHENTICATED', 'Incorrect name or password.', { subject: 'password' })
+      if ((await check(user, input, request)) && user !== null) {
+        const headers = await sessions.start(user, request)
+        // A new password ends only the sessions that exist, so it may have been set during the check.
+        if ((await store.userNamed(input.name))?.password === user.password) return headers
       }
-      return sessions.start(user, request)
+      throw new AppError('UNAUTHENTICATED', 'Incorrect name or password.', { subject: 'password' })
     },
     async useLink({ link, name, password }, request) {
       const secret = hashOfSecret(link)
@@ -80,7 +82,7 @@ export function createPasswords(options: {
         throw badRequest('current', 'The current password is incorrect.')
       }
       const changed = { ...user, password: await hashPassword(password) }
-      await operator.as(user.name).saveUser(changed)
+      await operator.as(user.name).saveUser(changed, user)
       return sessions.start(changed, request)
     },
   }

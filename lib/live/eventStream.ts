@@ -26,15 +26,15 @@ export function eventStream(
   if (options.signal.aborted) end()
 
   async function nextText(): Promise<string | null> {
-    for (;;) {
+    while (clock.nowMs() < endAtMs) {
       const frames = await subscription.take(clock.nowMs, (woken) =>
         waitWithTimeout(woken, clock, Math.max(0, Math.min(sentAtMs + keepAliveMs, endAtMs) - clock.nowMs())),
       )
       if (frames === null || options.signal.aborted) return null
       if (frames.length > 0) return frames.map(frameText).join('')
-      if (clock.nowMs() >= endAtMs) return null
       if (clock.nowMs() - sentAtMs >= keepAliveMs) return keepAliveText(subscription)
     }
+    return null
   }
 
   return new ReadableStream<Uint8Array>(

@@ -36,7 +36,7 @@ export async function changeUser(scope: AccessScope, { id, body }: InputOf<'chan
     throw new AppError('PERMISSION_DENIED', message, { subject: 'id' })
   }
   const changed = { ...row, ...body }
-  await scope.operator.saveUser(changed)
+  await scope.operator.saveUser(changed, row)
   return itemOf(changed, await scope.access.store.sessions())
 }
 

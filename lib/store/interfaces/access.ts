@@ -68,9 +68,9 @@ export interface AccessStore {
 export interface AccessOperator {
   /**
    * Creates or replaces a user. Changing the password, role or scope ends the user's sessions. Rejects with BAD_REQUEST
-   * if another local user has the name.
+   * if another local user has the name, or if the stored user no longer has the password, role and scope of `expected`.
    */
-  saveUser(user: UserRow): Promise<void>
+  saveUser(user: UserRow, expected?: UserRow): Promise<void>
   /** Also deletes the user's sessions. Returns false if the user does not exist. */
   deleteUser(id: string): Promise<boolean>
   /** Returns the number of ended sessions. */

@@ -1,4 +1,4 @@
-import { badRequest } from '@/lib/core/errors'
+import { AppError, badRequest } from '@/lib/core/errors'
 import type { AccessOperator, UserRow } from '../interfaces/access'
 import { findLocalUser, findUser, storedGrant, withGrant } from './accessRows'
 import { type Models, nameTaken } from './client'
@@ -25,12 +25,14 @@ const tokenSubject = (id: string): LoggedObject => ({
 
 const endSessions = async (db: Models, userId: string) => (await db.session.deleteMany({ where: { userId } })).count
 
-async function saveUser(db: Models, user: UserRow): Promise<void> {
+async function saveUser(db: Models, user: UserRow, expected?: UserRow): Promise<void> {
   const { id, name, subject, password, createdMs, seenMs } = user
   const namesake = subject === null ? await findLocalUser(db, name) : null
   if (namesake !== null && namesake.id !== id) throw nameTaken('A user', name)
   const before = await findUser(db, { id })
   const accessOf = (one: UserRow) => JSON.stringify([one.password, storedGrant(one)])
+  if (expected !== undefined && (before === null || accessOf(before) !== accessOf(expected)))
+    throw new AppError('BAD_REQUEST', 'The user was changed or deleted in the meantime. Reload the page.')
   if (before !== null && accessOf(before) !== accessOf(user)) await endSessions(db, id)
   const update = { name, password, ...storedGrant(user) }
   await db.user.upsert({ where: { id }, update, create: { ...update, id, subject, createdMs, seenMs } })
@@ -38,10 +40,10 @@ async function saveUser(db: Models, user: UserRow): Promise<void> {
 
 export function createAccessOperator({ read, change }: LoggedChanges): AccessOperator {
   return {
-    async saveUser(user) {
+    async saveUser(user, expected) {
       const before = await read((db) => findUser(db, { id: user.id }))
       const note = user.password !== null && before?.password !== user.password ? 'a new password' : undefined
-      await change(userSubject(user.id, note), (db) => saveUser(db, user))
+      await change(userSubject(user.id, note), (db) => saveUser(db, user, expected))
     },
     deleteUser: (id) =>
       change(userSubject(id), async (db) => {

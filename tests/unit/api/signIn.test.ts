@@ -1,8 +1,10 @@
 // @module-tag slow
 
 import { scryptSync } from 'node:crypto'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { createAccess } from '@/lib/access/access'
+import { createPasswords } from '@/lib/access/passwords'
+import { createSessions } from '@/lib/access/sessions'
 import { createSignInLink, hasAdmin } from '@/lib/access/signInLink'
 import { systemClock } from '@/lib/core/clock'
 import { provideServerContext } from '@/lib/query/service/serverContext'
@@ -258,4 +260,32 @@ it('attributes changes to the signed-in user, even if the request names another 
   const { items, proof } = await (await admin.request('operatorLog')).json()
   expect(items[0]).toMatchObject({ by: 'ada', kind: 'silence', name: 'night', before: null })
   expect(proof).toMatchObject({ ok: true, entries: items.length })
+})
+
+describe('a user who is changed while their password is checked', () => {
+  /** Runs `change` after the request has read the user. */
+  function afterRead(method: 'userNamed' | 'sessionOf', change: () => Promise<unknown>) {
+    const read = store[method]
+    vi.spyOn(store, method).mockImplementationOnce((name) => read(name).finally(change))
+  }
+
+  it.each([undefined, 'viewer'])('keeps the role %s, instead of getting the old one back', async (role) => {
+    const { headers } = await signedIn('bob', 'admin')
+    const bob = await store.userNamed('bob')
+    const sessions = createSessions({ store, clock, settings: accessSettings({ signIn: true }) })
+    const passwords = createPasswords({ store, operator, sessions, clock })
+    afterRead('sessionOf', () => (role ? operator.saveUser({ ...bob, role }) : operator.deleteUser(bob.id)))
+    const changed = passwords.change({ current: password, password: 'another horse' }, new Headers(headers()))
+    await expect(changed).rejects.toThrow('in the meantime')
+    expect((await store.userNamed('bob'))?.role).toBe(role)
+  })
+
+  it('gets no session for the old password', async () => {
+    await signedIn('bob', 'admin')
+    const bob = await store.userNamed('bob')
+    afterRead('userNamed', () => operator.saveUser({ ...bob, password: `${cheapHash}x` }))
+    const late = browser()
+    expect((await late.request('signIn', { name: 'bob', password })).status).toBe(401)
+    expect(await late.currentUser()).toBeNull()
+  })
 })

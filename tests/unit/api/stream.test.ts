@@ -183,6 +183,17 @@ describe('an event stream', () => {
     expect(hub.subscribers).toBe(0)
   })
 
+  it('also closes if a frame is always waiting', async () => {
+    const clock = new FakeClock()
+    const subscription = { take: async () => [{ id: '1', event: 'resync', data: {} }], close: () => {} }
+    const { signal } = new AbortController()
+    const stream = eventStream(subscription, { signal, isAuthorized: async () => true, clock }).getReader()
+    let minutes = 0
+    for (; minutes < 20 && !(await stream.read()).done; minutes++) await clock.advance(60_000)
+    expect(minutes).toBeGreaterThanOrEqual(5)
+    expect(minutes).toBeLessThan(8)
+  })
+
   it('sends a resync and closes if the client does not read', async () => {
     const clock = new FakeClock()
     const { hub, events } = await open(clock)
