@@ -36,6 +36,7 @@ export function createAuthoredChanges(statements: Statements, epochId: number) {
     ${dialect.leftLookupJoin('audit_match', 'm', 'm.epoch_id = c.epoch_id AND m.revision = c.revision')}`
   const inOrder = statements.select(columns).from(`change AS c ${joins}
     WHERE c.epoch_id = ? AND (c.revision, c.ordinal) > (?, ?) ORDER BY c.revision, c.ordinal LIMIT ${changesPerBatch}`)
+  const ofRevision = statements.select(columns).from(`change AS c ${joins} WHERE c.epoch_id = ? AND c.revision = ?`)
   const ofKey = (comparison: string, order: string) =>
     statements.select(columns).from(`change AS c ${dialect.indexedBy('change_key')} ${joins}
       WHERE c.key_id = ? AND c.epoch_id = ? AND c.revision ${comparison} ? ORDER BY c.revision ${order} LIMIT 20`)
@@ -49,6 +50,7 @@ export function createAuthoredChanges(statements: Statements, epochId: number) {
   const sharesRevision = ({ revision }: { revision: bigint }) => count.get(epochId, revision) !== 1
   return {
     sharesRevision,
+    at: (revision: bigint) => ofRevision.all(epochId, revision),
     after: (last: { revision: bigint; ordinal: number }) => inOrder.all(epochId, last.revision, last.ordinal),
     /** The key's other changes of the same minutes. Null if the attributor may have seen others, or not this one. */
     neighboursOf({ keyId, revision, atMs }: { keyId: number; revision: bigint; atMs: number }) {

@@ -76,9 +76,13 @@ export async function verifyAuthors(
         if (author === null) continue
         const page = pages.get(author.pageId)
         const verdict = checkAuthor(change, author, page, spans.get(change), evidence)
-        if (verdict !== 'altered') result[verdict]++
         // An author belongs to a revision, to which a resync can add the change of another key.
-        else if (!history.sharesRevision(change)) return fail(change, 'its author does not match the audit log')
+        const fits = (other: AuthoredChange) =>
+          other.ordinal !== change.ordinal && checkAuthor(other, author, page, undefined, evidence) !== 'altered'
+        const canBeOfOther = () =>
+          change.isLive ? history.at(change.revision).some(fits) : history.sharesRevision(change)
+        if (verdict !== 'altered') result[verdict]++
+        else if (!canBeOfOther()) return fail(change, 'its author does not match the audit log')
         if (author.word !== unnamedPerson && page && page.lastMs < (oldestNamed?.lastMs ?? Infinity)) oldestNamed = page
       }
       const doubtful = watched.filter((change) => isEdit(change) && isDoubtful(change, evidence))

@@ -135,6 +135,30 @@ describe('authors', () => {
     expect(await verified()).toMatchObject({ ok: true, checkedAuthors: 1, uncheckedAuthors: 0 })
   })
 
+  it('are checked in a revision that also has the change of another key', async () => {
+    const created = (revision: bigint, ordinal: number, name: string) => {
+      const object = { resource: 'configmaps', namespace: 'shop', name }
+      return change({
+        ...object,
+        revision,
+        ordinal,
+        key: Buffer.from(`/registry/configmaps/shop/${name}`),
+        atMs: startMs + 15,
+      })
+    }
+    const { tables, verified, writer, cluster, ownership } = await audited(
+      [created(1n, 0, 'ada'), created(2n, 0, 'ben')],
+      ['ada', 'ben'].map((user) => configMapRequest({ user, name: user, verb: 'create', atMs: startMs })),
+    )
+    const changes = [{ ...created(2n, 1, 'other'), origin: 'resync', atSource: 'bound' }]
+    await writer.appendResync({ cluster, epoch: 1, ownership, changes })
+    const gap = { fromRevision: 4n, toRevision: 5n, reason: 'compacted', atMs: startMs + 20 * minuteMs }
+    await writer.finishResync(cluster, 1, ownership, { through: 5n, gap })
+    expect(await verified()).toMatchObject({ ok: true, checkedAuthors: 2, checkedChanges: 4 })
+    tables.run(`UPDATE audit_match SET who_id = ${of('who_id', 1)} WHERE revision = 2`)
+    expect(await verified()).toMatchObject({ ok: false, firstBad: { revision: '2' } })
+  })
+
   it('fail if the author of an edit is made anonymous, which retention never does', async () => {
     const { store, cluster, tables, verified } = await smallHistory()
     await store.drop(cluster, 0, startMs + 100 * minuteMs)
