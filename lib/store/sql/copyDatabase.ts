@@ -25,7 +25,7 @@ export async function copyDatabase({ databaseUrl, to }: { readonly databaseUrl: 
   // Both databases need the current schema. This migrates the source, and `openWriter` below migrates the target.
   await upgradeDatabase({ databaseUrl, clock: systemClock })
   rejectCitus(source)
-  await (await openWriter({ databaseUrl: to, clock: systemClock })).close()
+  await (await openWriter({ databaseUrl: to, clock: systemClock, isCopyTarget: true })).close()
   const [from, into] = [openForReading(source), openForWriting(target)]
   try {
     const copy = hasClusterSchemas(into) ? copyToSchemas : copyTables

@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib'
-import { type AppError, badRequest } from '../../core/errors'
+import { AppError, badRequest } from '../../core/errors'
 import { codeOf, linkCodes } from '../codes'
 import type { Cell, Database, Row } from './engine/database'
 
@@ -22,6 +22,16 @@ type Table = ReturnType<Database['tables']>[number]
 
 export function notEmptyError(name: string): AppError {
   return badRequest('to', `${name} already contains etcdscope data. Specify an empty database.`)
+}
+
+/** Its cursors claim revisions that are missing, and resuming the copy would delete what was written since. */
+export function rejectUnfinishedCopy(db: Database, name: string): void {
+  if (!db.hasTable('upkeep') || db.prepare('SELECT 1 FROM upkeep WHERE name = ?').get(marker) === undefined) return
+  throw new AppError(
+    'STORE_UNWRITABLE',
+    `${name} is an unfinished copy. Run restore or migrate-store again, which replaces its content. ` +
+      `To use it as it is, run this SQL in it: DELETE FROM upkeep WHERE name = '${marker}'`,
+  )
 }
 
 /** `copyRest` copies the tables that `to.tables()` lacks, in the same snapshot. Such a copy cannot be resumed. */

@@ -26,13 +26,21 @@ import { eraseDeletedClusters } from './clusters/eraseClusters'
 import { createLabelReader, createLabelWriter } from './clusters/labels'
 import { createOwnershipTable } from './clusters/ownership'
 import { createResourceCursorTable } from './clusters/resourceCursors'
+import { rejectUnfinishedCopy } from './copyTables'
 import { batchCalls } from './engine/batchCalls'
 import { int, json, text } from './engine/columns'
 import { type Database, HEARTBEAT_SCOPE, statusScope } from './engine/database'
 import { databaseErrorKindOf } from './engine/databaseError'
 import { usingReserve } from './engine/diskReserve'
 import { findMigrations, readMigrations } from './engine/migrations'
-import { databasePath, engineOf, openForWriting, storeError, withStoreErrors } from './engine/openDatabase'
+import {
+  databasePath,
+  displayLocation,
+  engineOf,
+  openForWriting,
+  storeError,
+  withStoreErrors,
+} from './engine/openDatabase'
 import { checkAdvisoryLocks } from './engine/postgresql/checkAdvisoryLocks'
 import { createStatements } from './engine/statements'
 import { createRetentionWriter } from './retention/retentionWriter'
@@ -57,6 +65,8 @@ export interface WriterOptions {
   readonly migrationsDir?: string
   /** Receives the progress of an upgrade. */
   readonly log?: Log
+  /** Accepts an unfinished copy, in order to resume it. */
+  readonly isCopyTarget?: boolean
 }
 
 /** Opens the database for writing. Creates it if necessary, and applies pending migrations. */
@@ -67,6 +77,7 @@ export async function openWriter(options: WriterOptions): Promise<StoreWriter> {
   await applyMigrations(path, migrations, options)
   const db = openForWriting(path)
   try {
+    if (!options.isCopyTarget) rejectUnfinishedCopy(db, displayLocation(path))
     syncSequences(db)
     return perCluster(
       db,

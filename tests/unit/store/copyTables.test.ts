@@ -86,6 +86,26 @@ it('resumes an interrupted copy, even if the source has grown since', async () =
   expect((await headsOf(target)).map(({ checkedChanges }) => checkedChanges)).toEqual([many + 299, many + 299])
 })
 
+it.each(['repeated', 'accepted'])('refuses to record into an unfinished copy until it is %s', async (remedy) => {
+  const record = await testDatabase()
+  await appendToBoth(record, 1, 10)
+  const target = await emptyDatabase()
+  await expect(copied(record.databaseUrl, target, 3)).rejects.toThrow('the cable was pulled')
+  const open = async (options = {}) =>
+    (await openWriter({ databaseUrl: target, clock: systemClock, ...options })).close()
+  const refusal = await open().catch((error) => error.message)
+  expect(refusal).toContain('is an unfinished copy')
+  if (remedy === 'repeated') {
+    await open({ isCopyTarget: true })
+    await copied(record.databaseUrl, target)
+  } else {
+    const db = openForWriting(databasePath(target))
+    db.exec(refusal.slice(refusal.indexOf('DELETE')))
+    db.close()
+  }
+  await open()
+})
+
 it('copies rows that were stored later under a previously reserved ID', async () => {
   const record = await testDatabase()
   await appendToBoth(record, 1, many)
