@@ -7,6 +7,8 @@ import { anyField, ownMessageFields, podMessageFields } from '../../kubernetes/r
 import type { Redactor } from '../../kubernetes/redact/redactor'
 import type { AcknowledgeableAlert, ClusterRef, StoreReader } from '../../store'
 import type { QuotedError } from '../../store/interfaces/alerts'
+import { isFromScript } from '../../store/interfaces/workloads'
+import { mapInBatches } from '../common/mapInBatches'
 import { canRedact, type QuotedObjects } from './canRedact'
 import { type TextTrace, traceText } from './traceText'
 
@@ -23,7 +25,7 @@ const isPlainWord = (text: string) => !text.includes(' ') && forMessage('words',
  * the form that channels get by default (ADR 0003). `reader` must return the values as stored.
  */
 export function createErrorMasker(
-  reader: Pick<StoreReader, 'resourcesOf' | 'changes' | 'valueWritten'>,
+  reader: StoreReader,
   cluster: ClusterRef,
   redaction: ClusterRedaction,
   redactor: Redactor,
@@ -32,14 +34,31 @@ export function createErrorMasker(
   let resources: Promise<readonly string[]> | undefined
   const covered = createBoundedCache<string, boolean>(coveredBytes)
 
-  async function objectsOf(kind: string, { labels: { namespace, name } }: AcknowledgeableAlert) {
+  async function workloadsOf({ labels: { kind, namespace, name = '' } }: AcknowledgeableAlert) {
+    if (kind === undefined) return []
+    const found = await mapInBatches((await reader.cluster(cluster.name))?.epochs ?? [], async ({ epoch }) => {
+      const workload = await reader.findTracked(cluster, epoch, {
+        kind,
+        group: null,
+        namespace: namespace ?? null,
+        name,
+      })
+      return workload === null ? [] : { ...workload, epoch }
+    })
+    return found.flat()
+  }
+
+  async function objectsOf(kind: string, alert: AcknowledgeableAlert): Promise<QuotedObjects[]> {
+    const { namespace, name } = alert.labels
     resources ??= reader.resourcesOf(cluster).catch((error: unknown) => {
       resources = undefined
       throw error
     })
-    return (await resources)
-      .filter((resource) => matchesResource({ name: kind.toLowerCase(), group: null }, resource))
-      .map((resource) => ({ resource, kind, namespace, name }))
+    const regular = (await resources).filter((resource) =>
+      matchesResource({ name: kind.toLowerCase(), group: null }, resource),
+    )
+    const found = regular.length > 0 ? regular : (await workloadsOf(alert)).flatMap(({ resource }) => resource ?? [])
+    return found.map((resource) => ({ resource, kind, namespace, name }))
   }
 
   async function tracesAt({ resource, namespace, name }: QuotedObjects, toMs: number, texts: readonly string[]) {
@@ -47,6 +66,19 @@ export function createErrorMasker(
     const [change] = await reader.changes(cluster, filter, { order: 'desc', limit: 1, after: null })
     const value = change && change.op !== 'delete' ? await reader.valueWritten(cluster, change) : null
     return change && value ? texts.map((text) => traceText(redactor, change.key, value, text)) : []
+  }
+
+  /** A health script can quote a part of a field, or encode it. */
+  async function hadScriptMessage(alert: AcknowledgeableAlert): Promise<boolean> {
+    const { activeMs, startsMs, evaluatedMs } = alert
+    for (const { epoch, keyId } of await workloadsOf(alert)) {
+      for (const atMs of [startsMs ?? activeMs, evaluatedMs]) {
+        const revision = await reader.revisionAt(cluster, epoch, atMs)
+        const step = revision === null ? null : await reader.trackedStep(cluster, epoch, keyId, revision)
+        if (step?.insights.some((insight) => isFromScript(insight.kind))) return true
+      }
+    }
+    return false
   }
 
   async function isCovered(alert: AcknowledgeableAlert, message: string): Promise<boolean> {
@@ -67,7 +99,9 @@ export function createErrorMasker(
     for (const object of isFieldCovered ? objects : objects.filter(canBeQuoted)) {
       for (const atMs of [startsMs ?? activeMs, evaluatedMs]) traces.push(...(await tracesAt(object, atMs, texts)))
     }
-    return traces.some(({ isRemoved }) => isRemoved) || (isFieldCovered && !traces.some(({ isReadable }) => isReadable))
+    if (traces.some(({ isRemoved }) => isRemoved)) return true
+    if (traces.some(({ isReadable }) => isReadable)) return false
+    return isFieldCovered || (traces.some(({ isExposed }) => isExposed) && (await hadScriptMessage(alert)))
   }
 
   return async (alert, { message, safeMessage }) => {

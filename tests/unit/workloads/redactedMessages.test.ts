@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { redactOf } from '@/lib/config/clusters/redactSettings'
 import { systemClock } from '@/lib/core/clock'
 import { maskedReader } from '@/lib/query/redaction/maskedReader'
+import { createMasker } from '@/lib/query/redaction/masker'
 import { purgeHistory } from '@/lib/runtime/purgeHistory'
 import { databasePath, openForWriting } from '@/lib/store/sql/engine/openDatabase'
 import { createDeriver } from '@/lib/workloads/deriver'
@@ -55,6 +56,15 @@ async function unredactedCluster(redact: object, healthScripts = []) {
   }
   return {
     put,
+    maskError(message: string) {
+      const alert = {
+        id: 'a1',
+        labels: { kind: 'Mouse', namespace: 'shop', name: 'web' },
+        activeMs: Date.now(),
+        evaluatedMs: Date.now(),
+      }
+      return createMasker(reader, cluster, clusters[0], fingerprintKey).maskError(alert, { message, safeMessage: '…' })
+    },
     /** Removes the Pods' keys and changes, as retention does. */
     expirePods() {
       const db = openForWriting(databasePath(databaseUrl))
@@ -224,6 +234,15 @@ describe('the failure of a custom resource', () => {
     const source = 'return { status = "Degraded", message = "bad PIN " .. obj.spec.pin }'
     const scripts = [{ pattern: 'example.com/Mouse', source }]
     await expectHiddenAndPurged(await failedMouse('spec.pin', { phase: 'Failed' }, scripts), 'Failed')
+  })
+
+  it.each([
+    ['spec.pin', '…'],
+    ['spec.other', 'bad PIN PEAR12345'],
+  ])('is quoted by an alert after a script has encoded a field, with a rule for %s, as %s', async (path, shown) => {
+    const source = 'return { status = "Degraded", message = "bad PIN " .. string.upper(obj.spec.pin) }'
+    const { maskError } = await failedMouse(path, {}, [{ pattern: 'example.com/Mouse', source }])
+    expect(await maskError('bad PIN PEAR12345')).toBe(shown)
   })
 
   it.each(['spec.pin', 'status.token'])('is kept with a rule for %s', async (path) => {
