@@ -18,6 +18,7 @@ import { AppError, isTransient } from '../core/errors'
 import { formatBytes, formatShare } from '../format/units'
 import { openReader, upgradeDatabase } from '../store'
 import type { Terminal } from './terminal/terminal'
+import { verifyCopy } from './verifyCopy'
 
 interface BackupOptions {
   readonly databaseUrl: string
@@ -28,6 +29,8 @@ interface BackupOptions {
 }
 
 export interface BackupResult {
+  /** A copy that fails verification gets another name than an earlier backup, which may be the last intact one. */
+  readonly path: string
   readonly bytes: number
   readonly changes: number
   /** The clusters whose history fails verification. */
@@ -44,9 +47,10 @@ export async function backUp({ databaseUrl, to, terminal, signal }: BackupOption
     await copyInChildProcess(databaseUrl, `file:${partialPath}`, { terminal, signal })
     terminal.progress('Verifying the copy …')
     const checked = await checkCopy(partialPath, signal)
-    renameSync(partialPath, to)
+    const path = checked.broken.length > 0 && existsSync(to) ? `${to}.broken` : to
+    renameSync(partialPath, path)
     await fsyncPath(dirname(to))
-    return { bytes: statSync(to).size, ...checked }
+    return { path, bytes: statSync(path).size, ...checked }
   } finally {
     terminal.progress(null)
     rmSync(partialPath, { force: true })
@@ -130,9 +134,9 @@ async function verifyDatabase(path: string, signal: AbortSignal): Promise<Pick<B
     let changes = 0
     const broken: string[] = []
     for (const cluster of await reader.clusters()) {
-      const { checkedChanges, firstBad } = await reader.verify(cluster, signal)
+      const { checkedChanges, fault } = await verifyCopy(reader, cluster, signal)
       changes += checkedChanges
-      if (firstBad !== null) broken.push(cluster.name)
+      if (fault !== null) broken.push(cluster.name)
     }
     return { changes, broken }
   } finally {

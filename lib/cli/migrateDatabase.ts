@@ -4,9 +4,12 @@ import { AppError, badRequest } from '../core/errors'
 import { openReader, type StoreReader } from '../store'
 import { copyInChildProcess, keyFilesIn } from './backup'
 import type { Terminal } from './terminal/terminal'
+import { verifyCopy } from './verifyCopy'
 
 interface MigrationResult {
   readonly clusters: readonly { readonly name: string; readonly changes: number; readonly head: string }[]
+  /** The clusters whose history fails verification in the source. They are copied as they are. */
+  readonly broken: readonly string[]
   /** The key files that the user must copy too. */
   readonly keys: readonly string[]
 }
@@ -35,31 +38,33 @@ export async function migrateDatabase(options: {
     terminal.progress(`Copying to ${displayDatabaseUrl(to.databaseUrl)} …`)
     await copyInChildProcess(from.databaseUrl, to.databaseUrl, { terminal, signal })
     terminal.progress('Verifying both databases …')
-    const clusters = await compareDatabases(from.databaseUrl, to.databaseUrl, signal)
+    const compared = await compareDatabases(from.databaseUrl, to.databaseUrl, signal)
     const keys = dirname(to.databaseUrl) === dirname(from.databaseUrl) ? [] : keyFilesIn(from.dataDir)
-    return { clusters, keys }
+    return { ...compared, keys }
   } finally {
     terminal.progress(null)
   }
 }
 
-async function compareDatabases(from: string, to: string, signal: AbortSignal): Promise<MigrationResult['clusters']> {
+async function compareDatabases(from: string, to: string, signal: AbortSignal): Promise<Omit<MigrationResult, 'keys'>> {
   const [source, target] = [await openReader({ databaseUrl: from }), await openReader({ databaseUrl: to })]
   try {
     const clusters: MigrationResult['clusters'][number][] = []
+    const broken: string[] = []
     for (const { name } of await target.clusters()) {
-      const { checkedChanges, chain, firstBad } = await verifyCluster(target, name, signal)
+      const { checkedChanges, chain, fault } = await verifyCluster(target, name, signal)
       // The source may have grown since the copy, so its hash chain only has to contain the copy's newest hash.
       const sourceResult = await verifyCluster(source, name, signal, chain.head)
-      if (sourceResult.firstBad === null && (firstBad !== null || sourceResult.chain.holdsKnownHead !== true)) {
+      if (sourceResult.fault !== null) broken.push(name)
+      else if (fault !== null || sourceResult.chain.holdsKnownHead !== true) {
         throw new AppError(
           'INTERNAL',
-          `${name} is not the same in both databases: ${firstBad?.reason ?? 'the hash chains differ'}.`,
+          `${name} is not the same in both databases: ${fault ?? 'the hash chains differ'}.`,
         )
       }
       clusters.push({ name, changes: checkedChanges, head: chain.head })
     }
-    return clusters
+    return { clusters, broken }
   } finally {
     await source.close()
     await target.close()
@@ -69,5 +74,5 @@ async function compareDatabases(from: string, to: string, signal: AbortSignal): 
 async function verifyCluster(reader: StoreReader, name: string, signal: AbortSignal, head?: string) {
   const cluster = await reader.cluster(name)
   if (cluster === null) throw new AppError('NOT_FOUND', `${name} exists in only one of the databases.`)
-  return reader.verify(cluster, signal, head)
+  return verifyCopy(reader, cluster, signal, head)
 }

@@ -13,19 +13,23 @@ import { version } from './version'
 export async function runCommandLine(args: readonly string[], context: CommandContext): Promise<number> {
   const { terminal, abort } = context
   let failureCode: number = exitCodes.failure
+  let hasVerdict = false
+  const outputFailure = () => (abort.signal.reason instanceof AppError ? abort.signal.reason : null)
   try {
     const call = parseCommandLine(args, commands)
-    failureCode = (call.kind === 'run' ? call.command.spec.failureCode : undefined) ?? failureCode
+    let code: number = exitCodes.done
     if (call.kind === 'run') {
+      failureCode = call.command.spec.failureCode ?? failureCode
+      hasVerdict = call.command.spec.exitCodes !== undefined
       for (const warning of call.warnings) terminal.note(`Warning: ${warning}`)
-      return (await call.command.run(call.given, { ...context, isImplied: call.isImplied })) ?? exitCodes.done
-    }
-    const text = call.kind === 'version' ? `${version()}\n` : helpOf(call.command)
-    await terminal.write(text)
-    return exitCodes.done
-  } catch (error) {
-    // The command was aborted, for example because its output was closed. The resulting error is not a failure.
-    if (abort.signal.aborted) return exitCodes.done
+      code = (await call.command.run(call.given, { ...context, isImplied: call.isImplied })) ?? code
+    } else await terminal.write(call.kind === 'version' ? `${version()}\n` : helpOf(call.command))
+    if (outputFailure() !== null) throw outputFailure()
+    return code
+  } catch (thrown) {
+    // A closed output is not a failure, but a command that has not reached its verdict must not pass.
+    if (abort.signal.aborted && outputFailure() === null) return hasVerdict ? failureCode : exitCodes.done
+    const error = outputFailure() ?? thrown
     terminal.progress(null)
     if (error instanceof AppError) terminal.note(`etcdscope: ${error.message}`)
     else console.error(error)

@@ -1,5 +1,6 @@
-import { createHash } from 'node:crypto'
-import { readFile, writeFile } from 'node:fs/promises'
+import { createHash, randomUUID } from 'node:crypto'
+import { readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { AppError } from '../core/errors'
 
@@ -14,7 +15,7 @@ const existsError = (name: string) =>
 
 export async function saveOnce(name: string, content: Content): Promise<void> {
   const existing = await readFile(name, 'utf8').catch(() => null)
-  if (existing === null) await writeFile(name, content, { flag: 'wx' })
+  if (existing === null) await writeWhole(name, content, { isNew: true })
   else if (existing !== (typeof content === 'string' ? content : await text(content))) throw existsError(name)
 }
 
@@ -25,7 +26,19 @@ export async function saveOnce(name: string, content: Content): Promise<void> {
 export async function saveManifest(name: string, content: Content, selection: string): Promise<void> {
   const existing = await readFile(name).catch(() => null)
   if (existing !== null && !isUnedited(existing, selection)) return saveOnce(name, content)
-  await writeFile(name, withChecksum(content, selection), { flag: existing === null ? 'wx' : 'w' })
+  await writeWhole(name, withChecksum(content, selection), { isNew: existing === null })
+}
+
+/** A part of a manifest can be valid YAML, so the file gets its name only once it is complete. */
+async function writeWhole(name: string, content: Content, { isNew }: { isNew: boolean }): Promise<void> {
+  const partial = join(dirname(name), `.etcdscope-${randomUUID()}.part`)
+  try {
+    await writeFile(partial, content, { flag: 'wx', mode: isNew ? undefined : (await stat(name)).mode })
+    if (isNew) await writeFile(name, '', { flag: 'wx' })
+    await rename(partial, name)
+  } finally {
+    await rm(partial, { force: true })
+  }
 }
 
 function isUnedited(file: Buffer, selection: string): boolean {

@@ -4,6 +4,7 @@ import { AppError, badRequest } from '../../core/errors'
 import { exactNumber, formatBytes } from '../../format/units'
 import { command } from '../command'
 import { runInterruptible } from '../runInterruptible'
+import { reportBroken } from '../verifyCopy'
 
 export const backup = command(
   {
@@ -44,18 +45,16 @@ export const backup = command(
       checkTarget(to, requireExistingDatabase(databaseUrl), force)
       const keys = keyFilesIn(dataDir)
       if (withKeys) copyKeys(keys, dirname(to))
-      const { bytes, changes, broken } = await backUp({ databaseUrl, to, terminal, signal: abort.signal })
-      await terminal.write(`${to}: ${formatBytes(bytes)}, ${exactNumber(changes)} changes, checked\n`)
+      const { path, bytes, changes, broken } = await backUp({ databaseUrl, to, terminal, signal: abort.signal })
+      const verdict = broken.length === 0 ? 'checked' : 'BROKEN'
+      await terminal.write(`${path}: ${formatBytes(bytes)}, ${exactNumber(changes)} changes, ${verdict}\n`)
+      if (path !== to) terminal.note(`${to} was kept, because it may be the last intact backup.`)
       const others = [...keys, savedClustersPath(dataDir)].filter(existsSync)
       if (withKeys) copySavedClusters(dataDir, dirname(to))
       else if (others.length > 0) terminal.note(`Also back up ${others.join(' and ')} to a separate location.`)
       if (secretKeys.length > 0)
         terminal.note('Keep the current secret key. It is needed to decrypt the channel secrets in this backup.')
-      if (broken.length === 0) return 0
-      terminal.note(
-        `etcdscope: The history of ${broken.join(' and ')} failed verification. Run etcdscope verify for details.`,
-      )
-      return 1
+      return reportBroken(terminal, broken)
     }),
 )
 

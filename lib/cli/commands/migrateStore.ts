@@ -1,6 +1,7 @@
 import { exactNumber } from '../../format/units'
 import { command } from '../command'
 import { runInterruptible } from '../runInterruptible'
+import { reportBroken } from '../verifyCopy'
 
 export const migrateStore = command(
   {
@@ -25,7 +26,7 @@ export const migrateStore = command(
         description: 'restore a backup into PostgreSQL',
       },
     ],
-    exitCodes: { 1: 'the copy failed or does not match the source' },
+    exitCodes: { 1: 'the copy failed or does not match the source, or the source failed verification' },
   },
   ({ from, to }, { terminal, env, abort }) =>
     runInterruptible(abort, async () => {
@@ -36,6 +37,6 @@ export const migrateStore = command(
       }
       if (result.keys.length > 0)
         terminal.note(`Copy ${result.keys.join(' and ')} to the data directory of the new installation.`)
-      return 0
+      return reportBroken(terminal, result.broken)
     }),
 )

@@ -4,6 +4,7 @@ import { AppError, badRequest } from '../../core/errors'
 import { exactNumber } from '../../format/units'
 import { command } from '../command'
 import { runInterruptible } from '../runInterruptible'
+import { reportBroken } from '../verifyCopy'
 
 export const restore = command(
   {
@@ -14,7 +15,7 @@ export const restore = command(
       'that database. Key files and saved clusters in the backup directory are also restored.',
     arguments: { file: { placeholder: 'FILE', help: 'a file created by `etcdscope backup`', completes: 'file' } },
     examples: [{ line: 'etcdscope restore /backup/etcdscope.db', description: 'restore a backup' }],
-    exitCodes: { 1: 'the restore failed or is incomplete' },
+    exitCodes: { 1: 'the restore failed or is incomplete, or the backup failed verification' },
   },
   ({ file }, { terminal, env, abort }) =>
     runInterruptible(abort, async () => {
@@ -38,8 +39,9 @@ export const restore = command(
       for (const { name, changes } of result.clusters) {
         await terminal.write(`${name}: ${exactNumber(changes)} changes restored\n`)
       }
+      const code = reportBroken(terminal, result.broken)
       const saved = savedClustersPath(dataDir)
-      if (existsSync(saved)) return 0
+      if (existsSync(saved)) return code
       if (copySavedClusters(dirname(from), dataDir)) terminal.note(`The saved clusters were restored to ${saved}.`)
       else if (demo && result.clusters.some(({ name }) => name !== demoClusterName)) {
         // Without this file, the demo would start in the restored database and notify its channels.
@@ -48,7 +50,7 @@ export const restore = command(
           'No cluster is configured. To resume recording, use your configuration or run `etcdscope connect`.',
         )
       }
-      return 0
+      return code
     }),
 )
 

@@ -1,5 +1,6 @@
 import type { WriteStream } from 'node:tty'
 import picocolors from 'picocolors'
+import { AppError } from '../../core/errors'
 
 /** The output of a command. Results go to standard output, and notes and progress go to standard error. */
 export interface Terminal {
@@ -19,17 +20,18 @@ export type Tone = 'strong' | 'dim' | 'good' | 'bad' | 'warn' | 'name'
 export type Paint = (tone: Tone | null, text: string) => string
 
 interface Streams {
-  readonly stdout: NodeJS.WritableStream & Partial<WriteStream>
+  readonly stdout: NodeJS.WritableStream & Partial<Pick<WriteStream, 'isTTY' | 'columns'>>
   readonly stderr: NodeJS.WritableStream & Partial<WriteStream>
   readonly env: NodeJS.ProcessEnv
 }
 
-/** `onClosed` is called when standard output is closed, as with `| head`. */
-export function openTerminal({ stdout, stderr, env }: Streams, onClosed: () => void): Terminal {
+/** `onClosed` is called when standard output is closed, as with `| head`, or cannot be written. */
+export function openTerminal({ stdout, stderr, env }: Streams, onClosed: (failure?: AppError) => void): Terminal {
   let closed = false
-  stdout.on('error', () => {
+  stdout.on('error', (error: NodeJS.ErrnoException) => {
     closed = true
-    onClosed()
+    if (error.code === 'EPIPE' || error.code === 'ECONNRESET') onClosed()
+    else onClosed(new AppError('STORE_UNWRITABLE', `The output is incomplete: ${error.message}.`))
   })
   stderr.on('error', () => {})
   let shown = 0

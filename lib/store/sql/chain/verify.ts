@@ -76,6 +76,8 @@ async function verifySnapshot(
     (await checkRows(statements, cluster, head.epochs, signal, () => advance(1 - chainShare))) ??
     (await verifyEndedKeys(statements, cluster, head.epochs, signal))
   const authors = rowFinding === null ? await verifyAuthors(statements, cluster, head.epochs, signal) : null
+  // An interrupted check has no finding, which must not pass for an intact history.
+  signal?.throwIfAborted()
   return {
     checkedChanges,
     checkedValues,

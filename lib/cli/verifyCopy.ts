@@ -1,0 +1,19 @@
+import type { ClusterRef, StoreReader } from '../store'
+import type { Terminal } from './terminal/terminal'
+
+/** Verifies a cluster's history and audit log. `fault` is null if both are intact. */
+export async function verifyCopy(reader: StoreReader, cluster: ClusterRef, signal: AbortSignal, head?: string) {
+  const { checkedChanges, chain, firstBad } = await reader.verify(cluster, signal, head)
+  const audit = await reader.verifyAudit(cluster)
+  const auditFault = audit.firstBad === null ? null : `page ${audit.firstBad} of the audit log was altered`
+  return { checkedChanges, chain, fault: firstBad?.reason ?? auditFault }
+}
+
+/** Names the clusters that failed verification, and returns the exit code. */
+export function reportBroken(terminal: Terminal, broken: readonly string[]): number {
+  if (broken.length === 0) return 0
+  terminal.note(
+    `etcdscope: The history of ${broken.join(' and ')} failed verification. Run etcdscope verify for details.`,
+  )
+  return 1
+}
