@@ -9,6 +9,8 @@ export interface Copy {
   readonly revision: bigint
   /** Whether the recorded history has the same content. */
   readonly isConfirmed: boolean
+  /** Whether some of its values could not be compared with the history. */
+  readonly isPartlyCompared: boolean
   /** The revision and a digest of the value of each key. */
   readonly keys: ReadonlyMap<string, readonly [revision: bigint, digest: string]>
 }
@@ -53,9 +55,14 @@ export function chooseCopy(copies: readonly Copy[], preferred?: string): Choice 
     ]),
   )
   const rivalsOf = (one: Copy) => rivals.get(one) ?? []
-  // The history counts for more than any number of copies.
-  const supportOf = (one: Copy) => (one.isConfirmed ? intact.length : 0) - rivalsOf(one).length
-  const diverged = intact.filter((one) => rivalsOf(one).some((other) => supportOf(other) > supportOf(one)))
+  function outvoted(isBacked: (copy: Copy) => boolean): Copy[] {
+    // The history counts for more than any number of copies.
+    const supportOf = (copy: Copy) => (isBacked(copy) ? intact.length : 0) - rivalsOf(copy).length
+    return intact.filter((copy) => rivalsOf(copy).some((other) => supportOf(other) > supportOf(copy)))
+  }
+  // The copies can differ in a value that the history could not check. Such a history can prevent a choice, but not make one.
+  const byProof = outvoted(({ isConfirmed, isPartlyCompared }) => isConfirmed && !isPartlyCompared)
+  const diverged = outvoted(({ isConfirmed }) => isConfirmed).filter((copy) => byProof.includes(copy))
   const left = intact
     .filter((one) => !diverged.includes(one))
     .sort(

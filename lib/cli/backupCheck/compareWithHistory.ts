@@ -18,6 +18,8 @@ export interface History {
   readonly cluster: Cluster
   readonly fingerprintKey: Uint8Array | null
   readonly progress: (text: string) => void
+  /** Called after a comparison that could not check every value. */
+  readonly onLimited?: () => void
 }
 
 const maxListed = 10
@@ -102,6 +104,7 @@ export async function compareWithHistory(snapshot: Snapshot, point: RestorePrevi
     else if (isPruned) limit('pruned')
     else differs(key, 'is in the backup, but did not exist at that revision')
   }
+  if (limited.size > 0) history.onLimited?.()
   const notes = [...limited].map(([reason, count]) => `${plural(count, 'key')} ${limits[reason]}.`)
   return { ...found, notes, point }
 }

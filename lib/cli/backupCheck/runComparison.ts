@@ -117,7 +117,11 @@ async function historyOf(flags: Flags, context: CommandContext): Promise<History
 async function readCopy(file: string, history: History | null, options: CheckOptions) {
   const keys = new Map<string, [bigint, string]>()
   let isTransferBroken = false
-  const result = await checkFile(file, history, {
+  let isPartlyCompared = false
+  const onLimited = () => {
+    isPartlyCompared = true
+  }
+  const result = await checkFile(file, history && { ...history, onLimited }, {
     ...options,
     inspect(snapshot: Snapshot) {
       for (const [key, position] of snapshot.keyspace) {
@@ -132,5 +136,13 @@ async function readCopy(file: string, history: History | null, options: CheckOpt
   const isUnread = isTransferBroken || (result.verdict === 'unknown' && result.snapshot === null)
   const state: Copy['state'] = isUnread ? 'unread' : result.restore === null ? 'damaged' : 'intact'
   const isConfirmed = state === 'intact' && result.undo !== null
-  return { file, state, revision: BigInt(result.revision ?? 0), isConfirmed, keys, problems: result.problems }
+  return {
+    file,
+    state,
+    revision: BigInt(result.revision ?? 0),
+    isConfirmed,
+    isPartlyCompared,
+    keys,
+    problems: result.problems,
+  }
 }

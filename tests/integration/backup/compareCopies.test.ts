@@ -1,8 +1,9 @@
 // @module-tag etcd
 import { execFileSync } from 'node:child_process'
-import { cpSync, existsSync, truncateSync } from 'node:fs'
+import { cpSync, existsSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { afterAll, beforeAll, expect, it } from 'vitest'
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
+import { createCollectorHarness } from '../../support/collector/collectorHarness'
 import { etcdBinary } from '../../support/etcd/etcdBinaries'
 import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { runCli } from '../../support/product/runCli'
@@ -90,4 +91,35 @@ it('takes an older copy of the same history as unanimous, and lists the keys in 
 
 it('accepts the expected copy if it ties with another', async () => {
   expect(await compare('--expect', 'new.tar.gz', 'new', 'new.tar.gz')).toMatchObject({ code: 0, best: 'new.tar.gz' })
+})
+
+it.each([
+  [
+    'does not prefer an older, corrupt copy whose value it has not compared',
+    '/registry/secrets/shop/db',
+    'older',
+    null,
+  ],
+  ['outvotes two newer, corrupt copies', '/app/db', 'newer', 'older'],
+])('the history %s', async (_, key, corrupt, best) => {
+  const own = await startEtcd({ version: '3.5' })
+  const collector = await createCollectorHarness(own)
+  onTestFinished(() => collector.dispose().finally(() => own.stop()))
+  const fileOf = (name: string) => path.join(own.folder, name)
+  await collector.start()
+  await own.etcdctl('put', key, 'original')
+  await collector.recorded(2n)
+  await collector.stop()
+  await own.etcdctl('snapshot', 'save', fileOf('older'))
+  await own.etcdctl('put', 'later', 'write')
+  await own.etcdctl('snapshot', 'save', fileOf('newer'))
+  // A member's database is a snapshot without the checksum at its end.
+  const database = readFileSync(fileOf(corrupt), 'latin1').slice(0, -32)
+  writeFileSync(fileOf(corrupt), database.replaceAll('original', 'origXnal'), 'latin1')
+  cpSync(fileOf('newer'), fileOf('twin'))
+  const [{ name }] = await (await collector.reader()).clusters()
+  const words = ['compare-copies', '--json', '--cluster', name, ...['older', 'newer', 'twin'].map(fileOf)]
+  const result = JSON.parse((await runCli(words, { env: { DATABASE_URL: collector.databaseUrl } })).out)
+  expect(result.items[0].notes).toContain('The recorded history agrees with it.')
+  expect(result.best).toBe(best && fileOf(best))
 })
