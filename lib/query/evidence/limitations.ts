@@ -44,6 +44,9 @@ export async function limitationsOf(scope: Scope, cluster: ClusterRow, filter: C
     lastMs !== null && lastMs < Math.min(toMs, scope.nowMs) - currentWithinMs
       ? `The history ends at ${timeOf(lastMs)}.`
       : null,
+    toMs > scope.nowMs + currentWithinMs
+      ? `The period has not ended. Changes after ${timeOf(scope.nowMs)} are missing.`
+      : null,
     snapshot?.document.error ? `The collector reports: ${snapshot.document.error}` : null,
     ...cluster.epochs
       .slice(1)

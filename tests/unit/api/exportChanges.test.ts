@@ -86,6 +86,14 @@ it('warns if the history does not cover the range', async () => {
   expect(rest.map(({ type, revision }) => revision ?? type)).toEqual(['15', 'end'])
 })
 
+it.each([
+  ['2099-01-01', true],
+  ['now', false],
+])('warns that a period up to %s has not ended: %s', async (to, isOpen) => {
+  const [{ warnings }] = await lines({ preset: 'rbac', from: '-7d', to })
+  expect(warnings.join().includes('The period has not ended')).toBe(isOpen)
+})
+
 it.each(['csv', 'ndjson'])('has no Secret value as %s, even if one was stored', async (format) => {
   const text = await download({ format, toRevision: '16' })
   expect(text).toContain('/other/secret')
