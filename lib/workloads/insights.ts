@@ -120,6 +120,8 @@ function podInsights(workload: Entry, relapseMs: number | null, atMs: number): I
   due.sort(([a], [b]) => a.keyId - b.keyId)
   const insights = podKinds.flatMap((kind) => {
     const found = due.filter(([, problem]) => problem.kind === kind)
+    // A container's error, which counts immediately, says more than another Pod's wait.
+    if (kind === 'PodsNotReady') found.sort(([, a], [, b]) => Number(a.fromMs !== null) - Number(b.fromMs !== null))
     const [first] = found
     if (first === undefined) return []
     const startTimes = found.map(([, problem]) => problem.fromMs)

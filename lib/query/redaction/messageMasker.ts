@@ -24,7 +24,7 @@ interface QuotedMessage {
   readonly reason: string
 }
 
-const redactedMessage = 'The message is redacted.'
+const redactedMessage = '(message redacted)'
 const harmlessBytes = 1024 * 1024
 
 /** Their detail has the form `REASON, MESSAGE`. */

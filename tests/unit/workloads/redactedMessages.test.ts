@@ -207,6 +207,26 @@ it('keeps an exit code, which is no message', async () => {
   await expectKept(await failingRollout('', { podStatus, redact: rule('pods', 'status.message') }), 'exit code 137')
 })
 
+it("quotes and redacts a Pod's error if an older Pod is only pending", async () => {
+  const recorded = await unredactedCluster({ keyPrefixes: ['pods/shop/web-2'] })
+  const ownerReferences = [
+    { apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'web', uid: 'StatefulSet-web', controller: true },
+  ]
+  const metadata = {
+    name: 'web-1',
+    namespace: 'shop',
+    uid: 'web-1',
+    ownerReferences,
+    creationTimestamp: '2020-01-01T00:00:00Z',
+  }
+  const containerStatuses = [{ name: 'web', state: { waiting: { reason: 'CreateContainerError', message: secret } } }]
+  await recorded.put('StatefulSet', 'web', null, { spec: { replicas: 2 }, status: { observedGeneration: 1 } })
+  await recorded.put('Pod', 'web-1', null, { metadata, status: { phase: 'Pending' } })
+  await recorded.put('Pod', 'web-2', 'StatefulSet', { status: { phase: 'Pending', containerStatuses } })
+  expect((await recorded.stored())[0]).toContain(`"count":2,"detail":"CreateContainerError, ${secret}"`)
+  expect((await recorded.shown()).join()).not.toContain(secret)
+})
+
 it("redacts an autoscaler's message", async () => {
   const recorded = await failingRollout('timeout', { redact: rule('hpa', 'status.conditions.message') })
   await recorded.put('HorizontalPodAutoscaler', 'web', null, {

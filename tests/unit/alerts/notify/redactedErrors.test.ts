@@ -73,7 +73,7 @@ it.each(
   ].flatMap((row) => [false, true].map((hasChanged) => [...row, hasChanged])),
 )('hides and purges "%s" with %j. The error has changed since: %s', async (message, redact, hasChanged) => {
   const { refresh, shown, stored, purge } = await notifiedAlert(message, redact)
-  if (hasChanged) await refresh('a1', quoting('Failed: The message is redacted.'))
+  if (hasChanged) await refresh('a1', quoting('Failed: (message redacted)'))
   expect(await shown()).not.toContain(secret)
   expect((await purge(false)).logTexts).toBeGreaterThan(0)
   expect(stored()).toContain(secret)
