@@ -63,5 +63,5 @@ function conclusion({ resources, logTexts, engine, isErased }: PurgeResult, appl
   if (count + logTexts === 0) return 'No stored change contains anything that the redaction rules cover.'
   if (!apply) return `Dry run: ${changes} would be purged. Add --apply to purge them.`
   const copies = engine === 'sqlite' ? 'Older backups' : "Older backups and PostgreSQL's own files"
-  return `Purged ${changes}. ${copies} still contain the old values. Rotate the credentials.\nRestart every instance that started before the rules changed, or it will store them again.`
+  return `Purged ${changes}. ${copies} still contain the old values. Rotate the credentials.\nAn instance that has not loaded the new rules stores them again.`
 }
