@@ -18,7 +18,7 @@ import { AppError, isTransient } from '../core/errors'
 import { formatBytes, formatShare } from '../format/units'
 import { openReader, upgradeDatabase } from '../store'
 import type { Terminal } from './terminal/terminal'
-import { verifyCopy } from './verifyCopy'
+import { brokenOperatorLog, verifyCopy } from './verifyCopy'
 
 interface BackupOptions {
   readonly databaseUrl: string
@@ -49,7 +49,7 @@ export async function backUp({ databaseUrl, to, terminal, signal }: BackupOption
     const checked = await checkCopy(partialPath, signal)
     const path = checked.broken.length > 0 && existsSync(to) ? `${to}.broken` : to
     renameSync(partialPath, path)
-    await fsyncPath(dirname(to))
+    if (process.platform !== 'win32') await fsyncPath(dirname(to), 'r')
     return { path, bytes: statSync(path).size, ...checked }
   } finally {
     terminal.progress(null)
@@ -95,7 +95,7 @@ export async function copyInChildProcess(
   if ((await code) !== 0) {
     throw new AppError('STORE_UNWRITABLE', stderr.trim().replace(/^etcdscope: /, '') || 'The copy was interrupted.')
   }
-  if (to.startsWith('file:')) await fsyncPath(to.slice('file:'.length))
+  if (to.startsWith('file:')) await fsyncPath(to.slice('file:'.length), 'r+')
 }
 
 /** Returns null for PostgreSQL, whose size is not queried during the copy. */
@@ -105,8 +105,9 @@ function sizeOf(databaseUrl: string): number | null {
     : null
 }
 
-async function fsyncPath(path: string): Promise<void> {
-  const file = await open(path)
+/** Windows can flush only a file that is open for writing, and no directory. */
+async function fsyncPath(path: string, flags: 'r' | 'r+'): Promise<void> {
+  const file = await open(path, flags)
   await file.sync().finally(() => file.close())
 }
 
@@ -132,7 +133,7 @@ async function verifyDatabase(path: string, signal: AbortSignal): Promise<Pick<B
   const reader = await openReader({ databaseUrl: `file:${path}`, waitMs: 0 })
   try {
     let changes = 0
-    const broken: string[] = []
+    const broken = await brokenOperatorLog(reader)
     for (const cluster of await reader.clusters()) {
       const { checkedChanges, fault } = await verifyCopy(reader, cluster, signal)
       changes += checkedChanges
@@ -149,6 +150,14 @@ export function keyFilesIn(dataDir: string): readonly string[] {
   if (!existsSync(dataDir)) return []
   const names = readdirSync(dataDir).filter((name) => name.endsWith('.key'))
   return names.map((name) => join(dataDir, name))
+}
+
+/** Whether the folder has other saved clusters that no backup wrote. A backup would have put key files next to them. */
+export function hasUnrelatedClusters(dataDir: string, folder: string): boolean {
+  const own = savedClustersPath(dataDir)
+  const other = savedClustersPath(folder)
+  if (!existsSync(own) || !existsSync(other) || readFileSync(own).equals(readFileSync(other))) return false
+  return !keyFilesIn(dataDir).some((key) => existsSync(join(folder, basename(key))))
 }
 
 /** Copies the clusters that `connect` saved, and replaces an earlier copy. Returns false if there is no such file. */

@@ -1,10 +1,13 @@
-import { dirname } from 'node:path'
+import { randomUUID } from 'node:crypto'
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { displayDatabaseUrl, resolveDatabaseUrl } from '../config/server/databaseUrl'
-import { AppError, badRequest } from '../core/errors'
-import { openReader, type StoreReader } from '../store'
+import { systemClock } from '../core/clock'
+import { AppError, badRequest, isTransient } from '../core/errors'
+import { hasSchema, openReader, type StoreReader, upgradeDatabase } from '../store'
 import { copyInChildProcess, keyFilesIn } from './backup'
 import type { Terminal } from './terminal/terminal'
-import { verifyCopy } from './verifyCopy'
+import { brokenOperatorLog, verifyCopy } from './verifyCopy'
 
 interface MigrationResult {
   readonly clusters: readonly { readonly name: string; readonly changes: number; readonly head: string }[]
@@ -34,15 +37,39 @@ export async function migrateDatabase(options: {
   if (from.databaseUrl === to.databaseUrl) {
     throw badRequest('to', `${displayDatabaseUrl(to.databaseUrl)} is both the source and the target database.`)
   }
+  const upgraded = join(to.dataDir, `upgraded-${randomUUID()}.part`)
+  const source = (await isOlderFile(from.databaseUrl)) ? `file:${upgraded}` : from.databaseUrl
   try {
+    if (source !== from.databaseUrl) {
+      // The source stays as it is, because it can be the backup that a downgrade needs.
+      mkdirSync(to.dataDir, { recursive: true, mode: 0o700 })
+      writeFileSync(upgraded, '', { mode: 0o600 })
+      await copyInChildProcess(from.databaseUrl, source, { terminal, signal })
+      terminal.progress('Upgrading a temporary copy …')
+      await upgradeDatabase({ databaseUrl: source, clock: systemClock })
+    }
     terminal.progress(`Copying to ${displayDatabaseUrl(to.databaseUrl)} …`)
-    await copyInChildProcess(from.databaseUrl, to.databaseUrl, { terminal, signal })
+    await copyInChildProcess(source, to.databaseUrl, { terminal, signal })
     terminal.progress('Verifying both databases …')
-    const compared = await compareDatabases(from.databaseUrl, to.databaseUrl, signal)
+    const compared = await compareDatabases(source, to.databaseUrl, signal)
     const keys = dirname(to.databaseUrl) === dirname(from.databaseUrl) ? [] : keyFilesIn(from.dataDir)
     return { ...compared, keys }
   } finally {
     terminal.progress(null)
+    for (const end of ['', '-journal', '-wal', '-shm']) if (existsSync(upgraded + end)) rmSync(upgraded + end)
+  }
+}
+
+async function isOlderFile(databaseUrl: string): Promise<boolean> {
+  try {
+    if (databaseUrl.startsWith('file:')) await (await openReader({ databaseUrl, waitMs: 0 })).close()
+    return false
+  } catch (error) {
+    if (!isTransient(error)) throw error
+    // An upgrade would turn an empty file or another program's database into an empty history.
+    if (!hasSchema(databaseUrl))
+      throw badRequest('from', `${displayDatabaseUrl(databaseUrl)} is not an etcdscope database.`)
+    return true
   }
 }
 
@@ -50,13 +77,13 @@ async function compareDatabases(from: string, to: string, signal: AbortSignal): 
   const [source, target] = [await openReader({ databaseUrl: from }), await openReader({ databaseUrl: to })]
   try {
     const clusters: MigrationResult['clusters'][number][] = []
-    const broken: string[] = []
+    const broken = await brokenOperatorLog(target)
     for (const { name } of await target.clusters()) {
       const { checkedChanges, chain, fault } = await verifyCluster(target, name, signal)
       // The source may have grown since the copy, so its hash chain only has to contain the copy's newest hash.
       const sourceResult = await verifyCluster(source, name, signal, chain.head)
       if (sourceResult.fault !== null) broken.push(name)
-      else if (fault !== null || sourceResult.chain.holdsKnownHead !== true) {
+      if (fault !== sourceResult.fault || (sourceResult.isHistoryIntact && !sourceResult.chain.holdsKnownHead)) {
         throw new AppError(
           'INTERNAL',
           `${name} is not the same in both databases: ${fault ?? 'the hash chains differ'}.`,

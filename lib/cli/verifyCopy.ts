@@ -6,7 +6,12 @@ export async function verifyCopy(reader: StoreReader, cluster: ClusterRef, signa
   const { checkedChanges, chain, firstBad } = await reader.verify(cluster, signal, head)
   const audit = await reader.verifyAudit(cluster)
   const auditFault = audit.firstBad === null ? null : `page ${audit.firstBad} of the audit log was altered`
-  return { checkedChanges, chain, fault: firstBad?.reason ?? auditFault }
+  return { checkedChanges, chain, isHistoryIntact: firstBad === null, fault: firstBad?.reason ?? auditFault }
+}
+
+/** Returns the entry for `reportBroken` if the operator log was altered. */
+export async function brokenOperatorLog(reader: StoreReader): Promise<string[]> {
+  return (await reader.verifyOperatorLog()).firstBad === null ? [] : ['the changes by users']
 }
 
 /** Names the clusters that failed verification, and returns the exit code. */

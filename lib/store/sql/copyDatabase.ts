@@ -4,7 +4,7 @@ import { systemClock } from '../../core/clock'
 import { AppError } from '../../core/errors'
 import { copyToSchemas } from './citus/copyToSchemas'
 import { hasClusterSchemas } from './citus/schemas'
-import { copyTables, notEmptyError } from './copyTables'
+import { copyTables, notEmptyError, rejectUnfinishedCopy } from './copyTables'
 import {
   databasePath,
   displayLocation,
@@ -28,6 +28,7 @@ export async function copyDatabase({ databaseUrl, to }: { readonly databaseUrl: 
   await (await openWriter({ databaseUrl: to, clock: systemClock, isCopyTarget: true })).close()
   const [from, into] = [openForReading(source), openForWriting(target)]
   try {
+    rejectUnfinishedCopy(from, displayLocation(source))
     const copy = hasClusterSchemas(into) ? copyToSchemas : copyTables
     copy(from, into, displayLocation(target))
     // Leaves a single file without a write-ahead log.
@@ -37,6 +38,16 @@ export async function copyDatabase({ databaseUrl, to }: { readonly databaseUrl: 
   } finally {
     from.close()
     into.close()
+  }
+}
+
+/** Whether a SQLite file has the tables of any version of etcdscope. */
+export function hasSchema(databaseUrl: string): boolean {
+  const db = openForReading(databasePath(databaseUrl))
+  try {
+    return db.hasTable('cluster') && db.hasTable('change')
+  } finally {
+    db.close()
   }
 }
 
@@ -61,6 +72,7 @@ function copyFile(path: string, to: string): void {
   mkdirSync(dirname(to), { recursive: true, mode: 0o700 })
   const db = openForReading(path)
   try {
+    rejectUnfinishedCopy(db, path)
     db.exec(`VACUUM INTO '${to.replaceAll("'", "''")}'`)
   } catch (error) {
     throw storeError(to, error)

@@ -1,12 +1,13 @@
 import { spawnSync } from 'node:child_process'
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
+import { gunzipSync } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
 import { createAttributor } from '@/lib/audit/attribution/attributor'
 import { backUp } from '@/lib/cli/backup'
 import { saveManifest, saveOnce } from '@/lib/cli/saveRollback'
 import { systemClock } from '@/lib/core/clock'
-import { openAuditStore } from '@/lib/store'
+import { openAuditStore, openOperatorWriter } from '@/lib/store'
 import { configMapRequest } from '../../support/history/auditEvents'
 import { openTables } from '../../support/history/databaseTables'
 import { runCli } from '../../support/product/runCli'
@@ -25,22 +26,36 @@ async function backedUp() {
   await store.append(cluster, [configMapRequest({ user: 'ada', verb: 'create', atMs })])
   await createAttributor({ reader, store, cluster, signal: new AbortController().signal }).run()
   await store.close()
+  const operator = await openOperatorWriter({ databaseUrl, clock: systemClock })
+  const grant = { role: 'admin', clusters: null, namespaces: null }
+  await operator.saveUser({
+    id: 'ada',
+    name: 'ada',
+    subject: null,
+    password: null,
+    createdMs: 1,
+    seenMs: null,
+    ...grant,
+  })
+  await operator.close()
   const file = path.join(temporaryFolder(), 'backup.db')
   const env = { DATABASE_URL: databaseUrl }
   expect((await runCli(['backup', file], { env })).code).toBe(0)
+  expect(readdirSync(path.dirname(file))).toEqual(['backup.db'])
   return { ...database, env, file, intact: readFileSync(file) }
 }
 
 it.each([
   ['history', 'DELETE FROM change WHERE revision = 2'],
   ['audit log', "UPDATE audit_page SET packed = x'00'"],
+  ['operator log', "UPDATE operator_log SET name = 'eve'"],
 ])('keeps an earlier backup if the %s is broken, and reports that for every copy', async (_, damage) => {
   const database = await backedUp()
   const { env, file, intact } = database
   const tables = openTables(database.path)
   expect(tables.run(damage)).toBe(1)
   await tables.close()
-  const failure = { code: 1, err: expect.stringContaining('prod failed verification') }
+  const failure = { code: 1, err: expect.stringContaining('failed verification') }
   expect(await runCli(['backup', file, '--force'], { env })).toMatchObject(failure)
   expect(readFileSync(file).equals(intact)).toBe(true)
 
@@ -59,6 +74,47 @@ it('keeps an earlier backup if the verification is interrupted', async () => {
   const terminal = { progress: (line: string | null) => line?.startsWith('Verifying') && abort.abort() }
   await expect(backUp({ databaseUrl, to: file, terminal, signal: abort.signal })).rejects.toThrow()
   expect(readFileSync(file).equals(intact)).toBe(true)
+})
+
+it('does not back up an unfinished copy', async () => {
+  const { env, file, intact, path: source } = await backedUp()
+  const tables = openTables(source)
+  tables.run("INSERT INTO upkeep (name, value) VALUES ('copying', 1)")
+  await tables.close()
+  expect((await runCli(['backup', file, '--force'], { env })).err).toContain('unfinished copy')
+  expect(readFileSync(file).equals(intact)).toBe(true)
+})
+
+it('replaces the saved clusters next to a backup only if a backup wrote them', async () => {
+  const { env, path: source } = await backedUp()
+  const folder = temporaryFolder()
+  const other = path.join(folder, 'clusters.yaml')
+  writeFileSync(path.join(path.dirname(source), 'channels.key'), 'key')
+  writeFileSync(path.join(path.dirname(source), 'clusters.yaml'), 'clusters: []')
+  const contentAfter = async (name: string, ...flags: string[]) => {
+    writeFileSync(other, 'mine')
+    const { code } = await runCli(['backup', path.join(folder, name), '--with-keys', ...flags], { env })
+    return [code, readFileSync(other, 'utf8')]
+  }
+  expect(await contentAfter('monday.db')).toEqual([2, 'mine'])
+  expect(await contentAfter('monday.db', '--force')).toEqual([0, 'clusters: []'])
+  expect(await contentAfter('tuesday.db')).toEqual([0, 'clusters: []'])
+})
+
+it("restores an older version's backup without changing it, but not an empty file", async () => {
+  const older = gunzipSync(readFileSync(new URL('../../fixtures/store/pruned-by-1.4.db.gz', import.meta.url)))
+  const file = path.join(temporaryFolder(), 'backup.db')
+  const folder = temporaryFolder()
+  const env = { DATABASE_URL: `file:${path.join(folder, 'etcdscope.db')}` }
+  writeFileSync(file, '')
+  expect((await runCli(['restore', file], { env })).err).toContain('is not an etcdscope database')
+  writeFileSync(file, older)
+  expect(await runCli(['restore', file], { env })).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(/[1-9]\d* changes restored/),
+  })
+  expect(readFileSync(file).equals(older)).toBe(true)
+  expect(readdirSync(folder).filter((name) => name.includes('.part'))).toEqual([])
 })
 
 it('does not pass a verification whose output was closed before its verdict', async () => {
