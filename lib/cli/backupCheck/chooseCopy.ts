@@ -9,8 +9,8 @@ export interface Copy {
   readonly revision: bigint
   /** Whether the recorded history has the same content. */
   readonly isConfirmed: boolean
-  /** Whether some of its values could not be compared with the history. */
-  readonly isPartlyCompared: boolean
+  /** Set if the history could confirm only the values of these keys. */
+  readonly provenKeys: ReadonlySet<string> | undefined
   /** The revision and a digest of the value of each key. */
   readonly keys: ReadonlyMap<string, readonly [revision: bigint, digest: string]>
 }
@@ -38,6 +38,9 @@ export function differencesOf(copies: readonly Copy[]) {
   )
 }
 
+const isProvenAgainst = (copy: Copy, rival: Copy) =>
+  [...contradictions(copy, rival), ...contradictions(rival, copy)].every((key) => copy.provenKeys?.has(key) ?? true)
+
 export interface Choice {
   readonly best: Copy | null
   /** The copies that were outvoted. */
@@ -61,7 +64,7 @@ export function chooseCopy(copies: readonly Copy[], preferred?: string): Choice 
     return intact.filter((copy) => rivalsOf(copy).some((other) => supportOf(other) > supportOf(copy)))
   }
   // The copies can differ in a value that the history could not check. Such a history can prevent a choice, but not make one.
-  const byProof = outvoted(({ isConfirmed, isPartlyCompared }) => isConfirmed && !isPartlyCompared)
+  const byProof = outvoted((copy) => copy.isConfirmed && rivalsOf(copy).every((rival) => isProvenAgainst(copy, rival)))
   const diverged = outvoted(({ isConfirmed }) => isConfirmed).filter((copy) => byProof.includes(copy))
   const left = intact
     .filter((one) => !diverged.includes(one))

@@ -18,8 +18,8 @@ export interface History {
   readonly cluster: Cluster
   readonly fingerprintKey: Uint8Array | null
   readonly progress: (text: string) => void
-  /** Called after a comparison that could not check every value. */
-  readonly onLimited?: () => void
+  /** Called after a comparison that could not check every value, with the keys whose values were equal. */
+  readonly onLimited?: (provenKeys: ReadonlySet<string>) => void
 }
 
 const maxListed = 10
@@ -70,6 +70,7 @@ export async function compareWithHistory(snapshot: Snapshot, point: RestorePrevi
   }
 
   let isPruned = false
+  const provenKeys = new Set<string>()
   const query = { cluster: cluster.name, epoch: point.epoch, at: point.revision, digests: 'true' }
   const pages = allPages(async (page) => {
     history.progress(`Comparing keys: ${formatCount(found.equal)} of ${formatCount(snapshot.keyspace.size)}`)
@@ -92,6 +93,8 @@ export async function compareWithHistory(snapshot: Snapshot, point: RestorePrevi
         const how = position === undefined ? 'is missing from the backup' : differenceOf(snapshot.read(position), item)
         if (how === undefined) found.equal++
         else differs(key, how)
+        const hasDigest = !isApi && (item.sha256 || (fingerprintKey !== null && item.fingerprint))
+        if (how === undefined && hasDigest && history.onLimited) provenKeys.add(id)
       }
     }
   }
@@ -104,7 +107,7 @@ export async function compareWithHistory(snapshot: Snapshot, point: RestorePrevi
     else if (isPruned) limit('pruned')
     else differs(key, 'is in the backup, but did not exist at that revision')
   }
-  if (limited.size > 0) history.onLimited?.()
+  if (limited.size > 0) history.onLimited?.(provenKeys)
   const notes = [...limited].map(([reason, count]) => `${plural(count, 'key')} ${limits[reason]}.`)
   return { ...found, notes, point }
 }

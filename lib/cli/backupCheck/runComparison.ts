@@ -117,9 +117,9 @@ async function historyOf(flags: Flags, context: CommandContext): Promise<History
 async function readCopy(file: string, history: History | null, options: CheckOptions) {
   const keys = new Map<string, [bigint, string]>()
   let isTransferBroken = false
-  let isPartlyCompared = false
-  const onLimited = () => {
-    isPartlyCompared = true
+  let provenKeys: Copy['provenKeys']
+  const onLimited = (proven: ReadonlySet<string>) => {
+    provenKeys = proven
   }
   const result = await checkFile(file, history && { ...history, onLimited }, {
     ...options,
@@ -141,7 +141,7 @@ async function readCopy(file: string, history: History | null, options: CheckOpt
     state,
     revision: BigInt(result.revision ?? 0),
     isConfirmed,
-    isPartlyCompared,
+    provenKeys,
     keys,
     problems: result.problems,
   }
