@@ -152,12 +152,14 @@ export function keyFilesIn(dataDir: string): readonly string[] {
   return names.map((name) => join(dataDir, name))
 }
 
-/** Whether the folder has other saved clusters that no backup wrote. A backup would have put key files next to them. */
+/** Whether the folder has other saved clusters that no backup wrote. A backup leaves key files or a database next to them. */
 export function hasUnrelatedClusters(dataDir: string, folder: string): boolean {
   const own = savedClustersPath(dataDir)
   const other = savedClustersPath(folder)
   if (!existsSync(own) || !existsSync(other) || readFileSync(own).equals(readFileSync(other))) return false
-  return !keyFilesIn(dataDir).some((key) => existsSync(join(folder, basename(key))))
+  const keys = keyFilesIn(dataDir)
+  if (keys.length > 0) return !keys.some((key) => existsSync(join(folder, basename(key))))
+  return !readdirSync(folder).some((name) => /\.(db|sqlite3?)\b/.test(name))
 }
 
 /** Copies the clusters that `connect` saved, and replaces an earlier copy. Returns false if there is no such file. */

@@ -1,9 +1,10 @@
-import { randomUUID } from 'node:crypto'
-import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { crc32 } from 'node:zlib'
 import { displayDatabaseUrl, resolveDatabaseUrl } from '../config/server/databaseUrl'
 import { systemClock } from '../core/clock'
 import { AppError, badRequest, isTransient } from '../core/errors'
+import { prepareDataFolder } from '../runtime/dataFolder'
 import { hasSchema, openReader, type StoreReader, upgradeDatabase } from '../store'
 import { copyInChildProcess, keyFilesIn } from './backup'
 import type { Terminal } from './terminal/terminal'
@@ -37,12 +38,19 @@ export async function migrateDatabase(options: {
   if (from.databaseUrl === to.databaseUrl) {
     throw badRequest('to', `${displayDatabaseUrl(to.databaseUrl)} is both the source and the target database.`)
   }
-  const upgraded = join(to.dataDir, `upgraded-${randomUUID()}.part`)
+  // A retry gets the same name, so it removes what a killed attempt has left.
+  const upgraded = join(to.dataDir, `upgraded-${crc32(displayDatabaseUrl(to.databaseUrl))}.part`)
+  const removeUpgraded = () => {
+    for (const end of ['', '-journal', '-wal', '-shm']) if (existsSync(upgraded + end)) rmSync(upgraded + end)
+  }
+  // The installation's own database is upgraded in place, as by other commands. Its volume may have no room for a copy.
+  if (options.from === undefined) await upgradeDatabase({ databaseUrl: from.databaseUrl, clock: systemClock })
   const source = (await isOlderFile(from.databaseUrl)) ? `file:${upgraded}` : from.databaseUrl
   try {
     if (source !== from.databaseUrl) {
       // The source stays as it is, because it can be the backup that a downgrade needs.
-      mkdirSync(to.dataDir, { recursive: true, mode: 0o700 })
+      prepareDataFolder(to.dataDir)
+      removeUpgraded()
       writeFileSync(upgraded, '', { mode: 0o600 })
       await copyInChildProcess(from.databaseUrl, source, { terminal, signal })
       terminal.progress('Upgrading a temporary copy …')
@@ -56,7 +64,7 @@ export async function migrateDatabase(options: {
     return { ...compared, keys }
   } finally {
     terminal.progress(null)
-    for (const end of ['', '-journal', '-wal', '-shm']) if (existsSync(upgraded + end)) rmSync(upgraded + end)
+    removeUpgraded()
   }
 }
 

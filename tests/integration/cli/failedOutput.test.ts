@@ -85,21 +85,24 @@ it('does not back up an unfinished copy', async () => {
   expect(readFileSync(file).equals(intact)).toBe(true)
 })
 
-it('replaces the saved clusters next to a backup only if a backup wrote them', async () => {
-  const { env, path: source } = await backedUp()
-  const folder = temporaryFolder()
-  const other = path.join(folder, 'clusters.yaml')
-  writeFileSync(path.join(path.dirname(source), 'channels.key'), 'key')
-  writeFileSync(path.join(path.dirname(source), 'clusters.yaml'), 'clusters: []')
-  const contentAfter = async (name: string, ...flags: string[]) => {
-    writeFileSync(other, 'mine')
-    const { code } = await runCli(['backup', path.join(folder, name), '--with-keys', ...flags], { env })
-    return [code, readFileSync(other, 'utf8')]
-  }
-  expect(await contentAfter('monday.db')).toEqual([2, 'mine'])
-  expect(await contentAfter('monday.db', '--force')).toEqual([0, 'clusters: []'])
-  expect(await contentAfter('tuesday.db')).toEqual([0, 'clusters: []'])
-})
+it.each([true, false])(
+  'replaces only the saved clusters that a backup wrote. There are key files: %s',
+  async (hasKeys) => {
+    const { env, path: source } = await backedUp()
+    const folder = temporaryFolder()
+    const other = path.join(folder, 'clusters.yaml')
+    if (hasKeys) writeFileSync(path.join(path.dirname(source), 'channels.key'), 'key')
+    writeFileSync(path.join(path.dirname(source), 'clusters.yaml'), 'clusters: []')
+    const contentAfter = async (name: string, ...flags: string[]) => {
+      writeFileSync(other, 'mine')
+      const { code } = await runCli(['backup', path.join(folder, name), '--with-keys', ...flags], { env })
+      return [code, readFileSync(other, 'utf8')]
+    }
+    expect(await contentAfter('monday.db')).toEqual([2, 'mine'])
+    expect(await contentAfter('monday.db', '--force')).toEqual([0, 'clusters: []'])
+    expect(await contentAfter('tuesday.db')).toEqual([0, 'clusters: []'])
+  },
+)
 
 it("restores an older version's backup without changing it, but not an empty file", async () => {
   const older = gunzipSync(readFileSync(new URL('../../fixtures/store/pruned-by-1.4.db.gz', import.meta.url)))
