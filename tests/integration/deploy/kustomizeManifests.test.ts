@@ -19,6 +19,7 @@ import {
 } from '../../support/deploy/kubernetesManifests'
 import { readRecordedLists } from '../../support/history/recordedHistory'
 import { makeCertificates } from '../../support/network/certificates'
+import { until } from '../../support/until'
 
 /** Tests the manifests that `kubectl apply -k` renders from `deploy/kubernetes`. */
 
@@ -131,12 +132,14 @@ describe('the ClusterRole', () => {
     onTestFinished(() => recording.dispose())
     recording.start()
     await recording.recorded(server.model.head)
+    // This list follows the first read. It is the only request within a namespace.
+    await until('a read of one Pod', () => server.requests.some((request) => request.includes('/namespaces/shop/pods')))
     const requests = server.requests.map((request) => new URL(request, server.url))
     // Discovery and version requests are left out, because every account may make them.
     const resourceRequests = requests.filter(({ pathname }) => /^\/(api|apis\/[^/]+)\/[^/]+\/./.test(pathname))
     expect(resourceRequests.length).toBeGreaterThan(5)
     for (const { pathname, searchParams } of resourceRequests) {
-      const [, root, ...rest] = pathname.split('/')
+      const [, root, ...rest] = pathname.replace(/\/namespaces\/[^/]+(?=\/)/, '').split('/')
       const group = root === 'apis' ? (rest.shift() ?? '') : ''
       const [, resource = '', name] = rest
       const verb = name !== undefined ? 'get' : searchParams.get('watch') === 'true' ? 'watch' : 'list'
