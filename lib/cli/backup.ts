@@ -49,7 +49,7 @@ export async function backUp({ databaseUrl, to, terminal, signal }: BackupOption
     const checked = await checkCopy(partialPath, signal)
     const path = checked.broken.length > 0 && existsSync(to) ? `${to}.broken` : to
     renameSync(partialPath, path)
-    if (process.platform !== 'win32') await fsyncPath(dirname(to), 'r')
+    await fsyncFolder(dirname(to))
     return { path, bytes: statSync(path).size, ...checked }
   } finally {
     terminal.progress(null)
@@ -103,6 +103,11 @@ function sizeOf(databaseUrl: string): number | null {
   return databaseUrl.startsWith('file:')
     ? (statSync(databaseUrl.slice('file:'.length), { throwIfNoEntry: false })?.size ?? 0)
     : null
+}
+
+/** Makes a rename durable. */
+export async function fsyncFolder(path: string): Promise<void> {
+  if (process.platform !== 'win32') await fsyncPath(path, 'r')
 }
 
 /** Windows can flush only a file that is open for writing, and no directory. */

@@ -1,4 +1,4 @@
-import { existsSync, rmSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { displayDatabaseUrl, resolveDatabaseUrl } from '../config/server/databaseUrl'
@@ -7,6 +7,7 @@ import { AppError, badRequest, isTransient } from '../core/errors'
 import { prepareDataFolder } from '../runtime/dataFolder'
 import { hasSchema, openReader, type StoreReader, upgradeDatabase } from '../store'
 import { copyInChildProcess, keyFilesIn } from './backup'
+import { copyIntoPlace, removeDatabaseFile } from './copyIntoPlace'
 import type { Terminal } from './terminal/terminal'
 import { brokenOperatorLog, verifyCopy } from './verifyCopy'
 
@@ -40,9 +41,6 @@ export async function migrateDatabase(options: {
   }
   // A retry gets the same name, so it removes what a killed attempt has left.
   const upgraded = join(to.dataDir, `upgraded-${crc32(displayDatabaseUrl(to.databaseUrl))}.part`)
-  const removeUpgraded = () => {
-    for (const end of ['', '-journal', '-wal', '-shm']) if (existsSync(upgraded + end)) rmSync(upgraded + end)
-  }
   // The installation's own database is upgraded in place, as by other commands. Its volume may have no room for a copy.
   if (options.from === undefined) await upgradeDatabase({ databaseUrl: from.databaseUrl, clock: systemClock })
   const source = (await isOlderFile(from.databaseUrl)) ? `file:${upgraded}` : from.databaseUrl
@@ -50,21 +48,21 @@ export async function migrateDatabase(options: {
     if (source !== from.databaseUrl) {
       // The source stays as it is, because it can be the backup that a downgrade needs.
       prepareDataFolder(to.dataDir)
-      removeUpgraded()
+      removeDatabaseFile(upgraded)
       writeFileSync(upgraded, '', { mode: 0o600 })
       await copyInChildProcess(from.databaseUrl, source, { terminal, signal })
       terminal.progress('Upgrading a temporary copy …')
       await upgradeDatabase({ databaseUrl: source, clock: systemClock })
     }
     terminal.progress(`Copying to ${displayDatabaseUrl(to.databaseUrl)} …`)
-    await copyInChildProcess(source, to.databaseUrl, { terminal, signal })
+    await copyIntoPlace(source, to.databaseUrl, { terminal, signal })
     terminal.progress('Verifying both databases …')
     const compared = await compareDatabases(source, to.databaseUrl, signal)
     const keys = dirname(to.databaseUrl) === dirname(from.databaseUrl) ? [] : keyFilesIn(from.dataDir)
     return { ...compared, keys }
   } finally {
     terminal.progress(null)
-    removeUpgraded()
+    removeDatabaseFile(upgraded)
   }
 }
 

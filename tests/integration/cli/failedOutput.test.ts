@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, watch, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
@@ -74,6 +74,22 @@ it('keeps an earlier backup if the verification is interrupted', async () => {
   const terminal = { progress: (line: string | null) => line?.startsWith('Verifying') && abort.abort() }
   await expect(backUp({ databaseUrl, to: file, terminal, signal: abort.signal })).rejects.toThrow()
   expect(readFileSync(file).equals(intact)).toBe(true)
+})
+
+it('leaves no database if a restore is interrupted, so that it can be repeated', async () => {
+  const { file } = await backedUp()
+  const tables = openTables(file)
+  tables.run('CREATE TABLE padding AS SELECT zeroblob(100000000) AS bytes')
+  await tables.close()
+  const folder = temporaryFolder()
+  const env = { DATABASE_URL: `file:${path.join(folder, 'etcdscope.db')}` }
+  const abort = new AbortController()
+  const watcher = watch(folder, (_, name) => name?.endsWith('-journal') && abort.abort())
+  const { code } = await runCli(['restore', file], { env, abort }).finally(() => watcher.close())
+  expect([code, readdirSync(folder)]).toEqual([1, []])
+  expect(await runCli(['restore', file], { env })).toMatchObject({ code: 0, out: 'prod: 3 changes restored\n' })
+  expect((await runCli(['restore', file], { env })).err).toContain('already contains etcdscope data')
+  expect((await runCli(['get', '/app/key-3'], { env })).out).toContain('value 3')
 })
 
 it('does not back up an unfinished copy', async () => {

@@ -1,0 +1,38 @@
+import { existsSync, realpathSync, renameSync, rmSync, statSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { AppError } from '../core/errors'
+import { copyInChildProcess, fsyncFolder } from './backup'
+
+/** Removes an SQLite file together with its journals. */
+export function removeDatabaseFile(path: string): void {
+  for (const end of ['', '-journal', '-wal', '-shm']) if (existsSync(path + end)) rmSync(path + end)
+}
+
+const hasContent = (path: string) => (statSync(path, { throwIfNoEntry: false })?.size ?? 0) > 0
+
+/**
+ * Copies a database into an empty one. An interrupted copy between SQLite files would open as an empty history, so it gets
+ * its name only once it is complete. Other copies mark themselves as unfinished, and can be resumed.
+ */
+export const copyIntoPlace: typeof copyInChildProcess = async (from, to, options) => {
+  const given = to.slice('file:'.length)
+  // The child process rejects a target that has data.
+  if (!from.startsWith('file:') || !to.startsWith('file:') || hasContent(given))
+    return copyInChildProcess(from, to, options)
+  const path = existsSync(given) ? realpathSync(given) : given
+  const partialPath = `${path}.copy.part`
+  removeDatabaseFile(partialPath)
+  try {
+    await copyInChildProcess(from, `file:${partialPath}`, options)
+    options.signal.throwIfAborted()
+    if (hasContent(path))
+      throw new AppError(
+        'STORE_UNWRITABLE',
+        `${path} was created during the copy. Stop etcdscope, and specify an empty database.`,
+      )
+    renameSync(partialPath, path)
+    await fsyncFolder(dirname(path))
+  } finally {
+    removeDatabaseFile(partialPath)
+  }
+}
