@@ -34,6 +34,14 @@ const injections = {
     ],
     readable: ['agent', 'level', 'format'],
   },
+  // Istio adds an init container, and can move a proxy that the template has declared to the front.
+  moved: {
+    patch: [
+      { op: 'add', path: '/spec/initContainers', value: [sidecar] },
+      { op: 'move', from: '/spec/containers/1', path: '/spec/containers/0' },
+    ],
+    readable: ['proxy', 'mode', 'port', 'level'],
+  },
 }
 
 let plane: ControlPlane
@@ -72,7 +80,10 @@ afterAll(async () => {
   webhook?.close()
 })
 
-const paths = [{ resource: 'statefulsets', path: 'spec.template.spec.containers[0].env[1].value' }]
+const paths = ['containers[0].env[1].value', 'volumes[0].hostPath.path'].map((path) => ({
+  resource: 'statefulsets',
+  path: `spec.template.spec.${path}`,
+}))
 const redact = redactOf({ redact: { paths } }, String)
 const redactor = createRedactor({ prefixes: [], fingerprintKey: Buffer.alloc(32, 7), redact })
 
@@ -101,4 +112,22 @@ it.each(Object.entries(injections))('redacts the copies of a variable with %s in
     const inTemplate = await readableVariables(`/registry/${resource}/default/${name}`)
     expect(inTemplate).toEqual(new Set(injections.nothing.readable))
   }
+})
+
+it("redacts a volume that the StatefulSet's controller has shifted", async () => {
+  const labels = { run: 'nothing', app: 'claims' }
+  const podSpec = {
+    automountServiceAccountToken: false,
+    containers: [{ name: 'web', image: 'web', env: [variable('mode')] }],
+    volumes: [{ name: 'host', hostPath: { path: '/value-of-path' } }],
+  }
+  const claimSpec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
+  const spec = {
+    selector: { matchLabels: labels },
+    template: { metadata: { labels }, spec: podSpec },
+    volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claimSpec }],
+  }
+  const statefulSet = { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'claims' }, spec }
+  await plane.kubectl(['apply', '-f', '-'], JSON.stringify(statefulSet))
+  expect(await readableVariables('/registry/pods/default/claims-0')).toEqual(new Set(['mode']))
 })

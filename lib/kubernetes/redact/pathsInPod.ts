@@ -33,18 +33,33 @@ function pathsInObject(path: PathSegments, object: JsonObject, fieldSets: JsonOb
   const part = object[name]
   const inner = below(fieldSets, `f:${name}`)
   const withSegment = (tail: PathSegments) => [segment, ...tail]
-  if (Array.isArray(part) && injectedLists.has(segment)) return pathsInList(rest, part, inner).map(withSegment)
+  if (Array.isArray(part) && injectedLists.has(segment))
+    return pathsInList(rest, part, inner, keepsOrder(object, name, fieldSets)).map(withSegment)
   return isJsonObject(part) ? pathsInObject(rest, part, inner).map(withSegment) : [withAnyIndex(path)]
 }
 
-function pathsInList(path: PathSegments, list: unknown[], fieldSets: JsonObject[]): PathSegments[] {
+/** Whether nothing suggests that the elements of this list have other positions than in the template. */
+function keepsOrder(object: JsonObject, name: string, fieldSets: JsonObject[]): boolean {
+  // The controller of a StatefulSet puts the volumes of its claims first, before it submits the Pod.
+  if (name === 'volumes') return false
+  // A mesh that adds an init container can also move a proxy that the template has declared.
+  return (name === 'containers' ? [name, 'initContainers'] : [name]).every((listName) => {
+    const list = object[listName]
+    const submitted = submittedKeys(below(fieldSets, `f:${listName}`))
+    return (
+      !Array.isArray(list) || (list.length === submitted.size && list.every((item) => isSubmitted(item, submitted)))
+    )
+  })
+}
+
+const isSubmitted = (element: unknown, submitted: ReadonlySet<string>) =>
+  !isJsonObject(element) || isPlaceholder(element.name) || submitted.has(keyOf(element))
+
+function pathsInList(path: PathSegments, list: unknown[], fieldSets: JsonObject[], isExact: boolean): PathSegments[] {
   const [selector = '', ...rest] = isSelector(path[0] ?? '') ? path : ['*', ...path]
   const submitted = submittedKeys(fieldSets)
-  const isSubmitted = (element: unknown) =>
-    !isJsonObject(element) || isPlaceholder(element.name) || submitted.has(keyOf(element))
-  const isUnchanged = list.length === submitted.size && list.every(isSubmitted)
   function isSelected(element: JsonObject, index: number): boolean {
-    if (isIndex(selector)) return isUnchanged ? index === Number(selector) : isSubmitted(element)
+    if (isIndex(selector)) return isExact ? index === Number(selector) : isSubmitted(element, submitted)
     return selector === '*' || selector === `=${String(element.name).toLowerCase()}`
   }
   return list.flatMap((element, index) =>
