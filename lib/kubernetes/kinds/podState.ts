@@ -58,10 +58,11 @@ const startupReasons = new Set(['', 'ContainerCreating', 'PodInitializing'])
 const unreadyReasons = new Set(['Pending', 'NotReady', 'ContainersNotReady', 'ReadinessGatesNotReady', 'NodeNotReady'])
 const exitReasons = new Set(['Error', 'OOMKilled', 'ContainerCannotRun', 'ContainerStatusUnknown'])
 
-/** What the detail of a problem with this reason can quote. */
-export function quotedByPod(reason: string): 'image' | 'names' | 'message' {
+/** What the detail of a problem with this reason can quote. `exit` is an exit code, unless the Pod has a message. */
+export function quotedByPod(reason: string): 'image' | 'names' | 'exit' | 'message' {
   if (imageReasons.has(reason)) return 'image'
-  const withoutMessage = [crashReasons, startupReasons, unreadyReasons, exitReasons]
+  if (exitReasons.has(reason)) return 'exit'
+  const withoutMessage = [crashReasons, startupReasons, unreadyReasons]
   return withoutMessage.some((reasons) => reasons.has(reason)) ? 'names' : 'message'
 }
 

@@ -8,6 +8,7 @@ const ofContainers = (field: string) =>
 export const anyField = [['**']]
 export const grantFields = ['subjects.**', 'rules.**', 'roleRef.**'].map(segmentsOfName)
 export const imageFields = ofContainers('image')
+export const exitFields = [segmentsOfName('status.message')]
 const messageFields = ['status.message', 'status.conditions.message'].map(segmentsOfName)
 export const podMessageFields = [...messageFields, ...ofContainers('state.waiting.message')]
 const errorFields = ['error', 'errors', 'errorMessage', 'failureMessage', 'health.message', 'reason']

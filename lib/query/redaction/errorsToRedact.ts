@@ -1,6 +1,7 @@
 import type { AcknowledgeableAlert } from '../../store'
 import type { QuotedError } from '../../store/interfaces/alerts'
 import type { Masker } from './masker'
+import { redactedMessage } from './messageMasker'
 import type { Quote } from './summariesToRedact'
 
 /** The summaries of an alert's transitions and the errors in its notifications. The alert has only its last error. */
@@ -20,10 +21,12 @@ export async function errorsToRedact(
   const quotes = new Map<string, string>()
   for (const error of [...errors, quotedError]) quotes.set(error.message, await masker.maskError(alert, error))
   if (summary.includes(quotedError.message)) {
-    // It is unknown which part of an earlier summary is the error, so the last summary takes its place.
-    const safeMessage = summary.split(quotedError.message).join(quotes.get(quotedError.message))
-    const others = summaries.filter((text) => !summary.includes(text))
-    for (const message of others) quotes.set(message, await masker.maskError(alert, { message, safeMessage }))
+    // It is unknown which part of an earlier summary is the error. Only the words that precede the last one are kept.
+    const lead = summary.slice(0, summary.indexOf(quotedError.message))
+    for (const message of summaries.filter((text) => !summary.includes(text))) {
+      const safeMessage = `${message.startsWith(lead) ? lead : ''}${redactedMessage}`
+      quotes.set(message, await masker.maskError(alert, { message, safeMessage }))
+    }
   }
   return [...quotes]
     .flatMap(([before, after]) => (before === after ? [] : [{ before, after }]))

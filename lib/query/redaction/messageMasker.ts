@@ -5,7 +5,13 @@ import { AppError } from '../../core/errors'
 import { redactShortened } from '../../core/text/shortenError'
 import { quotedByPod } from '../../kubernetes/kinds/podState'
 import { isPlaceholder } from '../../kubernetes/redact/placeholder'
-import { anyField, imageFields, ownMessageFields, podMessageFields } from '../../kubernetes/redact/quotedFields'
+import {
+  anyField,
+  exitFields,
+  imageFields,
+  ownMessageFields,
+  podMessageFields,
+} from '../../kubernetes/redact/quotedFields'
 import type { Redactor } from '../../kubernetes/redact/redactor'
 import type { PathSegments } from '../../kubernetes/redact/redactPaths'
 import type { ClusterRef, StoreReader } from '../../store'
@@ -22,9 +28,11 @@ interface QuotedMessage {
   readonly from?: { readonly keyId: number | undefined; readonly resource: string }
   readonly text: string
   readonly reason: string
+  /** A rollout's own failure has etcdscope's reason even if its message is from a health script. */
+  readonly isOwnFailure?: boolean
 }
 
-const redactedMessage = '(message redacted)'
+export const redactedMessage = '(message redacted)'
 const harmlessBytes = 1024 * 1024
 
 /** Their detail has the form `REASON, MESSAGE`. */
@@ -38,7 +46,7 @@ const podInsights: readonly InsightKind[] = [
 
 /** `reader` must return the values as stored. */
 export function createMessageMasker(
-  reader: Pick<StoreReader, 'valueAt' | 'keyNames' | 'findTracked'>,
+  reader: Pick<StoreReader, 'valueAt' | 'keyNames' | 'findTracked' | 'trackedStep'>,
   cluster: ClusterRef,
   redaction: ClusterRedaction,
   redactor: Redactor,
@@ -56,7 +64,13 @@ export function createMessageMasker(
     }
   }
 
-  async function isRedacted({ workload, from, reason, text }: QuotedMessage): Promise<boolean> {
+  /** A rollout can outlive the insights that show this. */
+  async function mayHaveScriptMessage({ epoch, keyId, revision }: WorkloadVersion): Promise<boolean> {
+    const step = await reader.trackedStep(cluster, epoch, keyId, revision)
+    return step === null || step.insights.some(({ kind }) => isFromScript(kind))
+  }
+
+  async function isRedacted({ workload, from, reason, text, isOwnFailure }: QuotedMessage): Promise<boolean> {
     const keyId = from?.keyId ?? workload.keyId
     const names = await reader.keyNames(cluster, [keyId, workload.keyId])
     // Retention removes the key of an expired Pod, which was in the namespace of its workload.
@@ -75,15 +89,19 @@ export function createMessageMasker(
     // An operator or a health script can take the message of a custom resource from any field.
     if (!isFieldCovered && !(isCovered && (resource.includes('.') || isFromScript(reason)))) return false
     const stored = await storedValue(key, workload)
-    if (stored === null) return isFieldCovered || isFromScript(reason)
+    const isScripted =
+      isFromScript(reason) ||
+      (isOwnFailure === true && resource.includes('.') && (await mayHaveScriptMessage(workload)))
+    if (stored === null) return isFieldCovered || isScripted
     const { isExposed, isReadable, isRemoved } = traceText(redactor, key, stored, text)
-    return isRemoved || (!isReadable && (isFieldCovered || (isExposed && isFromScript(reason))))
+    if (resource === 'pods' && quotedByPod(reason) === 'exit') return isRemoved
+    return isRemoved || (!isReadable && (isFieldCovered || (isExposed && isScripted)))
   }
 
   async function mask(message: QuotedMessage): Promise<string> {
-    const { workload, from, reason } = message
+    const { workload, from, reason, isOwnFailure } = message
     const text = withPatterns(message.text)
-    if (!redaction.redact?.rules.length && !isFromScript(reason)) return text
+    if (!redaction.redact?.rules.length && !isFromScript(reason) && !isOwnFailure) return text
     if (from !== undefined && !canRedact(redaction, from, fieldsOf(from.resource, reason))) return text
     if (['', redactedMessage, purgedMessage].includes(text) || isPlaceholder(text)) return text
     const id = `${from?.keyId ?? workload.keyId} ${reason} ${text}`
@@ -104,14 +122,15 @@ export function createMessageMasker(
       return `${reason}, ${await mask({ workload, reason, text, from: { keyId, resource: 'pods' } })}`
     },
     async maskFailure(workload, { keyId, revision, reason, message }) {
-      const source = keyId === workload.keyId ? {} : { from: { keyId, resource: 'pods' } }
+      const source = keyId === workload.keyId ? { isOwnFailure: true } : { from: { keyId, resource: 'pods' } }
       return message && mask({ workload: { ...workload, revision }, reason, text: message, ...source })
     },
   }
 }
 
 function fieldsOf(resource: string, reason: string): PathSegments[] {
-  if (resource === 'pods') return { image: imageFields, message: podMessageFields, names: [] }[quotedByPod(reason)]
+  const podFields = { image: imageFields, message: podMessageFields, exit: exitFields, names: [] }
+  if (resource === 'pods') return podFields[quotedByPod(reason)]
   // This failure has a fixed text.
   return resource === 'deployments' && reason === 'ProgressDeadlineExceeded' ? [] : ownMessageFields(resource)
 }

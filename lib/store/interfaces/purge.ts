@@ -54,7 +54,7 @@ export interface Purger {
   notifiedErrors(alertId: string): Promise<QuotedError[]>
   /** Rewrites changes in short transactions, so a collector can keep writing. Rejects if verification fails. */
   purge(cluster: ClusterRef, options: PurgeOptions): Promise<void>
-  /** Replaces the text `before` with `after` in an alert, its transitions and its notifications. */
+  /** Replaces the text `before` with `after` in an alert, its transitions and its notifications, which also lose their explanation. */
   replaceInAlert(alertId: string, before: string, after: string): Promise<void>
   /** Whether retention has removed changes whose values are still stored. */
   hasUnsweptValues(cluster: ClusterRef): Promise<boolean>

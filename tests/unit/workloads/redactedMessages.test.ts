@@ -6,6 +6,7 @@ import { systemClock } from '@/lib/core/clock'
 import { maskedReader } from '@/lib/query/redaction/maskedReader'
 import { createMasker } from '@/lib/query/redaction/masker'
 import { purgeHistory } from '@/lib/runtime/purgeHistory'
+import { openPurger } from '@/lib/store'
 import { databasePath, openForWriting } from '@/lib/store/sql/engine/openDatabase'
 import { createDeriver } from '@/lib/workloads/deriver'
 import { scopedToCluster } from '../../support/history/databaseTables'
@@ -77,6 +78,12 @@ async function unredactedCluster(redact: object, healthScripts = []) {
       const query = { text, atMs: Date.now(), offset: 0, limit: 9 }
       const masked = maskedReader(reader, clusters, fingerprintKey)
       return (await masked.trackedPage(cluster, 1, revision, 'workload', query)).rows.length
+    },
+    async purgeValues() {
+      const purger = await openPurger({ databaseUrl, clock: systemClock })
+      const { mask } = createMasker(reader, cluster, clusters[0], fingerprintKey)
+      await purger.purge(cluster, { replace: mask, apply: true, by: 'test', signal })
+      await purger.close()
     },
     stored: () => textsOf(reader),
     shown: () => textsOf(maskedReader(reader, clusters, fingerprintKey)),
@@ -207,6 +214,17 @@ it('keeps an exit code, which is no message', async () => {
   await expectKept(await failingRollout('', { podStatus, redact: rule('pods', 'status.message') }), 'exit code 137')
 })
 
+it.each([false, true])(
+  "redacts a Pod's message under its container's reason. It has expired: %s",
+  async (isExpired) => {
+    const containerStatuses = [{ name: 'web', state: { terminated: { reason: 'OOMKilled', exitCode: 137 } } }]
+    const podStatus = { phase: 'Failed', message: `bad PIN ${secret}`, containerStatuses }
+    const recorded = await failingRollout('', { podStatus, redact: rule('pods', 'status.message') })
+    if (isExpired) recorded.expirePods()
+    await expectHiddenAndPurged(recorded, 'OOMKilled')
+  },
+)
+
 it("quotes and redacts a Pod's error if an older Pod is only pending", async () => {
   const recorded = await unredactedCluster({ keyPrefixes: ['pods/shop/web-2'] })
   const ownerReferences = [
@@ -250,10 +268,35 @@ describe('the failure of a custom resource', () => {
     await expectHiddenAndPurged(await failedMouse('status.syncStatus', { syncStatus }), 'Failed')
   })
 
+  const quoting = (expression: string) => [
+    { pattern: 'example.com/Mouse', source: `return { status = "Degraded", message = "bad PIN " .. ${expression} }` },
+  ]
+
   it('is redacted if a health script has quoted a redacted field', async () => {
-    const source = 'return { status = "Degraded", message = "bad PIN " .. obj.spec.pin }'
-    const scripts = [{ pattern: 'example.com/Mouse', source }]
-    await expectHiddenAndPurged(await failedMouse('spec.pin', { phase: 'Failed' }, scripts), 'Failed')
+    await expectHiddenAndPurged(await failedMouse('spec.pin', { phase: 'Failed' }, quoting('obj.spec.pin')), 'Failed')
+  })
+
+  describe('whose script has encoded a field, and agrees that it has failed,', () => {
+    const scriptedMouse = (path: string) =>
+      failedMouse(path, { phase: 'Failed' }, quoting('string.upper(obj.spec.pin)'))
+
+    it('is hidden and purged', async () => {
+      const { stored, shown, purge } = await scriptedMouse('spec.pin')
+      expect((await stored()).at(-1)).toContain('PEAR12345')
+      expect((await shown()).join()).not.toContain('PEAR12345')
+      await purge(true)
+      expect((await stored()).join()).not.toContain('PEAR12345')
+    })
+
+    it('is purged with its value, if it was derived during the purge', async () => {
+      const { stored, purgeValues } = await scriptedMouse('spec.pin')
+      await purgeValues()
+      expect((await stored()).join()).not.toContain('PEAR12345')
+    })
+
+    it('is kept with a rule for a field that it does not have', async () => {
+      await expectKept(await scriptedMouse('spec.other'), 'PEAR12345')
+    })
   })
 
   it.each([

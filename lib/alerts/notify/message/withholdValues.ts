@@ -1,3 +1,4 @@
+import { isAboutObject } from '../../../contract'
 import { forMessage } from '../../../kubernetes/redact/forMessage'
 import { changeWithId } from '../../../query/changes/changeWithId'
 import { messageSummaryOf } from '../../../query/changes/messageSummaryOf'
@@ -64,9 +65,6 @@ export async function withholdQueuedValues(reader: StoreReader, queued: Notifica
   })
   return { ...queued, alerts }
 }
-
-const isAboutObject = ({ labels, annotations }: NotifiedAlert) =>
-  (labels.kind ?? labels.object_kind ?? annotations.problem) !== undefined
 
 /** The engine adds these annotations itself. All others come from templates. */
 const ownAnnotations = ['problem', 'change_id', 'change_at', 'change_at_source', 'change_author']

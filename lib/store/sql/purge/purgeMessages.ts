@@ -1,9 +1,15 @@
 import { type MessageMasker, type MessagePurge, purgedMessage, type WorkloadVersion } from '../../interfaces/purge'
-import { isFromScript } from '../../interfaces/workloads'
+import { isFromScript, type RolloutFailure } from '../../interfaces/workloads'
 import { int, int64, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { countPurge } from '../retention/sweepLease'
-import { failuresOfText, insightsOfText, textOfFailures, textOfInsights } from '../workloads/workloadColumns'
+import {
+  failuresOfText,
+  insightsAt,
+  insightsOfText,
+  textOfFailures,
+  textOfInsights,
+} from '../workloads/workloadColumns'
 
 /** Purges the status messages that insights and rollouts quote. */
 
@@ -30,10 +36,10 @@ const places = [
     table: 'rollout',
     column: 'failures',
     position: 'from_revision',
-    withoutScripts: (stored: string) =>
+    withoutScripts: (stored: string, isScripted: (failure: RolloutFailure) => boolean) =>
       textOfFailures(
         failuresOfText(stored).map((failure) =>
-          isFromScript(failure.reason) ? { ...failure, message: failure.message && purgedMessage } : failure,
+          isScripted(failure) ? { ...failure, message: failure.message && purgedMessage } : failure,
         ),
       ),
     async masked(stored: string, workload: WorkloadVersion, { maskFailure }: MessageMasker) {
@@ -68,8 +74,14 @@ function rowsOf(statements: Statements, epochId: number, firstId: number, lastId
 
 /** A health script can quote any part of its object in any form, so its messages are removed with the purged value. */
 export function purgeScriptMessages(statements: Statements, epochId: number, keyId: number): void {
+  function isScripted({ keyId: sourceId, revision, reason }: RolloutFailure): boolean {
+    if (sourceId !== keyId) return false
+    // A failure has etcdscope's own reason if the script agrees on the health.
+    const step = statements.selectExpressions({ insights: insightsAt('?', '?', '?') }).get(keyId, epochId, revision)
+    return isFromScript(reason) || (step?.insights ?? []).some(({ kind }) => isFromScript(kind))
+  }
   for (const { place, before, update } of rowsOf(statements, epochId, keyId, keyId)) {
-    const after = place.withoutScripts(before)
+    const after = place.withoutScripts(before, isScripted)
     if (after !== before) update(after)
   }
 }

@@ -17,6 +17,7 @@ import { sweepValues } from '../retention/sweepValues'
 import { createValueWriter } from '../values/valueWriter'
 import { LinkMismatch, type LinkPlan, planPurge } from './planPurge'
 import type { PurgeEntry } from './purgeEntry'
+import { purgeExplanations } from './purgeExplanations'
 import { purgeScriptMessages, scrubMessages } from './purgeMessages'
 import { purgeLogTexts } from './purgeTexts'
 import { replaceSummaries } from './replaceSummaries'
@@ -146,7 +147,10 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
         for await (const plans of batchesOf(planPurge(statements, cluster.id, options))) {
           if (!options.apply) continue
           write(() => {
-            if (total === 0) log(cluster, options.by, 'The purge started.')
+            if (total === 0) {
+              log(cluster, options.by, 'The purge started.')
+              purgeExplanations(statements, 'cluster', cluster.name)
+            }
             writeBatch(cluster, plans)
           })
           total += changesIn(plans)
@@ -170,7 +174,13 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
       return count
     },
     async purgeMessages(cluster, options) {
-      const count = await scrubMessages(statements, write, cluster.id, options)
+      let writes = 0
+      const writeMessages = (work: () => void) =>
+        write(() => {
+          if (writes++ === 0) purgeExplanations(statements, 'cluster', cluster.name)
+          work()
+        })
+      const count = await scrubMessages(statements, writeMessages, cluster.id, options)
       if (options.apply && count > 0) announce(cluster, options.by, `Status messages purged: ${count}.`)
       return count
     },
@@ -194,6 +204,7 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
         replace('alert_transition', 'note', inJson, `AND alert_id = ? AND kind = 'changes'`, alertId)
         for (const table of ['notification', 'notify_group'])
           replace(table, 'document', inJson, 'AND instr(document, ?) > 0', alertId)
+        purgeExplanations(statements, 'id', alertId)
       })
       await clock.sleep(pauseMs)
     },

@@ -1,5 +1,6 @@
 import { onTestFinished } from 'vitest'
 import type { DecryptedChannel, Delivery } from '@/lib/alerts/notify/channels/decryptedChannel'
+import type { Context } from '@/lib/alerts/notify/notification'
 import { notSent, type SendOutcome, sent } from '@/lib/alerts/notify/sendOutcome'
 import { type Notifier, type NotifierOptions, startNotifier } from '@/lib/alerts/notify/startNotifier'
 import { channelInput } from '@/lib/contract'
@@ -35,7 +36,7 @@ export interface NotifyFixture {
   setChannels(channels: readonly DecryptedChannel[]): Promise<void>
   silence(overrides: { id?: string; forMs: number; label?: readonly [string, string] }): Promise<void>
   /** `replace` can replace methods of the notifier's writer. */
-  start(replace?: (writer: NotifyWriter) => Partial<NotifyWriter>): Notifier
+  start(replace?: (writer: NotifyWriter) => Partial<NotifyWriter>, context?: Context): Notifier
   /** Formats the received messages: minutes since the start, channel, reason, firing IDs and resolved IDs. */
   summaries(): string[]
 }
@@ -156,7 +157,7 @@ export async function notifyFixture(
       // The first read of a silence loads a module in real time, which the fake clock does not wait for.
       await record.reader.silences(0)
     },
-    start(replace) {
+    start(replace, context) {
       const writing = openNotifyStore({ databaseUrl, clock })
       const started = writing.then((writer) =>
         startNotifier({
@@ -166,7 +167,7 @@ export async function notifyFixture(
           deliver,
           readIncidents,
           // Reading the context takes real time, which the fake clock does not wait for. See context.test.ts.
-          contextAt: () => async (alert) => alert,
+          contextAt: () => async (alert) => ({ ...alert, ...context }),
           ownership: () => owned,
           externalUrl: 'http://etcdscope.test',
           clock,

@@ -1,6 +1,6 @@
 // @module-tag slow
 
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { redactOf } from '@/lib/config/clusters/redactSettings'
 import { maskedReader } from '@/lib/query/redaction/maskedReader'
 import { purgeHistory } from '@/lib/runtime/purgeHistory'
@@ -23,8 +23,8 @@ const quoting = (message: string) => ({
 })
 
 /** An alert about a custom resource, which was sent with its error before there was a rule. */
-async function notifiedAlert(message: string, redact: object) {
-  const fixture = await notifyFixture([fakeChannel('hook', { quoteValues: true })])
+async function notifiedAlert(message: string, redact: object, { explanation = '', quoteValues = true } = {}) {
+  const fixture = await notifyFixture([fakeChannel('hook', { quoteValues })])
   const { reader, databaseUrl, clock } = fixture
   const metadata = { namespace: 'shop', name: 'web' }
   const widget = {
@@ -39,13 +39,16 @@ async function notifiedAlert(message: string, redact: object) {
   const atMs = clock.nowMs() - 1_000
   await fixture.append([change({ revision: 2n, key, value, atMs, resource: 'widgets.example.com', ...metadata })])
   await fixture.alert('a1', 'firing', quoting(message))
-  const notifier = fixture.start()
+  const notifier = fixture.start(
+    undefined,
+    explanation ? { surroundings: explanation, brief: { cause: explanation } } : {},
+  )
   await until('the notification', async () => {
     await clock.advance(30_000)
     return fixture.received.length > 0
   })
   await notifier.stop()
-  expect(textOf(fixture.received)).toContain(message)
+  expect(textOf(fixture.received)).toContain(explanation || message)
 
   const clusters = [{ name: 'prod', kubernetesPrefixes: [], redact: redactOf({ redact }, String) }]
   const { signal } = new AbortController()
@@ -95,4 +98,41 @@ it.each([
   expect(await shown()).toContain(`web is failing. ${message}`)
   await purge(true)
   expect(stored()).toBe(before)
+})
+
+describe('the explanation in a stored notification', () => {
+  it.each([
+    ['error', `Failed: bad PIN ${secret}`, rule('pods', 'status.message')],
+    ['change', `Failed: ${ownError}`, rule('widgets', 'spec.pin')],
+  ])('is purged if it can quote a purged %s', async (_, message, redact) => {
+    const { stored, purge } = await notifiedAlert(message, redact, { explanation: `The PIN is ${secret}.` })
+    await purge(false)
+    expect(stored()).toContain('The PIN is')
+    await purge(true)
+    expect(stored()).not.toContain(secret)
+  })
+
+  it.each([
+    ['nothing is purged', 'spec.other', true],
+    ['its channel gets no values', 'spec.pin', false],
+  ])('is kept if %s', async (_, path, quoteValues) => {
+    const options = { explanation: 'The PIN has changed.', quoteValues }
+    const { stored, purge } = await notifiedAlert(`Failed: ${ownError}`, rule('widgets', path), options)
+    await purge(true)
+    expect(stored()).toContain(options.explanation)
+  })
+})
+
+it('does not give an earlier transition the last error', async () => {
+  const { alert, reader, shown, purge } = await notifiedAlert(
+    `Failed: bad PIN ${secret}`,
+    rule('pods', 'status.message'),
+  )
+  await alert('a1', 'resolved', quoting('Failed: the disk is full'))
+  const expected = ['web is failing. Failed: …', 'web is failing. (message redacted)']
+  const summariesOf = (transitions) => transitions.map(({ summary }) => summary)
+  expect(summariesOf(JSON.parse(await shown()))).toEqual(expected)
+  await purge(true)
+  expect(summariesOf(await reader.alertHistory({}, { limit: 9, beforeSeq: null }))).toEqual(expected)
+  expect((await purge(false)).logTexts).toBe(0)
 })
