@@ -56,6 +56,9 @@ export async function limitationsOf(scope: Scope, cluster: ClusterRow, filter: C
     ...(await prunedSince(scope, cluster, filter)).map(
       ({ class: name, at }) => `Retention removed ${name} changes up to ${at}.`,
     ),
+    filter.significances?.includes('status') === false && filter.routine !== 'all'
+      ? "The filter leaves out status updates and routine work. On Kubernetes, that can include a person's deletion of a Pod."
+      : null,
     hasAudit ? null : 'No audit events are stored, so no change has an author.',
     filter.by === undefined || filter.by.audited.some(coversExport)
       ? null

@@ -94,6 +94,15 @@ it.each([
   expect(warnings.join().includes('The period has not ended')).toBe(isOpen)
 })
 
+it.each([
+  [{ significance: 'spec,metadata' }, true],
+  [{ significance: 'spec,metadata,status' }, false],
+  [{}, false],
+])("warns that %j can leave out a person's deletion of a Pod: %s", async (query, isLeftOut) => {
+  const [{ warnings }] = await lines({ ...query, toRevision: '16' })
+  expect(warnings.join().includes('deletion of a Pod')).toBe(isLeftOut)
+})
+
 it.each(['csv', 'ndjson'])('has no Secret value as %s, even if one was stored', async (format) => {
   const text = await download({ format, toRevision: '16' })
   expect(text).toContain('/other/secret')
