@@ -50,7 +50,12 @@ export function CompareScreen({ cluster }: { cluster: string }) {
   return (
     <div className="stack history">
       {clusterQuery.data?.unreadable !== undefined && <RecordingNotes cluster={clusterQuery.data} />}
-      <CompareHeadline cluster={cluster} other={other} comparison={comparison} />
+      <CompareHeadline
+        cluster={cluster}
+        other={other}
+        comparison={comparison}
+        isEstimated={from.isEstimated || to.isEstimated}
+      />
       {!hasFrom ? (
         <LoadingState />
       ) : (

@@ -11,6 +11,7 @@ import { LinkButton } from '@/app/_ui/Button'
 import { Revision, Time } from '@/app/_ui/Figures'
 import { Headline } from '@/app/_ui/Headline'
 import { compareHref } from '@/lib/contract/plain'
+import { estimatedPointNote } from '@/lib/format/estimatedTime'
 import { keysHeadlineText } from './keysHeadlineText'
 import type { Level } from './keysQueries'
 import { PointInTimeControl } from './PointInTimeControl'
@@ -43,6 +44,7 @@ export function KeysHeadline({ cluster, shown, root, prefix }: KeysHeadlineProps
       reasons={
         <>
           <AsOf cluster={cluster} shown={shown} />
+          {shown.isEstimated && !uncovered && ` ${estimatedPointNote}`}
           {gap !== null && ` ${gapNote(gap)}`}
         </>
       }

@@ -27,6 +27,11 @@ export interface PointOptions {
   readonly of?: 'workloads'
 }
 
+const isRevision = (at: string) => /^\d{1,19}$/.test(at)
+
+/** Whether `at` is resolved by the times of changes. */
+export const isTime = (at: string): boolean => at !== 'now' && !isRevision(at)
+
 /** A time up to this far in the future counts as now, because a browser's clock can be ahead. */
 const clockSlackMs = 5_000
 
@@ -51,7 +56,7 @@ async function locate(scope: Scope, cluster: ClusterRow, at: string, options: Po
   const parameter = options.parameter ?? 'at'
   const row = options.range === undefined ? cluster : withGapsOf(cluster, options.range)
   const epoch = epochOf(row, options.epoch)
-  if (/^\d{1,19}$/.test(at)) {
+  if (isRevision(at)) {
     const revision = BigInt(at)
     return pointAtRevision(
       scope,

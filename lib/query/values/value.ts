@@ -2,6 +2,7 @@ import type { InputOf, ResponseOf } from '../../contract'
 import { AppError } from '../../core/errors'
 import { keyFieldsOf, keyOf, keyRange } from '../../core/text/keyBytes'
 import { timeOf } from '../../core/time/instant'
+import { estimatedPointNote, mayBeLater } from '../../format/estimatedTime'
 import { approximateValueNote } from '../../format/pruned'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
@@ -9,7 +10,7 @@ import { alwaysReady } from '../../kubernetes/kinds/objectStatus'
 import { statusOf } from '../../kubernetes/kinds/statusOf'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
 import type { ClusterRow, ValueRow } from '../../store/store'
-import { resolvePoint } from '../common/resolvePoint'
+import { isTime, resolvePoint } from '../common/resolvePoint'
 import { clusterOf, type Scope } from '../common/scope'
 
 /** Values are truncated at this size, because larger ones are unreadable and slow down the browser. */
@@ -19,12 +20,20 @@ export const maxDisplayBytes = 2 * 1024 * 1024
 export async function value(scope: Scope, input: InputOf<'value'>): Promise<ResponseOf<'value'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const key = keyOf(input)
-  const { row, revision } = await versionAt(scope, cluster, key, input.at, { epoch: input.epoch })
+  const { row, revision, epoch } = await versionAt(scope, cluster, key, input.at, { epoch: input.epoch })
   if (!row) throw new AppError('NOT_FOUND', `The key does not exist at revision ${revision}.`, { subject: 'key' })
+  // Only a later change that was observed proves that this one had happened.
+  const [last] =
+    isTime(input.at) && mayBeLater(row)
+      ? await scope.reader.changes(cluster, { epoch, toRevision: revision }, { order: 'desc', limit: 1, after: null })
+      : []
+  const doubt = mayBeLater(last) ? estimatedPointNote : null
   if (row.op === 'delete') {
-    throw new AppError('NOT_FOUND', `The key was deleted at revision ${row.revision}.`, { subject: 'key' })
+    const message = `The key was deleted at revision ${row.revision}. ${doubt ?? ''}`.trim()
+    throw new AppError('NOT_FOUND', message, { subject: 'key' })
   }
   const content = contentOf(row, input.raw === 'true')
+  const notes = [doubt, row.isApproximate && approximateValueNote, content.note]
   return {
     ...keyFieldsOf(row.key),
     modRevision: String(row.revision),
@@ -34,11 +43,8 @@ export async function value(scope: Scope, input: InputOf<'value'>): Promise<Resp
     at: timeOf(row.atMs),
     valueBytes: row.valueBytes,
     ...content,
-    ...(row.isApproximate && {
-      approximate: true,
-      status: null,
-      note: `${approximateValueNote} ${content.note ?? ''}`.trim(),
-    }),
+    note: notes.filter(Boolean).join(' ') || null,
+    ...(row.isApproximate && { approximate: true, status: null }),
   }
 }
 
