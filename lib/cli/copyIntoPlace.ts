@@ -1,11 +1,21 @@
-import { existsSync, realpathSync, renameSync, rmSync, statSync } from 'node:fs'
+import { chmodSync, chownSync, existsSync, realpathSync, renameSync, rmSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { AppError } from '../core/errors'
 import { copyInChildProcess, fsyncFolder } from './backup'
 
+const journalEnds = ['-journal', '-wal', '-shm']
+
 /** Removes an SQLite file together with its journals. */
 export function removeDatabaseFile(path: string): void {
-  for (const end of ['', '-journal', '-wal', '-shm']) if (existsSync(path + end)) rmSync(path + end)
+  for (const end of ['', ...journalEnds]) if (existsSync(path + end)) rmSync(path + end)
+}
+
+/** An operator can create an empty target for the service's account. */
+function inheritAccess(path: string, from: string): void {
+  const target = statSync(from, { throwIfNoEntry: false })
+  if (target === undefined) return
+  chmodSync(path, target.mode)
+  if (process.getuid?.() === 0) chownSync(path, target.uid, target.gid)
 }
 
 const hasContent = (path: string) => (statSync(path, { throwIfNoEntry: false })?.size ?? 0) > 0
@@ -30,6 +40,9 @@ export const copyIntoPlace: typeof copyInChildProcess = async (from, to, options
         'STORE_UNWRITABLE',
         `${path} was created during the copy. Stop etcdscope, and specify an empty database.`,
       )
+    inheritAccess(partialPath, path)
+    // SQLite would replay the journal of a removed database into the copy.
+    for (const end of journalEnds) rmSync(path + end, { force: true })
     renameSync(partialPath, path)
     await fsyncFolder(dirname(path))
   } finally {

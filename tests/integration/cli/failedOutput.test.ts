@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import { existsSync, readdirSync, readFileSync, watch, writeFileSync } from 'node:fs'
+import { copyFileSync, existsSync, readdirSync, readFileSync, statSync, watch, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
@@ -90,6 +90,18 @@ it('leaves no database if a restore is interrupted, so that it can be repeated',
   expect(await runCli(['restore', file], { env })).toMatchObject({ code: 0, out: 'prod: 3 changes restored\n' })
   expect((await runCli(['restore', file], { env })).err).toContain('already contains etcdscope data')
   expect((await runCli(['get', '/app/key-3'], { env })).out).toContain('value 3')
+})
+
+it("restores next to a crashed installation's log, and keeps the mode of an empty target", async () => {
+  const { file, path: source, append } = await backedUp()
+  await append([change({ revision: 4n })])
+  const target = path.join(temporaryFolder(), 'etcdscope.db')
+  writeFileSync(target, '', { mode: 0o600 })
+  copyFileSync(`${source}-wal`, `${target}-wal`)
+  expect(statSync(`${target}-wal`).size).toBeGreaterThan(0)
+  const env = { DATABASE_URL: `file:${target}` }
+  expect(await runCli(['restore', file], { env })).toMatchObject({ code: 0, out: 'prod: 3 changes restored\n' })
+  expect(statSync(target).mode & 0o777).toBe(0o600)
 })
 
 it('does not back up an unfinished copy', async () => {
