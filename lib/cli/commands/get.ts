@@ -1,6 +1,5 @@
 import type { ResponseOf } from '../../contract'
 import { AppError, badRequest } from '../../core/errors'
-import { approximateValueNote } from '../../format/pruned'
 import { clusterOption } from '../chosenCluster'
 import { managedFieldsOption, withoutManagedFields } from '../managedFields'
 import { keyArgument, namespaceOption } from '../objectKey'
@@ -45,7 +44,7 @@ export const get = queryCommand(
       epoch,
       raw: raw ? 'true' : undefined,
     })
-    if (raw && response.approximate) terminal.note(approximateValueNote)
+    if (raw && response.redacted === null && response.note !== null) terminal.note(response.note)
     if (raw) return terminal.write(bytesOf(response))
     if (asJson) return printJson(response)
     const text = visibleLines(await formatValue(response, more['show-managed-fields']))

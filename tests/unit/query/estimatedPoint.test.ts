@@ -18,14 +18,17 @@ it('says when the version at a time rests on estimated times', async () => {
     change({ revision: 5n, ...at(60, 'observed') }),
     change({ revision: 6n, ...at(120, 'observed') }),
   ])
-  async function warnings(point: string) {
+  async function warnings(point: string, ...flags: string[]) {
     const results = []
     for (const name of ['found', 'kept', 'gone'])
-      results.push(await runCli(['get', `/app/${name}`, '--at', point], { env: { DATABASE_URL: databaseUrl } }))
+      results.push(
+        await runCli(['get', `/app/${name}`, '--at', point, ...flags], { env: { DATABASE_URL: databaseUrl } }),
+      )
     expect(results.map(({ out }) => out.trim())).toEqual(['value 1', 'value 2', ''])
     return results.map(({ err }) => err.includes(estimatedPointNote))
   }
   expect(await warnings(new Date(startMs + 30_000).toISOString())).toEqual([false, true, true])
+  expect(await warnings(new Date(startMs + 30_000).toISOString(), '--raw')).toEqual([false, true, true])
   expect(await warnings(new Date(startMs + 90_000).toISOString())).toEqual([false, false, false])
   expect(await warnings('4')).toEqual([false, false, false])
 })
