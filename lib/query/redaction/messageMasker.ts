@@ -17,7 +17,7 @@ import type { PathSegments } from '../../kubernetes/redact/redactPaths'
 import type { ClusterRef, StoreReader } from '../../store'
 import { type MessageMasker, purgedMessage, type WorkloadVersion } from '../../store/interfaces/purge'
 import { isFromScript } from '../../store/interfaces/workloads'
-import { canRedact } from './canRedact'
+import { canRedact, type QuotedObjects } from './canRedact'
 import { traceText } from './traceText'
 
 /** Applies the current redaction rules to the status messages that insights and rollouts have stored (ADR 0003). */
@@ -64,10 +64,10 @@ export function createMessageMasker(
     }
   }
 
-  /** A rollout can outlive the insights that show this. */
-  async function mayHaveScriptMessage({ epoch, keyId, revision }: WorkloadVersion): Promise<boolean> {
+  /** A rollout can outlive the insights that show this. It is then assumed only for an object that a user's rule names. */
+  async function mayHaveScriptMessage({ epoch, keyId, revision }: WorkloadVersion, object: QuotedObjects) {
     const step = await reader.trackedStep(cluster, epoch, keyId, revision)
-    return step === null || step.insights.some(({ kind }) => isFromScript(kind))
+    return step === null ? canRedact(redaction, object, anyField) : step.insights.some(({ kind }) => isFromScript(kind))
   }
 
   async function isRedacted({ workload, from, reason, text, isOwnFailure }: QuotedMessage): Promise<boolean> {
@@ -91,7 +91,7 @@ export function createMessageMasker(
     const stored = await storedValue(key, workload)
     const isScripted =
       isFromScript(reason) ||
-      (isOwnFailure === true && resource.includes('.') && (await mayHaveScriptMessage(workload)))
+      (isOwnFailure === true && resource.includes('.') && (await mayHaveScriptMessage(workload, object)))
     if (stored === null) return isFieldCovered || isScripted
     const { isExposed, isReadable, isRemoved } = traceText(redactor, key, stored, text)
     if (resource === 'pods' && quotedByPod(reason) === 'exit') return isRemoved

@@ -74,6 +74,15 @@ async function unredactedCluster(redact: object, healthScripts = []) {
         scopedToCluster(db).prepare(`DELETE FROM ${rows} IN ${pods}`).run()
       db.close()
     },
+    /** Removes the states of workloads, which a rollout can outlive. */
+    expireSteps() {
+      const db = openForWriting(databasePath(databaseUrl))
+      for (const table of ['workload_step', 'workload_insight'])
+        scopedToCluster(db).prepare(`DELETE FROM ${table}`).run()
+      db.close()
+    },
+    rollouts: async () =>
+      maskedReader(reader, clusters, fingerprintKey).rolloutsWithin(cluster, 1, { from: 0n, to: revision, limit: 9 }),
     async search(text: string) {
       const query = { text, atMs: Date.now(), offset: 0, limit: 9 }
       const masked = maskedReader(reader, clusters, fingerprintKey)
@@ -292,6 +301,15 @@ describe('the failure of a custom resource', () => {
       const { stored, purgeValues } = await scriptedMouse('spec.pin')
       await purgeValues()
       expect((await stored()).join()).not.toContain('PEAR12345')
+    })
+
+    it.each([
+      ['spec.pin', '(message redacted)'],
+      ['spec.other', 'bad PIN PEAR12345'],
+    ])('reads with a rule for %s as %s after its states have expired', async (path, message) => {
+      const { expireSteps, rollouts } = await scriptedMouse(path)
+      expireSteps()
+      expect(await rollouts()).toMatchObject([{ failures: [{ message }] }])
     })
 
     it('is kept with a rule for a field that it does not have', async () => {
