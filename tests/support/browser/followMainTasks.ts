@@ -109,13 +109,16 @@ async function exportLastMonth(page: Page, screenshot?: Screenshot): Promise<voi
   await page.getByRole('button', { name: label('Previous month') }).click()
   await select('People')
   await page.waitForURL(/people/)
-  await select('Export')
-  await screenshot?.('task-audit')
-  const [download] = await Promise.all([
-    page.waitForEvent('download'),
-    page.getByRole('menuitem', { name: label('Download CSV') }).click(),
-  ])
-  checkAllVisited()
+  async function downloadCsv(whileOpen?: () => unknown) {
+    await select('Export')
+    await whileOpen?.()
+    const [started] = await Promise.all([
+      page.waitForEvent('download'),
+      page.getByRole('menuitem', { name: label('Download CSV') }).click(),
+    ])
+    return started
+  }
+  const download = await downloadCsv(() => screenshot?.('task-audit'))
 
   const rows = (await readFile(await download.path(), 'utf8')).trim().split('\n')
   const rowsOfType = (type: string) => rows.filter((row) => row.startsWith(`${example(type)},`))
@@ -127,6 +130,20 @@ async function exportLastMonth(page: Page, screenshot?: Screenshot): Promise<voi
   )
   assert.notDeepEqual(rowsOfType('warning'), [], 'The file must say that most of the month is not recorded.')
   assert.deepEqual(rowsOfType('end'), rows.slice(-1))
+
+  const chosenPeople = page.getByRole('button', { name: 'People', pressed: true })
+  await chosenPeople.click()
+  await chosenPeople.waitFor({ state: 'detached' })
+  await page.waitForURL((url) => !url.searchParams.has('people'))
+  await select('Show noise')
+  await page.getByRole('button', { name: 'Show noise', pressed: true }).waitFor()
+  // The file has every heartbeat of the demo, so only its request is checked.
+  const everyChange = await downloadCsv()
+  await everyChange.cancel()
+  assert.match(download.url(), /people=true/)
+  assert.match(everyChange.url(), /\?.*format=csv/)
+  assert.doesNotMatch(everyChange.url(), /people=|significance=/)
+  checkAllVisited()
 }
 
 /**
