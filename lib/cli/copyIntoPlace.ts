@@ -1,7 +1,18 @@
-import { chmodSync, chownSync, existsSync, realpathSync, renameSync, rmSync, statSync } from 'node:fs'
-import { dirname } from 'node:path'
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  lstatSync,
+  readlinkSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  statSync,
+} from 'node:fs'
+import { dirname, resolve } from 'node:path'
 import { AppError } from '../core/errors'
 import { copyInChildProcess, fsyncFolder } from './backup'
+import type { Terminal } from './terminal/terminal'
 
 const journalEnds = ['-journal', '-wal', '-shm']
 
@@ -11,11 +22,23 @@ export function removeDatabaseFile(path: string): void {
 }
 
 /** An operator can create an empty target for the service's account. */
-function inheritAccess(path: string, from: string): void {
+function inheritAccess(path: string, from: string, terminal: Terminal): void {
   const target = statSync(from, { throwIfNoEntry: false })
   if (target === undefined) return
-  chmodSync(path, target.mode)
-  if (process.getuid?.() === 0) chownSync(path, target.uid, target.gid)
+  try {
+    chmodSync(path, target.mode)
+    if (process.getuid?.() === 0) chownSync(path, target.uid, target.gid)
+  } catch {
+    // A container without capabilities cannot do this, but the copy is complete.
+    terminal.note(`The owner and mode of ${from} could not be kept. Check that etcdscope's account can write to it.`)
+  }
+}
+
+/** Follows links, also to a file that does not exist yet. `statSync` throws on a loop. */
+function finalPath(path: string): string {
+  if (statSync(path, { throwIfNoEntry: false }) !== undefined) return realpathSync(path)
+  const isLink = lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink()
+  return isLink ? finalPath(resolve(realpathSync(dirname(path)), readlinkSync(path))) : path
 }
 
 const hasContent = (path: string) => (statSync(path, { throwIfNoEntry: false })?.size ?? 0) > 0
@@ -29,7 +52,7 @@ export const copyIntoPlace: typeof copyInChildProcess = async (from, to, options
   // The child process rejects a target that has data.
   if (!from.startsWith('file:') || !to.startsWith('file:') || hasContent(given))
     return copyInChildProcess(from, to, options)
-  const path = existsSync(given) ? realpathSync(given) : given
+  const path = finalPath(given)
   const partialPath = `${path}.copy.part`
   removeDatabaseFile(partialPath)
   try {
@@ -40,7 +63,7 @@ export const copyIntoPlace: typeof copyInChildProcess = async (from, to, options
         'STORE_UNWRITABLE',
         `${path} was created during the copy. Stop etcdscope, and specify an empty database.`,
       )
-    inheritAccess(partialPath, path)
+    inheritAccess(partialPath, path, options.terminal)
     // SQLite would replay the journal of a removed database into the copy.
     for (const end of journalEnds) rmSync(path + end, { force: true })
     renameSync(partialPath, path)

@@ -1,8 +1,18 @@
 import { spawnSync } from 'node:child_process'
-import { copyFileSync, existsSync, readdirSync, readFileSync, statSync, watch, writeFileSync } from 'node:fs'
+import fs, {
+  copyFileSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  watch,
+  writeFileSync,
+} from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
 import path from 'node:path'
 import { gunzipSync } from 'node:zlib'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { createAttributor } from '@/lib/audit/attribution/attributor'
 import { backUp } from '@/lib/cli/backup'
 import { saveManifest, saveOnce } from '@/lib/cli/saveRollback'
@@ -102,6 +112,36 @@ it("restores next to a crashed installation's log, and keeps the mode of an empt
   const env = { DATABASE_URL: `file:${target}` }
   expect(await runCli(['restore', file], { env })).toMatchObject({ code: 0, out: 'prod: 3 changes restored\n' })
   expect(statSync(target).mode & 0o777).toBe(0o600)
+})
+
+it("keeps a restored file that cannot get the target's owner and mode, and says so", async () => {
+  const { file } = await backedUp()
+  const target = path.join(temporaryFolder(), 'etcdscope.db')
+  writeFileSync(target, '')
+  const chmod = vi.spyOn(fs, 'chmodSync').mockImplementation(() => {
+    throw Object.assign(new Error('operation not permitted'), { code: 'EPERM' })
+  })
+  syncBuiltinESMExports()
+  onTestFinished(() => {
+    chmod.mockRestore()
+    syncBuiltinESMExports()
+  })
+  const env = { DATABASE_URL: `file:${target}` }
+  expect(await runCli(['restore', file], { env })).toMatchObject({
+    code: 0,
+    err: expect.stringContaining('owner and mode'),
+  })
+  expect((await runCli(['get', '/app/key-3'], { env })).out).toContain('value 3')
+})
+
+it('restores through a link to a file that does not exist yet', async () => {
+  const { file } = await backedUp()
+  const onVolume = path.join(temporaryFolder(), 'history.db')
+  const link = path.join(temporaryFolder(), 'etcdscope.db')
+  symlinkSync(path.relative(path.dirname(link), onVolume), link)
+  expect(await runCli(['restore', file], { env: { DATABASE_URL: `file:${link}` } })).toMatchObject({ code: 0 })
+  expect(existsSync(onVolume)).toBe(true)
+  expect((await runCli(['get', '/app/key-3'], { env: { DATABASE_URL: `file:${onVolume}` } })).out).toContain('value 3')
 })
 
 it('does not back up an unfinished copy', async () => {
