@@ -28,6 +28,13 @@ export function createRedactor(options: DescriberOptions): Redactor {
   ])
 }
 
+/** Whether a user's profile redacts any part of this key's value. */
+export function hasProfileSecret(profiles: readonly ProfileInput[], keyText: string): boolean {
+  return profiles.some(({ keys }) =>
+    keys.some((rule) => rule.secret !== undefined && patternOf(rule)(keyText, null) !== null),
+  )
+}
+
 /** `users[0].pin` can be a path, or the name of one field, as in Spring's properties. Both are redacted. */
 function meaningsOf(path: string): PathSegments[] {
   const literal = segmentsOfName(path.replace(/^\$/, '').replace(/\[\*?\]/g, '.*'))

@@ -1,3 +1,4 @@
+import { hasProfileSecret } from '../../applications'
 import type { ClusterRedaction } from '../../config/clusters/redactSettings'
 import type { InsightKind } from '../../contract'
 import { createBoundedCache } from '../../core/boundedCache'
@@ -17,7 +18,7 @@ import type { PathSegments } from '../../kubernetes/redact/redactPaths'
 import type { ClusterRef, StoreReader } from '../../store'
 import { type MessageMasker, purgedMessage, type WorkloadVersion } from '../../store/interfaces/purge'
 import { isFromScript } from '../../store/interfaces/workloads'
-import { canRedact, type QuotedObjects } from './canRedact'
+import { canRedact } from './canRedact'
 import { traceText } from './traceText'
 
 /** Applies the current redaction rules to the status messages that insights and rollouts have stored (ADR 0003). */
@@ -65,9 +66,9 @@ export function createMessageMasker(
   }
 
   /** A rollout can outlive the insights that show this. It is then assumed only for an object that a user's rule names. */
-  async function mayHaveScriptMessage({ epoch, keyId, revision }: WorkloadVersion, object: QuotedObjects) {
+  async function mayHaveScriptMessage({ epoch, keyId, revision }: WorkloadVersion, hasUserRule: boolean) {
     const step = await reader.trackedStep(cluster, epoch, keyId, revision)
-    return step === null ? canRedact(redaction, object, anyField) : step.insights.some(({ kind }) => isFromScript(kind))
+    return step === null ? hasUserRule : step.insights.some(({ kind }) => isFromScript(kind))
   }
 
   async function isRedacted({ workload, from, reason, text, isOwnFailure }: QuotedMessage): Promise<boolean> {
@@ -85,13 +86,16 @@ export function createMessageMasker(
     }
     const isFieldCovered = canRedact(redaction, object, fieldsOf(resource, reason))
     if (key === undefined) return isFieldCovered
-    const isCovered = canRedact(redaction, object, anyField) || redactor.covers(redactor.subjectOf(key, null))
+    const subject = redactor.subjectOf(key, null)
+    const hasUserRule =
+      canRedact(redaction, object, anyField) || hasProfileSecret(redaction.profiles ?? [], subject.text)
+    const isCovered = hasUserRule || redactor.covers(subject)
     // An operator or a health script can take the message of a custom resource from any field.
     if (!isFieldCovered && !(isCovered && (resource.includes('.') || isFromScript(reason)))) return false
     const stored = await storedValue(key, workload)
     const isScripted =
       isFromScript(reason) ||
-      (isOwnFailure === true && resource.includes('.') && (await mayHaveScriptMessage(workload, object)))
+      (isOwnFailure === true && resource.includes('.') && (await mayHaveScriptMessage(workload, hasUserRule)))
     if (stored === null) return isFieldCovered || isScripted
     const { isExposed, isReadable, isRemoved } = traceText(redactor, key, stored, text)
     if (resource === 'pods' && quotedByPod(reason) === 'exit') return isRemoved

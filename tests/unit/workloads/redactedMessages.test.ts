@@ -17,7 +17,7 @@ const { signal } = new AbortController()
 const secret = 'pear12345'
 
 /** Stores objects as a version without the redaction rules would. */
-async function unredactedCluster(redact: object, healthScripts = []) {
+async function unredactedCluster(redact: object, healthScripts = [], profiles = []) {
   const { cluster, writer, reader, ownership, databaseUrl, append } = await testDatabase()
   const log = (line: string) => expect.unreachable(line)
   const context = { cluster, writer, fingerprintKey, signal, log, clock: systemClock, ownership: () => ownership }
@@ -39,7 +39,7 @@ async function unredactedCluster(redact: object, healthScripts = []) {
     await deriver.catchUp()
   }
 
-  const clusters = [{ name: 'prod', kubernetesPrefixes: [], redact: redactOf({ redact }, String) }]
+  const clusters = [{ name: 'prod', kubernetesPrefixes: [], redact: redactOf({ redact }, String), profiles }]
   async function textsOf(source: typeof reader) {
     const rows = await source.trackedAt(cluster, 1, revision, 'workload')
     const [{ keyId }] = rows
@@ -265,8 +265,8 @@ it("redacts an autoscaler's message", async () => {
 })
 
 describe('the failure of a custom resource', () => {
-  async function failedMouse(path: string, status: object, scripts = []) {
-    const recorded = await unredactedCluster(rule('Mouse', path), scripts)
+  async function failedMouse(path: string, status: object, scripts = [], profiles = []) {
+    const recorded = await unredactedCluster(profiles.length > 0 ? {} : rule('Mouse', path), scripts, profiles)
     const content = { spec: { replicas: 1, pin: secret }, status: { observedGeneration: 1, ...status } }
     await recorded.put('Mouse', 'web', null, { apiVersion: 'example.com/v1', ...content })
     return recorded
@@ -286,8 +286,8 @@ describe('the failure of a custom resource', () => {
   })
 
   describe('whose script has encoded a field, and agrees that it has failed,', () => {
-    const scriptedMouse = (path: string) =>
-      failedMouse(path, { phase: 'Failed' }, quoting('string.upper(obj.spec.pin)'))
+    const scriptedMouse = (path: string, profiles = []) =>
+      failedMouse(path, { phase: 'Failed' }, quoting('string.upper(obj.spec.pin)'), profiles)
 
     it('is hidden and purged', async () => {
       const { stored, shown, purge } = await scriptedMouse('spec.pin')
@@ -308,6 +308,16 @@ describe('the failure of a custom resource', () => {
       ['spec.other', 'bad PIN PEAR12345'],
     ])('reads with a rule for %s as %s after its states have expired', async (path, message) => {
       const { expireSteps, rollouts } = await scriptedMouse(path)
+      expireSteps()
+      expect(await rollouts()).toMatchObject([{ failures: [{ message }] }])
+    })
+
+    it.each([
+      ['mice', '(message redacted)'],
+      ['rats', 'bad PIN PEAR12345'],
+    ])("reads with a profile's secret for %s as %s after its states have expired", async (plural, message) => {
+      const keys = [{ key: `/registry/example.com/${plural}/{namespace}/{name}`, secret: ['spec.pin'] }]
+      const { expireSteps, rollouts } = await scriptedMouse('spec.pin', [{ name: 'pets', keys }])
       expireSteps()
       expect(await rollouts()).toMatchObject([{ failures: [{ message }] }])
     })
