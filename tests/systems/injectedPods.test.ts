@@ -16,15 +16,13 @@ import { until } from '../support/until'
 
 const variable = (name: string) => ({ name, value: `value-of-${name}` })
 const sidecar = { name: 'proxy', image: 'proxy', env: [variable('proxy')] }
+/** The Pod keeps the values that admission has added, and its owner keeps the others. */
 const injections = {
-  nothing: { patch: [], readable: ['mode', 'port', 'level', 'format'] },
-  sidecar: {
-    patch: [{ op: 'add', path: '/spec/containers/0', value: sidecar }],
-    readable: ['proxy', 'mode', 'port', 'level'],
-  },
+  nothing: { patch: [], readable: [] },
+  sidecar: { patch: [{ op: 'add', path: '/spec/containers/0', value: sidecar }], readable: ['proxy'] },
   variable: {
     patch: [{ op: 'add', path: '/spec/containers/0/env/0', value: variable('agent') }],
-    readable: ['agent', 'level', 'format'],
+    readable: ['agent'],
   },
   // The OpenTelemetry operator moves one of the template's variables behind those that it adds.
   reordered: {
@@ -32,7 +30,7 @@ const injections = {
       { op: 'add', path: '/spec/containers/0/env/-', value: variable('agent') },
       { op: 'move', from: '/spec/containers/0/env/0', path: '/spec/containers/0/env/-' },
     ],
-    readable: ['agent', 'level', 'format'],
+    readable: ['agent'],
   },
   // Istio adds an init container, and can move a proxy that the template has declared to the front.
   moved: {
@@ -40,7 +38,33 @@ const injections = {
       { op: 'add', path: '/spec/initContainers', value: [sidecar] },
       { op: 'move', from: '/spec/containers/1', path: '/spec/containers/0' },
     ],
-    readable: ['proxy', 'mode', 'port', 'level'],
+    readable: ['proxy'],
+  },
+  'swapped-containers': {
+    patch: [{ op: 'move', from: '/spec/containers/1', path: '/spec/containers/0' }],
+    readable: [],
+  },
+  'swapped-variables': {
+    patch: [{ op: 'move', from: '/spec/containers/0/env/1', path: '/spec/containers/0/env/0' }],
+    readable: [],
+  },
+  // Istio turns a proxy that the template has declared into a native sidecar.
+  native: {
+    patch: [
+      { op: 'add', path: '/spec/initContainers', value: [sidecar] },
+      { op: 'add', path: '/spec/containers/0/restartPolicy', value: 'Always' },
+      { op: 'move', from: '/spec/containers/0', path: '/spec/initContainers/0' },
+    ],
+    readable: ['proxy'],
+  },
+  // The webhook of Bank-Vaults puts a container's command before its arguments.
+  wrapped: { patch: [{ op: 'add', path: '/spec/containers/0/args/0', value: 'serve' }], readable: [] },
+  renamed: {
+    patch: [
+      { op: 'replace', path: '/spec/containers/0/name', value: 'app' },
+      { op: 'add', path: '/spec/containers/0', value: sidecar },
+    ],
+    readable: [],
   },
 }
 
@@ -53,7 +77,9 @@ beforeAll(async () => {
   const tls = { cert: readFileSync(serverCertFile), key: readFileSync(serverKeyFile) }
   webhook = createServer(tls, async (incoming, outgoing) => {
     const { request, ...review } = await json(incoming)
-    const patch = btoa(JSON.stringify(injections[request.object.metadata.labels.run].patch))
+    const { kind, metadata } = request.object
+    const operations = JSON.stringify(injections[metadata.labels.run].patch)
+    const patch = btoa(kind === 'Job' ? operations.replaceAll('/spec/', '/spec/template/spec/') : operations)
     const response = { uid: request.uid, allowed: true, patchType: 'JSONPatch', patch }
     outgoing.setHeader('content-type', 'application/json').end(JSON.stringify({ ...review, response }))
   })
@@ -66,7 +92,10 @@ beforeAll(async () => {
       {
         name: 'inject.example.com',
         clientConfig: { url: `https://127.0.0.1:${webhook.address().port}/`, caBundle: ca.toString('base64') },
-        rules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['pods'] }],
+        rules: [
+          { apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['pods'] },
+          { apiGroups: ['batch'], apiVersions: ['v1'], operations: ['CREATE'], resources: ['jobs'] },
+        ],
         admissionReviewVersions: ['v1'],
         sideEffects: 'None',
       },
@@ -84,10 +113,11 @@ const paths = ['containers[0].env[1].value', 'volumes[0].hostPath.path'].map((pa
   resource: 'statefulsets',
   path: `spec.template.spec.${path}`,
 }))
-const redact = redactOf({ redact: { paths } }, String)
-const redactor = createRedactor({ prefixes: [], fingerprintKey: Buffer.alloc(32, 7), redact })
+paths.push({ resource: 'cronjobs', path: 'spec.jobTemplate.spec.template.spec.containers[0].env[1].value' })
 
-async function readableVariables(prefix: string) {
+async function readableVariables(prefix: string, rules = paths) {
+  const redact = redactOf({ redact: { paths: rules } }, String)
+  const redactor = createRedactor({ prefixes: [], fingerprintKey: Buffer.alloc(32, 7), redact })
   const read = async () => JSON.parse(await plane.etcd.etcdctl('get', '--prefix', prefix, '-w', 'json')).kvs?.[0]
   await until(`a key under ${prefix}`, read)
   const stored = await read()
@@ -101,7 +131,7 @@ async function readableVariables(prefix: string) {
 it.each(Object.entries(injections))('redacts the copies of a variable with %s injected', async (name, { readable }) => {
   const labels = { run: name }
   const containers = [
-    { name: 'web', image: 'web', env: ['mode', 'pin', 'port'].map(variable) },
+    { name: 'web', image: 'web', args: ['-v'], env: ['mode', 'pin', 'port'].map(variable) },
     { name: 'log', image: 'log', env: ['level', 'format'].map(variable) },
   ]
   const spec = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { containers } } }
@@ -110,15 +140,41 @@ it.each(Object.entries(injections))('redacts the copies of a variable with %s in
   expect(await readableVariables(`/registry/pods/default/${name}-0`)).toEqual(new Set(readable))
   for (const resource of ['statefulsets', 'controllerrevisions']) {
     const inTemplate = await readableVariables(`/registry/${resource}/default/${name}`)
-    expect(inTemplate).toEqual(new Set(injections.nothing.readable))
+    expect(inTemplate).toEqual(new Set(['mode', 'port', 'level', 'format']))
   }
+})
+
+it.each([
+  ['containers[name=web].env[name=pin].value', 'native', ['proxy', 'mode', 'flag', 'level']],
+  ['containers[*].env[name=pin].value', 'native', ['proxy', 'mode', 'flag', 'level']],
+  ['containers[name=web].args[0]', 'wrapped', ['mode', 'pin', 'level']],
+  ['containers[name=web].env[1]', 'variable', ['agent', 'flag', 'level']],
+  ['containers[1]', 'sidecar', ['proxy']],
+])('applies a rule for %s with %s injected', async (path, run, readable) => {
+  const containers = [
+    { name: 'web', image: 'web', args: ['value-of-flag'], env: ['mode', 'pin'].map(variable) },
+    { name: 'log', image: 'log', env: [variable('level')] },
+  ]
+  const metadata = { generateName: 'created-', labels: { run } }
+  const pod = JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers } })
+  const name = await plane.kubectl(['create', '-f', '-', '-o', 'jsonpath={.metadata.name}'], pod)
+  const rules = [{ resource: 'deployments', path: `spec.template.spec.${path}` }]
+  expect(await readableVariables(`/registry/pods/default/${name}`, rules)).toEqual(new Set(readable))
+})
+
+it('redacts a shifted variable whose name occurs twice', async () => {
+  const env = [variable('mode'), variable('pin'), { name: 'pin', value: 'value-of-override' }]
+  const spec = { containers: [{ name: 'web', image: 'web', env }] }
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'twice', labels: { run: 'variable' } }, spec }
+  await plane.kubectl(['create', '-f', '-'], JSON.stringify(pod))
+  expect(await readableVariables('/registry/pods/default/twice')).not.toContain('pin')
 })
 
 it("redacts a volume that the StatefulSet's controller has shifted", async () => {
   const labels = { run: 'nothing', app: 'claims' }
   const podSpec = {
     automountServiceAccountToken: false,
-    containers: [{ name: 'web', image: 'web', env: [variable('mode')] }],
+    containers: [{ name: 'web', image: 'web', args: ['value-of-mode'] }],
     volumes: [{ name: 'host', hostPath: { path: '/value-of-path' } }],
   }
   const claimSpec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
@@ -130,4 +186,32 @@ it("redacts a volume that the StatefulSet's controller has shifted", async () =>
   const statefulSet = { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'claims' }, spec }
   await plane.kubectl(['apply', '-f', '-'], JSON.stringify(statefulSet))
   expect(await readableVariables('/registry/pods/default/claims-0')).toEqual(new Set(['mode']))
+})
+
+it('redacts a shifted variable in the Job of a CronJob, and keeps the others in a Job without an owner', async () => {
+  const containers = [{ name: 'web', image: 'web', env: ['mode', 'pin', 'port'].map(variable) }]
+  const spec = { template: { metadata: { labels: { run: 'nothing' } }, spec: { containers, restartPolicy: 'Never' } } }
+  const jobTemplate = { metadata: { labels: { run: 'variable' } }, spec }
+  await applyObjects(
+    plane,
+    {
+      apiVersion: 'batch/v1',
+      kind: 'CronJob',
+      metadata: { name: 'nightly', namespace: 'default' },
+      spec: { schedule: '@daily', suspend: true, jobTemplate },
+    },
+    {
+      apiVersion: 'batch/v1',
+      kind: 'Job',
+      metadata: { name: 'alone', namespace: 'default', labels: { run: 'nothing' } },
+      spec,
+    },
+  )
+  await plane.kubectl(['create', 'job', 'nightly-1', '--from=cronjob/nightly'])
+  expect(await readableVariables('/registry/jobs/default/nightly-1')).not.toContain('pin')
+  expect(await readableVariables('/registry/pods/default/nightly-1')).not.toContain('pin')
+  for (const key of ['cronjobs/default/nightly', 'jobs/default/alone'])
+    expect(await readableVariables(`/registry/${key}`)).toEqual(new Set(['mode', 'port']))
+  await plane.kubectl(['delete', 'cronjob', 'nightly', '--cascade=orphan'])
+  expect(await readableVariables('/registry/jobs/default/nightly-1')).not.toContain('pin')
 })

@@ -15,7 +15,10 @@ export const redactionRule = z.object({
         'versions known to contain the path.',
     ),
   more: z.boolean().describe('True if counting stopped at its limit.'),
-  remark: z.string().nullable().describe('A warning if the rule or its path matches nothing.'),
+  remark: z
+    .string()
+    .nullable()
+    .describe('A warning if the rule matches nothing, or covers more or less than it seems to.'),
 })
 export type RedactionRuleItem = z.infer<typeof redactionRule>
 

@@ -10,7 +10,7 @@ import { matchesObjectType, matchesResource } from '../decode/typedResource'
 import { podTemplateCopies, statusCopies } from './copies'
 import { mayQuote } from './credentials'
 import { type DefaultRule, defaultRules } from './defaultRules'
-import { pathsInPod } from './pathsInPod'
+import { pathsInCopy } from './pathsInCopy'
 import { type PathSegments, segmentsOf, segmentsOfName } from './redactPaths'
 import type { TextPattern } from './redactText'
 import type { RedactionSubject } from './subject'
@@ -91,7 +91,7 @@ function pathRulesOf(rule: RedactionRule, prefixes: readonly string[]): PathRule
   return [
     ...[segments, ...statusCopies(segments)].map((path) => ({ pathsIn: () => [path], covers })),
     ...podTemplateCopies(segments).map(({ resource, path }) => ({
-      pathsIn: (value: Buffer) => (resource === 'pods' ? pathsInPod(path, value) : [path]),
+      pathsIn: (value: Buffer) => pathsInCopy(resource, path, value),
       covers: (subject: RedactionSubject) =>
         (subject.type === null ? subject.resource : `${subject.type.kind.toLowerCase()}s`) === resource,
     })),

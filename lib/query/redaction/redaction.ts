@@ -8,6 +8,8 @@ import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { recogniseValue } from '../../kubernetes/decode/recogniseValue'
 import { storagePrefix } from '../../kubernetes/decode/storagePrefix'
 import { matchesObjectType, matchesResource } from '../../kubernetes/decode/typedResource'
+import { podTemplateCopies } from '../../kubernetes/redact/copies'
+import { hasIndex } from '../../kubernetes/redact/pathsInCopy'
 import { matchedPrefixes } from '../../kubernetes/redact/redactionRules'
 import { countPartsAt, segmentsOf } from '../../kubernetes/redact/redactPaths'
 import type { ClusterRow } from '../../store/store'
@@ -51,9 +53,7 @@ async function ruleItem(
       ? `The rule matches no keys${found.nearest === null ? '' : `: did you mean ${found.nearest}?`}`
       : parts?.matched === 0
         ? `The path matches no field in ${stored.examples.length === 1 ? 'the one value' : `the ${stored.examples.length} values`} checked`
-        : missesCopies(found.resources, path)
-          ? 'The rule does not cover the Pods that are created from the template. Name a field inside the template to cover them'
-          : null
+        : remarkOnCopies(found.resources, path)
   return {
     typed,
     resources: [...found.resources],
@@ -68,9 +68,14 @@ async function ruleItem(
 
 const workloads = new Set(['cronjobs', 'daemonsets', 'deployments', 'jobs', 'replicasets', 'statefulsets'])
 
-function missesCopies(resources: readonly string[], path: RedactionRule['path']): boolean {
-  const isWholeTemplate = path === null || /^(spec|template|jobtemplate)$/.test(segmentsOf(path).at(-1) ?? '')
-  return isWholeTemplate && resources.some((resource) => workloads.has(resource))
+function remarkOnCopies(resources: readonly string[], path: RedactionRule['path']): string | null {
+  const segments = path === null ? [] : segmentsOf(path)
+  const isWholeTemplate = path === null || /^(spec|template|jobtemplate)$/.test(segments.at(-1) ?? '')
+  if (isWholeTemplate && resources.some((resource) => workloads.has(resource)))
+    return 'The rule does not cover the Pods that are created from the template. Name a field inside the template to cover them'
+  return podTemplateCopies(segments).some((copy) => hasIndex(copy.path))
+    ? "In Pods, an index also covers the list's other elements, because their order can change. Use [name=…] where they have names"
+    : null
 }
 
 interface ResourceMatch {

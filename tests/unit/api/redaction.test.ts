@@ -24,6 +24,7 @@ const database = (name: string, spec: object) => ({
   metadata: { name },
   spec,
 })
+const template = { spec: { containers: [{ name: 'db', args: ['seven'] }] } }
 const person = { apiVersion: 'example.io/v1', kind: 'Person', metadata: { name: 'a' }, spec: {} }
 
 /** The `before` versions are written without the redaction rules, and the `after` versions with them. */
@@ -36,7 +37,7 @@ const after: [string, unknown][] = [
   ['/app/tokens/old', 'three'],
   ['/app/tokens/new', 'four'],
   ['app/tokens/slashless', 'five'],
-  ['/registry/db.acme.example/databases/shop/new', database('new', { password: 'six' })],
+  ['/registry/db.acme.example/databases/shop/new', database('new', { password: 'six', template })],
   ['/registry/example.io/people/a', person],
 ]
 const redact = {
@@ -45,6 +46,8 @@ const redact = {
   paths: [
     { resource: 'Database', path: '{.spec.password}' },
     { resource: 'Database', path: 'spec.token' },
+    { resource: 'Database', path: 'spec.template.spec.containers[0].args' },
+    { resource: 'Database', path: 'spec.template.spec.containers[name=db].args' },
   ],
 }
 
@@ -108,5 +111,7 @@ it("reports each rule's matching keys and clear-text versions, and warns if it m
     ['databse', '', 0, 0, 'The rule matches no keys: did you mean databases.db.acme.example?'],
     ['Database: {.spec.password}', 'databases.db.acme.example', 2, 1, null],
     ['Database: spec.token', 'databases.db.acme.example', 2, 0, 'The path matches no field in the 2 values checked.'],
+    [expect.stringContaining('containers[0]'), 'databases.db.acme.example', 2, 0, expect.stringContaining('[name=')],
+    [expect.stringContaining('[name=db]'), 'databases.db.acme.example', 2, 0, null],
   ])
 })
