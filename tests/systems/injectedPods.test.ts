@@ -16,6 +16,7 @@ import { until } from '../support/until'
 
 const variable = (name: string) => ({ name, value: `value-of-${name}` })
 const sidecar = { name: 'proxy', image: 'proxy', env: [variable('proxy')] }
+const overrides = JSON.stringify({ containers: [{ name: 'web', env: [variable('pin')] }] })
 /** The Pod keeps the values that admission has added, and its owner keeps the others. */
 const injections = {
   nothing: { patch: [], readable: [] },
@@ -48,9 +49,10 @@ const injections = {
     patch: [{ op: 'move', from: '/spec/containers/0/env/1', path: '/spec/containers/0/env/0' }],
     readable: [],
   },
-  // Istio turns a proxy that the template has declared into a native sidecar.
+  // Istio turns a proxy that the template has declared into a native sidecar, and saves the declaration.
   native: {
     patch: [
+      { op: 'add', path: '/metadata/annotations', value: { 'proxy.istio.io/overrides': overrides } },
       { op: 'add', path: '/spec/initContainers', value: [sidecar] },
       { op: 'add', path: '/spec/containers/0/restartPolicy', value: 'Always' },
       { op: 'move', from: '/spec/containers/0', path: '/spec/initContainers/0' },
@@ -147,10 +149,11 @@ it.each(Object.entries(injections))('redacts the copies of a variable with %s in
 it.each([
   ['containers[name=web].env[name=pin].value', 'native', ['proxy', 'mode', 'flag', 'level']],
   ['containers[*].env[name=pin].value', 'native', ['proxy', 'mode', 'flag', 'level']],
+  ['containers[0].name containers[0].env[1].value', 'native', ['proxy', 'flag']],
   ['containers[name=web].args[0]', 'wrapped', ['mode', 'pin', 'level']],
   ['containers[name=web].env[1]', 'variable', ['agent', 'flag', 'level']],
   ['containers[1]', 'sidecar', ['proxy']],
-])('applies a rule for %s with %s injected', async (path, run, readable) => {
+])('applies a rule for %s with %s injected', async (fields, run, readable) => {
   const containers = [
     { name: 'web', image: 'web', args: ['value-of-flag'], env: ['mode', 'pin'].map(variable) },
     { name: 'log', image: 'log', env: [variable('level')] },
@@ -158,7 +161,7 @@ it.each([
   const metadata = { generateName: 'created-', labels: { run } }
   const pod = JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers } })
   const name = await plane.kubectl(['create', '-f', '-', '-o', 'jsonpath={.metadata.name}'], pod)
-  const rules = [{ resource: 'deployments', path: `spec.template.spec.${path}` }]
+  const rules = fields.split(' ').map((field) => ({ resource: 'deployments', path: `spec.template.spec.${field}` }))
   expect(await readableVariables(`/registry/pods/default/${name}`, rules)).toEqual(new Set(readable))
 })
 

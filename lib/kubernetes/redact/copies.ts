@@ -1,4 +1,4 @@
-import type { PathSegments } from './redactPaths'
+import { type PathSegments, segmentsOfName } from './redactPaths'
 
 /** Controllers copy fields to other objects and paths. A rule for the original field also covers those copies. */
 
@@ -12,6 +12,9 @@ const podTemplates: readonly (readonly [resource: string, template: PathSegments
   ['replicationcontrollers', ['spec', 'template']],
 ]
 
+/** Istio saves the proxy's containers here if the template has declared them. */
+const istioOverrides = segmentsOfName('metadata.annotations.proxy.istio.io/overrides')
+
 /**
  * Returns the resources and paths that a pod template field is copied to, or an empty list for any other `path`. Owners
  * are not checked, so a rule for a field of Deployments also covers that field in the Pods of a Job.
@@ -22,6 +25,7 @@ export function podTemplateCopies(path: PathSegments): { resource: string; path:
   if (at < 0 || rest.length < 2) return []
   return [
     { resource: 'pods', path: rest },
+    ...(/^(init)?containers$/.test(rest[1] ?? '') ? [{ resource: 'pods', path: istioOverrides }] : []),
     ...podTemplates.map(([resource, template]) => ({ resource, path: [...template, ...rest] })),
   ]
 }

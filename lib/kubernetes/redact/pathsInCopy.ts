@@ -47,12 +47,16 @@ const isCreatedByController = (metadata: JsonObject) =>
 function pathsInNativeSidecars(path: PathSegments, pod: JsonObject, fieldSets: JsonObject[]): PathSegments[] {
   const [selector = '', ...rest] = withSelector(withAnyIndex(path))
   const submitted = submittedKeys(below(below(fieldSets, 'f:spec'), 'f:containers'))
-  return objectsAt(objectAt(pod, 'spec'), 'initContainers')
-    .filter((container) =>
-      submitted.size === 0 ? container.restartPolicy === 'Always' : submitted.has(keyOf(container)),
-    )
-    .filter((container) => selector === '*' || selector === selectorOf(container))
-    .map((container) => ['spec', 'initcontainers', selectorOf(container), ...rest])
+  function isSelected(container: unknown): boolean {
+    if (!isJsonObject(container)) return false
+    if (submitted.size === 0 || isNameRedacted(container))
+      return container.restartPolicy === 'Always' && (matches(selector, container) || isNameRedacted(container))
+    return submitted.has(keyOf(container)) && matches(selector, container)
+  }
+  const { initContainers } = objectAt(pod, 'spec')
+  return (Array.isArray(initContainers) ? initContainers : []).flatMap((container, index) =>
+    isSelected(container) ? [['spec', 'initcontainers', String(index), ...rest]] : [],
+  )
 }
 
 function pathsInObject(path: PathSegments, object: JsonObject, fieldSets: JsonObject[]): PathSegments[] {
@@ -82,7 +86,7 @@ function pathsInList(path: PathSegments, list: unknown[], fieldSets: JsonObject[
   const submitted = submittedKeys(fieldSets)
   function isSelected(element: JsonObject): boolean {
     if (isIndex(selector)) return submitted.has(keyOf(element))
-    return selector === '*' || selector === selectorOf(element)
+    return matches(selector, element)
   }
   function pathsInElement(element: unknown): PathSegments[] {
     if (!isJsonObject(element)) return []
@@ -93,7 +97,8 @@ function pathsInList(path: PathSegments, list: unknown[], fieldSets: JsonObject[
 }
 
 const withSelector = (path: PathSegments) => (isSelector(path[0] ?? '') ? path : ['*', ...path])
-const selectorOf = ({ name }: JsonObject) => `=${String(name).toLowerCase()}`
+const matches = (selector: string, { name }: JsonObject) =>
+  selector === '*' || selector === `=${String(name).toLowerCase()}`
 
 const below = (fieldSets: JsonObject[], key: string) => fieldSets.map((fieldSet) => objectAt(fieldSet, key))
 
