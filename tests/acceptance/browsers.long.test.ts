@@ -88,20 +88,6 @@ for (const { name, tag, start } of browsers) {
       await expectScreen(text)
     })
 
-    it('would notice a layout that does not settle, but not one deferred resize', async () => {
-      const resize = (times: number) =>
-        driver.executeScript(`
-          const box = document.body.appendChild(document.createElement('div'))
-          let height = 0
-          new ResizeObserver(() => { if (height < ${times}) box.style.height = ++height + 'px' }).observe(box)`)
-      await driver.get(`${address}/c/demo/settings`)
-      await resize(1)
-      await until('a deferred resize', () => driver.executeScript('return deferredResizes > 0'))
-      expect(await pageErrors()).toEqual([])
-      await resize(1000)
-      await expect.poll(async () => String(await pageErrors())).toMatch(/^ResizeObserver loop/)
-    })
-
     it('would notice an error in a page', async () => {
       await driver.get(`${address}/c/demo/settings`)
       await driver.executeScript(`

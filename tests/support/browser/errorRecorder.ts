@@ -4,17 +4,10 @@ import type { AddressInfo } from 'node:net'
 import { pipeline } from 'node:stream'
 import { text } from 'node:stream/consumers'
 
-/**
- * Runs before the page's own scripts. It collects what `watchErrors` collects in Chromium. A browser also sends an `error`
- * event if it defers a resize notification to the next frame. That is a fault only if the layout does not settle.
- */
+/** Runs before the page's own scripts. It collects what `watchErrors` collects in Chromium. */
 const recorder = `
   window.pageErrors = [];
-  window.deferredResizes = 0;
-  addEventListener('error', (event) => {
-    if (event.message?.startsWith('ResizeObserver loop') && ++deferredResizes !== 10) return;
-    pageErrors.push(event.message ?? 'failed to load ' + event.target.outerHTML);
-  }, true);
+  addEventListener('error', (event) => pageErrors.push(event.message ?? 'failed to load ' + event.target.outerHTML), true);
   addEventListener('unhandledrejection', (event) => pageErrors.push(String(event.reason)));
   addEventListener('securitypolicyviolation', (event) => pageErrors.push(event.effectiveDirective + ' stopped ' + event.blockedURI));
   console.error = (...parts) => pageErrors.push(parts.join(' '));
