@@ -61,6 +61,21 @@ const injections = {
   },
   // The webhook of Bank-Vaults puts a container's command before its arguments.
   wrapped: { patch: [{ op: 'add', path: '/spec/containers/0/args/0', value: 'serve' }], readable: [] },
+  'command-before-args': {
+    patch: [
+      { op: 'copy', from: '/spec/containers/0/command/0', path: '/spec/containers/0/args/0' },
+      { op: 'replace', path: '/spec/containers/0/command', value: ['/vault/vault-env'] },
+      { op: 'add', path: '/spec/containers/0', value: { ...sidecar, command: ['proxy'], args: ['value-of-listen'] } },
+    ],
+    readable: ['proxy', 'listen'],
+  },
+  'args-after-command': {
+    patch: [
+      { op: 'copy', from: '/spec/containers/0/args/0', path: '/spec/containers/0/command/-' },
+      { op: 'remove', path: '/spec/containers/0/args' },
+    ],
+    readable: [],
+  },
   renamed: {
     patch: [
       { op: 'replace', path: '/spec/containers/0/name', value: 'app' },
@@ -117,15 +132,33 @@ const paths = ['containers[0].env[1].value', 'volumes[0].hostPath.path'].map((pa
 }))
 paths.push({ resource: 'cronjobs', path: 'spec.jobTemplate.spec.template.spec.containers[0].env[1].value' })
 
-async function readableVariables(prefix: string, rules = paths) {
-  const redact = redactOf({ redact: { paths: rules } }, String)
-  const redactor = createRedactor({ prefixes: [], fingerprintKey: Buffer.alloc(32, 7), redact })
+const templateRules = (fields: string) =>
+  fields.split(' ').map((field) => ({ resource: 'deployments', path: `spec.template.spec.${field}` }))
+
+const orphanOfDeployment = (run: string) => ({ generateName: 'created-', labels: { run, 'pod-template-hash': '5d4f' } })
+
+async function createPod(metadata: object, containers: object[]) {
+  const pod = JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers } })
+  return `/registry/pods/default/${await plane.kubectl(['create', '-f', '-', '-o', 'jsonpath={.metadata.name}'], pod)}`
+}
+
+async function readStored(prefix: string) {
   const read = async () => JSON.parse(await plane.etcd.etcdctl('get', '--prefix', prefix, '-w', 'json')).kvs?.[0]
   await until(`a key under ${prefix}`, read)
   const stored = await read()
-  const value = Buffer.from(stored.value, 'base64')
-  const subject = redactor.subjectOf(Buffer.from(stored.key, 'base64'), value)
-  const redacted = redactor.redact(subject, value)
+  return { key: Buffer.from(stored.key, 'base64'), value: Buffer.from(stored.value, 'base64') }
+}
+
+async function readableVariables(prefix: string, rules = paths) {
+  const { key, value } = await readStored(prefix)
+  return readableIn(key, value, rules)
+}
+
+function readableIn(key: Buffer, value: Buffer, rules: typeof paths) {
+  const redact = redactOf({ redact: { paths: rules } }, String)
+  const redactor = createRedactor({ prefixes: [], fingerprintKey: Buffer.alloc(32, 7), redact })
+  const subject = redactor.subjectOf(key, value)
+  const redacted = redactor.redact(subject, value) ?? value
   expect(redactor.redact(subject, redacted), 'a purge must not redact more').toBeNull()
   return new Set(String(redacted).match(/(?<=value-of-)\w+/g))
 }
@@ -133,7 +166,7 @@ async function readableVariables(prefix: string, rules = paths) {
 it.each(Object.entries(injections))('redacts the copies of a variable with %s injected', async (name, { readable }) => {
   const labels = { run: name }
   const containers = [
-    { name: 'web', image: 'web', args: ['-v'], env: ['mode', 'pin', 'port'].map(variable) },
+    { name: 'web', image: 'web', command: ['web'], args: ['-v'], env: ['mode', 'pin', 'port'].map(variable) },
     { name: 'log', image: 'log', env: ['level', 'format'].map(variable) },
   ]
   const spec = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { containers } } }
@@ -153,17 +186,82 @@ it.each([
   ['containers[name=web].args[0]', 'wrapped', ['mode', 'pin', 'level']],
   ['containers[name=web].env[1]', 'variable', ['agent', 'flag', 'level']],
   ['containers[1]', 'sidecar', ['proxy']],
+  ['containers[*].name containers[1].env[0].value', 'sidecar', ['proxy', 'flag']],
+  ['containers[*].env[*].name containers[0].env[1].value', 'variable', ['agent', 'flag']],
+  ['containers[*].name containers[name=web].env[name=pin].value', 'nothing', ['mode', 'flag', 'level']],
 ])('applies a rule for %s with %s injected', async (fields, run, readable) => {
   const containers = [
     { name: 'web', image: 'web', args: ['value-of-flag'], env: ['mode', 'pin'].map(variable) },
     { name: 'log', image: 'log', env: [variable('level')] },
   ]
-  const metadata = { generateName: 'created-', labels: { run } }
-  const pod = JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers } })
-  const name = await plane.kubectl(['create', '-f', '-', '-o', 'jsonpath={.metadata.name}'], pod)
-  const rules = fields.split(' ').map((field) => ({ resource: 'deployments', path: `spec.template.spec.${field}` }))
-  expect(await readableVariables(`/registry/pods/default/${name}`, rules)).toEqual(new Set(readable))
+  const key = await createPod(orphanOfDeployment(run), containers)
+  expect(await readableVariables(key, templateRules(fields))).toEqual(new Set(readable))
 })
+
+const commandLines = [
+  { name: 'web', image: 'web', command: ['value-of-command'], args: ['value-of-flag'] },
+  { name: 'log', image: 'log', args: ['value-of-level'] },
+]
+
+it.each([
+  ['containers[*].command', 'command-before-args', ['proxy', 'listen', 'level']],
+  ['containers[0].command[0]', 'command-before-args', ['proxy', 'listen', 'level']],
+  ['containers[name=web].command', 'command-before-args', ['proxy', 'listen', 'level']],
+  ['containers[name=web].args', 'args-after-command', ['level']],
+  ['containers[name=web].args', 'nothing', ['command', 'level']],
+])('follows %s with %s injected', async (field, run, readable) => {
+  const key = await createPod(orphanOfDeployment(run), commandLines)
+  expect(await readableVariables(key, templateRules(field))).toEqual(new Set(readable))
+})
+
+it.each([
+  { name: 'by-hand' },
+  { generateName: 'by-script-' },
+  {
+    name: 'static',
+    finalizers: ['example.com/keep'],
+    ownerReferences: [{ apiVersion: 'v1', kind: 'Node', name: 'a', uid: '1' }],
+  },
+])('keeps the arguments of a Pod without a template under a rule for commands: %j', async (metadata) => {
+  const key = await createPod({ ...metadata, labels: { run: 'nothing' } }, commandLines)
+  expect(await readableVariables(key, templateRules('containers[*].command'))).toEqual(new Set(['flag', 'level']))
+})
+
+it.each(Object.keys(injections))(
+  'leaves no secret and nothing to purge under any two rules with %s injected',
+  async (run) => {
+    const containers = commandLines.map((container) => ({
+      ...container,
+      env: ['mode', `${container.name}pin`].map(variable),
+    }))
+    const { key, value } = await readStored(await createPod(orphanOfDeployment(run), containers))
+    const secrets = {
+      'containers[0].env[1].value': 'webpin',
+      'containers[1].env[1]': 'logpin',
+      'containers[name=log].env[name=logpin].value': 'logpin',
+      'containers[0].command': 'command',
+      'containers[0].args[0]': 'flag',
+    }
+    const evidence = [
+      'metadata.managedFields',
+      'metadata.managedFields[*].fieldsV1',
+      'metadata.labels',
+      'spec.containers[0]',
+      'spec.containers[*].name',
+      'spec.containers[*].env[0]',
+      'spec.containers[*].env[*].name',
+      'spec.initContainers',
+      'spec.initContainers[*].name',
+    ]
+    for (const [field, secret] of Object.entries(secrets)) {
+      for (const path of evidence) {
+        const rules = [{ resource: 'pods', path }, ...templateRules(field)]
+        for (const ordered of [rules, rules.toReversed()])
+          expect(readableIn(key, value, ordered), `${field} and ${path}`).not.toContain(secret)
+      }
+    }
+  },
+)
 
 it('redacts a shifted variable whose name occurs twice', async () => {
   const env = [variable('mode'), variable('pin'), { name: 'pin', value: 'value-of-override' }]

@@ -1,13 +1,13 @@
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { objectAt, objectsAt } from '../decode/fields'
-import { recogniseValue } from '../decode/recogniseValue'
+import { pathsOfMovedCommands } from './movedCommands'
 import { isPlaceholder } from './placeholder'
-import { isSelector, type PathSegments } from './redactPaths'
+import { type PathSegments, selectsElement, withSelector } from './redactPaths'
+import { below, containerFieldSets, fieldSetsOf, hasAllSubmitted, keyOf, submittedKeys } from './submittedElements'
 
 /**
  * Controllers and admission webhooks insert and move elements in the lists of a pod spec, so an index can differ from that
- * in the template. The API server computes `managedFields` before admission, so they name the elements of the template, but
- * not their order. An index therefore covers all of those elements (ADR 0003).
+ * in the template. An index therefore covers all elements that were submitted (ADR 0003).
  */
 
 const namedLists = new Set(['containers', 'initcontainers', 'env', 'volumes'])
@@ -17,22 +17,21 @@ const withAnyIndex = (path: PathSegments) => path.map((segment) => (isIndex(segm
 
 export const hasIndex = (path: PathSegments): boolean => path.some(isIndex)
 
-/** Returns the paths at which this object of `resource` can have the field that a template has at `path`. */
-export function pathsInCopy(resource: string, path: PathSegments, value: Uint8Array): PathSegments[] {
-  const isInPodContainer = resource === 'pods' && path[0] === 'spec' && path[1] === 'containers'
-  const canShift = (resource === 'pods' || resource === 'jobs') && hasIndex(path)
-  if (!canShift && !isInPodContainer) return [path]
-  const recognised = recogniseValue(value)
-  if (recognised.encoding !== 'kubernetes') return [withAnyIndex(path)]
-  const { object } = recognised
+/** Returns the further paths at which this object of `resource` can have the field that an exact copy has at `path`. */
+export function pathsInCopy(resource: 'pods' | 'jobs', path: PathSegments, object: JsonObject): PathSegments[] {
   const metadata = objectAt(object, 'metadata')
-  if (resource === 'jobs' && !isCreatedByController(metadata)) return [path]
-  const fieldSets = objectsAt(metadata, 'managedFields').map((entry) => objectAt(entry, 'fieldsV1'))
-  return [
-    path,
-    ...(canShift ? pathsInObject(path, object, fieldSets) : []),
+  const isPod = resource === 'pods'
+  const hasTemplate = isPod ? isPodFromTemplate(metadata) : isCreatedByController(metadata)
+  if (!isPod && !hasTemplate) return []
+  const fieldSets = fieldSetsOf(object)
+  const isInPodContainer = isPod && path[0] === 'spec' && path[1] === 'containers'
+  const shifted = [
+    ...(hasIndex(path) ? pathsInObject(path, object, fieldSets) : []),
     ...(isInPodContainer ? pathsInNativeSidecars(path.slice(2), object, fieldSets) : []),
   ]
+  if (!hasTemplate) return shifted
+  const podSpecPath = isPod ? ['spec'] : ['spec', 'template', 'spec']
+  return [...shifted, ...[path, ...shifted].flatMap((source) => pathsOfMovedCommands(source, object, podSpecPath))]
 }
 
 /** These remain after the CronJob was deleted with `--cascade=orphan`. */
@@ -40,22 +39,38 @@ const cronJobAnnotations = ['batch.kubernetes.io/cronjob-scheduled-timestamp', '
 
 /** Any other Job is the only record of its template. */
 const isCreatedByController = (metadata: JsonObject) =>
-  objectsAt(metadata, 'ownerReferences').length > 0 ||
+  [metadata.ownerReferences ?? []].flat().length > 0 ||
   cronJobAnnotations.some((name) => name in objectAt(metadata, 'annotations'))
+
+/** These labels and the field manager remain after a Pod was orphaned. */
+const controllerLabels = ['pod-template-hash', 'controller-revision-hash', 'job-name']
+
+/** A Node owns its static Pods, but has no template for them. */
+function isPodFromTemplate(metadata: JsonObject): boolean {
+  if (objectsAt(metadata, 'ownerReferences').some(({ kind }) => kind === 'Node')) return false
+  return (
+    isCreatedByController(metadata) ||
+    controllerLabels.some((name) => name in objectAt(metadata, 'labels')) ||
+    objectsAt(metadata, 'managedFields').some(
+      (entry) => entry.manager === 'kube-controller-manager' && 'f:spec' in objectAt(entry, 'fieldsV1'),
+    )
+  )
+}
 
 /** Istio moves a proxy that the template has declared from `containers` to `initContainers`. */
 function pathsInNativeSidecars(path: PathSegments, pod: JsonObject, fieldSets: JsonObject[]): PathSegments[] {
+  const podSpec = objectAt(pod, 'spec')
+  if (!Array.isArray(podSpec.initContainers)) return []
   const [selector = '', ...rest] = withSelector(withAnyIndex(path))
-  const submitted = submittedKeys(below(below(fieldSets, 'f:spec'), 'f:containers'))
-  function isSelected(container: unknown): boolean {
-    if (!isJsonObject(container)) return false
-    if (submitted.size === 0 || isNameRedacted(container))
-      return container.restartPolicy === 'Always' && (matches(selector, container) || isNameRedacted(container))
-    return submitted.has(keyOf(container)) && matches(selector, container)
+  const specFieldSets = below(fieldSets, 'f:spec')
+  const submitted = submittedKeys(below(specFieldSets, 'f:containers'))
+  const isUntracked = containerFieldSets(podSpec, specFieldSets) === null
+  function isSelected(container: JsonObject, index: number): boolean {
+    const mayBeMoved = submitted.has(keyOf(container)) || (isUntracked && container.restartPolicy === 'Always')
+    return mayBeMoved && (selectsElement(selector, container, index) || isPlaceholder(container.name))
   }
-  const { initContainers } = objectAt(pod, 'spec')
-  return (Array.isArray(initContainers) ? initContainers : []).flatMap((container, index) =>
-    isSelected(container) ? [['spec', 'initcontainers', String(index), ...rest]] : [],
+  return podSpec.initContainers.flatMap((container, index) =>
+    isJsonObject(container) && isSelected(container, index) ? [['spec', 'initcontainers', String(index), ...rest]] : [],
   )
 }
 
@@ -72,46 +87,13 @@ function pathsInObject(path: PathSegments, object: JsonObject, fieldSets: JsonOb
   return isJsonObject(part) ? pathsInObject(rest, part, inner).map(withSegment) : [withAnyIndex(path)]
 }
 
-/** A submitted element that is missing may have been renamed, and can then be any element. */
-function hasAllSubmitted(list: unknown[], fieldSets: JsonObject[]): boolean {
-  const present = new Set(list.filter(isJsonObject).map(keyOf))
-  const missing = [...submittedKeys(fieldSets)].filter((key) => !present.has(key))
-  return missing.length <= list.filter(isNameRedacted).length
-}
-
-const isNameRedacted = (element: unknown) => isPlaceholder(isJsonObject(element) ? element.name : element)
-
 function pathsInList(path: PathSegments, list: unknown[], fieldSets: JsonObject[]): PathSegments[] {
   const [selector = '', ...rest] = withSelector(path)
   const submitted = submittedKeys(fieldSets)
-  function isSelected(element: JsonObject): boolean {
-    if (isIndex(selector)) return submitted.has(keyOf(element))
-    return matches(selector, element)
-  }
-  function pathsInElement(element: unknown): PathSegments[] {
+  return list.flatMap((element, index) => {
     if (!isJsonObject(element)) return []
-    if (isNameRedacted(element) && (isIndex(selector) || selector === '*')) return [withAnyIndex(rest)]
-    return isSelected(element) ? pathsInObject(rest, element, below(fieldSets, keyOf(element))) : []
-  }
-  return list.flatMap((element, index) => pathsInElement(element).map((tail) => [String(index), ...tail]))
+    const isSelected = isIndex(selector) ? submitted.has(keyOf(element)) : selectsElement(selector, element, index)
+    const tails = isSelected ? pathsInObject(rest, element, below(fieldSets, keyOf(element))) : []
+    return tails.map((tail) => [String(index), ...tail])
+  })
 }
-
-const withSelector = (path: PathSegments) => (isSelector(path[0] ?? '') ? path : ['*', ...path])
-const matches = (selector: string, { name }: JsonObject) =>
-  selector === '*' || selector === `=${String(name).toLowerCase()}`
-
-const below = (fieldSets: JsonObject[], key: string) => fieldSets.map((fieldSet) => objectAt(fieldSet, key))
-
-/** Go escapes these characters in JSON. */
-const keyOf = ({ name }: JsonObject) =>
-  `k:${JSON.stringify({ name }).replace(/[<>&]/g, (character) => `\\u00${character.charCodeAt(0).toString(16)}`)}`
-
-/** A manager that has only edited an element does not own its `.`. A name that occurs twice has no fields. */
-const isSubmitted = (fields: JsonObject) => '.' in fields || Object.keys(fields).length === 0
-
-const submittedKeys = (fieldSets: JsonObject[]) =>
-  new Set(
-    fieldSets.flatMap((fieldSet) =>
-      Object.keys(fieldSet).filter((key) => key.startsWith('k:') && isSubmitted(objectAt(fieldSet, key))),
-    ),
-  )

@@ -15,11 +15,20 @@ export type PathSegments = readonly string[]
 /** Whether the segment can select elements of a list. */
 export const isSelector = (segment: string): boolean => /^(\d+$|\*$|=)/.test(segment)
 
+/** Makes a path into a list start with a selector. Without one, it selects every element. */
+export const withSelector = (path: PathSegments): PathSegments => (isSelector(path[0] ?? '') ? path : ['*', ...path])
+
+export const selectsElement = (selector: string, element: unknown, index: number): boolean =>
+  segmentsConsumed(String(index), element, [selector], true) !== null
+
+/** A path must still select an element by its name after another path has replaced that name. */
+const replacedNames = new WeakMap<object, unknown>()
+
 export function segmentsOf(path: readonly PathStep[]): PathSegments {
   return path.flatMap((step) => {
     if (typeof step !== 'object') return segmentsOfName(String(step))
     // An element that another field selects is redacted together with all others.
-    return 'name' in step && step.by === undefined ? `=${step.name.toLowerCase()}` : '*'
+    return 'name' in step && step.by === undefined ? `=${step.name}` : '*'
   })
 }
 
@@ -84,7 +93,9 @@ function replace(within: unknown, path: PathSegments, redact: Redact, depth = 0)
   const container = within as Record<string, unknown>
   let [found, isMatched] = [0, false]
   for (const [name, part] of Object.entries(container)) {
-    const consumed = segmentsConsumed(name, part, path, Array.isArray(within))
+    const isElement = Array.isArray(within)
+    const consumed =
+      isElement && hadSelectedName(part, path, redact) ? 1 : segmentsConsumed(name, part, path, isElement)
     isMatched ||= consumed !== null
     if (consumed === null || part === null) continue
     const rest = path.slice(consumed)
@@ -92,12 +103,20 @@ function replace(within: unknown, path: PathSegments, redact: Redact, depth = 0)
     else if (rest.length === 0 || mayContainPath(part, rest, path[0] === '*' || rest[0] === '**')) {
       const redacted = redact(part)
       if (redacted === null) continue
+      if (name === 'name') replacedNames.set(container, part)
       container[name] = redacted
       found++
     }
   }
   if (!isMatched && Object.keys(container).some(isUndecodedName)) throw new PathNotEvaluated()
   return found
+}
+
+/** A rule can be added after a name was stored redacted. Only its fingerprint then identifies the element. */
+function hadSelectedName(element: unknown, [selector = '']: PathSegments, redact: Redact): boolean {
+  if (!selector.startsWith('=') || !isJsonObject(element) || !isPlaceholder(element.name)) return false
+  const name = selector.slice(1)
+  return [name, name.toLowerCase(), name.toUpperCase()].some((spelling) => redact(spelling) === element.name)
 }
 
 function replaceAtAnyDepth(within: object, path: PathSegments, redact: Redact, depth: number): number {
@@ -114,7 +133,10 @@ function segmentsConsumed(name: string, part: unknown, path: PathSegments, isEle
   const [first = ''] = path
   if (first === '*') return 1
   if (isElement && first.startsWith('=')) {
-    return isJsonObject(part) && String(part.name).toLowerCase() === first.slice(1) ? 1 : null
+    return isJsonObject(part) &&
+      String(replacedNames.get(part) ?? part.name).toLowerCase() === first.slice(1).toLowerCase()
+      ? 1
+      : null
   }
   // A list consumes no segment unless the path has an index, so `users.password` matches every user's password.
   if (isElement) return /^\d+$/.test(first) ? (first === name ? 1 : null) : 0
@@ -130,6 +152,6 @@ function mayContainPath(part: unknown, rest: PathSegments, byWildcard: boolean):
   if (!byWildcard || isPlaceholder(part)) return true
   return (
     typeof part === 'string' &&
-    rest.every((segment) => segment[0] === '*' || part.toLowerCase().includes(segment.replace(/^=/, '')))
+    rest.every((segment) => segment[0] === '*' || part.toLowerCase().includes(segment.replace(/^=/, '').toLowerCase()))
   )
 }

@@ -4,7 +4,7 @@
  */
 import type { RedactionRule, RedactionRules } from '../../core/cluster/redactionRule'
 import { decodeStored } from '../decode/decodedObjectCache'
-import { isJsonObject } from '../decode/decodeObject'
+import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { keyPrefixes } from '../decode/parseKey'
 import { matchesObjectType, matchesResource } from '../decode/typedResource'
 import { podTemplateCopies, statusCopies } from './copies'
@@ -17,10 +17,14 @@ import type { RedactionSubject } from './subject'
 
 export const noRules: RedactionRules = { rules: [], credentialConfigMaps: false }
 
+type PathFinder = (object: JsonObject) => readonly PathSegments[]
+
 /** The parts of a value to redact. */
 export interface RedactionPlan {
   /** Paths whose values are redacted regardless of their type. Most come from the user's rules. */
   readonly paths: readonly PathSegments[]
+  /** These find where admission can have moved the fields at `paths`. */
+  readonly finders: readonly PathFinder[]
   /** Paths from the default rules whose values are redacted only if they are strings. */
   readonly fields: readonly PathSegments[]
   readonly patterns: readonly TextPattern[]
@@ -37,7 +41,8 @@ type Covers = (subject: RedactionSubject) => boolean
 
 interface PathRule {
   readonly covers: Covers
-  readonly pathsIn: (value: Buffer) => readonly PathSegments[]
+  readonly path: PathSegments
+  readonly finder?: PathFinder
 }
 
 /** `prefixes` are the Kubernetes key prefixes, as keyPrefixes returns them. */
@@ -54,7 +59,7 @@ export function compileRules(
   )
   const specific = defaults.filter(({ applies }) => applies !== undefined)
   const patterns = defaults.flatMap(({ applies, text }) => (applies === undefined && text ? text : []))
-  const general: RedactionPlan = { paths: [], fields: [], patterns }
+  const general: RedactionPlan = { paths: [], finders: [], fields: [], patterns }
   const isConfigMap = ({ resource, type }: RedactionSubject) => resource === 'configmaps' || type?.kind === 'ConfigMap'
   return {
     patterns,
@@ -68,11 +73,10 @@ export function compileRules(
       const applicable = specific.filter(({ applies }) => applies?.(subject, value))
       if (applicable.length + parts.length === 0) return general
       if (applicable.some((rule) => rule.whole)) return 'whole'
+      const covering = parts.filter(({ covers }) => covers(subject))
       return {
-        paths: [
-          ...parts.filter(({ covers }) => covers(subject)).flatMap(({ pathsIn }) => pathsIn(value)),
-          ...applicable.flatMap(({ paths = [] }) => paths),
-        ],
+        paths: [...covering.map(({ path }) => path), ...applicable.flatMap(({ paths = [] }) => paths)],
+        finders: covering.flatMap(({ finder }) => finder ?? []),
         fields: applicable.flatMap(({ fields = [] }) => fields.map(segmentsOfName)),
         patterns: [...patterns, ...applicable.flatMap(({ text }) => text ?? [])],
       }
@@ -89,9 +93,12 @@ function pathRulesOf(rule: RedactionRule, prefixes: readonly string[]): PathRule
   if (rule.path === null) return []
   const [segments, covers] = [segmentsOf(rule.path), matcherOf(rule, prefixes)]
   return [
-    ...[segments, ...statusCopies(segments)].map((path) => ({ pathsIn: () => [path], covers })),
+    ...[segments, ...statusCopies(segments)].map((path) => ({ path, covers })),
     ...podTemplateCopies(segments).map(({ resource, path }) => ({
-      pathsIn: (value: Buffer) => pathsInCopy(resource, path, value),
+      path,
+      ...((resource === 'pods' || resource === 'jobs') && {
+        finder: (object: JsonObject) => pathsInCopy(resource, path, object),
+      }),
       covers: (subject: RedactionSubject) =>
         (subject.type === null ? subject.resource : `${subject.type.kind.toLowerCase()}s`) === resource,
     })),

@@ -1,7 +1,7 @@
 import type { RedactionRules } from '../../core/cluster/redactionRule'
 import { stringifyExactJson } from '../../core/json/exactJson'
 import { cborAsJson, isCbor } from '../decode/cbor'
-import { bufferOf, isKubernetesProtobuf } from '../decode/decodeObject'
+import { bufferOf, isJsonObject, isKubernetesProtobuf } from '../decode/decodeObject'
 import { objectTypeOf } from '../decode/objectType'
 import {
   isSecretKeyText,
@@ -17,10 +17,11 @@ import { containsSecret } from './containsSecret'
 import type { DefaultRule } from './defaultRules'
 import { isPlaceholder, placeholderOf } from './placeholder'
 import { compileRules, noRules, type RedactionPlan } from './redactionRules'
-import { PathNotEvaluated, replaceAll } from './redactPaths'
+import { PathNotEvaluated, type PathSegments, replaceAll } from './redactPaths'
 import type { TextPattern } from './redactText'
 import { withSeparateFields } from './separateFields'
 import type { RedactionSubject } from './subject'
+import { withSubmittedNames } from './submittedElements'
 
 /** Decides which parts of a value may be stored. Recording, masking on read and purging all use it. */
 
@@ -98,17 +99,30 @@ function redactParts(plan: RedactionPlan, value: Buffer, key: Uint8Array): Redac
 /** Empty strings and APISIX references such as `$secret://…` are not credentials, so they stay readable. */
 const isCredential = (part: unknown) => typeof part === 'string' && !/^$|^\$(secret|env):\/\//i.test(part)
 
-function redactPaths({ paths, fields }: RedactionPlan, value: Buffer, key: Uint8Array): Buffer | 'whole' | null {
+function redactPaths(
+  { paths, finders, fields }: RedactionPlan,
+  value: Buffer,
+  key: Uint8Array,
+): Buffer | 'whole' | null {
   const recognised = recogniseValue(value)
   if (recognised.encoding !== 'kubernetes' && recognised.encoding !== 'json') {
     // Paths cannot be matched in this value, so redact all of it. An encrypted value is kept if `paths` is empty.
     return paths.length === 0 && recognised.encoding === 'encrypted' ? null : 'whole'
   }
   const redact = (part: unknown) => (isPlaceholder(part) ? null : placeholderOf(part, key))
+  const { object } = recognised
+  function movedPaths(): PathSegments[] {
+    if (finders.length === 0 || !isJsonObject(object)) return []
+    const named = withSubmittedNames(object, key)
+    return finders.flatMap((finder) => finder(named))
+  }
   try {
     const found =
-      replaceAll(recognised.object, paths, redact) +
-      replaceAll(recognised.object, fields, (part) => (isCredential(part) ? redact(part) : null))
+      replaceAll(object, [...paths, ...movedPaths()], redact) +
+      replaceAll(object, fields, (part) => (isCredential(part) ? redact(part) : null))
+    // A rule can remove what the finders read, such as `managedFields`. Reads and purges must not then find more to redact.
+    let isSettled = found === 0
+    while (!isSettled) isSettled = replaceAll(object, movedPaths(), redact) === 0
     if (found > 0) return Buffer.from(stringifyExactJson(recognised.object))
     // If a JSON object repeats a field name, parsing drops the first field, so a path cannot redact it. The
     // reserialized JSON then has fewer quotes than the original, and the entire value is redacted.
