@@ -1,6 +1,6 @@
 import type { WebDriver } from 'selenium-webdriver'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { startErrorRecorder } from '../support/browser/errorRecorder'
+import { pendingPath, startErrorRecorder } from '../support/browser/errorRecorder'
 import { startFirefox, startWebKit } from '../support/browser/webDrivers'
 import { report } from '../support/longRun'
 import { startProduct } from '../support/product/product'
@@ -86,6 +86,23 @@ for (const { name, tag, start } of browsers) {
       await until(link, () => clickLink(list, link))
       await until('the next screen', async () => (await driver.getCurrentUrl()).includes(`/${list}/`))
       await expectScreen(text)
+    })
+
+    // A click on a link loads the next screen's stylesheet. WebKit lays out no new element until that has arrived.
+    it('measures a chart that appears while a stylesheet is loading', async () => {
+      await driver.get(`${address}/c/demo/settings`)
+      await expectScreen(/the database uses/)
+      await driver.executeScript(`
+        const stylesheet = Object.assign(document.createElement('link'), { rel: 'stylesheet', href: '${pendingPath}' })
+        const { observe } = ResizeObserver.prototype
+        ResizeObserver.prototype.observe = function (element) {
+          observe.call(this, element)
+          if (stylesheet.isConnected) return
+          document.head.append(stylesheet)
+          requestAnimationFrame(() => requestAnimationFrame(() => stylesheet.remove()))
+        }
+        document.querySelector('nav a[href*="/incidents"]').click()`)
+      await expectScreen(/Suspected: slow disk on demo-1/, '.plot-x > *')
     })
 
     it('would notice an error in a page', async () => {

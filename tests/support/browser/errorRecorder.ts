@@ -13,12 +13,16 @@ const recorder = `
   console.error = (...parts) => pageErrors.push(parts.join(' '));
 `
 
+/** The proxy never answers a request for this path. */
+export const pendingPath = '/pending'
+
 /**
  * Starts a proxy whose pages collect their errors in `window.pageErrors`. WebDriver can neither read the console nor run a
  * script before a page loads. The Content-Security-Policy of the page stays in force.
  */
 export async function startErrorRecorder(target: string) {
   const server = createServer((incoming, outgoing) => {
+    if (incoming.url === pendingPath) return
     const headers = { ...incoming.headers, 'accept-encoding': 'identity' }
     const forwarded = request(`${target}${incoming.url}`, { method: incoming.method, headers }, async (response) => {
       const status = response.statusCode ?? 502
