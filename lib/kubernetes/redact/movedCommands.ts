@@ -1,5 +1,6 @@
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { objectAt } from '../decode/fields'
+import { isPlaceholder } from './placeholder'
 import { type PathSegments, selectsElement, withSelector } from './redactPaths'
 import { below, containerFieldSets, fieldSetsOf, keyOf } from './submittedElements'
 
@@ -26,17 +27,19 @@ export function pathsOfMovedCommands(
     if (!(target in container)) return false
     // The wrapper takes the place of a moved command, but nothing takes that of moved arguments.
     if (field === 'args' && 'args' in container) return false
-    if (fieldSets === null) return 'command' in container
+    if (fieldSets === null) return field === 'command' && 'command' in container
     return below(fieldSets, keyOf(container)).some((fields) => `f:${field}` in fields)
   }
   return ['containers', 'initContainers'].flatMap((listName) => {
     const list = podSpec[listName]
     const segment = listName.toLowerCase()
     if (!Array.isArray(list) || (listSegment !== segment && listSegment !== '*')) return []
-    return list.flatMap((container, index) =>
-      isJsonObject(container) && selectsElement(selector, container, index) && mayHaveMoved(container)
-        ? [[...podSpecPath, segment, String(index), target, '*']]
-        : [],
-    )
+    return list.flatMap((container, index) => {
+      if (!isJsonObject(container) || !mayHaveMoved(container)) return []
+      // The selector is compared with a redacted name's fingerprint when the path is applied.
+      const isDeferred = selector.startsWith('=') && isPlaceholder(container.name)
+      if (!isDeferred && !selectsElement(selector, container, index)) return []
+      return [[...podSpecPath, segment, isDeferred ? selector : String(index), target, '*']]
+    })
   })
 }

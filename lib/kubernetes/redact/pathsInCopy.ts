@@ -47,9 +47,8 @@ const controllerLabels = ['pod-template-hash', 'controller-revision-hash', 'job-
 
 /** A Node owns its static Pods, but has no template for them. */
 function isPodFromTemplate(metadata: JsonObject): boolean {
-  if (objectsAt(metadata, 'ownerReferences').some(({ kind }) => kind === 'Node')) return false
   return (
-    isCreatedByController(metadata) ||
+    objectsAt(metadata, 'ownerReferences').some(({ kind }) => kind !== 'Node' && !isPlaceholder(kind)) ||
     controllerLabels.some((name) => name in objectAt(metadata, 'labels')) ||
     objectsAt(metadata, 'managedFields').some(
       (entry) => entry.manager === 'kube-controller-manager' && 'f:spec' in objectAt(entry, 'fieldsV1'),

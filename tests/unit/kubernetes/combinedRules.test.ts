@@ -3,14 +3,14 @@ import { createRedactor } from '@/lib/applications'
 import { redactOf } from '@/lib/config/clusters/redactSettings'
 
 function redactPod(value: Buffer, ...fields: string[]) {
-  const paths = fields.map((field) => ({ resource: 'deployments', path: `spec.template.spec.containers[*].${field}` }))
+  const paths = fields.map((field) => ({ resource: 'deployments', path: `spec.template.${field}` }))
   const redact = redactOf({ redact: { paths } }, String)
   const redactor = createRedactor({ prefixes: [], fingerprintKey: Buffer.alloc(32, 7), redact })
   return redactor.redact(redactor.subjectOf(Buffer.from('/registry/pods/shop/web'), value), value) ?? value
 }
 
-function podWith(container: object) {
-  const metadata = { name: 'web', ownerReferences: [{ kind: 'ReplicaSet', name: 'web' }] }
+function podWith(container: object, ownerKind = 'ReplicaSet') {
+  const metadata = { name: 'web', ownerReferences: [{ kind: ownerKind, name: 'web' }] }
   const spec = { containers: [{ name: 'web', ...container }] }
   return Buffer.from(JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata, spec }))
 }
@@ -23,14 +23,33 @@ it.each([
     { name, value: 'hidden' },
     { name: 'MODE', value: 'readable' },
   ]
-  const stored = redactPod(podWith({ env }), 'env[*].name')
-  const purged = String(redactPod(stored, 'env[*].name', `env[name=${typed}].value`))
+  const stored = redactPod(podWith({ env }), 'spec.containers[*].env[*].name')
+  const purged = String(
+    redactPod(stored, 'spec.containers[*].env[*].name', `spec.containers[*].env[name=${typed}].value`),
+  )
   expect(purged).not.toContain('hidden')
   expect(purged).toContain('readable')
 })
 
 it('keeps a Pod whose container has a redacted command, an undecoded field and no arguments', () => {
-  const stored = String(redactPod(podWith({ image: 'readable', command: ['hidden'], '#99': 1 }), 'command'))
+  const stored = String(
+    redactPod(podWith({ image: 'readable', command: ['hidden'], '#99': 1 }), 'spec.containers[*].command'),
+  )
   expect(stored).not.toContain('hidden')
   expect(stored).toContain('readable')
+})
+
+it('follows the command of a container whose name was stored redacted', () => {
+  const stored = redactPod(podWith({ command: ['wrapper'], args: ['moved'] }), 'spec.containers[*].name')
+  expect(String(redactPod(stored, 'spec.containers[name=web].command'))).not.toContain('moved')
+  expect(String(redactPod(stored, 'spec.containers[name=log].command'))).toContain('moved')
+})
+
+it('keeps a command if nothing shows that its container had arguments', () => {
+  expect(String(redactPod(podWith({ command: ['readable'] }), 'spec.containers[*].args'))).toContain('readable')
+})
+
+it.each(['ownerReferences', 'ownerReferences[*].kind'])("keeps a static Pod's arguments if %s is redacted", (field) => {
+  const pod = podWith({ command: ['hidden'], args: ['readable'] }, 'Node')
+  expect(String(redactPod(pod, 'spec.containers[*].command', `metadata.${field}`))).toContain('readable')
 })
