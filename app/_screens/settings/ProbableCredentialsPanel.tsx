@@ -33,7 +33,8 @@ export function ProbableCredentialsPanel({ cluster }: { cluster: string }) {
           <p>
             Checked {formatCount(data.checked)} current values.{' '}
             {data.truncated && 'The scan stopped at its limit, so there can be more. '}
-            {hasItems && 'Add a rule under redact in the configuration file, and run etcdscope purge.'}
+            {hasItems &&
+              'Add the rules under redact in the configuration file, with all paths in one list, and run etcdscope purge. A rule also removes harmless values at its path in other objects, so read the dry run first.'}
           </p>
         )
       }

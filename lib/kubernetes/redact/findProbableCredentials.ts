@@ -27,7 +27,8 @@ export function findProbableCredentials(key: string, value: Uint8Array): (string
       for (const [field, inner] of Object.entries(part)) {
         if (isCopy(field) || isUndecodedName(field)) continue
         const named = [part.name, part.key, name].find((one) => typeof one === 'string')
-        visit(inner, field === 'value' ? (named ?? field) : field, [...path, field])
+        const parent = field === 'command' || field === 'args' ? pathByName(path, part) : path
+        visit(inner, field === 'value' ? (named ?? field) : field, [...parent, field])
       }
     }
   }
@@ -54,8 +55,16 @@ function isCreatedFromTemplate({ kind, metadata }: Record<string, unknown>): boo
 
 /** Selects an environment variable by name, so that the suggested rule leaves the other variables readable. */
 function stepOf(element: unknown): PathStep {
-  const isVariable = isJsonObject(element) && 'value' in element && /^[\w.-]+$/.test(String(element.name ?? ''))
+  const isVariable = isJsonObject(element) && 'value' in element && hasPlainName(element)
   return isVariable ? { name: String(element.name) } : { every: true }
+}
+
+const hasPlainName = ({ name }: Record<string, unknown>) => /^[\w.-]+$/.test(String(name ?? ''))
+
+/** Selects a container by name, because a rule for every container would remove the command lines of all Pods. */
+function pathByName(path: readonly PathStep[], container: Record<string, unknown>): readonly PathStep[] {
+  const isElement = typeof path.at(-1) === 'object'
+  return isElement && hasPlainName(container) ? [...path.slice(0, -1), { name: String(container.name) }] : path
 }
 
 function hasCredentialFlag(list: readonly unknown[]): boolean {

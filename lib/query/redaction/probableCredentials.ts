@@ -48,9 +48,17 @@ export async function probableCredentials(
 
 const isKubernetesKey = /^\/(registry|kubernetes\.io)\//
 
-/** Suggests a rule's target. A field rule covers a resource or key directory, and a whole-value rule only one key. */
+/** Pods and Jobs are not listed, because their successors have other names. */
+const lastingWorkloads = new Set(['cronjobs', 'daemonsets', 'deployments', 'statefulsets'])
+const commandLinePath = /\.(command|args)(\[\*\])?$/
+
+/**
+ * Suggests a rule's target. A field rule covers a resource or key directory. A rule for a whole value or a workload's
+ * command line has its key as the prefix, because nothing suggests that the others have a credential there.
+ */
 function targetOf({ name, resource }: ChangeRow, key: string, path: string | null) {
-  if (path === null) return { resource: null, keyPrefix: key, path }
+  if (path === null || (lastingWorkloads.has(resource ?? '') && commandLinePath.test(path)))
+    return { resource: null, keyPrefix: key, path }
   if (resource !== null && isKubernetesObject({ resource, name })) return { resource, keyPrefix: null, path }
   const end = key.lastIndexOf('/')
   return { resource: null, keyPrefix: end > 0 ? key.slice(0, end + 1) : key, path }

@@ -246,7 +246,7 @@ describe('handling of probable credentials', () => {
     const paths = findProbableCredentials(key, value)
     expect(paths).toEqual([
       'spec.template.spec.containers[*].env[name=DB_PASSWORD].value',
-      'spec.template.spec.containers[*].args',
+      'spec.template.spec.containers[name=till].args',
     ])
     const described = record(key, [value], { paths: paths.map((path) => ({ resource: 'deployments', path })) })
     expect([hasCanary(stored(described)), findProbableCredentials(key, described.value)]).toEqual([false, []])
