@@ -76,6 +76,30 @@ const injections = {
     ],
     readable: [],
   },
+  'command-as-args': {
+    patch: [
+      { op: 'copy', from: '/spec/containers/0/command', path: '/spec/containers/0/args' },
+      { op: 'replace', path: '/spec/containers/0/command', value: ['tini', '--'] },
+    ],
+    readable: [],
+  },
+  'replaced-args': {
+    patch: [
+      { op: 'copy', from: '/spec/containers/0/args/0', path: '/spec/containers/0/command/-' },
+      { op: 'replace', path: '/spec/containers/0/args', value: ['--verbose'] },
+    ],
+    readable: [],
+  },
+  // Bank-Vaults copies its wrapper to a volume.
+  'mounted-wrapper': {
+    patch: [
+      { op: 'copy', from: '/spec/containers/0/command/0', path: '/spec/containers/0/args/0' },
+      { op: 'replace', path: '/spec/containers/0/command', value: ['/vault/vault-env'] },
+      { op: 'add', path: '/spec/volumes/-', value: { name: 'vault-env', emptyDir: { medium: 'Memory' } } },
+      { op: 'add', path: '/spec/containers/0/volumeMounts/-', value: { name: 'vault-env', mountPath: '/vault/' } },
+    ],
+    readable: [],
+  },
   renamed: {
     patch: [
       { op: 'replace', path: '/spec/containers/0/name', value: 'app' },
@@ -154,9 +178,13 @@ async function readableVariables(prefix: string, rules = paths) {
   return readableIn(key, value, rules)
 }
 
-function readableIn(key: Buffer, value: Buffer, rules: typeof paths) {
+function redactorWith(rules: object[], keyByte = 7) {
   const redact = redactOf({ redact: { paths: rules } }, String)
-  const redactor = createRedactor({ prefixes: [], fingerprintKey: Buffer.alloc(32, 7), redact })
+  return createRedactor({ prefixes: [], fingerprintKey: Buffer.alloc(32, keyByte), redact })
+}
+
+function readableIn(key: Buffer, value: Buffer, rules: typeof paths) {
+  const redactor = redactorWith(rules)
   const subject = redactor.subjectOf(key, value)
   const redacted = redactor.redact(subject, value) ?? value
   expect(redactor.redact(subject, redacted), 'a purge must not redact more').toBeNull()
@@ -208,6 +236,7 @@ it.each([
   ['containers[0].command[0]', 'command-before-args', ['proxy', 'listen', 'level']],
   ['containers[name=web].command', 'command-before-args', ['proxy', 'listen', 'level']],
   ['containers[name=web].args', 'args-after-command', ['level']],
+  ['containers[name=web].args', 'replaced-args', ['level']],
   ['containers[name=web].args', 'nothing', ['command', 'level']],
 ])('follows %s with %s injected', async (field, run, readable) => {
   const key = await createPod(orphanOfDeployment(run), commandLines)
@@ -225,6 +254,86 @@ it.each([
 ])('keeps the arguments of a Pod without a template under a rule for commands: %j', async (metadata) => {
   const key = await createPod({ ...metadata, labels: { run: 'nothing' } }, commandLines)
   expect(await readableVariables(key, templateRules('containers[*].command'))).toEqual(new Set(['flag', 'level']))
+})
+
+/** The garbage collector cannot look up this kind, so it keeps the dependents. */
+const operator = { apiVersion: 'example.com/v1', kind: 'Trainer', name: 'a', uid: '1', controller: true }
+const ofOperator = (run: string) => ({ generateName: 'owned-', labels: { run }, ownerReferences: [operator] })
+
+it.each([
+  [{ resource: 'deployments' }, 'containers[*].command', 'nothing', ['flag', 'level']],
+  [{ resource: 'deployments' }, 'containers[0].args[0]', 'nothing', ['command', 'level']],
+  [{ keyPrefix: 'deployments/shop/web' }, 'containers[0].args[0]', 'nothing', ['command', 'level']],
+  [{ keyPrefix: '/registry/deployments' }, 'containers[0].args[0]', 'nothing', ['command', 'level']],
+  [{ resource: 'others.example.com' }, 'containers[*].command', 'nothing', ['flag', 'level']],
+  [{ keyPrefix: '/registry/' }, 'containers[*].command', 'nothing', ['flag', 'level']],
+  [{ resource: 'deployments' }, 'containers[name=web].command', 'mounted-wrapper', ['level']],
+  [{ resource: 'deployments' }, 'containers[name=web].args', 'mounted-wrapper', ['level']],
+  [{ resource: 'deployments' }, 'containers[name=web].args', 'args-after-command', ['level']],
+  [{ resource: 'others.example.com' }, 'containers[0].args[0]', 'swapped-containers', ['command']],
+  [{ resource: 'Trainer' }, 'containers[0].command', 'command-before-args', ['proxy', 'listen', 'level']],
+  [{ keyPrefix: 'example.com/trainers/' }, 'containers[name=web].args', 'replaced-args', ['level']],
+])("in an operator's Pod, applies a rule for %j and %s with %s injected", async (selector, field, run, readable) => {
+  const key = await createPod(ofOperator(run), commandLines)
+  const rules = [{ ...selector, path: `spec.template.spec.${field}` }]
+  expect(await readableVariables(key, rules)).toEqual(new Set(readable))
+})
+
+it("follows a command into the arguments that admission has created in an operator's Pod", async () => {
+  const key = await createPod(ofOperator('command-as-args'), [{ ...commandLines[0], args: undefined }])
+  expect(await readableVariables(key, templateRules('containers[*].command'))).toEqual(new Set())
+})
+
+it("follows a wrapped command into the copy that kubectl debug makes of a Deployment's Pod", async () => {
+  const name = (await createPod(orphanOfDeployment('mounted-wrapper'), commandLines)).split('/').at(-1)
+  await plane.kubectl(['label', 'pod', name, '--overwrite', 'run=nothing', 'pod-template-hash-'])
+  await plane.kubectl(['debug', name, '--copy-to=debugged', '--set-image=log=shell', '--profile=general'])
+  const readable = await readableVariables('/registry/pods/default/debugged', templateRules('containers[*].command'))
+  expect(readable).toEqual(new Set(['level']))
+})
+
+function jobSpec(containers: object[]) {
+  return { template: { metadata: { labels: { run: 'nothing' } }, spec: { containers, restartPolicy: 'Never' } } }
+}
+
+it.each([
+  ['args-after-command', { ownerReferences: [operator] }],
+  ['args-after-command', {}],
+  ['replaced-args', { annotations: { 'batch.kubernetes.io/cronjob-scheduled-timestamp': '2026-01-01T00:00:00Z' } }],
+])('follows arguments into the command of a Job and its Pod with %s injected: %j', async (run, owner) => {
+  const metadata = { generateName: 'moved-', labels: { run }, ...owner }
+  const job = JSON.stringify({ apiVersion: 'batch/v1', kind: 'Job', metadata, spec: jobSpec(commandLines) })
+  const name = await plane.kubectl(['create', '-f', '-', '-o', 'jsonpath={.metadata.name}'], job)
+  const rules = [{ resource: 'jobs', path: 'spec.template.spec.containers[name=web].args' }]
+  for (const resource of ['jobs', 'pods'])
+    expect(await readableVariables(`/registry/${resource}/default/${name}`, rules)).toEqual(new Set(['level']))
+})
+
+it.each([{ ownerReferences: [operator] }, { annotations: { 'cronjob.kubernetes.io/instantiate': 'manual' } }])(
+  'keeps the arguments of a Job that may be their only record: %j',
+  async (owner) => {
+    const metadata = { generateName: 'kept-', labels: { run: 'nothing' }, ...owner }
+    const job = JSON.stringify({ apiVersion: 'batch/v1', kind: 'Job', metadata, spec: jobSpec(commandLines) })
+    const name = await plane.kubectl(['create', '-f', '-', '-o', 'jsonpath={.metadata.name}'], job)
+    const readable = await readableVariables(`/registry/jobs/default/${name}`, templateRules('containers[*].command'))
+    expect(readable).toEqual(new Set(['flag', 'level']))
+  },
+)
+
+it.each([
+  ['containers[*].name', 'sidecar', 'proxy'],
+  ['containers[*].name', 'native', 'proxy'],
+  ['containers[*].env[*].name', 'variable', 'agent'],
+])('keeps injected values if %s was redacted with another key and %s injected', async (names, run, injected) => {
+  const containers = [{ name: 'web', image: 'web', env: ['mode', 'pin'].map(variable) }, commandLines[1]]
+  const { key, value } = await readStored(await createPod(orphanOfDeployment(run), containers))
+  const rules = templateRules(`${names} containers[0].env[1].value`)
+  // The index was in the rules during recording, or was added for the purge.
+  for (const earlierRules of [rules, rules.slice(0, 1)]) {
+    const recorder = redactorWith(earlierRules, 8)
+    const stored = recorder.redact(recorder.subjectOf(key, value), value)
+    expect(readableIn(key, Buffer.from(stored), rules)).toEqual(new Set([injected, 'level']))
+  }
 })
 
 it.each(Object.keys(injections))(
@@ -291,7 +400,7 @@ it("redacts a volume that the StatefulSet's controller has shifted", async () =>
 
 it('redacts a shifted variable in the Job of a CronJob, and keeps the others in a Job without an owner', async () => {
   const containers = [{ name: 'web', image: 'web', env: ['mode', 'pin', 'port'].map(variable) }]
-  const spec = { template: { metadata: { labels: { run: 'nothing' } }, spec: { containers, restartPolicy: 'Never' } } }
+  const spec = jobSpec(containers)
   const jobTemplate = { metadata: { labels: { run: 'variable' } }, spec }
   await applyObjects(
     plane,

@@ -1,22 +1,26 @@
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
-import { objectAt } from '../decode/fields'
+import { objectAt, objectsAt, textAt } from '../decode/fields'
+import { type CopyOrigin, type CopyResource, isPodOfJob } from './copyOrigin'
 import { isPlaceholder } from './placeholder'
 import { type PathSegments, selectsElement, withSelector } from './redactPaths'
-import { below, containerFieldSets, fieldSetsOf, keyOf } from './submittedElements'
+import { below, containerFieldSets, containersOf, fieldSetsOf, fieldSetsOfElement } from './submittedElements'
 
 /**
  * A webhook that wraps a container's process, as Bank-Vaults does, moves `command` into `args`, or `args` into `command`.
- * Returns where the field at `path` can be after that. `podSpecPath` leads from the object to its pod spec.
+ * Returns where the field at `path` can be after that. Unless a template keeps the other field, the move needs evidence.
  */
 export function pathsOfMovedCommands(
+  resource: CopyResource,
+  origin: CopyOrigin,
   path: PathSegments,
   object: JsonObject,
-  podSpecPath: PathSegments,
 ): PathSegments[] {
+  const podSpecPath = resource === 'pods' ? ['spec'] : ['spec', 'template', 'spec']
   if (podSpecPath.some((segment, index) => path[index] !== segment)) return []
   const [listSegment, ...inList] = path.slice(podSpecPath.length)
   const [selector = '', field] = withSelector(inList)
   if (field !== 'command' && field !== 'args') return []
+  const source = field
   const target = field === 'command' ? 'args' : 'command'
   const podSpec = podSpecPath.reduce((parent, name) => objectAt(parent, name), object)
   const fieldSets = containerFieldSets(
@@ -25,10 +29,16 @@ export function pathsOfMovedCommands(
   )
   function mayHaveMoved(container: JsonObject): boolean {
     if (!(target in container)) return false
-    // The wrapper takes the place of a moved command, but nothing takes that of moved arguments.
-    if (field === 'args' && 'args' in container) return false
-    if (fieldSets === null) return field === 'command' && 'command' in container
-    return below(fieldSets, keyOf(container)).some((fields) => `f:${field}` in fields)
+    const owned = fieldSets && fieldSetsOfElement(container, containersOf(podSpec), fieldSets)
+    if (owned?.length === 0) return false
+    // Null if `managedFields` do not say.
+    const wasSubmitted = (name: string) => owned?.some((fields) => `f:${name}` in fields) ?? null
+    if (wasSubmitted(source) && !(source in container)) return true
+    if (source === 'args' && !hasArguments(container.command)) return false
+    if (wasSubmitted(source) && !wasSubmitted(target)) return true
+    // Admission can have changed the Job, so the `managedFields` of its Pod do not show what the first template had.
+    if (origin === 'template') return wasSubmitted(source) !== false || isPodOfJob(objectAt(object, 'metadata'))
+    return source === 'command' && wasSubmitted(source) !== false && startsWrapper(container, podSpec)
   }
   return ['containers', 'initContainers'].flatMap((listName) => {
     const list = podSpec[listName]
@@ -42,4 +52,18 @@ export function pathsOfMovedCommands(
       return [[...podSpecPath, segment, isDeferred ? selector : String(index), target, '*']]
     })
   })
+}
+
+const hasArguments = (command: unknown) => Array.isArray(command) && command.length > 1
+
+/** A wrapper is not in the container's image, so an init container copies it to a temporary volume. */
+function startsWrapper(container: JsonObject, podSpec: JsonObject): boolean {
+  const { command } = container
+  if (!Array.isArray(command) || command.length !== 1) return false
+  const temporaryVolumes = objectsAt(podSpec, 'volumes').filter((volume) => 'emptyDir' in volume)
+  return objectsAt(container, 'volumeMounts').some(
+    (mount) =>
+      temporaryVolumes.some(({ name }) => name === mount.name) &&
+      `${command[0]}/`.startsWith(`${textAt(mount, 'mountPath')}/`.replace(/\/+$/, '/')),
+  )
 }

@@ -5,9 +5,11 @@
 import type { RedactionRule, RedactionRules } from '../../core/cluster/redactionRule'
 import { decodeStored } from '../decode/decodedObjectCache'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
+import { objectAt } from '../decode/fields'
 import { keyPrefixes } from '../decode/parseKey'
 import { matchesObjectType, matchesResource } from '../decode/typedResource'
 import { podTemplateCopies, statusCopies } from './copies'
+import { originFinder } from './copyOrigin'
 import { mayQuote } from './credentials'
 import { type DefaultRule, defaultRules } from './defaultRules'
 import { pathsInCopy } from './pathsInCopy'
@@ -92,12 +94,14 @@ export function compileRules(
 function pathRulesOf(rule: RedactionRule, prefixes: readonly string[]): PathRule[] {
   if (rule.path === null) return []
   const [segments, covers] = [segmentsOf(rule.path), matcherOf(rule, prefixes)]
+  const originOf = originFinder(rule, prefixes)
   return [
     ...[segments, ...statusCopies(segments)].map((path) => ({ path, covers })),
     ...podTemplateCopies(segments).map(({ resource, path }) => ({
       path,
       ...((resource === 'pods' || resource === 'jobs') && {
-        finder: (object: JsonObject) => pathsInCopy(resource, path, object),
+        finder: (object: JsonObject) =>
+          pathsInCopy(resource, originOf(resource, objectAt(object, 'metadata')), path, object),
       }),
       covers: (subject: RedactionSubject) =>
         (subject.type === null ? subject.resource : `${subject.type.kind.toLowerCase()}s`) === resource,

@@ -10,7 +10,7 @@ function redactPod(value: Buffer, ...fields: string[]) {
 }
 
 function podWith(container: object, ownerKind = 'ReplicaSet') {
-  const metadata = { name: 'web', ownerReferences: [{ kind: ownerKind, name: 'web' }] }
+  const metadata = { name: 'web', ownerReferences: [{ kind: ownerKind, name: 'web', controller: true }] }
   const spec = { containers: [{ name: 'web', ...container }] }
   return Buffer.from(JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata, spec }))
 }
@@ -43,6 +43,12 @@ it('follows the command of a container whose name was stored redacted', () => {
   const stored = redactPod(podWith({ command: ['wrapper'], args: ['moved'] }), 'spec.containers[*].name')
   expect(String(redactPod(stored, 'spec.containers[name=web].command'))).not.toContain('moved')
   expect(String(redactPod(stored, 'spec.containers[name=log].command'))).toContain('moved')
+})
+
+it('follows arguments into a command without managedFields, if a template keeps that command', () => {
+  const container = { command: ['wrapper', 'moved'] }
+  expect(String(redactPod(podWith(container), 'spec.containers[*].args'))).not.toContain('moved')
+  expect(String(redactPod(podWith(container, 'Workflow'), 'spec.containers[*].args'))).toContain('moved')
 })
 
 it('keeps a command if nothing shows that its container had arguments', () => {

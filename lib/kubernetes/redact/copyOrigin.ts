@@ -1,0 +1,85 @@
+import type { RedactionRule } from '../../core/cluster/redactionRule'
+import type { JsonObject } from '../decode/decodeObject'
+import { objectAt, objectsAt, textAt } from '../decode/fields'
+import { matchesObjectType, matchesResource, plurals } from '../decode/typedResource'
+import { isPlaceholder } from './placeholder'
+
+/**
+ * Where a Pod or Job comes from decides how far a rule for a pod template may be widened in it (ADR 0003).
+ *
+ * - `template`: a stored template keeps the values that the rule does not name, so widening loses nothing.
+ * - `unrelated`: it is not a copy of the rule's template, and may be the only record of its values.
+ * - `unknown`: it can be either.
+ */
+export type CopyOrigin = 'template' | 'unrelated' | 'unknown'
+
+export type CopyResource = 'pods' | 'jobs'
+
+const builtInWorkloads = [
+  'cronjobs',
+  'daemonsets',
+  'deployments',
+  'jobs',
+  'replicasets',
+  'replicationcontrollers',
+  'statefulsets',
+]
+
+/** `prefixes` are the Kubernetes key prefixes. */
+export function originFinder(
+  rule: RedactionRule,
+  prefixes: readonly string[],
+): (resource: CopyResource, metadata: JsonObject) => CopyOrigin {
+  const isForBuiltIn = builtInWorkloads.some((workload) => isForResource(rule, workload, prefixes))
+  return (resource, metadata) => {
+    const annotations = objectAt(metadata, 'annotations')
+    // `kubectl create job --from` sets this. Its output is often edited before it is applied.
+    if (resource === 'jobs' && 'cronjob.kubernetes.io/instantiate' in annotations) return 'unknown'
+    if (resource === 'pods' ? isPodOfWorkload(metadata) : isJobOfCronJob(metadata)) return 'template'
+    const owners = objectsAt(metadata, 'ownerReferences')
+    if (owners.some((owner) => isForCustomOwner(rule, owner))) return 'template'
+    if (resource === 'jobs' && [metadata.ownerReferences ?? []].flat().length === 0) return 'unrelated'
+    // A custom resource can reach its Pods through other owners. A Node owns only its static Pods.
+    const isUnrelated = ({ kind }: JsonObject) => kind === 'Node' || (isForBuiltIn && !isPlaceholder(kind))
+    return owners.some(isUnrelated) ? 'unrelated' : 'unknown'
+  }
+}
+
+/** An owner without `controller` only has its dependents deleted with it. */
+const isControlledBy = (metadata: JsonObject, kinds: readonly string[]) =>
+  objectsAt(metadata, 'ownerReferences').some((owner) => owner.controller === true && kinds.includes(`${owner.kind}`))
+
+/** The labels and the field manager remain after a Pod was orphaned. */
+function isPodOfWorkload(metadata: JsonObject): boolean {
+  return (
+    isPodOfJob(metadata) ||
+    isControlledBy(metadata, ['DaemonSet', 'ReplicaSet', 'ReplicationController', 'StatefulSet']) ||
+    ['pod-template-hash', 'controller-revision-hash'].some((name) => name in objectAt(metadata, 'labels')) ||
+    objectsAt(metadata, 'managedFields').some(
+      (entry) => entry.manager === 'kube-controller-manager' && 'f:spec' in objectAt(entry, 'fieldsV1'),
+    )
+  )
+}
+
+export const isPodOfJob = (metadata: JsonObject): boolean =>
+  isControlledBy(metadata, ['Job']) || 'job-name' in objectAt(metadata, 'labels')
+
+/** The annotation remains after the CronJob was deleted with `--cascade=orphan`. */
+const isJobOfCronJob = (metadata: JsonObject) =>
+  isControlledBy(metadata, ['CronJob']) ||
+  'batch.kubernetes.io/cronjob-scheduled-timestamp' in objectAt(metadata, 'annotations')
+
+function isForResource({ resource, keyPrefix }: RedactionRule, name: string, prefixes: readonly string[]): boolean {
+  if (resource !== null) return resource.name !== '*' && matchesResource(resource, name)
+  return ['/', ...prefixes].some((prefix) => `/${keyPrefix}/`.startsWith(`${prefix}${name}/`))
+}
+
+/** A rule for every resource does not show that this owner has a template. */
+function isForCustomOwner({ resource, keyPrefix }: RedactionRule, owner: JsonObject): boolean {
+  const apiVersion = textAt(owner, 'apiVersion') ?? ''
+  const kind = textAt(owner, 'kind') ?? ''
+  const [group = ''] = apiVersion.split('/')
+  if (!group.includes('.')) return false
+  if (resource !== null) return resource.name !== '*' && matchesObjectType(resource, { apiVersion, kind })
+  return plurals(kind.toLowerCase()).some((plural) => `/${keyPrefix}/`.includes(`/${group}/${plural}/`))
+}
