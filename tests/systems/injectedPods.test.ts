@@ -292,6 +292,46 @@ it("follows a wrapped command into the copy that kubectl debug makes of a Deploy
   expect(readable).toEqual(new Set(['level']))
 })
 
+it.each(['command', 'command[0]'])('purges the arguments of a wrapper whose %s was stored redacted', async (field) => {
+  const path = `spec.containers[name=web].${field}`
+  for (const [run, readable] of [
+    ['mounted-wrapper', ['level']],
+    ['nothing', ['flag', 'level']],
+  ]) {
+    const { key, value } = await readStored(await createPod(ofOperator(run), commandLines))
+    const recorder = redactorWith([{ resource: 'pods', path }])
+    const stored = Buffer.from(recorder.redact(recorder.subjectOf(key, value), value))
+    expect(readableIn(key, stored, templateRules(`containers[name=web].${field}`))).toEqual(new Set(readable))
+  }
+})
+
+it.each(['pod-template-hash', 'controller-revision-hash', 'job-name'])(
+  'keeps the arguments of a Pod that an operator has copied from another cluster with its label %s',
+  async (label) => {
+    const metadata = { ...ofOperator('nothing'), labels: { run: 'nothing', [label]: 'a' } }
+    const key = await createPod(metadata, commandLines)
+    expect(await readableVariables(key, templateRules('containers[*].command'))).toEqual(new Set(['flag', 'level']))
+  },
+)
+
+it.each(['args', 'command'])('does not take the empty %s of an applied Job for a move', async (field) => {
+  const container = {
+    name: 'web',
+    image: 'web',
+    command: ['run', 'value-of-kept'],
+    args: ['value-of-kept'],
+    [field]: [],
+  }
+  const metadata = { name: `empty-${field}`, labels: { run: 'nothing' } }
+  const job = { apiVersion: 'batch/v1', kind: 'Job', metadata, spec: jobSpec([container]) }
+  await plane.kubectl(['apply', '--server-side', '-f', '-'], JSON.stringify(job))
+  const readable = await readableVariables(
+    `/registry/jobs/default/empty-${field}`,
+    templateRules(`containers[*].${field}`),
+  )
+  expect(readable).toEqual(new Set(['kept']))
+})
+
 function jobSpec(containers: object[]) {
   return { template: { metadata: { labels: { run: 'nothing' } }, spec: { containers, restartPolicy: 'Never' } } }
 }

@@ -11,9 +11,17 @@ import { isPlaceholder } from './placeholder'
  * - `unrelated`: it is not a copy of the rule's template, and may be the only record of its values.
  * - `unknown`: it can be either.
  */
-export type CopyOrigin = 'template' | 'unrelated' | 'unknown'
+type CopyOrigin = 'template' | 'unrelated' | 'unknown'
 
-export type CopyResource = 'pods' | 'jobs'
+type CopyResource = 'pods' | 'jobs'
+
+/** A Pod or Job to which a rule for a pod template is applied. */
+export interface TemplateCopy {
+  readonly resource: CopyResource
+  readonly origin: CopyOrigin
+  readonly object: JsonObject
+  readonly fingerprintKey: Uint8Array
+}
 
 const builtInWorkloads = [
   'cronjobs',
@@ -49,12 +57,15 @@ export function originFinder(
 const isControlledBy = (metadata: JsonObject, kinds: readonly string[]) =>
   objectsAt(metadata, 'ownerReferences').some((owner) => owner.controller === true && kinds.includes(`${owner.kind}`))
 
-/** The labels and the field manager remain after a Pod was orphaned. */
+/** The labels remain after a Pod was orphaned. With an owner, they can have been copied from another cluster. */
+const isOrphanWith = (metadata: JsonObject, labels: readonly string[]) =>
+  objectsAt(metadata, 'ownerReferences').length === 0 && labels.some((name) => name in objectAt(metadata, 'labels'))
+
 function isPodOfWorkload(metadata: JsonObject): boolean {
   return (
     isPodOfJob(metadata) ||
     isControlledBy(metadata, ['DaemonSet', 'ReplicaSet', 'ReplicationController', 'StatefulSet']) ||
-    ['pod-template-hash', 'controller-revision-hash'].some((name) => name in objectAt(metadata, 'labels')) ||
+    isOrphanWith(metadata, ['pod-template-hash', 'controller-revision-hash']) ||
     objectsAt(metadata, 'managedFields').some(
       (entry) => entry.manager === 'kube-controller-manager' && 'f:spec' in objectAt(entry, 'fieldsV1'),
     )
@@ -62,7 +73,7 @@ function isPodOfWorkload(metadata: JsonObject): boolean {
 }
 
 export const isPodOfJob = (metadata: JsonObject): boolean =>
-  isControlledBy(metadata, ['Job']) || 'job-name' in objectAt(metadata, 'labels')
+  isControlledBy(metadata, ['Job']) || isOrphanWith(metadata, ['job-name'])
 
 /** The annotation remains after the CronJob was deleted with `--cascade=orphan`. */
 const isJobOfCronJob = (metadata: JsonObject) =>

@@ -1,7 +1,7 @@
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { objectAt, objectsAt, textAt } from '../decode/fields'
-import { type CopyOrigin, type CopyResource, isPodOfJob } from './copyOrigin'
-import { isPlaceholder } from './placeholder'
+import { isPodOfJob, type TemplateCopy } from './copyOrigin'
+import { isPlaceholder, placeholderOf } from './placeholder'
 import { type PathSegments, selectsElement, withSelector } from './redactPaths'
 import { below, containerFieldSets, containersOf, fieldSetsOf, fieldSetsOfElement } from './submittedElements'
 
@@ -9,12 +9,8 @@ import { below, containerFieldSets, containersOf, fieldSetsOf, fieldSetsOfElemen
  * A webhook that wraps a container's process, as Bank-Vaults does, moves `command` into `args`, or `args` into `command`.
  * Returns where the field at `path` can be after that. Unless a template keeps the other field, the move needs evidence.
  */
-export function pathsOfMovedCommands(
-  resource: CopyResource,
-  origin: CopyOrigin,
-  path: PathSegments,
-  object: JsonObject,
-): PathSegments[] {
+export function pathsOfMovedCommands(path: PathSegments, copy: TemplateCopy): PathSegments[] {
+  const { resource, origin, object, fingerprintKey } = copy
   const podSpecPath = resource === 'pods' ? ['spec'] : ['spec', 'template', 'spec']
   if (podSpecPath.some((segment, index) => path[index] !== segment)) return []
   const [listSegment, ...inList] = path.slice(podSpecPath.length)
@@ -23,22 +19,27 @@ export function pathsOfMovedCommands(
   const source = field
   const target = field === 'command' ? 'args' : 'command'
   const podSpec = podSpecPath.reduce((parent, name) => objectAt(parent, name), object)
-  const fieldSets = containerFieldSets(
-    podSpec,
-    podSpecPath.reduce((parents, name) => below(parents, `f:${name}`), fieldSetsOf(object)),
-  )
+  const inPodSpec = (ofObject: JsonObject[]) =>
+    podSpecPath.reduce((parents, name) => below(parents, `f:${name}`), ofObject)
+  const fieldSets = containerFieldSets(podSpec, inPodSpec(fieldSetsOf(object)))
+  /** Server-side apply also owns an empty list, which is not stored, so only an update shows a removal. */
+  function wasRemoved(container: JsonObject): boolean {
+    if (source in container) return false
+    const updated = containerFieldSets(podSpec, inPodSpec(fieldSetsOf(object, 'Update'))) ?? []
+    return fieldSetsOfElement(container, containersOf(podSpec), updated).some((fields) => `f:${source}` in fields)
+  }
   function mayHaveMoved(container: JsonObject): boolean {
     if (!(target in container)) return false
     const owned = fieldSets && fieldSetsOfElement(container, containersOf(podSpec), fieldSets)
     if (owned?.length === 0) return false
     // Null if `managedFields` do not say.
     const wasSubmitted = (name: string) => owned?.some((fields) => `f:${name}` in fields) ?? null
-    if (wasSubmitted(source) && !(source in container)) return true
+    if (wasRemoved(container)) return true
     if (source === 'args' && !hasArguments(container.command)) return false
     if (wasSubmitted(source) && !wasSubmitted(target)) return true
     // Admission can have changed the Job, so the `managedFields` of its Pod do not show what the first template had.
     if (origin === 'template') return wasSubmitted(source) !== false || isPodOfJob(objectAt(object, 'metadata'))
-    return source === 'command' && wasSubmitted(source) !== false && startsWrapper(container, podSpec)
+    return source === 'command' && wasSubmitted(source) !== false && startsWrapper(container, podSpec, fingerprintKey)
   }
   return ['containers', 'initContainers'].flatMap((listName) => {
     const list = podSpec[listName]
@@ -57,13 +58,17 @@ export function pathsOfMovedCommands(
 const hasArguments = (command: unknown) => Array.isArray(command) && command.length > 1
 
 /** A wrapper is not in the container's image, so an init container copies it to a temporary volume. */
-function startsWrapper(container: JsonObject, podSpec: JsonObject): boolean {
+function startsWrapper(container: JsonObject, podSpec: JsonObject, fingerprintKey: Uint8Array): boolean {
   const { command } = container
-  if (!Array.isArray(command) || command.length !== 1) return false
+  if (hasArguments(command)) return false
+  const [program] = [command].flat()
   const temporaryVolumes = objectsAt(podSpec, 'volumes').filter((volume) => 'emptyDir' in volume)
-  return objectsAt(container, 'volumeMounts').some(
-    (mount) =>
-      temporaryVolumes.some(({ name }) => name === mount.name) &&
-      `${command[0]}/`.startsWith(`${textAt(mount, 'mountPath')}/`.replace(/\/+$/, '/')),
-  )
+  return objectsAt(container, 'volumeMounts').some((mount) => {
+    if (!temporaryVolumes.some(({ name }) => name === mount.name)) return false
+    const directory = `${textAt(mount, 'mountPath')}/`.replace(/\/+$/, '/')
+    if (!isPlaceholder(program)) return `${program}/`.startsWith(directory)
+    // Only a fingerprint identifies a command that was stored redacted. Wrappers are named after their volume.
+    const wrapper = `${directory}${mount.name}`
+    return program === placeholderOf(Array.isArray(command) ? wrapper : [wrapper], fingerprintKey)
+  })
 }

@@ -1,6 +1,6 @@
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { objectAt } from '../decode/fields'
-import type { CopyOrigin, CopyResource } from './copyOrigin'
+import type { TemplateCopy } from './copyOrigin'
 import { pathsOfMovedCommands } from './movedCommands'
 import { isPlaceholder } from './placeholder'
 import { type PathSegments, selectsElement, withSelector } from './redactPaths'
@@ -27,13 +27,9 @@ const withAnyIndex = (path: PathSegments) => path.map((segment) => (isIndex(segm
 
 export const hasIndex = (path: PathSegments): boolean => path.some(isIndex)
 
-/** Returns the further paths at which this object of `resource` can have the field that an exact copy has at `path`. */
-export function pathsInCopy(
-  resource: CopyResource,
-  origin: CopyOrigin,
-  path: PathSegments,
-  object: JsonObject,
-): PathSegments[] {
+/** Returns the further paths at which `copy` can have the field that an exact copy has at `path`. */
+export function pathsInCopy(path: PathSegments, copy: TemplateCopy): PathSegments[] {
+  const { resource, origin, object } = copy
   const fieldSets = fieldSetsOf(object)
   const isInPodContainer = resource === 'pods' && path[0] === 'spec' && path[1] === 'containers'
   const isExact = origin === 'unrelated' && hasIndex(path)
@@ -41,7 +37,7 @@ export function pathsInCopy(
     ...(!isExact && hasIndex(path) ? pathsInObject(path, object, fieldSets) : []),
     ...(!isExact && isInPodContainer ? pathsInNativeSidecars(path.slice(2), object, fieldSets) : []),
   ]
-  return [...shifted, ...[path, ...shifted].flatMap((source) => pathsOfMovedCommands(resource, origin, source, object))]
+  return [...shifted, ...[path, ...shifted].flatMap((source) => pathsOfMovedCommands(source, copy))]
 }
 
 /** Istio moves a proxy that the template has declared from `containers` to `initContainers`. */

@@ -19,7 +19,7 @@ import type { RedactionSubject } from './subject'
 
 export const noRules: RedactionRules = { rules: [], credentialConfigMaps: false }
 
-type PathFinder = (object: JsonObject) => readonly PathSegments[]
+type PathFinder = (object: JsonObject, fingerprintKey: Uint8Array) => readonly PathSegments[]
 
 /** The parts of a value to redact. */
 export interface RedactionPlan {
@@ -100,8 +100,10 @@ function pathRulesOf(rule: RedactionRule, prefixes: readonly string[]): PathRule
     ...podTemplateCopies(segments).map(({ resource, path }) => ({
       path,
       ...((resource === 'pods' || resource === 'jobs') && {
-        finder: (object: JsonObject) =>
-          pathsInCopy(resource, originOf(resource, objectAt(object, 'metadata')), path, object),
+        finder: (object: JsonObject, fingerprintKey: Uint8Array) => {
+          const origin = originOf(resource, objectAt(object, 'metadata'))
+          return pathsInCopy(path, { resource, origin, object, fingerprintKey })
+        },
       }),
       covers: (subject: RedactionSubject) =>
         (subject.type === null ? subject.resource : `${subject.type.kind.toLowerCase()}s`) === resource,

@@ -114,7 +114,7 @@ function redactPaths(
   function movedPaths(): PathSegments[] {
     if (finders.length === 0 || !isJsonObject(object)) return []
     const named = withSubmittedNames(object, key)
-    return finders.flatMap((finder) => finder(named))
+    return finders.flatMap((finder) => finder(named, key))
   }
   try {
     const found =

@@ -8,8 +8,10 @@ import { isPlaceholder, placeholderOf, redactedLength } from './placeholder'
  * but not their order.
  */
 
-export const fieldSetsOf = (object: JsonObject): JsonObject[] =>
-  objectsAt(objectAt(object, 'metadata'), 'managedFields').map((entry) => objectAt(entry, 'fieldsV1'))
+export const fieldSetsOf = (object: JsonObject, operation?: 'Update'): JsonObject[] =>
+  objectsAt(objectAt(object, 'metadata'), 'managedFields')
+    .filter((entry) => operation === undefined || entry.operation === operation)
+    .map((entry) => objectAt(entry, 'fieldsV1'))
 
 export const below = (fieldSets: JsonObject[], key: string): JsonObject[] =>
   fieldSets.map((fieldSet) => objectAt(fieldSet, key))
