@@ -19,6 +19,13 @@ export interface PurgeRequest {
   readonly apply: boolean
   readonly signal: AbortSignal
   readonly onProgress?: (text: string) => void
+  /** Called once for each affected key. */
+  readonly onKey?: (key: PurgedKey) => void
+}
+
+export interface PurgedKey {
+  readonly cluster: string
+  readonly key: Uint8Array
 }
 
 export interface PurgedResource {
@@ -89,7 +96,7 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
 }
 
 async function purgeCluster(purger: Purger, cluster: ClusterRef, masker: Masker, request: PurgeRequest) {
-  const { apply, signal, onProgress } = request
+  const { apply, signal, onProgress, onKey } = request
   const found = new Map<string | null, { keys: Set<string>; changes: number; example: Uint8Array }>()
   let checked = 0
   await purger.purge(cluster, {
@@ -101,7 +108,9 @@ async function purgeCluster(purger: Purger, cluster: ClusterRef, masker: Masker,
       const replacement = await masker.mask(change)
       if (replacement === null) return null
       const entry = found.get(change.resource) ?? { keys: new Set(), changes: 0, example: change.key }
-      entry.keys.add(byteText(change.key))
+      const keyText = byteText(change.key)
+      if (!entry.keys.has(keyText)) onKey?.({ cluster: cluster.name, key: change.key })
+      entry.keys.add(keyText)
       entry.changes++
       found.set(change.resource, entry)
       return replacement

@@ -1,5 +1,5 @@
 import { exactNumber, plural } from '../../format/units'
-import type { PurgedResource, PurgeResult } from '../../runtime/purgeHistory'
+import type { PurgedKey, PurgedResource, PurgeResult } from '../../runtime/purgeHistory'
 import { command } from '../command'
 import { runInterruptible } from '../runInterruptible'
 import type { TerminalColumn } from '../terminal/table'
@@ -10,6 +10,11 @@ const columns: readonly TerminalColumn<PurgedResource>[] = [
   { head: 'KEYS', text: ({ keys }) => exactNumber(keys), align: 'end' },
   { head: 'CHANGES', text: ({ changes }) => exactNumber(changes), align: 'end' },
   { head: 'EXAMPLE', text: ({ example }) => Buffer.from(example).toString(), minWidth: 24, cut: 'start' },
+]
+
+const keyColumns: readonly TerminalColumn<PurgedKey>[] = [
+  { head: 'CLUSTER', text: ({ cluster }) => cluster },
+  { head: 'KEY', text: ({ key }) => Buffer.from(key).toString() },
 ]
 
 const expiredValuesNote =
@@ -25,6 +30,7 @@ export const purge = command(
       'again resumes it. It needs the database and the fingerprint key, so run it where the collector runs.',
     options: {
       cluster: { value: 'NAME', completes: 'cluster', help: 'purge only this cluster (default: all)' },
+      keys: { help: 'list every affected key' },
       apply: { help: 'change the database' },
     },
     examples: [
@@ -33,7 +39,7 @@ export const purge = command(
     ],
     exitCodes: { 1: 'the purge failed or is incomplete' },
   },
-  ({ cluster, apply }, { terminal, env, abort }) =>
+  ({ cluster, keys, apply }, { terminal, env, abort }) =>
     runInterruptible(abort, async () => {
       const { existingFingerprintKey } = await import('../../runtime/dataFolder')
       const { purgeHistory } = await import('../../runtime/purgeHistory')
@@ -44,9 +50,22 @@ export const purge = command(
       requireExistingDatabase(settings.databaseUrl)
       const fingerprintKey = existingFingerprintKey(settings, { isRequired: apply })
       const onProgress = (text: string) => terminal.progress(text)
-      const result = await purgeHistory({ settings, fingerprintKey, cluster, apply, signal: abort.signal, onProgress })
+      const purgedKeys: PurgedKey[] = []
+      const result = await purgeHistory({
+        settings,
+        fingerprintKey,
+        cluster,
+        apply,
+        signal: abort.signal,
+        onProgress,
+        ...(keys && { onKey: (key) => purgedKeys.push(key) }),
+      })
       terminal.progress(null)
-      await terminal.write(`${new Table(columns, terminal).lines(result.resources)}${conclusion(result, apply)}\n`)
+      purgedKeys.sort((a, b) => a.cluster.localeCompare(b.cluster) || Buffer.compare(a.key, b.key))
+      const table = keys
+        ? new Table(keyColumns, terminal).lines(purgedKeys)
+        : new Table(columns, terminal).lines(result.resources)
+      await terminal.write(`${table}${conclusion(result, apply)}\n`)
       if (result.hasExpiredValues) await terminal.write(expiredValuesNote)
       return apply && !result.isErased ? 1 : 0
     }),
@@ -61,7 +80,7 @@ function conclusion({ resources, logTexts, engine, isErased }: PurgeResult, appl
     return `Purged ${changes}, but a long-running read keeps old pages in the write-ahead log. Run the command again.`
   }
   if (count + logTexts === 0) return 'No stored change contains anything that the redaction rules cover.'
-  if (!apply) return `Dry run: ${changes} would be purged. Add --apply to purge them.`
+  if (!apply) return `Dry run: ${changes} would be purged. Check their keys with --keys, and add --apply to purge them.`
   const copies = engine === 'sqlite' ? 'Older backups' : "Older backups and PostgreSQL's own files"
   return `Purged ${changes}. ${copies} still contain the old values. Rotate the credentials.\nAn instance that has not loaded the new rules stores them again.`
 }

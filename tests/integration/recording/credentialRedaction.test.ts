@@ -79,6 +79,7 @@ it('stores no planted credential, and purges one that a later rule covers while 
   await product.start()
   expect((await everythingShown()).match(/.{0,200}late-value/g)).toBeNull()
   expect(await run('purge')).toContain('Dry run: 2 changes would be purged.')
+  expect(await run('purge --keys')).toMatch(/^CLUSTER +KEY\nprod +\/app\/late\nDry run: 2 changes/)
   expect(await run('purge --apply')).toContain('Purged 2 changes.')
   expect(fileContent().includes(late)).toBe(false)
 
