@@ -48,10 +48,13 @@ export function originFinder(
     if (owners.some((owner) => isForCustomOwner(rule, owner))) return 'template'
     if (resource === 'jobs' && [metadata.ownerReferences ?? []].flat().length === 0) return 'unrelated'
     // A custom resource can reach its Pods through other owners. A Node owns only its static Pods.
-    const isUnrelated = ({ kind }: JsonObject) => kind === 'Node' || (isForBuiltIn && !isPlaceholder(kind))
+    const isUnrelated = ({ kind }: JsonObject) => kind === 'Node' || (isForBuiltIn && !mayBeBuiltInWorkload(kind))
     return owners.some(isUnrelated) ? 'unrelated' : 'unknown'
   }
 }
+
+const mayBeBuiltInWorkload = (kind: unknown) =>
+  isPlaceholder(kind) || builtInWorkloads.includes(`${kind}s`.toLowerCase())
 
 /** An owner without `controller` only has its dependents deleted with it. */
 const isControlledBy = (metadata: JsonObject, kinds: readonly string[]) =>

@@ -59,3 +59,10 @@ it.each(['ownerReferences', 'ownerReferences[*].kind'])("keeps a static Pod's ar
   const pod = podWith({ command: ['hidden'], args: ['readable'] }, 'Node')
   expect(String(redactPod(pod, 'spec.containers[*].command', `metadata.${field}`))).toContain('readable')
 })
+
+it('widens an index if a workload owns the Pod without controlling it, but not if an operator does', () => {
+  const pod = podWith({ args: ['first', 'shifted'] }, 'Deployment')
+  expect(String(redactPod(pod, 'spec.containers[0].args[0]'))).not.toContain('shifted')
+  const ofOperator = podWith({ args: ['first', 'readable'] }, 'Workflow')
+  expect(String(redactPod(ofOperator, 'spec.containers[0].args[0]'))).toContain('readable')
+})
