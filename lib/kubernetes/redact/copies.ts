@@ -32,6 +32,6 @@ export function podTemplateCopies(path: PathSegments): { resource: string; path:
 
 /** Returns the paths to which operators such as Argo CD may copy a spec field, under `status` and `operation`. */
 export function statusCopies([first, ...rest]: PathSegments): PathSegments[] {
-  if (first !== 'spec' || rest.length === 0 || rest[0] === '*' || rest.includes('template')) return []
+  if (first !== 'spec' || rest.length === 0 || rest[0] === '*') return []
   return ['status', 'operation'].map((field) => [field, '**', ...rest])
 }

@@ -45,18 +45,28 @@ type Redact = (part: unknown) => string | null
 /** Thrown if a path cannot be followed, because the value is nested too deeply or has an undecoded field on the way. */
 export class PathNotEvaluated extends Error {}
 
-/** Replaces matching parts in place, including JSON or compressed copies in annotations, and counts them. */
-export function replaceAll(object: unknown, paths: readonly PathSegments[], redact: Redact): number {
+interface Walk {
+  readonly redact: Redact
+  /** Admission and later edits reorder an object's lists, so an index selects every element in a copy of that object. */
+  readonly isCopy: boolean
+}
+
+/** Replaces matching parts in place, including JSON or encoded copies in annotations, and counts them. */
+export const replaceAll = (object: unknown, paths: readonly PathSegments[], redact: Redact): number =>
+  replaceWithCopies(object, paths, { redact, isCopy: false })
+
+function replaceWithCopies(object: unknown, paths: readonly PathSegments[], walk: Walk): number {
   let found = 0
-  for (const path of paths) found += replace(object, path, redact)
+  for (const path of paths) found += replace(object, path, walk)
   const annotations = isJsonObject(object) && isJsonObject(object.metadata) ? object.metadata.annotations : null
   if (paths.length === 0 || !isJsonObject(annotations)) return found
   for (const [name, text] of Object.entries(annotations)) {
     if (typeof text !== 'string') continue
-    const copy = /^\s*\{\s*"/.test(text) ? parseOrNull(text) : gzipBase64.test(text) ? null : undefined
+    const isJson = jsonStart.test(text)
+    const copy = isJson ? parseOrNull(text) : encodedCopyIn(text)
     if (copy === undefined) continue
-    const inside = copy === null ? 1 : replaceAll(copy, paths, redact)
-    if (inside > 0) annotations[name] = copy === null ? (redact(text) ?? text) : stringifyExactJson(copy)
+    const inside = copy === null ? 1 : replaceWithCopies(copy, paths, { ...walk, isCopy: true })
+    if (inside > 0) annotations[name] = isJson && copy !== null ? stringifyExactJson(copy) : (walk.redact(text) ?? text)
     found += inside
   }
   return found
@@ -67,14 +77,22 @@ export function countPartsAt(path: readonly PathStep[], value: Uint8Array): numb
   const recognised = recogniseValue(value)
   if (recognised.encoding !== 'kubernetes' && recognised.encoding !== 'json') return 0
   try {
-    return replace(recognised.object, segmentsOf(path), () => '')
+    return replace(recognised.object, segmentsOf(path), { redact: () => '', isCopy: false })
   } catch (error) {
     if (error instanceof PathNotEvaluated) return 1
     throw error
   }
 }
 
-const gzipBase64 = /^H4sI/
+const jsonStart = /^\s*\{\s*"/
+const gzipOrZipBase64 = /^(H4sI|UEsDB)/
+const jsonBase64 = /^eyJ[A-Za-z0-9+/]+={0,2}$/
+
+/** Returns null for a compressed text, whose content is unknown, and undefined if the text is not a copy. */
+function encodedCopyIn(text: string): unknown {
+  if (gzipOrZipBase64.test(text)) return null
+  return (jsonBase64.test(text) && parseOrNull(Buffer.from(text, 'base64').toString())) || undefined
+}
 
 function parseOrNull(text: string): unknown {
   try {
@@ -86,20 +104,24 @@ function parseOrNull(text: string): unknown {
 
 const maxDepth = 200
 
-function replace(within: unknown, path: PathSegments, redact: Redact, depth = 0): number {
+function replace(within: unknown, path: PathSegments, walk: Walk, depth = 0): number {
   if (typeof within !== 'object' || within === null || path.length === 0) return 0
   if (depth > maxDepth) throw new PathNotEvaluated()
-  if (path[0] === '**') return replaceAtAnyDepth(within, path, redact, depth)
+  if (path[0] === '**') return replaceAtAnyDepth(within, path, walk, depth)
+  const { redact, isCopy } = walk
+  const selectsAll = isCopy && /^\d+$/.test(path[0] ?? '')
   const container = within as Record<string, unknown>
   let [found, isMatched] = [0, false]
   for (const [name, part] of Object.entries(container)) {
     const isElement = Array.isArray(within)
     const consumed =
-      isElement && hadSelectedName(part, path, redact) ? 1 : segmentsConsumed(name, part, path, isElement)
+      isElement && (selectsAll || hadSelectedName(part, path, redact))
+        ? 1
+        : segmentsConsumed(name, part, path, isElement)
     isMatched ||= consumed !== null
     if (consumed === null || part === null) continue
     const rest = path.slice(consumed)
-    if (rest.length > 0 && typeof part === 'object') found += replace(part, rest, redact, depth + 1)
+    if (rest.length > 0 && typeof part === 'object') found += replace(part, rest, walk, depth + 1)
     else if (rest.length === 0 || mayContainPath(part, rest, path[0] === '*' || rest[0] === '**')) {
       const redacted = redact(part)
       if (redacted === null) continue
@@ -119,12 +141,12 @@ function hadSelectedName(element: unknown, [selector = '']: PathSegments, redact
   return [name, name.toLowerCase(), name.toUpperCase()].some((spelling) => redact(spelling) === element.name)
 }
 
-function replaceAtAnyDepth(within: object, path: PathSegments, redact: Redact, depth: number): number {
+function replaceAtAnyDepth(within: object, path: PathSegments, walk: Walk, depth: number): number {
   const rest = path.slice(1)
   const names = Array.isArray(within) ? [] : Object.keys(within)
   const startsHere = names.some((name) => segmentsConsumed(name, null, rest, false) !== null)
-  let found = startsHere ? replace(within, rest, redact, depth + 1) : 0
-  for (const part of Object.values(within)) found += replace(part, path, redact, depth + 1)
+  let found = startsHere ? replace(within, rest, walk, depth + 1) : 0
+  for (const part of Object.values(within)) found += replace(part, path, walk, depth + 1)
   return found
 }
 

@@ -170,6 +170,41 @@ describe('a path rule', () => {
     expect(storedText(described)).toContain('"note":"kept"')
   })
 
+  // The operators of Banzai Cloud write such a file. This one contains {"spec":{"password":"pear"}}.
+  const zippedCopy =
+    'UEsDBBQAAAAIAG0kJF6OFgP8HgAAABwAAAAIAAAAb3JpZ2luYWyrViouSE1WsqpWKkgsLi7PL0pRslIqSE0sUqqtBQBQSwECFAMUAAAACABtJCRejhYD/B4AAAAcAAAACAAAAAAAAAAAAAAAgAEAAAAAb3JpZ2luYWxQSwUGAAAAAAEAAQA2AAAARAAAAAAA'
+
+  it.each([
+    ['a ZIP file', zippedCopy, false],
+    ['base64', btoa(JSON.stringify({ spec: { password: canary } })), false],
+    ['base64 without the field', btoa(JSON.stringify({ spec: { size: 1 } })), true],
+    ['base64 that is not JSON', btoa('{"spec" is a word'), true],
+  ])('redacts a copy in an annotation only if it can have the field: %s', (_, copy, isKept) => {
+    const redact = { paths: [{ resource: 'databases', path: 'spec.password' }] }
+    const value = database({ password: canary }, { 'banzaicloud.com/last-applied': copy })
+    expect(storedText(put(redact, databaseKey, value)).includes(copy)).toBe(isKept)
+  })
+
+  it('finds an element at another index in an annotation, and keeps the other elements of the object', () => {
+    const applied = { spec: { args: ['--pin', canary], codes: { 2: 'two', 3: 'three' } } }
+    const copies = { 'kubectl.kubernetes.io/last-applied-configuration': JSON.stringify(applied) }
+    const paths = ['spec.args[2]', 'spec.codes.2'].map((path) => ({ resource: 'databases', path }))
+    const stored = storedText(put({ paths }, databaseKey, database({ args: ['-v', '--pin', canary] }, copies)))
+    expect(stored).not.toContain(canary)
+    expect(stored).toContain('"args":["-v","--pin","redacted')
+    expect([stored.includes('two'), stored.includes('three')]).toEqual([false, true])
+  })
+
+  it('redacts the copies in the status if the path contains a pod template', () => {
+    const source = { values: { template: { spec: { containers: [{ name: 'runner', args: [canary] }] } } } }
+    const status = { history: [{ source }] }
+    const value = object('Application', 'argoproj.io/v1alpha1', { spec: { source }, status, operation: { source } })
+    const paths = [{ resource: 'applications', path: 'spec.source.values.template.spec.containers[*].args' }]
+    const stored = storedText(put({ paths }, '/registry/argoproj.io/applications/shop/x', value))
+    expect(stored).not.toContain(canary)
+    expect(stored.match(/runner/g)).toHaveLength(3)
+  })
+
   it('does not quote a previous version that was stored before the rule existed', () => {
     const redact = { paths: [{ resource: 'databases', path: 'spec.login' }] }
     const change = [database({ login: `${canary}2`, size: 2 }), database({ login: canary, size: 1 })] as const
