@@ -23,7 +23,7 @@ export interface TemplateCopy {
   readonly fingerprintKey: Uint8Array
 }
 
-const builtInWorkloads = [
+export const builtInWorkloads = [
   'cronjobs',
   'daemonsets',
   'deployments',
@@ -32,6 +32,12 @@ const builtInWorkloads = [
   'replicationcontrollers',
   'statefulsets',
 ]
+
+/** The built-in kinds whose controllers create the resource from their template. */
+const creatorKinds: Record<CopyResource, readonly string[]> = {
+  jobs: ['CronJob'],
+  pods: ['DaemonSet', 'Job', 'ReplicaSet', 'ReplicationController', 'StatefulSet'],
+}
 
 /** `prefixes` are the Kubernetes key prefixes. */
 export function originFinder(
@@ -48,13 +54,11 @@ export function originFinder(
     if (owners.some((owner) => isForCustomOwner(rule, owner))) return 'template'
     if (resource === 'jobs' && [metadata.ownerReferences ?? []].flat().length === 0) return 'unrelated'
     // A custom resource can reach its Pods through other owners. A Node owns only its static Pods.
-    const isUnrelated = ({ kind }: JsonObject) => kind === 'Node' || (isForBuiltIn && !mayBeBuiltInWorkload(kind))
-    return owners.some(isUnrelated) ? 'unrelated' : 'unknown'
+    const mayBeCreator = ({ kind }: JsonObject) =>
+      isForBuiltIn ? isPlaceholder(kind) || creatorKinds[resource].includes(`${kind}`) : kind !== 'Node'
+    return owners.length === 0 || owners.some(mayBeCreator) ? 'unknown' : 'unrelated'
   }
 }
-
-const mayBeBuiltInWorkload = (kind: unknown) =>
-  isPlaceholder(kind) || builtInWorkloads.includes(`${kind}s`.toLowerCase())
 
 /** An owner without `controller` only has its dependents deleted with it. */
 const isControlledBy = (metadata: JsonObject, kinds: readonly string[]) =>
@@ -67,7 +71,7 @@ const isOrphanWith = (metadata: JsonObject, labels: readonly string[]) =>
 function isPodOfWorkload(metadata: JsonObject): boolean {
   return (
     isPodOfJob(metadata) ||
-    isControlledBy(metadata, ['DaemonSet', 'ReplicaSet', 'ReplicationController', 'StatefulSet']) ||
+    isControlledBy(metadata, creatorKinds.pods) ||
     isOrphanWith(metadata, ['pod-template-hash', 'controller-revision-hash']) ||
     objectsAt(metadata, 'managedFields').some(
       (entry) => entry.manager === 'kube-controller-manager' && 'f:spec' in objectAt(entry, 'fieldsV1'),
@@ -80,7 +84,7 @@ export const isPodOfJob = (metadata: JsonObject): boolean =>
 
 /** The annotation remains after the CronJob was deleted with `--cascade=orphan`. */
 const isJobOfCronJob = (metadata: JsonObject) =>
-  isControlledBy(metadata, ['CronJob']) ||
+  isControlledBy(metadata, creatorKinds.jobs) ||
   'batch.kubernetes.io/cronjob-scheduled-timestamp' in objectAt(metadata, 'annotations')
 
 function isForResource({ resource, keyPrefix }: RedactionRule, name: string, prefixes: readonly string[]): boolean {

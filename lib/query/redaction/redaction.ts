@@ -9,6 +9,7 @@ import { recogniseValue } from '../../kubernetes/decode/recogniseValue'
 import { storagePrefix } from '../../kubernetes/decode/storagePrefix'
 import { matchesObjectType, matchesResource } from '../../kubernetes/decode/typedResource'
 import { podTemplateCopies } from '../../kubernetes/redact/copies'
+import { builtInWorkloads } from '../../kubernetes/redact/copyOrigin'
 import { hasIndex } from '../../kubernetes/redact/pathsInCopy'
 import { matchedPrefixes } from '../../kubernetes/redact/redactionRules'
 import { countPartsAt, segmentsOf } from '../../kubernetes/redact/redactPaths'
@@ -66,12 +67,10 @@ async function ruleItem(
   }
 }
 
-const workloads = new Set(['cronjobs', 'daemonsets', 'deployments', 'jobs', 'replicasets', 'statefulsets'])
-
 function remarkOnCopies(resources: readonly string[], path: RedactionRule['path']): string | null {
   const segments = path === null ? [] : segmentsOf(path)
   const isWholeTemplate = path === null || /^(spec|template|jobtemplate)$/.test(segments.at(-1) ?? '')
-  if (isWholeTemplate && resources.some((resource) => workloads.has(resource)))
+  if (isWholeTemplate && resources.some((resource) => builtInWorkloads.includes(resource)))
     return 'The rule does not cover the Pods that are created from the template. Name a field inside the template to cover them'
   return podTemplateCopies(segments).some((copy) => hasIndex(copy.path))
     ? "In Pods, an index also covers the list's other elements, because their order can change. Use [name=…] where they have names"

@@ -60,9 +60,22 @@ it.each(['ownerReferences', 'ownerReferences[*].kind'])("keeps a static Pod's ar
   expect(String(redactPod(pod, 'spec.containers[*].command', `metadata.${field}`))).toContain('readable')
 })
 
-it('widens an index if a workload owns the Pod without controlling it, but not if an operator does', () => {
-  const pod = podWith({ args: ['first', 'shifted'] }, 'Deployment')
-  expect(String(redactPod(pod, 'spec.containers[0].args[0]'))).not.toContain('shifted')
-  const ofOperator = podWith({ args: ['first', 'readable'] }, 'Workflow')
-  expect(String(redactPod(ofOperator, 'spec.containers[0].args[0]'))).toContain('readable')
+it.each([
+  ['a ReplicaSet that does not control it', [{ kind: 'ReplicaSet' }], true],
+  ['a ReplicaSet and a ConfigMap', [{ kind: 'ConfigMap' }, { kind: 'ReplicaSet' }], true],
+  ['an operator', [{ kind: 'Workflow', controller: true }], false],
+  ['a Deployment, as in Flink', [{ kind: 'Deployment', controller: true }], false],
+])('decides whether to widen an index in a Pod that is owned by %s', (_, ownerReferences, isWidened) => {
+  const pod = { ...JSON.parse(String(podWith({ args: ['first', 'second'] }))), metadata: { ownerReferences } }
+  const stored = String(redactPod(Buffer.from(JSON.stringify(pod)), 'spec.containers[0].args[0]'))
+  expect([stored.includes('first'), stored.includes('second')]).toEqual([false, !isWidened])
 })
+
+it.each(['ReplicaSet', 'RayCluster', 'Node'])(
+  'covers every move in a Pod of a %s with rules for both command and args',
+  (ownerKind) => {
+    const pod = podWith({ image: 'readable', command: ['tini', '--', 'moved'], args: ['app', 'moved'] }, ownerKind)
+    const stored = String(redactPod(pod, 'spec.containers[name=web].command', 'spec.containers[name=web].args'))
+    expect([stored.includes('moved'), stored.includes('readable')]).toEqual([false, true])
+  },
+)
