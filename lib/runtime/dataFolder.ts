@@ -52,6 +52,15 @@ export function existingFingerprintKey(
   }
 }
 
+export function hasFingerprintKey(settings: Pick<Settings, 'dataDir' | 'fingerprintKey'>): boolean {
+  try {
+    existingFingerprintKey(settings, { isRequired: true })
+    return true
+  } catch {
+    return false
+  }
+}
+
 /**
  * Returns the keys for channel secrets: the configured keys first, then the key file in the data directory if it
  * exists. The key file is generated only if no key is configured.

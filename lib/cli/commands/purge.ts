@@ -20,6 +20,9 @@ const keyColumns: readonly TerminalColumn<PurgedKey>[] = [
 const expiredValuesNote =
   'The values of expired changes stay in the database until the daily cleanup, and were not checked. --apply erases them.\n'
 
+const missingKeyNote =
+  "The fingerprint key cannot be read, so this result can be incomplete. Use the collector's data directory, or set ETCDSCOPE_FINGERPRINT_KEY.\n"
+
 export const purge = command(
   {
     name: 'purge',
@@ -41,7 +44,7 @@ export const purge = command(
   },
   ({ cluster, keys, apply }, { terminal, env, abort }) =>
     runInterruptible(abort, async () => {
-      const { existingFingerprintKey } = await import('../../runtime/dataFolder')
+      const { existingFingerprintKey, hasFingerprintKey } = await import('../../runtime/dataFolder')
       const { purgeHistory } = await import('../../runtime/purgeHistory')
       const { readSettings } = await import('../../runtime/readSettings')
       const { requireExistingDatabase } = await import('../source/requireExistingDatabase')
@@ -65,22 +68,27 @@ export const purge = command(
       const table = keys
         ? new Table(keyColumns, terminal).lines(purgedKeys)
         : new Table(columns, terminal).lines(result.resources)
-      await terminal.write(`${table}${conclusion(result, apply)}\n`)
+      await terminal.write(`${table}${conclusion(result, { apply, keys })}\n`)
       if (result.hasExpiredValues) await terminal.write(expiredValuesNote)
+      if (!hasFingerprintKey(settings)) await terminal.write(missingKeyNote)
       return apply && !result.isErased ? 1 : 0
     }),
 )
 
-function conclusion({ resources, logTexts, engine, isErased }: PurgeResult, apply: boolean): string {
+function conclusion(
+  { resources, logTexts, engine, isErased }: PurgeResult,
+  { apply, keys }: { readonly apply: boolean; readonly keys: boolean },
+): string {
   const count = resources.reduce((sum, { changes }) => sum + changes, 0)
   const texts =
-    logTexts === 0 ? '' : ` and ${plural(logTexts, 'text')} from etcd's log, incident notes or status messages`
+    logTexts === 0 ? '' : ` and ${plural(logTexts, 'text')} from etcd's log, incident notes, status messages or alerts`
   const changes = `${exactNumber(count)} ${count === 1 ? 'change' : 'changes'}${texts}`
   if (apply && !isErased) {
     return `Purged ${changes}, but a long-running read keeps old pages in the write-ahead log. Run the command again.`
   }
   if (count + logTexts === 0) return 'No stored change contains anything that the redaction rules cover.'
-  if (!apply) return `Dry run: ${changes} would be purged. Check their keys with --keys, and add --apply to purge them.`
+  const nextStep = keys ? 'Add' : 'Check their keys with --keys, and add'
+  if (!apply) return `Dry run: ${changes} would be purged. ${nextStep} --apply to purge them.`
   const copies = engine === 'sqlite' ? 'Older backups' : "Older backups and PostgreSQL's own files"
   return `Purged ${changes}. ${copies} still contain the old values. Rotate the credentials.\nAn instance that has not loaded the new rules stores them again.`
 }

@@ -2,7 +2,7 @@
 // @module-tag etcd
 
 import { execFile } from 'node:child_process'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, renameSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import { Etcd3 } from 'etcd3'
@@ -80,6 +80,16 @@ it('stores no planted credential, and purges one that a later rule covers while 
   expect((await everythingShown()).match(/.{0,200}late-value/g)).toBeNull()
   expect(await run('purge')).toContain('Dry run: 2 changes would be purged.')
   expect(await run('purge --keys')).toMatch(/^CLUSTER +KEY\nprod +\/app\/late\nDry run: 2 changes/)
+  expect(await run('purge --keys')).not.toMatch(/--keys|incomplete/)
+  const keyFile = path.join(path.dirname(product.databaseUrl.slice(5)), 'fingerprint.key')
+  renameSync(keyFile, `${keyFile}.moved`)
+  expect(await run('purge')).toContain('The fingerprint key cannot be read, so this result can be incomplete.')
+  renameSync(`${keyFile}.moved`, keyFile)
+  configure({ keyPrefixes: ['/app/late', '/apisix/'] })
+  const listedKeys = [...(await run('purge --keys')).matchAll(/^prod +(.+)$/gm)].map(([, key]) => key)
+  const apisixKeys = planted.map(({ key }) => key).filter((key) => key.startsWith('/apisix/'))
+  expect(listedKeys).toEqual([...new Set(apisixKeys), '/app/late'].sort())
+  configure({ keyPrefixes: ['/app/late'] })
   expect(await run('purge --apply')).toContain('Purged 2 changes.')
   expect(fileContent().includes(late)).toBe(false)
 
