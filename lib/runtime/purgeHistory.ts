@@ -5,11 +5,10 @@ import { AppError } from '../core/errors'
 import { byteText } from '../core/text/byteText'
 import { withoutCredentials } from '../kubernetes/redact/credentials'
 import { rescrub, withoutQuoted } from '../logs/parse/scrub'
-import { errorsToRedact } from '../query/redaction/errorsToRedact'
 import { createMasker, type Masker } from '../query/redaction/masker'
 import { redactionForReading } from '../query/redaction/recordedRedaction'
-import { summariesToRedact } from '../query/redaction/summariesToRedact'
 import { type ClusterRef, openPurger, openReader, type Purger, type StoreReader, upgradeDatabase } from '../store'
+import { purgeAlerts } from './purgeAlerts'
 
 export interface PurgeRequest {
   readonly settings: Pick<Settings, 'databaseUrl' | 'clusters'>
@@ -117,35 +116,6 @@ async function purgeCluster(purger: Purger, cluster: ClusterRef, masker: Masker,
     },
   })
   return [...found].map(([resource, entry]) => ({ ...entry, cluster: cluster.name, resource, keys: entry.keys.size }))
-}
-
-/** Returns the number of affected errors. Summaries are counted with their changes. */
-async function purgeAlerts(
-  reader: StoreReader,
-  purger: Purger,
-  cluster: ClusterRef,
-  masker: Masker,
-  { apply, signal }: PurgeRequest,
-): Promise<number> {
-  async function earlierTextsOf(alertId: string) {
-    const transitions = await reader.alertHistory({ alertId }, { limit: 500, beforeSeq: null })
-    return { summaries: transitions.map(({ summary }) => summary), errors: await purger.notifiedErrors(alertId) }
-  }
-  let count = 0
-  const filter = { clusterId: cluster.id }
-  for (let page = await reader.alerts(filter, { limit: 500, after: null }); page.length > 0; ) {
-    for (const alert of page) {
-      signal.throwIfAborted()
-      const errors = alert.quotedError ? await errorsToRedact(masker, alert, await earlierTextsOf(alert.id)) : []
-      count += errors.length
-      if (!apply) continue
-      for (const { before, after } of [...(await summariesToRedact(reader, masker, alert)), ...errors]) {
-        await purger.replaceInAlert(alert.id, before, after)
-      }
-    }
-    page = await reader.alerts(filter, { limit: 500, after: page.at(-1) ?? null })
-  }
-  return count
 }
 
 /** Returns the OS user name, or else the user ID. A container can run under a user ID that has no name. */

@@ -1,5 +1,6 @@
 import type { AlertMeasure, AlertRuleInput } from '../../contract'
 import { kindLabelOfResource } from '../../format/kindLabel'
+import { summarySuffix } from '../../format/summarySuffix'
 import { plural } from '../../format/units'
 import { unknownAuthor } from '../evaluation/changeTally'
 import type { Labels } from '../evaluation/measured'
@@ -69,12 +70,6 @@ export function changeSentence({ author, op = '', resource, namespace, name, key
       ? key
       : `${kindLabelOfResource(resource ?? '')} ${namespace === undefined ? '' : `${namespace}/`}${name}`
   return `${author} ${verb} ${object}${summarySuffix(summary ?? '')}`
-}
-
-/** The end of a sentence about a change. The sentence already has the verb. */
-export function summarySuffix(summary: string): string {
-  const rest = summary.replace(/^(created|deleted)(, |$)/, '')
-  return rest && `: ${rest}`
 }
 
 function countedEvent(measure: AlertMeasure): string | null {

@@ -1,4 +1,5 @@
 import type { ClusterSettings } from '../../config/settings'
+import { createBoundedCache } from '../../core/boundedCache'
 import { foldCase } from '../../core/text/foldCase'
 import { compareFingerprints } from '../../kubernetes/redact/fingerprint'
 import type {
@@ -11,14 +12,16 @@ import type {
   ValueRow,
 } from '../../store'
 import { mapInBatches } from '../common/mapInBatches'
+import { earlierGainsToRedact, earlierSummariesToRedact } from './earlierTexts'
 import { errorsToRedact } from './errorsToRedact'
 import { maskedWorkloads } from './maskedWorkloads'
 import { createMasker, type Masker } from './masker'
 import { redactionForReading } from './recordedRedaction'
-import { summariesToRedact } from './summariesToRedact'
+import { longestFirst, type Quote, summariesToRedact } from './summariesToRedact'
 
 /** Limits the values that one call of `differences` keeps for its caller. */
 const maxKeptBytes = 16 * 1024 * 1024
+const earlierQuotesBytes = 2 * 1024 * 1024
 
 /** Applies the current redaction rules to every read, so that a new rule also hides values that are already stored. */
 export function maskedReader(
@@ -128,16 +131,28 @@ export function maskedReader(
     alertHistory: async (...query) => Promise.all((await reader.alertHistory(...query)).map(maskStep)),
   }
 
-  const textMasker = async (alert: AcknowledgeableAlert, summaries: readonly string[] = []) => {
+  /** A transition's text changes only in a purge, and finding its source reads many changes. */
+  const earlierQuotes = createBoundedCache<string, Quote[]>(earlierQuotesBytes)
+
+  async function quotesOfStep(masker: Masker, { alert, seq, atMs, summary }: AlertTransitionRow): Promise<Quote[]> {
+    const earlier = { text: summary, current: alert.summary, atMs }
+    const id = `${reloads} ${seq} ${summary} ${alert.summary}`
+    const quotes = earlierQuotes.get(id) ?? (await earlierSummariesToRedact(reader, masker, alert, earlier))
+    earlierQuotes.set(id, quotes, id.length)
+    return [...earlierGainsToRedact(masker, alert, earlier), ...quotes]
+  }
+
+  const textMasker = async (alert: AcknowledgeableAlert, step?: AlertTransitionRow) => {
     const masker = await maskerOf(alert.cluster)
-    const errors = await errorsToRedact(masker, alert, { summaries })
-    const quotes = [...(await summariesToRedact(reader, masker, alert)), ...errors]
+    const errors = await errorsToRedact(masker, alert, { summaries: step ? [step.summary] : [] })
+    const earlier = step ? await quotesOfStep(masker, step) : []
+    const quotes = [...longestFirst([...earlier, ...(await summariesToRedact(reader, masker, alert))]), ...errors]
     return (text: string) => quotes.reduce((all, { before, after }) => all.replaceAll(before, () => after), text)
   }
   const maskAlert = async (alert: AcknowledgeableAlert) => withTexts(alert, await textMasker(alert))
 
   async function maskStep(step: AlertTransitionRow): Promise<AlertTransitionRow> {
-    const mask = await textMasker(step.alert, [step.summary])
+    const mask = await textMasker(step.alert, step)
     return { ...step, alert: withTexts(step.alert, mask), summary: mask(step.summary) }
   }
 

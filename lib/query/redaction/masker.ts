@@ -22,7 +22,10 @@ export interface Masker extends MessageMasker {
   maskSummary(summary: string | null): string | null
   readonly maskError: ErrorMasker
   /** The gains of an alert quote several roles and bindings, so a rule for any of them hides the whole text. */
+  readonly hidesGains: boolean
   maskGains(gains: string): string
+  /** Whether the user has configured anything beyond the defaults. */
+  readonly hasOwnRules: boolean
   maskValue(key: Uint8Array, value: Uint8Array): Uint8Array | null
 }
 
@@ -84,6 +87,8 @@ export function createMasker(
     maskSummary,
     ...createMessageMasker(reader, cluster, redaction, redactor),
     maskError: createErrorMasker(reader, cluster, redaction, redactor),
+    hasOwnRules: Boolean(redact?.rules.length || redact?.credentialConfigMaps || profiles?.length),
+    hidesGains: coversRbac,
     maskGains: (gains) => (coversRbac ? 'Who gained what is redacted.' : redactor.redactText(gains)),
     covers(key) {
       const text = byteText(key)

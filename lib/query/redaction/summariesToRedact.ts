@@ -1,4 +1,5 @@
-import type { AcknowledgeableAlert, StoreReader } from '../../store'
+import { summarySuffix } from '../../format/summarySuffix'
+import type { AcknowledgeableAlert, ChangeRow, ClusterRef, StoreReader } from '../../store'
 import type { Masker } from './masker'
 
 export interface Quote {
@@ -29,14 +30,32 @@ export async function summariesToRedact(
     // If retention has removed the change, its summary cannot be checked, so all of it is hidden.
     if (changes[0]?.revision !== revision) quotes.set(summary, 'changed')
     for (const change of changes) {
-      const value = change.op === 'delete' ? null : await reader.valueWritten(cluster, change)
-      const after = ((await masker.mask({ ...change, value })) ?? change).summary ?? 'changed'
+      const after = await maskedSummaryOf(reader, masker, cluster, change)
       if (change.summary) quotes.set(change.summary, after)
       if (change.revision === revision) quotes.set(summary, after)
       if (change.atMs < activeMs) break
     }
   }
-  return [...quotes]
-    .flatMap(([before, after]) => (before === after || before === '' ? [] : [{ before, after }]))
-    .sort((a, b) => b.before.length - a.before.length)
+  return longestFirst([...quotes].flatMap(([before, after]) => quotesOfSummary(before, after)))
+}
+
+export const longestFirst = (quotes: readonly Quote[]): Quote[] =>
+  quotes.toSorted((a, b) => b.before.length - a.before.length)
+
+export async function maskedSummaryOf(
+  reader: Pick<StoreReader, 'valueWritten'>,
+  masker: Masker,
+  cluster: ClusterRef,
+  change: ChangeRow,
+): Promise<string> {
+  const value = change.op === 'delete' ? null : await reader.valueWritten(cluster, change)
+  return ((await masker.mask({ ...change, value })) ?? change).summary ?? 'changed'
+}
+
+/** A sentence about a creation or a deletion quotes its summary without the verb. */
+export function quotesOfSummary(before: string, after: string): Quote[] {
+  if (before === after || before === '') return []
+  const suffix = summarySuffix(before)
+  const inSentence = suffix === '' || suffix.includes(before) ? [] : [{ before: suffix, after: summarySuffix(after) }]
+  return [{ before, after }, ...inSentence]
 }

@@ -45,13 +45,25 @@ export interface TextPurge extends Pick<PurgeOptions, 'apply' | 'signal'> {
   readonly scrubNote: (text: string) => string
 }
 
+export interface NotifiedCopy {
+  readonly id: string
+  readonly summary: string
+  readonly annotations: Readonly<Record<string, string>>
+  readonly evaluatedMs?: number
+  readonly changeId?: string
+  /** Releases up to 1.4 did not store this. A copy without values does not have it either. */
+  readonly quotedSummary?: string | null
+  readonly quotedError?: QuotedError | null
+  readonly withholdsValues: boolean
+}
+
 export interface Purger {
   /** Scrubs log lines, their quotes, notes and member URLs. Returns the number of changed texts. */
   purgeLog(cluster: ClusterRef, options: TextPurge & Pick<PurgeOptions, 'by'>): Promise<number>
   /** Scrubs the status messages in insights and rollouts. Returns the number of changed rows. */
   purgeMessages(cluster: ClusterRef, options: MessagePurge): Promise<number>
-  /** The errors that the stored notifications about an alert quote. */
-  notifiedErrors(alertId: string): Promise<QuotedError[]>
+  /** The copies of an alert in stored notifications and alert groups. */
+  notifiedCopies(alertId: string): Promise<NotifiedCopy[]>
   /** Rewrites changes in short transactions, so a collector can keep writing. Rejects if verification fails. */
   purge(cluster: ClusterRef, options: PurgeOptions): Promise<void>
   /** Replaces the text `before` with `after` in an alert, its transitions and its notifications, which also lose their explanation. */

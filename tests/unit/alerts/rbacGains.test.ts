@@ -49,6 +49,7 @@ async function recorded(
   existing: object,
   writes: [id: string, fields: object | null, writer?: object][],
   audited = false,
+  rule = builtInNamed('RBACWidened').rule,
 ) {
   const script = scriptedWrites(startMs - 600_000)
   function write(id: string, fields: object | null, writer = ada) {
@@ -65,7 +66,7 @@ async function recorded(
     write(...entry)
     script.atMs += 2_000
   }
-  const rules = [builtInNamed('RBACWidened').rule]
+  const rules = [rule]
   const replay = await replayedCluster({
     setup,
     startMs,
@@ -490,6 +491,39 @@ describe('the gains of a stored alert', () => {
     await purgeHistory({ settings: { databaseUrl, clusters }, fingerprintKey, apply: true, signal })
     expect(await showsSubject(reader)).toBe(!isHidden)
     expect(readFileSync(databasePath(databaseUrl)).includes(secretSubject)).toBe(!isHidden)
+  })
+
+  it.each([
+    ['clusterrolebindings', true],
+    ['configmaps', false],
+  ])('are hidden and purged in an earlier transition by a rule for %s: %j', async (resource, isHidden) => {
+    const existing = {
+      ...viewers,
+      'clusterroles/edit': { ...builtIn, ...selecting({ also: 'edit' }) },
+      'clusterrolebindings/editors': binding('ClusterRole edit', `Group ${secretSubject}`),
+    }
+    const pause = Array.from({ length: 90 }, (_, index) => [`clusterroles/unused-${index}`, {}])
+    const writes = [
+      ['clusterroles/reader', allowing('nodes')],
+      ['clusterroles/reader', labelled({ also: 'edit' })],
+      ...pause,
+      ['clusterroles/reader', labelled({ to: 'view' })],
+      ...pause,
+    ]
+    const burstRule = { ...builtInNamed('RBACWidened').rule, thresholds: [{ severity: 'warning', value: 1, forMs: 0 }] }
+    const { reader, summaries, databaseUrl } = await recorded(existing, writes, false, burstRule)
+    const transitionsOf = (from) => from.alertHistory({}, { limit: 10, beforeSeq: null })
+    const showsSubject = async (from) =>
+      (await transitionsOf(from)).some(({ summary }) => summary.includes(secretSubject))
+    expect(await summaries()).toEqual([expect.not.stringContaining(secretSubject)])
+    expect(await showsSubject(reader)).toBe(true)
+    const redact = redactOf({ redact: { resources: [resource] } }, String)
+    const clusters = [{ name: 'prod', kubernetesPrefixes: ['/registry'], redact }]
+    expect(await showsSubject(maskedReader(reader, clusters, fingerprintKey))).toBe(!isHidden)
+
+    const { signal } = new AbortController()
+    await purgeHistory({ settings: { databaseUrl, clusters }, fingerprintKey, apply: true, signal })
+    expect(await showsSubject(reader)).toBe(!isHidden)
   })
 })
 

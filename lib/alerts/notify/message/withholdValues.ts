@@ -1,10 +1,10 @@
 import { isAboutObject } from '../../../contract'
+import { summarySuffix } from '../../../format/summarySuffix'
 import { forMessage } from '../../../kubernetes/redact/forMessage'
 import { changeWithId } from '../../../query/changes/changeWithId'
 import { messageSummaryOf } from '../../../query/changes/messageSummaryOf'
 import { mapInBatches } from '../../../query/common/mapInBatches'
 import type { ClusterRow, StoreReader } from '../../../store'
-import { summarySuffix } from '../../rules/defaultSummary'
 import type { Notification, NotifiedAlert } from '../notification'
 
 /** Prepares alerts for a channel without `quoteValues` (ADR 0092). If a read fails, the text loses its details. */

@@ -1,6 +1,5 @@
 import { randomBytes } from 'node:crypto'
 import type { Clock } from '@/lib/core/clock'
-import type { QuotedError } from '../../interfaces/alerts'
 import type { ClusterRef } from '../../interfaces/identity'
 import type { PurgeOptions, Purger } from '../../interfaces/purge'
 import { appendToOperatorLog } from '../access/operatorLog'
@@ -8,13 +7,14 @@ import { checksumBytes, createChainWriter } from '../chain/chainWriter'
 import { encodeMarks, isIndexed } from '../changes/markColumns'
 import { perCluster } from '../citus/perCluster'
 import { createChangeCounterWriter } from '../clusters/changeCounters'
-import { int, text } from '../engine/columns'
+import { int } from '../engine/columns'
 import type { Database } from '../engine/database'
 import { databasePath, openForWriting, storeError } from '../engine/openDatabase'
 import { createStatements } from '../engine/statements'
 import { countPurge, hasUnsweptValues, sweepState } from '../retention/sweepLease'
 import { sweepValues } from '../retention/sweepValues'
 import { createValueWriter } from '../values/valueWriter'
+import { notifiedCopies } from './notifiedCopies'
 import { LinkMismatch, type LinkPlan, planPurge } from './planPurge'
 import type { PurgeEntry } from './purgeEntry'
 import { purgeExplanations } from './purgeExplanations'
@@ -184,13 +184,7 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
       if (options.apply && count > 0) announce(cluster, options.by, `Status messages purged: ${count}.`)
       return count
     },
-    notifiedErrors: async (alertId) =>
-      statements
-        .select(text('document'))
-        .from('notification WHERE id IN (SELECT notification_id FROM notification_alert WHERE alert_id = ?)')
-        .all(alertId)
-        .flatMap((document): { id: string; quotedError?: QuotedError | null }[] => JSON.parse(document)?.alerts ?? [])
-        .flatMap(({ id, quotedError }) => (id === alertId && quotedError) || []),
+    notifiedCopies: async (alertId) => notifiedCopies(statements, alertId),
     async replaceInAlert(alertId, before, after) {
       const inJson = [before, after].map((text) => JSON.stringify(text).slice(1, -1))
       const replace = (table: string, column: string, texts: readonly string[], where = '', ...ids: string[]) =>

@@ -1,0 +1,67 @@
+import { type EarlierText, earlierGainsToRedact, earlierSummariesToRedact } from '../query/redaction/earlierTexts'
+import { errorsToRedact } from '../query/redaction/errorsToRedact'
+import type { Masker } from '../query/redaction/masker'
+import { longestFirst, type Quote, summariesToRedact } from '../query/redaction/summariesToRedact'
+import type { AcknowledgeableAlert, ClusterRef, Purger, StoreReader } from '../store'
+import type { NotifiedCopy, PurgeOptions } from '../store/interfaces/purge'
+
+/** Returns the number of affected texts. The summaries of an alert's newest key are counted with their changes. */
+export async function purgeAlerts(
+  reader: StoreReader,
+  purger: Purger,
+  cluster: ClusterRef,
+  masker: Masker,
+  { apply, signal }: Pick<PurgeOptions, 'apply' | 'signal'>,
+): Promise<number> {
+  let count = 0
+  const filter = { clusterId: cluster.id }
+  for (let page = await reader.alerts(filter, { limit: 500, after: null }); page.length > 0; ) {
+    for (const alert of page) {
+      signal.throwIfAborted()
+      if (alert.newestChange === null && alert.quotedError === undefined) continue
+      const transitions = await reader.alertHistory({ alertId: alert.id }, { limit: 500, beforeSeq: null })
+      const copies = await purger.notifiedCopies(alert.id)
+      const errors = await errorsToRedact(masker, alert, {
+        summaries: transitions.map(({ summary }) => summary),
+        errors: copies.flatMap(({ quotedError }) => quotedError ?? []),
+      })
+      const ofNewestKey = await summariesToRedact(reader, masker, alert)
+      const transitionTexts = transitions.map(({ summary, atMs }) => ({ text: summary, current: alert.summary, atMs }))
+      const earlier = await earlierQuotes(reader, masker, alert, transitionTexts, copies)
+      const ofOtherChanges = earlier.filter(({ before }) => !ofNewestKey.some((quote) => quote.before === before))
+      count += errors.length + ofOtherChanges.length
+      if (!apply) continue
+      // Earlier texts are compared with the alert's own, so they go first in case the purge is interrupted.
+      for (const { before, after } of [...ofOtherChanges, ...ofNewestKey, ...errors]) {
+        await purger.replaceInAlert(alert.id, before, after)
+      }
+    }
+    page = await reader.alerts(filter, { limit: 500, after: page.at(-1) ?? null })
+  }
+  return count
+}
+
+async function earlierQuotes(
+  reader: StoreReader,
+  masker: Masker,
+  alert: AcknowledgeableAlert,
+  transitionTexts: readonly EarlierText[],
+  copies: readonly NotifiedCopy[],
+): Promise<Quote[]> {
+  const copiedTexts = copies.flatMap(({ summary, annotations }) => [
+    { text: summary, current: alert.summary },
+    ...Object.entries(annotations).map(([name, text]) => ({ text, current: alert.annotations[name] ?? '' })),
+  ])
+  const quotes = [...transitionTexts, ...copiedTexts].flatMap((earlier) => earlierGainsToRedact(masker, alert, earlier))
+  for (const earlier of [...transitionTexts, ...copies.flatMap((copy) => quotedSummaryOf(copy, alert))]) {
+    quotes.push(...(await earlierSummariesToRedact(reader, masker, alert, earlier)))
+  }
+  return longestFirst([...new Map(quotes.map((quote) => [quote.before, quote])).values()])
+}
+
+function quotedSummaryOf(copy: NotifiedCopy, alert: AcknowledgeableAlert): EarlierText[] {
+  const { summary, quotedSummary, changeId, evaluatedMs: atMs = alert.evaluatedMs } = copy
+  if (copy.withholdsValues || quotedSummary === null) return []
+  if (quotedSummary === undefined) return [{ text: summary, current: alert.summary, atMs }]
+  return [{ text: quotedSummary, current: alert.newestChange?.summary ?? '', atMs, changeId }]
+}

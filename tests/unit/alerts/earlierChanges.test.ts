@@ -1,0 +1,140 @@
+// @module-tag slow
+
+import { readFileSync } from 'node:fs'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { contextAt } from '@/lib/alerts/notify/message/withContext'
+import { Planner } from '@/lib/alerts/notify/planner'
+import { createDescriber } from '@/lib/applications'
+import { redactOf } from '@/lib/config/clusters/redactSettings'
+import { alertRuleInput } from '@/lib/contract'
+import { FailureLog } from '@/lib/core/failureLog'
+import { maskedReader } from '@/lib/query/redaction/maskedReader'
+import { purgeHistory } from '@/lib/runtime/purgeHistory'
+import { openNotifyStore } from '@/lib/store'
+import { databasePath, openForWriting } from '@/lib/store/sql/engine/openDatabase'
+import { feedHistory } from '@/tests/support/history/feedHistory'
+import { farFutureMs, prune, storedChanges } from '@/tests/support/history/prunedHistory'
+import { fakeChannel } from './notify/notifyFixture'
+
+const fingerprintKey = Buffer.alloc(32, 7)
+const secret = 'pear12345'
+const textOf = (rows: unknown) => JSON.stringify(rows, (_, value) => (typeof value === 'bigint' ? 0 : value))
+const modeRule = (name: string) => ({ paths: [{ keyPrefix: `configmaps/shop/${name}`, path: 'data.mode' }] })
+
+/** A rule counts the changes of all keys, and a channel that gets values is notified after each evaluation. */
+async function countedChanges(annotations: object) {
+  const history = await feedHistory()
+  const { reader, databaseUrl, clock } = history
+  const measure = { kind: 'changes', where: {}, by: [], windowMs: 3_600_000 }
+  const thresholds = [{ severity: 'warning', value: 1, forMs: 0 }]
+  history.save(alertRuleInput.parse({ name: 'Many', measure, comparison: '>', thresholds, annotations }))
+  const describer = createDescriber({ prefixes: [], fingerprintKey })
+  const writer = await openNotifyStore({ databaseUrl, clock })
+  onTestFinished(() => writer.close())
+  const planner = new Planner({
+    reader,
+    writer,
+    loadChannels: async () => [fakeChannel('hook', { quoteValues: true, groupWaitMs: 0 })],
+    newKey: () => crypto.randomUUID(),
+    contextAt: (atMs) => contextAt(reader, atMs, new FailureLog(expect.fail)),
+  })
+  const ownership = await history.alerts.acquireAlerts('test', 3_600_000)
+  const previousValues = new Map()
+
+  function write(resource: string, name: string, content: object) {
+    const key = Buffer.from(`/registry/${resource}/shop/${name}`)
+    const value = Buffer.from(JSON.stringify({ metadata: { name, namespace: 'shop' }, ...content }))
+    const previous = previousValues.get(name) ?? null
+    previousValues.set(name, value)
+    const created = previous === null
+    const described = describer.describe({ op: 'put', key, value, created, leaseId: 0n, previous })
+    return history.write({ ...described, resource, name, significance: 'spec', op: created ? 'create' : 'update' })
+  }
+  const clustersWith = (redact: object) => [
+    { name: 'prod', kubernetesPrefixes: [], redact: redactOf({ redact }, String) },
+  ]
+  const { signal } = new AbortController()
+  return {
+    history,
+    write,
+    setMode: (name: string, mode: string) =>
+      write('configmaps', name, { apiVersion: 'v1', kind: 'ConfigMap', data: { mode } }),
+    async record(changes) {
+      await history.append(changes)
+      // The row of a firing alert is rewritten only now and then.
+      for (const afterMs of [1_000, 600_000]) await history.evaluate(afterMs)
+      await planner.plan(history.nowMs, ownership)
+    },
+    async shown(redact: object) {
+      const masked = maskedReader(reader, clustersWith(redact), fingerprintKey)
+      return textOf(await masked.alertHistory({}, { limit: 9, beforeSeq: null }))
+    },
+    purge: (redact: object) =>
+      purgeHistory({ settings: { databaseUrl, clusters: clustersWith(redact) }, fingerprintKey, apply: true, signal }),
+    stored(tables = ['alert', 'alert_transition', 'notification', 'notify_group']) {
+      const db = openForWriting(databasePath(databaseUrl))
+      const rows = tables.map((table) => db.prepare(`SELECT * FROM ${table}`).all())
+      db.close()
+      return textOf(rows)
+    },
+  }
+}
+
+describe.each([
+  ['the default summary', {}],
+  ['a custom summary', { summary: '{{ value }} changes: {{ labels.summary }}.', description: '{{ labels.summary }}' }],
+])('an alert with %s that has since counted another key', (_, annotations) => {
+  async function counted(laterWrites = 0) {
+    const fixture = await countedChanges(annotations)
+    const { record, setMode, stored } = fixture
+    await record([setMode('bank', 'slow'), setMode('bank', secret)])
+    const others = Array.from({ length: laterWrites }, (_, index) => setMode(`other-${index}`, 'slow'))
+    await record([...others, setMode('web', 'slow'), setMode('web', 'fast')])
+    expect(stored(['alert'])).not.toContain(secret)
+    expect(stored(['alert_transition'])).toContain(secret)
+    expect(stored(['notification'])).toContain(secret)
+    return fixture
+  }
+
+  it('hides and purges the earlier change', async () => {
+    const { history, shown, purge } = await counted()
+    expect(await shown(modeRule('bank'))).not.toContain(secret)
+    await purge(modeRule('bank'))
+    expect(readFileSync(databasePath(history.databaseUrl)).includes(secret)).toBe(false)
+    expect(await shown(modeRule('bank'))).toContain('slow → fast')
+  })
+
+  it('keeps the earlier change under a rule for another key, also after many later writes', async () => {
+    const { shown, stored, purge } = await counted(2_500)
+    const before = stored()
+    expect(await shown(modeRule('cart'))).toContain(secret)
+    await purge(modeRule('cart'))
+    expect(stored()).toBe(before)
+  })
+
+  it('hides and purges an earlier change that is no longer stored, unless there is no rule', async () => {
+    const { history, setMode, shown, stored, purge } = await counted()
+    await history.append([setMode('bank', 'idle'), setMode('bank', 'off')])
+    await prune(history, { configuration: farFutureMs })
+    expect(textOf(await storedChanges(history))).not.toContain(secret)
+    await purge({})
+    expect(await shown({})).toContain(secret)
+    expect(await shown(modeRule('bank'))).not.toContain(secret)
+    await purge(modeRule('bank'))
+    expect(stored()).not.toContain(secret)
+  })
+})
+
+it('hides and purges the details of a creation, which the default summary quotes without its verb', async () => {
+  const { write, setMode, record, shown, stored, purge } = await countedChanges({})
+  const spec = { template: { spec: { containers: [{ name: 'web', image: secret }] } } }
+  await record([
+    setMode('web', 'slow'),
+    write('deployments', 'bank', { apiVersion: 'apps/v1', kind: 'Deployment', spec }),
+  ])
+  const redact = { resources: ['deployments'] }
+  expect(await shown({})).toContain(secret)
+  expect(await shown(redact)).not.toContain(secret)
+  await purge(redact)
+  expect(stored()).not.toContain(secret)
+})
