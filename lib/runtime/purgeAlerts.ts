@@ -32,9 +32,7 @@ export async function purgeAlerts(
       count += errors.length + ofOtherChanges.length
       if (!apply) continue
       // Earlier texts are compared with the alert's own, so they go first in case the purge is interrupted.
-      for (const { before, after } of [...ofOtherChanges, ...ofNewestKey, ...errors]) {
-        await purger.replaceInAlert(alert.id, before, after)
-      }
+      for (const quote of [...ofOtherChanges, ...ofNewestKey, ...errors]) await purger.replaceInAlert(alert.id, quote)
     }
     page = await reader.alerts(filter, { limit: 500, after: page.at(-1) ?? null })
   }
@@ -45,7 +43,7 @@ async function earlierQuotes(
   reader: StoreReader,
   masker: Masker,
   alert: AcknowledgeableAlert,
-  transitionTexts: readonly EarlierText[],
+  transitionTexts: readonly (EarlierText & { readonly current: string })[],
   copies: readonly NotifiedCopy[],
 ): Promise<Quote[]> {
   const copiedTexts = copies.flatMap(({ summary, annotations }) => [
@@ -62,6 +60,7 @@ async function earlierQuotes(
 function quotedSummaryOf(copy: NotifiedCopy, alert: AcknowledgeableAlert): EarlierText[] {
   const { summary, quotedSummary, changeId, evaluatedMs: atMs = alert.evaluatedMs } = copy
   if (copy.withholdsValues || quotedSummary === null) return []
-  if (quotedSummary === undefined) return [{ text: summary, current: alert.summary, atMs }]
-  return [{ text: quotedSummary, current: alert.newestChange?.summary ?? '', atMs, changeId }]
+  return [
+    quotedSummary === undefined || changeId === undefined ? { text: summary, atMs } : { text: quotedSummary, changeId },
+  ]
 }

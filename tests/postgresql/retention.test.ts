@@ -10,6 +10,7 @@ describe('sweeps', async () => void (await import('../unit/store/retention/sweep
 describe('redactedMessages', async () => void (await import('../unit/workloads/redactedMessages.test')))
 describe('redactedErrors', async () => void (await import('../unit/alerts/notify/redactedErrors.test')))
 describe('purge', async () => void (await import('../unit/store/retention/purge.test')))
+describe('purge of alerts', async () => void (await import('../unit/alerts/earlierChanges.test')))
 describe('lifecycle', async () => void (await import('../unit/store/lifecycle.test')))
 describe('kept edits', async () => void (await import('../unit/store/retention/keptEdits.test')))
 describe('last kept version', async () => void (await import('../unit/store/retention/lastKept.test')))

@@ -9,36 +9,50 @@ import { maskedSummaryOf, type Quote, quotesOfSummary } from './summariesToRedac
  * changes are looked up in the history (ADR 0003).
  */
 
-/** A text of a transition or a notification. */
-export interface EarlierText {
+/** An alert's summary in a transition or a notification. */
+interface EarlierSummary {
   readonly text: string
-  /** What the alert has now in place of this text. */
-  readonly current: string
   readonly atMs: number
-  /** The quoted change, if it was recorded. */
-  readonly changeId?: string | undefined
 }
+
+/** The summary of a change, as a notification has recorded it. */
+interface QuotedChange {
+  readonly text: string
+  readonly changeId: string
+}
+
+export type EarlierText = EarlierSummary | QuotedChange
 
 type Reader = Pick<StoreReader, 'changes' | 'valueWritten'>
 type NewestChange = NonNullable<AcknowledgeableAlert['newestChange']>
+type QuotesChange = (
+  text: string,
+  change: { readonly key: Uint8Array | string; readonly summary: string | null },
+) => boolean
 
 const redactedDetails = '(details redacted)'
-const maxChangesRead = 2_000
+/** The quoted change is usually among the last few. */
+const searchLimits = [50, 2_000]
 const maxChangesMasked = 20
-const delimiterLength = 3
 
 /** The part of a summary that every text about its change quotes. */
 const detailsIn = (summary: string | null) => summarySuffix(summary ?? '').slice(': '.length)
 
-/** Gains are not stored apart from the text that quotes them, so the whole text is replaced. */
+/** A single word quotes no value, and can equal other fields of a stored alert. */
+const isPlainWord = (text: string) => !text.includes(' ')
+
+const asWholeText = (before: string, after: string): Quote[] =>
+  before === after ? [] : [{ before, after, isWhole: true }]
+
+/** Gains are not stored apart from the text that quotes them. `current` is what the alert has now in place of `text`. */
 export function earlierGainsToRedact(
   masker: Masker,
   { newestChange }: AcknowledgeableAlert,
-  { text, current }: Pick<EarlierText, 'text' | 'current'>,
+  { text, current }: { readonly text: string; readonly current: string },
 ): Quote[] {
   const gains = newestChange?.gains
   if (!gains || !masker.hidesGains || !current.includes(gains)) return []
-  return text.includes(gains) || text === redactedDetails ? [] : [{ before: text, after: redactedDetails }]
+  return text.includes(gains) || isPlainWord(text) ? [] : asWholeText(text, redactedDetails)
 }
 
 /** Returns what the current rules redact in `earlier`. `reader` must return the values as stored. */
@@ -48,26 +62,29 @@ export async function earlierSummariesToRedact(
   alert: AcknowledgeableAlert,
   earlier: EarlierText,
 ): Promise<Quote[]> {
-  const { cluster, newestChange } = alert
-  const { text, current, changeId } = earlier
-  if (newestChange === null || text === current || detailsIn(text) === '') return []
-  if (!current.includes(detailsIn(newestChange.summary))) return []
-  const isCovered = !isAboutOneKey(alert, newestChange) || masker.covers(Buffer.from(newestChange.key))
-  const candidates = isCovered ? await candidatesFor(reader, alert, earlier) : []
-  const isSource = (change: ChangeRow) =>
-    changeId === undefined ? isQuoted(change, earlier, newestChange) : text === change.summary
+  const { cluster, newestChange, summary } = alert
+  const { text } = earlier
+  if (newestChange === null || text === summary || text === redactedDetails || isPlainWord(text)) return []
+  const isKnown = 'changeId' in earlier
+  const quotesChange: QuotesChange = isKnown ? (_, change) => text === change.summary : quoteFinder(alert, newestChange)
+  if (detailsIn(newestChange.summary) !== '' && quotesChange(text, newestChange)) return []
+  const replaced = isKnown ? quotesOfSummary : asWholeText
+  const byPatterns = replaced(text, masker.maskSummary(text) ?? text)
+  if (isAboutOneKey(alert, newestChange) && !masker.covers(Buffer.from(newestChange.key))) return byPatterns
+
   const masked = (change: ChangeRow) => maskedSummaryOf(reader, masker, cluster, change)
-  const quotes: Quote[][] = []
-  for (const change of candidates.filter(isSource))
-    quotes.push(quotesOfSummary(change.summary ?? '', await masked(change)))
-  if (quotes.length > 0) return quotes.flat()
+  const candidates = await candidatesFor(reader, alert, earlier, (change) => quotesChange(text, change))
+  // The template can have been edited since, so a summary is masked wherever the text has it.
+  const contained = candidates.filter((change) => detailsIn(change.summary) && text.includes(detailsIn(change.summary)))
+  const quotes: Quote[] = []
+  for (const change of contained) quotes.push(...quotesOfSummary(change.summary ?? '', await masked(change)))
+  if (candidates.some((change) => quotesChange(text, change))) return quotes
+  if (!masker.hasOwnRules || !(isKnown || quotesChange(summary, newestChange))) return [...byPatterns, ...quotes]
   // A text that was written between a new rule and its purge quotes the masked summary.
   for (const change of candidates.filter(({ key }) => masker.covers(key)).slice(0, maxChangesMasked)) {
-    if (isSource({ ...change, summary: await masked(change) })) return []
+    if (quotesChange(text, { ...change, summary: await masked(change) })) return quotes
   }
-  const isPlainWord = !text.includes(' ')
-  const after = isCovered && masker.hasOwnRules && !isPlainWord ? redactedDetails : masker.maskSummary(text)
-  return quotesOfSummary(text, after ?? text)
+  return replaced(text, redactedDetails)
 }
 
 function isAboutOneKey({ labels }: AcknowledgeableAlert, { key }: NewestChange): boolean {
@@ -76,18 +93,31 @@ function isAboutOneKey({ labels }: AcknowledgeableAlert, { key }: NewestChange):
   return labels.key === key || key.endsWith(`/${plural}/${namespace === undefined ? '' : `${namespace}/`}${name}`)
 }
 
-async function candidatesFor(reader: Reader, { cluster }: AcknowledgeableAlert, { atMs, changeId }: EarlierText) {
-  if (changeId !== undefined) return [(await changeWithId(reader, cluster, changeId)) ?? []].flat()
-  return reader.changes(cluster, { toMs: atMs }, { order: 'desc', limit: maxChangesRead, after: null })
+async function candidatesFor(
+  reader: Reader,
+  { cluster }: AcknowledgeableAlert,
+  earlier: EarlierText,
+  isSource: (change: ChangeRow) => boolean,
+): Promise<readonly ChangeRow[]> {
+  if ('changeId' in earlier) return [(await changeWithId(reader, cluster, earlier.changeId)) ?? []].flat()
+  let changes: readonly ChangeRow[] = []
+  for (const limit of searchLimits) {
+    changes = await reader.changes(cluster, { toMs: earlier.atMs }, { order: 'desc', limit, after: null })
+    if (changes.length < limit || changes.some(isSource)) break
+  }
+  return changes
 }
 
-/** Another change's summary can be a part of the quoted one, so the object's name or the surrounding text must match too. */
-function isQuoted(change: ChangeRow, { text, current }: EarlierText, newestChange: NewestChange): boolean {
-  if (!text.includes(detailsIn(change.summary))) return false
-  const nameIn = (key: string) => key.slice(key.lastIndexOf('/') + 1)
-  const [lead = '', ...rest] = `\n${current}\n`.split(newestChange.summary)
-  const namesObject = current.replace(newestChange.summary, '').includes(nameIn(newestChange.key))
-  if (namesObject || rest.length === 0) return text.includes(nameIn(Buffer.from(change.key).toString()))
-  const tail = rest.join(newestChange.summary)
-  return `\n${text}\n`.includes(`${lead.slice(-delimiterLength)}${change.summary}${tail.slice(0, delimiterLength)}`)
+/** Another change's summary can be a part of the quoted one, so what surrounds it in the alert's summary must match too. */
+function quoteFinder({ summary, annotations }: AcknowledgeableAlert, newestChange: NewestChange): QuotesChange {
+  if (annotations.summary === undefined) {
+    return (text, change) => {
+      const name = Buffer.from(change.key).toString().split('/').at(-1)
+      return `${text} (`.includes(`${name}${summarySuffix(change.summary ?? '')} (`)
+    }
+  }
+  const [lead = '', tail = ''] = `\n${summary}\n`.split(newestChange.summary)
+  const before = lead.split(/[\p{L}\p{N}]/u).at(-1)
+  const after = tail.split(/[\p{L}\p{N}]/u).at(0)
+  return (text, change) => change.summary !== null && `\n${text}\n`.includes(`${before}${change.summary}${after}`)
 }

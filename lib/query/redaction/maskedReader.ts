@@ -147,7 +147,7 @@ export function maskedReader(
     const errors = await errorsToRedact(masker, alert, { summaries: step ? [step.summary] : [] })
     const earlier = step ? await quotesOfStep(masker, step) : []
     const quotes = [...longestFirst([...earlier, ...(await summariesToRedact(reader, masker, alert))]), ...errors]
-    return (text: string) => quotes.reduce((all, { before, after }) => all.replaceAll(before, () => after), text)
+    return (text: string) => quotes.reduce(withReplaced, text)
   }
   const maskAlert = async (alert: AcknowledgeableAlert) => withTexts(alert, await textMasker(alert))
 
@@ -168,6 +168,9 @@ function isSameOnceMasked({ before, after, unknown }: DifferenceRow): boolean {
   const [old, now] = [before, after].map((side) => (side?.op === 'delete' ? null : side?.fingerprint))
   return !unknown && old != null && now != null && compareFingerprints(old, now) === 'same'
 }
+
+const withReplaced = (text: string, { before, after, isWhole }: Quote): string =>
+  isWhole && text !== before ? text : text.replaceAll(before, () => after)
 
 function withTexts(alert: AcknowledgeableAlert, mask: (text: string) => string): AcknowledgeableAlert {
   const { summary, annotations, newestChange, quotedError } = alert

@@ -1,11 +1,9 @@
 import { summarySuffix } from '../../format/summarySuffix'
 import type { AcknowledgeableAlert, ChangeRow, ClusterRef, StoreReader } from '../../store'
+import type { TextReplacement } from '../../store/interfaces/purge'
 import type { Masker } from './masker'
 
-export interface Quote {
-  readonly before: string
-  readonly after: string
-}
+export type Quote = TextReplacement
 
 const maxChanges = 200
 

@@ -45,6 +45,13 @@ export interface TextPurge extends Pick<PurgeOptions, 'apply' | 'signal'> {
   readonly scrubNote: (text: string) => string
 }
 
+export interface TextReplacement {
+  readonly before: string
+  readonly after: string
+  /** If true, a text that only contains `before` is kept. */
+  readonly isWhole?: boolean
+}
+
 export interface NotifiedCopy {
   readonly id: string
   readonly summary: string
@@ -67,7 +74,7 @@ export interface Purger {
   /** Rewrites changes in short transactions, so a collector can keep writing. Rejects if verification fails. */
   purge(cluster: ClusterRef, options: PurgeOptions): Promise<void>
   /** Replaces the text `before` with `after` in an alert, its transitions and its notifications, which also lose their explanation. */
-  replaceInAlert(alertId: string, before: string, after: string): Promise<void>
+  replaceInAlert(alertId: string, replacement: TextReplacement): Promise<void>
   /** Whether retention has removed changes whose values are still stored. */
   hasUnsweptValues(cluster: ClusterRef): Promise<boolean>
   /** Deletes unused values and, on SQLite, rewrites the file. False if the write-ahead log could not be emptied. */

@@ -1,6 +1,5 @@
 // @module-tag slow
 
-import { readFileSync } from 'node:fs'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { contextAt } from '@/lib/alerts/notify/message/withContext'
 import { Planner } from '@/lib/alerts/notify/planner'
@@ -22,12 +21,14 @@ const textOf = (rows: unknown) => JSON.stringify(rows, (_, value) => (typeof val
 const modeRule = (name: string) => ({ paths: [{ keyPrefix: `configmaps/shop/${name}`, path: 'data.mode' }] })
 
 /** A rule counts the changes of all keys, and a channel that gets values is notified after each evaluation. */
-async function countedChanges(annotations: object) {
+async function countedChanges(annotations: object, { hasChannel = true } = {}) {
   const history = await feedHistory()
   const { reader, databaseUrl, clock } = history
   const measure = { kind: 'changes', where: {}, by: [], windowMs: 3_600_000 }
   const thresholds = [{ severity: 'warning', value: 1, forMs: 0 }]
-  history.save(alertRuleInput.parse({ name: 'Many', measure, comparison: '>', thresholds, annotations }))
+  const saveRule = (annotations: object) =>
+    history.save(alertRuleInput.parse({ name: 'Many', measure, comparison: '>', thresholds, annotations }))
+  saveRule(annotations)
   const describer = createDescriber({ prefixes: [], fingerprintKey })
   const writer = await openNotifyStore({ databaseUrl, clock })
   onTestFinished(() => writer.close())
@@ -56,6 +57,7 @@ async function countedChanges(annotations: object) {
   const { signal } = new AbortController()
   return {
     history,
+    saveRule,
     write,
     setMode: (name: string, mode: string) =>
       write('configmaps', name, { apiVersion: 'v1', kind: 'ConfigMap', data: { mode } }),
@@ -63,7 +65,7 @@ async function countedChanges(annotations: object) {
       await history.append(changes)
       // The row of a firing alert is rewritten only now and then.
       for (const afterMs of [1_000, 600_000]) await history.evaluate(afterMs)
-      await planner.plan(history.nowMs, ownership)
+      if (hasChannel) await planner.plan(history.nowMs, ownership)
     },
     async shown(redact: object) {
       const masked = maskedReader(reader, clustersWith(redact), fingerprintKey)
@@ -83,6 +85,8 @@ async function countedChanges(annotations: object) {
 describe.each([
   ['the default summary', {}],
   ['a custom summary', { summary: '{{ value }} changes: {{ labels.summary }}.', description: '{{ labels.summary }}' }],
+  ['a count after the change', { summary: '{{ labels.summary }} ({{ value }} changes)' }],
+  ["the newest object's name as a word", { summary: '{{ value }} web changes: {{ labels.summary }}.' }],
 ])('an alert with %s that has since counted another key', (_, annotations) => {
   async function counted(laterWrites = 0) {
     const fixture = await countedChanges(annotations)
@@ -97,10 +101,10 @@ describe.each([
   }
 
   it('hides and purges the earlier change', async () => {
-    const { history, shown, purge } = await counted()
+    const { shown, stored, purge } = await counted()
     expect(await shown(modeRule('bank'))).not.toContain(secret)
     await purge(modeRule('bank'))
-    expect(readFileSync(databasePath(history.databaseUrl)).includes(secret)).toBe(false)
+    expect(stored()).not.toContain(secret)
     expect(await shown(modeRule('bank'))).toContain('slow → fast')
   })
 
@@ -136,5 +140,43 @@ it('hides and purges the details of a creation, which the default summary quotes
   expect(await shown({})).toContain(secret)
   expect(await shown(redact)).not.toContain(secret)
   await purge(redact)
+  expect(stored()).not.toContain(secret)
+})
+
+it('keeps a summary that quotes no change, also if the newest change has no details', async () => {
+  const { history, setMode, record, shown, stored, purge } = await countedChanges({
+    summary: '{{ value }} changes in shop',
+  })
+  await record([setMode('bank', 'slow'), setMode('bank', 'fast')])
+  const deletions = Array.from({ length: 10 }, () => history.write({ op: 'delete', summary: 'deleted', value: null }))
+  await record(deletions)
+  const before = stored()
+  expect(before).toMatch(/"12 changes in shop".*"2 changes in shop"/)
+  expect(await shown(modeRule('cart'))).toBe(await shown({}))
+  await purge(modeRule('cart'))
+  expect(stored()).toBe(before)
+})
+
+it('does not take an object with the same name for the source of a change that is no longer stored', async () => {
+  const { history, setMode, record, shown, stored, purge } = await countedChanges({}, { hasChannel: false })
+  const service = history.write({ resource: 'services', name: 'bank', op: 'create', summary: 'created' })
+  await record([service, setMode('bank', 'slow'), setMode('bank', secret)])
+  await record([setMode('web', 'slow'), setMode('web', 'fast')])
+  await history.append([setMode('bank', 'idle'), setMode('bank', 'off')])
+  await prune(history, { configuration: farFutureMs })
+  expect(await shown({})).toContain(secret)
+  expect(await shown(modeRule('bank'))).not.toContain(secret)
+  await purge(modeRule('bank'))
+  expect(stored()).not.toContain(secret)
+})
+
+it('hides and purges an earlier change after the summary of the rule was edited', async () => {
+  const { saveRule, setMode, record, shown, stored, purge } = await countedChanges({}, { hasChannel: false })
+  await record([setMode('bank', 'slow'), setMode('bank', secret)])
+  saveRule({ summary: 'Many changes' })
+  await record([setMode('web', 'slow'), setMode('web', 'fast')])
+  expect(await shown({})).toContain(secret)
+  expect(await shown(modeRule('bank'))).not.toContain(secret)
+  await purge(modeRule('bank'))
   expect(stored()).not.toContain(secret)
 })

@@ -185,16 +185,20 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
       return count
     },
     notifiedCopies: async (alertId) => notifiedCopies(statements, alertId),
-    async replaceInAlert(alertId, before, after) {
-      const inJson = [before, after].map((text) => JSON.stringify(text).slice(1, -1))
+    async replaceInAlert(alertId, { before, after, isWhole }) {
+      const inJson = [before, after]
+        .map((text) => JSON.stringify(text))
+        .map((json) => (isWhole ? json : json.slice(1, -1)))
+      const ofWholeText = isWhole ? 'AND summary = ?' : ''
+      const summaryIds = isWhole ? [alertId, before] : [alertId]
       const replace = (table: string, column: string, texts: readonly string[], where = '', ...ids: string[]) =>
         statements
           .run(`UPDATE ${table} SET ${column} = replace(${column}, ?, ?) WHERE instr(${column}, ?) > 0 ${where}`)
           .run(...texts, texts[0], ...ids)
       write(() => {
         for (const column of ['labels', 'annotations', 'state']) replace('alert', column, inJson, 'AND id = ?', alertId)
-        replace('alert', 'summary', [before, after], 'AND id = ?', alertId)
-        replace('alert_transition', 'summary', [before, after], 'AND alert_id = ?', alertId)
+        replace('alert', 'summary', [before, after], `AND id = ? ${ofWholeText}`, ...summaryIds)
+        replace('alert_transition', 'summary', [before, after], `AND alert_id = ? ${ofWholeText}`, ...summaryIds)
         replace('alert_transition', 'note', inJson, `AND alert_id = ? AND kind = 'changes'`, alertId)
         for (const table of ['notification', 'notify_group'])
           replace(table, 'document', inJson, 'AND instr(document, ?) > 0', alertId)

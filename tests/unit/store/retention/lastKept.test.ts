@@ -151,7 +151,8 @@ describe('a read in a pruned range', () => {
 
 it('says in the dry run of a purge that expired values are still stored', async () => {
   const record = await historyOf('CuuuU')
-  const dryRun = async () => (await runCli(['purge'], { env: { DATABASE_URL: record.databaseUrl } })).out
+  const env = { DATABASE_URL: record.databaseUrl, ETCDSCOPE_FINGERPRINT_KEY: Buffer.alloc(32, 7).toString('base64') }
+  const dryRun = async () => (await runCli(['purge'], { env })).out
   const run = { ownership: () => record.ownership, pause: async () => {}, signal: new AbortController().signal }
   const cutoffs = { heartbeats: null, events: null, configuration: null, ...allRoutine }
   await record.writer.retain(record.cluster, { ...run, cutoffs, nowMs: () => timeOf(100n) })
