@@ -5,7 +5,7 @@ import { longestFirst, type Quote, summariesToRedact } from '../query/redaction/
 import type { AcknowledgeableAlert, ClusterRef, Purger, StoreReader } from '../store'
 import type { NotifiedCopy, PurgeOptions } from '../store/interfaces/purge'
 
-/** Returns the number of affected texts. The summaries of an alert's newest key are counted with their changes. */
+/** Returns the number of affected texts. An alert's quotes of its newest key count as one. */
 export async function purgeAlerts(
   reader: StoreReader,
   purger: Purger,
@@ -29,7 +29,9 @@ export async function purgeAlerts(
       const transitionTexts = transitions.map(({ summary, atMs }) => ({ text: summary, current: alert.summary, atMs }))
       const earlier = await earlierQuotes(reader, masker, alert, transitionTexts, copies)
       const ofOtherChanges = earlier.filter(({ before }) => !ofNewestKey.some((quote) => quote.before === before))
-      count += errors.length + ofOtherChanges.length
+      const { summary, gains } = alert.newestChange ?? {}
+      const quotesNewest = ofNewestKey.some(({ before }) => before === summary || before === gains)
+      count += errors.length + ofOtherChanges.length + Number(quotesNewest)
       if (!apply) continue
       // Earlier texts are compared with the alert's own, so they go first in case the purge is interrupted.
       for (const quote of [...ofOtherChanges, ...ofNewestKey, ...errors]) await purger.replaceInAlert(alert.id, quote)

@@ -37,7 +37,7 @@ export interface PurgedResource {
 
 export interface PurgeResult {
   readonly resources: readonly PurgedResource[]
-  /** The number of affected texts in log lines, incidents, notes and leader changes. */
+  /** The number of affected texts in log lines, incidents, notes, leader changes, status messages and alerts. */
   readonly logTexts: number
   /** True if a dry run found values of expired changes. They have no key, so the rules cannot check them. */
   readonly hasExpiredValues: boolean
@@ -68,8 +68,11 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
       logTexts += await purgeAlerts(reader, purger, cluster, masker, request)
       logTexts += await purger.purgeMessages(cluster, messagePurge)
       resources.push(...(await purgeCluster(purger, cluster, masker, request)))
-      // Until its source was purged, a running deriver could store a message again.
-      if (apply) logTexts += await purger.purgeMessages(cluster, messagePurge)
+      // Until its source was purged, a running deriver, alert engine or notifier could store a text again.
+      if (apply) {
+        logTexts += await purger.purgeMessages(cluster, messagePurge)
+        logTexts += await purgeAlerts(reader, purger, cluster, masker, request)
+      }
       hasExpiredValues ||= !apply && (await purger.hasUnsweptValues(cluster))
       logTexts += await purger.purgeLog(cluster, {
         scrubNote: withoutCredentials,

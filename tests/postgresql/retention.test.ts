@@ -11,6 +11,7 @@ describe('redactedMessages', async () => void (await import('../unit/workloads/r
 describe('redactedErrors', async () => void (await import('../unit/alerts/notify/redactedErrors.test')))
 describe('purge', async () => void (await import('../unit/store/retention/purge.test')))
 describe('purge of alerts', async () => void (await import('../unit/alerts/earlierChanges.test')))
+describe('purge while firing', async () => void (await import('../unit/alerts/purgeWhileFiring.test')))
 describe('lifecycle', async () => void (await import('../unit/store/lifecycle.test')))
 describe('kept edits', async () => void (await import('../unit/store/retention/keptEdits.test')))
 describe('last kept version', async () => void (await import('../unit/store/retention/lastKept.test')))

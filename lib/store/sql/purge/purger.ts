@@ -3,6 +3,7 @@ import type { Clock } from '@/lib/core/clock'
 import type { ClusterRef } from '../../interfaces/identity'
 import type { PurgeOptions, Purger } from '../../interfaces/purge'
 import { appendToOperatorLog } from '../access/operatorLog'
+import { reloadAlerts } from '../alerts/alertLeases'
 import { checksumBytes, createChainWriter } from '../chain/chainWriter'
 import { encodeMarks, isIndexed } from '../changes/markColumns'
 import { perCluster } from '../citus/perCluster'
@@ -112,10 +113,11 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
       after: null,
     })
 
-  /** Logs the end of a purge, and makes open pages drop what they have loaded. */
+  /** Logs the end of a purge, and makes open pages and the alert engine drop what they have loaded. */
   const announce = (cluster: ClusterRef, by: string, note: string) =>
     write(() => {
       log(cluster, by, note)
+      reloadAlerts(statements, cluster.id)
       counters.bump(cluster.id, 'purges')
     })
 
@@ -195,9 +197,18 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
         statements
           .run(`UPDATE ${table} SET ${column} = replace(${column}, ?, ?) WHERE instr(${column}, ?) > 0 ${where}`)
           .run(...texts, texts[0], ...ids)
+      const clusterIfOpen = statements
+        .select(int('cluster_id'))
+        .from(`alert WHERE id = ? AND phase IN ('pending', 'firing')`)
       write(() => {
-        for (const column of ['labels', 'annotations', 'state']) replace('alert', column, inJson, 'AND id = ?', alertId)
-        replace('alert', 'summary', [before, after], `AND id = ? ${ofWholeText}`, ...summaryIds)
+        const ofAlert = [
+          ...['labels', 'annotations', 'state'].map((column) =>
+            replace('alert', column, inJson, 'AND id = ?', alertId),
+          ),
+          replace('alert', 'summary', [before, after], `AND id = ? ${ofWholeText}`, ...summaryIds),
+        ]
+        const clusterId = ofAlert.some(({ changes }) => changes > 0) ? clusterIfOpen.get(alertId) : undefined
+        if (clusterId !== undefined) reloadAlerts(statements, clusterId)
         replace('alert_transition', 'summary', [before, after], `AND alert_id = ? ${ofWholeText}`, ...summaryIds)
         replace('alert_transition', 'note', inJson, `AND alert_id = ? AND kind = 'changes'`, alertId)
         for (const table of ['notification', 'notify_group'])
