@@ -42,12 +42,12 @@ async function logClusterWarnings(cluster: ClusterSettings, options: Options, si
   if (row === null) return
   const scope = { reader, nowMs: clock.nowMs(), version: '', signal, redacted: { [cluster.name]: cluster } }
   const { rules } = await redactionOf(scope, row)
-  for (const { typed, remark, inClear } of rules) {
+  for (const { typed, remark, inClear, more } of rules) {
     const rule = `  note      ${cluster.name}, redaction rule ${JSON.stringify(typed)}.`
     if (remark !== null) log(`${rule} ${remark}`)
     if (inClear > 0)
       log(
-        `${rule} Versions stored in clear text before the rule was added: ${inClear}. They are hidden, and etcdscope purge removes them.`,
+        `${rule} Versions stored in clear text before the rule was added: ${more ? 'at least ' : ''}${inClear}. They are hidden, and etcdscope purge removes them.`,
       )
   }
 }

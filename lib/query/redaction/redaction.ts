@@ -12,9 +12,10 @@ import { podTemplateCopies } from '../../kubernetes/redact/copies'
 import { builtInWorkloads } from '../../kubernetes/redact/copyOrigin'
 import { hasIndex } from '../../kubernetes/redact/pathsInCopy'
 import { matchedPrefixes } from '../../kubernetes/redact/redactionRules'
-import { countPartsAt, segmentsOf } from '../../kubernetes/redact/redactPaths'
+import { segmentsOf } from '../../kubernetes/redact/redactPaths'
 import type { ClusterRow } from '../../store/store'
 import { clusterOf, type Scope } from '../common/scope'
+import { countPathMatches } from './countPathMatches'
 
 /** Lists the configured redaction rules, and how much of the history each one currently matches. */
 export async function redaction(scope: Scope, input: InputOf<'redaction'>): Promise<ResponseOf<'redaction'>> {
@@ -48,12 +49,12 @@ async function ruleItem(
     prefixes: keyPrefix === null ? [] : matchedPrefixes(keyPrefix, prefixes).map(bytesOfText),
   }
   const stored = await scope.reader.storedValues(cluster, selection, scope.signal)
-  const parts = path === null ? null : await countPathMatches(scope, cluster, path, stored.examples)
+  const parts = path === null ? null : await countPathMatches(scope, cluster, path, stored)
   const remark =
-    stored.keys === 0
+    stored.recordedKeys === 0
       ? `The rule matches no keys${found.nearest === null ? '' : `: did you mean ${found.nearest}?`}`
-      : parts?.matched === 0
-        ? `The path matches no field in ${stored.examples.length === 1 ? 'the one value' : `the ${stored.examples.length} values`} checked`
+      : parts?.matched === 0 && parts.checked > 0
+        ? `The path matches no field in ${parts.checked === 1 ? 'the one value' : `the ${parts.checked} values`} checked`
         : remarkOnCopies(found.resources, path)
   return {
     typed,
@@ -61,8 +62,8 @@ async function ruleItem(
     keyPrefix,
     path: path === null ? null : pathText(path),
     keys: stored.keys,
-    inClear: parts === null ? stored.versions : stored.unredacted + parts.inClear,
-    more: stored.more,
+    inClear: parts?.inClear ?? stored.versions,
+    more: stored.more || parts?.isTruncated === true,
     remark: remark === null || remark.endsWith('?') ? remark : `${remark}.`,
   }
 }
@@ -144,27 +145,4 @@ function definedKind(definition: Uint8Array): CustomKind | null {
     kind: String(kind),
     shortNames: Array.isArray(shortNames) ? shortNames.map(String) : [],
   }
-}
-
-/** Counts the keys whose newest version contains the path, and how many of those are stored in clear text. */
-async function countPathMatches(
-  scope: Scope,
-  cluster: ClusterRow,
-  path: NonNullable<RedactionRule['path']>,
-  keys: readonly Uint8Array[],
-): Promise<{ matched: number; inClear: number }> {
-  const sum = { matched: 0, inClear: 0 }
-  const epoch = cluster.epochs.at(-1)
-  if (epoch === undefined) return sum
-  for (const key of keys) {
-    scope.signal?.throwIfAborted()
-    const row = await scope.reader.valueAt(cluster, epoch.epoch, key, epoch.storedRevision)
-    if (row === null || row.op === 'delete') continue
-    // A value that could not be parsed was redacted entirely and is stored as null. It always counts as a match.
-    if (row.value !== null && countPartsAt(path, row.value) === 0) continue
-    sum.matched++
-    // Only a value that is stored in clear text has to be masked when it is read.
-    if (row.isMasked) sum.inClear++
-  }
-  return sum
 }

@@ -9,12 +9,12 @@ export interface KeySelection {
 export interface StoredValues {
   /** The number of live keys. */
   readonly keys: number
-  /** The first few of those keys. */
+  /** The number of keys with a stored version, including deleted keys. */
+  readonly recordedKeys: number
+  /** A few of those keys. It prefers keys that are partly redacted now, but have an unredacted version. */
   readonly examples: readonly Uint8Array[]
   /** The number of versions whose value is fully or partly stored, including those of deleted keys. */
   readonly versions: number
-  /** Among keys whose newest version is partly redacted, the number of versions that are stored unredacted. */
-  readonly unredacted: number
   /** Whether counting stopped at its limit. */
   readonly more: boolean
 }

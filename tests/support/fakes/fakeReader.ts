@@ -185,7 +185,7 @@ export function fakeReader(record: FakeRecord): StoreReader {
     operatorLog: () => read(() => []),
     verifyOperatorLog: () => read(() => ({ entries: 0, head: '', firstBad: null, holdsKnownHead: null })),
     resourcesOf: () => read(() => []),
-    storedValues: () => read(() => ({ keys: 0, examples: [], versions: 0, unredacted: 0, more: false })),
+    storedValues: () => read(() => ({ keys: 0, recordedKeys: 0, examples: [], versions: 0, more: false })),
     prunedRanges: () => read(() => []),
     retentionCost: () => read(() => ({ heartbeats: noCost, events: noCost, status: noCost, configuration: noCost })),
     purgeCount: () => read(() => 0),

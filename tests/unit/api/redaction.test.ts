@@ -1,4 +1,4 @@
-import { expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { createDescriber } from '@/lib/applications'
 import { describeEvents } from '@/lib/collector/recording/describeEvents'
 import { redactOf } from '@/lib/config/clusters/redactSettings'
@@ -51,7 +51,8 @@ const redact = {
   ],
 }
 
-it("reports each rule's matching keys and clear-text versions, and warns if it matches nothing", async () => {
+/** A null value deletes its key. */
+async function rulesAfter(before: [string, unknown][], after: [string, unknown][], redact: object) {
   const { cluster, writer, reader, append, databaseUrl } = await testDatabase()
   const settings = redactOf({ redact }, (...path) => path.join('.'))
   const fingerprintKey = Buffer.alloc(32, 7)
@@ -64,7 +65,7 @@ it("reports each rule's matching keys and clear-text versions, and warns if it m
       const { created, version } = versions.get(key) ?? { created: revision, version: 0n }
       versions.set(key, { created, version: version + 1n })
       const event: KeyEvent = {
-        type: 'put',
+        type: value === null ? 'delete' : 'put',
         key: Buffer.from(key),
         value: Buffer.from(typeof value === 'string' ? value : JSON.stringify(value)),
         createRevision: created,
@@ -95,7 +96,11 @@ it("reports each rule's matching keys and clear-text versions, and warns if it m
 
   const response = await callRoute('redaction', {})
   expect(response.status).toBe(200)
-  const body = endpoints.redaction.response.parse(await response.json())
+  return endpoints.redaction.response.parse(await response.json()).rules
+}
+
+it("reports each rule's matching keys and clear-text versions, and warns if it matches nothing", async () => {
+  const rules = await rulesAfter(before, after, redact)
   const toRow = ({ typed, resources, keys, inClear, remark }: RedactionRuleItem) => [
     typed,
     resources.join(),
@@ -103,7 +108,7 @@ it("reports each rule's matching keys and clear-text versions, and warns if it m
     inClear,
     remark,
   ]
-  expect(body.rules.map(toRow)).toEqual([
+  expect(rules.map(toRow)).toEqual([
     ['app/tokens/*', '', 3, 1, null],
     ['/nothing/', '', 0, 0, 'The rule matches no keys.'],
     ['Person', 'people.example.io', 1, 0, null],
@@ -114,4 +119,36 @@ it("reports each rule's matching keys and clear-text versions, and warns if it m
     [expect.stringContaining('containers[0]'), 'databases.db.acme.example', 2, 0, expect.stringContaining('[name=')],
     [expect.stringContaining('[name=db]'), 'databases.db.acme.example', 2, 0, null],
   ])
+})
+
+describe('the clear-text versions of a path rule', () => {
+  const key = '/registry/db.acme.example/databases/shop/db'
+  const versions = (...specs: (object | null)[]) => specs.map((spec) => [key, spec && database('db', spec)])
+  const rule = { paths: [{ keyPrefix: 'db.acme.example/databases/', path: 'spec.password' }] }
+
+  it.each([
+    ['each version with the field', versions({}, { password: 'a' }, { password: 'b' }), [], 2],
+    ['a field that was removed', versions({ password: 'a' }, { size: 1 }), [], 1],
+    ['an object that was deleted', versions({ password: 'a' }, null), [], 1],
+    ['no version that precedes the field', versions({ size: 1 }, { size: 2 }), versions({ password: 'a' }), 0],
+  ])('include %s', async (_, before, after, inClear) => {
+    expect(await rulesAfter(before, after, rule)).toMatchObject([{ inClear, more: false, remark: null }])
+  })
+
+  it('are marked as incomplete if a key has too many versions to check', async () => {
+    const later = Array.from({ length: 500 }, (_, size) => ({ size }))
+    expect(await rulesAfter(versions({ password: 'a' }, ...later), [], rule)).toMatchObject([{ more: true }])
+  })
+
+  it('are marked as incomplete if there are too many keys to check', async () => {
+    const others = Array.from({ length: 100 }, (_, index) => [`${key}-${index}`, database('db', {})])
+    const before = [...others, [`${key}-last`, database('db', { password: 'a' })]]
+    expect(await rulesAfter(before, [], rule)).toMatchObject([{ more: true }])
+  })
+
+  it('are found among many keys once the field was recorded redacted', async () => {
+    const others = Array.from({ length: 100 }, (_, index) => [`${key}-${index}`, database('db', {})])
+    const last = (password: string) => [`${key}-last`, database('db', { password })]
+    expect(await rulesAfter([...others, last('a')], [last('b')], rule)).toMatchObject([{ inClear: 1, remark: null }])
+  })
 })

@@ -54,10 +54,15 @@ export function createRedactionReader({ statements, labels, epochs }: ReadParts)
     async storedValues(cluster, selection, signal) {
       const epoch = epochs.all(cluster.id).at(-1)
       const yielder = createYielder()
-      const examples: Uint8Array[] = []
-      const sum = { keys: 0, versions: 0, unredacted: 0 }
+      const preferredKeys: Uint8Array[] = []
+      const otherKeys: Uint8Array[] = []
+      const sum = { keys: 0, recordedKeys: 0, versions: 0 }
       let [seenKeys, seenVersions, isTruncated] = [0, 0, false]
-      const result = (more: boolean): StoredValues => ({ ...sum, examples, more })
+      const result = (more: boolean): StoredValues => ({
+        ...sum,
+        examples: [...preferredKeys, ...otherKeys].slice(0, maxExamples),
+        more,
+      })
       if (epoch === undefined) return result(false)
       for (const { id, key } of keysOf(cluster.id, selection)) {
         if (seenKeys++ >= maxKeys || seenVersions >= maxVersions) return result(true)
@@ -66,9 +71,10 @@ export function createRedactionReader({ statements, labels, epochs }: ReadParts)
         seenVersions += all
         isTruncated ||= all === maxVersionsPerKey && kept > 0
         sum.versions += kept
-        if (isPartlyRedacted) sum.unredacted += unredacted
-        if (op !== undefined && op !== OP_DELETE) {
-          sum.keys++
+        if (op !== undefined && op !== OP_DELETE) sum.keys++
+        if (all > 0) {
+          sum.recordedKeys++
+          const examples = isPartlyRedacted && unredacted > 0 ? preferredKeys : otherKeys
           if (examples.length < maxExamples) examples.push(key)
         }
         signal?.throwIfAborted()
