@@ -60,9 +60,12 @@ export async function limitationsOf(scope: Scope, cluster: ClusterRow, filter: C
       ? "The filter leaves out status updates and routine work. On Kubernetes, that can include a person's deletion of a Pod."
       : null,
     hasAudit ? null : 'No audit events are stored, so no change has an author.',
-    filter.by === undefined || filter.by.audited.some(coversExport)
-      ? null
-      : `${hasAudit ? 'Outside the time of the audit log, the' : 'The'} filter by author used field managers, which a client chooses itself.`,
+    ...(filter.by === undefined || filter.by.audited.some(coversExport)
+      ? []
+      : [
+          `${hasAudit ? 'Outside the time of the audit log, the' : 'The'} filter by author used field managers, which a client chooses itself.`,
+          "A deletion has no field manager. On Kubernetes, the filter can leave out a person's deletion of a Pod or another owned object.",
+        ]),
     ...(hasAudit && firstMs !== null
       ? await coverageWarnings(scope, cluster, filter, {
           fromMs: Math.max(fromMs, firstMs),

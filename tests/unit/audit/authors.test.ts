@@ -155,6 +155,7 @@ describe('the filter by author', () => {
     const { header, rows } = await exported(startMs + dayMs, { people: 'true' })
     expect(rows.map(({ name }) => name)).toEqual(['unknown-kubectl', 'unknown-deletion'])
     expect(header.warnings).toContain('The filter by author used field managers, which a client chooses itself.')
+    expect(header.warnings).toContainEqual(expect.stringContaining("can leave out a person's deletion of a Pod"))
   })
 
   it('takes a Lease without an audit event for the work of its field manager', async () => {
