@@ -20,7 +20,8 @@ export function RedactionPanel({ cluster }: { cluster: string }) {
       foot={
         hasRules ? (
           <p>
-            {unpurgedWarning(data)} {describeDefaultRedaction(data)}
+            {unpurgedWarning(data)} The counts can miss versions, and copies of a field. The dry run of etcdscope purge
+            checks all of them. {describeDefaultRedaction(data)}
           </p>
         ) : undefined
       }
@@ -83,7 +84,7 @@ function RuleRow({ rule }: { rule: RedactionRuleItem }) {
       </td>
       <td className="num" data-label="Not purged">
         {inClear === 0 ? (
-          <span className="dim">{more ? 'none found' : 'none'}</span>
+          <span className="dim">none found</span>
         ) : (
           <span>
             {atLeast}

@@ -13,15 +13,12 @@ export function describeRedactionRule({ resources, keyPrefix, path }: RedactionR
   return `${what} of ${named}${resources.length > maxResourcesNamed ? ` and ${resources.length - maxResourcesNamed} more` : ''}`
 }
 
-/** Warns about stored values that predate their redaction rule and are not purged. Returns null if there are certainly none. */
+/** Warns about stored values that predate their redaction rule and are not purged. Returns null if none was found. */
 export function unpurgedWarning({ rules }: RedactionResponse): string | null {
   const versions = rules.reduce((sum, { inClear }) => sum + inClear, 0)
-  const unchecked = rules.some(({ more }) => more)
-    ? 'Only some versions were checked. The dry run of etcdscope purge checks all of them.'
-    : null
-  if (versions === 0) return unchecked
+  if (versions === 0) return null
   const stored = versions === 1 ? 'One version was' : `${formatCount(versions)} versions were`
-  return `${stored} stored before the rule was added. Such values are hidden, but they stay in the database until you run etcdscope purge. Rotate those credentials.${unchecked === null ? '' : ` ${unchecked}`}`
+  return `${stored} stored before the rule was added. Such values are hidden, but they stay in the database until you run etcdscope purge. Rotate those credentials.`
 }
 
 /** Returns the line to add under `redact` in the configuration file. JSON quoting makes any string valid YAML. */

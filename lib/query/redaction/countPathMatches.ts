@@ -2,12 +2,12 @@ import type { RedactionRule } from '../../core/cluster/redactionRule'
 import { countPartsAt } from '../../kubernetes/redact/redactPaths'
 import type { StoredValues } from '../../store/interfaces/redaction'
 import type { ClusterRow } from '../../store/store'
-import { mapInBatches } from '../common/mapInBatches'
 import type { Scope } from '../common/scope'
 
 /** Every checked version is decoded and masked, so the keys share this budget. */
-const maxVersions = 500
-const minVersionsPerKey = 10
+const maxVersions = 300
+/** With many keys, the first few get this many versions, and the rest get two, because the newest can be a deletion. */
+const versionsOfFirstKeys = 20
 
 interface PathMatches {
   checked: number
@@ -26,23 +26,23 @@ export async function countPathMatches(
   { examples, recordedKeys }: StoredValues,
 ): Promise<PathMatches> {
   const sum = { checked: 0, matched: 0, inClear: 0, isTruncated: recordedKeys > examples.length }
-  const limit = Math.max(minVersionsPerKey, Math.floor(maxVersions / examples.length))
-  for (const key of examples) {
-    signal?.throwIfAborted()
-    const changes = await reader.history(cluster, key, { limit: limit + 1, after: null })
-    sum.isTruncated ||= changes.length > limit
-    const writes = changes.slice(0, limit).filter(({ op }) => op !== 'delete')
-    await mapInBatches(writes, async ({ epoch, revision }) => {
-      const row = await reader.valueAt(cluster, epoch, key, revision)
-      if (row === null) return
+  const share = Math.max(versionsOfFirstKeys, Math.floor(maxVersions / examples.length))
+  for (const [index, key] of examples.entries()) {
+    const keysLeft = examples.length - index - 1
+    const limit = Math.min(share, maxVersions - sum.checked - 2 * keysLeft)
+    const changes = await reader.history(cluster, key, { limit, after: null })
+    sum.isTruncated ||= changes.length === limit
+    for (const { op, epoch, revision } of changes) {
+      signal?.throwIfAborted()
+      const row = op === 'delete' ? null : await reader.valueAt(cluster, epoch, key, revision)
+      if (row === null) continue
       sum.checked++
       // A value that could not be parsed was redacted entirely and is stored as null. It always counts as a match.
-      if (row.value !== null && countPartsAt(path, row.value) === 0) return
+      if (row.value !== null && countPartsAt(path, row.value) === 0) continue
       sum.matched++
       // Only a value that is stored in clear text has to be masked when it is read.
       if (row.isMasked) sum.inClear++
-    })
-    await new Promise(setImmediate)
+    }
   }
   return sum
 }

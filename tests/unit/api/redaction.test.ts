@@ -9,6 +9,7 @@ import { maskedReader } from '@/lib/query/redaction/maskedReader'
 import { provideServerContext } from '@/lib/query/service/serverContext'
 import { openOperatorWriter } from '@/lib/store'
 import { noChannels, openToAll } from '../../support/fakes/fakeOperator'
+import { farFutureMs, prune } from '../../support/history/prunedHistory'
 import { testDatabase } from '../store/testDatabase'
 import { callRoute } from './routes'
 
@@ -52,8 +53,9 @@ const redact = {
 }
 
 /** A null value deletes its key. */
-async function rulesAfter(before: [string, unknown][], after: [string, unknown][], redact: object) {
-  const { cluster, writer, reader, append, databaseUrl } = await testDatabase()
+async function rulesAfter(before: [string, unknown][], after: [string, unknown][], redact: object, cutoffs?: object) {
+  const recorded = await testDatabase()
+  const { cluster, writer, reader, append, databaseUrl } = recorded
   const settings = redactOf({ redact }, (...path) => path.join('.'))
   const fingerprintKey = Buffer.alloc(32, 7)
   const versions = new Map<string, { created: bigint; version: bigint }>()
@@ -77,6 +79,7 @@ async function rulesAfter(before: [string, unknown][], after: [string, unknown][
       await append(await describeEvents([event], timing, { describer, writer, cluster, epoch: 1 }))
     }
   }
+  if (cutoffs) await prune(recorded, cutoffs)
   const operator = await openOperatorWriter({ databaseUrl, clock: systemClock })
   const clusters = [{ name: 'prod', endpoints: [], redact: settings, kubernetesPrefixes: ['/registry'] }]
   const serverSettings = { databaseUrl, clusters }
@@ -135,8 +138,13 @@ describe('the clear-text versions of a path rule', () => {
     expect(await rulesAfter(before, after, rule)).toMatchObject([{ inClear, more: false, remark: null }])
   })
 
+  it('are those that retention has kept', async () => {
+    const before = versions({ password: 'a' }, { password: 'b' }, { password: 'c' })
+    expect(await rulesAfter(before, [], rule, { configuration: farFutureMs })).toMatchObject([{ inClear: 1 }])
+  })
+
   it('are marked as incomplete if a key has too many versions to check', async () => {
-    const later = Array.from({ length: 500 }, (_, size) => ({ size }))
+    const later = Array.from({ length: 300 }, (_, size) => ({ size }))
     expect(await rulesAfter(versions({ password: 'a' }, ...later), [], rule)).toMatchObject([{ more: true }])
   })
 

@@ -34,9 +34,4 @@ describe('redaction rule descriptions', () => {
     expect(unpurgedWarning(redaction(1, 0))).toMatch(/^One version was stored .* etcdscope purge/)
     expect(unpurgedWarning(redaction(400, 1_012))).toMatch(/^1,412 versions were stored .* etcdscope purge/)
   })
-
-  it.each([0, 3])('says that the count %i is incomplete', (inClear) => {
-    expect(unpurgedWarning({ rules: [rule({ inClear, more: true })] })).toContain('Only some versions were checked.')
-    expect(unpurgedWarning({ rules: [rule({ inClear })] }) ?? '').not.toContain('Only some')
-  })
 })
