@@ -3,6 +3,7 @@ import { type ChangeRecord, isChangeEvent } from '../../contract'
 import { dayMs, minuteMs } from '../../core/time/lengths'
 import { Pauses } from '../../core/time/pauses'
 import type { AcknowledgeableAlert, NotifyGroupRow, NotifyWriter, Ownership, StoreReader } from '../../store'
+import type { NotifyPlan } from '../../store/interfaces/notify'
 import { incidentRule } from '../builtin/memberRules'
 import { firingAlerts } from '../handlers/firingAlerts'
 import { withEndReason } from '../rules/endReasons'
@@ -87,7 +88,7 @@ export class Planner {
     return this.#routes.map((route) => route.channel)
   }
 
-  /** Rejects with NOT_OWNER if another process has taken over sending notifications. */
+  /** Rejects with NOT_OWNER if another process has taken over sending notifications, or if the plan became outdated. */
   async plan(nowMs: number, ownership: Ownership): Promise<PlanResult> {
     const { reader, writer } = this.#options
     this.#pauses.note(nowMs)
@@ -121,7 +122,14 @@ export class Planner {
       group.causes = await incidents.causesOf(group.document.members.map(({ alert }) => alert))
     const through = transitions.at(-1)?.seq ?? cursor
     const isBehind = transitions.length === transitionsPerCycle
-    const planned = await this.#commit(touched, { fromCursor: cursor, cursor: through, nowMs, ownership, isBehind })
+    const planned = await this.#commit(touched, {
+      fromCursor: cursor,
+      fromRevision: before,
+      cursor: through,
+      nowMs,
+      ownership,
+      isBehind,
+    })
     // The revision is saved last, so that a failed cycle reconciles again.
     this.#revision = revision
     return {
@@ -330,9 +338,12 @@ export class Planner {
 
   async #commit(
     touched: ReadonlyMap<string, TouchedGroup>,
-    cycle: { fromCursor: number; cursor: number; nowMs: number; ownership: Ownership; isBehind: boolean },
+    cycle: Pick<NotifyPlan, 'fromCursor' | 'fromRevision' | 'cursor' | 'ownership'> & {
+      nowMs: number
+      isBehind: boolean
+    },
   ): Promise<ReadonlySet<string>> {
-    const { fromCursor, cursor, nowMs, ownership, isBehind } = cycle
+    const { fromCursor, fromRevision, cursor, nowMs, ownership, isBehind } = cycle
     if (touched.size === 0 && cursor === fromCursor) return new Set()
     const waiting = new Map<string, { groups: ReadonlySet<string>; notifications: number }>()
     const groups: NotifyGroupRow[] = []
@@ -395,7 +406,15 @@ export class Planner {
       waiting.set(channel.id, { ...outbox, notifications: outbox.notifications + 1 })
     }
     groups.push(...allowances.rows())
-    await this.#options.writer.commitPlan({ ownership, fromCursor, cursor, groups, removedGroups, notifications })
+    await this.#options.writer.commitPlan({
+      ownership,
+      fromCursor,
+      fromRevision,
+      cursor,
+      groups,
+      removedGroups,
+      notifications,
+    })
     this.#saveGroupKeys(plans)
     return new Set(notifications.map(({ channelId }) => channelId))
   }

@@ -98,6 +98,8 @@ export interface NotifyPlan {
   readonly ownership: Ownership
   /** The cursor when planning began. The plan is rejected with NOT_OWNER if the stored cursor has moved since. */
   readonly fromCursor: number
+  /** The revision when planning began. A change, as by a purge, rejects the plan in the same way. */
+  readonly fromRevision: number
   readonly cursor: number
   readonly groups: readonly NotifyGroupRow[]
   readonly removedGroups: readonly { channelId: string; groupKey: string }[]

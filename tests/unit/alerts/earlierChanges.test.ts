@@ -1,6 +1,6 @@
 // @module-tag slow
 
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { contextAt } from '@/lib/alerts/notify/message/withContext'
 import { Planner } from '@/lib/alerts/notify/planner'
 import { createDescriber } from '@/lib/applications'
@@ -57,6 +57,8 @@ async function countedChanges(annotations: object, { hasChannel = true } = {}) {
   const { signal } = new AbortController()
   return {
     history,
+    writer,
+    plan: () => planner.plan(history.nowMs, ownership),
     saveRule,
     write,
     setMode: (name: string, mode: string) =>
@@ -178,5 +180,19 @@ it('hides and purges an earlier change after the summary of the rule was edited'
   expect(await shown({})).toContain(secret)
   expect(await shown(modeRule('bank'))).not.toContain(secret)
   await purge(modeRule('bank'))
+  expect(stored()).not.toContain(secret)
+})
+
+it('plans a notification again if its alert was purged meanwhile', async () => {
+  const { writer, plan, setMode, record, stored, purge } = await countedChanges({}, { hasChannel: false })
+  await record([setMode('bank', 'slow'), setMode('bank', secret)])
+  const { commitPlan } = writer
+  vi.spyOn(writer, 'commitPlan').mockImplementationOnce(async (planned) => {
+    await purge(modeRule('bank'))
+    return commitPlan(planned)
+  })
+  await expect(plan()).rejects.toMatchObject({ code: 'NOT_OWNER' })
+  await plan()
+  expect(await writer.waiting('hook', 9)).toHaveLength(1)
   expect(stored()).not.toContain(secret)
 })

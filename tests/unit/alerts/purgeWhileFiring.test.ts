@@ -138,6 +138,20 @@ it('keeps a purged change out of an alert that fires afterwards', async () => {
   expect(stored()).not.toContain(secret)
 })
 
+it('keeps it out after a purge that was interrupted and had nothing left to do', async () => {
+  const { clock, record, modeChange, alerts, purge, stored } = await runningEngine(['name'], 2, '<')
+  // These fill one transaction of the purge.
+  const earlier = Array.from({ length: 500 }, (_, index) => modeChange('bank', `m${index}`, windowMs / 2))
+  await record([...earlier, modeChange('bank', secret)])
+  await record([modeChange('web', 'slow'), modeChange('web', 'fast')])
+  const interruption = new AbortController()
+  await expect(purge({ signal: interruption.signal, onKey: () => interruption.abort() })).rejects.toThrow()
+  expect(await purge()).toMatchObject({ resources: [] })
+  await clock.advance(windowMs / 2)
+  expect(await alerts()).toMatchObject([{ phase: 'firing', value: 1 }])
+  expect(stored()).not.toContain(secret)
+})
+
 describe('an alert that is written again after it was purged', () => {
   async function resolvedAlert() {
     const fixture = await runningEngine(['name'], 0)

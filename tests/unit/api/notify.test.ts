@@ -69,7 +69,15 @@ beforeAll(async () => {
     document: {},
     alertIds: ['a'],
   }
-  const plan = { ownership, fromCursor: 0, cursor: 0, groups: [], removedGroups: [], notifications: [notification] }
+  const plan = {
+    ownership,
+    fromCursor: 0,
+    fromRevision: 0,
+    cursor: 0,
+    groups: [],
+    removedGroups: [],
+    notifications: [notification],
+  }
   await outbox.commitPlan(plan)
   const fixed = channelInput.parse({
     name: 'fixed',

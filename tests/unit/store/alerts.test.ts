@@ -256,7 +256,7 @@ describe('the outbox', () => {
       const [key = '', groupKey = ''] = text.split(' ')
       return { channelId: 'hook', groupKey, key, createdMs: startMs, document: {}, alertIds: [] }
     })
-    const plan = { fromCursor: 0, cursor: 0, groups: [], removedGroups: [], notifications }
+    const plan = { fromCursor: 0, fromRevision: 0, cursor: 0, groups: [], removedGroups: [], notifications }
     await outbox.commitPlan({ ...plan, ownership: await acquireLease(store) })
     const waiting = async () => (await outbox.waiting('hook', 10)).map(({ key }) => key)
     const fail = async (key: string) => {

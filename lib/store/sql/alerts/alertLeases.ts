@@ -3,19 +3,10 @@ import { isOwnerGone } from '@/lib/core/system/ownerName'
 import type { AlertWriter } from '../../interfaces/alerts'
 import type { OperatorParts } from '../access/operatorParts'
 import { int, text } from '../engine/columns'
-import type { Statements } from '../engine/statements'
 
 /** Rendezvous hashing. Every process computes the same winner, and few clusters move when a process joins or leaves. */
 const scoreOf = (clusterId: number, owner: string) =>
   createHash('sha256').update(`${clusterId} ${owner}`).digest().readUIntBE(0, 6)
-
-/**
- * Rejects every evaluation that has loaded the cluster's alerts or changes before this transaction. The engine gets the
- * new token with its next renewal, and then loads them again.
- */
-export function reloadAlerts(statements: Statements, clusterId: number): void {
-  statements.run('UPDATE alert_lease SET token = token + 1 WHERE cluster_id = ?').run(clusterId)
-}
 
 export function createShareAlerts(
   { statements, leaseMs }: OperatorParts,

@@ -37,13 +37,13 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
         .from(`notify_group WHERE channel_id ${inTexts}`)
         .get(JSON.stringify(channelIds)) ?? null,
 
-    commitPlan: async ({ ownership, fromCursor, cursor, groups, removedGroups, notifications }) =>
+    commitPlan: async ({ ownership, fromCursor, fromRevision, cursor, groups, removedGroups, notifications }) =>
       write(() => {
         const owns = statements.select(int('1')).from('alert_engine WHERE owner = ? AND token = ?')
         if (owns.get(ownership.owner, ownership.token) === undefined) throw notOwnerError()
         const { changes } = statements
-          .run('UPDATE notify_state SET cursor = ? WHERE cursor = ?')
-          .run(cursor, fromCursor)
+          .run('UPDATE notify_state SET cursor = ? WHERE cursor = ? AND revision = ?')
+          .run(cursor, fromCursor, fromRevision)
         if (changes !== 1) throw notOwnerError()
         if (cursor > fromCursor) {
           statements

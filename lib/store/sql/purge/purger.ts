@@ -3,7 +3,6 @@ import type { Clock } from '@/lib/core/clock'
 import type { ClusterRef } from '../../interfaces/identity'
 import type { PurgeOptions, Purger } from '../../interfaces/purge'
 import { appendToOperatorLog } from '../access/operatorLog'
-import { reloadAlerts } from '../alerts/alertLeases'
 import { checksumBytes, createChainWriter } from '../chain/chainWriter'
 import { encodeMarks, isIndexed } from '../changes/markColumns'
 import { perCluster } from '../citus/perCluster'
@@ -21,6 +20,7 @@ import type { PurgeEntry } from './purgeEntry'
 import { purgeExplanations } from './purgeExplanations'
 import { purgeScriptMessages, scrubMessages } from './purgeMessages'
 import { purgeLogTexts } from './purgeTexts'
+import { rejectStaleEvaluations, rejectStalePlans } from './rejectStaleWrites'
 import { replaceSummaries } from './replaceSummaries'
 
 /** These keep a transaction short enough for a collector to wait for it. */
@@ -113,11 +113,10 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
       after: null,
     })
 
-  /** Logs the end of a purge, and makes open pages and the alert engine drop what they have loaded. */
+  /** Logs the end of a purge, and makes open pages drop what they have loaded. */
   const announce = (cluster: ClusterRef, by: string, note: string) =>
     write(() => {
       log(cluster, by, note)
-      reloadAlerts(statements, cluster.id)
       counters.bump(cluster.id, 'purges')
     })
 
@@ -165,7 +164,13 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
         failedAt = error.seq
       }
     }
+    if (!options.apply) return
     if (total > 0) announce(cluster, options.by, `Changes purged: ${total}.`)
+    // An interrupted purge may have rewritten the changes, so this does not depend on `total`.
+    write(() => {
+      rejectStaleEvaluations(statements, cluster.id)
+      rejectStalePlans(statements)
+    })
   }
 
   return {
@@ -208,11 +213,13 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
           replace('alert', 'summary', [before, after], `AND id = ? ${ofWholeText}`, ...summaryIds),
         ]
         const clusterId = ofAlert.some(({ changes }) => changes > 0) ? clusterIfOpen.get(alertId) : undefined
-        if (clusterId !== undefined) reloadAlerts(statements, clusterId)
+        if (clusterId !== undefined) rejectStaleEvaluations(statements, clusterId)
         replace('alert_transition', 'summary', [before, after], `AND alert_id = ? ${ofWholeText}`, ...summaryIds)
         replace('alert_transition', 'note', inJson, `AND alert_id = ? AND kind = 'changes'`, alertId)
-        for (const table of ['notification', 'notify_group'])
+        const replaceInDocuments = (table: string) =>
           replace(table, 'document', inJson, 'AND instr(document, ?) > 0', alertId)
+        replaceInDocuments('notification')
+        if (replaceInDocuments('notify_group').changes > 0 || clusterId !== undefined) rejectStalePlans(statements)
         purgeExplanations(statements, 'id', alertId)
       })
       await clock.sleep(pauseMs)
