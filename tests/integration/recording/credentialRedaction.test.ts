@@ -78,7 +78,7 @@ it('stores no planted credential, and purges one that a later rule covers while 
   configure({ keyPrefixes: ['/app/late'] })
   await product.start()
   expect((await everythingShown()).match(/.{0,200}late-value/g)).toBeNull()
-  expect(await run('purge')).toContain('Dry run: 2 changes would be purged.')
+  expect(await run('purge')).toMatch(/Dry run: 2 changes and 1 text from .* alerts would be purged\./)
   expect(await run('purge --keys')).toMatch(/^CLUSTER +KEY\nprod +\/app\/late\nDry run: 2 changes/)
   expect(await run('purge --keys')).not.toMatch(/--keys|incomplete/)
   const keyFile = path.join(path.dirname(product.databaseUrl.slice(5)), 'fingerprint.key')
@@ -90,7 +90,7 @@ it('stores no planted credential, and purges one that a later rule covers while 
   const apisixKeys = planted.map(({ key }) => key).filter((key) => key.startsWith('/apisix/'))
   expect(listedKeys).toEqual([...new Set(apisixKeys), '/app/late'].sort())
   configure({ keyPrefixes: ['/app/late'] })
-  expect(await run('purge --apply')).toContain('Purged 2 changes.')
+  expect(await run('purge --apply')).toContain('Purged 2 changes and 1 text from')
   expect(fileContent().includes(late)).toBe(false)
 
   await client.put('/app/after').value('recorded')
