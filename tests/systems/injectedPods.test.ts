@@ -17,6 +17,18 @@ import { until } from '../support/until'
 const variable = (name: string) => ({ name, value: `value-of-${name}` })
 const sidecar = { name: 'proxy', image: 'proxy', env: [variable('proxy')] }
 const overrides = JSON.stringify({ containers: [{ name: 'web', env: [variable('pin')] }] })
+/** An init container puts `wrapper` on a volume that has another name. */
+const copiedWrapper = (wrapper: string, installer: object) => {
+  const mount = { name: 'tools', mountPath: '/tools' }
+  const patch = [
+    { op: 'copy', from: '/spec/containers/0/command/0', path: '/spec/containers/0/args/0' },
+    { op: 'replace', path: '/spec/containers/0/command', value: [wrapper] },
+    { op: 'add', path: '/spec/volumes/-', value: { name: 'tools', emptyDir: {} } },
+    { op: 'add', path: '/spec/containers/0/volumeMounts/-', value: mount },
+    { op: 'add', path: '/spec/initContainers', value: [{ name: 'prepare', volumeMounts: [mount], ...installer }] },
+  ]
+  return { patch, readable: [] }
+}
 /** The Pod keeps the values that admission has added, and its owner keeps the others. */
 const injections = {
   nothing: { patch: [], readable: [] },
@@ -98,6 +110,15 @@ const injections = {
       { op: 'add', path: '/spec/volumes/-', value: { name: 'vault-env', emptyDir: { medium: 'Memory' } } },
       { op: 'add', path: '/spec/containers/0/volumeMounts/-', value: { name: 'vault-env', mountPath: '/vault/' } },
     ],
+    readable: [],
+  },
+  // Tekton's wrapper has a fixed name. Others appear in the command line or the image of their init container.
+  'tekton-wrapper': copiedWrapper('/tools/entrypoint', { image: 'prepare' }),
+  'copied-wrapper': copiedWrapper('/tools/wrap', { image: 'shell', command: ['sh', '-c', 'cp /bin/wrap /tools/'] }),
+  'nested-wrapper': copiedWrapper('/tools/bin/wrap', { image: 'shell', args: ['install', '--to=/tools/bin/wrap'] }),
+  'installed-wrapper': copiedWrapper('/tools/wrap', { image: 'example.com/wrap:1', args: ['copy', '/tools'] }),
+  'unused-wrapper': {
+    patch: copiedWrapper('', { image: 'shell', command: ['cp', '/bin/wrap', '/tools/'] }).patch.slice(2),
     readable: [],
   },
   renamed: {
@@ -296,12 +317,17 @@ it.each(['command', 'command[0]'])('purges the arguments of a wrapper whose %s w
   const path = `spec.containers[name=web].${field}`
   for (const [run, readable] of [
     ['mounted-wrapper', ['level']],
+    ['tekton-wrapper', ['level']],
+    ['copied-wrapper', ['level']],
+    ['nested-wrapper', ['level']],
+    ['installed-wrapper', ['level']],
+    ['unused-wrapper', ['flag', 'level']],
     ['nothing', ['flag', 'level']],
   ]) {
     const { key, value } = await readStored(await createPod(ofOperator(run), commandLines))
     const recorder = redactorWith([{ resource: 'pods', path }])
     const stored = Buffer.from(recorder.redact(recorder.subjectOf(key, value), value))
-    expect(readableIn(key, stored, templateRules(`containers[name=web].${field}`))).toEqual(new Set(readable))
+    expect.soft(readableIn(key, stored, templateRules(`containers[name=web].${field}`)), run).toEqual(new Set(readable))
   }
 })
 

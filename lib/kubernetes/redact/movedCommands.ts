@@ -1,7 +1,7 @@
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { objectAt, objectsAt, textAt } from '../decode/fields'
 import { isPodOfJob, type TemplateCopy } from './copyOrigin'
-import { isPlaceholder, placeholderOf } from './placeholder'
+import { isPlaceholder, placeholderOf, redactedLength } from './placeholder'
 import { type PathSegments, selectsElement, withSelector } from './redactPaths'
 import { below, containerFieldSets, containersOf, fieldSetsOf, fieldSetsOfElement } from './submittedElements'
 
@@ -67,8 +67,23 @@ function startsWrapper(container: JsonObject, podSpec: JsonObject, fingerprintKe
     if (!temporaryVolumes.some(({ name }) => name === mount.name)) return false
     const directory = `${textAt(mount, 'mountPath')}/`.replace(/\/+$/, '/')
     if (!isPlaceholder(program)) return `${program}/`.startsWith(directory)
-    // Only a fingerprint identifies a command that was stored redacted. Wrappers are named after their volume.
-    const wrapper = `${directory}${mount.name}`
-    return program === placeholderOf(Array.isArray(command) ? wrapper : [wrapper], fingerprintKey)
+    // Only a fingerprint identifies a command that was stored redacted.
+    return possibleWrappers(podSpec, `${mount.name}`, directory)
+      .filter((wrapper) => wrapper.length <= (redactedLength(program) ?? 0))
+      .some((wrapper) => program === placeholderOf(Array.isArray(command) ? wrapper : [wrapper], fingerprintKey))
   })
+}
+
+const tektonWrapper = 'entrypoint'
+
+/** A wrapper is named after its volume, or in the image or command line of the init container that copies it. */
+function possibleWrappers(podSpec: JsonObject, volume: string, directory: string): string[] {
+  const words = objectsAt(podSpec, 'initContainers')
+    .filter((container) => objectsAt(container, 'volumeMounts').some(({ name }) => name === volume))
+    .flatMap(({ image, command, args }) => [image, command, args].flat())
+    .flatMap((text) => (typeof text === 'string' ? text.split(/[^\w./-]+/) : []))
+  const paths = [volume, tektonWrapper, ...words].map((word) =>
+    word.startsWith(directory) ? word : `${directory}${word.slice(word.lastIndexOf('/') + 1)}`,
+  )
+  return [...new Set(paths)]
 }
