@@ -60,9 +60,14 @@ async function earlierQuotes(
 }
 
 function quotedSummaryOf(copy: NotifiedCopy, alert: AcknowledgeableAlert): EarlierText[] {
-  const { summary, quotedSummary, changeId, evaluatedMs: atMs = alert.evaluatedMs } = copy
+  const { summary, annotations, quotedSummary, evaluatedMs: atMs = alert.evaluatedMs } = copy
   if (copy.withholdsValues || quotedSummary === null) return []
-  return [
-    quotedSummary === undefined || changeId === undefined ? { text: summary, atMs } : { text: quotedSummary, changeId },
-  ]
+  // Releases up to 1.5 stored the ID only as an annotation.
+  const changeId = copy.changeId ?? annotations.change_id
+  if (quotedSummary !== undefined && changeId !== undefined) return [{ text: quotedSummary, changeId }]
+  const { description = '' } = annotations
+  return [summary, ...(description === alert.annotations.description ? [] : [description])].map((text) => ({
+    text,
+    atMs,
+  }))
 }

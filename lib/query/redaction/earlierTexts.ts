@@ -23,7 +23,7 @@ interface QuotedChange {
 
 export type EarlierText = EarlierSummary | QuotedChange
 
-type Reader = Pick<StoreReader, 'changes' | 'valueWritten'>
+type Reader = Pick<StoreReader, 'changes' | 'valueWritten' | 'alertRules'>
 type NewestChange = NonNullable<AcknowledgeableAlert['newestChange']>
 type QuotesChange = (
   text: string,
@@ -34,6 +34,8 @@ const redactedDetails = '(details redacted)'
 /** The quoted change is usually among the last few. */
 const searchLimits = [50, 2_000]
 const maxChangesMasked = 20
+/** An evaluation that is running when a rule is saved still uses the old one. */
+const ruleReloadMs = 60_000
 
 /** The part of a summary that every text about its change quotes. */
 const detailsIn = (summary: string | null) => summarySuffix(summary ?? '').slice(': '.length)
@@ -79,12 +81,35 @@ export async function earlierSummariesToRedact(
   const quotes: Quote[] = []
   for (const change of contained) quotes.push(...quotesOfSummary(change.summary ?? '', await masked(change)))
   if (candidates.some((change) => quotesChange(text, change))) return quotes
-  if (!masker.hasOwnRules || !(isKnown || quotesChange(summary, newestChange))) return [...byPatterns, ...quotes]
+  if (!masker.hasOwnRules) return [...byPatterns, ...quotes]
+  if (!isKnown && !quotesChange(summary, newestChange)) {
+    const isExplained = contained.some((change) => endsWithChange(text, change))
+    if (isExplained || (await hasSameTemplate(reader, alert, earlier))) return [...byPatterns, ...quotes]
+  }
   // A text that was written between a new rule and its purge quotes the masked summary.
   for (const change of candidates.filter(({ key }) => masker.covers(key)).slice(0, maxChangesMasked)) {
     if (quotesChange(text, { ...change, summary: await masked(change) })) return quotes
   }
   return replaced(text, redactedDetails)
+}
+
+/** Without its template, only the end of a text shows that it quotes all of a summary and not a longer one. */
+function endsWithChange(text: string, { summary }: ChangeRow): boolean {
+  const sentence = text.replace(/( \([^()]*\))?\.?$/, '')
+  return [text, sentence].some((end) => `: ${end}`.endsWith(summarySuffix(summary ?? '')))
+}
+
+const withoutNumbers = (text: string) => text.replace(/\d[\d,.]*/g, '0')
+
+/** A rule does not record which of its fields were edited, and a deleted rule leaves no trace. */
+async function hasSameTemplate(
+  reader: Reader,
+  { ruleId, summary }: AcknowledgeableAlert,
+  { text, atMs }: EarlierSummary,
+): Promise<boolean> {
+  if (withoutNumbers(text) === withoutNumbers(summary)) return true
+  const rules = await reader.alertRules()
+  return rules.some(({ id, updatedMs }) => id === ruleId && updatedMs < atMs - ruleReloadMs)
 }
 
 function isAboutOneKey({ labels }: AcknowledgeableAlert, { key }: NewestChange): boolean {

@@ -26,9 +26,17 @@ async function countedChanges(annotations: object, { hasChannel = true } = {}) {
   const { reader, databaseUrl, clock } = history
   const measure = { kind: 'changes', where: {}, by: [], windowMs: 3_600_000 }
   const thresholds = [{ severity: 'warning', value: 1, forMs: 0 }]
-  const saveRule = (annotations: object) =>
-    history.save(alertRuleInput.parse({ name: 'Many', measure, comparison: '>', thresholds, annotations }))
-  saveRule(annotations)
+  function execute(sql: string, ...parameters: unknown[]) {
+    const db = openForWriting(databasePath(databaseUrl))
+    db.prepare(sql).run(...parameters)
+    db.close()
+  }
+  function saveRule(annotations: object, atMs = history.nowMs) {
+    const rule = alertRuleInput.parse({ name: 'Many', measure, comparison: '>', thresholds, annotations })
+    history.save(rule)
+    execute(`REPLACE INTO alert_rule VALUES ('Many', 'Many', 'database', ?, ?)`, JSON.stringify(rule), atMs)
+  }
+  saveRule(annotations, history.nowMs - 3_600_000)
   const describer = createDescriber({ prefixes: [], fingerprintKey })
   const writer = await openNotifyStore({ databaseUrl, clock })
   onTestFinished(() => writer.close())
@@ -59,6 +67,7 @@ async function countedChanges(annotations: object, { hasChannel = true } = {}) {
     history,
     writer,
     plan: () => planner.plan(history.nowMs, ownership),
+    execute,
     saveRule,
     write,
     setMode: (name: string, mode: string) =>
@@ -179,6 +188,77 @@ it('hides and purges an earlier change after the summary of the rule was edited'
   await record([setMode('web', 'slow'), setMode('web', 'fast')])
   expect(await shown({})).toContain(secret)
   expect(await shown(modeRule('bank'))).not.toContain(secret)
+  await purge(modeRule('bank'))
+  expect(stored()).not.toContain(secret)
+})
+
+describe('an earlier change that is no longer stored, under a summary that quotes no change any more', () => {
+  async function edited(annotations: object) {
+    const fixture = await countedChanges(annotations, { hasChannel: false })
+    const { history, saveRule, setMode, record } = fixture
+    await record([setMode('bank', 'slow'), setMode('bank', secret)])
+    saveRule({ summary: '{{ value }} changes in shop' })
+    await record([setMode('web', 'slow'), setMode('web', 'fast')])
+    await history.append([setMode('bank', 'idle'), setMode('bank', 'off')])
+    return fixture
+  }
+  const summaries = [{}, { summary: 'Latest of {{ value }}: {{ labels.summary }}.' }]
+
+  it.each(summaries.flatMap((annotations) => [false, true].map((isDeleted) => ({ annotations, isDeleted }))))(
+    'is hidden and purged: %j',
+    async ({ annotations, isDeleted }) => {
+      const { history, execute, shown, stored, purge } = await edited(annotations)
+      if (isDeleted) execute('DELETE FROM alert_rule')
+      await prune(history, { configuration: farFutureMs })
+      expect(textOf(await storedChanges(history))).not.toContain(secret)
+      await purge({})
+      expect(await shown({})).toContain(secret)
+      expect(await shown(modeRule('bank'))).not.toContain(secret)
+      await purge(modeRule('bank'))
+      expect(stored()).not.toContain(secret)
+    },
+  )
+
+  it.each(summaries)('stays under a rule for another key while it is stored: %j', async (annotations) => {
+    const { shown, stored, purge } = await edited(annotations)
+    const before = stored()
+    expect(await shown(modeRule('cart'))).toContain(secret)
+    await purge(modeRule('cart'))
+    expect(stored()).toBe(before)
+  })
+})
+
+it.each([
+  ['was not edited', 'Latest: {{ labels.name }} changed', false],
+  ['was saved with the same summary', '{{ value }} changes in shop', true],
+])('keeps a summary that quotes no change after retention if its rule %s', async (_, summary, isSavedAgain) => {
+  const { history, saveRule, setMode, record, shown, stored, purge } = await countedChanges({ summary })
+  await record([setMode('bank', 'slow'), setMode('bank', 'fast')])
+  if (isSavedAgain) saveRule({ summary })
+  await record([setMode('web', 'slow'), setMode('web', 'fast')])
+  await history.append([setMode('bank', 'idle'), setMode('bank', 'off')])
+  await prune(history, { configuration: farFutureMs })
+  const before = stored(['alert', 'alert_transition'])
+  expect(before).toMatch(/(web changed|4 changes).*(bank changed|2 changes)/)
+  expect(await shown(modeRule('cart'))).toBe(await shown({}))
+  await purge(modeRule('cart'))
+  expect(stored(['alert', 'alert_transition'])).toBe(before)
+})
+
+it.each([
+  ['1.5', ['changeId']],
+  ['1.4', ['changeId', 'quotedSummary']],
+])('purges an earlier change that only the description in a notification of %s quotes', async (_, laterFields) => {
+  const annotations = { summary: 'Many changes', description: 'Latest: {{ labels.summary }}' }
+  const { history, execute, setMode, record, stored, purge } = await countedChanges(annotations)
+  await record([setMode('bank', 'slow'), setMode('bank', secret)])
+  await record([setMode('web', 'slow'), setMode('web', 'fast')])
+  await history.append([setMode('bank', 'idle')])
+  for (const table of ['notification', 'notify_group'])
+    for (const field of laterFields)
+      execute(`UPDATE ${table} SET document = replace(document, '"${field}"', '"unused"')`)
+  await purge(modeRule('cart'))
+  expect(stored(['notification'])).toContain(secret)
   await purge(modeRule('bank'))
   expect(stored()).not.toContain(secret)
 })
