@@ -20,6 +20,9 @@ const keyColumns: readonly TerminalColumn<PurgedKey>[] = [
 const expiredValuesNote =
   'The values of expired changes stay in the database until the daily cleanup, and were not checked. --apply erases them.\n'
 
+const uncheckedCopiesNote =
+  'A copy of a value in another field or in a message can remain unnoticed. See "What remains after a purge" in the manual.\n'
+
 const missingKeyNote =
   "The fingerprint key cannot be read, so this result can be incomplete. Use the collector's data directory, or set ETCDSCOPE_FINGERPRINT_KEY.\n"
 
@@ -69,6 +72,7 @@ export const purge = command(
         ? new Table(keyColumns, terminal).lines(purgedKeys)
         : new Table(columns, terminal).lines(result.resources)
       await terminal.write(`${table}${conclusion(result, { apply, keys })}\n`)
+      await terminal.write(uncheckedCopiesNote)
       if (result.hasExpiredValues) await terminal.write(expiredValuesNote)
       if (!hasFingerprintKey(settings)) await terminal.write(missingKeyNote)
       return apply && !result.isErased ? 1 : 0

@@ -158,7 +158,10 @@ it('says in the dry run of a purge that expired values are still stored', async 
   await record.writer.retain(record.cluster, { ...run, cutoffs, nowMs: () => timeOf(100n) })
   expect(await dryRun()).toContain('expired changes')
   await record.writer.sweepValues(run)
-  expect(await dryRun()).toBe('No stored change contains anything that the redaction rules cover.\n')
+  const swept = await dryRun()
+  expect(swept).toMatch(/^No stored change contains anything that the redaction rules cover.\n/)
+  expect(swept).not.toContain('expired changes')
+  expect(swept).toContain('What remains after a purge')
 })
 
 it('keeps every head through repeated pruning, and rejects those of a rewritten history', async () => {
