@@ -18,13 +18,13 @@ const variable = (name: string) => ({ name, value: `value-of-${name}` })
 const sidecar = { name: 'proxy', image: 'proxy', env: [variable('proxy')] }
 const overrides = JSON.stringify({ containers: [{ name: 'web', env: [variable('pin')] }] })
 /** An init container puts `wrapper` on a volume that has another name. */
-const copiedWrapper = (wrapper: string, installer: object) => {
+const copiedWrapper = (wrapper: string, installer: object, mountOptions = {}) => {
   const mount = { name: 'tools', mountPath: '/tools' }
   const patch = [
     { op: 'copy', from: '/spec/containers/0/command/0', path: '/spec/containers/0/args/0' },
     { op: 'replace', path: '/spec/containers/0/command', value: [wrapper] },
     { op: 'add', path: '/spec/volumes/-', value: { name: 'tools', emptyDir: {} } },
-    { op: 'add', path: '/spec/containers/0/volumeMounts/-', value: mount },
+    { op: 'add', path: '/spec/containers/0/volumeMounts/-', value: { ...mount, ...mountOptions } },
     { op: 'add', path: '/spec/initContainers', value: [{ name: 'prepare', volumeMounts: [mount], ...installer }] },
   ]
   return { patch, readable: [] }
@@ -117,6 +117,12 @@ const injections = {
   'copied-wrapper': copiedWrapper('/tools/wrap', { image: 'shell', command: ['sh', '-c', 'cp /bin/wrap /tools/'] }),
   'nested-wrapper': copiedWrapper('/tools/bin/wrap', { image: 'shell', args: ['install', '--to=/tools/bin/wrap'] }),
   'installed-wrapper': copiedWrapper('/tools/wrap', { image: 'example.com/wrap:1', args: ['copy', '/tools'] }),
+  'file-wrapper': copiedWrapper('/usr/bin/wrap', { image: 'shell' }, { mountPath: '/usr/bin/wrap', subPath: 'wrap' }),
+  'remounted-wrapper': copiedWrapper(
+    '/opt/bin/wrap',
+    { image: 'shell', args: ['install', '/tools/bin/wrap'] },
+    { mountPath: '/opt' },
+  ),
   'unused-wrapper': {
     patch: copiedWrapper('', { image: 'shell', command: ['cp', '/bin/wrap', '/tools/'] }).patch.slice(2),
     readable: [],
@@ -321,6 +327,8 @@ it.each(['command', 'command[0]'])('purges the arguments of a wrapper whose %s w
     ['copied-wrapper', ['level']],
     ['nested-wrapper', ['level']],
     ['installed-wrapper', ['level']],
+    ['file-wrapper', ['level']],
+    ['remounted-wrapper', ['level']],
     ['unused-wrapper', ['flag', 'level']],
     ['nothing', ['flag', 'level']],
   ]) {

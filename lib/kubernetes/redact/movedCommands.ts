@@ -65,10 +65,9 @@ function startsWrapper(container: JsonObject, podSpec: JsonObject, fingerprintKe
   const temporaryVolumes = objectsAt(podSpec, 'volumes').filter((volume) => 'emptyDir' in volume)
   return objectsAt(container, 'volumeMounts').some((mount) => {
     if (!temporaryVolumes.some(({ name }) => name === mount.name)) return false
-    const directory = `${textAt(mount, 'mountPath')}/`.replace(/\/+$/, '/')
-    if (!isPlaceholder(program)) return `${program}/`.startsWith(directory)
+    if (!isPlaceholder(program)) return `${program}/`.startsWith(directoryOf(mount))
     // Only a fingerprint identifies a command that was stored redacted.
-    return possibleWrappers(podSpec, `${mount.name}`, directory)
+    return possibleWrappers(podSpec, mount)
       .filter((wrapper) => wrapper.length <= (redactedLength(program) ?? 0))
       .some((wrapper) => program === placeholderOf(Array.isArray(command) ? wrapper : [wrapper], fingerprintKey))
   })
@@ -76,14 +75,23 @@ function startsWrapper(container: JsonObject, podSpec: JsonObject, fingerprintKe
 
 const tektonWrapper = 'entrypoint'
 
-/** A wrapper is named after its volume, or in the image or command line of the init container that copies it. */
-function possibleWrappers(podSpec: JsonObject, volume: string, directory: string): string[] {
-  const words = objectsAt(podSpec, 'initContainers')
-    .filter((container) => objectsAt(container, 'volumeMounts').some(({ name }) => name === volume))
-    .flatMap(({ image, command, args }) => [image, command, args].flat())
-    .flatMap((text) => (typeof text === 'string' ? text.split(/[^\w./-]+/) : []))
-  const paths = [volume, tektonWrapper, ...words].map((word) =>
-    word.startsWith(directory) ? word : `${directory}${word.slice(word.lastIndexOf('/') + 1)}`,
-  )
-  return [...new Set(paths)]
+const directoryOf = (mount: JsonObject) => `${textAt(mount, 'mountPath')}/`.replace(/\/+$/, '/')
+
+/**
+ * A wrapper is mounted as a file, named after its volume, or named in the image or command line of the init container that
+ * copies it. That container can mount the volume elsewhere.
+ */
+function possibleWrappers(podSpec: JsonObject, mount: JsonObject): string[] {
+  const mentioned = objectsAt(podSpec, 'initContainers').flatMap((installer) => {
+    const installerMount = objectsAt(installer, 'volumeMounts').find(({ name }) => name === mount.name)
+    if (installerMount === undefined) return []
+    const target = directoryOf(installerMount)
+    return [installer.image, installer.command, installer.args]
+      .flat()
+      .flatMap((text) => (typeof text === 'string' ? text.split(/[^\w./-]+/) : []))
+      .map((word) => word.slice(word.startsWith(target) ? target.length : word.lastIndexOf('/') + 1))
+  })
+  const directory = directoryOf(mount)
+  const names = new Set([`${mount.name}`, tektonWrapper, ...mentioned])
+  return [directory.slice(0, -1), ...[...names].map((name) => `${directory}${name}`)]
 }
