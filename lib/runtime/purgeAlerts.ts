@@ -48,10 +48,7 @@ async function earlierQuotes(
   transitionTexts: readonly (EarlierText & { readonly current: string })[],
   copies: readonly NotifiedCopy[],
 ): Promise<Quote[]> {
-  const copiedTexts = copies.flatMap(({ summary, annotations }) => [
-    { text: summary, current: alert.summary },
-    ...Object.entries(annotations).map(([name, text]) => ({ text, current: alert.annotations[name] ?? '' })),
-  ])
+  const copiedTexts = copies.flatMap((copy) => textsOf(copy, alert))
   const quotes = [...transitionTexts, ...copiedTexts].flatMap((earlier) => earlierGainsToRedact(masker, alert, earlier))
   for (const earlier of [...transitionTexts, ...copies.flatMap((copy) => quotedSummaryOf(copy, alert))]) {
     quotes.push(...(await earlierSummariesToRedact(reader, masker, alert, earlier)))
@@ -59,15 +56,23 @@ async function earlierQuotes(
   return longestFirst([...new Map(quotes.map((quote) => [quote.before, quote])).values()])
 }
 
+/** These annotations are not filled from a template, so they quote no change. */
+const generatedAnnotation = /^(change_|problem$|end_reason$)/
+
+function textsOf({ summary, annotations }: NotifiedCopy, alert: AcknowledgeableAlert) {
+  return [
+    { text: summary, current: alert.summary },
+    ...Object.entries(annotations)
+      .filter(([name]) => name !== 'summary' && !generatedAnnotation.test(name))
+      .map(([name, text]) => ({ text, current: alert.annotations[name] ?? '' })),
+  ].filter(({ text, current }) => text !== current)
+}
+
 function quotedSummaryOf(copy: NotifiedCopy, alert: AcknowledgeableAlert): EarlierText[] {
-  const { summary, annotations, quotedSummary, evaluatedMs: atMs = alert.evaluatedMs } = copy
+  const { quotedSummary, evaluatedMs: atMs = alert.evaluatedMs } = copy
   if (copy.withholdsValues || quotedSummary === null) return []
   // Releases up to 1.5 stored the ID only as an annotation.
-  const changeId = copy.changeId ?? annotations.change_id
+  const changeId = copy.changeId ?? copy.annotations.change_id
   if (quotedSummary !== undefined && changeId !== undefined) return [{ text: quotedSummary, changeId }]
-  const { description = '' } = annotations
-  return [summary, ...(description === alert.annotations.description ? [] : [description])].map((text) => ({
-    text,
-    atMs,
-  }))
+  return textsOf(copy, alert).map((earlier) => ({ ...earlier, atMs }))
 }

@@ -9,9 +9,11 @@ import { maskedSummaryOf, type Quote, quotesOfSummary } from './summariesToRedac
  * changes are looked up in the history (ADR 0003).
  */
 
-/** An alert's summary in a transition or a notification. */
+/** An alert's summary or annotation in a transition or a notification. */
 interface EarlierSummary {
   readonly text: string
+  /** What the alert has now in place of `text`. */
+  readonly current: string
   readonly atMs: number
 }
 
@@ -34,8 +36,6 @@ const redactedDetails = '(details redacted)'
 /** The quoted change is usually among the last few. */
 const searchLimits = [50, 2_000]
 const maxChangesMasked = 20
-/** An evaluation that is running when a rule is saved still uses the old one. */
-const ruleReloadMs = 60_000
 
 /** The part of a summary that every text about its change quotes. */
 const detailsIn = (summary: string | null) => summarySuffix(summary ?? '').slice(': '.length)
@@ -68,7 +68,10 @@ export async function earlierSummariesToRedact(
   const { text } = earlier
   if (newestChange === null || text === summary || text === redactedDetails || isPlainWord(text)) return []
   const isKnown = 'changeId' in earlier
-  const quotesChange: QuotesChange = isKnown ? (_, change) => text === change.summary : quoteFinder(alert, newestChange)
+  const byTemplate: QuotesChange | null = isKnown
+    ? (_, change) => text === change.summary
+    : quoteFinder(alert, earlier.current, newestChange)
+  const quotesChange = byTemplate ?? containsWholeSummary
   if (detailsIn(newestChange.summary) !== '' && quotesChange(text, newestChange)) return []
   const replaced = isKnown ? quotesOfSummary : asWholeText
   const byPatterns = replaced(text, masker.maskSummary(text) ?? text)
@@ -81,11 +84,8 @@ export async function earlierSummariesToRedact(
   const quotes: Quote[] = []
   for (const change of contained) quotes.push(...quotesOfSummary(change.summary ?? '', await masked(change)))
   if (candidates.some((change) => quotesChange(text, change))) return quotes
-  if (!masker.hasOwnRules) return [...byPatterns, ...quotes]
-  if (!isKnown && !quotesChange(summary, newestChange)) {
-    const isExplained = contained.some((change) => endsWithChange(text, change))
-    if (isExplained || (await hasSameTemplate(reader, alert, earlier))) return [...byPatterns, ...quotes]
-  }
+  const quotesNothing = async () => !isKnown && byTemplate === null && (await hasSameTemplate(reader, alert, earlier))
+  if (!masker.hasOwnRules || (await quotesNothing())) return [...byPatterns, ...quotes]
   // A text that was written between a new rule and its purge quotes the masked summary.
   for (const change of candidates.filter(({ key }) => masker.covers(key)).slice(0, maxChangesMasked)) {
     if (quotesChange(text, { ...change, summary: await masked(change) })) return quotes
@@ -93,10 +93,14 @@ export async function earlierSummariesToRedact(
   return replaced(text, redactedDetails)
 }
 
-/** Without its template, only the end of a text shows that it quotes all of a summary and not a longer one. */
-function endsWithChange(text: string, { summary }: ChangeRow): boolean {
-  const sentence = text.replace(/( \([^()]*\))?\.?$/, '')
-  return [text, sentence].some((end) => `: ${end}`.endsWith(summarySuffix(summary ?? '')))
+/** Without its template, only punctuation shows that a text quotes all of a summary and not a longer one. */
+const containsWholeSummary: QuotesChange = (text, change) => {
+  const details = detailsIn(change.summary)
+  if (isPlainWord(details)) return false
+  return [`${change.summary}`, details].some((quoted) => {
+    const [lead = '', tail] = text.split(quoted)
+    return tail !== undefined && !/([\p{L}\p{N}]|, )$/u.test(lead) && /^[.)\]'"`]*(\s|$)/.test(tail)
+  })
 }
 
 const withoutNumbers = (text: string) => text.replace(/\d[\d,.]*/g, '0')
@@ -104,12 +108,12 @@ const withoutNumbers = (text: string) => text.replace(/\d[\d,.]*/g, '0')
 /** A rule does not record which of its fields were edited, and a deleted rule leaves no trace. */
 async function hasSameTemplate(
   reader: Reader,
-  { ruleId, summary }: AcknowledgeableAlert,
-  { text, atMs }: EarlierSummary,
+  { ruleId, activeMs }: AcknowledgeableAlert,
+  { text, current }: EarlierSummary,
 ): Promise<boolean> {
-  if (withoutNumbers(text) === withoutNumbers(summary)) return true
+  if (withoutNumbers(text) === withoutNumbers(current)) return true
   const rules = await reader.alertRules()
-  return rules.some(({ id, updatedMs }) => id === ruleId && updatedMs < atMs - ruleReloadMs)
+  return rules.some(({ id, updatedMs }) => id === ruleId && updatedMs <= activeMs)
 }
 
 function isAboutOneKey({ labels }: AcknowledgeableAlert, { key }: NewestChange): boolean {
@@ -133,15 +137,21 @@ async function candidatesFor(
   return changes
 }
 
-/** Another change's summary can be a part of the quoted one, so what surrounds it in the alert's summary must match too. */
-function quoteFinder({ summary, annotations }: AcknowledgeableAlert, newestChange: NewestChange): QuotesChange {
-  if (annotations.summary === undefined) {
-    return (text, change) => {
-      const name = Buffer.from(change.key).toString().split('/').at(-1)
-      return `${text} (`.includes(`${name}${summarySuffix(change.summary ?? '')} (`)
-    }
-  }
-  const [lead = '', tail = ''] = `\n${summary}\n`.split(newestChange.summary)
+/** Returns null if `current` quotes no change, because its template then says nothing about an earlier one. */
+function quoteFinder(alert: AcknowledgeableAlert, current: string, newestChange: NewestChange): QuotesChange | null {
+  const isDefault = alert.annotations.summary === undefined && current === alert.summary
+  const finder = isDefault ? quotesInDefaultSummary : templateFinder(current, newestChange)
+  return finder(current, newestChange) ? finder : null
+}
+
+const quotesInDefaultSummary: QuotesChange = (text, change) => {
+  const name = Buffer.from(change.key).toString().split('/').at(-1)
+  return `${text} (`.includes(`${name}${summarySuffix(change.summary ?? '')} (`)
+}
+
+/** Another change's summary can be a part of the quoted one, so what surrounds it in `current` must match too. */
+function templateFinder(current: string, newestChange: NewestChange): QuotesChange {
+  const [lead = '', tail = ''] = `\n${current}\n`.split(newestChange.summary)
   const before = lead.split(/[\p{L}\p{N}]/u).at(-1)
   const after = tail.split(/[\p{L}\p{N}]/u).at(0)
   return (text, change) => change.summary !== null && `\n${text}\n`.includes(`${before}${change.summary}${after}`)

@@ -31,12 +31,12 @@ async function countedChanges(annotations: object, { hasChannel = true } = {}) {
     db.prepare(sql).run(...parameters)
     db.close()
   }
-  function saveRule(annotations: object, atMs = history.nowMs) {
+  function saveRule(annotations: object) {
     const rule = alertRuleInput.parse({ name: 'Many', measure, comparison: '>', thresholds, annotations })
     history.save(rule)
-    execute(`REPLACE INTO alert_rule VALUES ('Many', 'Many', 'database', ?, ?)`, JSON.stringify(rule), atMs)
+    execute(`REPLACE INTO alert_rule VALUES ('Many', 'Many', 'database', ?, ?)`, JSON.stringify(rule), history.nowMs)
   }
-  saveRule(annotations, history.nowMs - 3_600_000)
+  saveRule(annotations)
   const describer = createDescriber({ prefixes: [], fingerprintKey })
   const writer = await openNotifyStore({ databaseUrl, clock })
   onTestFinished(() => writer.close())
@@ -202,7 +202,11 @@ describe('an earlier change that is no longer stored, under a summary that quote
     await history.append([setMode('bank', 'idle'), setMode('bank', 'off')])
     return fixture
   }
-  const summaries = [{}, { summary: 'Latest of {{ value }}: {{ labels.summary }}.' }]
+  const summaries = [
+    {},
+    { summary: 'Latest of {{ value }}: {{ labels.summary }}.' },
+    { summary: 'Latest: {{ labels.summary }} by {{ labels.author }}' },
+  ]
 
   it.each(summaries.flatMap((annotations) => [false, true].map((isDeleted) => ({ annotations, isDeleted }))))(
     'is hidden and purged: %j',
@@ -245,22 +249,63 @@ it.each([
   expect(stored(['alert', 'alert_transition'])).toBe(before)
 })
 
-it.each([
-  ['1.5', ['changeId']],
-  ['1.4', ['changeId', 'quotedSummary']],
-])('purges an earlier change that only the description in a notification of %s quotes', async (_, laterFields) => {
-  const annotations = { summary: 'Many changes', description: 'Latest: {{ labels.summary }}' }
-  const { history, execute, setMode, record, stored, purge } = await countedChanges(annotations)
-  await record([setMode('bank', 'slow'), setMode('bank', secret)])
-  await record([setMode('web', 'slow'), setMode('web', 'fast')])
-  await history.append([setMode('bank', 'idle')])
-  for (const table of ['notification', 'notify_group'])
-    for (const field of laterFields)
-      execute(`UPDATE ${table} SET document = replace(document, '"${field}"', '"unused"')`)
-  await purge(modeRule('cart'))
-  expect(stored(['notification'])).toContain(secret)
+it('does not take a change whose summary starts the earlier text for its source', async () => {
+  const annotations = { summary: '{{ labels.summary }} ({{ labels.name }})' }
+  const fixture = await countedChanges(annotations, { hasChannel: false })
+  const { history, saveRule, setMode, record, shown, stored, purge } = fixture
+  const service = history.write({ resource: 'services', name: 'bank', op: 'create', summary: 'mode slow' })
+  await record([service, setMode('bank', 'slow'), setMode('bank', secret)])
+  saveRule({ summary: 'Many changes' })
+  await record([setMode('web', 'slow'), setMode('web', secret.slice(0, 4))])
+  expect(await shown({})).toContain(secret)
+  expect(await shown(modeRule('bank'))).not.toContain(secret)
   await purge(modeRule('bank'))
   expect(stored()).not.toContain(secret)
+})
+
+describe.each([
+  ['1.5', ['changeId']],
+  ['1.4', ['changeId', 'quotedSummary']],
+  ['1.3', ['changeId', 'quotedSummary', 'evaluatedMs']],
+])('a notification of %s', (_, laterFields) => {
+  async function notified(annotations: object, edit?: object) {
+    const fixture = await countedChanges(annotations)
+    const { history, execute, saveRule, setMode, record } = fixture
+    await record([setMode('bank', 'slow'), setMode('bank', secret)])
+    if (edit) saveRule(edit)
+    await record([setMode('web', 'slow'), setMode('web', 'fast')])
+    await history.append([setMode('bank', 'idle'), setMode('bank', 'off')])
+    for (const field of laterFields)
+      execute(`UPDATE notification SET document = json_remove(document, '$.alerts[0].${field}')`)
+    execute('DELETE FROM notify_group')
+    return fixture
+  }
+
+  it.each([
+    ['description', false, undefined],
+    ['details', false, undefined],
+    ['details', true, undefined],
+    ['details', true, { summary: 'Many changes' }],
+  ])('loses an earlier change that only its %s quotes (expired: %s, edit: %j)', async (name, isExpired, edit) => {
+    const { history, stored, purge } = await notified(
+      { summary: 'Many changes', [name]: 'Latest: {{ labels.summary }}' },
+      edit,
+    )
+    if (isExpired) await prune(history, { configuration: farFutureMs })
+    expect(stored(['notification'])).toContain(secret)
+    await purge(modeRule('bank'))
+    expect(stored()).not.toContain(secret)
+  })
+
+  it('stays under a rule for another key', async () => {
+    const { stored, purge } = await notified({
+      description: 'Changed {{ labels.name }} at revision {{ labels.revision }}.',
+      details: 'Latest: {{ labels.summary }}',
+    })
+    const before = stored()
+    await purge(modeRule('cart'))
+    expect(stored()).toBe(before)
+  })
 })
 
 it('plans a notification again if its alert was purged meanwhile', async () => {
