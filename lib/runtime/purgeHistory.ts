@@ -7,6 +7,7 @@ import { withoutCredentials } from '../kubernetes/redact/credentials'
 import { rescrub, withoutQuoted } from '../logs/parse/scrub'
 import { createMasker, type Masker } from '../query/redaction/masker'
 import { redactionForReading } from '../query/redaction/recordedRedaction'
+import { redactionOf } from '../query/redaction/redaction'
 import { type ClusterRef, openPurger, openReader, type Purger, type StoreReader, upgradeDatabase } from '../store'
 import { purgeAlerts } from './purgeAlerts'
 
@@ -35,7 +36,17 @@ export interface PurgedResource {
   readonly example: Uint8Array
 }
 
+/** The rules that were applied to a cluster. An empty result proves nothing if they are missing or mistyped. */
+export interface AppliedRules {
+  readonly cluster: string
+  readonly isConfigured: boolean
+  /** Default rules and profiles are not counted. */
+  readonly count: number
+  readonly warnings: readonly { readonly rule: string; readonly text: string }[]
+}
+
 export interface PurgeResult {
+  readonly rules: readonly AppliedRules[]
   readonly resources: readonly PurgedResource[]
   /** The number of affected texts in log lines, incidents, notes, leader changes, status messages and alerts. */
   readonly logTexts: number
@@ -58,10 +69,22 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
       throw new AppError('NOT_FOUND', `Cluster ${JSON.stringify(request.cluster)} was not found.`)
     }
     const resources: PurgedResource[] = []
+    const rules: AppliedRules[] = []
     let logTexts = 0
     let hasExpiredValues = false
     for (const cluster of clusters) {
       const redaction = await redactionForReading(reader, settings.clusters, cluster.name)
+      // Another cluster's rules are not expected to match, so only a configured cluster gets warnings.
+      const configured = settings.clusters.find(({ name }) => name === cluster.name)
+      const redacted = configured && { [cluster.name]: configured }
+      const scope = { reader, nowMs: systemClock.nowMs(), version: '', signal, ...(redacted && { redacted }) }
+      const checked = await redactionOf(scope, cluster)
+      rules.push({
+        cluster: cluster.name,
+        isConfigured: configured !== undefined,
+        count: redaction.redact?.rules.length ?? 0,
+        warnings: checked.rules.flatMap(({ typed, remark }) => (remark === null ? [] : { rule: typed, text: remark })),
+      })
       const masker = createMasker(reader, cluster, redaction, fingerprintKey)
       const messagePurge = { messages: masker, apply, signal, by: `${accountName()} (command line)` }
       // Purge alerts and messages first. The text to remove from them is looked up in the original changes.
@@ -85,6 +108,7 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
     }
     if (apply) onProgress?.('Erasing the old values …')
     return {
+      rules,
       resources,
       logTexts,
       hasExpiredValues,

@@ -1,5 +1,5 @@
 import { exactNumber, plural } from '../../format/units'
-import type { PurgedKey, PurgedResource, PurgeResult } from '../../runtime/purgeHistory'
+import type { AppliedRules, PurgedKey, PurgedResource, PurgeResult } from '../../runtime/purgeHistory'
 import { command } from '../command'
 import { runInterruptible } from '../runInterruptible'
 import type { TerminalColumn } from '../terminal/table'
@@ -72,12 +72,18 @@ export const purge = command(
         ? new Table(keyColumns, terminal).lines(purgedKeys)
         : new Table(columns, terminal).lines(result.resources)
       await terminal.write(`${table}${conclusion(result, { apply, keys })}\n`)
-      await terminal.write(uncheckedCopiesNote)
+      await terminal.write(`${result.rules.map(rulesText).join('')}${uncheckedCopiesNote}`)
       if (result.hasExpiredValues) await terminal.write(expiredValuesNote)
       if (!hasFingerprintKey(settings)) await terminal.write(missingKeyNote)
       return apply && !result.isErased ? 1 : 0
     }),
 )
+
+function rulesText({ cluster, isConfigured, count, warnings }: AppliedRules): string {
+  const source = isConfigured ? '' : ' The cluster is not in the configuration, so newer rules can be missing.'
+  const lines = warnings.map(({ rule, text }) => `  ${JSON.stringify(rule)}: ${text}\n`)
+  return `Rules for ${cluster}: the defaults and ${plural(count, 'configured rule')}.${source}\n${lines.join('')}`
+}
 
 function conclusion(
   { resources, logTexts, engine, isErased }: PurgeResult,
@@ -94,5 +100,5 @@ function conclusion(
   const nextStep = keys ? 'Add' : 'Check their keys with --keys, and add'
   if (!apply) return `Dry run: ${changes} would be purged. ${nextStep} --apply to purge them.`
   const copies = engine === 'sqlite' ? 'Older backups' : "Older backups and PostgreSQL's own files"
-  return `Purged ${changes}. ${copies} still contain the old values. Rotate the credentials.\nAn instance that has not loaded the new rules stores them again.`
+  return `Purged ${changes}. ${copies} still contain the old values. Rotate the credentials.\nAn instance that has not loaded the new rules stores the values again.`
 }
