@@ -13,6 +13,8 @@ interface PathMatches {
   checked: number
   /** The versions that contain the path. */
   matched: number
+  /** Those among them that are redacted entirely, so that the path cannot be checked. */
+  unreadable: number
   /** Those among them that are stored in clear text. */
   inClear: number
   isTruncated: boolean
@@ -25,7 +27,7 @@ export async function countPathMatches(
   path: NonNullable<RedactionRule['path']>,
   { examples, recordedKeys }: StoredValues,
 ): Promise<PathMatches> {
-  const sum = { checked: 0, matched: 0, inClear: 0, isTruncated: recordedKeys > examples.length }
+  const sum = { checked: 0, matched: 0, unreadable: 0, inClear: 0, isTruncated: recordedKeys > examples.length }
   const share = Math.max(versionsOfFirstKeys, Math.floor(maxVersions / examples.length))
   for (const [index, key] of examples.entries()) {
     const keysLeft = examples.length - index - 1
@@ -40,6 +42,7 @@ export async function countPathMatches(
       // A value that could not be parsed was redacted entirely and is stored as null. It always counts as a match.
       if (row.value !== null && countPartsAt(path, row.value) === 0) continue
       sum.matched++
+      if (row.value === null) sum.unreadable++
       // Only a value that is stored in clear text has to be masked when it is read.
       if (row.isMasked) sum.inClear++
     }

@@ -50,11 +50,12 @@ async function ruleItem(
   }
   const stored = await scope.reader.storedValues(cluster, selection, scope.signal)
   const parts = path === null ? null : await countPathMatches(scope, cluster, path, stored)
+  const readable = parts === null ? 0 : parts.checked - parts.unreadable
   const remark =
     stored.recordedKeys === 0
       ? `The rule matches no keys${found.nearest === null ? '' : `: did you mean ${found.nearest}?`}`
-      : parts?.matched === 0 && parts.checked > 0
-        ? `The path matches no field in ${parts.checked === 1 ? 'the one value' : `the ${parts.checked} values`} checked`
+      : readable > 0 && parts?.matched === parts?.unreadable
+        ? `The path matches no field in ${readable === 1 ? 'the one value' : `the ${readable} values`} checked`
         : remarkOnCopies(found.resources, path)
   return {
     typed,

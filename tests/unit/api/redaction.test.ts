@@ -138,6 +138,12 @@ describe('the clear-text versions of a path rule', () => {
     expect(await rulesAfter(before, after, rule)).toMatchObject([{ inClear, more: false, remark: null }])
   })
 
+  it('come with a warning about a mistyped path, also if another value is redacted entirely', async () => {
+    const unreadable = [[`${key}-text`, 'not JSON']]
+    const [{ remark }] = await rulesAfter(versions({ pasword: 'a' }), unreadable, rule)
+    expect(remark).toBe('The path matches no field in the one value checked.')
+  })
+
   it('are those that retention has kept', async () => {
     const before = versions({ password: 'a' }, { password: 'b' }, { password: 'c' })
     expect(await rulesAfter(before, [], rule, { configuration: farFutureMs })).toMatchObject([{ inClear: 1 }])
