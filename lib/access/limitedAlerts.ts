@@ -1,11 +1,10 @@
+import { engineAnnotation } from '../contract'
 import { isJsonObject } from '../core/json/jsonObject'
 import type { AcknowledgeableAlert, AlertRuleRow, StoreReader } from '../store'
 import { coversOnly } from './limitedRules'
 import { kubernetesRootsOf } from './limitedScope'
 
 /** An alert repeats the texts of its rule, so it loses those that a viewer of some namespaces may not read there. */
-
-const engineAnnotation = /^(change_(ids?|at|at_source|author|count)|end_reason|run|reminders)$/
 
 export async function createAlertLimiter(reader: StoreReader, namespaces: readonly string[] | null) {
   if (namespaces === null) return (alert: AcknowledgeableAlert) => alert

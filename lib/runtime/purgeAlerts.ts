@@ -1,3 +1,4 @@
+import { engineAnnotation } from '../contract'
 import { type EarlierText, earlierGainsToRedact, earlierSummariesToRedact } from '../query/redaction/earlierTexts'
 import { errorsToRedact } from '../query/redaction/errorsToRedact'
 import type { Masker } from '../query/redaction/masker'
@@ -56,14 +57,11 @@ async function earlierQuotes(
   return longestFirst([...new Map(quotes.map((quote) => [quote.before, quote])).values()])
 }
 
-/** These annotations are not filled from a template, so they quote no change. */
-const generatedAnnotation = /^(change_|problem$|end_reason$)/
-
 function textsOf({ summary, annotations }: NotifiedCopy, alert: AcknowledgeableAlert) {
   return [
     { text: summary, current: alert.summary },
     ...Object.entries(annotations)
-      .filter(([name]) => name !== 'summary' && !generatedAnnotation.test(name))
+      .filter(([name]) => name !== 'summary' && !engineAnnotation.test(name))
       .map(([name, text]) => ({ text, current: alert.annotations[name] ?? '' })),
   ].filter(({ text, current }) => text !== current)
 }
@@ -74,5 +72,5 @@ function quotedSummaryOf(copy: NotifiedCopy, alert: AcknowledgeableAlert): Earli
   // Releases up to 1.5 stored the ID only as an annotation.
   const changeId = copy.changeId ?? copy.annotations.change_id
   if (quotedSummary !== undefined && changeId !== undefined) return [{ text: quotedSummary, changeId }]
-  return textsOf(copy, alert).map((earlier) => ({ ...earlier, atMs }))
+  return textsOf(copy, alert).map((earlier) => ({ ...earlier, atMs, changeId }))
 }

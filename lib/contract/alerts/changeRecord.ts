@@ -58,3 +58,6 @@ export function changesOfEarlierRelease(
   }))
   return { ...link, change, recentChanges: [...earlier, change] }
 }
+
+/** Matches the annotations that the alert engine sets itself. The others are filled from a rule's templates. */
+export const engineAnnotation = /^(change_(ids?|at|at_source|author|count)|end_reason|run|reminders)$/

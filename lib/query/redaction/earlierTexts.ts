@@ -15,6 +15,8 @@ interface EarlierSummary {
   /** What the alert has now in place of `text`. */
   readonly current: string
   readonly atMs: number
+  /** A notification names its change. A transition does not. */
+  readonly changeId?: string | undefined
 }
 
 /** The summary of a change, as a notification has recorded it. */
@@ -67,11 +69,11 @@ export async function earlierSummariesToRedact(
   const { cluster, newestChange, summary } = alert
   const { text } = earlier
   if (newestChange === null || text === summary || text === redactedDetails || isPlainWord(text)) return []
-  const isKnown = 'changeId' in earlier
+  const isKnown = !('current' in earlier)
   const byTemplate: QuotesChange | null = isKnown
     ? (_, change) => text === change.summary
     : quoteFinder(alert, earlier.current, newestChange)
-  const quotesChange = byTemplate ?? containsWholeSummary
+  const quotesChange = byTemplate ?? endsWithSummary
   if (detailsIn(newestChange.summary) !== '' && quotesChange(text, newestChange)) return []
   const replaced = isKnown ? quotesOfSummary : asWholeText
   const byPatterns = replaced(text, masker.maskSummary(text) ?? text)
@@ -84,7 +86,10 @@ export async function earlierSummariesToRedact(
   const quotes: Quote[] = []
   for (const change of contained) quotes.push(...quotesOfSummary(change.summary ?? '', await masked(change)))
   if (candidates.some((change) => quotesChange(text, change))) return quotes
-  const quotesNothing = async () => !isKnown && byTemplate === null && (await hasSameTemplate(reader, alert, earlier))
+  // An earlier purge can have changed the summary of a change that has a fingerprint.
+  const isSourceIntact = earlier.changeId !== undefined && candidates.some(({ fingerprint }) => fingerprint === null)
+  const quotesNothing = async () =>
+    !isKnown && byTemplate === null && (isSourceIntact || (await hasSameTemplate(reader, alert, earlier)))
   if (!masker.hasOwnRules || (await quotesNothing())) return [...byPatterns, ...quotes]
   // A text that was written between a new rule and its purge quotes the masked summary.
   for (const change of candidates.filter(({ key }) => masker.covers(key)).slice(0, maxChangesMasked)) {
@@ -93,17 +98,24 @@ export async function earlierSummariesToRedact(
   return replaced(text, redactedDetails)
 }
 
-/** Without its template, only punctuation shows that a text quotes all of a summary and not a longer one. */
-const containsWholeSummary: QuotesChange = (text, change) => {
+/** A value can contain spaces, so without a template only the end of a text shows that it quotes all of a summary. */
+const endsWithSummary: QuotesChange = (text, change) => {
   const details = detailsIn(change.summary)
   if (isPlainWord(details)) return false
-  return [`${change.summary}`, details].some((quoted) => {
-    const [lead = '', tail] = text.split(quoted)
-    return tail !== undefined && !/([\p{L}\p{N}]|, )$/u.test(lead) && /^[.)\]'"`]*(\s|$)/.test(tail)
-  })
+  const endings = [`${change.summary}`, details].flatMap((quoted) => [quoted, `${quoted}.`])
+  const startsQuote = (ending: string) => !/([\p{L}\p{N}]|, )$/u.test(text.slice(0, -ending.length))
+  return quotesInDefaultSummary(text, change) || endings.some((ending) => text.endsWith(ending) && startsQuote(ending))
 }
 
-const withoutNumbers = (text: string) => text.replace(/\d[\d,.]*/g, '0')
+const wordsOf = (text: string) => text.replace(/\d[\d,.]*/g, '0').split(' ')
+
+/** Names and counts differ in single words. A summary that quotes a value has several. */
+function hasSameWording(text: string, current: string): boolean {
+  const words = wordsOf(text)
+  const currentWords = wordsOf(current)
+  const differs = (index: number) => words[index] !== currentWords[index]
+  return words.length === currentWords.length && !words.some((_, index) => differs(index) && differs(index + 1))
+}
 
 /** A rule does not record which of its fields were edited, and a deleted rule leaves no trace. */
 async function hasSameTemplate(
@@ -111,7 +123,7 @@ async function hasSameTemplate(
   { ruleId, activeMs }: AcknowledgeableAlert,
   { text, current }: EarlierSummary,
 ): Promise<boolean> {
-  if (withoutNumbers(text) === withoutNumbers(current)) return true
+  if (hasSameWording(text, current)) return true
   const rules = await reader.alertRules()
   return rules.some(({ id, updatedMs }) => id === ruleId && updatedMs <= activeMs)
 }
@@ -124,14 +136,14 @@ function isAboutOneKey({ labels }: AcknowledgeableAlert, { key }: NewestChange):
 
 async function candidatesFor(
   reader: Reader,
-  { cluster }: AcknowledgeableAlert,
-  earlier: EarlierText,
+  { cluster, evaluatedMs }: AcknowledgeableAlert,
+  { changeId, atMs = evaluatedMs }: Partial<EarlierSummary>,
   isSource: (change: ChangeRow) => boolean,
 ): Promise<readonly ChangeRow[]> {
-  if ('changeId' in earlier) return [(await changeWithId(reader, cluster, earlier.changeId)) ?? []].flat()
+  if (changeId !== undefined) return [(await changeWithId(reader, cluster, changeId)) ?? []].flat()
   let changes: readonly ChangeRow[] = []
   for (const limit of searchLimits) {
-    changes = await reader.changes(cluster, { toMs: earlier.atMs }, { order: 'desc', limit, after: null })
+    changes = await reader.changes(cluster, { toMs: atMs }, { order: 'desc', limit, after: null })
     if (changes.length < limit || changes.some(isSource)) break
   }
   return changes

@@ -202,11 +202,7 @@ describe('an earlier change that is no longer stored, under a summary that quote
     await history.append([setMode('bank', 'idle'), setMode('bank', 'off')])
     return fixture
   }
-  const summaries = [
-    {},
-    { summary: 'Latest of {{ value }}: {{ labels.summary }}.' },
-    { summary: 'Latest: {{ labels.summary }} by {{ labels.author }}' },
-  ]
+  const summaries = [{}, { summary: 'Latest of {{ value }}: {{ labels.summary }}.' }]
 
   it.each(summaries.flatMap((annotations) => [false, true].map((isDeleted) => ({ annotations, isDeleted }))))(
     'is hidden and purged: %j',
@@ -223,6 +219,14 @@ describe('an earlier change that is no longer stored, under a summary that quote
     },
   )
 
+  it('is purged if the new summary has as many words', async () => {
+    const { history, stored, purge } = await edited({ summary: '{{ labels.summary }}' })
+    await prune(history, { configuration: farFutureMs })
+    expect(stored(['alert_transition'])).toContain(`"mode slow → ${secret}"`)
+    await purge(modeRule('bank'))
+    expect(stored()).not.toContain(secret)
+  })
+
   it.each(summaries)('stays under a rule for another key while it is stored: %j', async (annotations) => {
     const { shown, stored, purge } = await edited(annotations)
     const before = stored()
@@ -233,7 +237,8 @@ describe('an earlier change that is no longer stored, under a summary that quote
 })
 
 it.each([
-  ['was not edited', 'Latest: {{ labels.name }} changed', false],
+  ['was not edited', '{{ labels.name }} {{ labels.name }} changed', false],
+  ['was saved with the same words', 'Latest: {{ labels.name }} changed', true],
   ['was saved with the same summary', '{{ value }} changes in shop', true],
 ])('keeps a summary that quotes no change after retention if its rule %s', async (_, summary, isSavedAgain) => {
   const { history, saveRule, setMode, record, shown, stored, purge } = await countedChanges({ summary })
@@ -263,6 +268,20 @@ it('does not take a change whose summary starts the earlier text for its source'
   expect(stored()).not.toContain(secret)
 })
 
+it.each([false, true])('does not take the first word of a value for all of it (expired: %s)', async (isExpired) => {
+  const { history, saveRule, setMode, record, shown, stored, purge } = await countedChanges({}, { hasChannel: false })
+  const ofCart = [setMode('cart', 'slow'), setMode('cart', 'fast')]
+  await record([...ofCart, setMode('bank', 'slow'), setMode('bank', `fast ${secret}`)])
+  saveRule({ summary: 'Many changes' })
+  await record([setMode('web', 'slow'), setMode('web', 'fast')])
+  await history.append([setMode('bank', 'idle'), setMode('bank', 'off')])
+  if (isExpired) await prune(history, { configuration: farFutureMs })
+  expect(await shown({})).toContain(secret)
+  expect(await shown(modeRule('bank'))).not.toContain(secret)
+  await purge(modeRule('bank'))
+  expect(stored()).not.toContain(secret)
+})
+
 describe.each([
   ['1.5', ['changeId']],
   ['1.4', ['changeId', 'quotedSummary']],
@@ -283,7 +302,7 @@ describe.each([
 
   it.each([
     ['description', false, undefined],
-    ['details', false, undefined],
+    ['change_summary', false, undefined],
     ['details', true, undefined],
     ['details', true, { summary: 'Many changes' }],
   ])('loses an earlier change that only its %s quotes (expired: %s, edit: %j)', async (name, isExpired, edit) => {
@@ -297,11 +316,12 @@ describe.each([
     expect(stored()).not.toContain(secret)
   })
 
-  it('stays under a rule for another key', async () => {
-    const { stored, purge } = await notified({
+  it.each([false, true])('stays under a rule for another key (alert rule deleted: %s)', async (isDeleted) => {
+    const { execute, stored, purge } = await notified({
       description: 'Changed {{ labels.name }} at revision {{ labels.revision }}.',
       details: 'Latest: {{ labels.summary }}',
     })
+    if (isDeleted) execute('DELETE FROM alert_rule')
     const before = stored()
     await purge(modeRule('cart'))
     expect(stored()).toBe(before)
