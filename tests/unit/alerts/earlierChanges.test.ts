@@ -34,7 +34,8 @@ async function countedChanges(annotations: object, { hasChannel = true } = {}) {
   function saveRule(annotations: object) {
     const rule = alertRuleInput.parse({ name: 'Many', measure, comparison: '>', thresholds, annotations })
     history.save(rule)
-    execute(`REPLACE INTO alert_rule VALUES ('Many', 'Many', 'database', ?, ?)`, JSON.stringify(rule), history.nowMs)
+    execute('DELETE FROM alert_rule')
+    execute(`INSERT INTO alert_rule VALUES ('Many', 'Many', 'database', ?, ?)`, JSON.stringify(rule), history.nowMs)
   }
   saveRule(annotations)
   const describer = createDescriber({ prefixes: [], fingerprintKey })
@@ -289,13 +290,17 @@ describe.each([
 ])('a notification of %s', (_, laterFields) => {
   async function notified(annotations: object, edit?: object) {
     const fixture = await countedChanges(annotations)
-    const { history, execute, saveRule, setMode, record } = fixture
+    const { history, execute, saveRule, setMode, record, stored } = fixture
     await record([setMode('bank', 'slow'), setMode('bank', secret)])
     if (edit) saveRule(edit)
     await record([setMode('web', 'slow'), setMode('web', 'fast')])
     await history.append([setMode('bank', 'idle'), setMode('bank', 'off')])
-    for (const field of laterFields)
-      execute(`UPDATE notification SET document = json_remove(document, '$.alerts[0].${field}')`)
+    for (const [id, document] of JSON.parse(stored(['(SELECT id, document FROM notification) AS sent']))[0]) {
+      const older = JSON.stringify(JSON.parse(document), (name, value) =>
+        laterFields.includes(name) ? undefined : value,
+      )
+      execute('UPDATE notification SET document = ? WHERE id = ?', older, id)
+    }
     execute('DELETE FROM notify_group')
     return fixture
   }
