@@ -107,6 +107,9 @@ export function objectName({ rule, root, parts }: Recognized, value: Uint8Array 
   return (rule.nameOf?.({ root, application, parts }) ?? inValue ?? parts.join('/')).slice(0, 300) || application
 }
 
+/** A regular expression for what {@link claimantOf} returns if it finds no name. */
+export const anonymousClaimant = 'lease [0-9a-f]+|unknown'
+
 /** Returns the name of the client that a leader, candidate, lock or instance key represents. */
 export function claimantOf({ rule, parts }: Recognized, value: Uint8Array | null, leaseId: bigint): string {
   const isNamedByKey = rule.role === 'instance' && rule.nameField === undefined && !rule.key.includes('{lease')

@@ -4,6 +4,7 @@ import { openClusterView } from '../alerts'
 import { builtInRules } from '../alerts/builtin'
 import { type EngineSettings, runAlertEngine } from '../alerts/engine'
 import { withoutBackfill } from '../alerts/engine/withoutBackfill'
+import { queuedRedactor } from '../alerts/notify/message/redactQueued'
 import { demoClusterName } from '../config/clusters/demoCluster'
 import { logFormat } from '../config/server/logFormat'
 import type { Settings } from '../config/settings'
@@ -11,6 +12,7 @@ import { logLine as log, openLog } from '../core/log'
 import { steadyClock } from '../core/time/steadyClock'
 import { runRecorders } from '../incidents/record/runRecorders'
 import { forgetProblemsOfRules, problemsOfRules } from '../query/problems/currentProblems'
+import { currentMaskers } from '../query/redaction/currentMaskers'
 import { maskedReader } from '../query/redaction/maskedReader'
 import { openAlertStores } from '../store'
 import { runChild } from './childEntry'
@@ -33,11 +35,15 @@ runChild(async (child) => {
   let configured = engineSettingsOf(settings)
   const endTracing = await startTracing('alerts', process.env)
   const stores = await openAlertStores({ databaseUrl: settings.databaseUrl, clock: steadyClock }, storePort)
-  const reader = maskedReader(stores.reader, () => settings.clusters, loadFingerprintKey(settings))
+  const fingerprintKey = loadFingerprintKey(settings)
+  const reader = maskedReader(stores.reader, () => settings.clusters, fingerprintKey)
+  let rulesLoadedMs = steadyClock.nowMs()
+  const maskers = currentMaskers(stores.reader, () => settings.clusters, fingerprintKey)
+  const redactQueued = queuedRedactor(stores.reader, maskers, () => rulesLoadedMs)
   const liveReader = withoutBackfill(reader, (name) =>
     settings.clusters.some((cluster) => cluster.name === name && cluster.prometheus !== undefined),
   )
-  const notifier = prepareNotifier({ settings, reader, writer: stores.outbox, clock: steadyClock, log })
+  const notifier = prepareNotifier({ settings, reader, writer: stores.outbox, redactQueued, clock: steadyClock, log })
   const engine = runAlertEngine({
     reader,
     store: stores.alerts,
@@ -62,8 +68,9 @@ runChild(async (child) => {
   )
   const reloads = received.follow((next) => {
     for (const { name } of next.clusters) {
-      if (!isDeepStrictEqual(redactionOf(settings.clusters, name), redactionOf(next.clusters, name)))
-        forgetProblemsOfRules(name)
+      if (isDeepStrictEqual(redactionOf(settings.clusters, name), redactionOf(next.clusters, name))) continue
+      forgetProblemsOfRules(name)
+      rulesLoadedMs = steadyClock.nowMs()
     }
     settings = next
     configured = engineSettingsOf(next)

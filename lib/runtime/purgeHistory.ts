@@ -17,7 +17,7 @@ export interface PurgeRequest {
   /** If undefined, all clusters are purged. */
   readonly cluster?: string | undefined
   readonly apply: boolean
-  /** Also remove the details of alert texts whose change was not found. */
+  /** Also remove the details of texts whose source was not found. */
   readonly purgesUnchecked?: boolean
   readonly signal: AbortSignal
   readonly onProgress?: (text: string) => void
@@ -95,7 +95,10 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
       let alerts = await purgeAlerts(reader, purger, cluster, masker, request)
       logTexts += alerts.count
       logTexts += await purger.purgeMessages(cluster, messagePurge)
-      resources.push(...(await purgeCluster(purger, cluster, masker, request)))
+      const changes = await purgeCluster(purger, cluster, masker, request)
+      resources.push(...changes.resources)
+      if (changes.uncheckedCount > 0)
+        unchecked.push({ cluster: cluster.name, rule: null, count: changes.uncheckedCount })
       // Until its source was purged, a running deriver, alert engine or notifier could store a text again.
       if (apply) {
         logTexts += await purger.purgeMessages(cluster, messagePurge)
@@ -130,16 +133,20 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
 }
 
 async function purgeCluster(purger: Purger, cluster: ClusterRef, masker: Masker, request: PurgeRequest) {
-  const { apply, signal, onProgress, onKey } = request
+  const { apply, signal, onProgress, onKey, purgesUnchecked } = request
   const found = new Map<string | null, { keys: Set<string>; changes: number; example: Uint8Array }>()
   let checked = 0
+  let uncheckedCount = 0
   await purger.purge(cluster, {
     apply,
     signal,
     by: `${accountName()} (command line)`,
     async replace(change) {
       if (checked++ % 5_000 === 0) onProgress?.(`Checking ${cluster.name} at revision ${change.revision} …`)
-      const replacement = await masker.mask(change)
+      const masked = await masker.mask(change)
+      const unchecked = purgesUnchecked ? undefined : masked?.unchecked
+      if (unchecked) uncheckedCount++
+      const replacement = unchecked ? unchecked.kept : (masked?.fields ?? null)
       if (replacement === null) return null
       const entry = found.get(change.resource) ?? { keys: new Set(), changes: 0, example: change.key }
       const keyText = byteText(change.key)
@@ -150,7 +157,13 @@ async function purgeCluster(purger: Purger, cluster: ClusterRef, masker: Masker,
       return replacement
     },
   })
-  return [...found].map(([resource, entry]) => ({ ...entry, cluster: cluster.name, resource, keys: entry.keys.size }))
+  const resources = [...found].map(([resource, entry]) => ({
+    ...entry,
+    cluster: cluster.name,
+    resource,
+    keys: entry.keys.size,
+  }))
+  return { resources, uncheckedCount }
 }
 
 /** Returns the OS user name, or else the user ID. A container can run under a user ID that has no name. */

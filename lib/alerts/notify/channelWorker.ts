@@ -7,6 +7,7 @@ import type { NotificationRow, NotifyWriter, StoreReader } from '../../store'
 import type { DecryptedChannel } from './channels/decryptedChannel'
 import type { Deliver } from './deliver'
 import { lateNote } from './message/lateNote'
+import type { RedactQueued } from './message/redactQueued'
 import { withholdQueuedValues } from './message/withholdValues'
 import { notification } from './notification'
 import { opensIncidents } from './senders/incident'
@@ -24,6 +25,7 @@ export interface WorkerOptions {
   readonly reader: StoreReader
   readonly writer: NotifyWriter
   readonly deliver: Deliver
+  readonly redactQueued: RedactQueued
   readonly clock: Clock
   readonly random: () => number
   readonly externalUrl: string
@@ -202,12 +204,13 @@ export class ChannelWorker {
   }
 
   async #send(row: NotificationRow): Promise<SendOutcome> {
-    const { reader, deliver, externalUrl, clock } = this.#options
+    const { reader, deliver, redactQueued, externalUrl, clock } = this.#options
     if (this.#channel.fault !== null) return notSent(this.#channel.fault)
     const parsed = notification.safeParse(row.document)
     if (!parsed.success) return notSent('The stored message cannot be read.', { refused: true })
-    const isReady = this.#channel.quoteValues || parsed.data.withholdsValues
-    const message = isReady ? parsed.data : await withholdQueuedValues(reader, parsed.data)
+    const queued = await redactQueued(parsed.data, row.createdMs)
+    const isReady = this.#channel.quoteValues || queued.withholdsValues
+    const message = isReady ? queued : await withholdQueuedValues(reader, queued)
     const late = await lateNote(reader, this.#channel, message, { createdMs: row.createdMs, nowMs: clock.nowMs() })
     return deliver(this.#channel, { key: row.key, notification: message, externalUrl, ...(late && { late }) })
   }

@@ -8,6 +8,7 @@ import type { NotifyWriter, Ownership, StoreReader } from '../../store'
 import type { DecryptedChannel } from './channels/decryptedChannel'
 import { ChannelWorker } from './channelWorker'
 import type { Deliver } from './deliver'
+import type { RedactQueued } from './message/redactQueued'
 import { contextAt } from './message/withContext'
 import { Planner, type PlannerOptions } from './planner'
 
@@ -16,6 +17,7 @@ export interface NotifierOptions extends Pick<PlannerOptions, 'readIncidents'> {
   readonly writer: NotifyWriter
   readonly loadChannels: () => Promise<readonly DecryptedChannel[]>
   readonly deliver: Deliver
+  readonly redactQueued: RedactQueued
   /** Adds the cluster's health and the likely cause to alerts. By default, both are read from the database. */
   readonly contextAt?: PlannerOptions['contextAt']
   /** Returns the lease that allows one process to send notifications, or null while this process does not hold it. */

@@ -38,7 +38,7 @@ export const purge = command(
     options: {
       cluster: { value: 'NAME', completes: 'cluster', help: 'purge only this cluster (default: all)' },
       keys: { help: 'list every affected key' },
-      unchecked: { help: 'also purge alert texts whose change cannot be found' },
+      unchecked: { help: 'also purge texts whose source cannot be found' },
       apply: { help: 'change the database' },
     },
     examples: [
@@ -85,11 +85,13 @@ export const purge = command(
 
 function uncheckedText(unchecked: readonly UncheckedTexts[], apply: boolean): string {
   if (unchecked.length === 0) return ''
-  const lines = unchecked.map(
-    ({ cluster, rule, count }) => `  ${cluster}: ${plural(count, 'text')} of alert rule ${JSON.stringify(rule)}\n`,
+  const lines = unchecked.map(({ cluster, rule, count }) =>
+    rule === null
+      ? `  ${cluster}: the summary of ${plural(count, 'change')} whose previous version has expired\n`
+      : `  ${cluster}: ${plural(count, 'text')} of alert rule ${JSON.stringify(rule)}\n`,
   )
   return (
-    `Not checked: these alert texts may quote a redacted value, but their change was not found.\n${lines.join('')}` +
+    `Not checked: these texts may quote a redacted value, but their source was not found.\n${lines.join('')}` +
     `The UI and the API hide them, but they stay stored. To purge them too, even if they are harmless, add --unchecked${apply ? '' : ' --apply'}.\n`
   )
 }
@@ -101,7 +103,7 @@ function rulesText({ cluster, isConfigured, count, warnings }: AppliedRules): st
 }
 
 function conclusion(
-  { resources, logTexts, engine, isErased }: PurgeResult,
+  { resources, logTexts, unchecked, engine, isErased }: PurgeResult,
   { apply, keys }: { readonly apply: boolean; readonly keys: boolean },
 ): string {
   const count = resources.reduce((sum, { changes }) => sum + changes, 0)
@@ -111,6 +113,7 @@ function conclusion(
   if (apply && !isErased) {
     return `Purged ${changes}, but a long-running read keeps old pages in the write-ahead log. Run the command again.`
   }
+  if (count + logTexts === 0 && unchecked.length > 0) return 'Nothing that could be checked needs a purge.'
   if (count + logTexts === 0) return 'No stored change contains anything that the redaction rules cover.'
   const nextStep = keys ? 'Add' : 'Check their keys with --keys, and add'
   if (!apply) return `Dry run: ${changes} would be purged. ${nextStep} --apply to purge them.`

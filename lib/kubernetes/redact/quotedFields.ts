@@ -7,6 +7,7 @@ const ofContainers = (field: string) =>
 
 export const anyField = [['**']]
 export const grantFields = ['subjects.**', 'rules.**', 'roleRef.**'].map(segmentsOfName)
+export const deletionFields = [...grantFields, segmentsOfName('metadata.ownerReferences.name')]
 export const imageFields = ofContainers('image')
 export const exitFields = [segmentsOfName('status.message')]
 const messageFields = ['status.message', 'status.conditions.message'].map(segmentsOfName)

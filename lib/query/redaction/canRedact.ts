@@ -16,6 +16,10 @@ export interface QuotedObjects {
   readonly name?: string | null | undefined
 }
 
+/** Whether the user has configured anything beyond the defaults. */
+export const hasOwnRules = ({ redact, profiles }: ClusterRedaction): boolean =>
+  Boolean(redact?.rules.length || redact?.credentialConfigMaps || profiles?.length)
+
 /** Whether a configured rule can redact any of these fields. It needs no value, so it also works after retention. */
 export function canRedact(
   { redact, kubernetesPrefixes }: ClusterRedaction,

@@ -10,7 +10,14 @@ import {
   type QuotesChange,
   quoteFinder,
 } from './quoteFinder'
-import { asUnchecked, isPlainWord, maskedSummaryOf, type Quote, quotesOfSummary } from './summariesToRedact'
+import {
+  asUnchecked,
+  isPlainWord,
+  maskedSummaryOf,
+  type Quote,
+  quotesOfMasked,
+  quotesOfSummary,
+} from './summariesToRedact'
 
 /**
  * An alert keeps only its newest change, but its transitions and notifications can quote changes of other keys. Those
@@ -18,10 +25,13 @@ import { asUnchecked, isPlainWord, maskedSummaryOf, type Quote, quotesOfSummary 
  */
 
 /** An alert's summary or annotation in a transition or a notification. */
-interface EarlierSummary {
+export interface EarlierWording {
   readonly text: string
   /** What the alert has now in place of `text`. */
   readonly current: string
+}
+
+interface EarlierSummary extends EarlierWording {
   readonly atMs: number
   /** A notification names its change. A transition does not. */
   readonly changeId?: string | undefined
@@ -37,7 +47,7 @@ export type EarlierText = EarlierSummary | QuotedChange
 
 type Reader = Pick<StoreReader, 'changes' | 'valueWritten' | 'alertRules'>
 
-const redactedDetails = '(details redacted)'
+export const redactedDetails = '(details redacted)'
 /** The quoted change is usually among the last few. In a busy cluster, routine writes can have displaced it. */
 const searches = [
   { limit: 50, filter: {} },
@@ -49,11 +59,11 @@ const maxChangesMasked = 20
 const asWholeText = (before: string, after: string): Quote[] =>
   before === after ? [] : [{ before, after, isWhole: true }]
 
-/** Gains are not stored apart from the text that quotes them. `current` is what the alert has now in place of `text`. */
+/** Gains are not stored apart from the text that quotes them. */
 export function earlierGainsToRedact(
   masker: Masker,
   { newestChange }: AcknowledgeableAlert,
-  { text, current }: { readonly text: string; readonly current: string },
+  { text, current }: EarlierWording,
 ): Quote[] {
   const gains = newestChange?.gains
   if (!gains || !masker.hidesGains || !current.includes(gains)) return []
@@ -89,7 +99,7 @@ export async function earlierSummariesToRedact(
     (change) => detailsIn(change.summary) && text.includes(detailsIn(change.summary)),
   )
   const quotes: Quote[] = []
-  for (const change of contained) quotes.push(...quotesOfSummary(change.summary ?? '', await masked(change)))
+  for (const change of contained) quotes.push(...quotesOfMasked(change.summary ?? '', await masked(change)))
   if (sources.length > 0) return quotes
   // An earlier purge can have changed the summary of a change that has a fingerprint.
   const isSourceIntact = earlier.changeId !== undefined && candidates.some(({ fingerprint }) => fingerprint === null)
@@ -98,7 +108,7 @@ export async function earlierSummariesToRedact(
   if (!masker.hasOwnRules || (await quotesNothing())) return [...byPatterns, ...quotes]
   // A text that was written between a new rule and its purge quotes the masked summary.
   for (const change of candidates.filter(({ key }) => masker.covers(key)).slice(0, maxChangesMasked)) {
-    if (quotesChange(text, { ...change, summary: await masked(change) })) return quotes
+    if (quotesChange(text, { ...change, summary: (await masked(change)).text })) return quotes
   }
   return [...asUnchecked(replaced(text, redactedDetails)), ...byPatterns, ...quotes]
 }

@@ -1,4 +1,3 @@
-import type { ClusterSettings } from '../../config/settings'
 import { createBoundedCache } from '../../core/boundedCache'
 import { foldCase } from '../../core/text/foldCase'
 import { compareFingerprints } from '../../kubernetes/redact/fingerprint'
@@ -12,12 +11,13 @@ import type {
   ValueRow,
 } from '../../store'
 import { mapInBatches } from '../common/mapInBatches'
+import { type ConfiguredClusters, currentMaskers } from './currentMaskers'
 import { earlierGainsToRedact, earlierSummariesToRedact } from './earlierTexts'
 import { errorsToRedact } from './errorsToRedact'
+import { leadersToRedact } from './leadersToRedact'
 import { maskedWorkloads } from './maskedWorkloads'
-import { createMasker, type Masker } from './masker'
-import { redactionForReading } from './recordedRedaction'
-import { longestFirst, type Quote, summariesToRedact } from './summariesToRedact'
+import type { Masker } from './masker'
+import { longestFirst, type Quote, summariesToRedact, withReplaced } from './summariesToRedact'
 
 /** Limits the values that one call of `differences` keeps for its caller. */
 const maxKeptBytes = 16 * 1024 * 1024
@@ -26,35 +26,14 @@ const earlierQuotesBytes = 2 * 1024 * 1024
 /** Applies the current redaction rules to every read, so that a new rule also hides values that are already stored. */
 export function maskedReader(
   reader: StoreReader,
-  configured: readonly ClusterSettings[] | (() => readonly ClusterSettings[]),
+  configured: ConfiguredClusters,
   fingerprintKey: Uint8Array,
 ): StoreReader {
-  /** Holds promises, because a page of alerts asks for the same masker a thousand times at once. */
-  const maskers = new Map<string, Promise<Masker>>()
-  let used: readonly ClusterSettings[] | null = null
-  let reloads = 0
-  function maskerOf(cluster: ClusterRef): Promise<Masker> {
-    const clusters = typeof configured === 'function' ? configured() : configured
-    if (clusters !== used) {
-      maskers.clear()
-      reloads++
-    }
-    used = clusters
-    // After a rename or a deletion, the same name can belong to another cluster.
-    const key = `${cluster.id} ${cluster.name}`
-    const known = maskers.get(key)
-    if (known !== undefined) return known
-    const masker = redactionForReading(reader, clusters, cluster.name).then((redaction) =>
-      createMasker(reader, cluster, redaction, fingerprintKey),
-    )
-    maskers.set(key, masker)
-    masker.catch(() => maskers.delete(key))
-    return masker
-  }
+  const { maskerOf, reloads } = currentMaskers(reader, configured, fingerprintKey)
 
   async function maskVersion(cluster: ClusterRef, row: ValueRow | null): Promise<ValueRow | null> {
     const replacement = row && (await (await maskerOf(cluster)).mask(row))
-    return row && replacement ? { ...row, ...replacement, isMasked: true } : row
+    return row && replacement ? { ...row, ...replacement.fields, isMasked: true } : row
   }
 
   /** The values in which a masker found nothing to hide. A comparison asks for them right after their rows. */
@@ -70,7 +49,7 @@ export function maskedReader(
       harmless.set(row, { masker, value })
     }
     if (replacement === null) return row
-    const { value: _, ...fields } = replacement
+    const { value: _, ...fields } = replacement.fields
     return { ...row, ...fields }
   }
 
@@ -100,7 +79,7 @@ export function maskedReader(
     // New rules alter the values that a caller sees, as a purge does.
     async purgeCount(cluster) {
       await maskerOf(cluster)
-      return reloads + (await reader.purgeCount(cluster))
+      return reloads() + (await reader.purgeCount(cluster))
     },
     async valueWritten(cluster, change) {
       const known = harmless.get(change)
@@ -136,7 +115,7 @@ export function maskedReader(
 
   async function quotesOfStep(masker: Masker, { alert, seq, atMs, summary }: AlertTransitionRow): Promise<Quote[]> {
     const earlier = { text: summary, current: alert.summary, atMs }
-    const id = `${reloads} ${seq} ${summary} ${alert.summary}`
+    const id = `${reloads()} ${seq} ${summary} ${alert.summary}`
     const quotes = earlierQuotes.get(id) ?? (await earlierSummariesToRedact(reader, masker, alert, earlier))
     earlierQuotes.set(id, quotes, id.length)
     return [...earlierGainsToRedact(masker, alert, earlier), ...quotes]
@@ -146,7 +125,9 @@ export function maskedReader(
     const masker = await maskerOf(alert.cluster)
     const errors = await errorsToRedact(masker, alert, { summaries: step ? [step.summary] : [] })
     const earlier = step ? await quotesOfStep(masker, step) : []
-    const quotes = [...longestFirst([...earlier, ...(await summariesToRedact(reader, masker, alert))]), ...errors]
+    const leaders = await leadersToRedact(masker, alert, step ? [{ text: step.summary, current: alert.summary }] : [])
+    const changes = longestFirst([...earlier, ...(await summariesToRedact(reader, masker, alert))])
+    const quotes = [...changes, ...errors, ...leaders]
     return (text: string) => quotes.reduce(withReplaced, text)
   }
   const maskAlert = async (alert: AcknowledgeableAlert) => withTexts(alert, await textMasker(alert))
@@ -169,13 +150,11 @@ function isSameOnceMasked({ before, after, unknown }: DifferenceRow): boolean {
   return !unknown && old != null && now != null && compareFingerprints(old, now) === 'same'
 }
 
-const withReplaced = (text: string, { before, after, isWhole }: Quote): string =>
-  isWhole && text !== before ? text : text.replaceAll(before, () => after)
-
 function withTexts(alert: AcknowledgeableAlert, mask: (text: string) => string): AcknowledgeableAlert {
   const { summary, annotations, newestChange, quotedError } = alert
+  const { quotedLeaders: _, ...shown } = alert
   return {
-    ...alert,
+    ...shown,
     summary: mask(summary),
     annotations: Object.fromEntries(Object.entries(annotations).map(([name, text]) => [name, mask(text)])),
     // The notifier looks for this message in the texts, to withhold it.

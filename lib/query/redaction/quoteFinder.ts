@@ -20,7 +20,7 @@ export const endsWithSummary: QuotesChange = (text, change) => {
   return quotesInDefaultSummary(text, change) || endings.some((ending) => text.endsWith(ending) && startsQuote(ending))
 }
 
-const withoutNumbers = (text: string) => text.replace(/\d[\d,.]*/g, '0')
+export const withoutNumbers = (text: string) => text.replace(/\d[\d,.]*/g, '0')
 const wordsOf = (text: string) => withoutNumbers(text).split(' ')
 
 /** Names and counts differ in single words. A summary that quotes a value has several. */

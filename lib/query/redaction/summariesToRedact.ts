@@ -4,7 +4,12 @@ import type { TextReplacement } from '../../store/interfaces/purge'
 import type { Masker } from './masker'
 
 export interface Quote extends TextReplacement {
-  /** The change that the text quotes was not found, so the text can be harmless. A purge keeps it by default. */
+  /** The source of the text was not found, so the text can be harmless. A purge keeps it by default. */
+  readonly isUnchecked?: boolean
+}
+
+interface MaskedSummary {
+  readonly text: string
   readonly isUnchecked?: boolean
 }
 
@@ -26,8 +31,8 @@ export async function summariesToRedact(
   if (newestChange === null) return []
   const { summary, revision, gains } = newestChange
   const key = Buffer.from(newestChange.key)
-  const quotes = new Map([[summary, masker.maskSummary(summary) ?? summary]])
-  if (gains !== undefined) quotes.set(gains, masker.maskGains(gains))
+  const quotes = new Map<string, MaskedSummary>([[summary, { text: masker.maskSummary(summary) ?? summary }]])
+  if (gains !== undefined) quotes.set(gains, { text: masker.maskGains(gains) })
   const unchecked: Quote[] = []
   if (masker.covers(key)) {
     const page = { order: 'desc', limit: maxChanges, after: null } as const
@@ -36,17 +41,20 @@ export async function summariesToRedact(
     if (changes[0]?.revision !== revision && !isPlainWord(summary))
       unchecked.push(...asUnchecked(quotesOfSummary(summary, 'changed')))
     for (const change of changes) {
-      const after = await maskedSummaryOf(reader, masker, cluster, change)
-      if (change.summary) quotes.set(change.summary, after)
-      if (change.revision === revision) quotes.set(summary, after)
+      const masked = await maskedSummaryOf(reader, masker, cluster, change)
+      if (change.summary) quotes.set(change.summary, masked)
+      if (change.revision === revision) quotes.set(summary, masked)
       if (change.atMs < activeMs) break
     }
   }
-  return longestFirst([...unchecked, ...[...quotes].flatMap(([before, after]) => quotesOfSummary(before, after))])
+  return longestFirst([...unchecked, ...[...quotes].flatMap(([before, masked]) => quotesOfMasked(before, masked))])
 }
 
 export const asUnchecked = (quotes: readonly Quote[]): Quote[] =>
   quotes.map((quote) => ({ ...quote, isUnchecked: true }))
+
+export const withReplaced = (text: string, { before, after, isWhole, field }: Quote): string =>
+  field !== undefined || (isWhole && text !== before) ? text : text.replaceAll(before, () => after)
 
 export const longestFirst = (quotes: readonly Quote[]): Quote[] =>
   quotes.toSorted((a, b) => b.before.length - a.before.length)
@@ -56,10 +64,14 @@ export async function maskedSummaryOf(
   masker: Masker,
   cluster: ClusterRef,
   change: ChangeRow,
-): Promise<string> {
+): Promise<MaskedSummary> {
   const value = change.op === 'delete' ? null : await reader.valueWritten(cluster, change)
-  return ((await masker.mask({ ...change, value })) ?? change).summary ?? 'changed'
+  const masked = await masker.mask({ ...change, value })
+  return { text: (masked?.fields ?? change).summary ?? 'changed', isUnchecked: masked?.unchecked !== undefined }
 }
+
+export const quotesOfMasked = (before: string, { text, isUnchecked }: MaskedSummary): Quote[] =>
+  isUnchecked ? asUnchecked(quotesOfSummary(before, text)) : quotesOfSummary(before, text)
 
 /** A sentence about a creation or a deletion quotes its summary without the verb. */
 export function quotesOfSummary(before: string, after: string): Quote[] {

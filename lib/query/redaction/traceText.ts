@@ -31,7 +31,8 @@ const inOneLine = (text: string) => text.replace(/\s+/g, ' ').trim()
 
 function stringsOf(value: Uint8Array): string[] {
   const recognised = recogniseValue(value)
-  const parts: unknown[] = recognised.encoding === 'kubernetes' ? [recognised.object] : []
+  const isObject = recognised.encoding === 'kubernetes' || recognised.encoding === 'json'
+  const parts: unknown[] = isObject ? [recognised.object] : []
   for (const part of parts) {
     if (typeof part === 'object' && part !== null) for (const child of Object.values(part)) parts.push(child)
   }

@@ -79,6 +79,8 @@ export interface AcknowledgeableAlert extends AlertRow {
   readonly lastChangeMs?: number | undefined
   /** The error that the alert's texts can quote, and its form without values. Releases before 1.5 stored no such form. */
   readonly quotedError?: QuotedError | undefined
+  /** The last two leaders of an application, which the alert's texts can name. Masking omits them. */
+  readonly quotedLeaders?: { readonly from: string; readonly to: string } | undefined
 }
 
 export interface AlertTransitionInput {

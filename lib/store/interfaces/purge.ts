@@ -50,17 +50,19 @@ export interface TextReplacement {
   readonly after: string
   /** If true, a text that only contains `before` is kept. */
   readonly isWhole?: boolean
+  /** If set, only this field of the alert's state is replaced. */
+  readonly field?: string
 }
 
 export interface NotifiedCopy {
   readonly id: string
   readonly summary: string
   readonly annotations: Readonly<Record<string, string>>
-  readonly evaluatedMs?: number
-  readonly changeId?: string
+  readonly evaluatedMs?: number | undefined
+  readonly changeId?: string | undefined
   /** Releases up to 1.4 did not store this. A copy without values does not have it either. */
-  readonly quotedSummary?: string | null
-  readonly quotedError?: QuotedError | null
+  readonly quotedSummary?: string | null | undefined
+  readonly quotedError?: QuotedError | null | undefined
   readonly withholdsValues: boolean
 }
 

@@ -10,6 +10,7 @@ import { purgeHistory } from '@/lib/runtime/purgeHistory'
 import { openNotifyStore } from '@/lib/store'
 import { databasePath, openForWriting } from '@/lib/store/sql/engine/openDatabase'
 import { feedHistory } from '@/tests/support/history/feedHistory'
+import { storedChanges } from '@/tests/support/history/prunedHistory'
 import { fakeChannel } from './notify/notifyFixture'
 
 export const fingerprintKey = Buffer.alloc(32, 7)
@@ -18,10 +19,10 @@ export const textOf = (rows: unknown) => JSON.stringify(rows, (_, value) => (typ
 export const modeRule = (name: string) => ({ paths: [{ keyPrefix: `configmaps/shop/${name}`, path: 'data.mode' }] })
 
 /** A rule counts the changes of all keys, and a channel that gets values is notified after each evaluation. */
-export async function countedChanges(annotations: object, { hasChannel = true, where = {} } = {}) {
+export async function countedChanges(annotations: object, { hasChannel = true, where = {}, state = '' } = {}) {
   const history = await feedHistory()
   const { reader, databaseUrl, clock } = history
-  const measure = { kind: 'changes', where, by: [], windowMs: 3_600_000 }
+  const measure = { ...(state ? { kind: 'state', state } : { kind: 'changes', where, by: [] }), windowMs: 3_600_000 }
   const thresholds = [{ severity: 'warning', value: 1, forMs: 0 }]
   function execute(sql: string, ...parameters: unknown[]) {
     const db = openForWriting(databasePath(databaseUrl))
@@ -57,14 +58,16 @@ export async function countedChanges(annotations: object, { hasChannel = true, w
     const described = describer.describe({ op: 'put', key, value, created, leaseId: 0n, previous })
     return history.write({ ...described, resource, name, significance: 'spec', op: created ? 'create' : 'update' })
   }
-  function put(keyText: string, text: string) {
+  /** Null deletes the key. */
+  function put(keyText: string, text: string | null, leaseId = 0n) {
     const key = Buffer.from(keyText)
-    const value = Buffer.from(text)
+    const value = Buffer.from(text ?? '')
     const previous = previousValues.get(keyText) ?? null
-    previousValues.set(keyText, value)
+    previousValues.set(keyText, text === null ? null : value)
     const created = previous === null
-    const described = describer.describe({ op: 'put', key, value, created, leaseId: 0n, previous })
-    return { ...history.write({ op: created ? 'create' : 'update', value }), ...described, key, value }
+    const op = text === null ? 'delete' : 'put'
+    const described = describer.describe({ op, key, value, created, leaseId, previous, previousLeaseId: leaseId })
+    return { ...history.write({ value }), ...described, key, leaseId }
   }
   const clustersWith = (redact: object) => [
     { name: 'prod', kubernetesPrefixes: [], redact: redactOf({ redact }, String) },
@@ -77,6 +80,8 @@ export async function countedChanges(annotations: object, { hasChannel = true, w
     execute,
     saveRule,
     write,
+    put,
+    clustersWith,
     setPatroniMode: (name: string, mode: string) =>
       put(`/service/${name}/config`, JSON.stringify({ ttl: 30, loop_wait: 10, retry_timeout: 10, mode })),
     setMode: (name: string, mode: string) =>
@@ -90,6 +95,10 @@ export async function countedChanges(annotations: object, { hasChannel = true, w
     async shown(redact: object) {
       const masked = maskedReader(reader, clustersWith(redact), fingerprintKey)
       return textOf(await masked.alertHistory({}, { limit: 50, beforeSeq: null }))
+    },
+    async shownChanges(redact: object) {
+      const masked = maskedReader(reader, clustersWith(redact), fingerprintKey)
+      return textOf(await storedChanges({ ...history, reader: masked }))
     },
     purge(redact: object, options = {}) {
       const settings = { databaseUrl, clusters: clustersWith(redact) }

@@ -390,12 +390,21 @@ describe('databases written by released versions', () => {
     const redact = redactOf({ redact: { resources: ['configmaps'] } }, String)
     const settings = { databaseUrl, clusters: [{ name: 'other', kubernetesPrefixes: [], redact }] }
     const fingerprintKey = readFileSync(path.join(folder, 'fingerprint.key'))
-    await purgeHistory({ settings, fingerprintKey, apply: true, signal: new AbortController().signal })
+    await upgradeDatabase({ databaseUrl, clock: systemClock })
     const reader = await openReader({ databaseUrl, waitMs: 0 })
     onTestFinished(() => reader.close())
     const [cluster] = await reader.clusters()
+    const filter = { resources: ['configmaps'], ops: ['delete'] }
+    const deletions = await reader.changes(cluster, filter, { order: 'asc', limit: 1_000, after: null })
+    // A deletion has no value, but its summary can quote the last one.
+    const quoting = deletions.filter(({ summary }) => summary !== 'deleted')
+    await purgeHistory({ settings, fingerprintKey, apply: true, signal: new AbortController().signal })
     const { firstBad, purged, checkedValues, chain } = await reader.verify(cluster, undefined, third.head)
-    expect([firstBad, chain.holdsKnownHead, checkedValues + purged.changes]).toEqual([null, true, third.values])
+    expect([firstBad, chain.holdsKnownHead, checkedValues + purged.changes - quoting.length]).toEqual([
+      null,
+      true,
+      third.values,
+    ])
     expect(await reader.storedValues(cluster, { resources: ['configmaps'], prefixes: [] })).toMatchObject({
       versions: 0,
     })

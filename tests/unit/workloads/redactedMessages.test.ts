@@ -91,7 +91,8 @@ async function unredactedCluster(redact: object, healthScripts = [], profiles = 
     async purgeValues() {
       const purger = await openPurger({ databaseUrl, clock: systemClock })
       const { mask } = createMasker(reader, cluster, clusters[0], fingerprintKey)
-      await purger.purge(cluster, { replace: mask, apply: true, by: 'test', signal })
+      const replace = async (change) => (await mask(change))?.fields ?? null
+      await purger.purge(cluster, { replace, apply: true, by: 'test', signal })
       await purger.close()
     },
     stored: () => textsOf(reader),

@@ -26,8 +26,11 @@ export async function withKnownQuote(reader: StoreReader, alert: NotifiedAlert):
     const { summary, annotations, newestChange, quotedError } = stored
     return { ...alert, summary, annotations, quotedSummary: newestChange?.summary ?? null, quotedError }
   }
-  return withTexts(alert, () => `${alert.cluster}: ${alert.rule}: ${noDetails}`)
+  return withoutDetails(alert)
 }
+
+export const withoutDetails = (alert: NotifiedAlert): NotifiedAlert =>
+  withTexts(alert, () => `${alert.cluster}: ${alert.rule}: ${noDetails}`)
 
 /** Replaces what the alert's templates have inserted: a stored summary with `description`, or an error with its safe form. */
 export function withholdValues(
@@ -69,7 +72,7 @@ export async function withholdQueuedValues(reader: StoreReader, queued: Notifica
 /** The engine adds these annotations itself. All others come from templates. */
 const ownAnnotations = ['problem', 'change_id', 'change_at', 'change_at_source', 'change_author']
 
-function withTexts(alert: NotifiedAlert, rewrite: (text: string) => string): NotifiedAlert {
+export function withTexts(alert: NotifiedAlert, rewrite: (text: string) => string): NotifiedAlert {
   const annotations = Object.entries(alert.annotations).map(([name, text]) => [
     name,
     ownAnnotations.includes(name) ? text : rewrite(text),

@@ -51,6 +51,7 @@ export const alertColumns = mapped(
     ...(changesOf(state) ?? changesOfEarlierRelease(alert.annotations, alert.activeMs)),
     newestChange: newestChangeOf(state),
     quotedError: quotedErrorOf(state),
+    quotedLeaders: alert.labels.root === undefined ? undefined : quotedLeadersOf(state),
     asOfMs: asOfMsOf(state),
     lastChangeMs: (state as { lastChangeMs?: number } | null)?.lastChangeMs,
   }),
@@ -117,6 +118,11 @@ function newestChangeOf(state: unknown): AcknowledgeableAlert['newestChange'] {
 function quotedErrorOf(state: unknown): AcknowledgeableAlert['quotedError'] {
   const { message, safeMessage } = (state as { details?: Record<string, string> } | null)?.details ?? {}
   return message ? { message, safeMessage } : undefined
+}
+
+function quotedLeadersOf(state: unknown): AcknowledgeableAlert['quotedLeaders'] {
+  const { from, to } = (state as { details?: Record<string, string> } | null)?.details ?? {}
+  return from && to ? { from, to } : undefined
 }
 
 /** JSON cannot represent NaN or infinity. */

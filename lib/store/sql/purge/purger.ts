@@ -192,10 +192,10 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
       return count
     },
     notifiedCopies: async (alertId) => notifiedCopies(statements, alertId),
-    async replaceInAlert(alertId, { before, after, isWhole }) {
+    async replaceInAlert(alertId, { before, after, isWhole, field }) {
       const inJson = [before, after]
         .map((text) => JSON.stringify(text))
-        .map((json) => (isWhole ? json : json.slice(1, -1)))
+        .map((json) => (field ? `"${field}":${json}` : isWhole ? json : json.slice(1, -1)))
       const ofWholeText = isWhole ? 'AND summary = ?' : ''
       const summaryIds = isWhole ? [alertId, before] : [alertId]
       const replace = (table: string, column: string, texts: readonly string[], where = '', ...ids: string[]) =>
@@ -205,15 +205,17 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
       const clusterIfOpen = statements
         .select(int('cluster_id'))
         .from(`alert WHERE id = ? AND phase IN ('pending', 'firing')`)
+      const replaceInJson = (column: string) => replace('alert', column, inJson, 'AND id = ?', alertId)
       write(() => {
-        const ofAlert = [
-          ...['labels', 'annotations', 'state'].map((column) =>
-            replace('alert', column, inJson, 'AND id = ?', alertId),
-          ),
-          replace('alert', 'summary', [before, after], `AND id = ? ${ofWholeText}`, ...summaryIds),
-        ]
+        const ofAlert = field
+          ? [replaceInJson('state')]
+          : [
+              ...['labels', 'annotations', 'state'].map(replaceInJson),
+              replace('alert', 'summary', [before, after], `AND id = ? ${ofWholeText}`, ...summaryIds),
+            ]
         const clusterId = ofAlert.some(({ changes }) => changes > 0) ? clusterIfOpen.get(alertId) : undefined
         if (clusterId !== undefined) rejectStaleEvaluations(statements, clusterId)
+        if (field) return
         replace('alert_transition', 'summary', [before, after], `AND alert_id = ? ${ofWholeText}`, ...summaryIds)
         replace('alert_transition', 'note', inJson, `AND alert_id = ? AND kind = 'changes'`, alertId)
         const replaceInDocuments = (table: string) =>

@@ -88,6 +88,7 @@ export async function runDelivery(scenario: Scenario) {
   const options = {
     clock,
     writer: store.writer,
+    redactQueued: async (queued) => queued,
     reader: {
       ...store.reader,
       alertRules: async () => rows,

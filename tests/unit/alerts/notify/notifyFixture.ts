@@ -165,6 +165,7 @@ export async function notifyFixture(
           writer: { ...writer, ...replace?.(writer) },
           loadChannels: async () => current,
           deliver,
+          redactQueued: async (queued) => queued,
           readIncidents,
           // Reading the context takes real time, which the fake clock does not wait for. See context.test.ts.
           contextAt: () => async (alert) => ({ ...alert, ...context }),

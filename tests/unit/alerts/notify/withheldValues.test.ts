@@ -73,7 +73,11 @@ async function queued({ reader, databaseUrl, nowMs }, channels, stored = (docume
   for (const afterMs of [0, 30_000]) await planner.plan(nowMs + afterMs, ownership)
   return async (channel) => {
     const options = { reader, writer, deliver, clock, externalUrl, random: Math.random, log: expect.fail }
-    const worker = new ChannelWorker(channel, { ...options, isCoordinator: () => true })
+    const worker = new ChannelWorker(channel, {
+      ...options,
+      redactQueued: async (queued) => queued,
+      isCoordinator: () => true,
+    })
     onTestFinished(() => worker.stop())
     await until('an empty outbox', async () => (await writer.waiting(channel.id, 1)).length === 0)
   }

@@ -61,8 +61,8 @@ async function unredactedHistory() {
   await record.append(planted.map(({ key, value }) => put(key, value, 'created')))
   for (const [number, others] of [450, 450, 3].entries()) await record.append(round(number, others))
   await record.append([put('/app/tokens/b', `${canary} is the newest value`, 'created')])
-  const purge = (apply: boolean) =>
-    purgeHistory({ settings: { databaseUrl: record.databaseUrl, clusters }, fingerprintKey, apply, signal })
+  const settings = { databaseUrl: record.databaseUrl, clusters }
+  const purge = (apply: boolean, options = {}) => purgeHistory({ settings, fingerprintKey, apply, signal, ...options })
   return { ...record, put, purge }
 }
 type Recorded = Awaited<ReturnType<typeof unredactedHistory>>
@@ -175,7 +175,10 @@ it('resumes an interrupted purge, and works before and after retention', async (
   await purger.purge(cluster, { apply: true, by: 'test', signal, replace })
   await purger.close()
 
-  await record.purge(true)
+  // Only an expired version had the value that this summary quotes.
+  expect((await record.purge(true)).unchecked).toEqual([{ cluster: 'prod', rule: null, count: 1 }])
+  expect(leaks(everythingStored(record))).toEqual([`pin ${canary} → unset`])
+  await record.purge(true, { purgesUnchecked: true })
   expect(leaks(everythingStored(record))).toEqual([])
   expect((await reader.verify(cluster)).firstBad).toBeNull()
   expect(await retain(950)).toMatchObject({ problem: null, removedChanges: expect.toSatisfy((count) => count > 400) })

@@ -1,0 +1,98 @@
+// @module-tag slow
+
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { ChannelWorker } from '@/lib/alerts/notify/channelWorker'
+import { queuedRedactor } from '@/lib/alerts/notify/message/redactQueued'
+import { notification } from '@/lib/alerts/notify/notification'
+import { sent } from '@/lib/alerts/notify/sendOutcome'
+import { currentMaskers } from '@/lib/query/redaction/currentMaskers'
+import { farFutureMs, prune } from '@/tests/support/history/prunedHistory'
+import { until } from '@/tests/support/until'
+import { countedChanges, fingerprintKey, modeRule, secret, textOf } from '../countedChanges'
+import { fakeChannel } from './notifyFixture'
+
+type Fixture = Awaited<ReturnType<typeof countedChanges>>
+
+const redactorFor = ({ history: { reader }, clustersWith }: Fixture, redact: object, loadedMs = 0) =>
+  queuedRedactor(reader, currentMaskers(reader, clustersWith(redact), fingerprintKey), () => loadedMs)
+
+/** Sends the waiting messages with these rules, and returns what the receiver got. */
+async function delivered(fixture: Fixture, redact: object) {
+  const { history, writer } = fixture
+  const messages: object[] = []
+  const worker = new ChannelWorker(fakeChannel('hook', { quoteValues: true }), {
+    reader: history.reader,
+    writer,
+    clock: history.clock,
+    redactQueued: redactorFor(fixture, redact),
+    async deliver(_, delivery) {
+      messages.push(delivery.notification)
+      return sent(200, 'ok')
+    },
+    externalUrl: 'http://etcdscope.test',
+    random: Math.random,
+    isCoordinator: () => true,
+    log: expect.fail,
+  })
+  onTestFinished(() => worker.stop())
+  await until('an empty outbox', async () => (await writer.waiting('hook', 1)).length === 0)
+  expect(messages.length).toBeGreaterThan(0)
+  return textOf(messages)
+}
+
+describe.each([
+  ['the default summary', {}],
+  ['a custom description', { summary: 'Many changes', description: 'See {{ labels.summary }}' }],
+])('a waiting message with %s', (_, annotations) => {
+  async function waiting(laterKeys: string[] = []) {
+    const fixture = await countedChanges(annotations)
+    const { record, setMode } = fixture
+    await record([setMode('bank', 'slow'), setMode('bank', secret)])
+    for (const name of laterKeys) await record([setMode(name, 'slow'), setMode(name, 'fast')])
+    return fixture
+  }
+
+  it('follows a rule that was added since', async () => {
+    expect(await delivered(await waiting(), modeRule('bank'))).not.toContain(secret)
+  })
+
+  it('follows it also if its alert has since counted another key', async () => {
+    expect(await delivered(await waiting(['web']), modeRule('bank'))).not.toContain(secret)
+  })
+
+  it('is sent as it is under a rule for another key', async () => {
+    expect(await delivered(await waiting(['web']), modeRule('cart'))).toContain(`slow → ${secret}`)
+  })
+
+  it('does not send a text that a purge has kept unchecked', async () => {
+    const fixture = await waiting(['web'])
+    const { history, setMode, purge, stored } = fixture
+    await history.append([setMode('bank', 'idle'), setMode('bank', 'off')])
+    await prune(history, { configuration: farFutureMs })
+    await purge(modeRule('bank'))
+    expect(stored(['notification'])).toContain(secret)
+    expect(await delivered(fixture, modeRule('bank'))).not.toContain(secret)
+  })
+})
+
+it('does not send the names of redacted leaders', async () => {
+  const annotations = { summary: 'From {{ labels.from }}', description: 'To {{ labels.to }}.' }
+  const fixture = await countedChanges(annotations, { state: 'application-leader-changes' })
+  const elect = (...names: string[]) => fixture.record(names.map((name) => fixture.put('/bank/leader', name, 7n)))
+  await elect('host-a', 'host-b', 'host-c')
+  await elect('host-d', 'host-e')
+  const text = await delivered(fixture, { keyPrefixes: ['/bank/'] })
+  expect(text).not.toContain('host-')
+  expect(text).toContain('From (redacted)')
+})
+
+it('omits the explanation of a failing object only if it is older than the rules', async () => {
+  const fixture = await countedChanges({})
+  await fixture.record([fixture.setMode('web', 'slow'), fixture.setMode('web', 'fast')])
+  const [{ document }] = await fixture.writer.waiting('hook', 1)
+  const explanation = { labels: { kind: 'Deployment' }, surroundings: secret, brief: { cause: secret } }
+  const queued = notification.parse({ ...document, alerts: [{ ...document.alerts[0], ...explanation }] })
+  expect(textOf(await redactorFor(fixture, modeRule('bank'), 2_000)(queued, 1_000))).not.toContain(secret)
+  expect(textOf(await redactorFor(fixture, modeRule('bank'), 2_000)(queued, 3_000))).toContain(secret)
+  expect(textOf(await redactorFor(fixture, {}, 2_000)(queued, 1_000))).toContain(secret)
+})
