@@ -40,12 +40,22 @@ export async function quotesOfAlert(
   for (const text of [...transitionTexts, ...copies.flatMap((copy) => quotedSummaryOf(copy, alert))]) {
     earlier.push(...(await earlierSummariesToRedact(reader, masker, alert, text)))
   }
-  return {
-    ofNewestKey,
-    ofOtherKeys: earlier.filter(({ before }) => !ofNewestKey.some((quote) => quote.before === before)),
-    errors,
-    leaders: await leadersToRedact(masker, alert, wordings),
-  }
+  const ofOtherKeys = earlier.filter(({ before }) => !ofNewestKey.some((quote) => quote.before === before))
+  const leaders = await leadersToRedact(masker, alert, wordings)
+  return { ofNewestKey, ofOtherKeys: withBriefs(ofOtherKeys, copies), errors, leaders: withBriefs(leaders, copies) }
+}
+
+/** A brief contains a rule's own description and runbook, where a replacement of a whole text would miss them. */
+function withBriefs(quotes: readonly Quote[], copies: readonly NotifiedCopy[]): Quote[] {
+  const briefs = new Set(copies.flatMap(({ brief }) => [brief?.impact ?? '', brief?.next ?? '']))
+  const inBriefs = quotes
+    .filter(({ isWhole }) => isWhole)
+    .flatMap((quote) =>
+      [...briefs]
+        .filter((text) => text !== quote.before && text.includes(quote.before))
+        .map((text) => ({ ...quote, before: text, after: text.replaceAll(quote.before, () => quote.after) })),
+    )
+  return [...inBriefs, ...quotes]
 }
 
 function textsOf({ summary, annotations }: NotifiedCopy, alert: AcknowledgeableAlert): EarlierWording[] {

@@ -1,9 +1,9 @@
 import type { KeyRule } from '../../applications/profile'
 import { profilesWith } from '../../applications/profiles'
-import { nameInValue, resourceOf } from '../../applications/recognize'
+import { nameInValue, patternOf, resourceOf } from '../../applications/recognize'
 import type { ClusterRedaction } from '../../config/clusters/redactSettings'
 import { createBoundedCache } from '../../core/boundedCache'
-import { prefixRange } from '../../core/text/keyBytes'
+import { prefixRange, textOfBytes } from '../../core/text/keyBytes'
 import { hasPlaceholder } from '../../kubernetes/redact/placeholder'
 import type { Redactor } from '../../kubernetes/redact/redactor'
 import type { ChangeFilter, ChangeRow, ClusterRef, StoreReader } from '../../store'
@@ -19,8 +19,8 @@ export interface ApplicationMasker {
 }
 
 const cacheBytes = 256 * 1024
-const leaderWritesRead = 20
-const applicationWritesRead = 500
+const writesRead = 500
+const leaderValuesRead = 20
 
 /** `reader` must return the values as stored. */
 export function createApplicationMasker(
@@ -36,10 +36,21 @@ export function createApplicationMasker(
         .map((rule): [string, KeyRule] => [resourceOf(profile, rule) ?? '', rule]),
     ),
   )
-  const newest = (root: string, filter: ChangeFilter, limit: number) =>
-    reader.changes(cluster, { ...filter, keyRange: prefixRange(root) }, { order: 'desc', limit, after: null })
+  const newest = (root: string, filter: ChangeFilter) =>
+    reader.changes(
+      cluster,
+      { ...filter, keyRange: prefixRange(root) },
+      { order: 'desc', limit: writesRead, after: null },
+    )
   const covers = (key: Uint8Array) => redactor.covers(redactor.subjectOf(key, null))
   const redact = (key: Uint8Array, value: Uint8Array) => redactor.redact(redactor.subjectOf(key, value), value)
+
+  /** Another application can be nested below the root. One of several elections has its own key or directory as its root. */
+  function belongsTo(root: string, { key, resource }: ChangeRow): boolean {
+    const rule = leaderRules.get(resource ?? '')
+    const text = textOfBytes(key) ?? ''
+    return !text.includes('/', root.length) || (rule !== undefined && patternOf(rule)(text, null)?.root === root)
+  }
 
   async function hidesName(change: ChangeRow): Promise<boolean> {
     const rule = leaderRules.get(change.resource ?? '')
@@ -60,18 +71,15 @@ export function createApplicationMasker(
       const redacted = redact(key, Buffer.from(JSON.stringify(lease)))
       return redacted === null || Buffer.from(redacted).includes(holderIdentity) ? 'readable' : 'redacted'
     }
-    const writes = await newest(
-      root,
-      { resources: [...leaderRules.keys()], ops: ['create', 'update'] },
-      leaderWritesRead,
-    )
+    const found = await newest(root, { resources: [...leaderRules.keys()], ops: ['create', 'update'] })
+    const writes = found.filter((change) => belongsTo(root, change)).slice(0, leaderValuesRead)
     for (const change of writes) if (await hidesName(change)) return 'redacted'
     return writes.length > 0 ? 'readable' : 'unchecked'
   }
 
   async function coversApplication(root: string): Promise<boolean> {
     if (redaction.redact?.rules.some(({ keyPrefix }) => keyPrefix?.startsWith(root))) return true
-    const writes = await newest(root, { significances: ['spec', 'metadata', 'status'] }, applicationWritesRead)
+    const writes = await newest(root, { significances: ['spec', 'metadata', 'status'] })
     return writes.length === 0 || writes.some(({ key }) => covers(key))
   }
 

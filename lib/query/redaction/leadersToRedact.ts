@@ -9,6 +9,11 @@ import { asUnchecked, isPlainWord, longestFirst, type Quote } from './summariesT
 const redactedName = '(redacted)'
 const harmlessName = `${anonymousClaimant}|${escapeRegExp(redactedName)}`
 const isHarmless = (name: string) => new RegExp(`^(${harmlessName})$`).test(name)
+/** A shorter name can be a part of another word by chance. */
+const minDistinctLength = 6
+const canBeOrdinaryWord = (name: string) => /^(\p{L}+|[\d.]+)$/u.test(name)
+const patternOf = (name: string) => (name.length < minDistinctLength ? asWord(escapeRegExp(name)) : escapeRegExp(name))
+const asWord = (pattern: string) => String.raw`(?<![\p{L}\p{N}])(?:${pattern})(?![\p{L}\p{N}])`
 /** Stands for a space inside a name, so that the name counts as one word. */
 const innerSpace = '\0'
 
@@ -25,11 +30,13 @@ export async function leadersToRedact(
   const visibility = await masker.leaderNamesOf(labels.root)
   if (visibility === 'readable') return []
 
-  const names = Object.values(quotedLeaders).toSorted((a, b) => b.length - a.length)
-  const anyName = [...names.map(escapeRegExp), harmlessName].join('|')
-  const namePattern = new RegExp(String.raw`(?<![\p{L}\p{N}])(?:${anyName})(?![\p{L}\p{N}]|[-_.][\p{L}\p{N}])`, 'gu')
-  // A name that is also a label is a part of a key, which is never redacted.
-  const isShown = (name: string) => isHarmless(name) || Object.values(labels).includes(name)
+  // A label is a part of a key, which is never redacted, even if it contains a name.
+  const labelTexts = Object.values(labels)
+  const isShown = (name: string) => isHarmless(name) || labelTexts.includes(name)
+  const names = Object.values(quotedLeaders)
+  const known = [...names, ...labelTexts.filter((label) => names.some((name) => label.includes(name)))]
+  const patterns = known.toSorted((a, b) => b.length - a.length).map(patternOf)
+  const namePattern = new RegExp([...patterns, asWord(anonymousClaimant), escapeRegExp(redactedName)].join('|'), 'gu')
   const hide = (text: string) => text.replace(namePattern, (name) => (isShown(name) ? name : redactedName))
   const hasName = (word: string) => word.search(namePattern) >= 0
   const wordsOf = (text: string) =>
@@ -63,7 +70,8 @@ export async function leadersToRedact(
     .filter(([, name]) => !isShown(name))
     .map(([field, before]) => ({ before, after: redactedName, field }))
   const quotes = [...longestFirst(inTexts), ...inState]
-  return visibility === 'unchecked' ? asUnchecked(quotes) : quotes
+  const isAmbiguous = inTexts.length > 0 && inState.some(({ before }) => canBeOrdinaryWord(before))
+  return visibility === 'unchecked' || isAmbiguous ? asUnchecked(quotes) : quotes
 }
 
 /** A count changes a number, and can make a plural. */

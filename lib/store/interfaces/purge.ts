@@ -63,6 +63,7 @@ export interface NotifiedCopy {
   /** Releases up to 1.4 did not store this. A copy without values does not have it either. */
   readonly quotedSummary?: string | null | undefined
   readonly quotedError?: QuotedError | null | undefined
+  readonly brief?: { readonly impact?: string | undefined; readonly next?: string | undefined } | undefined
   readonly withholdsValues: boolean
 }
 

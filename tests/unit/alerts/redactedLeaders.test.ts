@@ -81,11 +81,34 @@ describe('an alert about leaders', () => {
   const [election] = elections
   const { covering } = election
 
-  it('purges a summary that is only a name', async () => {
-    const { shown, stored, purge } = await churn(election, { summary: '{{ labels.to }}' })
+  it.each([
+    { summary: '{{ labels.to }}', description: '{{ labels.from }}', runbook: '{{ labels.to }}' },
+    { summary: 'Now led by {{ labels.to }}.db.internal' },
+    { summary: 'Now led by pod{{ labels.to }}0' },
+    { summary: 'To {{ labels.to }}', description: 'https://{{ labels.to }}:8008/' },
+  ])('hides and purges the names in %j', async (annotations) => {
+    const { shown, stored, purge } = await churn(election, annotations)
     expect(await shown(covering)).not.toMatch(holderName)
-    await purge(covering)
+    expect((await purge(covering)).unchecked).toEqual([])
     expect(stored()).not.toMatch(holderName)
+  })
+
+  it('follows the rule for its own leader key, and not for that of a nested application', async () => {
+    const { history, put, shown, stored, purge } = await churn(election, failover)
+    await history.append(Array.from({ length: 30 }, (_, index) => put('/service/bank/jobs/leader', `job-${index}`, 7n)))
+    const before = stored()
+    await purge({ keyPrefixes: ['/service/bank/jobs/'] })
+    expect(stored()).toBe(before)
+    expect(await shown({ keyPrefixes: [election.key] })).not.toMatch(holderName)
+  })
+
+  it('keeps and reports a text in which a name can be an ordinary number', async () => {
+    const { put, record, stored, purge } = await countedChanges({ summary: '{{ value }} changes' }, { state })
+    await record(['3', '1', '2'].map((name) => put(election.key, name, 7n)))
+    const before = stored(['alert', 'alert_transition'])
+    expect(before).toContain('2 changes')
+    expect((await purge(covering)).unchecked).toMatchObject([{ rule: 'Many' }])
+    expect(stored(['alert', 'alert_transition'])).toBe(before)
   })
 
   it.each([{ summary: 'Now led by {{ labels.to }}' }, { summary: 'Leader churn' }])(

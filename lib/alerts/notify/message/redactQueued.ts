@@ -5,7 +5,10 @@ import type { CurrentMaskers } from '../../../query/redaction/currentMaskers'
 import type { Masker } from '../../../query/redaction/masker'
 import { longestFirst, withReplaced } from '../../../query/redaction/summariesToRedact'
 import type { StoreReader } from '../../../store'
-import type { Notification, NotifiedAlert } from '../notification'
+import { builtInRules } from '../../builtin'
+import { effectiveRules } from '../../rules/effectiveRules'
+import type { Brief, Notification, NotifiedAlert } from '../notification'
+import { withRuleTexts } from './withContext'
 import { withoutDetails, withTexts } from './withholdValues'
 
 /** Applies the current redaction rules to a message before it is sent, because its texts can be older (ADR 0003). */
@@ -19,7 +22,10 @@ export function queuedRedactor(
 ): RedactQueued {
   async function redactAlert(masker: Masker, copy: NotifiedAlert, withholdsValues: boolean): Promise<NotifiedAlert> {
     const alert = await reader.alert(copy.id)
-    if (alert === null) return copy.quotedSummary || copy.quotedError ? withoutDetails(copy) : copy
+    if (alert === null)
+      return masker.hasOwnRules && (copy.quotedSummary || copy.quotedError)
+        ? withoutDetails({ ...copy, brief: undefined })
+        : copy
     if (!canQuoteValues(alert)) return copy
     const found = await quotesOfAlert(reader, masker, alert, [], [{ ...copy, withholdsValues }])
     const quotes = [...longestFirst([...found.ofOtherKeys, ...found.ofNewestKey]), ...found.errors, ...found.leaders]
@@ -27,25 +33,39 @@ export function queuedRedactor(
     const { brief, quotedSummary, quotedError } = copy
     return {
       ...withTexts(copy, mask),
-      // A user's own description is a part of the impact.
-      ...(brief?.impact && { brief: { ...brief, impact: mask(brief.impact) } }),
+      ...(brief && { brief: withMaskedTexts(brief, mask) }),
       // A channel that has turned `quoteValues` off looks for these in the texts, to withhold them.
       ...(quotedSummary && { quotedSummary: mask(quotedSummary) }),
       ...(quotedError && { quotedError: { ...quotedError, message: mask(quotedError.message) } }),
     }
   }
 
+  /** Keeps what the alert's rule says. */
+  async function withoutExplanation(alert: NotifiedAlert): Promise<NotifiedAlert> {
+    if (!alert.firing || !isAboutObject(alert)) return alert
+    const rules = effectiveRules(builtInRules, await reader.alertRules())
+    const rule = rules.find(({ rule, unused }) => unused === null && rule.name === alert.rule)?.rule
+    return { ...alert, surroundings: undefined, brief: withRuleTexts({ ...alert, brief: undefined }, rule, null) }
+  }
+
   return async (queued, createdMs) => {
     const cluster = await reader.cluster(queued.alerts[0]?.cluster ?? '')
     const masker = cluster && (await maskerOf(cluster))
-    if (!masker?.hasOwnRules) return queued
+    if (masker === null) return queued
     const { withholdsValues = false } = queued
     // An explanation does not identify the changes and errors that it quotes, so it cannot be checked.
-    const hasOldExplanations = !withholdsValues && createdMs <= rulesLoadedMs()
-    const alerts = await mapInBatches(queued.alerts, async (copy) => ({
-      ...(await redactAlert(masker, copy, withholdsValues)),
-      ...(hasOldExplanations && isAboutObject(copy) && { surroundings: undefined, brief: undefined }),
-    }))
+    const hasOldExplanations = masker.hasOwnRules && !withholdsValues && createdMs <= rulesLoadedMs()
+    const alerts = await mapInBatches(queued.alerts, async (copy) => {
+      const alert = await redactAlert(masker, copy, withholdsValues)
+      return hasOldExplanations ? withoutExplanation(alert) : alert
+    })
     return { ...queued, alerts }
   }
 }
+
+/** A rule's own description and runbook are copied into these two fields. */
+const withMaskedTexts = (brief: Brief, mask: (text: string) => string): Brief => ({
+  ...brief,
+  ...(brief.impact && { impact: mask(brief.impact) }),
+  ...(brief.next && { next: mask(brief.next) }),
+})

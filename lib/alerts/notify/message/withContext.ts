@@ -259,7 +259,7 @@ const needsSpace = ({ firing, labels }: NotifiedAlert, { alarms }: Cluster) =>
   alarms.some(({ type }) => type === 'NOSPACE')
 
 /** Adds the step of a built-in rule, and whatever a user has written into the rule. */
-function withRuleTexts(alert: NotifiedAlert, rule: AlertRuleInput | undefined, caution: string | null): Brief {
+export function withRuleTexts(alert: NotifiedAlert, rule: AlertRuleInput | undefined, caution: string | null): Brief {
   const { brief, annotations, value, threshold, unit, comparison } = alert
   const builtIn = builtInNamed(alert.rule)
   const own = (name: string) =>

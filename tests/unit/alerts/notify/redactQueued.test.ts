@@ -43,6 +43,7 @@ async function delivered(fixture: Fixture, redact: object) {
 describe.each([
   ['the default summary', {}],
   ['a custom description', { summary: 'Many changes', description: 'See {{ labels.summary }}' }],
+  ['a custom runbook', { runbook: 'Revert {{ labels.summary }} now' }],
 ])('a waiting message with %s', (_, annotations) => {
   async function waiting(laterKeys: string[] = []) {
     const fixture = await countedChanges(annotations)
@@ -86,13 +87,24 @@ it('does not send the names of redacted leaders', async () => {
   expect(text).toContain('From (redacted)')
 })
 
-it('omits the explanation of a failing object only if it is older than the rules', async () => {
+it('follows the default rules too', async () => {
   const fixture = await countedChanges({})
+  const { record, setMode, stored } = fixture
+  // An earlier release did not recognize this credential.
+  await record([setMode('bank', 'a'), { ...setMode('bank', 'b'), summary: `mode a → postgres://u:${secret}@db/x` }])
+  expect(stored(['notification'])).toContain(secret)
+  expect(await delivered(fixture, {})).not.toContain(secret)
+})
+
+it('omits the explanation of a failing object only if it is older than the rules', async () => {
+  const fixture = await countedChanges({ runbook: 'Call the DBA' })
   await fixture.record([fixture.setMode('web', 'slow'), fixture.setMode('web', 'fast')])
   const [{ document }] = await fixture.writer.waiting('hook', 1)
   const explanation = { labels: { kind: 'Deployment' }, surroundings: secret, brief: { cause: secret } }
   const queued = notification.parse({ ...document, alerts: [{ ...document.alerts[0], ...explanation }] })
-  expect(textOf(await redactorFor(fixture, modeRule('bank'), 2_000)(queued, 1_000))).not.toContain(secret)
+  const redacted = await redactorFor(fixture, modeRule('bank'), 2_000)(queued, 1_000)
+  expect(textOf(redacted)).not.toContain(secret)
+  expect(redacted.alerts[0].brief).toMatchObject({ next: 'Call the DBA' })
   expect(textOf(await redactorFor(fixture, modeRule('bank'), 2_000)(queued, 3_000))).toContain(secret)
   expect(textOf(await redactorFor(fixture, {}, 2_000)(queued, 1_000))).toContain(secret)
 })
