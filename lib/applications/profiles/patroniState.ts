@@ -1,4 +1,5 @@
 import { sizeText } from '../../kubernetes/describe/sizeText'
+import { isPlaceholder } from '../../kubernetes/redact/placeholder'
 import {
   type ApplicationKeys,
   type Check,
@@ -20,6 +21,9 @@ const isRunning = ({ json }: KeyVersion) => fieldOf(json, 'state') === 'running'
 const hasPrimaryRole = (member: KeyVersion | null) =>
   /^(master|primary|standby_leader)$/.test(String(fieldOf(member?.json, 'role')))
 const isPrimary = (member: KeyVersion) => isRunning(member) && hasPrimaryRole(member)
+const isRedacted = (version: KeyVersion | null, ...fields: string[]) =>
+  version?.isDeleted === false &&
+  (version.text === null || fields.some((field) => isPlaceholder(fieldOf(version.json, field))))
 const nameOf = ({ key }: KeyVersion) => key.slice('members/'.length)
 
 /**
@@ -28,7 +32,8 @@ const nameOf = ({ key }: KeyVersion) => key.slice('members/'.length)
  */
 export async function explainPromotion(takeover: Takeover, keys: ApplicationKeys): Promise<TakeoverExplanation> {
   const { from, to, revision, released } = takeover
-  const [request, previous, config, versions, histories] = await Promise.all([
+  const [holder, request, previous, config, versions, histories] = await Promise.all([
+    keys.at('leader', revision),
     keys.at('failover', revision),
     keys.at(`members/${from}`, released?.revision ?? revision),
     keys.at('config', revision),
@@ -63,12 +68,19 @@ export async function explainPromotion(takeover: Takeover, keys: ApplicationKeys
   }
 
   if (from === null) return explained('first', null)
+  // A request names members, and cannot be matched with leaders that have no name.
+  if (isRedacted(holder) && (leader || member || isRedacted(request))) return explained('unknown', null)
+  if (isRedacted(holder) && from !== to && released !== null)
+    return explained(
+      'failover',
+      'Nobody requested a change. The leader key is redacted, so the member can be the same.',
+    )
   const lost = hasExpired ? `The lease of ${from} expired.` : `${from} gave up the leader key.`
   if (from === to) return explained('reacquired', lost)
   if (hasExpired) return explained('failover', lost)
   if (isRequested) return explained('switchover', `A ${leader ? 'switchover' : 'manual failover'} was requested.`)
   // The failover request may have been lost in a gap in history, or hidden by a redaction rule.
-  const isUnknown = released === null || (request !== null && !request.isDeleted && request.text === null)
+  const isUnknown = released === null || isRedacted(request, 'leader', 'member')
   return isUnknown ? explained('unknown', null) : explained('failover', `${lost} Nobody requested that.`)
 }
 
@@ -143,9 +155,12 @@ export async function assessPatroni(keys: ApplicationKeys, revision: bigint): Pr
     actual,
     state: isMet === null ? 'unknown' : isMet ? 'met' : 'unmet',
   })
-  if (members.some(({ json }) => json === undefined)) return [check('Members', 'all running', 'redacted', null)]
+  if (members.some((member) => member.json === undefined || isRedacted(member, 'state', 'role')))
+    return [check('Members', 'all running', 'redacted', null)]
 
-  const primary = members.find((member) => nameOf(member) === leader?.text)
+  const primary = isRedacted(leader)
+    ? (members.find(isPrimary) ?? members.find(hasPrimaryRole))
+    : members.find((member) => nameOf(member) === leader?.text)
   const stopped = members.filter((member) => !isRunning(member))
   const pending = members.filter(({ json }) => fieldOf(json, 'pending_restart') === true).map(nameOf)
   const stateOf = (member: KeyVersion) => `${nameOf(member)} is ${fieldOf(member.json, 'state')}`
@@ -174,13 +189,11 @@ export async function assessPatroni(keys: ApplicationKeys, revision: bigint): Pr
     const names = String(fieldOf(sync?.json, 'sync_standby') ?? '')
       .split(',')
       .filter((name) => name !== '' && name !== '*')
+    const actual = names.length === 0 ? '0' : `${names.length}: ${names.join(', ')}`
     checks.push(
-      check(
-        'Synchronous replicas',
-        String(wanted),
-        names.length === 0 ? '0' : `${names.length}: ${names.join(', ')}`,
-        names.length >= wanted,
-      ),
+      Number.isNaN(wanted) || isRedacted(sync, 'sync_standby')
+        ? check('Synchronous replicas', Number.isNaN(wanted) ? 'unknown' : String(wanted), 'redacted', null)
+        : check('Synchronous replicas', String(wanted), actual, names.length >= wanted),
     )
   }
   const positionOf = (member: KeyVersion | undefined) => Number(fieldOf(member?.json, 'xlog_location'))
@@ -192,10 +205,15 @@ export async function assessPatroni(keys: ApplicationKeys, revision: bigint): Pr
   if (primary !== undefined && lags.length > 0) {
     const limit = setting(config, 'maximum_lag_on_failover')
     const isOver = worst !== undefined && worst.bytes > limit
-    const isKnown = position > 0 && (isOver || lags.every(({ bytes }) => !Number.isNaN(bytes)))
+    const isKnown = position > 0 && !Number.isNaN(limit) && (isOver || lags.every(({ bytes }) => !Number.isNaN(bytes)))
     const actual = isKnown && worst ? `${sizeText(worst.bytes)} on ${nameOf(worst.member)}` : 'unknown'
     checks.push({
-      ...check('Replication lag', `at most ${sizeText(limit)}`, actual, isKnown ? !isOver : null),
+      ...check(
+        'Replication lag',
+        Number.isNaN(limit) ? 'unknown' : `at most ${sizeText(limit)}`,
+        actual,
+        isKnown ? !isOver : null,
+      ),
       isVolatile: true,
     })
   }

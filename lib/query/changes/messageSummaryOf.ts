@@ -14,7 +14,11 @@ import type { ChangeRow, ClusterRow, StoreReader } from '../../store/store'
 import { profilesOf } from '../applications/profilesOf'
 
 /** Describes a stored change for a notification, from its old and its new value (ADR 0092). */
-export async function messageSummaryOf(reader: StoreReader, cluster: ClusterRow, row: ChangeRow): Promise<string> {
+export async function messageSummaryOf(
+  reader: Pick<StoreReader, 'valueAt'>,
+  cluster: ClusterRow,
+  row: ChangeRow,
+): Promise<string> {
   const versionAt = (revision: bigint) =>
     reader.valueAt(cluster, row.epoch, row.key, revision).catch((error: unknown) => {
       if (error instanceof AppError && error.code === 'NOT_COVERED') return null

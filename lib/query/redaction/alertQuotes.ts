@@ -1,6 +1,7 @@
 import { engineAnnotation } from '../../contract'
 import type { AcknowledgeableAlert, AlertTransitionRow, StoreReader } from '../../store'
 import type { NotifiedCopy } from '../../store/interfaces/purge'
+import { descriptionsToRedact } from './descriptionsToRedact'
 import { type EarlierText, type EarlierWording, earlierGainsToRedact, earlierSummariesToRedact } from './earlierTexts'
 import { errorsToRedact } from './errorsToRedact'
 import { leadersToRedact } from './leadersToRedact'
@@ -40,6 +41,7 @@ export async function quotesOfAlert(
   for (const text of [...transitionTexts, ...copies.flatMap((copy) => quotedSummaryOf(copy, alert))]) {
     earlier.push(...(await earlierSummariesToRedact(reader, masker, alert, text)))
   }
+  for (const copy of copies) earlier.push(...(await descriptionsToRedact(reader, masker, alert, copy)))
   const ofOtherKeys = earlier.filter(({ before }) => !ofNewestKey.some((quote) => quote.before === before))
   const leaders = await leadersToRedact(masker, alert, wordings)
   return { ofNewestKey, ofOtherKeys: withBriefs(ofOtherKeys, copies), errors, leaders: withBriefs(leaders, copies) }

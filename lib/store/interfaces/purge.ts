@@ -64,6 +64,13 @@ export interface NotifiedCopy {
   readonly quotedSummary?: string | null | undefined
   readonly quotedError?: QuotedError | null | undefined
   readonly brief?: { readonly impact?: string | undefined; readonly next?: string | undefined } | undefined
+  readonly needsDescription?: boolean | undefined
+  readonly earlierChanges?:
+    | readonly {
+        readonly labels: Readonly<Record<string, string>>
+        readonly change?: { readonly id: string } | undefined
+      }[]
+    | undefined
   readonly withholdsValues: boolean
 }
 

@@ -19,11 +19,14 @@ export const textOf = (rows: unknown) => JSON.stringify(rows, (_, value) => (typ
 export const modeRule = (name: string) => ({ paths: [{ keyPrefix: `configmaps/shop/${name}`, path: 'data.mode' }] })
 
 /** A rule counts the changes of all keys, and a channel that gets values is notified after each evaluation. */
-export async function countedChanges(annotations: object, { hasChannel = true, where = {}, state = '' } = {}) {
+export async function countedChanges(
+  annotations: object,
+  { hasChannel = true, where = {}, state = '', by = [], quoteValues = true } = {},
+) {
   const history = await feedHistory()
   const { reader, databaseUrl, clock } = history
-  const measure = { ...(state ? { kind: 'state', state } : { kind: 'changes', where, by: [] }), windowMs: 3_600_000 }
-  const thresholds = [{ severity: 'warning', value: 1, forMs: 0 }]
+  const measure = { ...(state ? { kind: 'state', state } : { kind: 'changes', where, by }), windowMs: 3_600_000 }
+  const thresholds = [{ severity: 'warning', value: by.length > 0 ? 0 : 1, forMs: 0 }]
   function execute(sql: string, ...parameters: unknown[]) {
     const db = openForWriting(databasePath(databaseUrl))
     db.prepare(sql).run(...parameters)
@@ -42,7 +45,7 @@ export async function countedChanges(annotations: object, { hasChannel = true, w
   const planner = new Planner({
     reader,
     writer,
-    loadChannels: async () => [fakeChannel('hook', { quoteValues: true, groupWaitMs: 0 })],
+    loadChannels: async () => [fakeChannel('hook', { quoteValues, groupWaitMs: 0 })],
     newKey: () => crypto.randomUUID(),
     contextAt: (atMs) => contextAt(reader, atMs, new FailureLog(expect.fail)),
   })

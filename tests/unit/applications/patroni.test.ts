@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { stateTable } from '@/lib/alerts/evaluation/states/stateTable'
+import { redactOf } from '@/lib/config/clusters/redactSettings'
 import { applicationsResponse } from '@/lib/contract'
 import { applications } from '@/lib/query/applications/applications'
 import { exportKeys } from '@/lib/query/changes/export'
@@ -78,6 +79,40 @@ it('distinguishes the switchover from the failover', async () => {
   expect(failover.unavailableAtMostMs).toBeGreaterThan(19_000)
   expect(failover.unavailableAtMostMs).toBeLessThan(25_000)
   expect(instances.counts.map(([, count]) => count)).toEqual([1, 2, 1, 2])
+})
+
+it('finds the primary by its role if the leader key is redacted, and takes no switchover for a failover', async () => {
+  const redact = redactOf({ redact: { keyPrefixes: ['/service/orders/leader'] } }, String)
+  const redacted = await recordForTest(events, { redact })
+  const { leadership, checks } = await applicationNamed('orders', '11:46:00', '11:51:00', redacted)
+  expect(JSON.stringify(leadership)).not.toMatch(/alder|birch/)
+  expect(leadership.changes.map(({ classification }) => classification)).toEqual(['failover', 'unknown', 'first'])
+  expect(checks[0]).toMatchObject({ title: 'Primary', state: 'met' })
+  expect(await state('application-no-primary-seconds', '11:50:00', redacted)).toEqual([])
+})
+
+it.each([
+  ['sync', 'sync_standby', 'Synchronous replicas'],
+  ['sync', null, 'Synchronous replicas'],
+  ['config', 'synchronous_node_count', 'Synchronous replicas'],
+  ['config', 'maximum_lag_on_failover', 'Replication lag'],
+  ['members/', 'state', 'Members'],
+  ['members/', 'role', 'Members'],
+])('does not judge by the redacted key %s (%s)', async (key, path, title) => {
+  const keyPrefix = `/db/x/${key}`
+  const redact = redactOf({ redact: path ? { paths: [{ keyPrefix, path }] } : { keyPrefixes: [keyPrefix] } }, String)
+  const member = (role: string) => ({ conn_url: 'postgres://h/db', state: 'running', role, xlog_location: 1 })
+  const config = { loop_wait: 10, synchronous_mode: true, synchronous_node_count: 1, maximum_lag_on_failover: 9 }
+  const writes = [
+    ['/db/x/config', config],
+    ['/db/x/members/a', member('primary'), 1],
+    ['/db/x/members/b', member('replica'), 2],
+    ['/db/x/leader', 'a', 1],
+    ['/db/x/sync', { leader: 'a', sync_standby: 'b' }],
+  ]
+  const { scope } = await recordForTest(eventsOf(writes), { redact })
+  const [{ checks }] = (await applications(scope, { cluster: 'plain', from: '-1h', to: 'now' })).items
+  expect(checks.filter(({ state }) => state !== 'met')).toMatchObject([{ title, state: 'unknown' }])
 })
 
 it('knows the previous leader if the range starts while there is none', async () => {

@@ -30,10 +30,11 @@ export function queuedRedactor(
     const found = await quotesOfAlert(reader, masker, alert, [], [{ ...copy, withholdsValues }])
     const quotes = [...longestFirst([...found.ofOtherKeys, ...found.ofNewestKey]), ...found.errors, ...found.leaders]
     const mask = (text: string) => quotes.reduce(withReplaced, text)
-    const { brief, quotedSummary, quotedError } = copy
+    const { brief, earlierChanges, quotedSummary, quotedError } = copy
     return {
       ...withTexts(copy, mask),
       ...(brief && { brief: withMaskedTexts(brief, mask) }),
+      ...(earlierChanges && { earlierChanges: earlierChanges.map((entry) => withMaskedSummary(entry, mask)) }),
       // A channel that has turned `quoteValues` off looks for these in the texts, to withhold them.
       ...(quotedSummary && { quotedSummary: mask(quotedSummary) }),
       ...(quotedError && { quotedError: { ...quotedError, message: mask(quotedError.message) } }),
@@ -62,6 +63,14 @@ export function queuedRedactor(
     return { ...queued, alerts }
   }
 }
+
+type EarlierChange = NonNullable<NotifiedAlert['earlierChanges']>[number]
+
+const withMaskedSummary = ({ summary, labels, ...entry }: EarlierChange, mask: (text: string) => string) => ({
+  ...entry,
+  summary: mask(summary),
+  labels: labels.summary === undefined ? labels : { ...labels, summary: mask(labels.summary) },
+})
 
 /** A rule's own description and runbook are copied into these two fields. */
 const withMaskedTexts = (brief: Brief, mask: (text: string) => string): Brief => ({

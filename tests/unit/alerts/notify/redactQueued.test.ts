@@ -87,6 +87,46 @@ it('does not send the names of redacted leaders', async () => {
   expect(text).toContain('From (redacted)')
 })
 
+describe.each([true, false])('a message about several changes of a leader key (quoteValues: %s)', (quoteValues) => {
+  const redact = { keyPrefixes: ['/bank/leader'] }
+
+  async function waiting() {
+    const fixture = await countedChanges({}, { by: ['key'], where: { ops: ['create'] }, quoteValues })
+    const elect = (name: string) => [fixture.put('/bank/leader', name, 7n), fixture.put('/bank/leader', null, 7n)]
+    await fixture.history.evaluate()
+    await fixture.record(['host-a', 'host-b', 'host-c'].flatMap(elect))
+    expect(fixture.stored(['notification'])).toContain('host-b is the leader')
+    return fixture
+  }
+
+  it('names no leader under a new rule', async () => {
+    expect(await delivered(await waiting(), redact)).not.toContain('host-')
+  })
+
+  it('names them under a rule for another key', async () => {
+    expect(await delivered(await waiting(), modeRule('cart'))).toContain('host-b is the leader')
+  })
+
+  it('loses the names in a purge', async () => {
+    const { purge, stored } = await waiting()
+    expect((await purge(redact)).unchecked).toEqual([])
+    expect(stored()).not.toContain('host-')
+    expect(await purge(redact, { apply: false })).toMatchObject({ logTexts: 0, unchecked: [] })
+  })
+
+  it('is hidden and reported if the changes have expired', async () => {
+    const fixture = await waiting()
+    const { history, put, purge, stored } = fixture
+    await history.append([put('/other', 'a'), put('/other', 'b')])
+    await prune(history, { events: farFutureMs, status: farFutureMs, configuration: farFutureMs })
+    expect((await purge(redact)).unchecked).toMatchObject([{ rule: 'Many' }])
+    expect(await delivered(fixture, redact)).not.toContain('host-')
+    await purge(redact, { purgesUnchecked: true })
+    expect(stored()).not.toContain('host-')
+    expect(await purge(redact, { apply: false })).toMatchObject({ logTexts: 0, unchecked: [] })
+  })
+})
+
 it('follows the default rules too', async () => {
   const fixture = await countedChanges({})
   const { record, setMode, stored } = fixture
