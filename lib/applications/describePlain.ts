@@ -12,6 +12,13 @@ import { claimantOf, objectName, type Recognized, recognize, resourceOf } from '
 
 type Classification = Pick<Described, 'significance' | 'summary' | 'marks'>
 
+interface RedactedValue extends Described {
+  readonly isEmpty: boolean
+}
+
+/** Stands for a redacted value. Only having a value distinguishes a candidate in an election from a lock. */
+const anyValue = Uint8Array.of(0)
+
 const significances = { configuration: 'spec', event: 'metadata', status: 'status', heartbeat: 'heartbeat' } as const
 
 /** The summary phrases for creating and for deleting a key with each role. */
@@ -36,13 +43,13 @@ export class PlainDescriber {
   }
 
   /** If the value is redacted, `redacted` is its description, and the value must not be read. */
-  describe(change: ChangeToDescribe, key: string, redacted: Described | null): Described {
+  describe(change: ChangeToDescribe, key: string, redacted: RedactedValue | null): Described {
     const op = opOf(change)
     const leaseId = op === 'delete' ? (change.previousLeaseId ?? 0n) : change.leaseId
     const values = redacted
       ? []
       : [op === 'delete' ? null : change.value, change.previous].filter((one) => one !== null)
-    const found = recognize(this.#profiles, { key, leaseId, values })
+    const found = recognize(this.#profiles, { key, leaseId, values: redacted?.isEmpty === false ? [anyValue] : values })
     const resource = found && resourceOf(found.profile, found.rule)
     const value = values[0] ?? null
     const holder = found?.rule.role === undefined ? null : claimantOf(found, value, leaseId)

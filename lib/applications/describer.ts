@@ -10,7 +10,7 @@ import type { ChangeToDescribe, Described } from '../kubernetes/describe/describ
 import { createObjectDescriber } from '../kubernetes/describe/describeObject'
 import { describeRedacted } from '../kubernetes/describe/describeRedacted'
 import { withClass } from '../kubernetes/describe/write'
-import { fingerprintOf, readFingerprint } from '../kubernetes/redact/fingerprint'
+import { compareFingerprints, fingerprintOf, readFingerprint } from '../kubernetes/redact/fingerprint'
 import type { KeySubject } from '../kubernetes/redact/redactor'
 import { RoutineWork } from '../kubernetes/routine/routineWork'
 import { PlainDescriber } from './describePlain'
@@ -35,6 +35,14 @@ export function createDescriber(options: DescriberOptions): Describer {
   const withTenant = tenantNames(options.prefixes)
   const prefixes = keyPrefixes(options.prefixes)
 
+  const emptyFingerprint = fingerprintOf(fingerprintKey, new Uint8Array(), null)
+
+  function isEmpty(change: ChangeToDescribe, value: Uint8Array): boolean {
+    const { previousFingerprint } = change
+    if (previousFingerprint === null || !wasRedacted(change)) return value.length === 0
+    return compareFingerprints(previousFingerprint, emptyFingerprint) === 'same'
+  }
+
   function describe(change: ChangeToDescribe, subject: KeySubject, valueForType: Uint8Array): Described {
     const { printable, parsed } = subject
     const isSecret = subject.isSecret || wasSecret(change)
@@ -47,7 +55,7 @@ export function createDescriber(options: DescriberOptions): Describer {
         name = null,
       } = parsed ?? { resource: isSecret ? 'secrets' : subject.resource }
       const redacted = describeRedacted(change, { resource, namespace, name }, fingerprintKey, kept === 'secret')
-      if (isPlain) return plain.describe(change, printable, redacted)
+      if (isPlain) return plain.describe(change, printable, { ...redacted, isEmpty: isEmpty(change, valueForType) })
       const writer = redacted.manager === null ? null : { manager: redacted.manager, subresource: '' }
       const found = routine.classify({ ...redacted, key: printable, resource: resource ?? '', writer, object: null })
       return { ...redacted, ...withClass(redacted.marks, found) }

@@ -208,6 +208,22 @@ it('recognizes a lock under a redacted prefix, and never names a leader by a red
   expect(JSON.stringify([rows.map(({ summary }) => summary), await items()])).not.toContain('canary')
 })
 
+it('counts the leader changes of an election under a redacted prefix', async () => {
+  const redact = { rules: [{ typed: '/x', resource: null, keyPrefix: 'x/', path: null }], credentialConfigMaps: false }
+  const writes = [
+    ['/x/vote/a', 'canary-1', 10],
+    ['/x/vote/b', 'canary-2', 11],
+    ['/x/vote/a', null],
+  ]
+  const { rows, items } = await record(writes, { redact })
+  expect(rows.map(({ summary }) => summary)).toEqual([
+    'lease a joined the election',
+    'lease b joined the election',
+    'lease a left the election',
+  ])
+  expect((await items())[0].leadership.changes[0]).toMatchObject({ from: 'lease a', to: 'lease b' })
+})
+
 it('keeps Kubernetes tenants apart', async () => {
   const pod = (prefix) => [`${prefix}/pods/default/web`, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' } }]
   const { rows } = await record([pod('/blue'), pod('/green')], { prefixes: ['/blue', '/green'] })
