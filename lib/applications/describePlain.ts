@@ -29,6 +29,8 @@ const verbs = {
   instance: ['registered', 'is no longer registered'],
 } as const
 
+export const busyNote = '; further changes count as heartbeats while these keys are busy'
+
 export const typeOf = ({ type, role }: KeyRule) => type ?? (role === undefined ? 'configuration' : 'event')
 
 /** Describes changes of keys that are not Kubernetes objects. */
@@ -102,7 +104,7 @@ export class PlainDescriber {
     if (activity === 'starts')
       return {
         significance: 'metadata',
-        summary: `${summary}; further changes count as heartbeats while these keys are busy`,
+        summary: `${summary}${busyNote}`,
       }
     return { significance: activity === 'busy' ? 'heartbeat' : 'metadata', summary }
   }

@@ -65,6 +65,7 @@ export interface KeyVersion extends RecordedTime {
   readonly key: string
   readonly isDeleted: boolean
   readonly createRevision: bigint
+  readonly leaseId: bigint
   /** Null if the value is redacted, binary or deleted. */
   readonly text: string | null
   /** Undefined unless the value is a JSON object or array. */

@@ -26,14 +26,23 @@ const isRedacted = (version: KeyVersion | null, ...fields: string[]) =>
   (version.text === null || fields.some((field) => isPlaceholder(fieldOf(version.json, field))))
 const nameOf = ({ key }: KeyVersion) => key.slice('members/'.length)
 
+/** A redacted leader key names no member, but it shares its lease with that member's key. */
+async function memberHolding(keys: ApplicationKeys, revision: bigint, name: string | null): Promise<string | null> {
+  const leader = await keys.at('leader', revision)
+  if (name === null || !isRedacted(leader)) return name
+  const member = (await keys.under('members/', revision)).find(({ leaseId }) => leaseId === leader?.leaseId)
+  return member === undefined || member.leaseId === 0n ? null : nameOf(member)
+}
+
 /**
  * Classifies a leader change. Patroni clears the `failover` key only after the change, so a failover request is still
  * readable at that revision.
  */
 export async function explainPromotion(takeover: Takeover, keys: ApplicationKeys): Promise<TakeoverExplanation> {
-  const { from, to, revision, released } = takeover
-  const [holder, request, previous, config, versions, histories] = await Promise.all([
-    keys.at('leader', revision),
+  const { revision, released } = takeover
+  const from = await memberHolding(keys, (released?.revision ?? revision) - 1n, takeover.from)
+  const to = await memberHolding(keys, revision, takeover.to)
+  const [request, previous, config, versions, histories] = await Promise.all([
     keys.at('failover', revision),
     keys.at(`members/${from}`, released?.revision ?? revision),
     keys.at('config', revision),
@@ -67,20 +76,14 @@ export async function explainPromotion(takeover: Takeover, keys: ApplicationKeys
     return { classification, detail: detail || null, unavailableAtMostMs, atMs }
   }
 
-  if (from === null) return explained('first', null)
-  // A request names members, and cannot be matched with leaders that have no name.
-  if (isRedacted(holder) && (leader || member || isRedacted(request))) return explained('unknown', null)
-  if (isRedacted(holder) && from !== to && released !== null)
-    return explained(
-      'failover',
-      'Nobody requested a change. The leader key is redacted, so the member can be the same.',
-    )
-  const lost = hasExpired ? `The lease of ${from} expired.` : `${from} gave up the leader key.`
-  if (from === to) return explained('reacquired', lost)
+  if (takeover.from === null) return explained('first', null)
+  const lost = hasExpired ? `The lease of ${takeover.from} expired.` : `${takeover.from} gave up the leader key.`
+  if (from !== null && from === to) return explained('reacquired', lost)
   if (hasExpired) return explained('failover', lost)
   if (isRequested) return explained('switchover', `A ${leader ? 'switchover' : 'manual failover'} was requested.`)
   // The failover request may have been lost in a gap in history, or hidden by a redaction rule.
-  const isUnknown = released === null || isRedacted(request, 'leader', 'member')
+  const mayBeRequested = Boolean(leader || member) && isDue && (from === null || to === null)
+  const isUnknown = released === null || mayBeRequested || isRedacted(request, 'leader', 'member')
   return isUnknown ? explained('unknown', null) : explained('failover', `${lost} Nobody requested that.`)
 }
 
@@ -155,8 +158,8 @@ export async function assessPatroni(keys: ApplicationKeys, revision: bigint): Pr
     actual,
     state: isMet === null ? 'unknown' : isMet ? 'met' : 'unmet',
   })
-  if (members.some((member) => member.json === undefined || isRedacted(member, 'state', 'role')))
-    return [check('Members', 'all running', 'redacted', null)]
+  const hidesMembers = members.some((member) => member.json === undefined || isRedacted(member, 'state', 'role'))
+  const hasLeader = leader?.isDeleted === false
 
   const primary = isRedacted(leader)
     ? (members.find(isPrimary) ?? members.find(hasPrimaryRole))
@@ -170,16 +173,17 @@ export async function assessPatroni(keys: ApplicationKeys, revision: bigint): Pr
     primary === undefined
       ? await missingPrimaryText(keys, config, leader, members)
       : stateOf(primary) + (isDemoted ? ', but not as the primary' : '')
+  const membersText = stopped.map(stateOf).join(', ') || `${members.length} running`
   const checks = [
-    check('Primary', 'one, running', primaryText, primary !== undefined && isPrimary(primary)),
-    check(
-      'Members',
-      'all running',
-      stopped.map(stateOf).join(', ') || `${members.length} running`,
-      stopped.length === 0 && members.length > 0,
-    ),
-    check('Pending restart', 'none', pending.join(', ') || 'none', pending.length === 0),
+    hidesMembers && hasLeader
+      ? check('Primary', 'one, running', 'redacted', null)
+      : check('Primary', 'one, running', primaryText, primary !== undefined && isPrimary(primary)),
+    hidesMembers
+      ? check('Members', 'all running', 'redacted', null)
+      : check('Members', 'all running', membersText, stopped.length === 0 && members.length > 0),
   ]
+  if (members.some(({ json }) => json === undefined)) return checks
+  checks.push(check('Pending restart', 'none', pending.join(', ') || 'none', pending.length === 0))
   if (config?.json === undefined) return checks
 
   // A standby cluster ignores `synchronous_mode`.

@@ -14,6 +14,9 @@ import { arrow, deletionRequested, hasDeletionTimestamp } from './phrases'
 import { sizeText } from './sizeText'
 import { writeTimeOf } from './writeTime'
 
+/** The start of the summary of a value that is redacted as a whole. */
+export const redactedValueSummary = 'value redacted'
+
 export function describeRedacted(
   change: ChangeToDescribe,
   of: Pick<Described, 'resource' | 'namespace' | 'name'>,
@@ -45,7 +48,7 @@ export function describeRedacted(
   }
   const summary =
     (compared === 'changed' ? entriesChanged(change.previousFingerprint, fingerprint) : null) ??
-    `value redacted, ${sizeText(change.value.length)}, ${op === 'create' ? 'created' : verbs[compared ?? 'changed']}`
+    `${redactedValueSummary}, ${sizeText(change.value.length)}, ${op === 'create' ? 'created' : verbs[compared ?? 'changed']}`
   return {
     op,
     ...common,

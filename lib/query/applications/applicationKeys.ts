@@ -48,6 +48,7 @@ export function applicationKeys(source: EpochSource, root: string): ApplicationK
       key: (textOfBytes(key) ?? '').slice(root.length),
       isDeleted: row.op === 'delete',
       createRevision: row.createRevision,
+      leaseId: row.leaseId,
       text: value && plainText(value),
       json: value === null ? undefined : parseJson(value),
     }

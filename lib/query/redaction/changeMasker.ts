@@ -1,4 +1,5 @@
 import { createDescriber, type Describer } from '../../applications'
+import { busyNote } from '../../applications/describePlain'
 import type { DescriberOptions } from '../../applications/redactor'
 import type { ClusterRedaction } from '../../config/clusters/redactSettings'
 import { hasMark, holdersOf, marksOf } from '../../contract/history/kinds'
@@ -101,7 +102,10 @@ export function createChangeMasker(
   /** Whether the summary is the one that the change gets without a previous version, and without the user's rules. */
   function needsNoPrevious(change: PurgeCandidate): boolean {
     withoutRules ??= createDescriber({ ...options, redact: undefined })
-    return describe(change, null, withoutRules).summary === change.summary
+    // A deletion's row does not say whether its key had a lease.
+    const leaseIds = change.op === 'delete' ? [change.leaseId, 1n] : [change.leaseId]
+    const summaries = leaseIds.map((leaseId) => describe({ ...change, leaseId }, null, withoutRules).summary)
+    return summaries.includes(change.summary?.replace(busyNote, '') ?? null)
   }
 
   return async (change) => {

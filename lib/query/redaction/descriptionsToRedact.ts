@@ -1,4 +1,5 @@
 import { engineAnnotation } from '../../contract'
+import { redactedValueSummary } from '../../kubernetes/describe/describeRedacted'
 import type { AcknowledgeableAlert, ChangeRow, StoreReader } from '../../store'
 import type { NotifiedCopy } from '../../store/interfaces/purge'
 import { changeWithId } from '../changes/changeWithId'
@@ -6,6 +7,8 @@ import { messageSummaryOf } from '../changes/messageSummaryOf'
 import { redactedDetails } from './earlierTexts'
 import type { Masker } from './masker'
 import { asUnchecked, isPlainWord, type Quote, quotesOfSummary } from './summariesToRedact'
+
+const isOfRedactedValue = (description: string) => description.startsWith(redactedValueSummary)
 
 /**
  * A notification describes changes in its own words (ADR 0092), which can have a leader's name, an image or a number.
@@ -26,14 +29,17 @@ export async function descriptionsToRedact(
     const row = await reader.valueAt(...query)
     return row && { ...row, ...(await masker.mask(row))?.fields }
   }
-  const descriptionsOf = async (change: ChangeRow) => ({
-    stored: await messageSummaryOf(reader, cluster, change),
-    masked: await messageSummaryOf({ valueAt }, cluster, change),
-  })
+  const descriptionsOf = async (change: ChangeRow) => {
+    const stored = await messageSummaryOf(reader, cluster, change)
+    const masked = await messageSummaryOf({ valueAt }, cluster, change)
+    // Changes of different sizes can have the same description, and are replaced together.
+    return { stored, masked: masked !== stored && isOfRedactedValue(masked) ? redactedValueSummary : masked }
+  }
 
   const quotes: Quote[] = []
   for (const { labels, change } of earlierChanges) {
-    if (labels.summary === undefined || !masker.covers(Buffer.from(labels.key ?? ''))) continue
+    if (labels.summary === undefined || isOfRedactedValue(labels.summary)) continue
+    if (!masker.covers(Buffer.from(labels.key ?? ''))) continue
     const row = await changeWithId(reader, cluster, change?.id ?? '')
     const { stored, masked = 'changed' } = row === null ? {} : await descriptionsOf(row)
     if (labels.summary === stored) quotes.push(...quotesOfSummary(stored, masked))

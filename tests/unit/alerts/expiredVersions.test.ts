@@ -104,6 +104,14 @@ describe('a deletion', () => {
     expect(await purge(rule, { apply: false })).toMatchObject({ resources: [], unchecked: [] })
   })
 
+  it('of a leased key keeps its notes', async () => {
+    const { history, put, purge } = await countedChanges({})
+    const summary = 'deleted, or its lease ended; further changes count as heartbeats while these keys are busy'
+    await history.append([put('/app/a', secret, 7n), { ...put('/app/a', null, 7n), leaseId: 0n, summary }])
+    expect((await purge({ keyPrefixes: ['/app/'] })).unchecked).toEqual([])
+    expect((await storedChanges(history))[1].summary).toBe(summary)
+  })
+
   it.each([
     ['a plain key', '/app/token', 'text', 7n, { keyPrefixes: ['/app/'] }],
     ['a binding', bindingKey, binding, 0n, { paths: [{ resource: 'rolebindings', path: 'metadata.namespace' }] }],

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { stateTable } from '@/lib/alerts/evaluation/states/stateTable'
 import { redactOf } from '@/lib/config/clusters/redactSettings'
 import { applicationsResponse } from '@/lib/contract'
@@ -86,7 +86,7 @@ it('finds the primary by its role if the leader key is redacted, and takes no sw
   const redacted = await recordForTest(events, { redact })
   const { leadership, checks } = await applicationNamed('orders', '11:46:00', '11:51:00', redacted)
   expect(JSON.stringify(leadership)).not.toMatch(/alder|birch/)
-  expect(leadership.changes.map(({ classification }) => classification)).toEqual(['failover', 'unknown', 'first'])
+  expect(leadership.changes.map(({ classification }) => classification)).toEqual(['failover', 'switchover', 'first'])
   expect(checks[0]).toMatchObject({ title: 'Primary', state: 'met' })
   expect(await state('application-no-primary-seconds', '11:50:00', redacted)).toEqual([])
 })
@@ -112,7 +112,46 @@ it.each([
   ]
   const { scope } = await recordForTest(eventsOf(writes), { redact })
   const [{ checks }] = (await applications(scope, { cluster: 'plain', from: '-1h', to: 'now' })).items
-  expect(checks.filter(({ state }) => state !== 'met')).toMatchObject([{ title, state: 'unknown' }])
+  expect(checks.filter(({ state }) => state === 'unmet')).toEqual([])
+  expect(checks).toContainEqual(expect.objectContaining({ title, state: 'unknown' }))
+})
+
+describe.each([
+  ['leader', { keyPrefixes: ['/db/x/leader'] }],
+  ['state of members', { paths: [{ keyPrefix: '/db/x/members/', path: 'state' }] }],
+])('with a redacted %s', (_, rules) => {
+  const member = (role: string) => ({ conn_url: 'postgres://h/db', state: 'running', role })
+  async function afterLossOfPrimary(...laterWrites) {
+    const writes = [
+      ['/db/x/config', { loop_wait: 10 }],
+      ['/db/x/members/a', member('primary'), 1],
+      ['/db/x/members/b', member('replica'), 2],
+      ['/db/x/leader', 'a', 1],
+      ['/db/x/failover', { leader: 'a', scheduled_at: '2030-01-01T00:00:00+00:00' }],
+      ['/db/x/leader', null],
+      ['/db/x/members/a', null],
+    ]
+    const redact = redactOf({ redact: rules }, String)
+    const { scope } = await recordForTest(eventsOf([...writes, ...laterWrites]), { redact })
+    return (await applications(scope, { cluster: 'plain', from: '-1h', to: 'now' })).items[0]
+  }
+
+  it('finds that there is no primary', async () => {
+    expect((await afterLossOfPrimary()).checks[0]).toMatchObject({ title: 'Primary', state: 'unmet' })
+  })
+
+  it.each([
+    ['failover', [['/db/x/leader', 'b', 2]]],
+    [
+      'reacquired',
+      [
+        ['/db/x/members/a', member('primary'), 3],
+        ['/db/x/leader', 'a', 3],
+      ],
+    ],
+  ])('classifies a leader change as %s', async (classification, writes) => {
+    expect((await afterLossOfPrimary(...writes)).leadership.changes[0]).toMatchObject({ classification })
+  })
 })
 
 it('knows the previous leader if the range starts while there is none', async () => {

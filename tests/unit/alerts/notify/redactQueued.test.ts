@@ -127,6 +127,16 @@ describe.each([true, false])('a message about several changes of a leader key (q
   })
 })
 
+it('gives changes with the same description no detail of each other', async () => {
+  const fixture = await countedChanges({}, { by: ['key'] })
+  const { history, put, record, purge, stored } = fixture
+  await history.evaluate()
+  await record(['first', 'second text', 'the third text', null, 'last'].map((text) => put('/app/token', text)))
+  expect((await purge({ keyPrefixes: ['/app/'] })).unchecked).toEqual([])
+  expect(stored(['notification'])).not.toMatch(/11 B.*11 B.*11 B/)
+  expect(await purge({ keyPrefixes: ['/app/'] }, { apply: false })).toMatchObject({ logTexts: 0, unchecked: [] })
+})
+
 it('follows the default rules too', async () => {
   const fixture = await countedChanges({})
   const { record, setMode, stored } = fixture
