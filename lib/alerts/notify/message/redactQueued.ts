@@ -22,12 +22,12 @@ export function queuedRedactor(
 ): RedactQueued {
   async function redactAlert(masker: Masker, copy: NotifiedAlert, withholdsValues: boolean): Promise<NotifiedAlert> {
     const alert = await reader.alert(copy.id)
-    if (alert === null)
-      return masker.hasOwnRules && (copy.quotedSummary || copy.quotedError)
-        ? withoutDetails({ ...copy, brief: undefined })
-        : copy
+    const mayQuote = masker.hasOwnRules && (copy.quotedSummary || copy.quotedError)
+    if (alert === null) return mayQuote ? withoutQuotes(copy) : copy
     if (!canQuoteValues(alert)) return copy
-    const found = await quotesOfAlert(reader, masker, alert, [], [{ ...copy, withholdsValues }])
+    // A damaged value must not block the channel.
+    const found = await quotesOfAlert(reader, masker, alert, [], [{ ...copy, withholdsValues }]).catch(() => null)
+    if (found === null) return withoutQuotes(copy)
     const quotes = [...longestFirst([...found.ofOtherKeys, ...found.ofNewestKey]), ...found.errors, ...found.leaders]
     const mask = (text: string) => quotes.reduce(withReplaced, text)
     const { brief, earlierChanges, quotedSummary, quotedError } = copy
@@ -63,6 +63,9 @@ export function queuedRedactor(
     return { ...queued, alerts }
   }
 }
+
+const withoutQuotes = ({ brief, earlierChanges, quotedSummary, quotedError, ...copy }: NotifiedAlert): NotifiedAlert =>
+  withoutDetails({ ...copy, quotedSummary: null })
 
 type EarlierChange = NonNullable<NotifiedAlert['earlierChanges']>[number]
 

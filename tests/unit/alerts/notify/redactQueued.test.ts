@@ -137,6 +137,18 @@ it('gives changes with the same description no detail of each other', async () =
   expect(await purge({ keyPrefixes: ['/app/'] }, { apply: false })).toMatchObject({ logTexts: 0, unchecked: [] })
 })
 
+it('is sent without its details if its change cannot be read', async () => {
+  const fixture = await countedChanges({})
+  const { history, record, setMode, writer } = fixture
+  await record([setMode('bank', 'slow'), setMode('bank', secret)])
+  const reader = { ...history.reader, valueWritten: () => Promise.reject(new Error('damaged')) }
+  const [{ document }] = await writer.waiting('hook', 1)
+  const redact = redactorFor({ ...fixture, history: { reader } }, modeRule('bank'))
+  const text = textOf(await redact(notification.parse(document), 1))
+  expect(text).toContain('prod: Many: see History')
+  expect(text).not.toContain(secret)
+})
+
 it('follows the default rules too', async () => {
   const fixture = await countedChanges({})
   const { record, setMode, stored } = fixture
