@@ -5,22 +5,16 @@ import { execFile } from 'node:child_process'
 import { readFileSync, renameSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { promisify } from 'node:util'
-import { Etcd3 } from 'etcd3'
 import { expect, it, onTestFinished } from 'vitest'
 import { startHttpReceiver } from '../../support/alerts/httpReceiver'
-import { startEtcd } from '../../support/etcd/etcdServer'
+import { etcdWithClient } from '../../support/etcd/etcdWithClient'
 import { canary, hasCanary, planted } from '../../support/generators/plantedCredentials'
 import { startProduct } from '../../support/product/product'
 import { runCli } from '../../support/product/runCli'
 import { until } from '../../support/until'
 
 it('stores no planted credential, and purges one that a later rule covers while it records', async () => {
-  const etcd = await startEtcd({ version: '3.4' })
-  const client = new Etcd3({ hosts: [...etcd.endpoints] })
-  onTestFinished(async () => {
-    client.close()
-    await etcd.stop()
-  })
+  const { etcd, client } = await etcdWithClient()
   const receiver = await startHttpReceiver()
   const file = path.join(etcd.folder, 'etcdscope.yaml')
   const measure = { kind: 'changes', where: {}, by: ['key'], windowMs: 600_000 }

@@ -2,9 +2,8 @@
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { Etcd3 } from 'etcd3'
 import { expect, it, onTestFinished } from 'vitest'
-import { startEtcd } from '../../support/etcd/etcdServer'
+import { etcdWithClient } from '../../support/etcd/etcdWithClient'
 import { hasCanary, plantedByOperators } from '../../support/generators/plantedCredentials'
 import { startProduct } from '../../support/product/product'
 import { runCli } from '../../support/product/runCli'
@@ -14,12 +13,7 @@ const manual = readFileSync(new URL('../../../docs/operations/backup-and-upgrade
 const notes = manual.split(/^#+ /m).find((section) => section.startsWith('Purge after an upgrade from 1.4'))
 
 it('removes the credentials that 1.4 stored with the commands of the upgrade notes', async () => {
-  const etcd = await startEtcd({ version: '3.4' })
-  const client = new Etcd3({ hosts: [...etcd.endpoints] })
-  onTestFinished(async () => {
-    client.close()
-    await etcd.stop()
-  })
+  const { etcd, client } = await etcdWithClient()
   for (const { key, value } of plantedByOperators) await client.put(key).value(value)
   const file = path.join(etcd.folder, 'etcdscope.yaml')
   const configure = (defaults: object) =>
