@@ -7,6 +7,7 @@ import type { ClusterRef, ClusterRow, StoreReader } from '../../store'
 import { isSeenOver, presentStatus } from '../notify/incidents/presentStatus'
 import type { EndReason, EndVerdict } from '../rules/endReasons'
 import { lostAuditOf } from './lostAudit'
+import { lostChecksOf } from './lostChecks'
 import { type EndingAlert, lostKeysOf } from './lostKeys'
 import { lostRunOf } from './lostRun'
 
@@ -20,7 +21,8 @@ export function endCheckOf(reader: StoreReader, cluster: ClusterRef): EndCheck {
     const scope = { reader, nowMs, version: '' }
     if (known?.atMs !== nowMs) known = { atMs: nowMs, row: clusterOf(scope, cluster.name) }
     const row = await known.row
-    return (await lostSubjectOf(scope, row, alert, rule)) ?? lostAuditOf(scope, row, rule, alert.endsMs)
+    const lost = (await lostSubjectOf(scope, row, alert, rule)) ?? (await lostChecksOf(scope, row, alert, rule))
+    return lost ?? lostAuditOf(scope, row, rule, alert.endsMs)
   }
 }
 

@@ -134,11 +134,12 @@ async function missingPrimaryText(
   leader: KeyVersion | null,
   members: readonly KeyVersion[],
 ): Promise<string> {
-  if (!isOn(fieldOf(config?.json, 'failsafe_mode'))) return 'none'
+  const isModeUnknown = isRedacted(config, 'failsafe_mode')
+  if (!isModeUnknown && !isOn(fieldOf(config?.json, 'failsafe_mode'))) return 'none'
   const last = leader?.isDeleted ? (await keys.at('leader', leader.revision - 1n))?.text : null
   // If the last leader's member key still exists, that member can still reach etcd.
   if (members.some((member) => nameOf(member) === last)) return 'none'
-  return `none in etcd, but failsafe mode is on: ${last ?? 'the primary'} has lost etcd and may still be running, so check it before any promotion`
+  return `none in etcd, but failsafe mode ${isModeUnknown ? 'may be' : 'is'} on: ${last ?? 'the primary'} has lost etcd and may still be running, so check it before any promotion`
 }
 
 export async function assessPatroni(keys: ApplicationKeys, revision: bigint): Promise<Check[]> {
@@ -183,7 +184,13 @@ export async function assessPatroni(keys: ApplicationKeys, revision: bigint): Pr
       : check('Members', 'all running', membersText, stopped.length === 0 && members.length > 0),
   ]
   if (members.some(({ json }) => json === undefined)) return checks
-  checks.push(check('Pending restart', 'none', pending.join(', ') || 'none', pending.length === 0))
+  checks.push(
+    pending.length === 0 && members.some((member) => isRedacted(member, 'pending_restart'))
+      ? check('Pending restart', 'none', 'redacted', null)
+      : check('Pending restart', 'none', pending.join(', ') || 'none', pending.length === 0),
+  )
+  const hidesMode = isRedacted(config, 'synchronous_mode')
+  if (hidesMode) checks.push(check('Synchronous replicas', 'unknown', 'redacted', null))
   if (config?.json === undefined) return checks
 
   // A standby cluster ignores `synchronous_mode`.
@@ -195,7 +202,7 @@ export async function assessPatroni(keys: ApplicationKeys, revision: bigint): Pr
       .filter((name) => name !== '' && name !== '*')
     const actual = names.length === 0 ? '0' : `${names.length}: ${names.join(', ')}`
     checks.push(
-      Number.isNaN(wanted) || isRedacted(sync, 'sync_standby')
+      Number.isNaN(wanted) || isRedacted(sync, 'sync_standby') || isRedacted(config, 'standby_cluster')
         ? check('Synchronous replicas', Number.isNaN(wanted) ? 'unknown' : String(wanted), 'redacted', null)
         : check('Synchronous replicas', String(wanted), actual, names.length >= wanted),
     )

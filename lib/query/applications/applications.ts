@@ -64,7 +64,7 @@ async function itemOf(
   const [history, groups, checks] = await Promise.all([
     claims && readLeadership(source, found, claims, span),
     Promise.all(found.instances.map((group) => readGroup(source, group, span.from, span.toRevision))),
-    hasChecks(found) && prefix === found.root ? checksAt(source, found, span.toRevision) : [],
+    hasChecks(found.profile) && prefix === found.root ? checksAt(source, found, span.toRevision) : [],
   ])
   const [latest] = groups.toSorted((a, b) => Number(b.start.revision - a.start.revision))
   const events = groups.flatMap((group) => group.events).sort((a, b) => Number(a.revision - b.revision))

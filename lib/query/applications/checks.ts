@@ -1,4 +1,4 @@
-import { type ApplicationKeys, type Check, fieldOf } from '../../applications/profile'
+import { type ApplicationKeys, type Check, fieldOf, type Profile } from '../../applications/profile'
 import { patternOf } from '../../applications/recognize'
 import type { ProfileMeasure } from '../../contract'
 import { textOfBytes } from '../../core/text/keyBytes'
@@ -6,8 +6,7 @@ import { hasPlaceholder } from '../../kubernetes/redact/placeholder'
 import { applicationKeys, type EpochSource, liveKeysLimit, liveKeysUnder } from './applicationKeys'
 import type { DiscoveredApplication } from './discover'
 
-export const hasChecks = ({ profile }: DiscoveredApplication): boolean =>
-  profile.assess !== undefined || profile.checks !== undefined
+export const hasChecks = (profile: Profile): boolean => profile.assess !== undefined || profile.checks !== undefined
 
 /** Compares an application's desired and actual state as of a revision, using the checks of its profile. */
 export async function checksAt(source: EpochSource, found: DiscoveredApplication, revision: bigint): Promise<Check[]> {

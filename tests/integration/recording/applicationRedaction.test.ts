@@ -2,10 +2,9 @@
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { Etcd3 } from 'etcd3'
 import { expect, it, onTestFinished } from 'vitest'
 import { startHttpReceiver } from '../../support/alerts/httpReceiver'
-import { startEtcd } from '../../support/etcd/etcdServer'
+import { etcdWithClient } from '../../support/etcd/etcdWithClient'
 import { startProduct } from '../../support/product/product'
 import { runCli } from '../../support/product/runCli'
 import { until } from '../../support/until'
@@ -39,12 +38,7 @@ const rules = [
 ]
 
 it("applies a reloaded rule to an application's alerts and waiting messages, and purges them", async () => {
-  const etcd = await startEtcd({ version: '3.4' })
-  const client = new Etcd3({ hosts: [...etcd.endpoints] })
-  onTestFinished(async () => {
-    client.close()
-    await etcd.stop()
-  })
+  const { etcd, client } = await etcdWithClient()
   const receiver = await startHttpReceiver()
   receiver.responses.push(...Array(100).fill({ status: 503 }))
   const file = path.join(etcd.folder, 'etcdscope.yaml')
@@ -86,6 +80,10 @@ it("applies a reloaded rule to an application's alerts and waiting messages, and
   await until('both messages', () => /From \(redacted\)/.test(bodies(200)) && /Not converged/.test(bodies(200)))
   expect(bodies(200).match(redactedText)).toBeNull()
   expect((await shown()).match(redactedText)).toBeNull()
+  const endOfDifference = async () =>
+    JSON.parse(await api('alerts?state=resolved')).items.find(({ rule }) => rule === 'Differs')
+  await until('the end of the alert on the redacted check', async () => (await endOfDifference()) !== undefined)
+  expect((await endOfDifference()).annotations.end_reason).toBe('data-missing')
 
   const plain = await runCli(['purge', '--apply'], { env })
   expect(plain).toMatchObject({ code: 1, out: expect.stringContaining('of alert rule "Differs"') })

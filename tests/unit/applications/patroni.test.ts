@@ -95,6 +95,8 @@ it.each([
   ['sync', 'sync_standby', 'Synchronous replicas'],
   ['sync', null, 'Synchronous replicas'],
   ['config', 'synchronous_node_count', 'Synchronous replicas'],
+  ['config', 'synchronous_mode', 'Synchronous replicas'],
+  ['config', null, 'Synchronous replicas'],
   ['config', 'maximum_lag_on_failover', 'Replication lag'],
   ['members/', 'state', 'Members'],
   ['members/', 'role', 'Members'],
@@ -282,7 +284,7 @@ it('reports that there is no Kubernetes data, and still filters by the first pat
   expect(rows).toHaveLength(events.filter(({ key }) => key.startsWith('/service/')).length)
 })
 
-async function checksAfter(config: object, role: string, more: Parameters<typeof eventsOf>[0] = []) {
+async function checksAfter(config: object, role: string, more: Parameters<typeof eventsOf>[0] = [], options = {}) {
   const member = (role: string) => ({ conn_url: 'postgres://h/db', state: 'running', role })
   const { scope } = await recordForTest(
     eventsOf([
@@ -292,6 +294,7 @@ async function checksAfter(config: object, role: string, more: Parameters<typeof
       ['/db/x/leader', 'a', 1],
       ...more,
     ]),
+    options,
   )
   const [{ checks }] = (await applications(scope, { cluster: 'plain', from: '-1h', to: 'now' })).items
   return checks.filter(({ state }) => state === 'unmet').map(({ title, actual }) => `${title}: ${actual}`)
@@ -313,4 +316,8 @@ it('warns that a primary in failsafe mode may still be running after its lease e
   ])
   expect(await checksAfter({}, 'primary', expired)).toEqual(['Primary: none'])
   expect(await checksAfter({ failsafe_mode: true }, 'replica', [released])).toEqual(['Primary: none'])
+  const redact = redactOf({ redact: { keyPrefixes: ['/db/x/config'] } }, String)
+  expect(await checksAfter({ failsafe_mode: true }, 'primary', expired, { redact })).toEqual([
+    expect.stringMatching(/^Primary: .*failsafe mode may be on: a has lost etcd/),
+  ])
 })

@@ -1,27 +1,16 @@
-import type { ApplicationCheck, HolderChange } from '@/lib/contract'
-import { prefixRange } from '@/lib/core/text/keyBytes'
-import { isHarmless } from '@/lib/kubernetes/describe/withheldValues'
-import { mayQuote } from '@/lib/kubernetes/redact/credentials'
-import { forMessage } from '@/lib/kubernetes/redact/forMessage'
-import type { EpochSource } from '@/lib/query/applications/applicationKeys'
-import { checksAt, hasChecks } from '@/lib/query/applications/checks'
+import type { HolderChange } from '@/lib/contract'
+import { hasChecks } from '@/lib/query/applications/checks'
 import { contentsOf } from '@/lib/query/applications/contents'
-import { type DiscoveredApplication, discover } from '@/lib/query/applications/discover'
-import { type HistorySpan, readLeadership } from '@/lib/query/applications/leadership'
+import { discover } from '@/lib/query/applications/discover'
+import { readLeadership } from '@/lib/query/applications/leadership'
 import { readLeaseChanges } from '@/lib/query/applications/leaseLeaders'
 import { profilesOf } from '@/lib/query/applications/profilesOf'
 import { spansWithin } from '@/lib/query/applications/spans'
 import { cacheFor } from '@/lib/query/common/readerCache'
 import type { ClusterRef, StoreReader } from '@/lib/store'
 import type { Labels } from '../measured'
+import { type CheckResult, checkResultsOf } from './checkResults'
 import type { RecordedState, StateEvaluator, StateRange } from './state'
-
-/** The result of an application's health checks. It applies from `atMs` until the next result. */
-interface CheckResult {
-  readonly atMs: number
-  readonly unmet: readonly { readonly text: string; readonly safeText: string }[]
-  readonly hasNoPrimary: boolean
-}
 
 interface ApplicationHistory {
   readonly labels: Labels
@@ -36,7 +25,6 @@ interface ApplicationHistory {
 const sharedWindowMs = 900_000
 /** A collector reports only every few seconds, so the last result stays valid this long after its latest report. */
 const knownAheadMs = 15_000
-const maxCheckResults = { live: 12, backtest: 200 } as const
 
 const cached = cacheFor<readonly ApplicationHistory[]>(3_000)
 
@@ -70,14 +58,13 @@ async function readApplicationHistories(
       cluster,
       profilesOf(cluster),
       revisionRange,
-      ({ role }, profile) =>
-        role === 'leader' || role === 'candidate' || profile.assess !== undefined || profile.checks !== undefined,
+      ({ role }, profile) => role === 'leader' || role === 'candidate' || hasChecks(profile),
     )
     for (const [root, one] of found) {
       const lockHistory =
         one.claims?.rule.role === 'lock' ? null : one.claims && (await readLeadership(place, one, one.claims, span))
       const changes = lockHistory?.leadership.changes ?? []
-      const results = hasChecks(one) && root === one.root ? await checkResultsOf(place, one, span, range) : []
+      const results = hasChecks(one.profile) && root === one.root ? await checkResultsOf(place, one, span, range) : []
       const earlier = histories.findIndex(({ labels }) => labels.root === root)
       const [before] = earlier < 0 ? [] : histories.splice(earlier, 1)
       histories.push({
@@ -89,50 +76,6 @@ async function readApplicationHistories(
     }
   }
   return histories
-}
-
-const hasHarmlessSides = ({ title, desired, actual }: ApplicationCheck) =>
-  [desired, actual].every((side) => isHarmless(side) && mayQuote(title, side))
-
-/** Runs an application's checks at each change, newest first, until all pass at a change that precedes the range. */
-async function checkResultsOf(
-  place: EpochSource,
-  found: DiscoveredApplication,
-  span: HistorySpan,
-  { fromMs, isNow }: StateRange,
-): Promise<CheckResult[]> {
-  const { reader, cluster, epoch } = place
-  const filter = { epoch, keyRange: prefixRange(found.root), toRevision: span.toRevision }
-  const page = { order: 'desc', limit: maxCheckResults[isNow ? 'live' : 'backtest'], after: null } as const
-  const results: CheckResult[] = []
-  const checkAt = async (revision: bigint, atMs: number) => {
-    const unmet = (await checksAt(place, found, revision)).filter(
-      ({ state, isVolatile }) => state === 'unmet' && !isVolatile,
-    )
-    const hasNoPrimary = unmet.some(({ title }) => title === 'Primary')
-    return {
-      atMs,
-      hasNoPrimary,
-      unmet: unmet.map((check) => {
-        const text = `${check.title}: ${check.actual} (desired: ${check.desired})`
-        // A built-in profile words its results. The checks of a user's profile return stored values.
-        const isSafe = found.profile.assess !== undefined || hasHarmlessSides(check)
-        return { text, safeText: forMessage('words', isSafe ? text : `${check.title} differs from its desired value`) }
-      }),
-    }
-  }
-  // Usually all checks pass now. Return early then, to avoid searching through the application's heartbeat writes.
-  const newest = isNow ? await checkAt(span.toRevision, span.from.atMs) : null
-  if (newest?.unmet.length === 0) return [newest]
-  for (const { revision, atMs } of await reader.changes(
-    cluster,
-    { ...filter, significances: ['spec', 'metadata', 'status'] },
-    page,
-  )) {
-    results.unshift(await checkAt(revision, atMs))
-    if (atMs <= fromMs && results[0]?.unmet.length === 0) break
-  }
-  return results
 }
 
 function countState(counts: (change: HolderChange) => boolean): RecordedState {

@@ -1,0 +1,85 @@
+import { expect, it, onTestFinished } from 'vitest'
+import { endCheckOf } from '@/lib/alerts/engine/endCheck'
+import { redactOf } from '@/lib/config/clusters/redactSettings'
+import { alertRuleInput, profile } from '@/lib/contract'
+import { maskedReader } from '@/lib/query/redaction/maskedReader'
+import { eventsOf, recordPlain, startMs } from '../../support/history/plainHistory'
+import { fingerprintKey } from './countedChanges'
+
+const unconverged = 'application-unconverged-seconds'
+const noPrimary = 'application-no-primary-seconds'
+const profiles = [
+  profile.parse({
+    name: 'billing',
+    keys: [
+      { key: 'wanted', resource: 'wanted' },
+      { key: 'applied', resource: 'applied', type: 'status' },
+    ],
+    checks: [{ title: 'Greeting', desired: { key: 'wanted' }, actual: { key: 'applied' } }],
+  }),
+]
+const hiding = (key: string, path?: string) =>
+  path === undefined ? { keyPrefixes: [`/db/x/${key}`] } : { paths: [{ keyPrefix: `/db/x/${key}`, path }] }
+
+/** The verdict on an alert that has lost its series after these writes, if `redact` was loaded afterwards. */
+async function verdictAfter(state: string, writes: unknown[][], redact = {}, comparison = '>') {
+  const events = eventsOf(writes.map(([key, ...rest]) => [`/db/x/${key}`, ...rest]))
+  const { scope, cluster, dispose } = await recordPlain(events, { profiles })
+  onTestFinished(dispose)
+  const clusters = [{ name: 'plain', kubernetesPrefixes: [], profiles, redact: redactOf({ redact }, String) }]
+  const thresholds = [{ severity: 'warning', value: 1 }]
+  const rule = alertRuleInput.parse({ name: 'Differs', measure: { kind: 'state', state }, comparison, thresholds })
+  const labels = { application: 'x', root: '/db/x/' }
+  const alert = { labels, activeMs: startMs, startsMs: startMs, endsMs: scope.nowMs }
+  return endCheckOf(maskedReader(scope.reader, clusters, fingerprintKey), cluster)(rule, alert, scope.nowMs)
+}
+
+const differing = [
+  ['wanted', 'pear'],
+  ['applied', 'plum'],
+]
+
+it.each([
+  ['both sides are equal', [['applied', 'pear']], {}, null],
+  ['both sides are equal under a rule for another key', [['applied', 'pear']], hiding('token'), null],
+  ['the sides still differ', [], {}, 'undecided'],
+  ['one side is redacted', [], hiding('applied'), 'data-missing'],
+  ['both sides are redacted', [], hiding(''), 'data-missing'],
+  ['one side is deleted', [['applied', null]], {}, 'data-missing'],
+  ['one side is too long to compare', [['applied', 'x '.repeat(200)]], {}, 'data-missing'],
+  ['all keys are deleted', differing.map(([key]) => [key, null]), {}, 'subject-gone'],
+])("judges the end of a profile's alert if %s", async (_, later, redact, verdict) => {
+  expect(await verdictAfter(unconverged, [...differing, ...later], redact)).toBe(verdict)
+})
+
+it('lets an alert on a short duration end while the sides differ', async () => {
+  expect(await verdictAfter(unconverged, differing, {}, '<')).toBeNull()
+})
+
+const member = (role: string, fields = {}) => ({ conn_url: 'postgres://h/db', state: 'running', role, ...fields })
+const healthy = [
+  ['config', { loop_wait: 10, synchronous_mode: true }],
+  ['members/a', member('primary'), 1],
+  ['members/b', member('replica'), 2],
+  ['leader', 'a', 1],
+  ['sync', { leader: 'a', sync_standby: 'b' }],
+]
+const stopped = [['members/a', member('primary', { state: 'stopped' }), 1]]
+const pending = [['members/b', member('replica', { pending_restart: true }), 2]]
+const asynchronous = [['sync', { leader: 'a', sync_standby: null }]]
+
+it.each([
+  [noPrimary, 'it runs', [], {}, null],
+  [noPrimary, 'it runs and only another check is unknown', [], hiding('sync'), null],
+  [noPrimary, 'it runs and only another check fails', pending, {}, null],
+  [noPrimary, 'it is stopped', stopped, {}, 'undecided'],
+  [noPrimary, 'its state is redacted', stopped, hiding('members/', 'state'), 'data-missing'],
+  [noPrimary, 'all keys are redacted', stopped, hiding(''), 'data-missing'],
+  [noPrimary, 'the cluster is removed', healthy.map(([key]) => [key, null]), {}, 'subject-gone'],
+  [unconverged, 'only the lag is unknown', [], {}, null],
+  [unconverged, 'a pending restart is redacted', pending, hiding('members/', 'pending_restart'), 'data-missing'],
+  [unconverged, 'the mode is redacted', asynchronous, hiding('config', 'synchronous_mode'), 'data-missing'],
+  [unconverged, 'the configuration is redacted', asynchronous, hiding('config'), 'data-missing'],
+])("judges the end of Patroni's %s if %s", async (state, _, later, redact, verdict) => {
+  expect(await verdictAfter(state, [...healthy, ...later], redact)).toBe(verdict)
+})
