@@ -8,7 +8,15 @@ import { rescrub, withoutQuoted } from '../logs/parse/scrub'
 import { createMasker, type Masker } from '../query/redaction/masker'
 import { redactionForReading } from '../query/redaction/recordedRedaction'
 import { redactionOf } from '../query/redaction/redaction'
-import { type ClusterRef, openPurger, openReader, type Purger, type StoreReader, upgradeDatabase } from '../store'
+import {
+  type ChangeRow,
+  type ClusterRef,
+  openPurger,
+  openReader,
+  type Purger,
+  type StoreReader,
+  upgradeDatabase,
+} from '../store'
 import { purgeAlerts, type UncheckedTexts } from './purgeAlerts'
 
 export interface PurgeRequest {
@@ -53,6 +61,8 @@ export interface PurgeResult {
   /** The number of affected texts in log lines, incidents, notes, leader changes, status messages and alerts. */
   readonly logTexts: number
   readonly unchecked: readonly UncheckedTexts[]
+  /** Objects that are named after a redacted field. Names identify objects, as keys do, so a purge keeps them. */
+  readonly keptNames: readonly PurgedResource[]
   /** True if a dry run found values of expired changes. They have no key, so the rules cannot check them. */
   readonly hasExpiredValues: boolean
   readonly engine: StoreReader['engine']
@@ -72,6 +82,7 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
       throw new AppError('NOT_FOUND', `Cluster ${JSON.stringify(request.cluster)} was not found.`)
     }
     const resources: PurgedResource[] = []
+    const keptNames: PurgedResource[] = []
     const rules: AppliedRules[] = []
     const unchecked: UncheckedTexts[] = []
     let logTexts = 0
@@ -97,6 +108,7 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
       logTexts += await purger.purgeMessages(cluster, messagePurge)
       const changes = await purgeCluster(purger, cluster, masker, request)
       resources.push(...changes.resources)
+      keptNames.push(...changes.keptNames)
       if (changes.uncheckedCount > 0)
         unchecked.push({ cluster: cluster.name, rule: null, count: changes.uncheckedCount })
       // Until its source was purged, a running deriver, alert engine or notifier could store a text again.
@@ -122,6 +134,7 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
       resources,
       logTexts,
       unchecked,
+      keptNames,
       hasExpiredValues,
       engine: reader.engine,
       isErased: apply && (await purger.erase(signal)),
@@ -132,9 +145,28 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
   }
 }
 
+/** Counts changes and their keys by resource. */
+function createTally(cluster: string) {
+  const found = new Map<string | null, { keys: Set<string>; changes: number; example: Uint8Array }>()
+  return {
+    /** Returns true for the first change of a key. */
+    add({ resource, key }: Pick<ChangeRow, 'resource' | 'key'>): boolean {
+      const entry = found.get(resource) ?? { keys: new Set(), changes: 0, example: key }
+      const keysBefore = entry.keys.size
+      entry.keys.add(byteText(key))
+      entry.changes++
+      found.set(resource, entry)
+      return entry.keys.size > keysBefore
+    },
+    resources: (): PurgedResource[] =>
+      [...found].map(([resource, entry]) => ({ ...entry, cluster, resource, keys: entry.keys.size })),
+  }
+}
+
 async function purgeCluster(purger: Purger, cluster: ClusterRef, masker: Masker, request: PurgeRequest) {
   const { apply, signal, onProgress, onKey, purgesUnchecked } = request
-  const found = new Map<string | null, { keys: Set<string>; changes: number; example: Uint8Array }>()
+  const purged = createTally(cluster.name)
+  const named = createTally(cluster.name)
   let checked = 0
   let uncheckedCount = 0
   await purger.purge(cluster, {
@@ -143,27 +175,17 @@ async function purgeCluster(purger: Purger, cluster: ClusterRef, masker: Masker,
     by: `${accountName()} (command line)`,
     async replace(change) {
       if (checked++ % 5_000 === 0) onProgress?.(`Checking ${cluster.name} at revision ${change.revision} …`)
+      if (masker.hasRedactedName(change)) named.add(change)
       const masked = await masker.mask(change)
       const unchecked = purgesUnchecked ? undefined : masked?.unchecked
       if (unchecked) uncheckedCount++
       const replacement = unchecked ? unchecked.kept : (masked?.fields ?? null)
       if (replacement === null) return null
-      const entry = found.get(change.resource) ?? { keys: new Set(), changes: 0, example: change.key }
-      const keyText = byteText(change.key)
-      if (!entry.keys.has(keyText)) onKey?.({ cluster: cluster.name, key: change.key })
-      entry.keys.add(keyText)
-      entry.changes++
-      found.set(change.resource, entry)
+      if (purged.add(change)) onKey?.({ cluster: cluster.name, key: change.key })
       return replacement
     },
   })
-  const resources = [...found].map(([resource, entry]) => ({
-    ...entry,
-    cluster: cluster.name,
-    resource,
-    keys: entry.keys.size,
-  }))
-  return { resources, uncheckedCount }
+  return { resources: purged.resources(), keptNames: named.resources(), uncheckedCount }
 }
 
 /** Returns the OS user name, or else the user ID. A container can run under a user ID that has no name. */

@@ -75,7 +75,7 @@ export const purge = command(
         ? new Table(keyColumns, terminal).lines(purgedKeys)
         : new Table(columns, terminal).lines(result.resources)
       await terminal.write(`${table}${conclusion(result, { apply, keys })}\n`)
-      await terminal.write(uncheckedText(result.unchecked, apply))
+      await terminal.write(`${uncheckedText(result.unchecked, apply)}${keptNamesText(result.keptNames)}`)
       await terminal.write(`${result.rules.map(rulesText).join('')}${uncheckedCopiesNote}`)
       if (result.hasExpiredValues) await terminal.write(expiredValuesNote)
       if (!hasFingerprintKey(settings)) await terminal.write(missingKeyNote)
@@ -96,6 +96,18 @@ function uncheckedText(unchecked: readonly UncheckedTexts[], apply: boolean): st
   )
 }
 
+function keptNamesText(keptNames: readonly PurgedResource[]): string {
+  if (keptNames.length === 0) return ''
+  const lines = keptNames.map(
+    ({ cluster, resource, keys, example }) =>
+      `  ${cluster}: ${plural(keys, 'key')} of ${resource}, such as ${JSON.stringify(Buffer.from(example).toString())}\n`,
+  )
+  return (
+    `Not removed: a profile has named these objects after a field that is now redacted.\n${lines.join('')}` +
+    'Their names stay stored and visible. If a name is a credential, rotate it.\n'
+  )
+}
+
 function rulesText({ cluster, isConfigured, count, warnings }: AppliedRules): string {
   const source = isConfigured ? '' : ' The cluster is not in the configuration, so newer rules can be missing.'
   const lines = warnings.map(({ rule, text }) => `  ${JSON.stringify(rule)}: ${text}\n`)
@@ -103,7 +115,7 @@ function rulesText({ cluster, isConfigured, count, warnings }: AppliedRules): st
 }
 
 function conclusion(
-  { resources, logTexts, unchecked, engine, isErased }: PurgeResult,
+  { resources, logTexts, unchecked, keptNames, engine, isErased }: PurgeResult,
   { apply, keys }: { readonly apply: boolean; readonly keys: boolean },
 ): string {
   const count = resources.reduce((sum, { changes }) => sum + changes, 0)
@@ -114,6 +126,7 @@ function conclusion(
     return `Purged ${changes}, but a long-running read keeps old pages in the write-ahead log. Run the command again.`
   }
   if (count + logTexts === 0 && unchecked.length > 0) return 'Nothing that could be checked needs a purge.'
+  if (count + logTexts === 0 && keptNames.length > 0) return 'Nothing is left that a purge can remove.'
   if (count + logTexts === 0) return 'No stored change contains anything that the redaction rules cover.'
   const nextStep = keys ? 'Add' : 'Check their keys with --keys, and add'
   if (!apply) return `Dry run: ${changes} would be purged. ${nextStep} --apply to purge them.`

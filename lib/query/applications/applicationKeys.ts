@@ -3,7 +3,7 @@ import type { ApplicationKeys, KeyVersion, RecordedTime } from '../../applicatio
 import { AppError } from '../../core/errors'
 import { bytesOfText, prefixRange, textOfBytes } from '../../core/text/keyBytes'
 import { plainText } from '../../kubernetes/decode/plainText'
-import type { ChangeRow, ClusterRow, StoreReader, ValueRow } from '../../store/store'
+import type { ChangeRow, ClusterRef, ClusterRow, StoreReader, ValueRow } from '../../store/store'
 
 export interface EpochSource {
   readonly reader: StoreReader
@@ -24,7 +24,7 @@ export const timingOf = ({ revision, atMs, atSource, origin }: ChangeRow): Recor
 
 /** Returns null if the version does not exist or retention has removed it. */
 export function versionAt(
-  { reader, cluster, epoch }: EpochSource,
+  { reader, cluster, epoch }: Omit<EpochSource, 'cluster'> & { readonly cluster: ClusterRef },
   key: Uint8Array,
   revision: bigint,
 ): Promise<ValueRow | null> {

@@ -3,11 +3,11 @@ import { busyNote } from '../../applications/describePlain'
 import type { DescriberOptions } from '../../applications/redactor'
 import type { ClusterRedaction } from '../../config/clusters/redactSettings'
 import { hasMark, holdersOf, marksOf } from '../../contract/history/kinds'
-import { AppError } from '../../core/errors'
 import { outsideWritePrefix } from '../../kubernetes/describe/outsideWrite'
 import { deletionFields } from '../../kubernetes/redact/quotedFields'
 import type { Redactor } from '../../kubernetes/redact/redactor'
 import type { ClusterRef, PurgeCandidate, PurgedFields, StoreReader, ValueRow } from '../../store'
+import { versionAt } from '../applications/applicationKeys'
 import { canRedact, hasOwnRules } from './canRedact'
 import { mayQuoteRedacted } from './mayQuoteRedacted'
 import { traceText } from './traceText'
@@ -34,22 +34,25 @@ export function createChangeMasker(
 ): ChangeMasker {
   const describer = createDescriber(options)
   let withoutRules: Describer | undefined
+  function describerWithoutRules(): Describer {
+    withoutRules ??= createDescriber({ ...options, redact: undefined })
+    return withoutRules
+  }
   const isExposed = (key: Uint8Array, value: Uint8Array | null) =>
     value !== null && redactor.redact(redactor.subjectOf(key, value), value) !== null
   const isRedacted = ({ key, value, fingerprint }: ValueRow) => fingerprint !== null || isExposed(key, value)
   const maskText = (text: string | null) => text && redactor.redactText(text)
 
-  async function previousOf({ epoch, key, revision, op }: PurgeCandidate) {
-    if (op === 'create') return null
-    const row = await reader.valueAt(cluster, epoch, key, revision - 1n).catch((error: unknown) => {
-      if (error instanceof AppError && error.code === 'NOT_COVERED') return null
-      throw error
-    })
+  const versionBefore = ({ epoch, key, revision }: PurgeCandidate) =>
+    versionAt({ reader, cluster, epoch }, key, revision - 1n)
+
+  async function previousOf(change: PurgeCandidate) {
+    const row = change.op === 'create' ? null : await versionBefore(change)
     return row?.op === 'delete' ? null : row
   }
 
-  function describe(change: PurgeCandidate, stored: ValueRow | null, by = describer): PurgedFields {
-    const { op, key, value, leaseId } = change
+  function describe(change: PurgeCandidate, stored: ValueRow | null, by = describer, isInOrder = false): PurgedFields {
+    const { op, key, value, leaseId, epoch, revision } = change
     const created = { op: 'put', key, leaseId, created: true, previous: null, previousFingerprint: null } as const
     const previous =
       stored?.value && isExposed(key, stored.value) ? by.describe({ ...created, value: stored.value }) : stored
@@ -62,14 +65,17 @@ export function createChangeMasker(
       previous: previous?.value ?? null,
       previousFingerprint: previous?.fingerprint ?? null,
       previousLeaseId: stored?.leaseId ?? leaseId,
+      ...(isInOrder && { position: { epoch, revision } }),
     })
     // Keep the "written outside the apiserver" prefix. Such a write can be detected only while it is recorded.
     const wasOutside = hasMark(change, 'outside-write') && !now.marks?.includes('outside-write')
+    const note = change.summary?.endsWith(busyNote) ? busyNote : ''
+    const summary = note && now.summary ? `${now.summary}${note}` : now.summary
     return {
       value: now.value,
       // Prefer the stored fingerprint, because it was computed from the original value in etcd.
       fingerprint: change.fingerprint ?? now.fingerprint,
-      summary: wasOutside ? `${outsideWritePrefix}: ${now.summary}` : now.summary,
+      summary: wasOutside ? `${outsideWritePrefix}: ${summary}` : summary,
       marks: marksOf(change),
       holders: now.holders,
     }
@@ -101,11 +107,30 @@ export function createChangeMasker(
 
   /** Whether the summary is the one that the change gets without a previous version, and without the user's rules. */
   function needsNoPrevious(change: PurgeCandidate): boolean {
-    withoutRules ??= createDescriber({ ...options, redact: undefined })
     // A deletion's row does not say whether its key had a lease.
     const leaseIds = change.op === 'delete' ? [change.leaseId, 1n] : [change.leaseId]
-    const summaries = leaseIds.map((leaseId) => describe({ ...change, leaseId }, null, withoutRules).summary)
-    return summaries.includes(change.summary?.replace(busyNote, '') ?? null)
+    const summaries = leaseIds.map((leaseId) => describe({ ...change, leaseId }, null, describerWithoutRules()).summary)
+    return summaries.includes(change.summary)
+  }
+
+  /** The creation of a leader key also names the holder before it. Returns null if the summary names no such holder. */
+  async function handoverSummaryOf(change: PurgeCandidate): Promise<string | null> {
+    const { key, op, value, summary } = change
+    if (op !== 'create' || value === null || !hasOwnRules(redaction) || !describer.isPlain(key)) return null
+    if (!redactor.covers(redactor.subjectOf(key, value)) || needsNoPrevious(change)) return null
+    const deletion = await versionBefore(change)
+    const released = deletion?.op === 'delete' ? await previousOf(deletion) : null
+    const alone = describe(change, null)
+    if (deletion === null || released === null) {
+      // The earlier name has come from the same field as this one.
+      const isHarmless = summary !== null && alone.value !== null && !mayQuoteRedacted(summary, value, alone.value)
+      return isHarmless && alone.summary === describe(change, null, describerWithoutRules()).summary
+        ? maskText(summary)
+        : null
+    }
+    describe(deletion, released, describer, true)
+    const inOrder = describe(change, null, describer, true)
+    return inOrder.summary === alone.summary ? null : inOrder.summary
   }
 
   return async (change) => {
@@ -113,6 +138,9 @@ export function createChangeMasker(
     const hasNewValue = isExposed(key, change.value)
     const changed = (fields: PurgedFields) => (hasNewValue || hasOtherTexts(change, fields) ? fields : null)
     const checked = (fields: PurgedFields) => (changed(fields) === null ? null : { fields })
+    const handover = await handoverSummaryOf(change)
+    if (handover !== null)
+      return checked({ ...(hasNewValue ? describe(change, null) : withPatterns(change)), summary: handover })
     if (!hasNewValue && !(await quotesRemoved(change))) return checked(withPatterns(change))
     // A summary that follows from the key alone quotes no value.
     if (op === 'delete' && needsNoPrevious(change)) return checked(withPatterns(change))

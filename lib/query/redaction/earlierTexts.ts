@@ -3,9 +3,9 @@ import { changeWithId } from '../changes/changeWithId'
 import type { Masker } from './masker'
 import {
   detailsIn,
+  differingWords,
   endsWithSummary,
   hasDefaultSummary,
-  hasSameWording,
   type NewestChange,
   type QuotesChange,
   quoteFinder,
@@ -104,7 +104,7 @@ export async function earlierSummariesToRedact(
   // An earlier purge can have changed the summary of a change that has a fingerprint.
   const isSourceIntact = earlier.changeId !== undefined && candidates.some(({ fingerprint }) => fingerprint === null)
   const quotesNothing = async () =>
-    !isKnown && byTemplate === null && (isSourceIntact || (await hasSameTemplate(reader, alert, earlier)))
+    !isKnown && byTemplate === null && (isSourceIntact || (await hasSameTemplate(reader, alert, earlier, candidates)))
   if (!masker.hasOwnRules || (await quotesNothing())) return [...byPatterns, ...quotes]
   // A text that was written between a new rule and its purge quotes the masked summary.
   for (const change of candidates.filter(({ key }) => masker.covers(key)).slice(0, maxChangesMasked)) {
@@ -118,12 +118,31 @@ async function hasSameTemplate(
   reader: Reader,
   alert: AcknowledgeableAlert,
   { text, current }: EarlierSummary,
+  candidates: readonly ChangeRow[],
 ): Promise<boolean> {
-  if (hasSameWording(text, current)) return true
-  // An earlier purge can have left a default summary that no longer matches its change.
-  if (hasDefaultSummary(alert, current)) return false
+  const words = differingWords(text, current)
+  if (words?.length === 0) return true
   const rules = await reader.alertRules()
-  return rules.some(({ id, updatedMs }) => id === alert.ruleId && updatedMs <= alert.activeMs)
+  const isUnsaved = rules.some(({ id, updatedMs }) => id === alert.ruleId && updatedMs <= alert.activeMs)
+  // An earlier purge can have left a default summary that no longer matches its change.
+  if (isUnsaved && !hasDefaultSummary(alert, current)) return true
+  if (words === null) return false
+  for (const word of words) if (!(await isRecordedName(reader, alert, word, candidates))) return false
+  return true
+}
+
+/** Whether a word is a part of a key or of its description, which no rule redacts. */
+async function isRecordedName(
+  reader: Reader,
+  { cluster }: AcknowledgeableAlert,
+  word: string,
+  candidates: readonly ChangeRow[],
+): Promise<boolean> {
+  const isNameOf = ({ key, op, resource, manager }: ChangeRow) =>
+    [op, resource, manager].includes(word) || `/${Buffer.from(key)}/`.includes(`/${word}/`)
+  if (candidates.some(isNameOf)) return true
+  const name = word.slice(word.lastIndexOf('/') + 1)
+  return (await reader.changes(cluster, { name }, { order: 'desc', limit: 1, after: null })).some(isNameOf)
 }
 
 function isAboutOneKey({ labels }: AcknowledgeableAlert, { key }: NewestChange): boolean {

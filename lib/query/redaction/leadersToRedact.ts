@@ -3,7 +3,7 @@ import { anonymousClaimant } from '../../applications/recognize'
 import type { AcknowledgeableAlert } from '../../store'
 import { type EarlierWording, redactedDetails } from './earlierTexts'
 import type { Masker } from './masker'
-import { withoutNumbers } from './quoteFinder'
+import { stemOf } from './quoteFinder'
 import { asUnchecked, isPlainWord, longestFirst, type Quote } from './summariesToRedact'
 
 const redactedName = '(redacted)'
@@ -53,8 +53,9 @@ export async function leadersToRedact(
     const hidden = words.map((word, index) => {
       const currentWord = currentWords[index] ?? ''
       if (!hasName(currentWord)) return stemOf(word) === stemOf(currentWord) ? word : null
-      const [shape, currentShape] = [word, currentWord].map((part) => part.replace(namePattern, redactedName))
-      return shape === currentShape ? hide(word) : (currentShape ?? null)
+      const shape = word.replace(namePattern, redactedName)
+      const currentShape = currentWord.replace(namePattern, redactedName)
+      return shape === currentShape ? hide(word) : currentShape
     })
     return hidden.includes(null) ? null : hidden.join(' ')
   }
@@ -73,9 +74,6 @@ export async function leadersToRedact(
   const isAmbiguous = inTexts.length > 0 && inState.some(({ before }) => canBeOrdinaryWord(before))
   return visibility === 'unchecked' || isAmbiguous ? asUnchecked(quotes) : quotes
 }
-
-/** A count changes a number, and can make a plural. */
-const stemOf = (word: string) => withoutNumbers(word).replace(/s\b/, '')
 
 const quotesOf = (before: string, after: string): Quote[] =>
   before === after ? [] : [{ before, after, isWhole: isPlainWord(before) }]

@@ -11,6 +11,7 @@ import { canRedact, hasOwnRules } from './canRedact'
 import { type ChangeMasker, createChangeMasker } from './changeMasker'
 import { createErrorMasker, type ErrorMasker } from './errorMasker'
 import { createMessageMasker } from './messageMasker'
+import { type HasRedactedName, redactedNames } from './redactedNames'
 
 /** Applies the current redaction rules to a stored change. Both masking on read and purging use the result. */
 export interface Masker extends MessageMasker, ApplicationMasker {
@@ -19,6 +20,7 @@ export interface Masker extends MessageMasker, ApplicationMasker {
   covers(key: Uint8Array): boolean
   maskSummary(summary: string | null): string | null
   readonly maskError: ErrorMasker
+  readonly hasRedactedName: HasRedactedName
   /** The gains of an alert quote several roles and bindings, so a rule for any of them hides the whole text. */
   readonly hidesGains: boolean
   maskGains(gains: string): string
@@ -52,6 +54,7 @@ export function createMasker(
     ...createApplicationMasker(reader, cluster, redaction, redactor),
     mask: createChangeMasker(reader, cluster, redaction, redactor, options),
     maskError: createErrorMasker(reader, cluster, redaction, redactor),
+    hasRedactedName: redactedNames(redaction, redactor),
     hasOwnRules: hasOwnRules(redaction),
     hidesGains: coversRbac,
     maskGains: (gains) => (coversRbac ? 'Who gained what is redacted.' : redactor.redactText(gains)),

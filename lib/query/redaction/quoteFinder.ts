@@ -20,15 +20,18 @@ export const endsWithSummary: QuotesChange = (text, change) => {
   return quotesInDefaultSummary(text, change) || endings.some((ending) => text.endsWith(ending) && startsQuote(ending))
 }
 
-export const withoutNumbers = (text: string) => text.replace(/\d[\d,.]*/g, '0')
-const wordsOf = (text: string) => withoutNumbers(text).split(' ')
+const withoutNumbers = (text: string) => text.replace(/\d[\d,.]*/g, '0')
 
-/** Names and counts differ in single words. A summary that quotes a value has several. */
-export function hasSameWording(text: string, current: string): boolean {
-  const words = wordsOf(text)
-  const currentWords = wordsOf(current)
-  const differs = (index: number) => words[index] !== currentWords[index]
-  return words.length === currentWords.length && !words.some((_, index) => differs(index) && differs(index + 1))
+/** A count changes a number, and can make a plural. */
+export const stemOf = (word: string) => withoutNumbers(word).replace(/s\b/, '')
+
+/** Returns the words in which `text` differs from `current`, except for counts. Null if their number of words differs. */
+export function differingWords(text: string, current: string): string[] | null {
+  const words = text.split(' ')
+  const currentStems = current.split(' ').map(stemOf)
+  if (words.length !== currentStems.length) return null
+  const differing = words.filter((word, index) => stemOf(word) !== currentStems[index])
+  return differing.map((word) => word.replace(/^["'(]+|["'),.:;]+$/g, ''))
 }
 
 export const hasDefaultSummary = (alert: AcknowledgeableAlert, current: string) =>

@@ -8,7 +8,8 @@ import type { RolloutFailure, StoredInsight } from './workloads'
 /** The fields of a stored change that a purge can replace. */
 export type PurgedFields = Pick<ValueRow, 'value' | 'fingerprint' | 'summary' | 'marks' | 'holders'>
 
-export type PurgeCandidate = Pick<ValueRow, 'epoch' | 'revision' | 'key' | 'op' | 'resource' | 'leaseId'> & PurgedFields
+export type PurgeCandidate = Pick<ValueRow, 'epoch' | 'revision' | 'key' | 'op' | 'resource' | 'name' | 'leaseId'> &
+  PurgedFields
 
 export interface PurgeOptions {
   /** Returns the new fields of a change, or null to keep it as it is. It is called for each change in order. */

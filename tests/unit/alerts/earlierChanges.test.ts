@@ -239,6 +239,20 @@ it.each([
   expect(stored(['alert', 'alert_transition'])).toBe(before)
 })
 
+it('does not take a value for a name if an edited summary has the same words around it', async () => {
+  const fixture = await countedChanges({ summary: '{{ labels.summary }}' }, { hasChannel: false })
+  const { history, saveRule, setMode, record, shown, purge } = fixture
+  await record([setMode('bank', 'slow'), setMode('bank', secret)])
+  const [{ summary }] = await history.fired()
+  saveRule({ summary: summary.replace(secret, '{{ labels.name }}') })
+  await record([setMode('web', 'idle'), setMode('web', 'fast')])
+  await history.append([setMode('bank', 'idle'), setMode('bank', 'off')])
+  await prune(history, { configuration: farFutureMs })
+  expect(await shown({})).toContain(secret)
+  expect(await shown(modeRule('bank'))).not.toContain(secret)
+  expect((await purge(modeRule('bank'))).unchecked).toContainEqual({ cluster: 'prod', rule: 'Many', count: 1 })
+})
+
 it('does not take a change whose summary starts the earlier text for its source', async () => {
   const annotations = { summary: '{{ labels.summary }} ({{ labels.name }})' }
   const fixture = await countedChanges(annotations, { hasChannel: false })
