@@ -1,3 +1,4 @@
+import type { Check } from '../../applications/profile'
 import type { AlertRuleInput } from '../../contract'
 import { liveKeysUnder } from '../../query/applications/applicationKeys'
 import { checksAt, hasChecks } from '../../query/applications/checks'
@@ -6,6 +7,7 @@ import { profilesOf } from '../../query/applications/profilesOf'
 import { spansWithin } from '../../query/applications/spans'
 import type { Scope } from '../../query/common/scope'
 import type { ClusterRow } from '../../store'
+import { ruleDependencies } from '../evaluation/dependencies'
 import { checksOfState } from '../evaluation/states/checkResults'
 import type { EndVerdict } from '../rules/endReasons'
 import { expressionOf } from '../rules/expressionOf'
@@ -15,12 +17,12 @@ import type { EndingAlert } from './lostKeys'
 export async function lostChecksOf(
   { reader, nowMs }: Scope,
   row: ClusterRow,
-  { labels: { root } }: EndingAlert,
+  { labels: { root, application: name } }: EndingAlert,
   { measure, comparison }: AlertRuleInput,
 ): Promise<EndVerdict> {
   const expression = expressionOf(measure)
-  const isCounted = expression.op === 'state' ? checksOfState[expression.state] : undefined
-  if (isCounted === undefined || root === undefined) return null
+  const selectors = ruleDependencies([expression]).states.flatMap(({ state }) => checksOfState[state] ?? [])
+  if (selectors.length === 0) return null
   const newest = (await spansWithin(reader, row, { fromMs: nowMs, toMs: nowMs }, nowMs)).at(-1)
   if (newest === undefined) return 'end-unseen'
 
@@ -28,12 +30,19 @@ export async function lostChecksOf(
   const { toRevision } = newest.span
   const range = { epoch: source.epoch, fromRevision: toRevision, toRevision }
   const { found } = await discover(reader, row, profilesOf(row), range, (_, profile) => hasChecks(profile))
-  const application = found.get(root)
-  const checks = application === undefined ? [] : (await checksAt(source, application, toRevision)).filter(isCounted)
-  if (checks.some(({ state }) => state === 'unmet')) {
-    // With an upper limit, the alert ends because the duration has grown.
-    return ['>', '>=', 'any'].includes(comparison) ? 'undecided' : null
+  const checks: Check[] = []
+  for (const [id, application] of found) {
+    // Further elections of an application have their own IDs, and no checks.
+    if (id !== application.root) continue
+    // An aggregation can leave out either label.
+    const isSubject = root === undefined ? [undefined, application.name].includes(name) : root === id
+    if (isSubject) checks.push(...(await checksAt(source, application, toRevision)))
   }
-  if (checks.length > 0 && checks.every(({ state }) => state !== 'unknown')) return null
-  return (await liveKeysUnder(source, root, toRevision)).length === 0 ? 'subject-gone' : 'data-missing'
+  const states = checks.filter((check) => selectors.some((selects) => selects(check))).map(({ state }) => state)
+  // Other rules can end while a check fails, for example because the duration has grown.
+  const firesWhileUnmet = expression.op === 'state' && ['>', '>=', 'any'].includes(comparison)
+  if (firesWhileUnmet && states.includes('unmet')) return 'undecided'
+  if (states.length > 0 && !states.includes('unknown')) return null
+  const isRemoved = root !== undefined && (await liveKeysUnder(source, root, toRevision)).length === 0
+  return isRemoved ? 'subject-gone' : 'data-missing'
 }

@@ -1,8 +1,11 @@
 import { createDescriber, type Describer } from '../../applications'
 import { busyNote } from '../../applications/describePlain'
+import { profilesWith } from '../../applications/profiles'
+import { recognize, resourceOf } from '../../applications/recognize'
 import type { DescriberOptions } from '../../applications/redactor'
 import type { ClusterRedaction } from '../../config/clusters/redactSettings'
 import { hasMark, holdersOf, marksOf } from '../../contract/history/kinds'
+import { textOfKey } from '../../kubernetes/decode/parseKey'
 import { outsideWritePrefix } from '../../kubernetes/describe/outsideWrite'
 import { deletionFields } from '../../kubernetes/redact/quotedFields'
 import type { Redactor } from '../../kubernetes/redact/redactor'
@@ -33,6 +36,7 @@ export function createChangeMasker(
   options: DescriberOptions,
 ): ChangeMasker {
   const describer = createDescriber(options)
+  const profiles = profilesWith(options.profiles)
   let withoutRules: Describer | undefined
   function describerWithoutRules(): Describer {
     withoutRules ??= createDescriber({ ...options, redact: undefined })
@@ -113,24 +117,33 @@ export function createChangeMasker(
     return summaries.includes(change.summary)
   }
 
-  /** The creation of a leader key also names the holder before it. Returns null if the summary names no such holder. */
-  async function handoverSummaryOf(change: PurgeCandidate): Promise<string | null> {
-    const { key, op, value, summary } = change
-    if (op !== 'create' || value === null || !hasOwnRules(redaction) || !describer.isPlain(key)) return null
-    if (!redactor.covers(redactor.subjectOf(key, value)) || needsNoPrevious(change)) return null
+  /** The creation of a leader key can also name the holder before it. */
+  function mayBeHandover(change: PurgeCandidate): boolean {
+    const { key, op, value, leaseId } = change
+    if (op !== 'create' || value === null || !hasOwnRules(redaction) || !describer.isPlain(key)) return false
+    const found = recognize(profiles, { key: textOfKey(key), leaseId, values: [value] })
+    if (found?.rule.role !== 'leader') return false
+    // A key that was recorded before its profile existed has an ordinary summary.
+    if (change.resource !== (resourceOf(found.profile, found.rule) ?? change.resource)) return false
+    return redactor.covers(redactor.subjectOf(key, value)) && !needsNoPrevious(change)
+  }
+
+  async function maskHandover(change: PurgeCandidate, hasNewValue: boolean): Promise<MaskedChange> {
+    const alone = describe(change, null)
+    const stored = hasNewValue ? { ...alone, summary: maskText(change.summary) } : withPatterns(change)
     const deletion = await versionBefore(change)
     const released = deletion?.op === 'delete' ? await previousOf(deletion) : null
-    const alone = describe(change, null)
-    if (deletion === null || released === null) {
-      // The earlier name has come from the same field as this one.
-      const isHarmless = summary !== null && alone.value !== null && !mayQuoteRedacted(summary, value, alone.value)
-      return isHarmless && alone.summary === describe(change, null, describerWithoutRules()).summary
-        ? maskText(summary)
-        : null
+    if (deletion !== null && released !== null) {
+      if (!hasNewValue && !isRedacted(released)) return { fields: stored }
+      // The describer remembers the holder of the deleted key.
+      describe(deletion, released, describer, true)
+      return { fields: { ...stored, summary: describe(change, null, describer, true).summary } }
     }
-    describe(deletion, released, describer, true)
-    const inOrder = describe(change, null, describer, true)
-    return inOrder.summary === alone.summary ? null : inOrder.summary
+    const fields = { ...stored, summary: alone.summary }
+    const hidesNewHolder = alone.summary !== describe(change, null, describerWithoutRules()).summary
+    if (hidesNewHolder || alone.summary === change.summary) return { fields }
+    // The earlier name has expired, and can have come from a redacted field that this value does not have.
+    return { fields, unchecked: { kept: hasNewValue || hasOtherTexts(change, stored) ? stored : null } }
   }
 
   return async (change) => {
@@ -138,9 +151,10 @@ export function createChangeMasker(
     const hasNewValue = isExposed(key, change.value)
     const changed = (fields: PurgedFields) => (hasNewValue || hasOtherTexts(change, fields) ? fields : null)
     const checked = (fields: PurgedFields) => (changed(fields) === null ? null : { fields })
-    const handover = await handoverSummaryOf(change)
-    if (handover !== null)
-      return checked({ ...(hasNewValue ? describe(change, null) : withPatterns(change)), summary: handover })
+    if (mayBeHandover(change)) {
+      const masked = await maskHandover(change, hasNewValue)
+      return changed(masked.fields) && masked
+    }
     if (!hasNewValue && !(await quotesRemoved(change))) return checked(withPatterns(change))
     // A summary that follows from the key alone quotes no value.
     if (op === 'delete' && needsNoPrevious(change)) return checked(withPatterns(change))

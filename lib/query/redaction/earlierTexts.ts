@@ -7,6 +7,7 @@ import {
   endsWithSummary,
   hasDefaultSummary,
   type NewestChange,
+  namesIn,
   type QuotesChange,
   quoteFinder,
 } from './quoteFinder'
@@ -139,10 +140,9 @@ async function isRecordedName(
   candidates: readonly ChangeRow[],
 ): Promise<boolean> {
   const isNameOf = ({ key, op, resource, manager }: ChangeRow) =>
-    [op, resource, manager].includes(word) || `/${Buffer.from(key)}/`.includes(`/${word}/`)
+    namesIn([Buffer.from(key), op, resource, manager].join(' ')).includes(word)
   if (candidates.some(isNameOf)) return true
-  const name = word.slice(word.lastIndexOf('/') + 1)
-  return (await reader.changes(cluster, { name }, { order: 'desc', limit: 1, after: null })).some(isNameOf)
+  return (await reader.changes(cluster, { name: word }, { order: 'desc', limit: 1, after: null })).some(isNameOf)
 }
 
 function isAboutOneKey({ labels }: AcknowledgeableAlert, { key }: NewestChange): boolean {

@@ -25,13 +25,24 @@ const withoutNumbers = (text: string) => text.replace(/\d[\d,.]*/g, '0')
 /** A count changes a number, and can make a plural. */
 export const stemOf = (word: string) => withoutNumbers(word).replace(/s\b/, '')
 
-/** Returns the words in which `text` differs from `current`, except for counts. Null if their number of words differs. */
+const namePattern = /[\p{L}\p{N}]+(?:[._-]+[\p{L}\p{N}]+)*/gu
+
+export const namesIn = (text: string): string[] => text.match(namePattern) ?? []
+
+/** A name has a slash only if its object has a namespace. */
+const punctuationOf = (text: string) => withoutNumbers(text).replace(namePattern, '').replaceAll('/', '')
+
+/** Returns the words in which `text` differs from `current`, except for counts. Null if anything else differs. */
 export function differingWords(text: string, current: string): string[] | null {
-  const words = text.split(' ')
-  const currentStems = current.split(' ').map(stemOf)
-  if (words.length !== currentStems.length) return null
-  const differing = words.filter((word, index) => stemOf(word) !== currentStems[index])
-  return differing.map((word) => word.replace(/^["'(]+|["'),.:;]+$/g, ''))
+  if (punctuationOf(text) !== punctuationOf(current)) return null
+  const currentParts = current.split(' ')
+  return text.split(' ').flatMap((part, index) => {
+    const currentPart = currentParts[index] ?? ''
+    const currentStems = namesIn(currentPart).map(stemOf)
+    return stemOf(part) === stemOf(currentPart)
+      ? []
+      : namesIn(part).filter((word) => !currentStems.includes(stemOf(word)))
+  })
 }
 
 export const hasDefaultSummary = (alert: AcknowledgeableAlert, current: string) =>

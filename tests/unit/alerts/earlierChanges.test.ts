@@ -224,6 +224,11 @@ describe('an earlier change that is no longer stored, under a summary that quote
 it.each([
   ['was not edited', '{{ labels.name }} {{ labels.name }} changed', false],
   ['was saved with the same words', 'Latest: {{ labels.name }} changed', true],
+  [
+    'was saved with a name in brackets',
+    'Latest: [name={{ labels.name }}/{{ labels.op }}], {{ labels.name }} changed',
+    true,
+  ],
   ['was saved with the same summary', '{{ value }} changes in shop', true],
 ])('keeps a summary that quotes no change after retention if its rule %s', async (_, summary, isSavedAgain) => {
   const { history, saveRule, setMode, record, shown, stored, purge } = await countedChanges({ summary })

@@ -22,14 +22,16 @@ const hiding = (key: string, path?: string) =>
   path === undefined ? { keyPrefixes: [`/db/x/${key}`] } : { paths: [{ keyPrefix: `/db/x/${key}`, path }] }
 
 /** The verdict on an alert that has lost its series after these writes, if `redact` was loaded afterwards. */
-async function verdictAfter(state: string, writes: unknown[][], redact = {}, comparison = '>') {
+async function verdictAfter(state: string | object, writes: unknown[][], redact = {}, comparison = '>') {
   const events = eventsOf(writes.map(([key, ...rest]) => [`/db/x/${key}`, ...rest]))
   const { scope, cluster, dispose } = await recordPlain(events, { profiles })
   onTestFinished(dispose)
   const clusters = [{ name: 'plain', kubernetesPrefixes: [], profiles, redact: redactOf({ redact }, String) }]
+  const measure = typeof state === 'string' ? { kind: 'state', state } : { kind: 'expression', expression: state }
   const thresholds = [{ severity: 'warning', value: 1 }]
-  const rule = alertRuleInput.parse({ name: 'Differs', measure: { kind: 'state', state }, comparison, thresholds })
-  const labels = { application: 'x', root: '/db/x/' }
+  const rule = alertRuleInput.parse({ name: 'Differs', measure, comparison, thresholds })
+  const allLabels = Object.entries({ application: 'x', root: '/db/x/' })
+  const labels = Object.fromEntries(allLabels.filter(([name]) => state.by?.includes(name) ?? true))
   const alert = { labels, activeMs: startMs, startsMs: startMs, endsMs: scope.nowMs }
   return endCheckOf(maskedReader(scope.reader, clusters, fingerprintKey), cluster)(rule, alert, scope.nowMs)
 }
@@ -54,6 +56,13 @@ it.each([
 
 it('lets an alert on a short duration end while the sides differ', async () => {
   expect(await verdictAfter(unconverged, differing, {}, '<')).toBeNull()
+})
+
+it.each([[['application', 'root']], [['application']], [[]]])('judges the end of a maximum by %j', async (by) => {
+  const longest = { op: 'aggregate', fn: 'max', by, of: { op: 'state', state: unconverged } }
+  expect(await verdictAfter(longest, differing, hiding('applied'))).toBe('data-missing')
+  expect(await verdictAfter(longest, [...differing, ['applied', 'pear']])).toBeNull()
+  expect(await verdictAfter(longest, differing)).toBeNull()
 })
 
 const member = (role: string, fields = {}) => ({ conn_url: 'postgres://h/db', state: 'running', role, ...fields })

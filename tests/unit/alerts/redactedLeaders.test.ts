@@ -54,6 +54,25 @@ async function churn({ key, valueFor }, annotations: object, editedAnnotations?:
   return fixture
 }
 
+it('reports a handover whose earlier leader has expired, because that name can be from a redacted field', async () => {
+  const { history, put, shownChanges, purge } = await countedChanges({})
+  const key = '/service/bank/leader'
+  await history.append([put(key, '{"holder":"kiwi-host"}', 7n), put(key, null, 7n)])
+  await history.append([
+    { ...put(key, '{"name":"fig-host","pin":"plum"}', 8n), summary: 'leader kiwi-host → fig-host' },
+  ])
+  await prune(history, { configuration: farFutureMs })
+  expect(await shownChanges({})).toContain('kiwi-host → fig-host')
+  for (const fields of [['holder'], ['holder', 'pin']]) {
+    const redact = { paths: fields.map((path) => ({ keyPrefix: '/service/', path })) }
+    expect(await shownChanges(redact)).not.toContain('kiwi-host')
+    expect((await purge(redact)).unchecked).not.toEqual([])
+    expect(await shownChanges({})).toContain('kiwi-host → fig-host')
+  }
+  await purge({ paths: [{ keyPrefix: '/service/', path: 'holder' }] }, { purgesUnchecked: true })
+  expect(await shownChanges({})).not.toContain('kiwi-host')
+})
+
 describe.each(elections)('an alert about the holders of $name', (election) => {
   it.each([
     ['firing', 0],

@@ -1,7 +1,6 @@
 import type { Check } from '@/lib/applications/profile'
 import type { AlertStateName, ApplicationCheck } from '@/lib/contract'
 import { AppError } from '@/lib/core/errors'
-import { maxBigInt } from '@/lib/core/int64'
 import { prefixRange } from '@/lib/core/text/keyBytes'
 import { isHarmless } from '@/lib/kubernetes/describe/withheldValues'
 import { mayQuote } from '@/lib/kubernetes/redact/credentials'
@@ -11,6 +10,7 @@ import { checksAt } from '@/lib/query/applications/checks'
 import type { DiscoveredApplication } from '@/lib/query/applications/discover'
 import type { HistorySpan } from '@/lib/query/applications/leadership'
 import type { ChangeFilter } from '@/lib/store'
+import { failuresBefore } from './failureStart'
 import type { StateRange } from './state'
 
 /** The result of an application's health checks. It applies from `atMs` until the next result. */
@@ -39,7 +39,7 @@ export async function checkResultsOf(
   place: EpochSource,
   found: DiscoveredApplication,
   span: HistorySpan,
-  { fromMs, isNow }: StateRange,
+  { fromMs, toMs, isNow }: StateRange,
 ): Promise<CheckResult[]> {
   const { reader, cluster, epoch } = place
   const filter = { epoch, keyRange: prefixRange(found.root), toRevision: span.toRevision }
@@ -62,7 +62,6 @@ export async function checkResultsOf(
   const newest = isNow ? await checkAt(span.toRevision, span.from.atMs) : null
   if (newest?.unmet.length === 0) return [newest]
 
-  /** The result of the application's newest change up to a revision. Null if all checks pass, or if it is unknown. */
   async function failureAt(toRevision: bigint): Promise<CheckResult | null> {
     try {
       const [change] = await reader.changes(cluster, { ...filter, toRevision }, { ...page, limit: 1 })
@@ -83,34 +82,10 @@ export async function checkResultsOf(
     }
     const oldest = changes[page.limit - 1]
     const isStartMissing = isNow && oldest !== undefined && results.every(({ unmet }) => unmet.length > 0)
-    return isStartMissing ? [...(await failuresBefore(oldest.revision, failureAt)), ...results] : results
+    return isStartMissing ? [...(await failuresBefore(place, oldest, toMs, failureAt)), ...results] : results
   }
 
   const results = await resultsOf({ significances: ['spec', 'metadata', 'status'] })
   const isCausedByHeartbeat = isNow && !results.at(-1)?.unmet.length
   return isCausedByHeartbeat ? resultsOf({}) : results
-}
-
-/**
- * Finds the start of a failure that includes `knownRevision`, and returns samples of it, oldest first. An application
- * can write every second, so the search doubles its steps and then halves them. It can miss a short recovery.
- */
-async function failuresBefore(
-  knownRevision: bigint,
-  failureAt: (revision: bigint) => Promise<CheckResult | null>,
-): Promise<CheckResult[]> {
-  const failures: CheckResult[] = []
-  let passing = 0n
-  let failing = knownRevision
-  for (let step = 1n; failing - passing > 1n; step *= 2n) {
-    const revision = maxBigInt(failing - step, (passing + failing) / 2n)
-    const failure = await failureAt(revision)
-    if (failure === null) {
-      passing = revision
-      continue
-    }
-    failures.unshift(failure)
-    failing = revision
-  }
-  return failures
 }
