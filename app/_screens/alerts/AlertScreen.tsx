@@ -183,11 +183,11 @@ function Timeline({ alert }: { alert: Alert }) {
     <Panel title="Timeline" note={query.data?.nextCursor ? 'the newest 50 events' : undefined} flush>
       {queryState(query, { failed: 'The timeline could not be loaded' }) ?? (
         <ul className="alert-rows">
-          {query.data?.items.map(({ id, at, kind, by, note, value }) => (
+          {query.data?.items.map(({ id, at, kind, by, note, value, endReason }) => (
             <li key={id}>
               <span />
               <div>
-                {eventLabels[kind]}
+                {endReason === undefined ? eventLabels[kind] : 'Closed'}
                 {by !== null && ` by ${by}`}
                 {note !== null && note !== '' && <small>{note}</small>}
               </div>

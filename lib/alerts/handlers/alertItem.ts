@@ -39,6 +39,7 @@ export function alertItem(row: AcknowledgeableAlert, context: AlertContext): Ale
 }
 
 export function eventItem({ alert, ...transition }: AlertTransitionRow): AlertEvent {
+  const endReason = transition.kind === 'resolved' ? alert.annotations.end_reason : undefined
   return {
     id: String(transition.seq),
     at: timeOf(transition.atMs),
@@ -52,5 +53,6 @@ export function eventItem({ alert, ...transition }: AlertTransitionRow): AlertEv
     summary: transition.summary,
     by: transition.by,
     note: transition.note,
+    ...(endReason !== undefined && { endReason }),
   }
 }

@@ -1,5 +1,6 @@
 import type { Alert } from '../../contract'
 import { allInputs } from '../../contract/clusters/outdated'
+import { endExplanationOf } from '../../format/endReasons'
 import { withAsOf } from '../../format/heldAlert'
 import { formatTimestamp } from '../../format/units'
 import { timeHead } from '../changeColumns'
@@ -67,7 +68,9 @@ const columns: readonly TerminalColumn<Alert>[] = [
   { head: 'SUMMARY', text: (alert) => withAsOf(alert.summary, alert, Date.now()), minWidth: 20 },
 ]
 
-function formatState({ state, silencedBy, supersededBy, acknowledged }: Alert): string {
+function formatState(alert: Alert): string {
+  const { state, silencedBy, supersededBy, acknowledged } = alert
+  if (endExplanationOf(alert) !== undefined) return 'closed'
   if (silencedBy !== null && state !== 'resolved') return 'silenced'
   if (supersededBy !== null && state === 'firing') return 'superseded'
   return acknowledged !== null && state === 'firing' ? 'acknowledged' : state

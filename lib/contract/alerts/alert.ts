@@ -96,6 +96,7 @@ export const alertEvent = z.object({
   summary: z.string(),
   by: z.string().nullable(),
   note: z.string().nullable(),
+  endReason: z.string().optional().describe('Set if the alert was closed without a recovery.'),
 })
 export type AlertEvent = z.infer<typeof alertEvent>
 

@@ -84,6 +84,12 @@ it("applies a reloaded rule to an application's alerts and waiting messages, and
     JSON.parse(await api('alerts?state=resolved')).items.find(({ rule }) => rule === 'Differs')
   await until('the end of the alert on the redacted check', async () => (await endOfDifference()) !== undefined)
   expect((await endOfDifference()).annotations.end_reason).toBe('data-missing')
+  const { items: events } = JSON.parse(await api('alerts/history?rule=Differs'))
+  expect(events.map(({ kind, endReason }) => [kind, endReason])).toEqual([
+    ['resolved', 'data-missing'],
+    ['firing', undefined],
+  ])
+  expect((await runCli(['alerts', '--state', 'all', '--rule', 'Differs'], { env })).out).toMatch(/^warning +closed /m)
 
   const plain = await runCli(['purge', '--apply'], { env })
   expect(plain).toMatchObject({ code: 1, out: expect.stringContaining('of alert rule "Differs"') })

@@ -14,6 +14,9 @@ const kinds: Readonly<Record<AlertEvent['kind'], { readonly label: string; reado
   acknowledged: { label: 'Acknowledged', tone: 'info' },
 }
 
+const closed = { label: 'Closed', tone: 'unknown' } as const
+const stateOf = ({ kind, endReason }: AlertEvent) => (endReason === undefined ? kinds[kind] : closed)
+
 export function eventColumns(nowMs: number, onRule: (rule: string) => void): readonly Column<AlertEvent>[] {
   return [
     {
@@ -28,9 +31,9 @@ export function eventColumns(nowMs: number, onRule: (rule: string) => void): rea
       id: 'kind',
       head: 'State',
       width: 'minmax(150px, 0.8fr)',
-      text: ({ kind }) => kinds[kind].label,
-      cell: ({ kind, severity }) => (
-        <Status tone={kinds[kind].tone ?? severityTone[severity]}>{kinds[kind].label}</Status>
+      text: (event) => stateOf(event).label,
+      cell: (event) => (
+        <Status tone={stateOf(event).tone ?? severityTone[event.severity]}>{stateOf(event).label}</Status>
       ),
     },
     {

@@ -7,6 +7,7 @@ import { deliveryText } from '@/app/_screens/alerts/deliveryText'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import type { Alert, LeaderChange } from '@/lib/contract'
+import { endExplanationOf } from '@/lib/format/endReasons'
 import { severityTone } from '@/lib/format/severity'
 
 /** An alert is related if it became active or fired this close to the change. Alerts can be pending for minutes. */
@@ -30,7 +31,10 @@ export function RelatedAlerts({ cluster, change }: { cluster: string; change: Le
   )
 }
 
-const toneOf = ({ endsAt, severity }: Alert) => (endsAt === null ? severityTone[severity] : 'ok')
+function toneOf(alert: Alert) {
+  if (alert.endsAt === null) return severityTone[alert.severity]
+  return endExplanationOf(alert) ? 'unknown' : 'ok'
+}
 
 function isNear(alert: Alert, change: LeaderChange): boolean {
   if (alert.leaderChangeTerm === change.term) return true
