@@ -38,6 +38,8 @@ export interface Profile extends Omit<ProfileInput, 'keys'> {
 export interface Check extends ApplicationCheck {
   /** Set if any heartbeat can change the result. How long the check has been failing is then unknown. */
   readonly isVolatile?: true
+  /** Set if the check also passes because a failing instance has left. */
+  readonly isOfLiveInstances?: true
 }
 
 export interface RecordedTime {

@@ -2,6 +2,7 @@ import { bufferOf } from '../kubernetes/decode/decodeObject'
 import { plainText } from '../kubernetes/decode/plainText'
 import { parseContainer } from '../kubernetes/decode/recogniseValue'
 import { mayQuote } from '../kubernetes/redact/credentials'
+import { isPlaceholder } from '../kubernetes/redact/placeholder'
 import { compilePattern, escapeRegExp, type KeyPattern, literalOf, type PatternMatch } from './keyPattern'
 import { fieldOf, type KeyRule, type Profile } from './profile'
 
@@ -83,8 +84,8 @@ export const applicationName = (root: string): string => /[^/]+(\/\d+)?(?=\/$)/.
 
 const maxNameLength = 100
 
-/** Returns the value or its name field, if that is a short text that does not look like a credential. */
-export function nameInValue(rule: KeyRule, value: Uint8Array | null): string | null {
+/** Returns the value or its name field, or an empty text. */
+function nameTextOf(rule: KeyRule, value: Uint8Array | null): string {
   const text = value === null || value.length > 4 * searchedBytes ? null : plainText(value)
   const json = text === null ? undefined : parseContainer(text)
   const fields = rule.nameField !== undefined ? [rule.nameField] : rule.role === undefined ? [] : usualNameFields
@@ -94,7 +95,12 @@ export function nameInValue(rule: KeyRule, value: Uint8Array | null): string | n
         ? null
         : text
       : fields.map((field) => fieldOf(json, field)).find(Boolean)
-  const name = typeof found === 'string' || typeof found === 'number' ? String(found).trim() : ''
+  return typeof found === 'string' || typeof found === 'number' ? String(found).trim() : ''
+}
+
+/** Returns the value or its name field, if that is a short text that does not look like a credential. */
+export function nameInValue(rule: KeyRule, value: Uint8Array | null): string | null {
+  const name = nameTextOf(rule, value)
   return name !== '' && name.length <= maxNameLength && !name.includes('\n') && mayQuote('', name) ? name : null
 }
 
@@ -108,11 +114,19 @@ export function objectName({ rule, root, parts }: Recognized, value: Uint8Array 
 }
 
 /** A regular expression for what {@link claimantOf} returns if it finds no name. */
-export const anonymousClaimant = 'lease [0-9a-f]+|unknown'
+export const anonymousClaimant = '(?:lease|redacted) [0-9a-f]+|unknown'
+
+/** Holders can share a lease or have none, so a redacted name is replaced by the end of its fingerprint. */
+function holderInValue(rule: KeyRule, value: Uint8Array | null): string | null {
+  const name = nameInValue(rule, value)
+  if (name !== null) return name
+  const text = nameTextOf(rule, value)
+  return isPlaceholder(text) ? `redacted ${text.slice(-8)}` : null
+}
 
 /** Returns the name of the client that a leader, candidate, lock or instance key represents. */
 export function claimantOf({ rule, parts }: Recognized, value: Uint8Array | null, leaseId: bigint): string {
   const isNamedByKey = rule.role === 'instance' && rule.nameField === undefined && !rule.key.includes('{lease')
-  const named = isNamedByKey ? parts.join('/') : rule.isNamedByLease ? null : nameInValue(rule, value)
+  const named = isNamedByKey ? parts.join('/') : rule.isNamedByLease ? null : holderInValue(rule, value)
   return named || (leaseId === 0n ? parts.join('/') || 'unknown' : `lease ${leaseId.toString(16)}`)
 }

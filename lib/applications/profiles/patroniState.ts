@@ -175,13 +175,16 @@ export async function assessPatroni(keys: ApplicationKeys, revision: bigint): Pr
       ? await missingPrimaryText(keys, config, leader, members)
       : stateOf(primary) + (isDemoted ? ', but not as the primary' : '')
   const membersText = stopped.map(stateOf).join(', ') || `${members.length} running`
-  const checks = [
+  const checks: Check[] = [
     hidesMembers && hasLeader
       ? check('Primary', 'one, running', 'redacted', null)
       : check('Primary', 'one, running', primaryText, primary !== undefined && isPrimary(primary)),
     hidesMembers
       ? check('Members', 'all running', 'redacted', null)
-      : check('Members', 'all running', membersText, stopped.length === 0 && members.length > 0),
+      : {
+          ...check('Members', 'all running', membersText, stopped.length === 0 && members.length > 0),
+          isOfLiveInstances: true,
+        },
   ]
   if (members.some(({ json }) => json === undefined)) return checks
   checks.push(

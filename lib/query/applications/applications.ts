@@ -89,7 +89,7 @@ async function itemOf(
           counts: [...counts].filter(([, count], at, all) => count !== all[at - 1]?.[1]),
         }
       : null,
-    checks: checks.map(({ isVolatile: _, ...check }) => check),
+    checks: checks.map(({ title, desired, actual, state }) => ({ title, desired, actual, state })),
     truncated: history?.truncated === true || groups.some(({ truncated }) => truncated),
   }
 }

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { redactOf } from '@/lib/config/clusters/redactSettings'
+import { applications } from '@/lib/query/applications/applications'
 import { emptyDatabase } from '../../support/history/emptyDatabase'
 import { eventsOf, recordPlain } from '../../support/history/plainHistory'
 import { runCli } from '../../support/product/runCli'
@@ -33,6 +34,7 @@ async function recorded(writes: Parameters<typeof eventsOf>[0], redactFromStart 
     ETCDSCOPE_FINGERPRINT_KEY: fingerprintKey.toString('base64'),
   }
   return {
+    scope,
     purge(redact: object, ...flags: string[]) {
       const clusters = [{ name: 'plain', endpoints: ['http://127.0.0.1:1'], redact }]
       writeFileSync(configFile, JSON.stringify({ clusters, profiles }))
@@ -72,6 +74,19 @@ it.each([
   expect((await summaries()).join()).not.toMatch(/kiwi|lime/)
   expect(await summaries()).toEqual(await (await recorded(handover(kiwi, next), redact)).summaries())
   expect((await purge(redact)).out).toContain('No stored change contains')
+})
+
+it.each([
+  ['lime-host', ['unknown', 'unknown', 'first']],
+  ['kiwi-host', ['reacquired', 'first']],
+])('tells redacted holders of one lease apart if %s follows kiwi-host', async (holder, classifications) => {
+  const writes = [kiwi, null, { holder }, { holder: 'kiwi-host' }].map((value) => ['/billing/owner', value, 1])
+  const { purge, summaries, scope } = await recorded(writes)
+  await purge(hiding('holder'), '--apply')
+  const [{ leadership }] = (await applications(scope, { cluster: 'plain', from: '-1h', to: 'now' })).items
+  expect(leadership.changes.map(({ classification }) => classification)).toEqual(classifications)
+  expect((await summaries())[2].endsWith('again')).toBe(holder === 'kiwi-host')
+  expect(JSON.stringify([leadership, await summaries()])).not.toMatch(/kiwi|lime/)
 })
 
 it('keeps the note that keys are busy', async () => {
