@@ -140,7 +140,7 @@ function AlertDetails({ alert }: { alert: Alert }) {
                   </dd>
                 </>
               )}
-              {isResolved && <dt>Resolved</dt>}
+              {isResolved && <dt>{closure ? 'Closed' : 'Resolved'}</dt>}
               {isResolved && (
                 <dd>
                   <Time value={alert.endsAt} />

@@ -27,12 +27,12 @@ export async function lostChecksOf(
   const expression = expressionOf(measure)
   const selectors = ruleDependencies([expression]).states.flatMap(({ state }) => checksOfState[state] ?? [])
   if (selectors.length === 0) return null
-  const newest = (await spansWithin(reader, row, { fromMs: nowMs, toMs: nowMs }, nowMs)).at(-1)
+  const newest = (await spansWithin(reader, row, { fromMs: activeMs, toMs: nowMs }, nowMs)).at(-1)
   if (newest === undefined) return 'end-unseen'
 
   const { source } = newest
-  const { toRevision } = newest.span
-  const range = { epoch: source.epoch, fromRevision: toRevision, toRevision }
+  const { from, toRevision } = newest.span
+  const range = { epoch: source.epoch, fromRevision: from.revision, toRevision }
   const { found } = await discover(reader, row, profilesOf(row), range, (_, profile) => hasChecks(profile))
   const subjects: DiscoveredApplication[] = []
   for (const [id, application] of found) {
@@ -42,14 +42,15 @@ export async function lostChecksOf(
     const isSubject = root === undefined ? [undefined, application.name].includes(name) : root === id
     if (isSubject) subjects.push(application)
   }
-  const checks: Check[] = []
-  for (const application of subjects) checks.push(...(await checksAt(source, application, toRevision)))
-  const measured = checks.filter((check) => selectors.some((selects) => selects(check)))
+  const checksOfSubjects: Check[][] = []
+  for (const application of subjects) checksOfSubjects.push(await checksAt(source, application, toRevision))
+  const hasRemovedSubject = checksOfSubjects.some(({ length }) => length === 0)
+  const measured = checksOfSubjects.flat().filter((check) => selectors.some((selects) => selects(check)))
   const states = measured.map(({ state }) => state)
   // Other rules can end while a check fails, for example because the duration has grown.
   const firesWhileUnmet = expression.op === 'state' && ['>', '>=', 'any'].includes(comparison)
   if (firesWhileUnmet && states.includes('unmet')) return 'undecided'
-  if (states.length > 0 && !states.includes('unknown')) {
+  if (states.length > 0 && !states.includes('unknown') && !hasRemovedSubject) {
     for (const application of measured.some(({ isOfLiveInstances }) => isOfLiveInstances) ? subjects : []) {
       if (await hasLostInstance(source, application, activeMs, toRevision)) return 'data-missing'
     }

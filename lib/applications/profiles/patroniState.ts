@@ -192,8 +192,8 @@ export async function assessPatroni(keys: ApplicationKeys, revision: bigint): Pr
       ? check('Pending restart', 'none', 'redacted', null)
       : check('Pending restart', 'none', pending.join(', ') || 'none', pending.length === 0),
   )
-  const hidesMode = isRedacted(config, 'synchronous_mode')
-  if (hidesMode) checks.push(check('Synchronous replicas', 'unknown', 'redacted', null))
+  if (config?.isDeleted || isRedacted(config, 'synchronous_mode'))
+    checks.push(check('Synchronous replicas', 'unknown', 'unknown', null))
   if (config?.json === undefined) return checks
 
   // A standby cluster ignores `synchronous_mode`.

@@ -1,11 +1,11 @@
 import { createDescriber, type Describer } from '../../applications'
 import { busyNote } from '../../applications/describePlain'
 import { profilesWith } from '../../applications/profiles'
-import { recognize, resourceOf } from '../../applications/recognize'
+import { recognize } from '../../applications/recognize'
 import type { DescriberOptions } from '../../applications/redactor'
 import type { ClusterRedaction } from '../../config/clusters/redactSettings'
 import { hasMark, holdersOf, marksOf } from '../../contract/history/kinds'
-import { textOfKey } from '../../kubernetes/decode/parseKey'
+import { plainResourceOfText, textOfKey } from '../../kubernetes/decode/parseKey'
 import { outsideWritePrefix } from '../../kubernetes/describe/outsideWrite'
 import { deletionFields } from '../../kubernetes/redact/quotedFields'
 import type { Redactor } from '../../kubernetes/redact/redactor'
@@ -124,7 +124,7 @@ export function createChangeMasker(
     const found = recognize(profiles, { key: textOfKey(key), leaseId, values: [value] })
     if (found?.rule.role !== 'leader') return false
     // A key that was recorded before its profile existed has an ordinary summary.
-    if (change.resource !== (resourceOf(found.profile, found.rule) ?? change.resource)) return false
+    if (found.rule.resource !== undefined && change.resource === plainResourceOfText(textOfKey(key))) return false
     return redactor.covers(redactor.subjectOf(key, value)) && !needsNoPrevious(change)
   }
 

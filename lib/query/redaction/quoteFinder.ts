@@ -25,12 +25,16 @@ const withoutNumbers = (text: string) => text.replace(/\d[\d,.]*/g, '0')
 /** A count changes a number, and can make a plural. */
 export const stemOf = (word: string) => withoutNumbers(word).replace(/s\b/, '')
 
-const namePattern = /[\p{L}\p{N}]+(?:[._-]+[\p{L}\p{N}]+)*/gu
+const namePattern = /[\p{L}\p{N}]+(?:[._:@-]+[\p{L}\p{N}]+)*/gu
 
 export const namesIn = (text: string): string[] => text.match(namePattern) ?? []
 
 /** A name has a slash only if its object has a namespace. */
-const punctuationOf = (text: string) => withoutNumbers(text).replace(namePattern, '').replaceAll('/', '')
+const punctuationOf = (text: string) =>
+  text
+    .replace(/(?<=\d),(?=\d)/g, '')
+    .replace(namePattern, '')
+    .replaceAll('/', '')
 
 /** Returns the words in which `text` differs from `current`, except for counts. Null if anything else differs. */
 export function differingWords(text: string, current: string): string[] | null {

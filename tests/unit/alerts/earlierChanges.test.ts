@@ -244,6 +244,18 @@ it.each([
   expect(stored(['alert', 'alert_transition'])).toBe(before)
 })
 
+it.each([
+  ['bank', 'web1'],
+  ['system:bank', 'web'],
+])('keeps a summary that has only the name %s in place of %s', async (earlier, later) => {
+  const annotations = { summary: 'Latest: {{ labels.name }}, changed' }
+  const { saveRule, setMode, record, shown } = await countedChanges(annotations)
+  await record([setMode(earlier, 'slow'), setMode(earlier, 'fast')])
+  saveRule(annotations)
+  await record([setMode(later, 'slow'), setMode(later, 'fast')])
+  expect(await shown(modeRule('cart'))).toContain(`Latest: ${earlier}, changed`)
+})
+
 it('does not take a value for a name if an edited summary has the same words around it', async () => {
   const fixture = await countedChanges({ summary: '{{ labels.summary }}' }, { hasChannel: false })
   const { history, saveRule, setMode, record, shown, purge } = fixture

@@ -23,7 +23,7 @@ const hiding = (key: string, path?: string) =>
 
 /** The verdict on an alert that has lost its series after these writes, if `redact` was loaded afterwards. */
 async function verdictAfter(state: string | object, writes: unknown[][], redact = {}, comparison = '>') {
-  const events = eventsOf(writes.map(([key, ...rest]) => [`/db/x/${key}`, ...rest]))
+  const events = eventsOf(writes.map(([key, ...rest]) => [key.startsWith('/') ? key : `/db/x/${key}`, ...rest]))
   const { scope, cluster, dispose } = await recordPlain(events, { profiles })
   onTestFinished(dispose)
   const clusters = [{ name: 'plain', kubernetesPrefixes: [], profiles, redact: redactOf({ redact }, String) }]
@@ -90,8 +90,19 @@ it.each([
   [unconverged, 'a member has left before its restart', [...pending, ['members/b', null]], {}, 'data-missing'],
   [unconverged, 'that member has returned', [...pending, ['members/b', null], healthy[2]], {}, null],
   [unconverged, 'a pending restart is redacted', pending, hiding('members/', 'pending_restart'), 'data-missing'],
+  [unconverged, 'the configuration is deleted', [...asynchronous, ['config', null]], {}, 'data-missing'],
   [unconverged, 'the mode is redacted', asynchronous, hiding('config', 'synchronous_mode'), 'data-missing'],
   [unconverged, 'the configuration is redacted', asynchronous, hiding('config'), 'data-missing'],
 ])("judges the end of Patroni's %s if %s", async (state, _, later, redact, verdict) => {
   expect(await verdictAfter(state, [...healthy, ...later], redact)).toBe(verdict)
+})
+
+it.each([
+  ["a profile's application", differing],
+  ['a Patroni cluster', [...healthy, ...stopped]],
+])('does not resolve a maximum because %s was removed', async (_, failing) => {
+  const longest = { op: 'aggregate', fn: 'max', by: [], of: { op: 'state', state: unconverged } }
+  const converged = differing.map(([key]) => [`/db/y/${key}`, 'fig'])
+  const deletions = [...new Set(failing.map(([key]) => key))].map((key) => [key, null])
+  expect(await verdictAfter(longest, [...converged, ...failing, ...deletions])).toBe('data-missing')
 })

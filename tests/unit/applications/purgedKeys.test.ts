@@ -20,7 +20,7 @@ const profiles = [
 ]
 const hiding = (field: string) => ({ paths: [{ keyPrefix: '/billing/', path: field }] })
 
-async function recorded(writes: Parameters<typeof eventsOf>[0], redactFromStart = {}) {
+async function recorded(writes: Parameters<typeof eventsOf>[0], redactFromStart = {}, profileName = 'billing') {
   const folder = mkdtempSync(path.join(tmpdir(), 'etcdscope-purged-'))
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
   const databaseUrl = await emptyDatabase(folder)
@@ -37,7 +37,7 @@ async function recorded(writes: Parameters<typeof eventsOf>[0], redactFromStart 
     scope,
     purge(redact: object, ...flags: string[]) {
       const clusters = [{ name: 'plain', endpoints: ['http://127.0.0.1:1'], redact }]
-      writeFileSync(configFile, JSON.stringify({ clusters, profiles }))
+      writeFileSync(configFile, JSON.stringify({ clusters, profiles: [{ ...profiles[0], name: profileName }] }))
       return runCli(['purge', ...flags], { env })
     },
     async summaries() {
@@ -61,6 +61,15 @@ it('keeps both names of a handover if another field is purged', async () => {
   expect(before.at(-1)).toBe('leader kiwi-host → lime-host')
   expect(await purge(hiding('pin'), '--apply')).toMatchObject({ code: 0, out: expect.stringContaining('2 changes') })
   expect(await summaries()).toEqual(before)
+})
+
+it.each([
+  ['pin', lime, 'leader kiwi-host → lime-host'],
+  ['holder', { name: 'fig-host' }, expect.stringMatching(/^leader redacted \w+ → fig-host$/)],
+])('purges only %s from a handover after its profile was renamed', async (field, next, summary) => {
+  const { purge, summaries } = await recorded(handover(kiwi, next), {}, 'payments')
+  await purge(hiding(field), '--apply')
+  expect((await summaries()).at(-1)).toEqual(summary)
 })
 
 it.each([
