@@ -167,14 +167,20 @@ async function fill(etcd: LocalCluster, { keyspace, commits }: GeneratedWrites) 
   const { endpoints, names } = etcd
   await etcd.load(keyspace, commits)
   let found = await retried(() => findLeader(endpoints))
-  const termOf = () => BigInt(found.statuses[found.index]?.raftTerm ?? 0)
+  const termOf = ({ statuses, index }: typeof found) => BigInt(statuses[index]?.raftTerm ?? 0)
   const last = scriptedLeaders.at(-1) ?? 0
   // A new cluster starts in term 2.
-  while (termOf() < 2 + scriptedLeaders.length || found.index !== last) {
+  while (termOf(found) < 2 + scriptedLeaders.length || found.index !== last) {
     found = await retried(async () => {
-      const { index, memberIds } = await findLeader(endpoints)
+      const before = await findLeader(endpoints)
+      const { index, memberIds } = before
       await moveLeader(endpoints, index, memberIds[index === last ? (last + 1) % names.length : last] ?? '0')
-      return findLeader(endpoints)
+      return retried(async () => {
+        const after = await findLeader(endpoints)
+        // A new leader reports the previous term until it has applied its first entry.
+        if (termOf(after) <= termOf(before)) throw new Error('the new leader does not report its term')
+        return after
+      })
     })
   }
   const members = found.statuses.map(({ header, dbSize }, index) => ({
@@ -182,7 +188,7 @@ async function fill(etcd: LocalCluster, { keyspace, commits }: GeneratedWrites) 
     name: names[index] ?? '',
     dbSizeBytes: Number(dbSize),
   }))
-  return { members, term: termOf() }
+  return { members, term: termOf(found) }
 }
 
 /** Retries a call, because on a busy machine the members can start an unplanned election at any time. */
