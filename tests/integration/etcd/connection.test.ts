@@ -73,6 +73,8 @@ describeNewestEtcd('reading from etcd %s', (version) => {
     const settings = clusterSettings(cluster.endpoints)
     const [after, compacted] = [await headRevision(cluster), await findCompactRevision(connection)]
     for (let i = 0; i < 40; i++) await cluster.etcdctl('put', 'large/key', 'x'.repeat(100_000))
+    // etcd commits in batches, so its size can lack the last writes.
+    await until('the size of all writes', async () => (await connection.status()).dbSizeInUseBytes > 4_000_000)
     const head = await headRevision(cluster)
     expect(await historyTooLarge(connection, settings, { after, compacted })).toBeNull()
     const limitBytes = 2_000_000
