@@ -18,6 +18,8 @@ export async function seriousFindings(page: Page): Promise<string[]> {
     const { axe } = window as unknown as {
       axe: { run(options: object): Promise<{ violations: readonly Violation[] }> }
     }
+    // After a change of theme, a button's background fades while its text has the new colour at once.
+    for (const animation of document.getAnimations()) if (animation instanceof CSSTransition) animation.finish()
     // Only violations are requested, because axe is slow when it also describes every element that passed.
     const { violations } = await axe.run({ resultTypes: ['violations'] })
     return violations
