@@ -64,8 +64,7 @@ export const rollback = queryCommand(
         ? await latestEdit(source, name, keyName)
         : { undo, at: parseRevisionOrTime(at, 'at') }
     const plain = keyName && (await plainRollback(source, chosen, keyName, point))
-    // JSON has the default of the API, on which scripts rely.
-    const related = more.related || asJson ? undefined : 'false'
+    const related = more.related ? 'true' : undefined
     const response =
       plain ??
       (await source.request('rollback', { cluster: name, ...(keyName ?? { namespace, app }), ...point, related }))

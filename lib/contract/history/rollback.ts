@@ -16,7 +16,7 @@ export const rollbackQuery = exportQuery.omit({ format: true, owned: true, pinne
     .enum(['true', 'false'])
     .optional()
     .describe(
-      'With `undo`, whether to roll back the writes in that namespace that seem to be from the same command. The default is true.',
+      'With `undo`, whether to roll back the writes in that namespace that seem to be from the same command. The default is false.',
     ),
 })
 

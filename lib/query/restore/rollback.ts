@@ -130,9 +130,9 @@ async function undo(scope: Scope, cluster: ClusterRow, input: Input, revision: b
   }
   const change = await readObjectChange(history, row)
   const operation = await operationOf(history, change)
-  // Only their time ties the writes of a command together, so the UI and the CLI ask before they undo them too.
+  // Only their time ties the writes of a command together, so they are undone only on request.
   const related = (await writerOf(history, change))?.tool === 'command' ? operation.length - 1 : 0
-  const writes = related > 0 && input.related === 'false' ? [change] : operation
+  const writes = related > 0 && input.related !== 'true' ? [change] : operation
   let found = await helmRollback(scope, history, change, writes)
   if (found === null) {
     const rankOf = (one: ObjectChange) => restoreRank(one.row.key, kubernetesPrefixesOf(scope, cluster))

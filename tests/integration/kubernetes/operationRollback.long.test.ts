@@ -133,7 +133,8 @@ it('names the Helm rollback and the restart beside a patch for one object of an 
 
 it('offers no file for an edited Secret', async () => {
   await run('kubectl create secret generic login --from-literal=word=one')
-  // The last test's patches can be less than a second old. With their field manager, this one would join their operation.
-  await run('kubectl patch secret/login --field-manager=rotation -p {"stringData":{"word":"two"}}')
+  // An unrelated patch just before it looks like a write of the same command.
+  await run('kubectl patch cm/whole -p {"data":{"unrelated":"1"}}')
+  await run('kubectl patch secret/login -p {"stringData":{"word":"two"}}')
   expect(await rollBack('secret/login')).toMatchObject({ file: null, commands: [] })
 })

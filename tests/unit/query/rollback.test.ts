@@ -145,12 +145,12 @@ describe('the rollback of a change', () => {
       map(61, 'taken', 'third', created),
     ])
     // Only their time ties these writes together, so they can be from two people.
-    expect(await prepare({ key: webKey, undo: '2', related: 'false' })).toMatchObject({
+    expect(await prepare({ key: webKey, undo: '2' })).toMatchObject({
       commands: [expect.stringMatching(/^kubectl patch deployment.v1.apps\/web /)],
       advice: [{ kind: 'operation', text: expect.stringContaining('shop/prices') }],
       related: 2,
     })
-    const { commands, advice } = await prepare({ key: webKey, undo: '2' })
+    const { commands, advice } = await prepare({ key: webKey, undo: '2', related: 'true' })
     expect(commands.toSorted()).toEqual([
       expect.stringMatching(/delete .*prices\?uid=first&/),
       expect.stringMatching(/^kubectl patch deployment.v1.apps\/web /),
