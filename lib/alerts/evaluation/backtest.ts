@@ -61,7 +61,8 @@ export async function backtest(options: BacktestOptions): Promise<BacktestRespon
     throw badRequest('intervalMs', message)
   }
   const prepared = prepareRule(rule)
-  const view = openClusterView(reader, cluster, { aheadMs: Math.min(maxPrefetchMs, intervalMs * prefetchEvaluations) })
+  const aheadMs = Math.min(maxPrefetchMs, intervalMs * prefetchEvaluations)
+  const view = openClusterView(reader, cluster, { aheadMs, stepMs: intervalMs })
   const events = (hasAlertPerChange(rule) && eventSourceOf(rule)?.(reader, cluster)) || null
   const changes = events === null ? [] : await replayChanges(options, events)
   /** The last evaluation also takes the changes between it and the end of the range. */

@@ -26,6 +26,8 @@ import type { ChangeCounters, ClusterView, MetricView } from './view'
 export interface FeedOptions {
   /** How far beyond the evaluation time data is prefetched. */
   readonly aheadMs: number
+  /** The time between the evaluations of a backtest. */
+  readonly stepMs?: number
 }
 
 /** In live mode, the database rows behind a `RecordedState` are read again after this time. */
@@ -55,7 +57,7 @@ interface StateReader {
 export function openClusterView(
   reader: StoreReader,
   cluster: ClusterRef,
-  { aheadMs }: FeedOptions = { aheadMs: 0 },
+  { aheadMs, stepMs }: FeedOptions = { aheadMs: 0 },
 ): ClusterView {
   const samples = new SampleStore(reader, cluster, aheadMs)
   const targets = new TargetReader(reader, cluster, aheadMs === 0)
@@ -112,7 +114,7 @@ export function openClusterView(
       if (counter !== null && counter === known?.counter && known.isAllZero && nowMs < known.readMs + quietStateMs)
         continue
       const toMs = nowMs + Math.max(aheadMs, liveStateMs - 1)
-      const range = { fromMs: nowMs, toMs, windowMs, isNow: aheadMs === 0 }
+      const range = { fromMs: nowMs, toMs, windowMs, stepMs, isNow: aheadMs === 0 }
       const read = await source.read(stateSource, cluster, range)
       const untilMs = Math.max(toMs, Math.min(nowMs + maxSettledMs, read.settledUntilMs ?? 0) - 1)
       stateReaders.set(id, { readMs: nowMs, untilMs, read, counter, isAllZero: false })

@@ -1,12 +1,14 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import { parseRange } from '../../core/time/instant'
 import { ifAllowed } from '../../query/allClusters/selectClusters'
+import { profilesOf } from '../../query/applications/profilesOf'
 import { prunedSince } from '../../query/common/pruned'
 import { snapshotOf } from '../../query/common/recordedSnapshot'
 import { clusterOf, type Scope } from '../../query/common/scope'
 import { sourceCheckOf } from '../engine/sourceCheck'
 import { backtest } from '../evaluation/backtest'
 import { ruleDependencies } from '../evaluation/dependencies'
+import { checksOfState } from '../evaluation/states/checkResults'
 import { checkPaths } from '../rules/checkPaths'
 import { checkRule } from '../rules/checkRule'
 import { expressionOf } from '../rules/expressionOf'
@@ -26,8 +28,8 @@ export async function backtestAlertRule(
   checkRule(rule, await recordedMetrics(scope), await labelledClusters(scope))
   if (typeof requested !== 'string') checkPaths(rule)
   // The evaluator loads the members' `up` for most rules. A rule about keys also works for a caller who is denied that.
-  const isAboutKeys =
-    topicOf(rule.measure) === 'keys' && ruleDependencies([expressionOf(rule.measure)]).metrics.size === 0
+  const { metrics, states } = ruleDependencies([expressionOf(rule.measure)])
+  const isAboutKeys = topicOf(rule.measure) === 'keys' && metrics.size === 0
   const samples: Scope['reader']['samples'] = async (...query) =>
     (await ifAllowed(scope.reader.samples(...query))) ?? []
   const result = await backtest({
@@ -44,8 +46,10 @@ export async function backtestAlertRule(
     elapsedMs: () => performance.now(),
     signal: scope.signal,
   })
-  const pruned = isAboutKeys ? await prunedSince(scope, cluster, { fromMs: Date.parse(result.from) }) : []
-  const expired = pruned.some((one) => one.class === 'status' || one.class === 'configuration')
+  const hasChecks = states.some(({ state }) => state in checksOfState)
+  const readsHeartbeats = hasChecks && profilesOf(cluster).some(({ checks }) => checks !== undefined)
+  const pruned = isAboutKeys || hasChecks ? await prunedSince(scope, cluster, { fromMs: Date.parse(result.from) }) : []
+  const expired = pruned.some((one) => ['status', 'configuration', readsHeartbeats && 'heartbeats'].includes(one.class))
     ? 'Retention has removed changes from this range, so the preview can miss alerts.'
     : undefined
   return { ...result, missingInput: (await missingInputsOf(scope, cluster))(rule) ?? expired }

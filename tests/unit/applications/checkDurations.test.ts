@@ -1,10 +1,10 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { stateTable } from '@/lib/alerts/evaluation/states/stateTable'
 import { profile } from '@/lib/contract'
-import { eventsOf, recordPlain } from '../../support/history/plainHistory'
+import { seededRandom } from '../../support/generators/seededRandom'
+import { eventsOf, recordPlain, startMs } from '../../support/history/plainHistory'
 
-/** Each write takes one second, so the expected duration is the number of writes since the sides began to differ. */
-async function secondsAfter(type: string, generations: readonly number[], lateWrites = 0) {
+async function recordedReports(type: string, generations: readonly number[], lateWrites = 0) {
   const billing = profile.parse({
     name: 'billing',
     keys: [
@@ -19,6 +19,12 @@ async function secondsAfter(type: string, generations: readonly number[], lateWr
   const timed = events.map((event, index) => (index < events.length - lateWrites ? event : dayLater(event)))
   const { scope, cluster, dispose } = await recordPlain(timed, { profiles: [billing] })
   onTestFinished(dispose)
+  return { scope, cluster }
+}
+
+/** Each write takes one second, so the expected duration is the number of writes since the sides began to differ. */
+async function secondsAfter(type: string, generations: readonly number[], lateWrites = 0) {
+  const { scope, cluster } = await recordedReports(type, generations, lateWrites)
   const { nowMs } = scope
   const range = { fromMs: nowMs, toMs: nowMs, windowMs: 900_000, isNow: true }
   const read = await stateTable['application-unconverged-seconds'].read(scope.reader, cluster, range)
@@ -43,3 +49,24 @@ it.each(['status', 'heartbeat'])('does not count a difference that has ended in 
   expect(await secondsAfter(type, [...repeated(2, 100), 1, 2, 2, 2])).toEqual([3])
   expect(await secondsAfter(type, [...repeated(2, 100), ...repeated(1, 60), ...repeated(2, 30)])).toEqual([30])
 })
+
+it.each(['status', 'heartbeat'].flatMap((type) => [1, 2, 3].map((seed) => [type, seed])))(
+  'backtests the differences that a %s key has reported (seed %i)',
+  async (type, seed) => {
+    const random = seededRandom(seed)
+    const stepMs = 10_000
+    const generations = Array.from({ length: 12 }, (_, run) =>
+      repeated(1 + (run % 2), 10 + Math.floor(random() * 90)),
+    ).flat()
+    const { scope, cluster } = await recordedReports(type, generations)
+    const skipped = 150
+    const fromMs = startMs + (2 + skipped) * 1000
+    const range = { fromMs, toMs: scope.nowMs, windowMs: 900_000, stepMs, isNow: false }
+    const read = await stateTable['application-unconverged-seconds'].read(scope.reader, cluster, range)
+    for (let index = skipped; index < generations.length; index += stepMs / 1000) {
+      const seconds = index - generations.lastIndexOf(1, index) - 1
+      const measured = read({ nowMs: startMs + (2 + index) * 1000 }).map(({ value }) => value)
+      expect(measured, `write ${index}`).toEqual(generations[index] === 1 ? [] : [seconds])
+    }
+  },
+)

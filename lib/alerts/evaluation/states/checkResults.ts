@@ -11,10 +11,12 @@ import type { DiscoveredApplication } from '@/lib/query/applications/discover'
 import type { HistorySpan } from '@/lib/query/applications/leadership'
 import type { ChangeFilter } from '@/lib/store'
 import { failuresBefore } from './failureStart'
+import { withSamples } from './resultSamples'
 import type { StateRange } from './state'
 
 /** The result of an application's health checks. It applies from `atMs` until the next result. */
 export interface CheckResult {
+  readonly revision: bigint
   readonly atMs: number
   readonly unmet: readonly { readonly text: string; readonly safeText: string }[]
   readonly hasNoPrimary: boolean
@@ -34,12 +36,15 @@ export const checksOfState: Partial<Record<AlertStateName, (check: Check) => boo
 const hasHarmlessSides = ({ title, desired, actual }: ApplicationCheck) =>
   [desired, actual].every((side) => isHarmless(side) && mayQuote(title, side))
 
-/** Runs an application's checks at each change, newest first, until all pass at a change that precedes the range. */
+/**
+ * Runs an application's checks at each change, newest first, until all pass at a change that precedes the range. A
+ * backtest also runs them at the times of its evaluations.
+ */
 export async function checkResultsOf(
   place: EpochSource,
   found: DiscoveredApplication,
   span: HistorySpan,
-  { fromMs, toMs, isNow }: StateRange,
+  { fromMs, toMs, isNow, stepMs = toMs - fromMs }: StateRange,
 ): Promise<CheckResult[]> {
   const { reader, cluster, epoch } = place
   const filter = { epoch, keyRange: prefixRange(found.root), toRevision: span.toRevision }
@@ -48,6 +53,7 @@ export async function checkResultsOf(
     const unmet = (await checksAt(place, found, revision)).filter(isLasting).filter(({ state }) => state === 'unmet')
     const hasNoPrimary = unmet.some(isAboutPrimary)
     return {
+      revision,
       atMs,
       hasNoPrimary,
       unmet: unmet.map((check) => {
@@ -62,15 +68,22 @@ export async function checkResultsOf(
   const newest = isNow ? await checkAt(span.toRevision, span.from.atMs) : null
   if (newest?.unmet.length === 0) return [newest]
 
-  async function failureAt(toRevision: bigint): Promise<CheckResult | null> {
+  let lastResult: CheckResult | null = null
+  async function resultAt(toRevision: bigint): Promise<CheckResult | null> {
     try {
       const [change] = await reader.changes(cluster, { ...filter, toRevision }, { ...page, limit: 1 })
-      const result = change && (await checkAt(change.revision, change.atMs))
-      return result?.unmet.length ? result : null
+      if (change === undefined) return null
+      if (lastResult?.revision !== change.revision) lastResult = await checkAt(change.revision, change.atMs)
+      return lastResult
     } catch (error) {
       if (error instanceof AppError && error.code === 'NOT_COVERED') return null
       throw error
     }
+  }
+
+  async function failureAt(toRevision: bigint): Promise<CheckResult | null> {
+    const result = await resultAt(toRevision)
+    return result?.unmet.length ? result : null
   }
 
   async function resultsOf(selection: ChangeFilter): Promise<CheckResult[]> {
@@ -86,6 +99,12 @@ export async function checkResultsOf(
   }
 
   const results = await resultsOf({ significances: ['spec', 'metadata', 'status'] })
-  const isCausedByHeartbeat = isNow && !results.at(-1)?.unmet.length
-  return isCausedByHeartbeat ? resultsOf({}) : results
+  if (isNow) return results.at(-1)?.unmet.length ? results : resultsOf({})
+
+  // A built-in profile knows which fields its lasting checks read, and does not record their changes as heartbeats.
+  const hasAllChanges = found.profile.assess !== undefined && results.length < page.limit
+  const steps = hasAllChanges ? 1 : Math.ceil((toMs - fromMs) / stepMs) || 0
+  const timesMs = Array.from({ length: steps }, (_, step) => fromMs + step * stepMs).concat(toMs)
+  const outcomeOf = ({ unmet, hasNoPrimary }: CheckResult) => Number(unmet.length > 0) + Number(hasNoPrimary)
+  return withSamples(place, results, { timesMs, toRevision: span.toRevision, resultAt, outcomeOf })
 }

@@ -41,6 +41,8 @@ export interface StateRange {
   readonly windowMs: number
   /** True in live mode. Everything stored then counts as past, even if a fast clock dated it later. */
   readonly isNow?: boolean
+  /** The time between the evaluations of a backtest. The first is at `fromMs`. */
+  readonly stepMs?: number | undefined
 }
 export interface StateEvaluator {
   (view: StateView): readonly Measured[]
