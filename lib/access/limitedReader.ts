@@ -219,6 +219,7 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     verify: requireAllNamespaces(reader.verify),
     retentionCost: requireAllNamespaces(reader.retentionCost),
     storedSizes: requireAllNamespaces(reader.storedSizes),
+    storedNames: requireAllNamespaces(reader.storedNames),
     storedValues: requireAllNamespaces(reader.storedValues),
 
     alerts: async (filter, page) =>

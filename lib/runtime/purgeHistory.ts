@@ -17,6 +17,7 @@ import {
   type StoreReader,
   upgradeDatabase,
 } from '../store'
+import { idOfName } from '../store/interfaces/redaction'
 import { purgeAlerts, type UncheckedTexts } from './purgeAlerts'
 
 export interface PurgeRequest {
@@ -61,8 +62,10 @@ export interface PurgeResult {
   /** The number of affected texts in log lines, incidents, notes, leader changes, status messages and alerts. */
   readonly logTexts: number
   readonly unchecked: readonly UncheckedTexts[]
-  /** Objects that are named after a redacted field. Names identify objects, as keys do, so a purge keeps them. */
-  readonly keptNames: readonly PurgedResource[]
+  /** The number of object names that a profile took from a redacted field. */
+  readonly names: number
+  /** How many objects and alerts keep such a name, because it is still being written or sent. */
+  readonly keptNames: { readonly objects: number; readonly alerts: number }
   /** True if a dry run found values of expired changes. They have no key, so the rules cannot check them. */
   readonly hasExpiredValues: boolean
   readonly engine: StoreReader['engine']
@@ -82,10 +85,11 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
       throw new AppError('NOT_FOUND', `Cluster ${JSON.stringify(request.cluster)} was not found.`)
     }
     const resources: PurgedResource[] = []
-    const keptNames: PurgedResource[] = []
+    const keptNames = { objects: 0, alerts: 0 }
     const rules: AppliedRules[] = []
     const unchecked: UncheckedTexts[] = []
     let logTexts = 0
+    let names = 0
     let hasExpiredValues = false
     for (const cluster of clusters) {
       const redaction = await redactionForReading(reader, settings.clusters, cluster.name)
@@ -102,13 +106,16 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
       })
       const masker = createMasker(reader, cluster, redaction, fingerprintKey)
       const messagePurge = { messages: masker, apply, signal, by: `${accountName()} (command line)` }
+      const renames = await renamesOf(masker, signal)
       // Purge alerts and messages first. The text to remove from them is looked up in the original changes.
       let alerts = await purgeAlerts(reader, purger, cluster, masker, request)
       logTexts += alerts.count
       logTexts += await purger.purgeMessages(cluster, messagePurge)
-      const changes = await purgeCluster(purger, cluster, masker, request)
+      const changes = await purgeCluster(purger, cluster, masker, { ...request, renames })
       resources.push(...changes.resources)
-      keptNames.push(...changes.keptNames)
+      const keptCount = apply && renames.size > 0 ? (await renamesOf(masker, signal)).size : 0
+      keptNames.objects += keptCount
+      names += Math.max(0, renames.size - keptCount)
       if (changes.uncheckedCount > 0)
         unchecked.push({ cluster: cluster.name, rule: null, count: changes.uncheckedCount })
       // Until its source was purged, a running deriver, alert engine or notifier could store a text again.
@@ -118,6 +125,7 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
         logTexts += alerts.count
       }
       unchecked.push(...alerts.unchecked)
+      keptNames.alerts += alerts.namedCount
       hasExpiredValues ||= !apply && (await purger.hasUnsweptValues(cluster))
       logTexts += await purger.purgeLog(cluster, {
         scrubNote: withoutCredentials,
@@ -134,6 +142,7 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
       resources,
       logTexts,
       unchecked,
+      names,
       keptNames,
       hasExpiredValues,
       engine: reader.engine,
@@ -163,29 +172,44 @@ function createTally(cluster: string) {
   }
 }
 
-async function purgeCluster(purger: Purger, cluster: ClusterRef, masker: Masker, request: PurgeRequest) {
-  const { apply, signal, onProgress, onKey, purgesUnchecked } = request
+/** A name is stored once for many changes, so all of them must get the same decision. */
+async function renamesOf(masker: Masker, signal: AbortSignal): Promise<Map<string, string>> {
+  const renames = new Map<string, string>()
+  for (const object of await masker.namesFromValues()) {
+    signal.throwIfAborted()
+    const name = await masker.renameOf(object)
+    if (name !== null) renames.set(idOfName(object), name)
+  }
+  return renames
+}
+
+async function purgeCluster(
+  purger: Purger,
+  cluster: ClusterRef,
+  masker: Masker,
+  request: PurgeRequest & { readonly renames: ReadonlyMap<string, string> },
+) {
+  const { apply, signal, onProgress, onKey, purgesUnchecked, renames } = request
   const purged = createTally(cluster.name)
-  const named = createTally(cluster.name)
   let checked = 0
   let uncheckedCount = 0
   await purger.purge(cluster, {
     apply,
     signal,
+    renames,
     by: `${accountName()} (command line)`,
     async replace(change) {
       if (checked++ % 5_000 === 0) onProgress?.(`Checking ${cluster.name} at revision ${change.revision} …`)
-      if (masker.hasRedactedName(change)) named.add(change)
       const masked = await masker.mask(change)
       const unchecked = purgesUnchecked ? undefined : masked?.unchecked
       if (unchecked) uncheckedCount++
       const replacement = unchecked ? unchecked.kept : (masked?.fields ?? null)
-      if (replacement === null) return null
+      if (replacement === null && !(renames.size > 0 && renames.has(idOfName(change)))) return null
       if (purged.add(change)) onKey?.({ cluster: cluster.name, key: change.key })
       return replacement
     },
   })
-  return { resources: purged.resources(), keptNames: named.resources(), uncheckedCount }
+  return { resources: purged.resources(), uncheckedCount }
 }
 
 /** Returns the OS user name, or else the user ID. A container can run under a user ID that has no name. */

@@ -12,6 +12,7 @@ describe('redactedErrors', async () => void (await import('../unit/alerts/notify
 describe('purge', async () => void (await import('../unit/store/retention/purge.test')))
 describe('purge of alerts', async () => void (await import('../unit/alerts/earlierChanges.test')))
 describe('purge of leaders', async () => void (await import('../unit/alerts/redactedLeaders.test')))
+describe('purge of names', async () => void (await import('../unit/applications/purgedNames.test')))
 describe('purge after retention', async () => void (await import('../unit/alerts/expiredVersions.test')))
 describe('purge while firing', async () => void (await import('../unit/alerts/purgeWhileFiring.test')))
 describe('lifecycle', async () => void (await import('../unit/store/lifecycle.test')))

@@ -1,7 +1,7 @@
 import type { Check } from '../../applications/profile'
-import { resourceOf } from '../../applications/recognize'
+import { applicationName, patternOf, resourceOf } from '../../applications/recognize'
 import type { AlertRuleInput } from '../../contract'
-import { prefixRange } from '../../core/text/keyBytes'
+import { prefixRange, textOfBytes } from '../../core/text/keyBytes'
 import { type EpochSource, liveKeysUnder } from '../../query/applications/applicationKeys'
 import { checksAt, hasChecks } from '../../query/applications/checks'
 import { type DiscoveredApplication, discover } from '../../query/applications/discover'
@@ -44,7 +44,10 @@ export async function lostChecksOf(
   }
   const checksOfSubjects: Check[][] = []
   for (const application of subjects) checksOfSubjects.push(await checksAt(source, application, toRevision))
-  const hasRemovedSubject = checksOfSubjects.some(({ length }) => length === 0)
+  const unrecognized = root === undefined ? await unrecognizedRoots(source, row, found, toRevision) : []
+  const hasRemovedSubject =
+    checksOfSubjects.some(({ length }) => length === 0) ||
+    unrecognized.some((lost) => [undefined, applicationName(lost)].includes(name))
   const measured = checksOfSubjects.flat().filter((check) => selectors.some((selects) => selects(check)))
   const states = measured.map(({ state }) => state)
   // Other rules can end while a check fails, for example because the duration has grown.
@@ -58,6 +61,28 @@ export async function lostChecksOf(
   }
   const isRemoved = root !== undefined && (await liveKeysUnder(source, root, toRevision)).length === 0
   return isRemoved ? 'subject-gone' : 'data-missing'
+}
+
+/** A built-in profile recognizes its keys by their values. If those are redacted, only the former names show it. */
+async function unrecognizedRoots(
+  source: EpochSource,
+  row: ClusterRow,
+  found: ReadonlyMap<string, DiscoveredApplication>,
+  toRevision: bigint,
+): Promise<string[]> {
+  const rules = profilesOf(row).flatMap((profile) =>
+    profile.keys.map((rule) => ({ rule, resource: resourceOf(profile, rule) ?? '', isChecked: hasChecks(profile) })),
+  )
+  const otherResources = rules.filter(({ isChecked }) => !isChecked).map(({ resource }) => resource)
+  const roots = new Set<string>()
+  for (const { key, resource } of await source.reader.storedNames(row, otherResources)) {
+    const rule = rules.find((named) => named.resource === resource)?.rule
+    const root = rule && patternOf(rule)(textOfBytes(key) ?? '', null)?.root
+    if (root !== undefined && !found.has(root)) roots.add(root)
+  }
+  const live: string[] = []
+  for (const root of roots) if ((await liveKeysUnder(source, root, toRevision)).length > 0) live.push(root)
+  return live
 }
 
 /** Whether an instance has left since `fromMs` and has not returned. Its problem then no longer fails a check. */

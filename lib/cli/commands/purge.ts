@@ -79,7 +79,7 @@ export const purge = command(
       await terminal.write(`${result.rules.map(rulesText).join('')}${uncheckedCopiesNote}`)
       if (result.hasExpiredValues) await terminal.write(expiredValuesNote)
       if (!hasFingerprintKey(settings)) await terminal.write(missingKeyNote)
-      return apply && (!result.isErased || result.unchecked.length > 0) ? 1 : 0
+      return apply && (!result.isErased || result.unchecked.length > 0 || keepsNames(result)) ? 1 : 0
     }),
 )
 
@@ -96,17 +96,13 @@ function uncheckedText(unchecked: readonly UncheckedTexts[], apply: boolean): st
   )
 }
 
-function keptNamesText(keptNames: readonly PurgedResource[]): string {
-  if (keptNames.length === 0) return ''
-  const lines = keptNames.map(
-    ({ cluster, resource, keys, example }) =>
-      `  ${cluster}: ${plural(keys, 'key')} of ${resource}, such as ${JSON.stringify(Buffer.from(example).toString())}\n`,
-  )
-  return (
-    `Not removed: a profile has named these objects after a field that is now redacted.\n${lines.join('')}` +
-    'Their names stay stored and visible. If a name is a credential, rotate it.\n'
-  )
+function keptNamesText({ objects, alerts }: PurgeResult['keptNames']): string {
+  const ofObjects = `Not removed: ${plural(objects, 'object name')} from a redacted field, because of writes during the purge. Load the rules in every instance, and purge again.\n`
+  const ofAlerts = `Not removed: an object name from a redacted field in the labels of ${plural(alerts, 'alert')}. It identifies an alert until its end has been sent. Purge again after that.\n`
+  return `${objects > 0 ? ofObjects : ''}${alerts > 0 ? ofAlerts : ''}`
 }
+
+const keepsNames = ({ keptNames }: PurgeResult) => keptNames.objects + keptNames.alerts > 0
 
 function rulesText({ cluster, isConfigured, count, warnings }: AppliedRules): string {
   const source = isConfigured ? '' : ' The cluster is not in the configuration, so newer rules can be missing.'
@@ -114,20 +110,20 @@ function rulesText({ cluster, isConfigured, count, warnings }: AppliedRules): st
   return `Rules for ${cluster}: the defaults and ${plural(count, 'configured rule')}.${source}\n${lines.join('')}`
 }
 
-function conclusion(
-  { resources, logTexts, unchecked, keptNames, engine, isErased }: PurgeResult,
-  { apply, keys }: { readonly apply: boolean; readonly keys: boolean },
-): string {
+function conclusion(result: PurgeResult, { apply, keys }: { readonly apply: boolean; readonly keys: boolean }): string {
+  const { resources, logTexts, names, unchecked, engine, isErased } = result
   const count = resources.reduce((sum, { changes }) => sum + changes, 0)
   const texts =
     logTexts === 0 ? '' : ` and ${plural(logTexts, 'text')} from etcd's log, incident notes, status messages or alerts`
-  const changes = `${exactNumber(count)} ${count === 1 ? 'change' : 'changes'}${texts}`
+  const renamed = names === 0 ? '' : ` with ${plural(names, 'object name')}`
+  const changes = `${exactNumber(count)} ${count === 1 ? 'change' : 'changes'}${renamed}${texts}`
+  const isEmpty = count + logTexts + names === 0
   if (apply && !isErased) {
     return `Purged ${changes}, but a long-running read keeps old pages in the write-ahead log. Run the command again.`
   }
-  if (count + logTexts === 0 && unchecked.length > 0) return 'Nothing that could be checked needs a purge.'
-  if (count + logTexts === 0 && keptNames.length > 0) return 'Nothing is left that a purge can remove.'
-  if (count + logTexts === 0) return 'No stored change contains anything that the redaction rules cover.'
+  if (isEmpty && unchecked.length > 0) return 'Nothing that could be checked needs a purge.'
+  if (isEmpty && keepsNames(result)) return 'Nothing is left that a purge can remove now.'
+  if (isEmpty) return 'No stored change contains anything that the redaction rules cover.'
   const nextStep = keys ? 'Add' : 'Check their keys with --keys, and add'
   if (!apply) return `Dry run: ${changes} would be purged. ${nextStep} --apply to purge them.`
   const copies = engine === 'sqlite' ? 'Older backups' : "Older backups and PostgreSQL's own files"

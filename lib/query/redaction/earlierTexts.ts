@@ -109,7 +109,8 @@ export async function earlierSummariesToRedact(
   if (!masker.hasOwnRules || (await quotesNothing())) return [...byPatterns, ...quotes]
   // A text that was written between a new rule and its purge quotes the masked summary.
   for (const change of candidates.filter(({ key }) => masker.covers(key)).slice(0, maxChangesMasked)) {
-    if (quotesChange(text, { ...change, summary: (await masked(change)).text })) return quotes
+    const name = (await masker.renameOf(change)) ?? change.name
+    if (quotesChange(text, { ...change, name, summary: (await masked(change)).text })) return quotes
   }
   return [...asUnchecked(replaced(text, redactedDetails)), ...byPatterns, ...quotes]
 }

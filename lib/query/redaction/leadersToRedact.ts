@@ -6,14 +6,14 @@ import type { Masker } from './masker'
 import { stemOf } from './quoteFinder'
 import { asUnchecked, isPlainWord, longestFirst, type Quote } from './summariesToRedact'
 
-const redactedName = '(redacted)'
+export const redactedName = '(redacted)'
 const harmlessName = `${anonymousClaimant}|${escapeRegExp(redactedName)}`
 const isHarmless = (name: string) => new RegExp(`^(${harmlessName})$`).test(name)
 /** A shorter name can be a part of another word by chance. */
 const minDistinctLength = 6
 const canBeOrdinaryWord = (name: string) => /^(\p{L}+|[\d.]+)$/u.test(name)
 const patternOf = (name: string) => (name.length < minDistinctLength ? asWord(escapeRegExp(name)) : escapeRegExp(name))
-const asWord = (pattern: string) => String.raw`(?<![\p{L}\p{N}])(?:${pattern})(?![\p{L}\p{N}])`
+export const asWord = (pattern: string) => String.raw`(?<![\p{L}\p{N}])(?:${pattern})(?![\p{L}\p{N}])`
 /** Stands for a space inside a name, so that the name counts as one word. */
 const innerSpace = '\0'
 

@@ -1,4 +1,5 @@
 import { createBoundedCache } from '../../core/boundedCache'
+import { isApplicationResource } from '../../core/cluster/resourceLabel'
 import { foldCase } from '../../core/text/foldCase'
 import { compareFingerprints } from '../../kubernetes/redact/fingerprint'
 import type {
@@ -10,6 +11,7 @@ import type {
   StoreReader,
   ValueRow,
 } from '../../store'
+import type { NamedKey } from '../../store/interfaces/redaction'
 import { mapInBatches } from '../common/mapInBatches'
 import { type ConfiguredClusters, currentMaskers } from './currentMaskers'
 import { earlierGainsToRedact, earlierSummariesToRedact } from './earlierTexts'
@@ -17,6 +19,7 @@ import { errorsToRedact } from './errorsToRedact'
 import { leadersToRedact } from './leadersToRedact'
 import { maskedWorkloads } from './maskedWorkloads'
 import type { Masker } from './masker'
+import { namesToRedact, withMaskedNames } from './namesToRedact'
 import { longestFirst, type Quote, summariesToRedact, withReplaced } from './summariesToRedact'
 
 /** Limits the values that one call of `differences` keeps for its caller. */
@@ -32,8 +35,10 @@ export function maskedReader(
   const { maskerOf, reloads } = currentMaskers(reader, configured, fingerprintKey)
 
   async function maskVersion(cluster: ClusterRef, row: ValueRow | null): Promise<ValueRow | null> {
-    const replacement = row && (await (await maskerOf(cluster)).mask(row))
-    return row && replacement ? { ...row, ...replacement.fields, isMasked: true } : row
+    if (row === null) return null
+    const masker = await maskerOf(cluster)
+    const replacement = await masker.mask(row)
+    return withShownName(masker, replacement ? { ...row, ...replacement.fields, isMasked: true } : row)
   }
 
   /** The values in which a masker found nothing to hide. A comparison asks for them right after their rows. */
@@ -48,9 +53,9 @@ export function maskedReader(
       keep.bytes -= value.length
       harmless.set(row, { masker, value })
     }
-    if (replacement === null) return row
+    if (replacement === null) return withShownName(masker, row)
     const { value: _, ...fields } = replacement.fields
-    return { ...row, ...fields }
+    return withShownName(masker, { ...row, ...fields })
   }
 
   const changes: StoreReader['changes'] = async (cluster, filter, page) => {
@@ -64,7 +69,7 @@ export function maskedReader(
         const masked = await maskChange(cluster, row, covers(row.key))
         // Search the masked summary again. Otherwise, a user could guess the hidden text and confirm it with a search.
         const text = masked === row ? needle : foldCase(`${Buffer.from(row.key)}\n${masked.summary}`)
-        if (text.includes(needle)) found.push(masked)
+        if (text.includes(needle) && (filter.name === undefined || masked.name === row.name)) found.push(masked)
       }
       if (rows.length < limit || found.length === page.limit) return found
       after = rows.at(-1) ?? null
@@ -76,6 +81,16 @@ export function maskedReader(
     changes,
     history: (cluster, key, page) => changes(cluster, { key }, { ...page, order: 'desc' }),
     valueAt: async (cluster, ...rest) => maskVersion(cluster, await reader.valueAt(cluster, ...rest)),
+    async findKeys(cluster, ...rest) {
+      const masker = await maskerOf(cluster)
+      return mapInBatches(await reader.findKeys(cluster, ...rest), async (row) => withShownName(masker, row))
+    },
+    async excludedCounts(cluster, filter) {
+      // A count would confirm a guess of a redacted name.
+      const page = { order: 'desc', limit: 1, after: null } as const
+      const isHidden = filter.name !== undefined && (await changes(cluster, { name: filter.name }, page)).length === 0
+      return isHidden ? [] : reader.excludedCounts(cluster, filter)
+    },
     // New rules alter the values that a caller sees, as a purge does.
     async purgeCount(cluster) {
       await maskerOf(cluster)
@@ -93,7 +108,8 @@ export function maskedReader(
       const side = (row: ChangeRow | null) => row && maskChange(cluster, row, true, keep)
       const sides = await mapInBatches(rows, async (row) => {
         const [before, after] = await Promise.all([side(row.before), side(row.after)])
-        return { ...row, before, after }
+        const subject = row.subject && (await withShownName(await maskerOf(cluster), row.subject))
+        return { ...row, before, after, ...(subject && { subject }) }
       })
       return { rows: sides.filter((row) => !isSameOnceMasked(row)), nextKey }
     },
@@ -128,17 +144,30 @@ export function maskedReader(
     const leaders = await leadersToRedact(masker, alert, step ? [{ text: step.summary, current: alert.summary }] : [])
     const changes = longestFirst([...earlier, ...(await summariesToRedact(reader, masker, alert))])
     const quotes = [...changes, ...errors, ...leaders]
-    return (text: string) => quotes.reduce(withReplaced, text)
+    const names = await namesToRedact(masker, alert, { transitions: step ? [step] : [] })
+    return { mask: (text: string) => quotes.reduce(withReplaced, text), names }
   }
-  const maskAlert = async (alert: AcknowledgeableAlert) => withTexts(alert, await textMasker(alert))
+
+  async function maskAlert(alert: AcknowledgeableAlert): Promise<AcknowledgeableAlert> {
+    const { mask, names } = await textMasker(alert)
+    return withMaskedNames(withTexts(alert, mask), names)
+  }
 
   async function maskStep(step: AlertTransitionRow): Promise<AlertTransitionRow> {
-    const mask = await textMasker(step.alert, step)
-    return { ...step, alert: withTexts(step.alert, mask), summary: mask(step.summary) }
+    const { mask, names } = await textMasker(step.alert, step)
+    const summary = mask(step.summary)
+    const alert = withMaskedNames(withTexts(step.alert, mask), names)
+    return { ...step, alert, summary: names?.text('summary', summary) ?? summary }
   }
 
   // Inherit from the reader instead of copying its methods, because the reader replaces its methods after a failover.
   return Object.assign(Object.create(reader), masked)
+}
+
+/** Returns the same row if its name stays. Most rows are of Kubernetes objects, and should not each cost a promise. */
+function withShownName<Row extends NamedKey>(masker: Masker, row: Row): Row | Promise<Row> {
+  if (!isApplicationResource(row.resource)) return row
+  return masker.renameOf(row).then((name) => (name === null ? row : { ...row, name }))
 }
 
 /**
@@ -152,7 +181,7 @@ function isSameOnceMasked({ before, after, unknown }: DifferenceRow): boolean {
 
 function withTexts(alert: AcknowledgeableAlert, mask: (text: string) => string): AcknowledgeableAlert {
   const { summary, annotations, newestChange, quotedError } = alert
-  const { quotedLeaders: _, ...shown } = alert
+  const { quotedLeaders: _, namedObject: __, ...shown } = alert
   return {
     ...shown,
     summary: mask(summary),

@@ -11,16 +11,15 @@ import { canRedact, hasOwnRules } from './canRedact'
 import { type ChangeMasker, createChangeMasker } from './changeMasker'
 import { createErrorMasker, type ErrorMasker } from './errorMasker'
 import { createMessageMasker } from './messageMasker'
-import { type HasRedactedName, redactedNames } from './redactedNames'
+import { createNameMasker, type NameMasker } from './redactedNames'
 
 /** Applies the current redaction rules to a stored change. Both masking on read and purging use the result. */
-export interface Masker extends MessageMasker, ApplicationMasker {
+export interface Masker extends MessageMasker, ApplicationMasker, NameMasker {
   readonly mask: ChangeMasker
   /** Whether a redaction rule covers this key. If so, the summaries of its changes may quote redacted text. */
   covers(key: Uint8Array): boolean
   maskSummary(summary: string | null): string | null
   readonly maskError: ErrorMasker
-  readonly hasRedactedName: HasRedactedName
   /** The gains of an alert quote several roles and bindings, so a rule for any of them hides the whole text. */
   readonly hidesGains: boolean
   maskGains(gains: string): string
@@ -52,9 +51,9 @@ export function createMasker(
     maskSummary,
     ...createMessageMasker(reader, cluster, redaction, redactor),
     ...createApplicationMasker(reader, cluster, redaction, redactor),
+    ...createNameMasker(reader, cluster, redaction, redactor),
     mask: createChangeMasker(reader, cluster, redaction, redactor, options),
     maskError: createErrorMasker(reader, cluster, redaction, redactor),
-    hasRedactedName: redactedNames(redaction, redactor),
     hasOwnRules: hasOwnRules(redaction),
     hidesGains: coversRbac,
     maskGains: (gains) => (coversRbac ? 'Who gained what is redacted.' : redactor.redactText(gains)),

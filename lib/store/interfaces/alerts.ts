@@ -1,5 +1,6 @@
 import type { ChangeRecord, Severity } from '../../contract'
 import type { ClusterRef, Ownership } from './identity'
+import type { NamedKey } from './redaction'
 
 /**
  * Alert rules, alerts and their transitions between phases. There are three writers:
@@ -69,6 +70,10 @@ export interface AcknowledgeableAlert extends AlertRow {
     readonly summary: string
     readonly gains?: string
   } | null
+  /** The object of that change. Its name is null if it has none. */
+  readonly namedObject?: NamedKey | undefined
+  /** Set if `groupKey` has a redacted name. Notifications must keep their group, so only the API uses this. */
+  readonly shownGroupKey?: string | undefined
   /** The ID of that change. */
   readonly changeId?: string | undefined
   /** Set if the alert announces changes, to the newest one. */

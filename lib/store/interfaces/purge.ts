@@ -14,6 +14,8 @@ export type PurgeCandidate = Pick<ValueRow, 'epoch' | 'revision' | 'key' | 'op' 
 export interface PurgeOptions {
   /** Returns the new fields of a change, or null to keep it as it is. It is called for each change in order. */
   readonly replace: (change: PurgeCandidate) => Promise<PurgedFields | null>
+  /** The new names of objects, by `idOfName`. A name stays if it is written again during the purge. */
+  readonly renames?: ReadonlyMap<string, string>
   /** If false, this is a dry run. */
   readonly apply: boolean
   /** The user name for the operator log. */
@@ -55,9 +57,16 @@ export interface TextReplacement {
   readonly field?: string
 }
 
+export interface FieldReplacement extends Pick<TextReplacement, 'before' | 'after'> {
+  /** `summary`, or the name of a label, an annotation or a detail. */
+  readonly field: string
+  readonly isInGroupKey: boolean
+}
+
 export interface NotifiedCopy {
   readonly id: string
   readonly summary: string
+  readonly labels?: Readonly<Record<string, string>>
   readonly annotations: Readonly<Record<string, string>>
   readonly evaluatedMs?: number | undefined
   readonly changeId?: string | undefined
@@ -68,7 +77,9 @@ export interface NotifiedCopy {
   readonly needsDescription?: boolean | undefined
   readonly earlierChanges?:
     | readonly {
+        readonly summary?: string
         readonly labels: Readonly<Record<string, string>>
+        readonly annotations?: Readonly<Record<string, string>>
         readonly change?: { readonly id: string } | undefined
       }[]
     | undefined
@@ -86,6 +97,10 @@ export interface Purger {
   purge(cluster: ClusterRef, options: PurgeOptions): Promise<void>
   /** Replaces the text `before` with `after` in an alert, its transitions and its notifications, which also lose their explanation. */
   replaceInAlert(alertId: string, replacement: TextReplacement): Promise<void>
+  /** Replaces whole fields of an alert, its transitions and its notifications in one transaction. */
+  replaceAlertFields(cluster: ClusterRef, alertId: string, replacements: readonly FieldReplacement[]): Promise<void>
+  /** Whether the alert is open or still has to be sent. */
+  isAlertInUse(alertId: string): Promise<boolean>
   /** Whether retention has removed changes whose values are still stored. */
   hasUnsweptValues(cluster: ClusterRef): Promise<boolean>
   /** Deletes unused values and, on SQLite, rewrites the file. False if the write-ahead log could not be emptied. */

@@ -1,4 +1,13 @@
+import { byteText } from '../../core/text/byteText'
 import type { ClusterRef } from './identity'
+
+export interface NamedKey {
+  readonly key: Uint8Array
+  readonly resource: string | null
+  readonly name: string | null
+}
+
+export const idOfName = ({ key, resource, name }: NamedKey): string => JSON.stringify([byteText(key), resource, name])
 
 /** Selects the keys that belong to one of these resources or start with one of these prefixes. */
 export interface KeySelection {
@@ -22,6 +31,8 @@ export interface StoredValues {
 /** Counts the stored values that a redaction rule applies to. */
 export interface RedactionReader {
   resourcesOf(cluster: ClusterRef): Promise<string[]>
+  /** The current and former names of application keys, unless the key ends with its name. */
+  storedNames(cluster: ClusterRef, notResources: readonly string[]): Promise<NamedKey[]>
   /** Counts in short batches, up to 50,000 keys or 500,000 versions. */
   storedValues(cluster: ClusterRef, selection: KeySelection, signal?: AbortSignal): Promise<StoredValues>
 }

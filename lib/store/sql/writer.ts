@@ -116,7 +116,10 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
   let purges = 0
   const owners = createOwnershipTable(statements, (sweep) => {
     values.applySweepState(sweep)
-    if (sweep.purges !== purges) summaries.forgetAll()
+    if (sweep.purges !== purges) {
+      summaries.forgetAll()
+      keys.forgetRows()
+    }
     purges = sweep.purges
   })
   const upsertStatus = statements.upsert('snapshot', 'cluster_id', 'state, document, at_ms')

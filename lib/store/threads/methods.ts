@@ -59,7 +59,7 @@ export const readerMethods = methodTable<AsyncReader>('reader')({
   general: [
     'sizeBytes', 'usage', 'clusters', 'cluster', 'leaderChanges', 'revisionAt', 'timeOf', 'chainHead', 'changes',
     'keysAt', 'findKeys', 'namedKeys', 'growth', 'treeAt', 'valueAt', 'differences', 'valueWritten', 'history',
-    'activity', 'topWriters', 'resourcesOf', 'storedValues', 'horizons', 'prunedRanges', 'retentionCost', 'storedSizes',
+    'activity', 'topWriters', 'resourcesOf', 'storedNames', 'storedValues', 'horizons', 'prunedRanges', 'retentionCost', 'storedSizes',
     'uiPolicy', 'retentionState', 'metricNames', 'series', 'samples', 'alerts', 'alert', 'alertCounts', 'alertHistory',
     'alertTransitionsAfter', 'alertEngine', 'auditSpan', 'authorsOf', 'notableRequests', 'clientLoads', 'verifyAudit',
     'lastAuditMs', 'auditCoverage', 'auditPeriods', 'commitMark', 'authorNames', 'excludedCounts', 'purgeCount',

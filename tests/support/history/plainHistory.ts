@@ -47,15 +47,15 @@ export function eventsOf(writes: readonly (readonly [key: string, value: unknown
 
 /** Records events through the collector's own pipeline, as a cluster named `plain` that is live at `nowMs`. */
 export async function recordPlain(events: readonly PlainEvent[], options: Record<string, unknown> = {}) {
-  const { profiles, redact, backfilledAtMs, prefixes = ['/registry'] } = options
+  const { profiles, redact, reload, backfilledAtMs, prefixes = ['/registry'] } = options
   const nowMs = options.nowMs ?? backfilledAtMs ?? Date.parse(events.at(-1).at) + 1000
   const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-plain-'))
   const databaseUrl = options.databaseUrl ?? (await emptyDatabase(folder))
   const writer = await openWriter({ databaseUrl, clock: systemClock })
   const cluster = await writer.ensureCluster('plain', 'etcd', false)
   const ownership = await writer.acquire(cluster, 'test', 60_000, Date.now())
-  async function* session() {
-    for (const revision of new Set(events.map((event) => event.revision))) {
+  async function* session(revisions: number[]) {
+    for (const revision of revisions) {
       const own = events.filter((event) => event.revision === revision)
       yield {
         kind: 'events',
@@ -74,18 +74,23 @@ export async function recordPlain(events: readonly PlainEvent[], options: Record
       }
     }
   }
-  await recordSession(session, new AbortController().signal, await writer.cursor(cluster), {
-    writer,
-    cluster,
-    ownership: () => ownership,
-    nowMs: () => nowMs,
-    changeWriter: createChangeWriter(
+  const revisions = [...new Set(events.map((event) => event.revision))]
+  const reloadIndex = reload === undefined ? revisions.length : revisions.indexOf(reload.revision)
+  const parts = [{ revisions: revisions.slice(0, reloadIndex), redact }]
+  if (reload !== undefined) parts.push({ revisions: revisions.slice(reloadIndex), redact: reload.redact })
+  for (const { revisions, redact } of parts)
+    await recordSession(() => session(revisions), new AbortController().signal, await writer.cursor(cluster), {
       writer,
-      createDescriber({ prefixes, profiles, redact, fingerprintKey: Buffer.alloc(32, 7) }),
-    ),
-    onDurable: () => undefined,
-    onConnection: () => undefined,
-  })
+      cluster,
+      ownership: () => ownership,
+      nowMs: () => nowMs,
+      changeWriter: createChangeWriter(
+        writer,
+        createDescriber({ prefixes, profiles, redact, fingerprintKey: Buffer.alloc(32, 7) }),
+      ),
+      onDurable: () => undefined,
+      onConnection: () => undefined,
+    })
   const status = createCollectorStatus(
     () => nowMs,
     () => undefined,

@@ -51,6 +51,7 @@ export async function countedChanges(
   })
   const ownership = await history.alerts.acquireAlerts('test', 3_600_000)
   const previousValues = new Map()
+  const versions = new Map()
 
   function write(resource: string, name: string, content: object) {
     const key = Buffer.from(`/registry/${resource}/shop/${name}`)
@@ -70,7 +71,11 @@ export async function countedChanges(
     const created = previous === null
     const op = text === null ? 'delete' : 'put'
     const described = describer.describe({ op, key, value, created, leaseId, previous, previousLeaseId: leaseId })
-    return { ...history.write({ value }), ...described, key, leaseId }
+    const written = history.write({ value })
+    const last = created ? { createRevision: written.revision, version: 0n } : versions.get(keyText)
+    const counters = text === null ? { createRevision: 0n, version: 0n } : { ...last, version: last.version + 1n }
+    versions.set(keyText, counters)
+    return { ...written, ...described, ...counters, key, leaseId }
   }
   const clustersWith = (redact: object) => [
     { name: 'prod', kubernetesPrefixes: [], redact: redactOf({ redact }, String) },

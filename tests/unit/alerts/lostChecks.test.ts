@@ -22,9 +22,20 @@ const hiding = (key: string, path?: string) =>
   path === undefined ? { keyPrefixes: [`/db/x/${key}`] } : { paths: [{ keyPrefix: `/db/x/${key}`, path }] }
 
 /** The verdict on an alert that has lost its series after these writes, if `redact` was loaded afterwards. */
-async function verdictAfter(state: string | object, writes: unknown[][], redact = {}, comparison = '>') {
+async function verdictAfter(
+  state: string | object,
+  writes: unknown[][],
+  redact = {},
+  comparison = '>',
+  redactsFrom = 0,
+) {
   const events = eventsOf(writes.map(([key, ...rest]) => [key.startsWith('/') ? key : `/db/x/${key}`, ...rest]))
-  const { scope, cluster, dispose } = await recordPlain(events, { profiles })
+  const { scope, cluster, dispose } = await recordPlain(events, {
+    profiles,
+    ...(redactsFrom > 0 && {
+      reload: { revision: events[redactsFrom].revision, redact: redactOf({ redact }, String) },
+    }),
+  })
   onTestFinished(dispose)
   const clusters = [{ name: 'plain', kubernetesPrefixes: [], profiles, redact: redactOf({ redact }, String) }]
   const measure = typeof state === 'string' ? { kind: 'state', state } : { kind: 'expression', expression: state }
@@ -105,4 +116,13 @@ it.each([
   const converged = differing.map(([key]) => [`/db/y/${key}`, 'fig'])
   const deletions = [...new Set(failing.map(([key]) => key))].map((key) => [key, null])
   expect(await verdictAfter(longest, [...converged, ...failing, ...deletions])).toBe('data-missing')
+})
+
+it.each([
+  [hiding(''), 'data-missing'],
+  [hiding('token'), null],
+])('judges the end of a maximum over two Patroni clusters if %j applies to later writes', async (redact, verdict) => {
+  const longest = { op: 'aggregate', fn: 'max', by: [], of: { op: 'state', state: noPrimary } }
+  const before = [...healthy.map(([key, ...rest]) => [`/db/y/${key}`, ...rest]), ...healthy, ...stopped]
+  expect(await verdictAfter(longest, [...before, ...healthy], redact, '>', before.length)).toBe(verdict)
 })

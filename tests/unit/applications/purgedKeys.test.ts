@@ -105,27 +105,3 @@ it('keeps the note that keys are busy', async () => {
   expect((await summaries()).filter((summary) => summary.includes('busy'))).toHaveLength(1)
   expect(await summaries()).toEqual(await (await recorded(writes, hiding('pin'))).summaries())
 })
-
-const accounts = [
-  ['/billing/accounts/1', { holder: { name: 'Kiwi' }, pin: 'pear' }],
-  ['/billing/accounts/2', { pin: 'plum' }],
-]
-
-it.each([hiding('holder.name'), hiding('holder'), { keyPrefixes: ['/billing/'] }])(
-  'reports the names that it cannot remove, also after the purge: %j',
-  async (redact) => {
-    const { purge } = await recorded(accounts)
-    for (const flags of [[], ['--apply'], []]) {
-      const { out } = await purge(redact, ...flags)
-      expect(out).toMatch(/plain: 1 key of billing\/accounts, such as "\/billing\/accounts\/1"/)
-      expect(out).not.toMatch(/Kiwi|No stored change contains/)
-    }
-  },
-)
-
-it('reports no name that is readable, or that was never stored', async () => {
-  const { purge } = await recorded(accounts)
-  expect((await purge(hiding('pin'))).out).not.toContain('Not removed')
-  const redacted = await recorded(accounts, hiding('holder.name'))
-  expect((await redacted.purge(hiding('holder.name'))).out).not.toContain('Not removed')
-})

@@ -3,6 +3,7 @@ import { mapInBatches } from '../../../query/common/mapInBatches'
 import { canQuoteValues, quotesOfAlert } from '../../../query/redaction/alertQuotes'
 import type { CurrentMaskers } from '../../../query/redaction/currentMaskers'
 import type { Masker } from '../../../query/redaction/masker'
+import { namesToRedact, withMaskedFields } from '../../../query/redaction/namesToRedact'
 import { longestFirst, withReplaced } from '../../../query/redaction/summariesToRedact'
 import type { StoreReader } from '../../../store'
 import { builtInRules } from '../../builtin'
@@ -41,6 +42,24 @@ export function queuedRedactor(
     }
   }
 
+  async function withoutNames(masker: Masker, copy: NotifiedAlert): Promise<NotifiedAlert> {
+    const alert = masker.hasOwnRules ? await reader.alert(copy.id) : null
+    const mask = alert && (await namesToRedact(masker, alert, { copies: [{ ...copy, withholdsValues: false }] }))
+    if (mask === null) return copy
+    const masked = <Texts extends Pick<NotifiedAlert, 'summary' | 'labels' | 'annotations'>>(texts: Texts): Texts => ({
+      ...texts,
+      summary: mask.text('summary', texts.summary),
+      labels: withMaskedFields(texts.labels, mask),
+      annotations: withMaskedFields(texts.annotations, mask),
+    })
+    const { brief, earlierChanges } = copy
+    return {
+      ...masked(copy),
+      ...(brief && { brief: withMaskedTexts(brief, (text) => mask.text('brief', text)) }),
+      ...(earlierChanges && { earlierChanges: earlierChanges.map(masked) }),
+    }
+  }
+
   /** Keeps what the alert's rule says. */
   async function withoutExplanation(alert: NotifiedAlert): Promise<NotifiedAlert> {
     if (!alert.firing || !isAboutObject(alert)) return alert
@@ -57,10 +76,15 @@ export function queuedRedactor(
     // An explanation does not identify the changes and errors that it quotes, so it cannot be checked.
     const hasOldExplanations = masker.hasOwnRules && !withholdsValues && createdMs <= rulesLoadedMs()
     const alerts = await mapInBatches(queued.alerts, async (copy) => {
-      const alert = await redactAlert(masker, copy, withholdsValues)
+      const alert = await withoutNames(masker, await redactAlert(masker, copy, withholdsValues))
       return hasOldExplanations ? withoutExplanation(alert) : alert
     })
-    return { ...queued, alerts }
+    // The labels of a group are those that its alerts share.
+    const groupLabels = Object.entries(queued.groupLabels).map(([label, text]) => [
+      label,
+      queued.alerts[0]?.labels[label] === text ? (alerts[0]?.labels[label] ?? text) : text,
+    ])
+    return { ...queued, alerts, groupLabels: Object.fromEntries(groupLabels) }
   }
 }
 

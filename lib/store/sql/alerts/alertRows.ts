@@ -50,6 +50,7 @@ export const alertColumns = mapped(
     ...alert,
     ...(changesOf(state) ?? changesOfEarlierRelease(alert.annotations, alert.activeMs)),
     newestChange: newestChangeOf(state),
+    namedObject: namedObjectOf(state),
     quotedError: quotedErrorOf(state),
     quotedLeaders: alert.labels.root === undefined ? undefined : quotedLeadersOf(state),
     asOfMs: asOfMsOf(state),
@@ -113,6 +114,11 @@ function newestChangeOf(state: unknown): AcknowledgeableAlert['newestChange'] {
   const { key, revision, summary, gains } = (state as { details?: Record<string, unknown> } | null)?.details ?? {}
   if (typeof key !== 'string' || typeof summary !== 'string' || !/^\d{1,18}$/.test(String(revision))) return null
   return { key, revision: BigInt(String(revision)), summary, ...(typeof gains === 'string' && { gains }) }
+}
+
+function namedObjectOf(state: unknown): AcknowledgeableAlert['namedObject'] {
+  const { key, resource = null, name = null } = (state as { details?: Record<string, string> } | null)?.details ?? {}
+  return typeof key === 'string' ? { key: Buffer.from(key), resource, name } : undefined
 }
 
 function quotedErrorOf(state: unknown): AcknowledgeableAlert['quotedError'] {

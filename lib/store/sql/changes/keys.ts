@@ -121,6 +121,8 @@ export function createKeyWriter(
       return row.id
     },
     forget: (clusterId: number, key: Uint8Array) => cache.delete(cacheKey(clusterId, byteText(key))),
+    /** Call after a purge, which can have renamed keys. */
+    forgetRows: () => cache.clear(),
     forgetAll(): void {
       ids.forget()
       cache.clear()

@@ -2,6 +2,7 @@ import { AppError } from '@/lib/core/errors'
 import { type ChainedChange, createLinkHasher, genesisHash } from '../../chain/linkHasher'
 import { codeOf, fromCode, linkCodes, opCodes } from '../../codes'
 import type { PurgedFields, PurgeOptions } from '../../interfaces/purge'
+import { idOfName } from '../../interfaces/redaction'
 import { hashOf } from '../../value/encoding'
 import { beforeAll, type ChainPosition, createChainRows, pagesAfter, withReadAhead } from '../chain/chainRows'
 import type { LinkEpoch } from '../chain/chainWriter'
@@ -20,7 +21,7 @@ export interface LinkPlan {
   readonly epoch: LinkEpoch
   /** The link's body at planning time. The purge checks it before writing, because retention may replace the link. */
   readonly body: string | null
-  readonly replaced: readonly (ChainPosition & PurgedFields)[]
+  readonly replaced: readonly (ChainPosition & PurgedFields & { readonly name?: string })[]
   readonly checksums: readonly number[]
   readonly digest: string
 }
@@ -38,13 +39,21 @@ export class LinkMismatch extends AppError {
   }
 }
 
+const purgedFieldsOf = ({ value, fingerprint, summary, marks, holders }: PurgedFields): PurgedFields => ({
+  value,
+  fingerprint,
+  summary,
+  marks,
+  holders,
+})
+
 const linksPerPage = 256
 const withChanges = new Set(['append', 'resync', 'adopted', 'thinned', 'late'])
 
 export async function* planPurge(
   statements: Statements,
   clusterId: number,
-  { replace, signal }: Pick<PurgeOptions, 'replace' | 'signal'>,
+  { replace, renames, signal }: Pick<PurgeOptions, 'replace' | 'renames' | 'signal'>,
 ): AsyncGenerator<LinkPlan> {
   const rows = createChainRows(statements)
   const inOrder = withReadAhead(rows)
@@ -82,12 +91,10 @@ export async function* planPurge(
         original.begin(previous)
         purged.begin(previous)
         for (const change of changesOf(epoch.id, through)) {
-          const next = await replace({
-            ...change,
-            ...decodeMarks(change),
-            epoch: epoch.epoch,
-            op: fromCode(opCodes, change.op),
-          })
+          const candidate = { ...change, ...decodeMarks(change), epoch: epoch.epoch, op: fromCode(opCodes, change.op) }
+          const fields = await replace(candidate)
+          const name = renames?.size ? renames.get(idOfName(change)) : undefined
+          const next = name === undefined ? fields : { ...purgedFieldsOf(fields ?? candidate), name }
           if (next !== null) replaced.push({ ...next, revision: change.revision, ordinal: change.ordinal })
           original.add(change)
           checksums.push(

@@ -16,9 +16,11 @@ import { sweepValues } from '../retention/sweepValues'
 import { createValueWriter } from '../values/valueWriter'
 import { notifiedCopies } from './notifiedCopies'
 import { LinkMismatch, type LinkPlan, planPurge } from './planPurge'
+import { isAlertInUse, replaceAlertField } from './purgeAlertField'
 import type { PurgeEntry } from './purgeEntry'
 import { purgeExplanations } from './purgeExplanations'
 import { purgeScriptMessages, scrubMessages } from './purgeMessages'
+import { type ChainEnd, chainEndOf, lastRenames, renameThrough } from './purgeNames'
 import { purgeLogTexts } from './purgeTexts'
 import { rejectStaleEvaluations, rejectStalePlans } from './rejectStaleWrites'
 import { replaceSummaries } from './replaceSummaries'
@@ -97,6 +99,7 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
         .run(`UPDATE change SET value_id = ?, fingerprint = ?, marks = ?, holders = ? WHERE ${here}`)
         .run(value && store(value, keyId), fingerprint, markBits, holdersJson, epoch.id, revision, ordinal)
       if (isIndexed(markBits)) index.run(epoch.id, revision, ordinal, markBits)
+      if (change.name !== undefined) renameThrough(statements, keyId, seq, change.name)
       keyIds.add(keyId)
     }
     for (const keyId of keyIds) purgeScriptMessages(statements, epoch.id, keyId)
@@ -141,7 +144,23 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
     counters.bump(cluster.id, 'state')
   }
 
+  async function finishRenames(cluster: ClusterRef, end: ChainEnd, { renames = new Map() }: PurgeOptions) {
+    const writes = lastRenames(statements, cluster.id, end, renames)
+    for (let start = 0; start < writes.length; start += batchLimits.changes) {
+      write(() => {
+        // A resync that has hashed the old names repeats that if the chain has grown.
+        const entry: PurgeEntry = { atMs: clock.nowMs(), changes: 0, digests: {} }
+        chain.recordAction(cluster.id, end.epoch, 'purge', entry)
+        for (const rename of writes.slice(start, start + batchLimits.changes)) rename()
+        countPurge(statements)
+        counters.bump(cluster.id, 'purges')
+      })
+      await clock.sleep(pauseMs)
+    }
+  }
+
   async function purge(cluster: ClusterRef, options: PurgeOptions): Promise<void> {
+    const end = options.renames?.size ? chainEndOf(statements, cluster.id) : null
     let total = 0
     for (let failedAt = 0; ; ) {
       try {
@@ -165,6 +184,7 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
       }
     }
     if (!options.apply) return
+    if (end !== null) await finishRenames(cluster, end, options)
     if (total > 0) announce(cluster, options.by, `Changes purged: ${total}.`)
     // An interrupted purge may have rewritten the changes, so this does not depend on `total`.
     write(() => {
@@ -226,6 +246,16 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
       })
       await clock.sleep(pauseMs)
     },
+    async replaceAlertFields(cluster, alertId, replacements) {
+      write(() => {
+        for (const replacement of replacements) replaceAlertField(statements, alertId, replacement)
+        if (!isAlertInUse(statements, alertId)) return
+        rejectStaleEvaluations(statements, cluster.id)
+        rejectStalePlans(statements)
+      })
+      await clock.sleep(pauseMs)
+    },
+    isAlertInUse: async (alertId) => isAlertInUse(statements, alertId),
     hasUnsweptValues: async () => hasUnsweptValues(statements),
     async erase(signal) {
       // The newest value is never deleted as unused. Store a dummy value, so that every real one can be deleted.

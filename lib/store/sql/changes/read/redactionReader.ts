@@ -1,3 +1,4 @@
+import { isApplicationResource } from '@/lib/core/cluster/resourceLabel'
 import { OP_DELETE } from '../../../codes'
 import type { KeySelection, RedactionReader, StoredValues } from '../../../interfaces/redaction'
 import { blob, flag, int, text } from '../../engine/columns'
@@ -51,6 +52,25 @@ export function createRedactionReader({ statements, labels, epochs }: ReadParts)
 
   return {
     resourcesOf: async (cluster) => resources.all(cluster.id, cluster.id),
+    async storedNames(cluster, notResources) {
+      const isWanted = (resource: string | null) =>
+        isApplicationResource(resource) && !notResources.includes(`${resource}`)
+      const wanted = labels.idsOf(resources.all(cluster.id, cluster.id).filter(isWanted))
+      const named = (table: string) =>
+        statements.select({
+          key: blob('k.key'),
+          resource: labels.column(`${table}.resource_id`),
+          name: text(`${table}.name`),
+        })
+      const current = named('k').from('key AS k WHERE k.cluster_id = ? AND k.resource_id = ? AND k.name IS NOT NULL')
+      const former = named('b').from(
+        'key_before AS b JOIN key AS k ON k.id = b.key_id WHERE k.cluster_id = ? AND b.name IS NOT NULL',
+      )
+      return [
+        ...wanted.flatMap((resourceId) => current.all(cluster.id, resourceId)),
+        ...former.all(cluster.id).filter(({ resource }) => isWanted(resource)),
+      ]
+    },
     async storedValues(cluster, selection, signal) {
       const epoch = epochs.all(cluster.id).at(-1)
       const yielder = createYielder()

@@ -1,0 +1,218 @@
+// @module-tag slow
+
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { queuedRedactor } from '@/lib/alerts/notify/message/redactQueued'
+import { notification } from '@/lib/alerts/notify/notification'
+import { createDescriber } from '@/lib/applications'
+import { systemClock } from '@/lib/core/clock'
+import { currentMaskers } from '@/lib/query/redaction/currentMaskers'
+import { maskedReader } from '@/lib/query/redaction/maskedReader'
+import { purgeHistory } from '@/lib/runtime/purgeHistory'
+import { openPurger } from '@/lib/store'
+import { idOfName } from '@/lib/store/interfaces/redaction'
+import { seededRandom } from '@/tests/support/generators/seededRandom'
+import { farFutureMs, prune, request, storedChanges } from '@/tests/support/history/prunedHistory'
+import { countedChanges, fingerprintKey, textOf } from '../alerts/countedChanges'
+
+const hiding = (path: string) => ({ paths: [{ keyPrefix: '/apisix/routes/', path }] })
+const hidingNames = hiding('name')
+const keyTables = ['key', 'key_before']
+const { signal } = new AbortController()
+
+/** The profile of APISIX names a route after its field `name`. */
+async function routes(annotations = {}, options = {}) {
+  const fixture = await countedChanges(annotations, options)
+  const { history, put, clustersWith } = fixture
+  return {
+    ...fixture,
+    route: (id: number, name: string | null, uri = '/a') =>
+      put(`/apisix/routes/${id}`, name === null ? null : JSON.stringify({ name, uri, update_time: 1 })),
+    masked: (redact: object) => ({
+      ...history,
+      reader: maskedReader(history.reader, clustersWith(redact), fingerprintKey),
+    }),
+    names: async (read = history) => (await storedChanges(read)).map(({ name }) => name),
+    firstBad: async () => (await history.reader.verify(history.cluster)).firstBad,
+  }
+}
+
+describe.each([hidingNames, { keyPrefixes: ['/apisix/'] }])('a name from a field that %j redacts', (redact) => {
+  it('is hidden from reads, and cannot be confirmed with a filter', async () => {
+    const { history, route, masked, names } = await routes()
+    await history.append([route(1, 'Kiwi'), route(1, 'Kiwi', '/b'), route(2, 'Lime'), route(2, null)])
+    expect(await names()).toEqual(['Kiwi', 'Kiwi', 'Lime', 'Lime'])
+
+    const shown = masked(redact)
+    expect(await names(shown)).toEqual(['1', '1', '2', '2'])
+    expect(await storedChanges(shown, { name: 'Kiwi' })).toEqual([])
+    const reads = { search: { q: 'routes' }, value: { key: '/apisix/routes/1' }, compare: { from: '1', to: '3' } }
+    for (const [endpoint, query] of Object.entries(reads)) {
+      expect(textOf(await request(history, endpoint, query)), endpoint).toContain('"Kiwi"')
+      expect(textOf(await request(shown, endpoint, query)), endpoint).not.toMatch(/Kiwi|Lime/)
+    }
+  })
+
+  it('is purged with its former names, and the history still verifies', async () => {
+    const { history, route, purge, stored, names, firstBad } = await routes()
+    await history.append([route(1, 'Kiwi'), route(2, 'Lime')])
+    await history.append([route(1, 'Plum'), route(2, null)])
+    expect(await purge(redact, { apply: false })).toMatchObject({ names: 3 })
+    expect(stored(keyTables)).toMatch(/Kiwi/)
+
+    expect(await purge(redact)).toMatchObject({ names: 3, keptNames: { objects: 0, alerts: 0 } })
+    expect(stored(keyTables)).not.toMatch(/Kiwi|Lime|Plum/)
+    expect(await names()).toEqual(['1', '2', '1', '2'])
+    expect(await firstBad()).toBeNull()
+    expect(await purge(redact)).toMatchObject({ names: 0, resources: [] })
+  })
+})
+
+it('keeps a name if another field is redacted', async () => {
+  const { history, route, masked, purge, names } = await routes()
+  await history.append([route(1, 'Kiwi'), route(1, 'Lime')])
+  expect(await names(masked(hiding('uri')))).toEqual(['Lime', 'Lime'])
+  for (const _ of [1, 2]) expect(await purge(hiding('uri'))).toMatchObject({ names: 0 })
+  expect(await names()).toEqual(['Lime', 'Lime'])
+})
+
+const billing = (name: string, nameField?: string) => [
+  { name, keys: [{ key: 'accounts/{id}', resource: 'accounts', nameField }] },
+]
+
+it.each([
+  ['renamed', billing('payments', 'holder')],
+  ['given another name field', billing('billing', 'plan')],
+  ['left without a name field', billing('billing')],
+  ['deleted', []],
+])('finds the source of a name after its profile was %s', async (_, profiles) => {
+  const { history, clustersWith, names, firstBad } = await routes()
+  const describer = createDescriber({ prefixes: [], fingerprintKey, profiles: billing('billing', 'holder') })
+  const key = Buffer.from('/billing/accounts/7')
+  const value = Buffer.from(JSON.stringify({ holder: 'Kiwi', plan: 'gold', pin: 'pear' }))
+  const described = describer.describe({ op: 'put', key, value, created: true, leaseId: 0n, previous: null })
+  await history.append([{ ...history.write({ value }), ...described, key }])
+  for (const [path, name] of [
+    ['pin', 'Kiwi'],
+    ['holder', '7'],
+  ]) {
+    const clusters = clustersWith({ paths: [{ keyPrefix: '/billing/', path }] }).map((own) => ({ ...own, profiles }))
+    expect(await names({ ...history, reader: maskedReader(history.reader, clusters, fingerprintKey) })).toEqual([name])
+    await purgeHistory({
+      settings: { databaseUrl: history.databaseUrl, clusters },
+      fingerprintKey,
+      apply: true,
+      signal,
+    })
+    expect(await names()).toEqual([name])
+    expect(await firstBad()).toBeNull()
+  }
+})
+
+it.each([1, 2, 3])(
+  'verifies after interrupted purges, retention and a writer without the rule (seed %i)',
+  async (seed) => {
+    const { history, route, purge, stored, firstBad } = await routes()
+    const random = seededRandom(seed)
+    const pick = (count: number) => Math.floor(random() * count)
+    const write = () =>
+      history.append(Array.from({ length: 1 + pick(40) }, () => route(pick(9), `Kiwi${pick(1.2)}`, `/${pick(99)}`)))
+    for (let batch = 0; batch < 60; batch++) await write()
+
+    const purger = await openPurger({ databaseUrl: history.databaseUrl, clock: systemClock })
+    onTestFinished(() => purger.close())
+    const objects = await history.reader.storedNames(history.cluster, [])
+    const renames = new Map(objects.map((object) => [idOfName(object), `${object.key.at(-1)}`]))
+    for (const stopsAfter of [600 + pick(300), Number.POSITIVE_INFINITY]) {
+      let read = 0
+      async function replace() {
+        if (++read > stopsAfter) throw new Error('interrupted')
+        if (pick(200) === 0) await write()
+        return null
+      }
+      const purged = purger.purge(history.cluster, { replace, renames, apply: true, by: 'test', signal })
+      await (Number.isFinite(stopsAfter) ? expect(purged).rejects.toThrow('interrupted') : purged)
+      expect(await firstBad()).toBeNull()
+      await write()
+      expect(await firstBad()).toBeNull()
+    }
+    await prune(history, { configuration: farFutureMs })
+    expect(await purge(hidingNames)).toMatchObject({ keptNames: { objects: 0 } })
+    expect(stored(keyTables)).not.toContain('Kiwi')
+    await write()
+    expect(await firstBad()).toBeNull()
+  },
+)
+
+it('reports a name that is written again during the purge', async () => {
+  const { history, route, purge, stored, firstBad } = await routes()
+  await history.append([route(1, 'Kiwi')])
+  const writes: Promise<void>[] = []
+  const onKey = () => writes.push(history.append([route(1, 'Kiwi', '/b')]))
+  expect(await purge(hidingNames, { onKey })).toMatchObject({ keptNames: { objects: 1 } })
+  await Promise.all(writes)
+  expect(await firstBad()).toBeNull()
+  expect(await purge(hidingNames)).toMatchObject({ keptNames: { objects: 0 } })
+  expect(stored(keyTables)).not.toContain('Kiwi')
+})
+
+describe.each([
+  ['the default summary', {}],
+  ['a custom summary', { summary: 'Route {{ labels.name }} changed', description: '{{ labels.name }}' }],
+])('in alerts with %s', (_, annotations) => {
+  async function notified(by: string[]) {
+    const fixture = await routes(annotations, { by })
+    const { record, route } = fixture
+    await record([route(1, 'Kiwi'), route(2, 'Lime')])
+    await record([route(1, 'Kiwi', '/b'), route(3, 'Plum')])
+    expect(fixture.stored()).toMatch(/Lime/)
+    return fixture
+  }
+
+  it.each([[[]], [['key']], [['name']]])('is hidden on read and in waiting messages, grouped by %j', async (by) => {
+    const { shown, writer, history, clustersWith } = await notified(by)
+    expect(await shown(hiding('other'))).toContain('Lime')
+    expect(await shown(hidingNames)).not.toMatch(/Kiwi|Lime|Plum/)
+    const redact = queuedRedactor(
+      history.reader,
+      currentMaskers(history.reader, clustersWith(hidingNames), fingerprintKey),
+      () => 0,
+    )
+    const waiting = await writer.waiting('hook', 10)
+    expect(textOf(waiting)).toContain('Lime')
+    for (const { document } of waiting)
+      expect(textOf(await redact(notification.parse(document), 1))).not.toMatch(/Kiwi|Lime|Plum/)
+  })
+
+  it.each([[[]], [['key']]])('is purged from an open alert that is grouped by %j', async (by) => {
+    const { purge, stored, history } = await notified(by)
+    expect(await purge(hidingNames)).toMatchObject({ unchecked: [], keptNames: { alerts: 0 } })
+    expect(stored()).not.toMatch(/Kiwi|Lime|Plum/)
+    expect(await purge(hidingNames)).toMatchObject({ unchecked: [], logTexts: 0 })
+    expect(await history.alerts.openAlerts()).toHaveLength(by.length === 0 ? 1 : 3)
+  })
+
+  it('stays in the labels of an alert until its end has been sent', async () => {
+    const { purge, stored, history, plan, writer, execute } = await notified(['name'])
+    await history.evaluate(4_000_000)
+    execute(`UPDATE alert SET group_key = '["Many","prod",["name","Lime"]]' WHERE labels = '{"name":"Lime"}'`)
+    expect(await purge(hidingNames)).toMatchObject({ keptNames: { alerts: 3 } })
+
+    for (const afterMs of [0, 7_200_000, 86_400_000]) {
+      history.nowMs += afterMs
+      await plan()
+      for (const row of await writer.waiting('hook', 10)) await writer.recordSent(row, history.nowMs)
+    }
+    expect(await purge(hidingNames)).toMatchObject({ keptNames: { alerts: 0 } })
+    expect(stored()).not.toMatch(/Kiwi|Lime|Plum/)
+  })
+})
+
+it('keeps the other words of a default summary that equal a name', async () => {
+  const { record, route, setMode, purge, history } = await routes()
+  await record([route(1, 'web'), setMode('web', 'a')])
+  await record([route(7, '4'), route(7, '4', '/b')])
+  await purge(hidingNames)
+  const [transition] = await history.reader.alertHistory({}, { limit: 1, beforeSeq: null })
+  expect(transition.summary).toContain('ConfigMap shop/web')
+  expect(transition.alert.summary).toMatch(/: 4 changes .* apisix\/routes 7:/)
+})
