@@ -1,3 +1,5 @@
+import { writeFileSync } from 'node:fs'
+import path from 'node:path'
 import { expect, onTestFinished } from 'vitest'
 import { contextAt } from '@/lib/alerts/notify/message/withContext'
 import { Planner } from '@/lib/alerts/notify/planner'
@@ -11,6 +13,7 @@ import { openNotifyStore } from '@/lib/store'
 import { databasePath, openForWriting } from '@/lib/store/sql/engine/openDatabase'
 import { feedHistory } from '@/tests/support/history/feedHistory'
 import { storedChanges } from '@/tests/support/history/prunedHistory'
+import { runCli } from '@/tests/support/product/runCli'
 import { fakeChannel } from './notify/notifyFixture'
 
 export const fingerprintKey = Buffer.alloc(32, 7)
@@ -111,6 +114,17 @@ export async function countedChanges(
     purge(redact: object, options = {}) {
       const settings = { databaseUrl, clusters: clustersWith(redact) }
       return purgeHistory({ settings, fingerprintKey, apply: true, signal, ...options })
+    },
+    purgeCommand(redact: object, ...flags: string[]) {
+      const configFile = path.join(path.dirname(databasePath(databaseUrl)), 'config.yaml')
+      const clusters = [{ name: 'prod', endpoints: ['http://127.0.0.1:1'], redact }]
+      writeFileSync(configFile, JSON.stringify({ clusters }))
+      const env = {
+        DATABASE_URL: databaseUrl,
+        ETCDSCOPE_CONFIG: configFile,
+        ETCDSCOPE_FINGERPRINT_KEY: fingerprintKey.toString('base64'),
+      }
+      return runCli(['purge', ...flags], { env })
     },
     stored(tables = ['alert', 'alert_transition', 'notification', 'notify_group']) {
       const db = openForWriting(databasePath(databaseUrl))

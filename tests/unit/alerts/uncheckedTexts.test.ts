@@ -1,14 +1,10 @@
 // @module-tag slow
 
-import { writeFileSync } from 'node:fs'
-import path from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { databasePath } from '@/lib/store/sql/engine/openDatabase'
 import { seededRandom } from '@/tests/support/generators/seededRandom'
 import { farFutureMs, prune } from '@/tests/support/history/prunedHistory'
 import { shortOrLong } from '@/tests/support/longRun'
-import { runCli } from '@/tests/support/product/runCli'
-import { countedChanges, fingerprintKey, modeRule, secret } from './countedChanges'
+import { countedChanges, modeRule, secret } from './countedChanges'
 
 const templates = [
   {},
@@ -76,21 +72,13 @@ describe('a purge of alerts, whatever was edited or has expired', () => {
 })
 
 it('reports an incomplete purge, which the printed flags complete', async () => {
-  const { history, setMode, record, stored } = await countedChanges({}, { hasChannel: false })
+  const { history, setMode, record, stored, purgeCommand } = await countedChanges({}, { hasChannel: false })
   await record([setMode('bank', 'slow'), setMode('bank', secret)])
   await record([setMode('web', 'slow'), setMode('web', 'fast')])
   await history.append([setMode('bank', 'idle'), setMode('bank', 'off')])
   await prune(history, { configuration: farFutureMs })
-  const configFile = path.join(path.dirname(databasePath(history.databaseUrl)), 'config.yaml')
-  const clusters = [{ name: 'prod', endpoints: ['http://127.0.0.1:1'], redact: modeRule('bank') }]
-  writeFileSync(configFile, JSON.stringify({ clusters }))
-  const env = {
-    DATABASE_URL: history.databaseUrl,
-    ETCDSCOPE_CONFIG: configFile,
-    ETCDSCOPE_FINGERPRINT_KEY: fingerprintKey.toString('base64'),
-  }
-  const dryRun = await runCli(['purge'], { env })
-  const applied = await runCli(['purge', '--apply'], { env })
+  const dryRun = await purgeCommand(modeRule('bank'))
+  const applied = await purgeCommand(modeRule('bank'), '--apply')
   expect([dryRun.code, applied.code]).toEqual([0, 1])
   for (const { out } of [dryRun, applied]) {
     expect(out).toContain('prod: 1 text of alert rule "Many"')
@@ -99,7 +87,7 @@ it('reports an incomplete purge, which the printed flags complete', async () => 
   expect(stored()).toContain(secret)
 
   const [, flags] = dryRun.out.match(/harmless, add (.*)\.$/m)
-  const completed = await runCli(['purge', ...flags.split(' ')], { env })
+  const completed = await purgeCommand(modeRule('bank'), ...flags.split(' '))
   expect(completed).toMatchObject({ code: 0, out: expect.not.stringContaining('Not checked') })
   expect(stored()).not.toContain(secret)
 })

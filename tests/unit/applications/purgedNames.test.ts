@@ -192,17 +192,22 @@ describe.each([
   })
 
   it('stays in the labels of an alert until its end has been sent', async () => {
-    const { purge, stored, history, plan, writer, execute } = await notified(['name'])
+    const { purgeCommand, stored, history, plan, writer, execute } = await notified(['name'])
     await history.evaluate(4_000_000)
     execute(`UPDATE alert SET group_key = '["Many","prod",["name","Lime"]]' WHERE labels = '{"name":"Lime"}'`)
-    expect(await purge(hidingNames)).toMatchObject({ keptNames: { alerts: 3 } })
+    const early = await purgeCommand(hidingNames, '--apply')
+    expect(early).toMatchObject({ code: 1, out: expect.stringMatching(/^Not removed: .* labels of 3 alerts/m) })
+    expect(early.out).not.toMatch(/Kiwi|Lime|Plum/)
 
     for (const afterMs of [0, 7_200_000, 86_400_000]) {
       history.nowMs += afterMs
       await plan()
       for (const row of await writer.waiting('hook', 10)) await writer.recordSent(row, history.nowMs)
     }
-    expect(await purge(hidingNames)).toMatchObject({ keptNames: { alerts: 0 } })
+    expect(await purgeCommand(hidingNames, '--apply')).toMatchObject({
+      code: 0,
+      out: expect.not.stringContaining('Not removed'),
+    })
     expect(stored()).not.toMatch(/Kiwi|Lime|Plum/)
   })
 })
