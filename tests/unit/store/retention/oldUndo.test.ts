@@ -21,7 +21,7 @@ it.each([
   await record.list()
   await record.deliverAudit()
   const undone = async (reader) =>
-    (await request({ reader }, 'rollback', { key, undo })).objects
+    (await request({ reader }, 'rollback', { key, undo, related: 'true' })).objects
       .map((object) => object.title.split('/').at(-1))
       .sort()
   expect(await undone(record.reader)).toEqual(names)
