@@ -44,7 +44,7 @@ export async function lostChecksOf(
   }
   const checksOfSubjects: Check[][] = []
   for (const application of subjects) checksOfSubjects.push(await checksAt(source, application, toRevision))
-  const unrecognized = root === undefined ? await unrecognizedRoots(source, row, found, toRevision) : []
+  const unrecognized = root === undefined ? await unrecognizedRoots(source, row, found, activeMs, toRevision) : []
   const hasRemovedSubject =
     checksOfSubjects.some(({ length }) => length === 0) ||
     unrecognized.some((lost) => [undefined, applicationName(lost)].includes(name))
@@ -63,11 +63,15 @@ export async function lostChecksOf(
   return isRemoved ? 'subject-gone' : 'data-missing'
 }
 
-/** A built-in profile recognizes its keys by their values. If those are redacted, only the former names show it. */
+/**
+ * A built-in profile recognizes its keys by their values. If those are redacted, only the former names show it.
+ * Returns the roots that have had such a key since `fromMs`.
+ */
 async function unrecognizedRoots(
   source: EpochSource,
   row: ClusterRow,
   found: ReadonlyMap<string, DiscoveredApplication>,
+  fromMs: number,
   toRevision: bigint,
 ): Promise<string[]> {
   const rules = profilesOf(row).flatMap((profile) =>
@@ -78,11 +82,12 @@ async function unrecognizedRoots(
   for (const { key, resource } of await source.reader.storedNames(row, otherResources)) {
     const rule = rules.find((named) => named.resource === resource)?.rule
     const root = rule && patternOf(rule)(textOfBytes(key) ?? '', null)?.root
-    if (root !== undefined && !found.has(root)) roots.add(root)
+    if (root === undefined || found.has(root) || roots.has(root)) continue
+    const page = { order: 'desc', limit: 1, after: null } as const
+    const [last] = await source.reader.changes(row, { epoch: source.epoch, key, toRevision }, page)
+    if (last !== undefined && (last.op !== 'delete' || last.atMs >= fromMs)) roots.add(root)
   }
-  const live: string[] = []
-  for (const root of roots) if ((await liveKeysUnder(source, root, toRevision)).length > 0) live.push(root)
-  return live
+  return [...roots]
 }
 
 /** Whether an instance has left since `fromMs` and has not returned. Its problem then no longer fails a check. */

@@ -1,4 +1,4 @@
-import { expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { endCheckOf } from '@/lib/alerts/engine/endCheck'
 import { redactOf } from '@/lib/config/clusters/redactSettings'
 import { alertRuleInput, profile } from '@/lib/contract'
@@ -28,6 +28,7 @@ async function verdictAfter(
   redact = {},
   comparison = '>',
   redactsFrom = 0,
+  activeFrom = 0,
 ) {
   const events = eventsOf(writes.map(([key, ...rest]) => [key.startsWith('/') ? key : `/db/x/${key}`, ...rest]))
   const { scope, cluster, dispose } = await recordPlain(events, {
@@ -43,7 +44,8 @@ async function verdictAfter(
   const rule = alertRuleInput.parse({ name: 'Differs', measure, comparison, thresholds })
   const allLabels = Object.entries({ application: 'x', root: '/db/x/' })
   const labels = Object.fromEntries(allLabels.filter(([name]) => state.by?.includes(name) ?? true))
-  const alert = { labels, activeMs: startMs, startsMs: startMs, endsMs: scope.nowMs }
+  const activeMs = startMs + activeFrom * 1000
+  const alert = { labels, activeMs, startsMs: activeMs, endsMs: scope.nowMs }
   return endCheckOf(maskedReader(scope.reader, clusters, fingerprintKey), cluster)(rule, alert, scope.nowMs)
 }
 
@@ -125,4 +127,22 @@ it.each([
   const longest = { op: 'aggregate', fn: 'max', by: [], of: { op: 'state', state: noPrimary } }
   const before = [...healthy.map(([key, ...rest]) => [`/db/y/${key}`, ...rest]), ...healthy, ...stopped]
   expect(await verdictAfter(longest, [...before, ...healthy], redact, '>', before.length)).toBe(verdict)
+})
+
+describe('a maximum over Patroni clusters', () => {
+  const longest = { op: 'aggregate', fn: 'max', by: [], of: { op: 'state', state: noPrimary } }
+  const ofOther = (writes: unknown[][]) => writes.map(([key, ...rest]) => [`/db/y/${key}`, ...rest])
+  const removal = healthy.map(([key]) => [key, null])
+
+  it('resolves although a cluster that was removed before the alert has left a key', async () => {
+    const before = [...healthy, ['note', 'moved'], ...removal, ...ofOther(healthy)]
+    const recovery = ofOther([...stopped, ...healthy])
+    expect(await verdictAfter(longest, [...before, ...recovery], {}, '>', 0, before.length)).toBeNull()
+  })
+
+  it('does not resolve if the failing cluster was redacted and then removed', async () => {
+    const before = [...ofOther(healthy), ...healthy, ...stopped]
+    const writes = [...before, ...healthy, ...stopped, ...removal]
+    expect(await verdictAfter(longest, writes, hiding(''), '>', before.length)).toBe('data-missing')
+  })
 })
