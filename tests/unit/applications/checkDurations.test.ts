@@ -70,3 +70,13 @@ it.each(['status', 'heartbeat'].flatMap((type) => [1, 2, 3].map((seed) => [type,
     }
   },
 )
+
+it('does not join short differences that recur at each evaluation of a backtest', async () => {
+  const period = [...repeated(2, 20), ...repeated(1, 40)]
+  const { scope, cluster } = await recordedReports('heartbeat', Array.from({ length: 20 }, () => period).flat())
+  const fromMs = startMs + 12_000
+  const range = { fromMs, toMs: scope.nowMs, windowMs: 900_000, stepMs: 60_000, isNow: false }
+  const read = await stateTable['application-unconverged-seconds'].read(scope.reader, cluster, range)
+  const seconds = Array.from({ length: 20 }, (_, step) => read({ nowMs: fromMs + step * 60_000 })[0].value)
+  expect(Math.max(...seconds)).toBeLessThan(180)
+})

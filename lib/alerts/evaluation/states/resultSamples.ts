@@ -16,6 +16,8 @@ interface Sampling<Result extends Sample> {
   outcomeOf(result: Result): number
 }
 
+const goldenRatio = (1 + Math.sqrt(5)) / 2
+
 /**
  * Adds the results at `timesMs` to `known`, and the changes at which the outcome differs between them. A heartbeat can
  * change a result too, and there are too many to check each. Returns all results, oldest first.
@@ -42,6 +44,15 @@ export async function withSamples<Result extends Sample>(
     if (revision === null) continue
     const failure = await failureAt(minBigInt(revision, toRevision))
     if (failure !== null && atMs === timesMs[0]) await failuresBefore(place, failure, atMs, failureAt)
+  }
+
+  // A short failure can recur at the interval of the samples. A probe at an irregular offset finds the recoveries.
+  const regular = inOrder()
+  for (const [index, later] of regular.entries()) {
+    const earlier = regular[index - 1]
+    if (earlier === undefined || outcomeOf(earlier) === 0 || outcomeOf(later) === 0) continue
+    const offset = Math.floor(Number(later.revision - earlier.revision) * ((index * goldenRatio) % 1))
+    await resultAt(earlier.revision + BigInt(offset))
   }
 
   const sampled = inOrder()
