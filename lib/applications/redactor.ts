@@ -36,7 +36,7 @@ export function hasProfileSecret(profiles: readonly ProfileInput[], keyText: str
 }
 
 /** `users[0].pin` can be a path, or the name of one field, as in Spring's properties. Both are redacted. */
-function meaningsOf(path: string): PathSegments[] {
+export function meaningsOf(path: string): PathSegments[] {
   const literal = segmentsOfName(path.replace(/^\$/, '').replace(/\[\*?\]/g, '.*'))
   // The syntax of paths has no `**`, so it is escaped to stay one segment.
   const steps = parseJsonPath(path.replaceAll('**', String.raw`\*\*`))

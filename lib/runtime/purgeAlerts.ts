@@ -1,9 +1,9 @@
 import { canQuoteValues, quotesOfAlert } from '../query/redaction/alertQuotes'
 import type { Masker } from '../query/redaction/masker'
-import { type AlertNameMask, fieldsOfCopy, namesToRedact } from '../query/redaction/namesToRedact'
 import { longestFirst, type Quote } from '../query/redaction/summariesToRedact'
-import type { AcknowledgeableAlert, AlertTransitionRow, ClusterRef, Purger, StoreReader } from '../store'
-import type { FieldReplacement, NotifiedCopy, PurgeOptions } from '../store/interfaces/purge'
+import type { ClusterRef, Purger, StoreReader } from '../store'
+import type { PurgeOptions } from '../store/interfaces/purge'
+import { canNameObjects, namesInAlert, storedTextsOf } from './namesInAlert'
 
 interface AlertPurge extends Pick<PurgeOptions, 'apply' | 'signal'> {
   /** Also remove the details of texts whose source was not found. */
@@ -26,8 +26,6 @@ interface PurgedAlerts {
   readonly namedCount: number
 }
 
-const transitionPage = { limit: 500, beforeSeq: null }
-
 export async function purgeAlerts(
   reader: StoreReader,
   purger: Purger,
@@ -43,9 +41,9 @@ export async function purgeAlerts(
   for (let page = await reader.alerts(filter, { limit: 500, after: null }); page.length > 0; ) {
     for (const alert of page) {
       signal.throwIfAborted()
-      if (!canQuoteValues(alert) && alert.namedObject === undefined) continue
-      const transitions = await reader.alertHistory({ alertId: alert.id }, transitionPage)
-      const copies = await purger.notifiedCopies(alert.id)
+      if (!canQuoteValues(alert) && !canNameObjects(alert)) continue
+      const texts = await storedTextsOf(reader, purger, alert)
+      const { transitions, copies } = texts
       const { ofNewestKey, ofOtherKeys, errors, leaders } = await quotesOfAlert(
         reader,
         masker,
@@ -59,46 +57,29 @@ export async function purgeAlerts(
         Number(leaders.some(isSelected)) +
         Number(ofNewestKey.filter(isSelected).some(({ before }) => before === summary || before === gains))
       count += countOf(isPurged)
-      const keptCount = countOf((quote) => !isPurged(quote))
+      const names = await namesInAlert(reader, purger, masker, texts, { purgesUnchecked })
+      const keptCount = countOf((quote) => !isPurged(quote)) + names.uncheckedCount
       if (keptCount > 0) uncheckedByRule.set(alert.rule, (uncheckedByRule.get(alert.rule) ?? 0) + keptCount)
-      const names = await namesToRedact(masker, alert, { transitions, copies })
-      const hasNames = names !== null && fieldsToRename(names, alert, transitions, copies).length > 0
-      const keepsName = hasNames && names.isIdentity && (await purger.isAlertInUse(alert.id))
+      const hasNames = names.replacements.length > 0
+      const keepsName =
+        names.replacements.some(({ isInGroupKey }) => isInGroupKey) && (await purger.isAlertInUse(alert.id))
       if (keepsName) namedCount++
       else if (hasNames) count++
       if (!apply) continue
       // Earlier texts are compared with the alert's own, so they go first in case the purge is interrupted.
       const quotes = [ofOtherKeys, ofNewestKey, errors].flatMap((group) => distinct(group.filter(isPurged)))
       for (const quote of [...quotes, ...leaders.filter(isPurged)]) await purger.replaceInAlert(alert.id, quote)
-      if (hasNames && !keepsName) await purgeNames(reader, purger, alert.id, names)
+      // The replacement of the quotes has changed the texts, so they are read again.
+      const changed = hasNames && !keepsName ? await reader.alert(alert.id) : null
+      if (changed === null) continue
+      const changedTexts = await storedTextsOf(reader, purger, changed)
+      const { replacements } = await namesInAlert(reader, purger, masker, changedTexts, { purgesUnchecked })
+      await purger.replaceAlertFields(cluster, alert.id, replacements)
     }
     page = await reader.alerts(filter, { limit: 500, after: page.at(-1) ?? null })
   }
   const unchecked = [...uncheckedByRule].map(([rule, count]) => ({ cluster: cluster.name, rule, count }))
   return { count, unchecked, namedCount }
-}
-
-/** Reads the texts again, because the replacement of their quotes has changed them. */
-async function purgeNames(reader: StoreReader, purger: Purger, alertId: string, names: AlertNameMask): Promise<void> {
-  const alert = await reader.alert(alertId)
-  if (alert === null) return
-  const transitions = await reader.alertHistory({ alertId }, transitionPage)
-  const fields = fieldsToRename(names, alert, transitions, await purger.notifiedCopies(alertId))
-  await purger.replaceAlertFields(alert.cluster, alertId, fields)
-}
-
-function fieldsToRename(
-  names: AlertNameMask,
-  { summary, labels, annotations, namedObject }: AcknowledgeableAlert,
-  transitions: readonly AlertTransitionRow[],
-  copies: readonly NotifiedCopy[],
-): FieldReplacement[] {
-  const own = [{ summary }, { name: namedObject?.name ?? '' }, labels, annotations]
-  const earlier = transitions.map((transition) => ({ summary: transition.summary }))
-  const fields = [...[...own, ...earlier].flatMap((texts) => Object.entries(texts)), ...copies.flatMap(fieldsOfCopy)]
-  return [...new Map(fields.map((entry) => [JSON.stringify(entry), entry])).values()]
-    .map(([field, before]) => ({ field, before, after: names.text(field, before), isInGroupKey: names.isIdentity }))
-    .filter(({ before, after }) => before !== after)
 }
 
 /** The first replacement of a text wins, as it does on read. */

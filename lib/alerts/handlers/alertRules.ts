@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto'
 import type { AlertRule, AlertRuleInput, InputOf, ResponseOf } from '../../contract'
 import { AppError, badRequest } from '../../core/errors'
 import { timeOf, timeOrNull } from '../../core/time/instant'
+import { mapInBatches } from '../../query/common/mapInBatches'
 import { snapshotOf } from '../../query/common/recordedSnapshot'
 import { clusterOf, type Scope, type WriteScope } from '../../query/common/scope'
 import { builtInGroupOf, builtInRules, runbookOf } from '../builtin'
@@ -28,7 +29,7 @@ export async function alertRules(scope: Scope, input: InputOf<'alertRules'>): Pr
   const own = rules.filter((one) => cluster === null || one.rule.clusters.length === 0 || appliesTo(one, cluster.name))
   const missingInputOf = cluster && (await missingInputsOf(scope, cluster))
   const listed = await itemsOf(scope, own, cluster?.id ?? null)
-  const items = listed.map((item) => ({ ...item, missingInput: missingInputOf?.(item) }))
+  const items = await mapInBatches(listed, async (item) => ({ ...item, missingInput: await missingInputOf?.(item) }))
   return { items: items.filter((item) => input.state === undefined || item.state === input.state), nextCursor: null }
 }
 

@@ -52,7 +52,8 @@ export async function backtestAlertRule(
   const expired = pruned.some((one) => ['status', 'configuration', readsHeartbeats && 'heartbeats'].includes(one.class))
     ? 'Retention has removed changes from this range, so the preview can miss alerts.'
     : undefined
-  return { ...result, missingInput: (await missingInputsOf(scope, cluster))(rule) ?? expired }
+  const missingInputOf = await missingInputsOf(scope, cluster)
+  return { ...result, missingInput: (await missingInputOf(rule)) ?? expired }
 }
 
 export async function alertRuleFile(scope: Scope): Promise<string> {

@@ -11,6 +11,7 @@ import { ruleDependencies } from '../evaluation/dependencies'
 import { ruleInputsOf } from '../evaluation/ruleInputs'
 import { membersInput, metricsInput } from '../evaluation/states/stateInputs'
 import { expressionOf } from './expressionOf'
+import { hiddenInputsOf } from './hiddenInput'
 import { detectsAbsence, isWithoutSource } from './withoutSource'
 
 const auditStates: readonly AlertStateName[] = [
@@ -22,7 +23,8 @@ const auditStates: readonly AlertStateName[] = [
 const directStates: readonly AlertStateName[] = ['certificate-days-left', 'hash-divergence']
 
 /** Returns a function that names the input of a rule that a cluster does not record. Such a rule's silence proves nothing. */
-export async function missingInputsOf({ reader, nowMs }: Scope, cluster: ClusterRow) {
+export async function missingInputsOf(scope: Scope, cluster: ClusterRow) {
+  const { reader, nowMs } = scope
   const [names, lastAuditMs, backupChecks] = await Promise.all([
     reader.metricNames(cluster),
     reader.lastAuditMs(cluster),
@@ -40,7 +42,9 @@ export async function missingInputsOf({ reader, nowMs }: Scope, cluster: Cluster
   const isScraped = recorded.has('etcd_disk_wal_fsync_duration_seconds')
   const unread = unreadable.map(({ resource }) => resource).filter((name) => !name.includes('/'))
 
-  return (rule: AlertRuleInput): string | undefined => {
+  const hiddenInputOf = hiddenInputsOf(scope, cluster)
+
+  return async (rule: AlertRuleInput): Promise<string | undefined> => {
     const dependencies = ruleDependencies([expressionOf(rule.measure)])
     const { inputs, metrics } = ruleInputsOf(rule, dependencies)
     const reads = (wanted: readonly AlertStateName[]) => dependencies.states.some((one) => wanted.includes(one.state))
@@ -63,6 +67,7 @@ export async function missingInputsOf({ reader, nowMs }: Scope, cluster: Cluster
       ...dependencies.changes.flatMap(({ where }) => where.resources ?? []),
     ].filter((typed) => resolveTypedResource(typed, unread).some((name) => unread.includes(name)))
     if (resource !== undefined) return `The resource ${resource} cannot be read, so it is not recorded.`
-    return knownUntilMs(freshness, ...parts) === null ? undefined : 'The input of this rule is not being recorded now.'
+    if (knownUntilMs(freshness, ...parts) !== null) return 'The input of this rule is not being recorded now.'
+    return hiddenInputOf(dependencies)
   }
 }

@@ -87,7 +87,7 @@ function uncheckedText(unchecked: readonly UncheckedTexts[], apply: boolean): st
   if (unchecked.length === 0) return ''
   const lines = unchecked.map(({ cluster, rule, count }) =>
     rule === null
-      ? `  ${cluster}: the summary of ${plural(count, 'change')} whose previous version has expired\n`
+      ? `  ${cluster}: the summary of ${plural(count, 'change')} whose previous version is not stored\n`
       : `  ${cluster}: ${plural(count, 'text')} of alert rule ${JSON.stringify(rule)}\n`,
   )
   return (

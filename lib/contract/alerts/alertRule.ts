@@ -127,7 +127,13 @@ export const backtestInput = z.strictObject({
   cluster: clusterName,
   from: instantParam,
   to: instantParam.default('now'),
-  intervalMs: z.number().int().min(1_000).max(dayMs).default(60_000),
+  intervalMs: z
+    .number()
+    .int()
+    .min(1_000)
+    .max(dayMs)
+    .default(60_000)
+    .describe('Time between evaluations. A shorter problem can be missed.'),
   series: z.boolean().default(false).describe('Includes the measured values in the response.'),
   thresholds: z.array(z.number()).max(12).default([]).describe('Additional thresholds to count firings for.'),
 })

@@ -1,3 +1,5 @@
+import type { KeyRule, Profile } from '../../applications/profile'
+import { meaningsOf } from '../../applications/redactor'
 import type { ClusterRedaction } from '../../config/clusters/redactSettings'
 import type { RedactionRule } from '../../core/cluster/redactionRule'
 import { keyPrefixes } from '../../kubernetes/decode/parseKey'
@@ -31,6 +33,26 @@ export function canRedact(
     const isReached = (field: PathSegments) => [path, ...statusCopies(path)].some((copy) => reachesField(copy, field))
     return fields.some(isReached) && selects(rule, objects, kubernetesPrefixes)
   })
+}
+
+export const canNameByValue = ({ role, nameOf }: KeyRule) => role === undefined && nameOf === undefined
+
+export const stepsOf = (nameField: string) => nameField.replace(/^\$?\./, '').split('.')
+
+/** Whether a rule, or a profile's `secret`, can remove a field from which a profile takes object names. */
+export function canHideNames(redact: ClusterRedaction['redact'], profiles: readonly Profile[]): boolean {
+  const paths = (redact?.rules ?? []).flatMap(({ keyPrefix, path }) =>
+    keyPrefix === null ? [] : [segmentsOf(path ?? [])],
+  )
+  return profiles
+    .flatMap(({ keys }) => keys.filter(canNameByValue))
+    .some(({ nameField, secret = [] }) => {
+      if (nameField === undefined) return false
+      return (
+        secret === true ||
+        [...paths, ...secret.flatMap(meaningsOf)].some((path) => reachesField(path, stepsOf(nameField)))
+      )
+    })
 }
 
 function selects(rule: RedactionRule, objects: QuotedObjects, kubernetesPrefixes: readonly string[]): boolean {

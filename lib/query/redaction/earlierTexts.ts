@@ -86,7 +86,11 @@ export async function earlierSummariesToRedact(
   const byTemplate: QuotesChange | null = isKnown
     ? (_, change) => text === change.summary
     : quoteFinder(alert, earlier.current, newestChange)
-  const quotesChange = byTemplate ?? endsWithSummary
+  const isQuoteOf = byTemplate ?? endsWithSummary
+  const { name: label } = alert.labels
+  // A purge can rename an object before the alert that has its name as a label.
+  const quotesChange: QuotesChange = (quote, change) =>
+    isQuoteOf(quote, change) || (label !== undefined && isQuoteOf(quote, { ...change, name: label }))
   if (detailsIn(newestChange.summary) !== '' && quotesChange(text, newestChange)) return []
   const replaced = isKnown ? quotesOfSummary : asWholeText
   const byPatterns = replaced(text, masker.maskSummary(text) ?? text)
@@ -152,7 +156,7 @@ function isAboutOneKey({ labels }: AcknowledgeableAlert, { key }: NewestChange):
   return labels.key === key || key.endsWith(`/${plural}/${namespace === undefined ? '' : `${namespace}/`}${name}`)
 }
 
-async function candidatesFor(
+export async function candidatesFor(
   reader: Reader,
   { cluster, evaluatedMs }: AcknowledgeableAlert,
   { changeId, atMs = evaluatedMs }: Partial<EarlierSummary>,

@@ -144,7 +144,7 @@ export function maskedReader(
     const leaders = await leadersToRedact(masker, alert, step ? [{ text: step.summary, current: alert.summary }] : [])
     const changes = longestFirst([...earlier, ...(await summariesToRedact(reader, masker, alert))])
     const quotes = [...changes, ...errors, ...leaders]
-    const names = await namesToRedact(masker, alert, { transitions: step ? [step] : [] })
+    const names = await namesToRedact(reader, masker, alert, { transitions: step ? [step] : [] })
     return { mask: (text: string) => quotes.reduce(withReplaced, text), names }
   }
 
@@ -155,7 +155,7 @@ export function maskedReader(
 
   async function maskStep(step: AlertTransitionRow): Promise<AlertTransitionRow> {
     const { mask, names } = await textMasker(step.alert, step)
-    const summary = mask(step.summary)
+    const summary = names?.isUnchecked(step.summary) ? step.summary : mask(step.summary)
     const alert = withMaskedNames(withTexts(step.alert, mask), names)
     return { ...step, alert, summary: names?.text('summary', summary) ?? summary }
   }

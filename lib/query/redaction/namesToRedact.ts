@@ -2,9 +2,11 @@ import { escapeRegExp } from '../../applications/keyPattern'
 import { engineAnnotation } from '../../contract'
 import { groupBy } from '../../core/groupBy'
 import { kindLabelOfResource } from '../../format/kindLabel'
-import type { AcknowledgeableAlert } from '../../store'
+import type { AcknowledgeableAlert, StoreReader } from '../../store'
 import type { NotifiedCopy } from '../../store/interfaces/purge'
 import type { NamedKey } from '../../store/interfaces/redaction'
+import { redactedDetails } from './earlierTexts'
+import { type EarlierTexts, textsWithExpiredNames } from './expiredNames'
 import { asWord, redactedName } from './leadersToRedact'
 import type { Masker } from './masker'
 
@@ -12,6 +14,8 @@ import type { Masker } from './masker'
 export interface AlertNameMask {
   /** `field` is `summary`, or the name of a label or an annotation. */
   text(field: string, text: string): string
+  /** Whether a text can name an object that has expired. `text` hides all of it, although it can be harmless. */
+  isUnchecked(text: string): boolean
   /** Whether the name identifies the alert or its group. */
   readonly isIdentity: boolean
 }
@@ -20,12 +24,6 @@ interface Rename {
   readonly kind: string
   readonly before: string
   readonly after: string
-}
-
-interface EarlierTexts {
-  /** The summaries of the alert's transitions. */
-  readonly transitions?: readonly { readonly summary: string; readonly atMs: number }[]
-  readonly copies?: readonly NotifiedCopy[]
 }
 
 /** These come from the key or the engine, and can equal a name only by chance. */
@@ -45,47 +43,66 @@ const fieldsOfChange = ({ summary = '', labels, annotations }: NonNullable<Notif
   annotations,
 ]
 
-/** Returns null if no text names an object whose name is redacted. */
+/** Returns null if no text names an object whose name is, or can be, redacted. `reader` must return the stored values. */
 export async function namesToRedact(
+  reader: StoreReader,
   masker: Masker,
   alert: AcknowledgeableAlert,
-  { transitions = [], copies = [] }: EarlierTexts,
+  earlier: EarlierTexts,
 ): Promise<AlertNameMask | null> {
-  const { namedObject, labels, evaluatedMs } = alert
-  if (!masker.hasOwnRules || namedObject === undefined) return null
-  const objects: NamedKey[] = [namedObject, ...copies.flatMap(objectsOfCopy)]
-  const earlier = [
-    ...transitions.map(({ summary }) => summary),
-    ...copies.flatMap(fieldsOfCopy).map(([, text]) => text),
-  ]
-  const otherTexts = earlier.filter((text) => text !== alert.summary).join('\n')
-  // An alert that is not grouped by name can have been about any other object before.
-  if (labels.name === undefined && otherTexts !== '') {
-    const stored = await masker.namesFromValues(evaluatedMs)
-    objects.push(...stored.filter(({ name }) => name !== null && otherTexts.includes(name)))
-  }
+  const { namedObject, labels } = alert
+  if (!masker.hasOwnRules || (namedObject === undefined && !earlier.records?.length)) return null
+  const objects = await objectsOfAlert(masker, alert, earlier)
   const renames: Rename[] = []
+  const keptNames = new Set<string | null>()
   for (const object of objects) {
     const after = await masker.renameOf(object)
-    if (after !== null)
-      renames.push({ kind: kindLabelOfResource(object.resource ?? ''), before: `${object.name}`, after })
+    if (after === null) keptNames.add(object.name)
+    else renames.push({ kind: kindLabelOfResource(object.resource ?? ''), before: `${object.name}`, after })
   }
-  if (renames.length === 0) return null
+  const knownNames = objects.flatMap(({ name }) => name ?? [])
+  const unchecked = masker.canHideNames ? await textsWithExpiredNames(reader, alert, earlier, knownNames) : new Set()
+  if (renames.length + unchecked.size === 0) return null
 
-  const own = renames.filter(({ before }) => before === namedObject.name).slice(0, 1)
+  const own = renames.filter(({ before }) => before === namedObject?.name).slice(0, 1)
   const ownTexts = new Set([alert.summary, ...Object.values(labels), ...Object.values(alert.annotations)])
+  const sentences = new Set(
+    earlier.copies?.flatMap(({ earlierChanges = [] }) => earlierChanges.map(({ summary }) => summary)),
+  )
+  const isUnchecked = (text: string) => unchecked.has(text) && !ownTexts.has(text)
   function text(field: string, text: string): string {
     if (ownLabels.includes(field) || engineAnnotation.test(field)) return text
+    if (isUnchecked(text)) return redactedDetails
     const quoted = ownTexts.has(text) ? own : renames
     // A name can be an ordinary word or a number, so the new name is inserted only where it is certain to be one.
-    if (quoted.some(({ before }) => before === text)) return replaced(text, quoted)
-    const isDefault =
-      field === 'summary' && alert.annotations.summary === undefined && text.includes(`: ${alert.rule}: `)
-    if (!isDefault) return replaced(text, quoted.map(asRedacted))
+    if (quoted.some(({ before }) => before === text)) return keptNames.has(text) ? redactedName : replaced(text, quoted)
+    const isOwnSentence = alert.annotations.summary === undefined && text.includes(`: ${alert.rule}: `)
+    const isDefault = field === 'summary' && (isOwnSentence || sentences.has(text))
     const asLabel = labels.name === undefined ? [] : own.map(asRedacted)
-    return replaced(text, [...quoted.map(withKind), ...asLabel])
+    return replaced(text, isDefault ? [...quoted.map(withKind), ...asLabel] : quoted.map(asRedacted))
   }
-  return { text, isIdentity: Object.entries(labels).some(([label, value]) => text(label, value) !== value) }
+  const isIdentity = Object.entries(labels).some(([label, value]) => text(label, value) !== value)
+  return { text, isUnchecked, isIdentity }
+}
+
+async function objectsOfAlert(
+  masker: Masker,
+  { namedObject, labels, summary, evaluatedMs }: AcknowledgeableAlert,
+  { transitions = [], copies = [], records = [] }: EarlierTexts,
+): Promise<NamedKey[]> {
+  const objects = [namedObject ?? [], ...copies.flatMap(objectsOfCopy)].flat()
+  const earlier = [
+    ...transitions.map((transition) => transition.summary),
+    ...copies.flatMap(fieldsOfCopy).map(([, text]) => text),
+  ]
+  // An alert that is not grouped by name can have been about any other object before.
+  const otherTexts = labels.name === undefined ? earlier.filter((text) => text !== summary).join('\n') : ''
+  const recorded = new Set(records.map((record) => record.labels?.name))
+  if (otherTexts === '' && recorded.size === 0) return objects
+  const isNamed = ({ name }: NamedKey) => name !== null && (recorded.has(name) || otherTexts.includes(name))
+  const isOfAlert = ({ key }: NamedKey) => labels.key === undefined || labels.key === Buffer.from(key).toString()
+  const stored = await masker.namesFromValues(evaluatedMs)
+  return [...objects, ...stored.filter(isNamed).filter(isOfAlert)]
 }
 
 const asRedacted = ({ before }: Rename) => ({ before, after: redactedName })

@@ -12,7 +12,7 @@ import { hasPlaceholder } from '../../kubernetes/redact/placeholder'
 import type { Redactor } from '../../kubernetes/redact/redactor'
 import type { ClusterRef, StoreReader } from '../../store'
 import { idOfName, type NamedKey } from '../../store/interfaces/redaction'
-import { hasOwnRules } from './canRedact'
+import { canHideNames, canNameByValue, hasOwnRules, stepsOf } from './canRedact'
 
 /** A profile can name an object after a field of its value. Once that field is redacted, the key names it (ADR 0003). */
 export interface NameMasker {
@@ -20,12 +20,12 @@ export interface NameMasker {
   renameOf(object: NamedKey): Promise<string | null>
   /** Returns the current and former names that can have come from a value, including all that existed at `atMs`. */
   namesFromValues(atMs?: number): Promise<NamedKey[]>
+  /** Whether a rule can remove a field from which a profile takes names. */
+  readonly canHideNames: boolean
 }
 
 const cacheBytes = 1024 * 1024
 const maxVersionsRead = 200
-
-const canNameByValue = ({ role, nameOf }: KeyRule) => role === undefined && nameOf === undefined
 
 function hasField(json: unknown, text: string): boolean {
   if (typeof json === 'object' && json !== null) return Object.values(json).some((inner) => hasField(inner, text))
@@ -41,7 +41,8 @@ export function createNameMasker(
   redaction: ClusterRedaction,
   redactor: Redactor,
 ): NameMasker {
-  if (!hasOwnRules(redaction)) return { renameOf: async () => null, namesFromValues: async () => [] }
+  if (!hasOwnRules(redaction))
+    return { renameOf: async () => null, namesFromValues: async () => [], canHideNames: false }
   const rules = profilesWith(redaction.profiles).flatMap((profile) => profile.keys.map((rule) => ({ profile, rule })))
   const rulesOfResource = groupBy(rules, ({ profile, rule }) => resourceOf(profile, rule))
   const namedByKey = [...rulesOfResource].flatMap(([resource, own]) =>
@@ -52,7 +53,7 @@ export function createNameMasker(
   /** The stored value can be purged already, so the rules are tried on a value that has only the name. */
   function hasRedactedField(rule: KeyRule, key: Uint8Array, name: string): boolean {
     if (rule.nameField === undefined || !canNameByValue(rule)) return false
-    const steps = rule.nameField.replace(/^\$?\./, '').split('.')
+    const steps = stepsOf(rule.nameField)
     const value = Buffer.from(JSON.stringify(steps.reduceRight<unknown>((inner, step) => ({ [step]: inner }), name)))
     const redacted = redact(key, value)
     return redacted !== null && (typeof redacted === 'string' || nameInValue(rule, redacted) !== name)
@@ -95,6 +96,7 @@ export function createNameMasker(
   const renames = createBoundedCache<string, Promise<string | null>>(cacheBytes)
   let stored: { readonly atMs: number; readonly names: Promise<NamedKey[]> } | null = null
   return {
+    canHideNames: canHideNames(redaction.redact, profilesWith(redaction.profiles)),
     async renameOf(object) {
       const { resource, name } = object
       if (name === null || !isApplicationResource(resource) || hasPlaceholder(name)) return null

@@ -1,3 +1,4 @@
+import type { ChangeRecord } from '@/lib/contract/alerts/changeRecord'
 import type { QuotedError } from './alerts'
 import type { ClusterRef } from './identity'
 import type { ValueRow } from './rows'
@@ -93,6 +94,8 @@ export interface Purger {
   purgeMessages(cluster: ClusterRef, options: MessagePurge): Promise<number>
   /** The copies of an alert in stored notifications and alert groups. */
   notifiedCopies(alertId: string): Promise<NotifiedCopy[]>
+  /** The records of an alert's changes in the queue, in notifications and in alert groups. */
+  queuedRecords(alertId: string): Promise<ChangeRecord[]>
   /** Rewrites changes in short transactions, so a collector can keep writing. Rejects if verification fails. */
   purge(cluster: ClusterRef, options: PurgeOptions): Promise<void>
   /** Replaces the text `before` with `after` in an alert, its transitions and its notifications, which also lose their explanation. */

@@ -1,9 +1,11 @@
 // @module-tag slow
 
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { maxOpenPerAuthor } from '@/lib/alerts/evaluation/eventSeries'
 import { queuedRedactor } from '@/lib/alerts/notify/message/redactQueued'
 import { notification } from '@/lib/alerts/notify/notification'
 import { createDescriber } from '@/lib/applications'
+import { maxRecentChanges } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import { currentMaskers } from '@/lib/query/redaction/currentMaskers'
 import { maskedReader } from '@/lib/query/redaction/maskedReader'
@@ -220,4 +222,97 @@ it('keeps the other words of a default summary that equal a name', async () => {
   const [transition] = await history.reader.alertHistory({}, { limit: 1, beforeSeq: null })
   expect(transition.summary).toContain('ConfigMap shop/web')
   expect(transition.alert.summary).toMatch(/: 4 changes .* apisix\/routes 7:/)
+})
+
+it("renames each of several objects with one name only in its own alert's part of a message", async () => {
+  const { record, route, setMode, purge, writer } = await routes({ description: '{{ labels.name }}' }, { by: ['key'] })
+  await record([route(1, 'web'), route(2, 'web'), setMode('web', 'a')])
+  await purge(hidingNames)
+  const [{ document }] = await writer.waiting('hook', 10)
+  const copies = notification.parse(document).alerts
+  expect(Object.fromEntries(copies.map(({ labels, annotations }) => [labels.key, annotations.description]))).toEqual({
+    '/apisix/routes/1': '1',
+    '/apisix/routes/2': '2',
+    '/registry/configmaps/shop/web': 'web',
+  })
+})
+
+it("does not give a route's new name to another object of the same alert", async () => {
+  const { record, route, setMode, purge, writer } = await routes({}, { by: ['author'] })
+  await record([route(1, 'web'), setMode('web', 'a'), setMode('bank', 'a')])
+  await purge(hidingNames)
+  const [{ document }] = await writer.waiting('hook', 10)
+  const [ofRoute, ofConfigMap] = notification.parse(document).alerts[0].earlierChanges
+  expect(ofRoute.summary).toContain('apisix/routes 1')
+  expect(ofConfigMap.summary).toContain('ConfigMap shop/web')
+  expect(ofConfigMap.labels.name).not.toBe('1')
+})
+
+it('finds the sources of the texts of an alert that keeps its name', async () => {
+  const { record, route, purge } = await routes({}, { by: ['name'] })
+  await record([route(1, 'Kiwi')])
+  await record([route(1, 'Kiwi', '/b')])
+  for (const _ of [1, 2]) expect(await purge(hidingNames)).toMatchObject({ unchecked: [], keptNames: { alerts: 1 } })
+})
+
+it.each([false, true])('purges the names of the changes beyond the limit of alerts (expired: %s)', async (expires) => {
+  const { history, record, route, put, purge, stored, execute } = await routes({}, { by: ['name', 'revision'] })
+  await history.evaluate(1_000)
+  const unnamed = Array.from({ length: maxOpenPerAuthor }, (_, id) => put(`/apisix/routes/n${id}`, '{"update_time":1}'))
+  await record([...unnamed, route(1, 'Kiwi')])
+  await record([route(2, 'Lime'), ...Array.from({ length: maxRecentChanges }, (_, id) => route(4, 'Plum', `/${id}`))])
+  // The other alerts would only slow the purges down.
+  execute(`DELETE FROM alert WHERE labels NOT LIKE '%omitted%'`)
+  if (expires) {
+    await history.append([1, 2, 4].map((id) => route(id, null)))
+    await prune(history, { configuration: farFutureMs })
+  }
+  expect(await purge(hiding('uri'))).toMatchObject({ unchecked: [] })
+  for (const name of ['Kiwi', 'Lime', 'Plum']) expect(stored()).toContain(name)
+
+  if (expires) expect(await purge(hidingNames)).toMatchObject({ unchecked: [{ rule: 'Many' }] })
+  expect(await purge(hidingNames, { purgesUnchecked: expires })).toMatchObject({ unchecked: [] })
+  expect(stored().match(/Kiwi|Lime|Plum/)).toBeNull()
+  expect(await purge(hidingNames)).toMatchObject({ unchecked: [], logTexts: 0 })
+})
+
+describe.each(['Last: {{ labels.name }}', '{{ labels.name }}'])('with the summary %j', (summary) => {
+  /** The alert fires on a route, and ends on another object. */
+  async function moved(later: 'configMap' | 'route' | 'unnamed') {
+    const fixture = await routes({ summary }, { hasChannel: false })
+    const { history, record, route, setMode, put } = fixture
+    await record([route(1, 'Kiwi'), route(2, 'Lime Ltd.')])
+    const last = { configMap: () => setMode('web', 'a'), route: () => route(3, 'Plum'), unnamed: () => put('/x', 'a') }
+    await record([route(2, null), last[later]()])
+    await history.evaluate(4_000_000)
+    return fixture
+  }
+
+  it.each(['configMap', 'route', 'unnamed'])('reports the name of an expired object before a %s', async (later) => {
+    const { history, shown, purge, stored } = await moved(later)
+    await prune(history, { configuration: farFutureMs })
+    expect(await shown(hiding('uri'))).toContain('Lime')
+    expect(await shown(hidingNames)).not.toContain('Lime')
+    for (const _ of [1, 2]) expect(await purge(hidingNames)).toMatchObject({ unchecked: [{ rule: 'Many', count: 1 }] })
+    expect(stored()).toContain('Lime')
+    await purge(hidingNames, { purgesUnchecked: true })
+    expect(stored()).not.toContain('Lime')
+    expect(await purge(hidingNames)).toMatchObject({ unchecked: [], logTexts: 0 })
+  })
+
+  it.each(['configMap', 'route', 'unnamed'])('checks the name of a stored object before a %s', async (later) => {
+    const { purge, stored } = await moved(later)
+    for (const _ of [1, 2]) expect(await purge(hidingNames)).toMatchObject({ unchecked: [] })
+    expect(stored()).not.toContain('Lime')
+  })
+
+  it('keeps the earlier name of a Kubernetes object', async () => {
+    const { history, record, setMode, shown, purge, stored } = await routes({ summary })
+    await record([setMode('web', 'a'), setMode('bank', 'a')])
+    await record([setMode('web', 'b')])
+    await history.evaluate(4_000_000)
+    expect(await shown(hidingNames)).toContain('bank"')
+    expect(await purge(hidingNames, { purgesUnchecked: true })).toMatchObject({ logTexts: 0 })
+    expect(stored(['alert_transition'])).toContain('bank"')
+  })
 })

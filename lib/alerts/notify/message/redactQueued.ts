@@ -44,7 +44,8 @@ export function queuedRedactor(
 
   async function withoutNames(masker: Masker, copy: NotifiedAlert): Promise<NotifiedAlert> {
     const alert = masker.hasOwnRules ? await reader.alert(copy.id) : null
-    const mask = alert && (await namesToRedact(masker, alert, { copies: [{ ...copy, withholdsValues: false }] }))
+    const mask =
+      alert && (await namesToRedact(reader, masker, alert, { copies: [{ ...copy, withholdsValues: false }] }))
     if (mask === null) return copy
     const masked = <Texts extends Pick<NotifiedAlert, 'summary' | 'labels' | 'annotations'>>(texts: Texts): Texts => ({
       ...texts,

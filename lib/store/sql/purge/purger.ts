@@ -14,9 +14,9 @@ import { createStatements } from '../engine/statements'
 import { countPurge, hasUnsweptValues, sweepState } from '../retention/sweepLease'
 import { sweepValues } from '../retention/sweepValues'
 import { createValueWriter } from '../values/valueWriter'
-import { notifiedCopies } from './notifiedCopies'
+import { notifiedCopies, queuedRecords } from './alertDocuments'
 import { LinkMismatch, type LinkPlan, planPurge } from './planPurge'
-import { isAlertInUse, replaceAlertField } from './purgeAlertField'
+import { isAlertInUse, replaceAlertFields } from './purgeAlertField'
 import type { PurgeEntry } from './purgeEntry'
 import { purgeExplanations } from './purgeExplanations'
 import { purgeScriptMessages, scrubMessages } from './purgeMessages'
@@ -248,13 +248,14 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
     },
     async replaceAlertFields(cluster, alertId, replacements) {
       write(() => {
-        for (const replacement of replacements) replaceAlertField(statements, alertId, replacement)
+        replaceAlertFields(statements, alertId, replacements)
         if (!isAlertInUse(statements, alertId)) return
         rejectStaleEvaluations(statements, cluster.id)
         rejectStalePlans(statements)
       })
       await clock.sleep(pauseMs)
     },
+    queuedRecords: async (alertId) => queuedRecords(statements, alertId),
     isAlertInUse: async (alertId) => isAlertInUse(statements, alertId),
     hasUnsweptValues: async () => hasUnsweptValues(statements),
     async erase(signal) {
