@@ -14,6 +14,7 @@ import { databasePath, openForWriting } from '@/lib/store/sql/engine/openDatabas
 import { feedHistory } from '@/tests/support/history/feedHistory'
 import { storedChanges } from '@/tests/support/history/prunedHistory'
 import { runCli } from '@/tests/support/product/runCli'
+import { temporaryFolder } from '../store/testDatabase'
 import { fakeChannel } from './notify/notifyFixture'
 
 export const fingerprintKey = Buffer.alloc(32, 7)
@@ -116,7 +117,7 @@ export async function countedChanges(
       return purgeHistory({ settings, fingerprintKey, apply: true, signal, ...options })
     },
     purgeCommand(redact: object, ...flags: string[]) {
-      const configFile = path.join(path.dirname(databasePath(databaseUrl)), 'config.yaml')
+      const configFile = path.join(temporaryFolder(), 'config.yaml')
       const clusters = [{ name: 'prod', endpoints: ['http://127.0.0.1:1'], redact }]
       writeFileSync(configFile, JSON.stringify({ clusters }))
       const env = {
