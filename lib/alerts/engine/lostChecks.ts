@@ -1,12 +1,13 @@
 import type { Check } from '../../applications/profile'
-import { applicationName, patternOf, resourceOf } from '../../applications/recognize'
+import { applicationName, resourceOf } from '../../applications/recognize'
 import type { AlertRuleInput } from '../../contract'
-import { prefixRange, textOfBytes } from '../../core/text/keyBytes'
+import { prefixRange } from '../../core/text/keyBytes'
 import { type EpochSource, liveKeysUnder } from '../../query/applications/applicationKeys'
 import { checksAt, hasChecks } from '../../query/applications/checks'
 import { type DiscoveredApplication, discover } from '../../query/applications/discover'
 import { profilesOf } from '../../query/applications/profilesOf'
 import { spansWithin } from '../../query/applications/spans'
+import { unrecognizedRoots } from '../../query/applications/unrecognizedRoots'
 import type { Scope } from '../../query/common/scope'
 import type { ClusterRow } from '../../store'
 import { ruleDependencies } from '../evaluation/dependencies'
@@ -44,7 +45,8 @@ export async function lostChecksOf(
   }
   const checksOfSubjects: Check[][] = []
   for (const application of subjects) checksOfSubjects.push(await checksAt(source, application, toRevision))
-  const unrecognized = root === undefined ? await unrecognizedRoots(source, row, found, activeMs, toRevision) : []
+  const unrecognized =
+    root === undefined ? await unrecognizedRoots(source, row, found, { fromMs: activeMs, toRevision }) : []
   const hasRemovedSubject =
     checksOfSubjects.some(({ length }) => length === 0) ||
     unrecognized.some((lost) => [undefined, applicationName(lost)].includes(name))
@@ -61,33 +63,6 @@ export async function lostChecksOf(
   }
   const isRemoved = root !== undefined && (await liveKeysUnder(source, root, toRevision)).length === 0
   return isRemoved ? 'subject-gone' : 'data-missing'
-}
-
-/**
- * A built-in profile recognizes its keys by their values. If those are redacted, only the former names show it.
- * Returns the roots that have had such a key since `fromMs`.
- */
-async function unrecognizedRoots(
-  source: EpochSource,
-  row: ClusterRow,
-  found: ReadonlyMap<string, DiscoveredApplication>,
-  fromMs: number,
-  toRevision: bigint,
-): Promise<string[]> {
-  const rules = profilesOf(row).flatMap((profile) =>
-    profile.keys.map((rule) => ({ rule, resource: resourceOf(profile, rule) ?? '', isChecked: hasChecks(profile) })),
-  )
-  const otherResources = rules.filter(({ isChecked }) => !isChecked).map(({ resource }) => resource)
-  const roots = new Set<string>()
-  for (const { key, resource } of await source.reader.storedNames(row, otherResources)) {
-    const rule = rules.find((named) => named.resource === resource)?.rule
-    const root = rule && patternOf(rule)(textOfBytes(key) ?? '', null)?.root
-    if (root === undefined || found.has(root) || roots.has(root)) continue
-    const page = { order: 'desc', limit: 1, after: null } as const
-    const [last] = await source.reader.changes(row, { epoch: source.epoch, key, toRevision }, page)
-    if (last !== undefined && (last.op !== 'delete' || last.atMs >= fromMs)) roots.add(root)
-  }
-  return [...roots]
 }
 
 /** Whether an instance has left since `fromMs` and has not returned. Its problem then no longer fails a check. */

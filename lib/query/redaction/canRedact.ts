@@ -1,4 +1,5 @@
 import type { KeyRule, Profile } from '../../applications/profile'
+import { resourceOf } from '../../applications/recognize'
 import { meaningsOf } from '../../applications/redactor'
 import type { ClusterRedaction } from '../../config/clusters/redactSettings'
 import type { RedactionRule } from '../../core/cluster/redactionRule'
@@ -9,6 +10,7 @@ import { statusCopies } from '../../kubernetes/redact/copies'
 import { reachesField } from '../../kubernetes/redact/quotedFields'
 import { matchedPrefixes } from '../../kubernetes/redact/redactionRules'
 import { type PathSegments, segmentsOf } from '../../kubernetes/redact/redactPaths'
+import type { ClusterRef, StoreReader } from '../../store'
 
 /** The objects that a stored text can have come from. An omitted namespace or name stands for any. */
 export interface QuotedObjects {
@@ -39,20 +41,27 @@ export const canNameByValue = ({ role, nameOf }: KeyRule) => role === undefined 
 
 export const stepsOf = (nameField: string) => nameField.replace(/^\$?\./, '').split('.')
 
-/** Whether a rule, or a profile's `secret`, can remove a field from which a profile takes object names. */
-export function canHideNames(redact: ClusterRedaction['redact'], profiles: readonly Profile[]): boolean {
+/** Whether a rule, or a profile's `secret`, can remove a field from which an application of this cluster takes names. */
+export async function canHideNames(
+  reader: Pick<StoreReader, 'resourcesOf'>,
+  cluster: ClusterRef,
+  redact: ClusterRedaction['redact'],
+  profiles: readonly Profile[],
+): Promise<boolean> {
   const paths = (redact?.rules ?? []).flatMap(({ keyPrefix, path }) =>
     keyPrefix === null ? [] : [segmentsOf(path ?? [])],
   )
-  return profiles
-    .flatMap(({ keys }) => keys.filter(canNameByValue))
-    .some(({ nameField, secret = [] }) => {
-      if (nameField === undefined) return false
-      return (
-        secret === true ||
-        [...paths, ...secret.flatMap(meaningsOf)].some((path) => reachesField(path, stepsOf(nameField)))
-      )
-    })
+  function hidesName({ nameField, secret = [] }: KeyRule): boolean {
+    if (nameField === undefined) return false
+    return (
+      secret === true ||
+      [...paths, ...secret.flatMap(meaningsOf)].some((path) => reachesField(path, stepsOf(nameField)))
+    )
+  }
+  const affected = profiles.filter(({ keys }) => keys.filter(canNameByValue).some(hidesName))
+  if (affected.length === 0) return false
+  const stored = await reader.resourcesOf(cluster)
+  return affected.some((profile) => profile.keys.some((rule) => stored.includes(resourceOf(profile, rule) ?? '')))
 }
 
 function selects(rule: RedactionRule, objects: QuotedObjects, kubernetesPrefixes: readonly string[]): boolean {

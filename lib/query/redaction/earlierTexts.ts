@@ -111,12 +111,24 @@ export async function earlierSummariesToRedact(
   const quotesNothing = async () =>
     !isKnown && byTemplate === null && (isSourceIntact || (await hasSameTemplate(reader, alert, earlier, candidates)))
   if (!masker.hasOwnRules || (await quotesNothing())) return [...byPatterns, ...quotes]
-  // A text that was written between a new rule and its purge quotes the masked summary.
+  if (await hasMaskedSource(reader, masker, alert, candidates, (change) => quotesChange(text, change))) return quotes
+  return [...asUnchecked(replaced(text, redactedDetails)), ...byPatterns, ...quotes]
+}
+
+/** A text that was written between a new rule and the end of its purge quotes the masked name and summary. */
+export async function hasMaskedSource(
+  reader: Reader,
+  masker: Masker,
+  { cluster }: AcknowledgeableAlert,
+  candidates: readonly ChangeRow[],
+  isSource: (change: ChangeRow) => boolean,
+): Promise<boolean> {
   for (const change of candidates.filter(({ key }) => masker.covers(key)).slice(0, maxChangesMasked)) {
     const name = (await masker.renameOf(change)) ?? change.name
-    if (quotesChange(text, { ...change, name, summary: (await masked(change)).text })) return quotes
+    const { text: summary } = await maskedSummaryOf(reader, masker, cluster, change)
+    if (isSource({ ...change, name, summary })) return true
   }
-  return [...asUnchecked(replaced(text, redactedDetails)), ...byPatterns, ...quotes]
+  return false
 }
 
 /** A rule does not record which of its fields were edited, and a deleted rule leaves no trace. */

@@ -24,6 +24,7 @@ import { longestFirst, type Quote, summariesToRedact, withReplaced } from './sum
 
 /** Limits the values that one call of `differences` keeps for its caller. */
 const maxKeptBytes = 16 * 1024 * 1024
+const maxRefetchedRows = 1_000
 const earlierQuotesBytes = 2 * 1024 * 1024
 
 /** Applies the current redaction rules to every read, so that a new rule also hides values that are already stored. */
@@ -62,16 +63,17 @@ export function maskedReader(
     const { covers } = await maskerOf(cluster)
     const found: ChangeRow[] = []
     const needle = foldCase(filter.text ?? '')
-    for (let { after } = page; ; ) {
-      const limit = page.limit - found.length
+    // The pages grow, because every row of a filter can be hidden.
+    for (let { after, limit } = page; ; limit = Math.max(limit, Math.min(limit * 4, maxRefetchedRows))) {
       const rows = await reader.changes(cluster, filter, { ...page, limit, after })
       for (const row of rows) {
         const masked = await maskChange(cluster, row, covers(row.key))
         // Search the masked summary again. Otherwise, a user could guess the hidden text and confirm it with a search.
         const text = masked === row ? needle : foldCase(`${Buffer.from(row.key)}\n${masked.summary}`)
         if (text.includes(needle) && (filter.name === undefined || masked.name === row.name)) found.push(masked)
+        if (found.length === page.limit) return found
       }
-      if (rows.length < limit || found.length === page.limit) return found
+      if (rows.length < limit || rows.length === 0) return found
       after = rows.at(-1) ?? null
     }
   }

@@ -61,7 +61,7 @@ export async function namesToRedact(
     else renames.push({ kind: kindLabelOfResource(object.resource ?? ''), before: `${object.name}`, after })
   }
   const knownNames = objects.flatMap(({ name }) => name ?? [])
-  const unchecked = masker.canHideNames ? await textsWithExpiredNames(reader, alert, earlier, knownNames) : new Set()
+  const unchecked = await textsWithExpiredNames(reader, masker, alert, earlier, knownNames)
   if (renames.length + unchecked.size === 0) return null
 
   const own = renames.filter(({ before }) => before === namedObject?.name).slice(0, 1)

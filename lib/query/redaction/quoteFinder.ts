@@ -86,7 +86,7 @@ const quotesInDefaultSummary: QuotesChange = (text, change) => {
 const endOfQuote = /^[ ,;]*[\p{L}\p{N}]+|^[^\p{L}\p{N}]*/u
 
 /** The text before and after each occurrence of `quoted`, as far as it is likely to be the template's. */
-export function surroundingsOf(text: string, quoted: string | null): string[] {
+function surroundingsOf(text: string, quoted: string | null): string[] {
   if (!quoted) return []
   const parts = `\n${text}\n`.split(quoted)
   return parts.slice(1).map((_, index) => {

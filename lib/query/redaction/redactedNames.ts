@@ -21,7 +21,7 @@ export interface NameMasker {
   /** Returns the current and former names that can have come from a value, including all that existed at `atMs`. */
   namesFromValues(atMs?: number): Promise<NamedKey[]>
   /** Whether a rule can remove a field from which a profile takes names. */
-  readonly canHideNames: boolean
+  canHideNames(): Promise<boolean>
 }
 
 const cacheBytes = 1024 * 1024
@@ -42,7 +42,7 @@ export function createNameMasker(
   redactor: Redactor,
 ): NameMasker {
   if (!hasOwnRules(redaction))
-    return { renameOf: async () => null, namesFromValues: async () => [], canHideNames: false }
+    return { renameOf: async () => null, namesFromValues: async () => [], canHideNames: async () => false }
   const rules = profilesWith(redaction.profiles).flatMap((profile) => profile.keys.map((rule) => ({ profile, rule })))
   const rulesOfResource = groupBy(rules, ({ profile, rule }) => resourceOf(profile, rule))
   const namedByKey = [...rulesOfResource].flatMap(([resource, own]) =>
@@ -96,7 +96,7 @@ export function createNameMasker(
   const renames = createBoundedCache<string, Promise<string | null>>(cacheBytes)
   let stored: { readonly atMs: number; readonly names: Promise<NamedKey[]> } | null = null
   return {
-    canHideNames: canHideNames(redaction.redact, profilesWith(redaction.profiles)),
+    canHideNames: () => canHideNames(reader, cluster, redaction.redact, profilesWith(redaction.profiles)),
     async renameOf(object) {
       const { resource, name } = object
       if (name === null || !isApplicationResource(resource) || hasPlaceholder(name)) return null

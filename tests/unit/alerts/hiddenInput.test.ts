@@ -18,6 +18,9 @@ const billing = (secret?: string[]) =>
   })
 const hiding = (key: string, path: string) => ({ paths: [{ keyPrefix: `/billing/${key}`, path }] })
 
+const ruleOn = (measure: object) =>
+  alertRuleInput.parse({ name: 'Billing', measure, comparison: '>', thresholds: [{ severity: 'warning', value: 0 }] })
+
 async function noteOn(measure: object, rules: object, secret?: string[]) {
   const writes = [
     ['/billing/wanted', 'pear'],
@@ -31,9 +34,7 @@ async function noteOn(measure: object, rules: object, secret?: string[]) {
   const reader = maskedReader(scope.reader, [plain], fingerprintKey)
   const stored = await reader.cluster(cluster.name)
   const row = { ...stored, snapshot: { ...stored.snapshot, document: { ...stored.snapshot.document, profiles } } }
-  const thresholds = [{ severity: 'warning', value: 0 }]
-  const rule = alertRuleInput.parse({ name: 'Billing', measure, comparison: '>', thresholds })
-  return (await missingInputsOf({ ...scope, reader, redacted: { plain } }, row))(rule)
+  return (await missingInputsOf({ ...scope, reader, redacted: { plain } }, row))(ruleOn(measure))
 }
 
 const changesOf = (where: object) => ({ kind: 'changes', where, windowMs: 60_000 })
@@ -59,3 +60,26 @@ it.each([
   const note = await noteOn({ kind: 'state', state }, { keyPrefixes: [prefix] })
   expect(note).toEqual(isUnknown ? expect.stringMatching(/check is unknown/) : undefined)
 })
+
+it.each([
+  ['/db/', true],
+  ['/other/', false],
+])(
+  'says whether a Patroni cluster is blind after it has rewritten its keys under a rule for %s',
+  async (prefix, isBlind) => {
+    const healthy = [
+      ['/db/x/config', { loop_wait: 10 }],
+      ['/db/x/members/a', { conn_url: 'postgres://h/db', state: 'running', role: 'primary' }, 1],
+      ['/db/x/leader', 'a', 1],
+    ]
+    const events = eventsOf([...healthy, ...healthy])
+    const redact = redactOf({ redact: { keyPrefixes: [prefix] } }, String)
+    const { scope, dispose } = await recordPlain(events, {
+      reload: { revision: events[healthy.length].revision, redact },
+    })
+    onTestFinished(dispose)
+    const missingInputOf = await missingInputsOf(scope, await scope.reader.cluster('plain'))
+    const note = await missingInputOf(ruleOn({ kind: 'state', state: 'application-no-primary-seconds' }))
+    expect(note).toEqual(isBlind ? expect.stringMatching(/check is unknown/) : undefined)
+  },
+)

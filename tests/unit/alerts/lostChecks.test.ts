@@ -134,8 +134,13 @@ describe('a maximum over Patroni clusters', () => {
   const ofOther = (writes: unknown[][]) => writes.map(([key, ...rest]) => [`/db/y/${key}`, ...rest])
   const removal = healthy.map(([key]) => [key, null])
 
-  it('resolves although a cluster that was removed before the alert has left a key', async () => {
-    const before = [...healthy, ['note', 'moved'], ...removal, ...ofOther(healthy)]
+  it.each([
+    ['note', 'moved'],
+    ['history', [[1, 100, 'no recovery target specified']]],
+    ['status', { optime: 100 }],
+    ['initialize', '7300000000000000000'],
+  ])('resolves although a cluster that was removed before the alert has left its %s', async (...leftover) => {
+    const before = [...healthy, leftover, ...removal, ...ofOther(healthy)]
     const recovery = ofOther([...stopped, ...healthy])
     expect(await verdictAfter(longest, [...before, ...recovery], {}, '>', 0, before.length)).toBeNull()
   })

@@ -316,3 +316,38 @@ describe.each(['Last: {{ labels.name }}', '{{ labels.name }}'])('with the summar
     expect(stored(['alert_transition'])).toContain('bank"')
   })
 })
+
+it.each([
+  ['Route {{ labels.name }} changed', 'Acme 2', 'Plum'],
+  ['Route {{ labels.name }} changed', 'Acme checkout', 'checkout'],
+  ['The api gateway changed: {{ labels.name }}', 'Acme', 'api'],
+  ['{{ value }} changes, {{ labels.op }} of {{ labels.name }}: {{ labels.summary }}', 'Acme', 'Plum'],
+  ['Route {{ labels.name }}', 'Acme-42', 'Acme-43'],
+])('checks %j with the name %j before %j only while its object is stored', async (summary, earlier, later) => {
+  for (const expires of [false, true]) {
+    const { history, record, put, route, purge, shown, stored } = await routes({ summary }, { hasChannel: false })
+    await record([put('/apisix/routes/2', '{"update_time":1}'), route(9, earlier)])
+    await record([route(9, null), route(3, later), route(3, later, '/b')])
+    await history.evaluate(4_000_000)
+    if (expires) await prune(history, { configuration: farFutureMs })
+    expect(await shown(hidingNames)).not.toContain('Acme')
+    for (const _ of [1, 2]) expect((await purge(hidingNames)).unchecked).toHaveLength(Number(expires))
+    await purge(hidingNames, { purgesUnchecked: true })
+    expect(stored()).not.toContain('Acme')
+  }
+})
+
+it('keeps the name of an expired object in a cluster without such a profile', async () => {
+  const { history, record, setMode, shown, purge } = await routes(
+    { summary: '{{ labels.name }} {{ labels.op }}' },
+    { hasChannel: false },
+  )
+  await record([setMode('web', 'a'), setMode('bank', 'a')])
+  await record([setMode('web', 'b')])
+  await history.evaluate(4_000_000)
+  await history.append([{ ...setMode('bank', 'b'), op: 'delete', value: null }])
+  await prune(history, { configuration: farFutureMs })
+  const redact = { keyPrefixes: ['configmaps/vault/'] }
+  expect(await shown(redact)).toContain('bank create')
+  expect(await purge(redact)).toMatchObject({ unchecked: [] })
+})
