@@ -24,7 +24,7 @@ export function hiddenInputsOf(scope: Scope, cluster: ClusterRow) {
   let unknown: Promise<UnknownChecks | null> | undefined
 
   async function objectsIfNamesAreHidden(): Promise<NamedKey[]> {
-    const hidesNames = await canHideNames(reader, cluster, scope.redacted?.[cluster.name]?.redact, profilesOf(cluster))
+    const hidesNames = await canHideNames(reader, cluster, scope.redacted?.[cluster.name] ?? {}, profilesOf(cluster))
     return (hidesNames && (await ifAllowed(reader.storedNames(cluster, [])))) || []
   }
 

@@ -1,5 +1,4 @@
 import type { KeyRule, Profile } from '../../applications/profile'
-import { resourceOf } from '../../applications/recognize'
 import { meaningsOf } from '../../applications/redactor'
 import type { ClusterRedaction } from '../../config/clusters/redactSettings'
 import type { RedactionRule } from '../../core/cluster/redactionRule'
@@ -41,27 +40,30 @@ export const canNameByValue = ({ role, nameOf }: KeyRule) => role === undefined 
 
 export const stepsOf = (nameField: string) => nameField.replace(/^\$?\./, '').split('.')
 
-/** Whether a rule, or a profile's `secret`, can remove a field from which an application of this cluster takes names. */
+/** Whether a rule, or a profile's `secret`, can remove a field from which a profile takes object names. */
 export async function canHideNames(
   reader: Pick<StoreReader, 'resourcesOf'>,
   cluster: ClusterRef,
-  redact: ClusterRedaction['redact'],
+  { redact, kubernetesPrefixes = [] }: Partial<Pick<ClusterRedaction, 'redact' | 'kubernetesPrefixes'>>,
   profiles: readonly Profile[],
 ): Promise<boolean> {
-  const paths = (redact?.rules ?? []).flatMap(({ keyPrefix, path }) =>
-    keyPrefix === null ? [] : [segmentsOf(path ?? [])],
+  const named = profiles.flatMap(({ keys }) => keys.filter(canNameByValue))
+  const reachesName = (path: PathSegments, { nameField }: KeyRule) =>
+    nameField !== undefined && reachesField(path, stepsOf(nameField))
+  const secretsOf = ({ secret = [] }: KeyRule) => (secret === true ? [[]] : secret.flatMap(meaningsOf))
+  if (named.some((rule) => secretsOf(rule).some((path) => reachesName(path, rule)))) return true
+
+  const prefixes = (redact?.rules ?? []).flatMap(({ keyPrefix, path }) =>
+    keyPrefix !== null && named.some((rule) => reachesName(segmentsOf(path ?? []), rule)) ? [keyPrefix] : [],
   )
-  function hidesName({ nameField, secret = [] }: KeyRule): boolean {
-    if (nameField === undefined) return false
-    return (
-      secret === true ||
-      [...paths, ...secret.flatMap(meaningsOf)].some((path) => reachesField(path, stepsOf(nameField)))
-    )
-  }
-  const affected = profiles.filter(({ keys }) => keys.filter(canNameByValue).some(hidesName))
-  if (affected.length === 0) return false
-  const stored = await reader.resourcesOf(cluster)
-  return affected.some((profile) => profile.keys.some((rule) => stored.includes(resourceOf(profile, rule) ?? '')))
+  if (prefixes.length === 0) return false
+  // A prefix that is relative to those of Kubernetes starts with a resource or its group.
+  const folders = (await reader.resourcesOf(cluster)).flatMap((resource) => resource.split(/\.(.*)/))
+  const roots = [
+    ...keyPrefixes(kubernetesPrefixes),
+    ...folders.filter((name) => !name.includes('/')).map((name) => `/${name}/`),
+  ]
+  return prefixes.some((prefix) => !roots.some((root) => `/${prefix}/`.startsWith(root)))
 }
 
 function selects(rule: RedactionRule, objects: QuotedObjects, kubernetesPrefixes: readonly string[]): boolean {

@@ -96,7 +96,7 @@ export function createNameMasker(
   const renames = createBoundedCache<string, Promise<string | null>>(cacheBytes)
   let stored: { readonly atMs: number; readonly names: Promise<NamedKey[]> } | null = null
   return {
-    canHideNames: () => canHideNames(reader, cluster, redaction.redact, profilesWith(redaction.profiles)),
+    canHideNames: () => canHideNames(reader, cluster, redaction, profilesWith(redaction.profiles)),
     async renameOf(object) {
       const { resource, name } = object
       if (name === null || !isApplicationResource(resource) || hasPlaceholder(name)) return null

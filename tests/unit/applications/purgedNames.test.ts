@@ -337,17 +337,32 @@ it.each([
   }
 })
 
-it('keeps the name of an expired object in a cluster without such a profile', async () => {
-  const { history, record, setMode, shown, purge } = await routes(
-    { summary: '{{ labels.name }} {{ labels.op }}' },
-    { hasChannel: false },
-  )
-  await record([setMode('web', 'a'), setMode('bank', 'a')])
-  await record([setMode('web', 'b')])
+it.each(['configmaps/vault/', '/registry/secrets'])(
+  'keeps the name of an expired object under a rule for %s',
+  async (prefix) => {
+    const { history, record, setMode, shown, purge } = await routes(
+      { summary: '{{ labels.name }} {{ labels.op }}' },
+      { hasChannel: false },
+    )
+    await record([setMode('web', 'a'), setMode('bank', 'a')])
+    await record([setMode('web', 'b')])
+    await history.evaluate(4_000_000)
+    await history.append([{ ...setMode('bank', 'b'), op: 'delete', value: null }])
+    await prune(history, { configuration: farFutureMs })
+    const redact = { keyPrefixes: [prefix] }
+    expect(await shown(redact)).toContain('bank create')
+    expect(await purge(redact)).toMatchObject({ unchecked: [] })
+  },
+)
+
+it('reports an expired name after all keys of its application have expired', async () => {
+  const fixture = await routes({ summary: 'Last: {{ labels.name }}' }, { hasChannel: false })
+  const { history, record, route, setMode, shown, purge } = fixture
+  await record([route(1, 'Kiwi'), route(1, 'Kiwi', '/b')])
+  await record([route(1, null), setMode('web', 'b')])
   await history.evaluate(4_000_000)
-  await history.append([{ ...setMode('bank', 'b'), op: 'delete', value: null }])
   await prune(history, { configuration: farFutureMs })
-  const redact = { keyPrefixes: ['configmaps/vault/'] }
-  expect(await shown(redact)).toContain('bank create')
-  expect(await purge(redact)).toMatchObject({ unchecked: [] })
+  expect(await history.reader.resourcesOf(history.cluster)).toEqual(['configmaps'])
+  expect(await shown(hidingNames)).not.toContain('Kiwi')
+  expect(await purge(hidingNames)).toMatchObject({ unchecked: [{ count: 1 }] })
 })
