@@ -198,7 +198,10 @@ it('names the edit of a network policy in a message, and says what the undo of t
     const changes = () => updates(cluster, 'map-1')
     await expect.poll(changes, slowly).toHaveLength(attempts + 7)
     const { key, revision } = (await changes()).at(-attempts)
-    const { warnings } = await get(`clusters/${cluster}/rollback?key=${key}&undo=${revision}`)
+    const rollback = `clusters/${cluster}/rollback?key=${key}&undo=${revision}`
+    const byDefault = await get(rollback)
+    expect(byDefault.warnings.join('\n')).toContain('wrote 6 other objects, which this does not undo')
+    const { warnings } = await get(`${rollback}&related=true`)
     expect(warnings.join('\n')).toContain('Left out: ConfigMap payroll/map-0.')
     expect(warnings.join('\n')).toMatch(
       /ConfigMap front\/map-1 has changed again.* among them: revision \d+ by kubectl-edit/,
