@@ -157,11 +157,16 @@ async function bottomOfMark(page: Page, name: RegExp) {
   const marks = page.getByRole('group', { name: 'Edits' })
   const link = marks.getByRole('link', { name })
   if (await link.isVisible()) return bottomOf(link)
+  const menu = page.getByRole('menu')
+  // Marks merge and disappear when the range grows. The caller then starts again.
+  const briefly = { timeout: 3_000 }
   for (const shared of await marks.getByRole('button').all()) {
-    await shared.click()
-    await page.getByRole('menu').waitFor()
+    await shared.click(briefly)
+    await menu.waitFor(briefly)
     const hasEdit = await page.getByRole('menuitem', { name }).isVisible()
     await page.keyboard.press('Escape')
+    // A closed menu stays until its opening animation has ended.
+    await menu.waitFor({ ...briefly, state: 'detached' })
     if (hasEdit) return bottomOf(shared)
   }
   return null
