@@ -33,7 +33,7 @@ export function identityOfClaims(
 
 export function identityOfHeaders(headers: Headers, { groupsHeader, emailHeader }: ProxyIdentitySettings): Identity {
   const email = emailHeader ? lowerCase(headers.get(emailHeader)) : null
-  const groups = groupsHeader === null ? [] : groupsOf(headers.get(groupsHeader))
+  const groups = groupsHeader === null ? [] : groupsOf(headers.get(groupsHeader)?.split(/[,;]/))
   return { groups, hasGroupOverage: false, email, domain: domainOf(email) }
 }
 
@@ -65,10 +65,11 @@ function domainOf(email: string | null): string | null {
   return /^[^@]+@([^@]+)$/.exec(email ?? '')?.[1] ?? null
 }
 
+/** A string is one group, even with commas as in an LDAP name. AD FS sends a string if the user has only one. */
 function groupsOf(claim: unknown): string[] | null {
   // An object in the list has an unknown format and could name any group, so the user's groups count as unknown.
   if (Array.isArray(claim) && claim.some((entry) => typeof entry === 'object')) return null
-  const entries = Array.isArray(claim) ? claim.map(String) : typeof claim === 'string' ? claim.split(/[,;]/) : null
+  const entries = Array.isArray(claim) ? claim.map(String) : typeof claim === 'string' ? [claim] : null
   return entries?.map((entry) => entry.trim()).filter((entry) => entry !== '') ?? null
 }
 

@@ -205,6 +205,17 @@ it.each([
   expect(await signIn({ groups: ['platform'] })).toBe(outcome)
 })
 
+it.each([
+  ['CN=Interns,OU=Groups,DC=corp,DC=example', 'viewer'],
+  ['Contractors, platform', 'editor'],
+  ['Contractors;platform', 'editor'],
+  ['platform', 'admin'],
+])('AD FS: the string claim %s is one group', async (group, role) => {
+  const interns = "{ group: 'CN=Interns,OU=Groups,DC=corp,DC=example', role: viewer }"
+  const { signIn } = await setUp({}, {}, `[${interns}, { group: platform, role: admin }, { group: '*', role: editor }]`)
+  expect([await signIn({ groups: group }), await signIn({ groups: [group] })]).toEqual([role, role])
+})
+
 describe('a missing claim', () => {
   it('does not match "*" if an earlier entry is more restricted, but an empty group list does', async () => {
     const { signIn } = await setUp({}, {}, restrictedThenAll)
@@ -231,6 +242,7 @@ describe('a missing claim', () => {
     const { callerOf } = accessOf({ ETCDSCOPE_TRUSTED_PROXIES: '127.0.0.1' }, access)
     const caller = (headers: Env) => callerOf(new Headers(headers), '/')
     expect((await caller({ U: 'bob' })).authError).toContain('The proxy did not send the groups of bob')
+    expect(await caller({ U: 'bob', G: 'other, shop' })).toMatchObject({ via: 'proxy', role: 'editor' })
     expect(await caller({ U: 'bob', G: 'other' })).toMatchObject({ via: 'proxy', role: 'viewer' })
     expect(await caller({ U: 'ada@example.com', G: '' })).toMatchObject({ via: 'proxy', role: 'viewer' })
     expect(await caller({ U: 'ada', E: 'Ada@example.com' })).toMatchObject({ via: 'proxy', role: 'admin' })
