@@ -1,4 +1,4 @@
-import { engineAnnotation } from '../contract'
+import { changeGroupNames, engineAnnotation } from '../contract'
 import { isJsonObject } from '../core/json/jsonObject'
 import type { AcknowledgeableAlert, AlertRuleRow, StoreReader } from '../store'
 import { coversOnly } from './limitedRules'
@@ -28,6 +28,9 @@ function plainSummary({ rule, labels: { key, namespace, name } }: Acknowledgeabl
   return `${rule}: ${name === undefined ? (key ?? namespace) : `${namespace}/${name}`}`
 }
 
+/** The labels that describe an alert's object. A rule adds its own to them, and a deleted rule's names are unknown. */
+const objectLabels: readonly string[] = [...changeGroupNames, 'op', 'kind', 'object_kind']
+
 function withoutRuleTexts(
   alert: AcknowledgeableAlert,
   rule: AlertRuleRow | undefined,
@@ -36,8 +39,11 @@ function withoutRuleTexts(
   const edits = isJsonObject(rule?.document) ? rule.document : {}
   const isShown = (name: string) =>
     !(isJsonObject(edits.annotations) && name in edits.annotations) && (isBuiltIn || engineAnnotation.test(name))
+  const isShownLabel = (name: string) =>
+    objectLabels.includes(name) || (isBuiltIn && !(isJsonObject(edits.labels) && name in edits.labels))
   return {
     ...alert,
+    labels: Object.fromEntries(Object.entries(alert.labels).filter(([name]) => isShownLabel(name))),
     summary: alert.annotations.summary === undefined || isShown('summary') ? alert.summary : plainSummary(alert),
     annotations: Object.fromEntries(Object.entries(alert.annotations).filter(([field]) => isShown(field))),
     runbookUrl: isBuiltIn && edits.runbookUrl === undefined ? alert.runbookUrl : null,

@@ -253,9 +253,7 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
       return (await reader.ruleErrors()).filter(({ clusterId }) => ids.has(clusterId))
     },
     async alertRules() {
-      const rules = (await reader.alertRules()).flatMap(
-        (row) => ruleWithinClusters(row, (name) => isAllowed({ name })) ?? [],
-      )
+      const rules = (await reader.alertRules()).flatMap((row) => ruleWithinClusters(row, clusters) ?? [])
       if (namespaces === null || rules.length === 0) return rules
       const roots = kubernetesRootsOf(await reader.clusters())
       return rules.flatMap((row) => ruleWithinNamespaces(row, namespaces, roots) ?? [])

@@ -1,15 +1,17 @@
-import { isJsonObject, type JsonObject } from '../core/json/jsonObject'
+import { isJsonObject } from '../core/json/jsonObject'
 import { parseKeyText } from '../kubernetes/decode/parseKey'
 import type { AlertRuleRow } from '../store'
-import { leadsToNamespaces } from './limitedScope'
 
 /** Restricts stored alert rules to a grant. A document is not validated, and that of a built-in rule has only its edits. */
 
-/** Removes inaccessible names from a rule's `clusters`. Returns null if the rule named only inaccessible clusters. */
-export function ruleWithinClusters(row: AlertRuleRow, isAllowed: (name: string) => boolean): AlertRuleRow | null {
+/** Returns null for a custom rule that covers other clusters. A built-in rule loses their names. */
+export function ruleWithinClusters(row: AlertRuleRow, allowed: readonly string[] | null): AlertRuleRow | null {
   const { document } = row
-  if (!isJsonObject(document) || !Array.isArray(document.clusters) || document.clusters.length === 0) return row
-  const clusters = document.clusters.filter((name) => isAllowed(String(name)))
+  if (allowed === null || !isJsonObject(document)) return row
+  const named = Array.isArray(document.clusters) ? document.clusters : []
+  const clusters = named.filter((name) => allowed.includes(name))
+  if (row.source !== 'builtin') return named.length > 0 && clusters.length === named.length ? row : null
+  if (named.length === 0) return row
   return clusters.length === 0 ? null : { ...row, document: { ...document, clusters } }
 }
 
@@ -27,67 +29,32 @@ function selectsOnly(where: unknown, namespaces: readonly string[], roots: reado
   )
 }
 
-/** Whether a rule is known to cover only these namespaces. The texts of any other rule can be about the others. */
+/** Whether a measure, or a node of an expression, reads nothing outside the namespaces. */
+function readsOnly(part: unknown, namespaces: readonly string[], roots: readonly string[]): boolean {
+  if (!isJsonObject(part)) return false
+  const operands = [part.expression, part.of, part.left, part.right].filter((operand) => operand !== undefined)
+  if (operands.length > 0) return operands.every((operand) => readsOnly(operand, namespaces, roots))
+  return part.op === 'number' || selectsOnly(part.where, namespaces, roots)
+}
+
+/** Whether a rule is known to cover only these namespaces. Any part of another rule can be about the others. */
 export function coversOnly(
   { document }: AlertRuleRow,
   namespaces: readonly string[],
   roots: readonly string[],
 ): boolean {
-  return (
-    isJsonObject(document) && isJsonObject(document.measure) && selectsOnly(document.measure.where, namespaces, roots)
-  )
+  return isJsonObject(document) && readsOnly(document.measure, namespaces, roots)
 }
 
-/**
- * Removes other namespaces from a rule's selectors, and its texts if it covers others. Returns null if the rule is
- * about something outside, because its name then is too. A built-in rule stays listed, without its edits.
- */
+/** Returns null for a custom rule that covers other namespaces. Such a built-in rule keeps the edits that name nothing. */
 export function ruleWithinNamespaces(
   row: AlertRuleRow,
   namespaces: readonly string[],
   roots: readonly string[],
 ): AlertRuleRow | null {
-  let isOutside = false
-  const hiddenNames: string[] = []
-
-  function visibleSelector(where: JsonObject): JsonObject {
-    const listed = Array.isArray(where.namespaces) ? where.namespaces : []
-    const visible = listed.filter((name) => namespaces.includes(name))
-    hiddenNames.push(...listed.filter((name) => !visible.includes(name)).map(String))
-    const keys = [where.key, where.prefix].filter((key) => key !== undefined).map(String)
-    // The name of an object can be from any namespace that the selector covers.
-    const hasBareName =
-      !selectsOnly(where, namespaces, roots) && (where.name ?? where.text ?? where.search) !== undefined
-    const accounts = JSON.stringify([where.authors, where.user]).matchAll(/serviceaccount:([a-z0-9-]+)/g)
-    const hasOutsideAccount =
-      !selectsOnly(where, namespaces, roots) && [...accounts].some(([, name = '']) => !namespaces.includes(name))
-    isOutside ||=
-      hasBareName ||
-      hasOutsideAccount ||
-      (listed.length > 0 && visible.length === 0) ||
-      keys.some((key) => !leadsToNamespaces(key, namespaces, roots))
-    return listed.length === 0 ? where : { ...where, namespaces: visible }
-  }
-
-  function visiblePart(part: unknown, field: string): unknown {
-    if (Array.isArray(part)) return part.map((element) => visiblePart(element, ''))
-    if (!isJsonObject(part)) return part
-    if (field === 'where') return visibleSelector(part)
-    if (part.name === 'namespace') isOutside ||= !namespaces.includes(String(part.value))
-    if (part.kind === 'promql') isOutside ||= /namespace/.test(JSON.stringify(part))
-    return Object.fromEntries(Object.entries(part).map(([name, inner]) => [name, visiblePart(inner, name)]))
-  }
-
-  if (!isJsonObject(row.document)) return row
-  const { measure, labels, enabled } = row.document
-  const { annotations: _annotations, runbookUrl: _runbookUrl, ...withoutTexts } = row.document
-  const shown = coversOnly(row, namespaces, roots) ? row.document : withoutTexts
-  const document = measure === undefined ? shown : { ...shown, measure: visiblePart(measure, '') }
-  if (isJsonObject(labels) && labels.namespace !== undefined)
-    isOutside ||= !namespaces.includes(String(labels.namespace))
-  // The name or the labels of a rule for several namespaces can list them.
-  const texts = JSON.stringify([row.name, labels]).toLowerCase()
-  isOutside ||= hiddenNames.some((name) => texts.includes(name))
-  if (!isOutside) return { ...row, document }
-  return row.source === 'builtin' ? { ...row, document: { enabled } } : null
+  if (coversOnly(row, namespaces, roots)) return row
+  if (row.source !== 'builtin' || !isJsonObject(row.document)) return null
+  // A threshold has the unit of its measure, so it is hidden with an edited one.
+  const shown = ['enabled', 'clusters', 'missingData', ...(row.document.measure ? [] : ['comparison', 'thresholds'])]
+  return { ...row, document: Object.fromEntries(Object.entries(row.document).filter(([name]) => shown.includes(name))) }
 }

@@ -24,6 +24,7 @@ const scopes = [
   },
 ]
 const changesOf = (where: object) => ({ kind: 'changes', where })
+const countIn = (namespace: string) => ({ op: 'changes', where: { namespaces: [namespace] }, windowMs: 60_000 })
 const measures = {
   bankOnly: changesOf({ namespaces: ['bank'] }),
   Name: changesOf({ name: 'bank-db' }),
@@ -33,9 +34,16 @@ const measures = {
   'shop-and-bank': changesOf({ namespaces: ['bank', 'shop'] }),
   SharedName: changesOf({ namespaces: ['bank', 'shop'], name: 'bank-db' }),
   Account: changesOf({ user: 'system:serviceaccount:bank:deployer' }),
-  KeptShared: changesOf({ namespaces: ['bank', 'shop'] }),
+  Shared: changesOf({ namespaces: ['bank', 'shop'] }),
   KeptOwn: changesOf({ key: '/k3s/secrets/shop/db' }),
-  KeptEverywhere: changesOf({ resources: ['roles'], user: 'system:serviceaccount:shop:deployer' }),
+  KeptNested: {
+    kind: 'expression',
+    expression: { op: 'and', left: countIn('shop'), right: { op: 'number', value: 1 } },
+  },
+  HalfNested: { kind: 'expression', expression: { op: 'or', left: countIn('shop'), right: countIn('bank') } },
+  Everywhere: changesOf({ resources: ['roles'] }),
+  User: changesOf({ user: 'ada@bank.example' }),
+  Manager: changesOf({ managers: ['bank-operator'] }),
 }
 
 async function recordedCluster() {
@@ -69,7 +77,12 @@ async function recordedCluster() {
     const document = alertRuleInput.parse({ name, measure, comparison: '>', thresholds })
     await operator.saveAlertRule({ id: name, name, source: 'database', document })
   }
-  const edit = { enabled: true, measure: measures.bankOnly, annotations: { summary: 'The bank changed' } }
+  const edit = {
+    enabled: true,
+    measure: measures.User,
+    labels: { team: 'bank' },
+    annotations: { summary: 'The bank changed' },
+  }
   const name = 'ConfigurationChanged'
   await operator.saveAlertRule({ id: `builtin-${name}`, name, source: 'builtin', document: edit })
 
@@ -127,7 +140,7 @@ it('keeps what applies to the namespace, and every required field', async () => 
 
   const { items } = await read('alertRules')
   const custom = items.filter(({ source }) => source === 'database').map(({ name }) => name)
-  expect(custom).toEqual(['KeptEverywhere', 'KeptOwn', 'KeptShared'])
+  expect(custom).toEqual(['KeptNested', 'KeptOwn'])
   expect(items.find(({ name }) => name === 'ConfigurationChanged').enabled).toBe(true)
 
   expect((await read('about')).store).toMatchObject({ databaseBytes: 0, usedBytes: 0 })

@@ -14,7 +14,7 @@ const page = { limit: 10, after: null, beforeSeq: null }
 /** Fires a rule in `shop`. The result reads the rule and its alert in every way, as a viewer of some namespaces. */
 async function fired(where: object, edit = (rules) => rules) {
   const history = await feedHistory()
-  const document = { ...eachChangeRule('Edits', where), ...texts }
+  const document = { ...eachChangeRule('Edits', where), ...texts, labels: { team: 'payroll' } }
   history.save(document)
   const key = Buffer.from('/registry/configmaps/shop/menu')
   await history.append([
@@ -40,10 +40,11 @@ it.each([
   { namespaces: ['shop', 'bank'] },
   { prefix: '/registry/configmaps/' },
   { prefix: '/registry/configmaps/shop' },
-])('shows a rule for %j and its alerts without their texts', async (where) => {
+])('hides a rule for %j, and shows its alerts without its texts', async (where) => {
   const read = await fired(where)
   for (const result of await read(null)) expect(result).toContain('Tell payroll')
-  for (const result of await read(['shop'])) {
+  expect((await read(['shop']))[3]).toBe('[]')
+  for (const result of (await read(['shop'])).slice(0, 3)) {
     expect(result).toContain('Edits')
     expect(result).not.toContain('payroll')
   }
@@ -67,6 +68,20 @@ it.each([
 ])('withholds the texts of an alert whose rule was %s', async (_, edit) => {
   const read = await fired({ namespaces: ['shop'] }, edit)
   expect((await read(['shop'])).slice(0, 3).join()).not.toContain('payroll')
+})
+
+it.each([
+  [['a'], true],
+  [['a', 'b'], true],
+  [['a', 'c'], false],
+  [[], false],
+])('shows a custom rule for the clusters %j to a viewer of a and b: %s', async (clusters, isShown) => {
+  const row = { id: 'rule-1', name: 'Edits', source: 'database', document: { clusters } }
+  const reader = limitedReader(
+    { alertRules: async () => [row] },
+    { role: 'viewer', clusters: ['a', 'b'], namespaces: null },
+  )
+  expect(await reader.alertRules()).toEqual(isShown ? [row] : [])
 })
 
 it('withholds only the edited texts of a built-in rule', async () => {
