@@ -13,6 +13,7 @@ import {
 import { withBasePath } from '@/lib/core/basePath'
 import { parseExactJson } from '@/lib/core/json/exactJson'
 import { NO_RESPONSE, problemOf, signInNeeded, unreachable } from './apiProblem'
+import { withBrowserKey } from './browserKey'
 import { connectivity } from './live/connectivity'
 import { observeBuild } from './live/upgrade'
 import { observeServerTime } from './serverClock'
@@ -59,8 +60,13 @@ export type Input<N extends EndpointName> = Fields<z.input<Endpoints[N]['params'
   QueryParams<N> &
   BodyOf<Endpoints[N]>
 
-/** Returns the URL of an endpoint. Undefined and empty parameters are omitted, and lists are comma-separated. */
+/** Returns the URL with which this browser calls an endpoint. */
 export function endpointHref<N extends EndpointName>(name: N, input: Omit<Input<N>, 'body'>): string {
+  return withBrowserKey(sharedEndpointHref(name, input))
+}
+
+/** Returns a URL for other clients. Undefined and empty parameters are omitted, and lists are comma-separated. */
+export function sharedEndpointHref<N extends EndpointName>(name: N, input: Omit<Input<N>, 'body'>): string {
   const search = new URLSearchParams()
   let path = withBasePath(routes[name].path)
   for (const [key, value] of Object.entries(input)) {

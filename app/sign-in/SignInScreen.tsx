@@ -7,6 +7,7 @@ import { endpointHref } from '../_client/api'
 import { FieldError } from '../_ui/FormParts'
 import { FailedState, LoadingState } from '../_ui/States'
 import { LinkForm } from './LinkForm'
+import { OwnerSignIn } from './OwnerSignIn'
 import { PasswordForm } from './PasswordForm'
 import { readSignInParams, type SignInParams } from './signInParams'
 import './signIn.css'
@@ -22,8 +23,9 @@ export function SignInScreen() {
     return () => window.removeEventListener('hashchange', read)
   }, [])
   const session = useApi('session', {})
-  const isSignedIn =
-    session.data !== undefined && session.data.user !== null && address !== null && address.link === null
+  const via = session.data?.user?.via ?? 'guest'
+  // A user with a password can hold the owner's link too.
+  const isSignedIn = address !== null && address.link === null && (address.ownerLink ? via === 'open' : via !== 'guest')
   useEffect(() => {
     if (isSignedIn) goTo(address.to)
   }, [isSignedIn, address])
@@ -37,6 +39,8 @@ export function SignInScreen() {
           <LoadingState />
         ) : address.link !== null ? (
           <LinkForm link={address.link} name={address.name} onDone={() => goTo(address.to)} />
+        ) : session.data.signIn.ownerOnly ? (
+          <OwnerSignIn link={address.ownerLink} onDone={() => goTo(address.to)} />
         ) : session.data.signIn.firstAdmin && session.data.signIn.provider === null ? (
           <FirstAdmin />
         ) : (

@@ -7,6 +7,8 @@ export interface SignInParams {
   /** The single-use token and its user. They are in the URL fragment, which servers and proxies do not log. */
   readonly link: string | null
   readonly name: string | null
+  /** The secret of a link that admits the owner without a password. */
+  readonly ownerLink: string | null
   /** Why sign-in at the identity provider failed. */
   readonly failed: (typeof failures)[number] | null
 }
@@ -21,6 +23,7 @@ export function readSignInParams(search: string, hash: string): SignInParams {
     failed: failures.find((one) => one === params.get('failed')) ?? null,
     link: secret.get('link'),
     name: secret.get('name'),
+    ownerLink: secret.get('owner'),
   }
 }
 

@@ -1,9 +1,11 @@
 import type { AccessSettings, ProxyIdentitySettings } from '../config/settings'
 import type { Clock } from '../core/clock'
+import { peerHeader } from '../core/system/peer'
 import type { AccessStore, OperatorWriter } from '../store'
 import { anonymousAdmin, type Caller, unauthenticatedCaller } from './caller'
 import { identityOfHeaders } from './identity'
 import { matchGrant } from './matchGrant'
+import { createOwnerCredentials, type OwnerCredentials } from './ownerCredentials'
 import { createPasswords, type Passwords } from './passwords'
 import { createProvider, type Provider } from './provider'
 import { hashOfSecret, tokenPrefix } from './secret'
@@ -17,8 +19,10 @@ export interface Access {
   readonly passwords: Passwords
   /** Null if single sign-on is not configured. */
   readonly provider: Provider | null
+  /** Null unless `settings.ownerOnly` is set. */
+  readonly owner: OwnerCredentials | null
   /** Identifies the caller of a request. `path` is the endpoint's path as declared in the contract. */
-  callerOf(request: Headers, path: string): Promise<Caller>
+  callerOf(request: Headers, path: string, browserKey?: string | null): Promise<Caller>
 }
 
 export interface AccessOptions {
@@ -27,13 +31,26 @@ export interface AccessOptions {
   readonly clock: Pick<Clock, 'nowMs'>
   readonly settings: AccessSettings
   readonly log: (line: string) => void
+  /** Signs the owner's links. Without it, only the socket can prove the owner. */
+  readonly ownerKey?: Uint8Array | null
+  /** Returns the name of the demo cluster if the server has nothing else, and otherwise null. */
+  readonly publicDemo?: () => Promise<string | null>
 }
 
 /** The caller of a `/metrics` request without credentials, if `openMetrics` allows that. It sees all clusters. */
 const scraper: Caller = { ...anonymousAdmin, role: 'viewer' }
 
-export function createAccess({ store, operator, clock, settings, log }: AccessOptions): Access {
+const forwardedRefusal =
+  'This request came through a proxy, so it needs credentials. Send an API token as "Authorization: Bearer TOKEN", ' +
+  'or set ETCDSCOPE_EXTERNAL_URL so that users can sign in.'
+const accountRefusal =
+  'Only the account that runs etcdscope may do this without credentials. As that account, run "etcdscope admin-link" ' +
+  'and open the link. A script can send an API token as "Authorization: Bearer TOKEN".'
+
+export function createAccess(options: AccessOptions): Access {
+  const { store, operator, clock, settings, log, ownerKey } = options
   const sessions = createSessions({ store, clock, settings })
+  const owner = settings.ownerOnly && ownerKey ? createOwnerCredentials(ownerKey, clock, settings.sessionMaxMs) : null
 
   async function tokenCaller(secret: string): Promise<Caller> {
     const token = await store.tokenOf(hashOfSecret(secret))
@@ -51,14 +68,32 @@ export function createAccess({ store, operator, clock, settings, log }: AccessOp
     return { name, via: 'token', role, clusters, namespaces }
   }
 
-  async function authenticate(request: Headers): Promise<Caller> {
+  async function authenticate(request: Headers, browserKey: string | null): Promise<Caller> {
     const bearer = /^Bearer +(\S+)\s*$/i.exec(request.get('authorization') ?? '')?.[1]
     if (bearer?.startsWith(tokenPrefix)) return tokenCaller(bearer)
+    if (settings.ownerOnly) {
+      const isOwner =
+        request.get(peerHeader) === 'owner' ||
+        owner?.isBrowserOfOwner(request, browserKey) ||
+        owner?.isTokenOfOwner(bearer ?? '')
+      return isOwner ? anonymousAdmin : ((await sessionCaller(request)) ?? strangerOf(request))
+    }
     if (!settings.signIn) return anonymousAdmin
     const viaProxy = settings.proxyIdentity === null ? null : proxyCaller(settings.proxyIdentity, request)
-    if (viaProxy !== null) return viaProxy
+    return viaProxy ?? (await sessionCaller(request)) ?? unauthenticatedCaller
+  }
+
+  async function strangerOf(request: Headers): Promise<Caller> {
+    if (request.get(peerHeader) === 'forwarded') return unauthenticated(forwardedRefusal)
+    const demo = (await options.publicDemo?.()) ?? null
+    if (demo === null) return unauthenticated(accountRefusal)
+    // The grant names the demo, so that a request that is under way when a cluster is connected cannot read that.
+    return { name: null, via: 'guest', role: 'viewer', clusters: [demo], namespaces: null, authError: accountRefusal }
+  }
+
+  async function sessionCaller(request: Headers): Promise<Caller | null> {
     const found = await sessions.find(request)
-    if (found === null) return unauthenticatedCaller
+    if (found === null) return null
     const { id: userId, name, role, clusters, namespaces, password } = found.user
     return { name, via: 'session', userId, hasPassword: password !== null, role, clusters, namespaces }
   }
@@ -84,8 +119,9 @@ export function createAccess({ store, operator, clock, settings, log }: AccessOp
       settings.oidc === null
         ? null
         : createProvider({ settings: settings.oidc, groups: settings.groups, store, operator, sessions, clock, log }),
-    async callerOf(request, path) {
-      const caller = await authenticate(request)
+    owner,
+    async callerOf(request, path, browserKey = null) {
+      const caller = await authenticate(request, browserKey)
       return caller.via === 'nobody' && path === '/metrics' && settings.openMetrics ? scraper : caller
     },
   }

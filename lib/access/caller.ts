@@ -4,15 +4,15 @@ import type { Grant } from '../contract'
 export interface Caller extends Grant {
   /** Null for an anonymous caller. */
   readonly name: string | null
-  readonly via: 'open' | 'nobody' | 'session' | 'token' | 'proxy'
+  readonly via: 'open' | 'guest' | 'nobody' | 'session' | 'token' | 'proxy'
   /** Only set for a session. */
   readonly userId?: string
   readonly hasPassword?: boolean
-  /** Why the credentials of an unauthenticated caller were rejected, if it sent any. */
+  /** Why an unauthenticated caller or a guest was not admitted, and what to do. */
   readonly authError?: string
 }
 
-/** The caller of every request if sign-in is disabled. */
+/** The server's own account, or every caller if authentication is disabled. */
 export const anonymousAdmin: Caller = { name: null, via: 'open', role: 'admin', clusters: null, namespaces: null }
 
 /** A caller that has not signed in although sign-in is required. It has access to no cluster. */

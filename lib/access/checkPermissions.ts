@@ -13,5 +13,5 @@ export function checkPermissions(endpoint: RequiredPermissions & { readonly path
     throw new AppError('UNAUTHENTICATED', caller.authError ?? signInHint)
   }
   const reason = endpointDenialReason(endpoint, caller)
-  if (reason !== null) throw new AppError('PERMISSION_DENIED', reason)
+  if (reason !== null) throw new AppError('PERMISSION_DENIED', caller.authError ?? reason)
 }

@@ -86,6 +86,8 @@ export interface CommandContext {
   readonly isImplied?: boolean
   /** Builds the web UI if it is outdated. Only a checkout has this, because a package is already built. */
   readonly buildWebUi?: () => Promise<void>
+  /** Call it before printing recorded data, because the output can be a file. */
+  readonly makeOutputPrivate?: () => void
 }
 
 /** The exit code. Undefined means 0. */

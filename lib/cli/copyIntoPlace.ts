@@ -26,7 +26,7 @@ function inheritAccess(path: string, from: string, terminal: Terminal): void {
   const target = statSync(from, { throwIfNoEntry: false })
   if (target === undefined) return
   try {
-    chmodSync(path, target.mode)
+    chmodSync(path, target.mode & 0o700)
     if (process.getuid?.() === 0) chownSync(path, target.uid, target.gid)
   } catch {
     // A container without capabilities cannot do this, but the copy is complete.

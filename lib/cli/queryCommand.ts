@@ -61,6 +61,7 @@ export function sourceCommand<const S extends CommandSpec>(
       const given = values as ParsedValuesWith<S, typeof sourceOptions>
       const { openSource } = await import('./source/openSource')
       const source = await openSource(given, context)
+      context.makeOutputPrivate?.()
       try {
         return (await handler(given, { ...context, source })) ?? undefined
       } finally {

@@ -6,6 +6,7 @@ import type { Clock } from '../core/clock'
 import { errorMessage } from '../core/errors'
 import type { Log } from '../core/log'
 import type { StoreReader } from '../store'
+import { writeRedirectFile } from './ownerLink'
 
 /** Opens the dashboard in the browser at the first start (ADR 0089). */
 
@@ -57,12 +58,16 @@ export async function untilClustersAreListed(
 }
 
 /** Never rejects, because the dashboard works without it. */
-export async function openBrowser(url: string, log: Log): Promise<void> {
+export async function openBrowser(
+  { url, link }: { url: string; link: string | null },
+  dataDir: string,
+  log: Log,
+): Promise<void> {
   log('  browser   opening the dashboard. --no-open turns this off.')
   const warn = (cause: string) => log(`  note      the browser did not open (${cause}). Open ${url} yourself.`, 'warn')
   try {
     const { default: open } = await import('open')
-    const opener = await open(url)
+    const opener = await open(link === null ? url : writeRedirectFile(dataDir, link))
     opener.once('exit', (code) => code && warn(`exit code ${code}`))
   } catch (error) {
     warn(errorMessage(error))

@@ -2,6 +2,7 @@ import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { MessageChannel } from 'node:worker_threads'
 import { createAccess } from '../access/access'
+import { ownerLinkPath } from '../access/ownerCredentials'
 import { createSignInLink, hasAdmin } from '../access/signInLink'
 import { pluginCredentials } from '../apiserver/pluginCredentials'
 import { demoCluster, demoClusterName } from '../config/clusters/demoCluster'
@@ -34,9 +35,12 @@ import { forwardJobCommits } from './forwardJobCommits'
 import { keepDiskReserve, unlessUnwritable } from './fullDisk'
 import { logRedactionWarnings } from './logRedactionWarnings'
 import type { AlertThreadData, ChildReport, ConfigureMessage } from './messages'
+import { loadOwnerKey } from './ownerKey'
+import { mayLogLink, recognizesBrowser } from './ownerLink'
+import { makeDatabasePrivate } from './privateDatabase'
 import { askForProblems } from './problemsChannel'
 import { reencryptSecrets } from './reencryptSecrets'
-import { addressLine, clusterLine, dataLine, firstAdminLine, openWarning } from './startupLines'
+import { addressLine, clusterLine, dataLine, firstAdminLine, openWarning, ownerLinkLine } from './startupLines'
 import { startProcess, startThread, superviseChild } from './supervisedChild'
 import { watchStorage } from './watchStorage'
 import { startWebServer } from './webServer'
@@ -50,8 +54,8 @@ export interface ServeOptions {
   readonly dev: boolean
   readonly clock: Clock
   readonly log: Log
-  /** Called once the dashboard serves pages. */
-  readonly onServing: (url: string, reader: StoreReader) => void
+  /** Called once the dashboard serves pages. `link` is null unless the owner's browser needs one. */
+  readonly onServing: (dashboard: { url: string; link: string | null }, reader: StoreReader) => void
   /** Called once if a component fails in a way that needs user action. */
   readonly onFatal: (error: Error) => void
 }
@@ -76,6 +80,7 @@ export async function serve(options: ServeOptions): Promise<RunningServer> {
   }
   try {
     prepareDataFolder(settings.dataDir)
+    makeDatabasePrivate(settings.databaseUrl, log)
     loadFingerprintKey(settings)
     // Opening a writer creates and migrates the database.
     await (await openWriter({ databaseUrl: settings.databaseUrl, clock, log })).close()
@@ -299,13 +304,18 @@ async function startWeb(
   const names = createHostPolicy({ ...settings, machineName: hostname() })
   const rejected = new RejectedBatches(log)
   const externalUrl = settings.externalUrls.find((url) => url.startsWith('https:')) ?? settings.externalUrls[0] ?? null
+  const { signIn, ownerOnly } = settings.access
+  const ownerKey = ownerOnly ? loadOwnerKey(settings.dataDir, log) : null
+  // The demo also runs on a database that has the history, rules and silences of real clusters.
+  const publicDemo = async () =>
+    configuration.settings.demo && (await reader.clusters()).every((row) => row.demo) ? demoClusterName : null
   const withdraw = provideServerContext({
-    webhook: { externalUrl, needsToken: settings.access.signIn, rejected },
+    webhook: { externalUrl, needsToken: signIn || ownerOnly, rejected },
     ...reloadable(settings),
     configuration: () => configuration.status,
     cancellable: stores.cancellable,
     operator,
-    access: createAccess({ store: accessStore, operator, clock, settings: settings.access, log }),
+    access: createAccess({ store: accessStore, operator, clock, settings: settings.access, log, ownerKey, publicDemo }),
     etcd: {
       leases: async (...args) => (await liveEtcd()).leases(...args),
       users: async (...args) => (await liveEtcd()).users(...args),
@@ -358,13 +368,16 @@ async function startWeb(
     }
     log(addressLine({ ...settings, port: web.port }))
     const url = settings.externalUrls[0] ?? listenerUrl({ ...settings, port: web.port })
-    if (settings.access.signIn && !(await hasAdmin(accessStore))) {
+    if (signIn && !(await hasAdmin(accessStore))) {
       const logged = createSignInLink(operator, null, clock.nowMs()).then(({ path }) => log(firstAdminLine(url, path)))
       await unlessUnwritable(logged, 'The link for the first admin was not created.', log)
     }
-    if (!settings.access.signIn && !isLoopback(settings.host)) log(openWarning(), 'warn')
+    const newLink = () => ownerKey && `${url}${ownerLinkPath(ownerKey, clock.nowMs())}`
+    const needsLink = !recognizesBrowser(options.env)
+    if (ownerOnly) log(ownerLinkLine(mayLogLink(needsLink) ? newLink() : null))
+    if (!signIn && !isLoopback(settings.host)) log(openWarning(), 'warn')
     log(dataLine(settings))
-    options.onServing(url, reader)
+    options.onServing({ url, link: needsLink ? newLink() : null }, reader)
     // With ETCDSCOPE_DEMO, this instance would ignore a cluster that `etcdscope connect` saves.
     if (readFlag(options.env, 'ETCDSCOPE_DEMO')) return [stopServing, web.stop]
     const withdrawInstance = announceInstance(
@@ -372,6 +385,7 @@ async function startWeb(
       {
         url: listenerUrl({ ...settings, port: web.port }),
         configFile: configuration.status.file,
+        ownerOnly,
         fixedClusters: settings.clusters.flatMap(({ name, isSaved }) => (isSaved ? [] : name)),
       },
       log,

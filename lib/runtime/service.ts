@@ -89,10 +89,10 @@ async function runUntilStopped(start: ServiceOptions): Promise<void> {
     dev,
     clock: steadyClock,
     log: logLine,
-    async onServing(url, reader) {
+    async onServing(dashboard, reader) {
       if (!isAtDesktop(process) || !recordFirstStart(configuration.settings) || !wantsBrowser) return
       await untilClustersAreListed(configuration.settings, reader, steadyClock)
-      if (requestedExitCode === null) await openBrowser(url, logLine)
+      if (requestedExitCode === null) await openBrowser(dashboard, dataDir, logLine)
     },
     onFatal: (error) => {
       logFailure(error.message)

@@ -30,12 +30,18 @@ export function firstAdminLine(address: string, path: string): string {
   return `  sign in   ${address}${path} creates the first admin (single use, valid for 1 hour)`
 }
 
+/** The startup line for a browser that the socket does not identify as the owner's. `link` is null if the log is public. */
+export function ownerLinkLine(link: string | null): string {
+  if (link === null) return '  sign in   if the dashboard asks for a link, run: etcdscope admin-link'
+  return `  sign in   ${link} if the dashboard asks for a link (single use, valid for 1 hour)`
+}
+
 export function openWarning(): string {
   return '  warning   authentication is disabled by ETCDSCOPE_INSECURE=1. Any client that can connect has full access.'
 }
 
-/** All clients of an untrusted proxy share one IP address. Without sign-in, they also all have full access. */
+/** All clients of an untrusted proxy share one IP address. Without sign-in, they have no way to identify themselves. */
 export function untrustedProxyWarning(address: string, signIn: boolean): string {
-  const purpose = signIn ? 'clients are identified by their own IP addresses' : 'its clients must sign in'
+  const purpose = signIn ? 'clients are identified by their own IP addresses' : 'its clients can sign in'
   return `Requests are arriving through a proxy at ${address}. Add it to ETCDSCOPE_TRUSTED_PROXIES so that ${purpose}.`
 }

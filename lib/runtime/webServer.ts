@@ -1,17 +1,20 @@
 import { readFileSync } from 'node:fs'
-import type { Server } from 'node:http'
+import type { IncomingMessage, Server } from 'node:http'
 import { join } from 'node:path'
 import { builtBasePath, checkBasePath, requestedBasePath } from '../config/basePathSetting'
 import type { AccessSettings, TlsSettings } from '../config/settings'
 import { buildHeader, serverTimeHeader, streamPositionHeader } from '../contract/api/constants'
 import { setBasePath } from '../core/basePath'
 import type { Clock } from '../core/clock'
+import { AppError } from '../core/errors'
 import type { Log } from '../core/log'
 import { provideRouter } from '../core/sharedRouter'
+import { peerHeader } from '../core/system/peer'
 import { createForwardedHeaders } from '../http/forwardedHeaders'
 import { createGuardedServer, type RequestHandler } from '../http/guardedServer'
 import type { HostPolicy } from '../http/hostPolicy'
 import type { RejectedBatches } from '../http/rejectedBatches'
+import { createRequestPeers } from '../http/requestPeer'
 import { removePrefix, restorePrefix } from '../http/requestPrefix'
 import { requestSignIn } from './connect/signInRequests'
 import { listen } from './listen'
@@ -37,7 +40,7 @@ export interface WebServerOptions {
   readonly rejected: RejectedBatches
   /** The addresses and networks whose `X-Forwarded-*` headers are trusted. */
   readonly trustedProxies: readonly string[]
-  readonly access: Pick<AccessSettings, 'proxyIdentity' | 'signIn'>
+  readonly access: Pick<AccessSettings, 'proxyIdentity' | 'signIn' | 'ownerOnly'>
   readonly log: Log
   readonly clock: Clock
   readonly version: string
@@ -50,6 +53,8 @@ export interface WebServerOptions {
 
 /** Requests in progress have this long to finish before their connections are closed. */
 const graceMs = 800
+
+const barredFromDevMessage = 'The development server serves only the account that runs it. Use npm start to share it.'
 
 /**
  * Serves Next.js behind the server that checks the Host header. The port is opened first, so that a conflict is
@@ -72,10 +77,16 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
   })
   const serveStatic = options.dev ? () => false : createStaticFiles(options.projectDir)
   const build = options.dev ? 'development' : buildIdOf(options.projectDir, options.version)
+  const peerOf = options.access.ownerOnly ? createRequestPeers() : async () => 'unknown'
+  // The development server of Next.js can open an editor and a debugger, and has no authentication of its own.
+  const isBarredFromDev = async (request: IncomingMessage) =>
+    options.dev && !['owner', 'unknown'].includes(await peerOf(request))
   let handle: Promise<RequestHandler>
   const tls = options.tls && { certificate: options.tls, warn: (message: string) => options.log(message, 'warn') }
   const server = createGuardedServer({ ...options, tls, readForwarded }, async (request, response) => {
     if (serveStatic(request, response)) return
+    if (await isBarredFromDev(request)) throw new AppError('PERMISSION_DENIED', barredFromDevMessage)
+    request.headers[peerHeader] = await peerOf(request)
     response.setHeader(serverTimeHeader, Math.floor(options.clock.nowMs()))
     response.setHeader(buildHeader, build)
     request.headers[buildHeader] = build
@@ -100,8 +111,9 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
     removePrefix(request, basePath)
     options.rejected.observe(request, response)
   })
-  server.on('upgrade', (request, socket) => {
-    if (!options.dev || !options.names.isOwnHost(request.headers.host)) socket.destroy()
+  server.on('upgrade', async (request, socket) => {
+    if (!options.dev || !options.names.isOwnHost(request.headers.host) || (await isBarredFromDev(request)))
+      socket.destroy()
   })
   const opened = listen(server, options)
   handle = opened.then((port) => {

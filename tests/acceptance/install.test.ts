@@ -27,7 +27,13 @@ import { startKubeadmCluster } from '../support/kubernetes/kubeadmCluster'
 import { isLongRun, report } from '../support/longRun'
 import { freePorts } from '../support/network/freePorts'
 import { processTable, processTree } from '../support/processes/processTable'
-import { liveCluster, type StartedProgram, type StartOptions, startProgram } from '../support/product/startedProgram'
+import {
+  clustersOf,
+  liveCluster,
+  type StartedProgram,
+  type StartOptions,
+  startProgram,
+} from '../support/product/startedProgram'
 import { createUnprivilegedUser, type UnprivilegedUser } from '../support/product/unprivilegedUser'
 import { until } from '../support/until'
 
@@ -99,8 +105,7 @@ async function startClusterOfNewcomer(): Promise<string> {
   return writeHomeKubeconfig(plane, newcomer.env.HOME)
 }
 
-const clusterNames = async (address: string) =>
-  (await (await fetch(`${address}/api/v1/clusters`)).json()).items.map(({ name }) => name)
+const clusterNames = async (program: StartedProgram) => (await clustersOf(program)).map(({ name }) => name)
 
 it('installs the package of the current build offline within its size budget, and records the demo without etcd', async () => {
   // The package is assembled in a copy, because `npm pack` changes the checkout that other tests are using.
@@ -140,7 +145,7 @@ it('installs the package of the current build offline within its size budget, an
     },
   })
   await until('the demo to be recorded', async () => {
-    return Number((await liveCluster(program.address, 'demo')).storedRevision) > 100
+    return Number((await liveCluster(program, 'demo')).storedRevision) > 100
   })
   await expect.poll(() => program.output).toContain('a simulated etcd of three members')
   expect(await (await fetch(program.address)).text()).toContain('<html')
@@ -152,7 +157,7 @@ it('installs the package of the current build offline within its size budget, an
     cwd: newcomer.env.HOME,
     env: { DATABASE_URL: 'file:./short/etcdscope.db' },
   })
-  const storedRevision = async () => Number((await liveCluster(resumed.address, 'demo')).storedRevision)
+  const storedRevision = async () => Number((await liveCluster(resumed, 'demo')).storedRevision)
   const resumedAt = await storedRevision()
   await until('the demo to be recorded again', async () => (await storedRevision()) > resumedAt)
   await resumed.interrupt()
@@ -171,8 +176,8 @@ it('records a context with one command, and opens the browser only at the first 
   async function serve(command: readonly string[], data: string, { variables = {}, opens = false } = {}) {
     const env = { CI: '', DISPLAY: ':0', PATH: `${desktop}:${newcomer.env.PATH}`, ...variables }
     const program = await start(command, { cwd: newcomer.env.HOME, env: { ...env, DATABASE_URL: `file:./${data}/db` } })
-    await liveCluster(program.address, 'shop')
-    expect(await clusterNames(program.address)).toEqual(['shop'])
+    await liveCluster(program, 'shop')
+    expect(await clusterNames(program)).toEqual(['shop'])
     if (opens) await until('the browser to open', () => existsSync(opened))
     await program.interrupt()
     await until('every process to end', () => processesFrom(path.join(folder, 'unpacked')).length === 0)
@@ -225,8 +230,8 @@ if (isLongRun)
       withinMs: installAndBuildMs,
     })
     expect(program.output).toContain('The previous build did not finish')
-    await liveCluster(program.address, 'shop')
-    expect(await clusterNames(program.address)).toEqual(['shop'])
+    await liveCluster(program, 'shop')
+    expect(await clusterNames(program)).toEqual(['shop'])
     await program.interrupt()
     await until('every process to end', () => processesFrom(clone).length === 0)
     expect(program.output).not.toContain('MaxListenersExceededWarning')
@@ -240,8 +245,8 @@ if (isLongRun)
     timeout: installAndBuildMs + 5 * 60_000,
   }, async () => {
     const first = await start(['npm', 'start'], { cwd: clone, withinMs: installAndBuildMs })
-    await liveCluster(first.address, 'demo')
-    const stored = async () => Number((await liveCluster(first.address, 'demo')).storedRevision) > 100
+    await liveCluster(first, 'demo')
+    const stored = async () => Number((await liveCluster(first, 'demo')).storedRevision) > 100
     await until('the demo to be recorded', stored)
     expect(first.output).toContain('a simulated etcd of three members')
     expect(await (await fetch(first.address)).text()).toContain('<html')
@@ -261,7 +266,7 @@ if (isLongRun)
       })
       expect(second.output).not.toMatch(/Installing|Generating|Bundling|Building/)
       expect(second.output).toContain('watching  default: http://127.0.0.1:')
-      await liveCluster(second.address, 'default')
+      await liveCluster(second, 'default')
       await second.endByPid()
       expect(second.output).toContain('etcdscope is shutting down.')
       await until('every process to end', () => processesFrom(clone).length === 0)
@@ -319,7 +324,7 @@ if (isLongRun)
       const before = await start([etcdscope], options)
       expect(before.output).toContain(`data      ${database}`)
       const firstTime = await until('the first recorded change', async () => {
-        return (await liveCluster(before.address, 'default')).firstTime
+        return (await liveCluster(before, 'default')).firstTime
       })
       await before.interrupt()
       expect(filesOf(prefix)).toEqual(installed)
@@ -327,7 +332,7 @@ if (isLongRun)
       asRoot(['install', newerVersion(path.join(folder, packed.filename))])
       const after = await start([etcdscope], options)
       expect(after.output).toContain('etcdscope 99.0.0')
-      expect((await liveCluster(after.address, 'default')).firstTime).toBe(firstTime)
+      expect((await liveCluster(after, 'default')).firstTime).toBe(firstTime)
       await after.interrupt()
     } finally {
       await cluster.stop()
@@ -401,7 +406,7 @@ if (isLongRun)
       npm(['install', `git+file://${clone}`], empty)
       const installed = filesOf(path.join(empty, 'node_modules'))
       const program = await start(['npx', 'etcdscope'], { cwd: empty })
-      await liveCluster(program.address, 'demo')
+      await liveCluster(program, 'demo')
       await program.interrupt()
       await until('every process to end', () => processesFrom(empty).length === 0)
       expect(filesOf(path.join(empty, 'node_modules'))).toEqual(installed)

@@ -83,6 +83,18 @@ const requirements = (): Requirement[] => [
     'sudo .ci/run (in a disposable machine)',
   ],
   [
+    'accounts',
+    'root on Linux, to act as other accounts',
+    process.platform === 'linux' && process.getuid?.() === 0,
+    'sudo .ci/run (in a disposable machine)',
+  ],
+  [
+    'userns',
+    'permission to create user namespaces on Linux',
+    succeeds('unshare', '--user', 'true'),
+    'sudo .ci/run (in a disposable machine)',
+  ],
+  [
     'netns',
     'iproute2 and permission to create network namespaces on Linux',
     succeeds('unshare', '--net', 'ip', 'link', 'add', 'name', 'bridge0', 'type', 'bridge'),

@@ -1,5 +1,6 @@
 import type { ChangedFrame } from '@/lib/contract'
 import { withBasePath } from '@/lib/core/basePath'
+import { withBrowserKey } from '../browserKey'
 
 /**
  * The callbacks of the change stream, whose messages are called frames. The stream reconnects after it ends, fails or
@@ -37,7 +38,7 @@ const SILENCE_MS = 40_000
 export function openStream(
   events: StreamEvents,
   position: string,
-  connect: (url: string) => EventSourceLike = (url) => new EventSource(url),
+  connect: (url: string) => EventSourceLike = (url) => new EventSource(withBrowserKey(url)),
 ): OpenStream {
   let source: EventSourceLike | null = null
   let timer: ReturnType<typeof setTimeout> | undefined

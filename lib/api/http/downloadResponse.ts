@@ -1,3 +1,4 @@
+import { AppError } from '../../core/errors'
 import type { Export } from '../../query/changes/export'
 
 /** Small pieces are joined into chunks of about this size, to reduce the number of writes. */
@@ -5,14 +6,18 @@ const chunkBytes = 64 * 1024
 
 /**
  * Streams the pieces with backpressure. An error aborts the transfer, so that a client cannot mistake a partial
- * download for a complete one.
+ * download for a complete one. A download can last for hours, so each chunk needs the caller's permission.
  */
-function pieceStream(pieces: AsyncGenerator<string>): ReadableStream<Uint8Array> {
+function pieceStream(pieces: AsyncGenerator<string>, isAuthorized: () => Promise<boolean>): ReadableStream<Uint8Array> {
   const encoder = new TextEncoder()
   return new ReadableStream<Uint8Array>({
     async pull(controller) {
       // Database reads may not yield to the event loop, so let other requests run between chunks.
       await new Promise(setImmediate)
+      if (!(await isAuthorized().catch(() => false))) {
+        await pieces.return(undefined)
+        throw new AppError('UNAUTHENTICATED', 'A download was aborted, because its token or session has ended.')
+      }
       const parts: Uint8Array[] = []
       for (let size = 0; size < chunkBytes; ) {
         const next = await pieces.next()
@@ -33,8 +38,11 @@ function pieceStream(pieces: AsyncGenerator<string>): ReadableStream<Uint8Array>
   })
 }
 
-export function downloadResponse({ fileName, mediaType, pieces }: Export): Response {
-  return fileResponse(pieceStream(pieces), fileName, mediaType)
+export function downloadResponse(
+  { fileName, mediaType, pieces }: Export,
+  isAuthorized: () => Promise<boolean>,
+): Response {
+  return fileResponse(pieceStream(pieces, isAuthorized), fileName, mediaType)
 }
 
 export function fileResponse(body: BodyInit, fileName: string, mediaType: string): Response {

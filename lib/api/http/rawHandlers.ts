@@ -1,6 +1,6 @@
 import { canAccessCluster } from '../../access'
 import type { EndpointName, InputOf } from '../../contract'
-import { badRequest } from '../../core/errors'
+import { AppError, badRequest } from '../../core/errors'
 import { safeRedirectPath } from '../../core/safeRedirectPath'
 import { auditBatchBytes } from '../../http/rejectedBatches'
 import { eventStream } from '../../live'
@@ -24,7 +24,8 @@ const yaml = 'application/yaml; charset=utf-8'
 const done = (cookies: Headers) => jsonResponse({ done: true }, cookies)
 
 function download<N extends DownloadName>(name: N): RawHandler<N> {
-  return async (context, input, { signal }) => downloadResponse(await downloads[name](scopeOf(context, signal), input))
+  return async (context, input, { signal }) =>
+    downloadResponse(await downloads[name](scopeOf(context, signal), input), context.isStillAuthorized)
 }
 
 /** The document is cached, because generating it takes longer than most requests. */
@@ -78,6 +79,11 @@ export const rawHandlers: { readonly [N in RawName]: RawHandler<N> } = {
   },
   signIn: async ({ access }, { body }, { headers }) => done(await access.passwords.signIn(body, headers)),
   signInWithLink: async ({ access }, { body }, { headers }) => done(await access.passwords.useLink(body, headers)),
+  async signInAsOwner({ access: { owner } }, { body }, { headers }) {
+    if (owner === null) throw new AppError('NOT_FOUND', 'This server does not accept such a link.', { subject: 'link' })
+    const { browserKey, cookies } = owner.useLink(body.link, headers)
+    return jsonResponse({ browserKey }, cookies)
+  },
   changePassword: async ({ access }, { body }, { headers }) => done(await access.passwords.change(body, headers)),
   signOut: async ({ access }, _, { headers }) => done(await access.sessions.end(headers)),
   async beginSignIn({ access: { provider } }, { to }, { headers }) {

@@ -1,7 +1,7 @@
 import type { z } from 'zod'
 import { type Caller, checkPermissions } from '../../access'
 import { type ApiEndpoint, type EndpointName, endpoints, type InputOf, type RequiredPermissions } from '../../contract'
-import { recentAnswer } from '../../contract/api/constants'
+import { browserKeyParameter, recentAnswer } from '../../contract/api/constants'
 import { type Route, routes } from '../../contract/api/routes'
 import { stringifyExactJson } from '../../core/json/exactJson'
 import type { Method } from '../../core/sharedRouter'
@@ -72,9 +72,11 @@ function jsonHandler<N extends JsonName>(name: N): Handler {
 function endpointHandler<N extends EndpointName>(name: N, respond: RawHandler<N>): Handler {
   const endpoint: RequestSchemas & RequiredPermissions & Pick<ApiEndpoint, 'path' | 'slotPool'> = endpoints[name]
   return guarded(name, async (request, pathParams) => {
-    const services = await authorize(endpoint, request)
+    const search = new URL(request.url).searchParams
+    const services = await authorize(endpoint, request, search.get(browserKeyParameter))
+    search.delete(browserKeyParameter)
     const params = parsePath(endpoint.params, pathParams)
-    const query = parseQuery(endpoint.query, new URL(request.url).searchParams)
+    const query = parseQuery(endpoint.query, search)
     const body = endpoint.body === undefined ? {} : { body: await parseBody(endpoint.body, request) }
     // The cast is safe, because all parts were just parsed with the schemas that InputOf is inferred from.
     const input = { ...params, ...query, ...body } as InputOf<N>
@@ -96,20 +98,22 @@ interface RequestSchemas {
 }
 
 /** The only place that checks endpoint permissions. It runs before any parsing and before the handler. */
-async function authorize(endpoint: RequiredPermissions & { path: string }, request: Request): Promise<RequestContext> {
+async function authorize(
+  endpoint: RequiredPermissions & { path: string },
+  request: Request,
+  browserKey: string | null,
+): Promise<RequestContext> {
   const services = serverContext()
-  const { access } = services
-  const caller = await access.callerOf(request.headers, endpoint.path)
+  const identify = () => services.access.callerOf(request.headers, endpoint.path, browserKey)
+  const caller = await identify()
   if (caller.name !== null) await services.admission.count(limitKeyOf(caller, request))
   checkPermissions(endpoint, caller)
-  return createRequestContext(services, caller, async () => {
-    return JSON.stringify(await access.callerOf(request.headers, endpoint.path)) === JSON.stringify(caller)
-  })
+  return createRequestContext(services, caller, async () => JSON.stringify(await identify()) === JSON.stringify(caller))
 }
 
 /** Returns the key for request limits: the user, or for an anonymous caller the address in X-Forwarded-For. */
 function limitKeyOf({ via, name }: Caller, request: Request): string {
-  return name === null ? (request.headers.get('x-forwarded-for') ?? '') : `${via} ${name}`
+  return `${via} ${name ?? request.headers.get('x-forwarded-for')}`
 }
 
 /** Creates a route with one public GET endpoint that needs no database. */

@@ -1,4 +1,4 @@
-import { writeFile } from 'node:fs/promises'
+import { rm, writeFile } from 'node:fs/promises'
 import { badRequest, errorMessage } from '../../core/errors'
 import { arrangeChecks, findingLabels } from '../../format/doctor'
 import { logGroupText } from '../../format/logGroup'
@@ -55,7 +55,9 @@ export const analyze = command(
           terminal.note(visibleLines(`${isRead ? 'Read' : 'Could not read'} ${name}. ${result}`))
         },
       }).finally(() => terminal.progress(null))
-      await writeFile(output, reportPage(data)).catch((cause) => {
+      // An earlier report would pass on its mode.
+      const written = rm(output, { force: true }).then(() => writeFile(output, reportPage(data)))
+      await written.catch((cause) => {
         throw badRequest('output', `Cannot write the report: ${errorMessage(cause)}. Choose a file with --output.`)
       })
       const found = `It lists ${plural(data.listed.items.length, 'incident')} and ${plural(data.leaderChanges.length, 'leader change')}.`

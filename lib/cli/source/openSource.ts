@@ -32,7 +32,7 @@ export async function openSource(
     return openDatabaseSource({ settings, version: version(), signal })
   }
   const { openServerSource } = await import('./serverSource')
-  return openServerSource({ url: baseUrlOf(url), token: apiToken, signal })
+  return openServerSource({ url: baseUrlOf(url), token: apiToken, dataDir: settings.dataDir, signal })
 }
 
 /** Accepts `localhost:4380` as well as `https://etcdscope.example/`. */

@@ -6,6 +6,7 @@ import { AppError, type ErrorCode, errorCodes, isTransient } from '../../core/er
 import { parseExactJson } from '../../core/json/exactJson'
 import { connectionCause, isUntrustedCertificate } from '../../core/outbound/connectionCause'
 import { createBackoff } from '../../core/time/backoff'
+import { localOwnerToken } from './localOwnerToken'
 import { checkedInput } from './parameters'
 import type { ChangeNotification, Download, Parameters, QueryEndpoint, Source } from './source'
 
@@ -13,6 +14,8 @@ interface Server {
   /** The base URL without a trailing slash, such as `https://etcdscope.example`. It may have a path. */
   readonly url: string
   readonly token: string | null
+  /** Without a token, the dashboard that uses this data directory gets the owner's. */
+  readonly dataDir: string
   readonly signal: AbortSignal
 }
 
@@ -79,15 +82,17 @@ function requestPath<N extends QueryEndpoint | Download | 'stream' | 'reportBack
 const retryLimits = { times: 10, seconds: 30 }
 
 /** Rejects with the server's error, or with UNREACHABLE if the server does not respond. */
-async function send({ url, token }: Server, path: string, accept: string, signal: AbortSignal, body?: string) {
-  const headers = {
-    accept,
-    ...(body && { 'content-type': accept }),
-    ...(token !== null && { authorization: `Bearer ${token}` }),
-  }
+async function send(server: Server, path: string, accept: string, signal: AbortSignal, body?: string) {
+  const { url, token } = server
   let response: Response
   for (let times = 1; ; times++) {
-    response = await fetch(`${url}${path}`, { headers, signal, ...(body && { method: 'POST', body }) }).catch(
+    const to = (token === null ? await localOwnerToken(url, server.dataDir) : null) ?? server
+    const headers = {
+      accept,
+      ...(body && { 'content-type': accept }),
+      ...(to.token !== null && { authorization: `Bearer ${to.token}` }),
+    }
+    response = await fetch(`${to.url}${path}`, { headers, signal, ...(body && { method: 'POST', body }) }).catch(
       (error: unknown) => {
         if (signal.aborted) throw error
         throw new AppError('UNREACHABLE', `Cannot connect to ${url}${reasonOf(error)}.`, { cause: error })

@@ -34,8 +34,9 @@ export interface GroupGrant extends Grant {
 }
 
 export interface AccessSettings {
-  /** If false, anyone who can reach the web UI has full access. */
   readonly signIn: boolean
+  /** The default: only the server's own account needs no credentials. If this and `signIn` are false, nobody does. */
+  readonly ownerOnly: boolean
   /** Serves `/metrics` without authentication. */
   readonly openMetrics: boolean
   /** A session expires after this much inactivity, and at the latest after `sessionMaxMs`. */

@@ -39,8 +39,10 @@ export function configAccess(
       `${subject} requires sign-in, but ETCDSCOPE_INSECURE=1 disables authentication. Unset one of them.`,
     )
   }
+  const signIn = isSignInRequested || (context.isRemotelyReachable && !context.insecure)
   return {
-    signIn: isSignInRequested || (context.isRemotelyReachable && !context.insecure),
+    signIn,
+    ownerOnly: !signIn && !context.insecure,
     openMetrics: access.openMetrics ?? false,
     sessionIdleMs: sessionDurationMs('idle', 7 * dayMs),
     sessionMaxMs: sessionDurationMs('max', 30 * dayMs),

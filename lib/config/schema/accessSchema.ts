@@ -45,7 +45,7 @@ const groupGrant = z.strictObject({
 })
 
 export const access = z.strictObject({
-  signIn: optionalKey(z.boolean(), 'Requires sign-in even if the web UI is reachable only from localhost.', 'false'),
+  signIn: optionalKey(z.boolean(), "Requires sign-in even on loopback, and from the server's own account.", 'false'),
   openMetrics: optionalKey(z.boolean(), 'Serves `/metrics` without authentication.', 'false'),
   sessions: optionalKey(sessions, 'Session lifetimes.'),
   oidc: optionalKey(oidc, 'Single sign-on (SSO) with OpenID Connect.'),

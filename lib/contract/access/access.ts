@@ -64,7 +64,10 @@ const newPassword = z.string().min(12, 'must have at least 12 characters').max(2
 
 export const sessionResponse = z.object({
   signIn: z.object({
-    needed: z.boolean().describe('False if authentication is disabled and every client has full access.'),
+    needed: z.boolean().describe('Whether every user must sign in.'),
+    ownerOnly: z
+      .boolean()
+      .describe("Whether only the server's own account has access without credentials. This is the default."),
     provider: z.string().nullable().describe('Display name of the identity provider.'),
     firstAdmin: z
       .boolean()
@@ -72,8 +75,11 @@ export const sessionResponse = z.object({
   }),
   user: grant
     .extend({
-      name: z.string().nullable().describe('Null if authentication is disabled.'),
-      via: z.enum(['open', 'session', 'token', 'proxy']),
+      name: z
+        .string()
+        .nullable()
+        .describe("Null for the server's own account, a guest of the demo, and if authentication is disabled."),
+      via: z.enum(['open', 'guest', 'session', 'token', 'proxy']),
       hasPassword: z.boolean().describe('Whether the user has a local password.'),
     })
     .nullable()
@@ -94,6 +100,13 @@ export const linkInput = z.strictObject({
   password: newPassword,
 })
 export type LinkInput = z.infer<typeof linkInput>
+
+export const ownerLinkInput = z.strictObject({
+  link: z.string().min(1).max(200).describe('The value of `owner=` in the one-time URL.'),
+})
+export const ownerLinkResponse = z.object({
+  browserKey: z.string().describe('The cookie counts only in a request that has this query parameter too.'),
+})
 
 export const passwordInput = z.strictObject({ current: z.string().max(200), password: newPassword })
 

@@ -8,6 +8,8 @@ export const streamPositionHeader = 'etcdscope-stream-position'
 export const serverTimeHeader = 'etcdscope-time'
 /** A header that identifies the build of the web UI. The web server adds it to responses and to page requests. */
 export const buildHeader = 'etcdscope-build'
+/** A query parameter of every endpoint. With a cookie, it identifies a browser that has opened the owner's link. */
+export const browserKeyParameter = 'browserKey'
 
 /** The steps of a connection check. Each step depends on the previous one. */
 export const connectionSteps = ['name', 'tcp', 'tls', 'sign-in', 'permission', 'cluster', 'version'] as const

@@ -4,6 +4,8 @@ import {
   createdToken,
   createdUser,
   linkInput,
+  ownerLinkInput,
+  ownerLinkResponse,
   passwordInput,
   providerQuery,
   sessionResponse,
@@ -792,6 +794,13 @@ export const endpoints = {
     none,
     linkInput,
     done,
+  ),
+  signInAsOwner: bodyEndpoint(
+    routes.signInAsOwner,
+    "Sign in as the server's own account with a one-time link",
+    none,
+    ownerLinkInput,
+    ownerLinkResponse,
   ),
   beginSignIn: {
     ...routes.beginSignIn,

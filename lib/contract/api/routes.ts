@@ -141,6 +141,7 @@ export const routes = {
   signIn: { method: 'POST', path: '/api/v1/session', ...anyone },
   signOut: { method: 'DELETE', path: '/api/v1/session', ...anyone },
   signInWithLink: { method: 'POST', path: '/api/v1/session/link', ...anyone },
+  signInAsOwner: { method: 'POST', path: '/api/v1/session/owner', ...anyone },
   beginSignIn: { path: '/api/v1/session/oidc', ...anyone },
   finishSignIn: { path: '/api/v1/session/oidc/callback', ...anyone },
   changePassword: { method: 'PUT', path: '/api/v1/session/password', ...viewer },

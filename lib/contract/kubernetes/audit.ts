@@ -96,7 +96,9 @@ export const clientsResponse = z.object({
     .describe('The stored range of the audit log. Null if no events were ingested.'),
   webhook: z.object({
     externalUrl: z.string().nullable().describe('The configured public URL of etcdscope, preferring HTTPS.'),
-    needsToken: z.boolean().describe('Whether the webhook must authenticate, which requires HTTPS.'),
+    needsToken: z
+      .boolean()
+      .describe('Whether a webhook from another account or host must authenticate, which requires HTTPS.'),
     rejected: z
       .array(z.object({ status: z.number().int(), reason: z.string(), batches: z.number().int(), lastAt: time }))
       .describe('The batches that this web server has rejected since it started, by reason.'),

@@ -9,12 +9,14 @@ import { systemErrorCode } from '../../core/errors'
 import type { Log } from '../../core/log'
 import { bareHost } from '../../core/outbound/proxyFor'
 
-/** What `etcdscope connect` needs to know about the dashboard that uses a data directory. */
+/** What a command needs to know about the dashboard that uses a data directory. */
 const instance = z.object({
   url: z.string(),
   configFile: z.string().nullable(),
   /** The clusters that environment variables define. */
   fixedClusters: z.array(z.string()),
+  /** Whether the dashboard accepts the owner's link and token. A command can have other settings than the dashboard. */
+  ownerOnly: z.boolean().optional(),
 })
 type Instance = z.infer<typeof instance>
 

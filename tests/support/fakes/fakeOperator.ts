@@ -23,6 +23,7 @@ export function accessSettings(overrides: Partial<AccessSettings> = {}): AccessS
   const dayMs = 86_400_000
   return {
     signIn: false,
+    ownerOnly: false,
     openMetrics: false,
     sessionIdleMs: 7 * dayMs,
     sessionMaxMs: 30 * dayMs,
@@ -33,7 +34,7 @@ export function accessSettings(overrides: Partial<AccessSettings> = {}): AccessS
   }
 }
 
-/** Access control that requires no sign-in, as when etcdscope listens on loopback. */
+/** Access control that admits every caller, as with ETCDSCOPE_INSECURE=1. */
 export const openToAll: Access = createAccess({
   store: rejectingStore,
   operator: rejectingStore,

@@ -1,11 +1,14 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { keepOutputOf } from '../evidence'
+import { type Account, requestAs } from '../network/requestAs'
 import { until, untilValue } from '../until'
 import type { UnprivilegedUser } from './unprivilegedUser'
 
 /** An etcdscope instance that was started with an arbitrary command, as from a terminal. */
 export interface StartedProgram {
   readonly address: string
+  /** The account that runs it, which is the only one that it serves. */
+  readonly account: Account
   readonly output: string
   /** The time from the start of the command until the first page was served. */
   readonly readyMs: number
@@ -62,6 +65,7 @@ export async function startProgram(command: readonly string[], options: StartOpt
     await until('the first page', async () => (await fetch(address).catch(() => null))?.ok ?? false)
     return {
       address,
+      account: newcomer.identity,
       get output() {
         return output
       },
@@ -90,11 +94,11 @@ interface Cluster {
   readonly firstTime: string | null
 }
 
-export async function liveCluster(address: string, name: string): Promise<Cluster> {
-  const read = async () => {
-    const response = await fetch(`${address}/api/v1/clusters`)
-    const { items } = (await response.json()) as { items: Cluster[] }
-    return items.find((item) => item.name === name)
-  }
+export async function clustersOf({ address, account }: StartedProgram): Promise<Cluster[]> {
+  return JSON.parse((await requestAs(account, `${address}/api/v1/clusters`)).text).items
+}
+
+export async function liveCluster(program: StartedProgram, name: string): Promise<Cluster> {
+  const read = async () => (await clustersOf(program)).find((item) => item.name === name)
   return untilValue(`${name} to be live with a leader`, read, (one) => one?.state === 'live' && one.leader !== null)
 }

@@ -115,7 +115,7 @@ ${generatedNotice('metricsReference')}
 
 ## Exported metrics
 
-\`GET /metrics\` serves these metrics in the Prometheus text format. If authentication is enabled, scrape it with a viewer
+\`GET /metrics\` serves these metrics in the Prometheus text format. From another account or with sign-in, scrape it with a viewer
 [API token](../operations/authentication.md) or set \`access.openMetrics: true\`. \`GET /api/v1/grafana-dashboard\` returns a
 Grafana dashboard for them.
 

@@ -117,7 +117,7 @@ describe('a one-time sign-in link', () => {
   it('creates the first admin and works only once', async () => {
     expect(await hasAdmin(store)).toBe(false)
     expect(await (await browser().request('session')).json()).toEqual({
-      signIn: { needed: true, provider: null, firstAdmin: true },
+      signIn: { needed: true, ownerOnly: false, provider: null, firstAdmin: true },
       user: null,
     })
     const { admin, body } = await firstAdmin()

@@ -1,6 +1,6 @@
 'use client'
 
-import { endpointHref } from '@/app/_client/api'
+import { sharedEndpointHref } from '@/app/_client/api'
 import { CopyButton } from '@/app/_ui/CopyButton'
 import { Panel } from '@/app/_ui/Panel'
 import type { ResponseOf } from '@/lib/contract'
@@ -12,7 +12,10 @@ export type Webhook = ResponseOf<'clients'>['webhook']
 export function ConnectAuditLog({ cluster, webhook }: { cluster: string; webhook: Webhook }) {
   const origin = webhook.externalUrl ?? `${window.location.origin}${basePath}`
   const isHttps = origin.startsWith('https:')
-  const file = auditWebhookFile(externalHref(origin, endpointHref('sendAuditEvents', { cluster })), webhook.needsToken)
+  const file = auditWebhookFile(
+    externalHref(origin, sharedEndpointHref('sendAuditEvents', { cluster })),
+    webhook.needsToken,
+  )
   return (
     <Panel title="Connect the audit webhook">
       <div className="connect-audit">

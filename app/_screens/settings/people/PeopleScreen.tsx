@@ -14,7 +14,7 @@ import { Headline } from '@/app/_ui/Headline'
 import { Panel } from '@/app/_ui/Panel'
 import { WithSide } from '@/app/_ui/SidePanel'
 import { queryState } from '@/app/_ui/States'
-import type { ApiToken, User } from '@/lib/contract'
+import type { ApiToken, SessionResponse, User } from '@/lib/contract'
 import { tokenColumns, userColumns } from './accessColumns'
 import { TokenForm } from './TokenForm'
 import { UserForm } from './UserForm'
@@ -53,7 +53,7 @@ export function PeopleScreen() {
     ) : null
   return (
     <WithSide side={side} wide>
-      <Headline {...headlineOf(signIn?.needed, usersQuery.data)} />
+      <Headline {...headlineOf(signIn, usersQuery.data)} />
       <Panel
         title="Users"
         note="of all clusters"
@@ -133,13 +133,20 @@ function DeleteTokenButton({ token }: { token: ApiToken }) {
   )
 }
 
-function headlineOf(isNeeded: boolean | undefined, users: readonly User[] | undefined) {
-  if (isNeeded === undefined || users === undefined) return { sentence: 'Users and tokens' }
-  if (!isNeeded) {
+function headlineOf(signIn: SessionResponse['signIn'] | undefined, users: readonly User[] | undefined) {
+  if (signIn === undefined || users === undefined) return { sentence: 'Users and tokens' }
+  if (signIn.ownerOnly) {
+    return {
+      tone: 'ok' as const,
+      sentence: 'Only the account that runs etcdscope needs no sign-in',
+      reasons: 'Other accounts on this machine need a user or a token.',
+    }
+  }
+  if (!signIn.needed) {
     return {
       tone: 'info' as const,
       sentence: 'Sign-in is disabled',
-      reasons: 'Anyone who reaches this address has full access. Set ETCDSCOPE_SIGN_IN=1 to require sign-in.',
+      reasons: 'Anyone who reaches this address has full access. Unset ETCDSCOPE_INSECURE to restrict it.',
     }
   }
   const admins = users.filter(({ role }) => role === 'admin').length

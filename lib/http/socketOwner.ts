@@ -1,0 +1,100 @@
+import { accessSync, constants, readFileSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import { isIPv4, type Socket } from 'node:net'
+import { endianness } from 'node:os'
+
+/** Finds the Unix account at the other end of a loopback connection, in the socket tables of Linux (ADR 0130). */
+
+/** Returns the UID of this process, or null if the tables cannot tell it from other accounts. */
+export function provableUid(): number | null {
+  const read = (path: string) => readFileSync(path, 'latin1')
+  try {
+    accessSync('/proc/net/tcp', constants.R_OK)
+    const uid = process.getuid?.() ?? null
+    // A user namespace shows every account that it does not map as the overflow UID.
+    const mapsAll = / 4294967295\s*$/.test(read('/proc/self/uid_map'))
+    if (!mapsAll && uid === Number(read('/proc/sys/kernel/overflowuid'))) return null
+    return uid
+  } catch {
+    return null
+  }
+}
+
+type Connection = Pick<Socket, 'localAddress' | 'localPort' | 'remoteAddress' | 'remotePort' | 'write' | 'writable'>
+
+/** The kernel prints a table in pieces, and can skip a row if another socket closes in between. */
+const maxSearches = 3
+
+/**
+ * Returns a function that resolves to the UID of a connection's client, or to null if it is unknown. Each connection is
+ * looked up once, and connections that arrive together share one read.
+ */
+export function createSocketOwners(read = (path: string) => readFile(path, 'latin1')) {
+  const [ipv4, ipv6] = [sharedRead(() => read('/proc/net/tcp')), sharedRead(() => read('/proc/net/tcp6'))]
+  const owners = new WeakMap<Connection, Promise<number | null>>()
+
+  async function search({ remoteAddress = '', remotePort = 0, localAddress = '', localPort = 0 }: Connection) {
+    const [client, server] = [bytesOf(remoteAddress), bytesOf(localAddress)]
+    if (client === null || server === null) return null
+    const row = (from: number) => `${column(client.slice(from), remotePort)} ${column(server.slice(from), localPort)}`
+    // A client can reach an IPv4 address through an IPv6 socket, as Java does.
+    return (remoteAddress === '::1' ? null : uidOf(await ipv4(), row(12))) ?? uidOf(await ipv6(), row(0))
+  }
+
+  async function lookUp(socket: Connection): Promise<number | null> {
+    for (let searches = 0; searches < maxSearches && socket.writable; searches++) {
+      const uid = await search(socket)
+      // After a reset, the row can be that of a new connection from the same port.
+      if (uid !== null) return (await isConnected(socket)) ? uid : null
+    }
+    return null
+  }
+
+  return (socket: Connection): Promise<number | null> => {
+    const owner = owners.get(socket) ?? lookUp(socket)
+    owners.set(socket, owner)
+    return owner
+  }
+}
+
+/** Runs one read at a time. A caller never gets a read that began before its call, which could lack its socket. */
+function sharedRead(read: () => Promise<string>): () => Promise<string> {
+  let running: Promise<unknown> = Promise.resolve()
+  let next: Promise<string> | null = null
+  return () => {
+    next ??= running.then(() => {
+      next = null
+      // A machine without IPv6 has no table for it.
+      const table = read().catch(() => '')
+      running = table
+      return table
+    })
+    return next
+  }
+}
+
+/** Only an established socket (state 01) counts. A closed one stays in the table with UID 0. */
+function uidOf(table: string, addresses: string): number | null {
+  const start = table.indexOf(`: ${addresses} 01 `)
+  if (start < 0) return null
+  const [, , , , , , , uid, , inode] = table.slice(start, table.indexOf('\n', start)).split(/ +/)
+  return inode === undefined || inode === '0' ? null : Number(uid)
+}
+
+/** An empty write sends nothing, but fails after a reset that Node.js has not read yet. */
+function isConnected(socket: Connection): Promise<boolean> {
+  return new Promise((resolve) => (socket.writable ? socket.write('', (error) => resolve(!error)) : resolve(false)))
+}
+
+/** Returns the 16 bytes of an address in IPv6 form, or null for an IPv6 address that is not loopback. */
+function bytesOf(address: string): number[] | null {
+  if (address === '::1') return [...Array(15).fill(0), 1]
+  const plain = address.replace(/^::ffff:/, '')
+  return isIPv4(plain) ? [...Array(10).fill(0), 0xff, 0xff, ...plain.split('.').map(Number)] : null
+}
+
+/** The tables print an address as 32-bit words in the byte order of the machine. */
+function column(address: readonly number[], port: number): string {
+  const words = endianness() === 'LE' ? Buffer.from(address).swap32() : Buffer.from(address)
+  return `${words.toString('hex')}:${port.toString(16).padStart(4, '0')}`.toUpperCase()
+}
