@@ -86,7 +86,8 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
   const server = createGuardedServer({ ...options, tls, readForwarded }, async (request, response) => {
     if (serveStatic(request, response)) return
     if (await isBarredFromDev(request)) throw new AppError('PERMISSION_DENIED', barredFromDevMessage)
-    request.headers[peerHeader] = await peerOf(request)
+    // Pages and probes are public, so they do not wait for the lookup.
+    request.headers[peerHeader] = /^\/(api\/|metrics)/.test(request.url ?? '') ? await peerOf(request) : 'unknown'
     response.setHeader(serverTimeHeader, Math.floor(options.clock.nowMs()))
     response.setHeader(buildHeader, build)
     request.headers[buildHeader] = build
