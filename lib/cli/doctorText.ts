@@ -1,5 +1,4 @@
 import type { DoctorReport } from '../contract'
-import { guardedStep } from '../format/clusterCommands'
 import { arrangeChecks, type Finding, findingLabels, loadLists } from '../format/doctor'
 import { etcdctlSetup } from '../format/etcdctl'
 import type { Terminal } from './terminal/terminal'
@@ -13,7 +12,7 @@ export function doctorText(name: string, report: DoctorReport, { paint, columns 
   const heading = (text: string) => `\n${paint('strong', text)}\n`
 
   function findingText({ status, title, details, why, fix, source }: Finding): string {
-    const steps = fix.map(guardedStep).map(({ text, command }, at) => {
+    const steps = fix.map(({ text, command }, at) => {
       // A command is never wrapped, so that it can be copied.
       const line = command === undefined ? '' : `            ${visibleText(command)}\n`
       return paragraph(at === 0 ? 'Fix:    ' : '        ', text) + line

@@ -83,9 +83,7 @@ export const endpointNote = (target: CommandTarget): string =>
       : `The command acts on cluster ${target.cluster}, at ${target.endpoint}.`
   } ${etcdctlCredentials}`
 
-/** Removes the flags that need a context variable. Only the API fields that existing scripts run have this form. */
-export const unguarded = (command: string): string =>
-  command.replace(/ --(?:kube-)?context "\$\{CONTEXT_OF_\w+:\?\}"/g, '')
+export const needsContext = (command: Shell): boolean => /"\$\{CONTEXT_OF_\w+:\?\}"/.test(command.text)
 
 /** Clusters can have members with the same names, so the variables that locate a member get the cluster's name too. */
 export const withClusterVariables = (command: string, cluster: string): string =>
@@ -94,19 +92,8 @@ export const withClusterVariables = (command: string, cluster: string): string =
     (_, name: string) => requiredVariable(`${name}_IN_${distinctName(cluster)}`).text,
   )
 
-/** Existing scripts set the shared variables, so `command` keeps them. */
 export function stepsInCluster<One extends RecoveryStep>(steps: readonly One[], cluster: string | undefined): One[] {
-  return steps.map((step) => {
-    const command = step.guardedCommand ?? step.command
-    const guardedCommand = command && cluster && withClusterVariables(command, cluster)
-    return guardedCommand && guardedCommand !== command ? { ...step, guardedCommand } : step
-  })
-}
-
-/** The form of a step that is shown to a person. */
-export function guardedStep(step: RecoveryStep): RecoveryStep {
-  const { text, guardedCommand: command } = step
-  if (command === undefined) return step
-  const note = ' Set the variable in the command to your kubeconfig context for this cluster.'
-  return { text: unguarded(command) === command ? text : `${text}${note}`, command }
+  return steps.map((step) =>
+    step.command && cluster ? { ...step, command: withClusterVariables(step.command, cluster) } : step,
+  )
 }

@@ -149,10 +149,9 @@ it.each(['named', 'direct'])('undoes changes of objects only in prod, from the %
   }
   expect(await inProd(`kubectl get deploy/web -n ${ns} -o yaml`)).toContain('restartedAt')
 
-  // A script of an earlier release sets no variable. Without a known context, it selects the cluster itself.
   const { file, commands } = JSON.parse((await cli(ns, `rollback cm/script -n ${ns} --json`)).out)
   write(file.name, file.text)
-  await (ns === 'named' ? follow(commands[0], 1) : inProd(commands[0]))
+  await follow(commands[0], 1)
   expect(await prodValue('script', ns)).toBe('good')
 })
 

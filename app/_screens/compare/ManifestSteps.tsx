@@ -10,7 +10,7 @@ import { queryState } from '@/app/_ui/States'
 import type { RollbackResponse } from '@/lib/contract'
 import { groupBy } from '@/lib/core/groupBy'
 import { contextNote } from '@/lib/format/clusterCommands'
-import { guardedRollback, isFileOptional } from '@/lib/format/guardedRollback'
+import { isFileOptional } from '@/lib/format/isFileOptional'
 import { noPatchText } from '@/lib/format/patchConflict'
 import { DiffTable } from '../history/object/DiffTable'
 import { parseUnified } from '../history/object/prepareLines'
@@ -35,7 +35,7 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
     },
   )
   if (query.data === undefined) return queryState(query, { failed: 'The rollback could not be prepared' })
-  const { file, commands, objects, unchanged, truncated, advice, patch, commandTarget } = guardedRollback(query.data)
+  const { file, commands, objects, unchanged, truncated, advice, patch, commandTarget } = query.data
   const targetNote = commandTarget && contextNote(commandTarget)
   const isPatchSame = patch?.isLatest === true && file !== null && objects.length === 1
   const isOptional = isFileOptional({ file, commands })

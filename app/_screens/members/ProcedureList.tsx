@@ -4,7 +4,6 @@ import { type ReactNode, useState } from 'react'
 import { CopyButton } from '@/app/_ui/CopyButton'
 import { WithCode } from '@/app/_ui/WithCode'
 import type { RecoveryStep } from '@/lib/contract'
-import { guardedStep } from '@/lib/format/clusterCommands'
 import './maintenance.css'
 
 export interface ListedProcedure {
@@ -52,7 +51,7 @@ export function ProcedureList({ procedures, open, onOpen }: Props) {
 export function Steps({ steps }: { steps: readonly RecoveryStep[] }) {
   return (
     <ol>
-      {steps.map(guardedStep).map(({ text, command }) => (
+      {steps.map(({ text, command }) => (
         <li key={text}>
           <WithCode text={text} />
           {command !== undefined && (

@@ -2,7 +2,7 @@ import { basename } from 'node:path'
 import { AppError, badRequest } from '../../core/errors'
 import { contextNote, endpointNote } from '../../format/clusterCommands'
 import { simplifiedDiffNote } from '../../format/diffNotes'
-import { guardedRollback, isFileOptional } from '../../format/guardedRollback'
+import { isFileOptional } from '../../format/isFileOptional'
 import { noPatchText, patchConflictText } from '../../format/patchConflict'
 import { plural } from '../../format/units'
 import { chosenCluster, clusterOption } from '../chosenCluster'
@@ -71,7 +71,7 @@ export const rollback = queryCommand(
     if (asJson) return printJson(response)
 
     const { file, commands, objects, warnings, advice, truncated, patch, commandTarget } =
-      plain ?? guardedRollback(response)
+      response
     const printCommands = (lines: string) => {
       if (commandTarget) terminal.note(visibleLines((plain ? endpointNote : contextNote)(commandTarget)))
       return terminal.write(visibleLines(`\n${lines}\n`))

@@ -1,12 +1,10 @@
 import type { RecoveryStep } from '../../contract'
-import { guardedStep } from '../../format/clusterCommands'
 import { visibleText } from './visibleText'
 
 /** Numbers the steps of a procedure. Each command has a line of its own, so that it can be copied. */
 export function stepsText(steps: readonly RecoveryStep[]): string {
   const width = String(steps.length).length
   return steps
-    .map(guardedStep)
     .flatMap(({ text, command }, at) => [
       `${String(at + 1).padStart(width)}. ${text}`,
       ...(command ? [`${' '.repeat(width + 2)}${command}`] : []),

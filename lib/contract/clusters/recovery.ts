@@ -23,13 +23,7 @@ export const recoveryQuery = z.object({
 
 export const recoveryStep = z.object({
   text: z.string(),
-  command: z.string().optional().describe('Quoted for a POSIX shell.'),
-  guardedCommand: z
-    .string()
-    .optional()
-    .describe(
-      'Present if `command` does not identify the cluster. This form fails until the variables of this cluster are set.',
-    ),
+  command: z.string().optional().describe('Quoted for a POSIX shell. It names its cluster, or fails until a variable does.'),
 })
 export type RecoveryStep = z.infer<typeof recoveryStep>
 

@@ -25,11 +25,7 @@ const advice = z.object({
     .enum(['outdated', 'overwrite', 'restart', 'helm', 'operation', 'later-changes', 'manual', 'manifest'])
     .describe('What the warning is about. The rollback guide describes each kind.'),
   text: z.string(),
-  command: z.string().optional().describe('The command in the text, in the form of `guardedCommands`.'),
-  guardedText: z
-    .string()
-    .optional()
-    .describe('Present if a command in `text` names no context. See `guardedCommands`.'),
+  command: z.string().optional().describe('The command in the text.'),
 })
 export type RollbackAdvice = z.infer<typeof advice>
 
@@ -48,12 +44,8 @@ export const rollbackResponse = z.object({
   commands: z
     .array(z.string())
     .describe(
-      'Shell commands, to run in this order. A patch or a replacement fails instead of overwriting a later edit. Empty if there is nothing to apply. Without a known context, they act on the current one.',
+      'Shell commands, to run in this order. A patch or a replacement fails instead of overwriting a later edit. Empty if there is nothing to apply. Without a known context, they fail until a variable names one.',
     ),
-  guardedCommands: z
-    .array(z.string())
-    .optional()
-    .describe('The same commands. Without a known context, they fail until a variable names one.'),
   objects: z
     .array(
       z.object({
@@ -77,7 +69,6 @@ export const rollbackResponse = z.object({
       summary: z.string(),
       file: z.object({ name: z.string(), text: z.string() }).nullable().describe('A JSON patch. Null with conflicts.'),
       command: z.string().nullable(),
-      guardedCommand: z.string().nullish().describe('The same command in the form of `guardedCommands`.'),
       isLatest: z.boolean().optional().describe('True if the object has no later change that the patch would keep.'),
       conflicts: z.array(z.string()).describe('The JSON pointers of the fields that have changed again.'),
       advice: z.array(advice).default([]).describe('What to know before applying the patch instead of the commands.'),

@@ -1,6 +1,6 @@
 import type { RecoveryStep } from '../../contract/plain'
 import { listText } from '../../core/text/listText'
-import { unguarded } from '../clusterCommands'
+import { needsContext } from '../clusterCommands'
 import type { Addressed } from '../etcdctl'
 import { requiredVariable, type Shell, sh } from '../shellQuote'
 
@@ -31,8 +31,8 @@ export interface Step extends RecoveryStep {
 
 export function step(text: string, shell?: Shell, ...effects: Effect[]): Step {
   if (shell === undefined) return { text, effects }
-  const command = unguarded(shell.text)
-  return { text, command, ...(command !== shell.text && { guardedCommand: shell.text }), effects }
+  const note = needsContext(shell) ? ' Set the variable in the command to your kubeconfig context for this cluster.' : ''
+  return { text: `${text}${note}`, command: shell.text, effects }
 }
 
 /** Leaves out the effects, which are not part of the API. */

@@ -1,5 +1,4 @@
 import type { DoctorReport } from '../../contract'
-import { guardedStep } from '../../format/clusterCommands'
 import { arrangeChecks, findingLabels } from '../../format/doctor'
 import { type Html, html, withCode } from './html'
 import type { Mask } from './maskNames'
@@ -13,7 +12,7 @@ ${findings.map(
   ({ status, title, details, why, fix, source }) => html`<h3>${findingLabels[status]}: ${title}</h3>
 <ul>${details.map((text) => html`<li>${mask(text)}</li>`)}</ul>
 <p><b>Why it matters:</b> ${why}</p>
-<p><b>Fix:</b> ${fix.map(guardedStep).map(({ text, command }) => html`${withCode(mask(text))} ${command ? html`<code>${mask(command)}</code> ` : null}`)}</p>
+<p><b>Fix:</b> ${fix.map(({ text, command }) => html`${withCode(mask(text))} ${command ? html`<code>${mask(command)}</code> ` : null}`)}</p>
 <p><small>Source: ${source}</small></p>`,
 )}
 ${unchecked.length === 0 ? null : html`<h3>Not checked</h3><ul>${unchecked.map(({ titles, reason }) => html`<li>${titles}: ${withCode(mask(reason))}</li>`)}</ul>`}

@@ -55,7 +55,6 @@ import {
   restartWarnings,
   titleOf,
 } from './undoAdvice'
-import { withScriptForms } from './withScriptForms'
 
 /** Prepares a rollback. The preview, the warnings and the commands are all derived from the documents of its file. */
 
@@ -92,14 +91,15 @@ export async function rollback(scope: Scope, input: Input): Promise<RollbackResp
   const restarts = history ? await restartWarnings(history, rewrites) : []
   const scalings = history && found.file ? await scalingWarnings(history, rewrites) : []
   const advice = [...outdated, ...scalings, ...found.advice, ...restarts]
-  return withScriptForms({
+  return {
     ...found,
     ...(related && { related }),
     commandTarget: commandTargetOf(cluster),
     objects: found.objects.map((one) => withDiff(one, latestLabel(status, one.input))),
     advice,
+    warnings: advice.map(({ text }) => text),
     ...(patch && { patch: { ...patch, advice: [...outdated, ...patch.advice] } }),
-  })
+  }
 }
 
 async function prepare(scope: Scope, cluster: ClusterRow, input: Input): Promise<Plan> {

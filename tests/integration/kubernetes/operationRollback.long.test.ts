@@ -41,7 +41,7 @@ beforeAll(async () => {
   plane = await startControlPlane()
   const { certificates, endpoints } = plane.etcd
   etcd = await createCollectorHarness(plane.etcd)
-  await etcd.start({ endpoints, tls: { ca: certificates?.ca ?? null, cert: null, key: null, serverName: null } })
+  await etcd.start({ commandContext: 'test', endpoints, tls: { ca: certificates?.ca ?? null, cert: null, key: null, serverName: null } })
   mkdirSync(join(folder, 'chart/templates'), { recursive: true })
   writeFileSync(join(folder, 'chart/Chart.yaml'), '{ apiVersion: v2, name: shop, version: 1.0.0 }')
   writeFileSync(join(folder, 'chart/templates/all.yaml'), template)
@@ -83,7 +83,7 @@ it('returns to the revision before a failed upgrade and its retry', async () => 
   await upgrade('retried', '2 --force-conflicts')
   await run('kubectl scale deploy/retried --replicas=3')
   const { commands, objects } = await rollBack('cm/retried')
-  expect(commands).toEqual(['helm rollback retried 1 -n default --force-conflicts'])
+  expect(commands).toEqual(['helm --kube-context test rollback retried 1 -n default --force-conflicts'])
   expect(objects.map(({ title }) => title)).toEqual(['ConfigMap default/retried', 'Deployment default/retried'])
   expect(await stateOf('retried')).toBe('1,app:1')
   await upgrade('retried', '3')
@@ -96,7 +96,7 @@ it.each([
     'patched',
     'cm',
     'patch cm/patched -p {"data":{"mode":"bad"}}',
-    'kubectl rollout restart deployments/patched -n default',
+    'kubectl --context test rollout restart deployments/patched -n default',
   ],
   ['deleted', 'cm', 'delete cm/deleted', 'returns the fields to Helm'],
 ])('lets Helm upgrade an object that was %s by hand and rolled back', async (name, kind, command, warning) => {
@@ -120,12 +120,11 @@ it('undoes everything that one kubectl command applied', async () => {
 it('names the Helm rollback and the restart beside a patch for one object of an upgrade', async () => {
   await upgrade('whole', '1')
   await upgrade('whole', '2')
-  const { commands, guardedCommands, advice, patch } = await rollBack('cm/whole')
+  const { commands, advice, patch } = await rollBack('cm/whole')
   expect(await stateOf('whole')).toBe('1,app:1')
   expect(patch.advice).toContainEqual({
     kind: 'helm',
     text: expect.stringContaining(commands[0]),
-    guardedText: expect.stringContaining(guardedCommands[0]),
   })
   // Helm also reverts the Pod template, which restarts the Pods. The patch does not.
   expect([advice, patch.advice].map((list) => list.some(({ kind }) => kind === 'restart'))).toEqual([false, true])

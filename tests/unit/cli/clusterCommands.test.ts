@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { commandContextOf, withoutSharedContexts } from '@/lib/config/clusters/commandContext'
 import { loadSettings } from '@/lib/config/loadSettings'
 import { commandTargetOf } from '@/lib/contract'
-import { guardedStep, kubectl } from '@/lib/format/clusterCommands'
+import { kubectl } from '@/lib/format/clusterCommands'
 import { disarm } from '@/lib/format/procedures'
 import { distributions } from '@/lib/format/recovery/distributions'
 import { createMask } from '@/lib/query/report/maskNames'
@@ -101,7 +101,7 @@ it('names the host of a step only if its URL is local', () => {
   expect(disarm([member('https://10.0.0.1:2379')]).text).not.toContain('m0')
 })
 
-it.each(['k3s', 'openshift', 'bitnami'])('names the context in the steps of %s, or shows their guarded form', (id) => {
+it.each(['k3s', 'openshift', 'bitnami'])('names the context in the steps of %s, or needs its variable', (id) => {
   const stepsWith = (context: string | null) =>
     distributions[id]
       .replace(member('http://m0:2379'), [member('http://m1:2379')], { cluster: 'eu-1', context })
@@ -109,8 +109,8 @@ it.each(['k3s', 'openshift', 'bitnami'])('names the context in the steps of %s, 
   expect(stepsWith('prod')).not.toEqual([])
   for (const step of stepsWith('prod')) expect(step.command).toMatch(/^\w+ --context prod /)
   for (const step of stepsWith(null)) {
-    expect(step.command).not.toContain('CONTEXT')
-    expect(guardedStep(step).command).toMatch(/^\w+ --context "\$\{CONTEXT_OF_eu_1:\?\}" /)
+    expect(step.text).toContain('Set the variable')
+    expect(step.command).toMatch(/^\w+ --context "\$\{CONTEXT_OF_eu_1:\?\}" /)
   }
 })
 

@@ -111,7 +111,7 @@ describe('the fix', () => {
     ['known-bugs', 'rke2', 'Update RKE2 on'],
     ['known-bugs', 'k0s', 'Update k0s on'],
     ['known-bugs', 'openshift', 'backported'],
-    ['secrets', 'openshift', 'oc patch apiserver cluster'],
+    ['secrets', 'openshift', ' patch apiserver cluster'],
     ['secrets', 'k3s', 'k3s secrets-encrypt status'],
     ['secrets', 'k0s', 'spec.api.extraArgs'],
     ['secrets', 'talos', 'secretboxEncryptionSecret'],
@@ -127,7 +127,7 @@ describe('the fix', () => {
   })
 
   it('writes the Secrets again, unless the distribution does', () => {
-    const rewrites = ['plain', 'k0s', 'openshift'].map((id) => fixOf('secrets', id).includes('kubectl replace'))
+    const rewrites = ['plain', 'k0s', 'openshift'].map((id) => fixOf('secrets', id).includes(' replace -f'))
     expect(rewrites).toEqual([true, true, false])
   })
 })

@@ -34,7 +34,7 @@ it('says what differs in a re-created Deployment, and restores the old one inste
   const [root] = (await explain(scope, { cluster: 'prod', key, at: new Date(atMs).toISOString() })).causes
   expect(root.summary).toBe('deleted and created again, app ports[8080].hostPort unset → 9400')
   const { commands, file } = await rollback(scope, { cluster: 'prod', key, undo: root.revision })
-  expect(commands).toEqual([expect.stringMatching(/^kubectl patch deployment.*"remove","path":"[^"]*\/hostPort"/)])
+  expect(commands).toEqual([expect.stringMatching(/ patch deployment.*"remove","path":"[^"]*\/hostPort"/)])
   expect(file.text).toContain('containerPort: 8080')
   expect(file.text).not.toContain('hostPort')
 })

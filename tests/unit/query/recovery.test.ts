@@ -144,13 +144,13 @@ describe('the recovery plan', () => {
   it("does not use the restore of Bitnami's chart on etcd 3.6", async () => {
     const recent = pods.map((one) => ({ ...one, lastKnown: { ...one.lastKnown, version: '3.6.4' } }))
     const commands = commandsOf(await planOf([], recent)).join('\n')
-    expect(commands).toMatch(/kubectl -n db scale statefulset\/db-etcd --replicas=0\netcdutl snapshot restore/)
+    expect(commands).toMatch(/kubectl --context \S+CONTEXT_OF_\S+ -n db scale statefulset\/db-etcd --replicas=0\netcdutl snapshot restore/)
     expect(commands).not.toContain('startFromSnapshot')
   })
 
   it.each([
     ['openshift', 'etcd-peer-master-20260101 '],
-    ['k3s', 'kubectl delete node master\n'],
+    ['k3s', ' delete node master\n'],
   ])('removes the suffix of a name only if %s adds one', async (distribution, expected) => {
     const members = [silent('master-20260101', 1), member('b'), member('c')]
     const [{ steps }] = maintenanceProcedures(clusterOf(members), members, await planOf([], members, { distribution }))
@@ -168,7 +168,7 @@ describe('the recovery plan', () => {
     const plan = await planOf([], scraped, { damaged: '10.0.0.1' })
     expect(plan.members.map(({ state }) => state === 'damaged')).toEqual([false, true, false])
     expect(optionOf(plan, 'rebuild')).toMatch(
-      /--name="\$\{NAME_OF_10_0_0_0_2381:\?\}" .*="\$\{PEER_URL_OF_10_0_0_0_2381:/,
+      /--name="\$\{NAME_OF_10_0_0_0_2381_IN_plain:\?\}" .*="\$\{PEER_URL_OF_10_0_0_0_2381_IN_plain:/,
     )
     await expect(planOf([], scraped, { damaged: 'm0' })).rejects.toThrow('use these addresses')
   })
@@ -180,7 +180,7 @@ describe('the recovery plan', () => {
     for (const members of ['a,b, c,a', 'a b c']) {
       const plan = await planOf([], [], { members })
       expect(plan.options.map(({ id }) => id)).toEqual(expect.arrayContaining(['start', 'rebuild', 'rebuild:c']))
-      expect(optionOf(plan, 'backup')).toMatch(/--initial-cluster=a="[^ ]*,b="[^ ]*,c="\$\{PEER_URL_OF_c:/)
+      expect(optionOf(plan, 'backup')).toMatch(/--initial-cluster=a="[^ ]*,b="[^ ]*,c="\$\{PEER_URL_OF_c_IN_plain:/)
       expect(optionOf(plan, 'backup')).not.toContain('only one member')
     }
   })

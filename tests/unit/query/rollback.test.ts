@@ -81,7 +81,7 @@ describe('the rollback of a change', () => {
     expect(await exported(file.exportQuery)).toBe(file.text)
     expect([file.name, commands, warnings]).toEqual([
       'web-r1.yaml',
-      [expect.stringMatching(/^kubectl patch deployment.v1.apps\/web -n shop /)],
+      [expect.stringMatching(/^kubectl --context "\$\{CONTEXT_OF_prod:\?\}" patch deployment.v1.apps\/web -n shop /)],
       [],
     ])
     expect(JSON.parse(/ -p '(.*)'$/.exec(commands[0])[1])).toEqual([
@@ -125,7 +125,7 @@ describe('the rollback of a change', () => {
     const found = await (await recorded([web(1, 'a', {}, created)])).prepare({ key: webKey, undo: '1' })
     expect(found).toMatchObject({
       file: null,
-      commands: [expect.stringMatching(/^kubectl delete .*\/web\?uid=web&/)],
+      commands: [expect.stringMatching(/ delete .*\/web\?uid=web&/)],
       advice: [],
     })
     const listed = await recorded([web(1, 'a', {}, { ...created, origin: 'resync' })])
@@ -146,14 +146,14 @@ describe('the rollback of a change', () => {
     ])
     // Only their time ties these writes together, so they can be from two people.
     expect(await prepare({ key: webKey, undo: '2' })).toMatchObject({
-      commands: [expect.stringMatching(/^kubectl patch deployment.v1.apps\/web /)],
+      commands: [expect.stringMatching(/ patch deployment.v1.apps\/web /)],
       advice: [{ kind: 'operation', text: expect.stringContaining('shop/prices') }],
       related: 2,
     })
     const { commands, advice } = await prepare({ key: webKey, undo: '2', related: 'true' })
     expect(commands.toSorted()).toEqual([
       expect.stringMatching(/delete .*prices\?uid=first&/),
-      expect.stringMatching(/^kubectl patch deployment.v1.apps\/web /),
+      expect.stringMatching(/ patch deployment.v1.apps\/web /),
     ])
     expect(advice).toMatchObject([
       { kind: 'operation' },
@@ -200,7 +200,7 @@ describe('the rollback of a change', () => {
       change(1, 'secrets', null, name, { ...created, fingerprint: new Uint8Array(32) }),
     ])
     const { commands } = await prepare({ key: `/registry/secrets/shop/${name}`, undo: '1' })
-    expect(commands).toEqual(['helm rollback till 2 -n shop'])
+    expect(commands).toEqual([expect.stringMatching(/^helm --kube-context \S+CONTEXT_OF_prod\S+ rollback till 2 -n shop$/)])
   })
 
   it('shows nothing of another namespace to a limited user', async () => {

@@ -1,6 +1,5 @@
 import { spawnSync } from 'node:child_process'
 import { expect, it } from 'vitest'
-import { guardedStep } from '@/lib/format/clusterCommands'
 import { maintenanceProcedures } from '@/lib/format/maintenance'
 import { isPosix } from '../../../support/isPosix'
 import { clusterOf, threeMembers } from '../membersFixtures'
@@ -23,12 +22,11 @@ it.runIf(isPosix)('runs a command only with the variables of its own cluster', (
   const [staging, prod] = ['staging', 'prod'].map((name) =>
     stepsOf(name, { clientUrls: [], peerUrls: [] }, 'NOSPACE').find(({ command }) => command.endsWith('alarm disarm')),
   )
-  const variables = [...guardedStep(staging).command.matchAll(/\{(\w+):\?/g)].map(([, name]) => [name, 'staging-url'])
+  const variables = [...staging.command.matchAll(/\{(\w+):\?/g)].map(([, name]) => [name, 'staging-url'])
   const env = { PATH: process.env.PATH, ...Object.fromEntries(variables) }
   const run = (step) =>
-    spawnSync('sh', ['-c', `etcdctl() { echo "$@"; }; ${guardedStep(step).command}`], { env, encoding: 'utf8' }).stdout
+    spawnSync('sh', ['-c', `etcdctl() { echo "$@"; }; ${step.command}`], { env, encoding: 'utf8' }).stdout
   expect(run(staging)).toContain('--endpoints=staging-url')
   expect(run(prod)).toBe('')
-  expect(guardedStep(prod).text).toBe(prod.text)
-  expect(prod.command).toContain('{CLIENT_URL_OF_etcd_a:?}')
+  expect(prod.command).toContain('{CLIENT_URL_OF_etcd_a_IN_prod:?}')
 })
