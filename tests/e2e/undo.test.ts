@@ -54,7 +54,7 @@ async function download(dialog: Locator, name: string) {
   return (await saved).path()
 }
 
-it('gives the same advice in the panel and on the diff, and undoes the edit with its patch', async () => {
+it('gives the same advice in the panel and on the diff, and undoes only the edit', async () => {
   await plane.kubectl(['create', 'configmap', 'pool', '--from-literal=size=10'])
   await plane.kubectl(['create', 'deployment', 'web', '--image=web:1'])
   await plane.kubectl(['set', 'env', 'deployment/web', '--from=configmap/pool'])
@@ -70,13 +70,12 @@ it('gives the same advice in the panel and on the diff, and undoes the edit with
   await panel.waitFor({ state: 'detached' })
   await page.getByRole('button', { name: 'Roll back…' }).click()
   expect(await dialog.getByRole('list', { name: 'Warnings' }).innerText()).toBe(warnings)
-  await dialog.getByText(/^Undo only revision/).click()
-  expect(await dialog.getByRole('list', { name: 'Advice for the patch' }).innerText()).toContain(restart)
   expect(await dialog.innerText()).toContain('The commands act on cluster kube, through the context test.')
-  const args = (await dialog.getByText(/^kubectl --context test patch .* --patch-file /).innerText())
-    .split(' ')
-    .slice(1, -1)
-  await plane.kubectl([...args, await download(dialog, 'Download the patch')])
+  expect(await dialog.getByText(/^Undo only revision/).count()).toBe(0)
+  const [, args, patch] = /^kubectl (.*) '(.*)'$/.exec(
+    await dialog.getByText(/^kubectl --context test patch /).innerText(),
+  )
+  await plane.kubectl([...args.split(' '), patch])
   expect(JSON.parse(await plane.kubectl(['get', 'cm/pool', '-o', 'json'])).data).toEqual({ size: '10', later: 'kept' })
 })
 
@@ -87,6 +86,15 @@ it('offers the transactions that undo the update and the creation of a plain key
     expect(readFileSync(await download(dialog, 'Download'), 'utf8')).toMatch(operation)
     expect(await dialog.getByText(/^env .* txn </).innerText()).toContain(`--endpoints=${plane.etcd.endpoints[0]} `)
   }
+})
+
+it('reports a conflict, and restores the whole version only on request', async () => {
+  for (const value of ['good', 'bad', 'later']) await plane.etcd.etcdctl('put', '/app/route', value)
+  const { dialog } = await openUndo('direct', '/app/route', 3, 1)
+  expect(await dialog.getByRole('list', { name: 'Warnings' }).innerText()).toContain('cannot be undone alone')
+  expect(await dialog.getByRole('button', { name: /Copy command|Download/ }).count()).toBe(0)
+  await dialog.getByRole('button', { name: 'Restore the whole earlier version' }).click()
+  expect(readFileSync(await download(dialog, 'Download'), 'utf8')).toMatch(/^put .*route.*good/m)
 })
 
 it('turns a search on History into a rule for that cluster, whose preview has the same change', async () => {

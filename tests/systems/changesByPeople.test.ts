@@ -171,12 +171,17 @@ it.each(clusters)('undoes one edit with the printed patch and keeps a later one,
   const key = encodeURIComponent(`/registry/deployments/shop/${name}`)
   const rollback = () => get(`clusters/${cluster}/rollback?key=${key}&undo=${bad}`)
   await until('the later author', async () =>
-    (await rollback()).warnings?.join().includes(`revision ${later} by ${ben}`),
+    (await get(`clusters/${cluster}/rollback?key=${key}&at=${BigInt(bad) - 1n}`)).warnings
+      ?.join()
+      .includes(`revision ${later} by ${ben}`),
   )
 
   const { patch } = await rollback()
   writeFileSync(file(patch.file.name), patch.file.text)
-  const [program, ...args] = patch.command.replace(patch.file.name, file(patch.file.name)).split(' ')
+  const [program, ...args] = patch.command
+    .replace(patch.file.name, file(patch.file.name))
+    .replace(/\S+CONTEXT_OF_\S+/, 'test')
+    .split(' ')
   expect(program).toBe('kubectl')
   await as(ben, 'set', 'image', `deployment/${name}`, 'shop=shop:fixed')
   expect((await plane.tryKubectl(args)).code, 'the patch after another edit of the image').not.toBe(0)

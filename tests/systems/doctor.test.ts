@@ -129,7 +129,10 @@ it('finds plain Secrets in etcd, until the printed fix has been applied', async 
     JSON.stringify({ apiVersion: 'apiserver.config.k8s.io/v1', kind: 'EncryptionConfiguration', resources }),
   )
   await cluster.restartApiserver([`--encryption-provider-config=${config}`])
-  await applyFix(plain, program('kubectl'), folder, { KUBECONFIG: cluster.kubeconfig })
+  await applyFix(plain, program('kubectl'), folder, {
+    KUBECONFIG: cluster.kubeconfig,
+    [/CONTEXT_OF_\w+/.exec(JSON.stringify(plain.fix))[0]]: 'test',
+  })
   expect((await direct()).status).toBe('passed')
   await cluster.restartApiserver([`--encryption-provider-config=${config}`])
 })

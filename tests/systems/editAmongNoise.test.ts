@@ -290,13 +290,7 @@ it('undoes the edit from its panel, and keeps what the operator has written sinc
     .getByRole('button', { name: 'Roll back…' })
     .click()
   const dialog = page.getByRole('dialog', { name: 'Roll back' })
-  await dialog.getByText(/^Undo only revision/).click()
-  const [download] = await Promise.all([
-    page.waitForEvent('download'),
-    dialog.getByRole('button', { name: 'Download the patch' }).click(),
-  ])
-  await download.saveAs(file(download.suggestedFilename()))
-  await run('sh', ['-ec', await dialog.locator('.roll-back-patch pre').last().innerText()])
+  await run('sh', ['-ec', await dialog.locator('.roll-back-steps > pre').innerText()])
   const { data } = JSON.parse(await as(ben, 'get', 'configmap', 'prices', '-o', 'json'))
   expect(data).toEqual({ apple: '10', lastSync: `${synced}` })
 })

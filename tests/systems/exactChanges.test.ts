@@ -201,23 +201,23 @@ it('names the edit of a network policy in a message, and says what the undo of t
     const rollback = `clusters/${cluster}/rollback?key=${key}&undo=${revision}`
     const byDefault = await get(rollback)
     expect(byDefault.warnings.join('\n')).toContain('wrote 6 other objects, which this does not undo')
-    const { warnings } = await get(`${rollback}&related=true`)
+    const { warnings, objects } = await get(`${rollback}&related=true`)
     expect(warnings.join('\n')).toContain('Left out: ConfigMap payroll/map-0.')
-    expect(warnings.join('\n')).toMatch(
-      /ConfigMap front\/map-1 has changed again.* among them: revision \d+ by kubectl-edit/,
-    )
+    expect(objects.find(({ title }) => title.endsWith('front/map-1')).after).toContain('added: later')
+    const whole = await get(`clusters/${cluster}/rollback?key=${key}&at=${BigInt(revision) - 1n}`)
+    expect(whole.warnings.join('\n')).toMatch(/among them: revision \d+ by kubectl-edit/)
     const { out } = await cli('diff', key, '--to', revision, '--cluster', cluster)
     expect([out.includes('+  mode: pear'), out.includes('last-applied')]).toEqual([true, false])
   }
 })
 
-it('undoes an edit of a plain key with the transaction that rollback saves', async () => {
+it('restores a version of a plain key with the transaction that rollback saves', async () => {
   const key = '/apisix/routes/1'
   for (const uri of ['/a', '/b', '/c']) await plane.etcd.etcdctl('put', key, JSON.stringify({ uri }))
   const changes = async () => (await get(`clusters/direct/changes?key=${key}`)).items
   await expect.poll(changes, slowly).toHaveLength(3)
   const [later, edit] = await changes()
-  const command = `etcdscope rollback ${key} --undo ${edit.revision} --cluster direct --server ${product.address}`
+  const command = `etcdscope rollback ${key} --at ${BigInt(edit.revision) - 1n} --cluster direct --server ${product.address}`
   const env = { ETCDCTL_CACERT: plane.etcd.certificates.caFile }
   const steps = `\`${command} > out\` \`cat out\` \`tail -n 1 out | sh\``
   const [, printed, applied] = followAdvice(steps, [(await etcdBinary('3.5')).etcdctl], env)

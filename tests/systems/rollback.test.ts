@@ -53,7 +53,7 @@ async function prepare(...args: string[]) {
   await settle()
   const { code, out, err } = await runCli(['rollback', ...args], { env: { DATABASE_URL: etcd.databaseUrl } })
   expect(code, err).toBe(0)
-  return { out, err, commands: out.match(/^kubectl .*/gm) ?? [] }
+  return { out, err, commands: out.match(/^(?:KUBERC=off )?kubectl .*/gm) ?? [] }
 }
 
 function run(command: string, kubeconfig = plane.kubeconfig): Promise<{ code?: number; stderr: string }> {
@@ -180,10 +180,13 @@ it('restores any text with a patch, and advises the same restart as the other wa
   expect(patched.err).toContain(`kubectl ${restart}`)
   expect(patched.err).not.toContain('also reverts')
 
-  for (const point of [`--undo=${bad}`, `--at=${good}`]) {
-    await edit('cm/pool', { data: { size: '2' } })
+  for (const [point, kept] of [
+    [`--undo=${bad}`, { later: 'kept' }],
+    [`--at=${good}`, {}],
+  ] as const) {
+    await edit('cm/pool', { data: { size: '1', text: `${text}!` } })
     expect((await rollBack('cm/default/pool', point)).err).toContain(`kubectl ${restart}`)
-    expect((await read('cm/pool')).data).toEqual({ size: '10', text })
+    expect((await read('cm/pool')).data).toEqual({ size: '10', text, ...kept })
   }
 })
 
@@ -362,7 +365,7 @@ it('lists deletions in a manifest that spare a later object of the same name', a
   const { out } = await runCli(['export', '-n', 'later', '--at', at], { env: { DATABASE_URL: etcd.databaseUrl } })
   await plane.kubectl(['delete', 'configmap/taken', 'secret/taken', '-n', 'later'])
   await create('taken')
-  for (const command of out.match(/kubectl \S+ \S+ delete .*/g)) await run(command)
+  for (const command of out.match(/KUBERC=off kubectl .*/g)) await run(command)
   const left = await plane.kubectl(['get', 'configmaps,secrets', '-n', 'later', '-o', 'name'])
   expect(left.match(/.*\/(same|taken)/g)).toEqual(['configmap/taken', 'secret/taken'])
 })
@@ -378,9 +381,9 @@ it('patches the other fields of an object with a redacted one, and says why it c
   ])
   const resize = await edit('cm/partly', { data: { size: '1' } })
   const rotation = await edit('cm/partly', { data: { db: url('c4n4ry-2') } })
-  const whole = await prepare('cm/default/partly', '--undo', resize)
-  expect(whole).toMatchObject({ commands: [], err: expect.stringContaining('NOT APPLIED') })
-  expect(readFileSync(/Saved (\S+yaml)/.exec(whole.err)[1], 'utf8')).not.toContain('replace')
+  const refused = await prepare('cm/default/partly', '--undo', rotation)
+  expect(refused).toMatchObject({ commands: [], err: expect.stringContaining('NOT APPLIED') })
+  expect(readFileSync(/Saved (\S+yaml)/.exec(refused.err)[1], 'utf8')).not.toContain('replace')
   const { out, exitCodes } = await rollBack('cm/default/partly', '--undo', resize, '--patch')
   expect([exitCodes, out.match(/redacted|c4n4ry/)]).toEqual([[0], null])
   expect((await read('cm/partly')).data).toEqual({ size: '10', db: url('c4n4ry-2') })

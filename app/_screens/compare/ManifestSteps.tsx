@@ -9,7 +9,7 @@ import { download, saveFile } from '@/app/_ui/SaveButton'
 import { queryState } from '@/app/_ui/States'
 import type { RollbackResponse } from '@/lib/contract'
 import { groupBy } from '@/lib/core/groupBy'
-import { contextNote } from '@/lib/format/clusterCommands'
+import { contextNote, endpointNote } from '@/lib/format/clusterCommands'
 import { isFileOptional } from '@/lib/format/isFileOptional'
 import { noPatchText } from '@/lib/format/patchConflict'
 import { DiffTable } from '../history/object/DiffTable'
@@ -19,14 +19,18 @@ import { PatchSteps } from './PatchSteps'
 import { Steps } from './Steps'
 
 /**
- * Shows the steps of a Kubernetes rollback. The response normally contains the file to download. If the file is too
+ * Shows the steps of a Kubernetes rollback, or of the undo of any change. The response normally contains the file to download. If the file is too
  * large for that, it is downloaded from the export endpoint.
  */
 export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryParams<'rollback'> }) {
   const [withRelated, setWithRelated] = useState(false)
+  const [isWhole, setWhole] = useState(false)
+  const { undo, ...selection } = what
+  const isUndo = undo !== undefined && !isWhole
+  const point = undo === undefined ? {} : isWhole ? { at: String(BigInt(undo) - 1n) } : { undo }
   const query = useApi(
     'rollback',
-    { cluster, ...what, related: withRelated ? 'true' : 'false' },
+    { cluster, ...selection, ...point, related: withRelated ? 'true' : 'false' },
     {
       gcTime: 0,
 
@@ -36,14 +40,17 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
   )
   if (query.data === undefined) return queryState(query, { failed: 'The rollback could not be prepared' })
   const { file, commands, objects, unchanged, truncated, advice, patch, commandTarget } = query.data
-  const targetNote = commandTarget && contextNote(commandTarget)
-  const isPatchSame = patch?.isLatest === true && file !== null && objects.length === 1
+  const { noPatchReason, related, notes } = query.data
+  const targetNote = commandTarget && (notes ? endpointNote : contextNote)(commandTarget)
+  const isPatchSame = (isUndo || patch?.isLatest === true) && file !== null && objects.length === 1
   const isOptional = isFileOptional({ file, commands })
-  const { noPatchReason, related } = query.data
+  const hasConflict = advice.some(({ kind }) => kind === 'conflict')
   // A patch is only missed if the rollback discards later changes, or leaves the object out.
   const isPatchMissed =
     noPatchReason !== undefined &&
+    notes === undefined &&
     (advice.some(({ kind }) => kind === 'later-changes') || (commands.length === 0 && unchanged === 0))
+  const offersPatch = !isWhole && !hasConflict
   const save = ({ name, text, exportQuery }: NonNullable<typeof file>) =>
     text === null ? download(endpointHref('export', { cluster, ...exportQuery })) : saveFile(name, text)
   return (
@@ -67,13 +74,26 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
           </Button>
         </p>
       )}
-      {patch && !(isPatchSame && isOptional) && (
+      {(hasConflict || isWhole) && (
+        <p>
+          <Button onClick={() => setWhole(!isWhole)}>
+            {isWhole ? 'Undo only this change' : 'Restore the whole earlier version'}
+          </Button>
+        </p>
+      )}
+      {offersPatch && patch && !(isPatchSame && isOptional) && (
         <PatchSteps hasSameResult={isPatchSame} patch={patch} targetNote={targetNote} />
       )}
-      {isPatchMissed && <p className="mid">{noPatchText(noPatchReason)}</p>}
+      {offersPatch && isPatchMissed && <p className="mid">{noPatchText(noPatchReason)}</p>}
       {objects.map((object) => (
-        <ObjectPreview key={object.title} object={object} isOpen={objects.length <= MAX_OPEN_PREVIEWS} />
+        <ObjectPreview
+          key={object.title}
+          object={object}
+          language={notes ? 'text' : 'yaml'}
+          isOpen={objects.length <= MAX_OPEN_PREVIEWS}
+        />
       ))}
+      {notes !== undefined && notes.length > 0 && <pre>{notes.join('\n')}</pre>}
       {truncated && <p>The preview is incomplete. Read the file for the other objects.</p>}
       {unchanged > 0 && (
         <p className="mid">
@@ -95,7 +115,13 @@ const countsText = (objects: RollbackResponse['objects']) =>
     .map(([action, { length }]) => `${actions[action]} ${plural(length, 'object')}.`)
     .join(' ')
 
-function ObjectPreview({ object, isOpen }: { object: RollbackResponse['objects'][number]; isOpen: boolean }) {
+interface PreviewProps {
+  readonly object: RollbackResponse['objects'][number]
+  readonly language: 'text' | 'yaml'
+  readonly isOpen: boolean
+}
+
+function ObjectPreview({ object, language, isOpen }: PreviewProps) {
   const rows = useMemo(() => parseUnified(object), [object])
   return (
     <details open={isOpen}>
@@ -103,7 +129,7 @@ function ObjectPreview({ object, isOpen }: { object: RollbackResponse['objects']
         {actions[object.action]} <b>{object.title}</b>
       </summary>
       <div className="diff-body">
-        <DiffTable diff={object} rows={rows} language="yaml" split={false} foldUnimportant={false} />
+        <DiffTable diff={object} rows={rows} language={language} split={false} foldUnimportant={false} />
       </div>
     </details>
   )

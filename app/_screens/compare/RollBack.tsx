@@ -8,12 +8,12 @@ import './rollBack.css'
 
 const RollBackSteps = dynamic(async () => (await import('./RollBackSteps')).RollBackSteps, { ssr: false })
 
-/** A button that opens the rollback dialog. `when` is the point in time for the dialog's title, such as "14:02:11". */
+/** A button that opens the rollback dialog. `when` is the point in time for the dialog's title, such as "14:02:11". An undo has none. */
 export function RollBack({
   when,
   isPrimary = true,
   ...target
-}: RollBackTarget & { readonly when: string; readonly isPrimary?: boolean }) {
+}: RollBackTarget & { readonly when?: string; readonly isPrimary?: boolean }) {
   const dialog = useRef<HTMLDialogElement>(null)
   const [isOpen, setOpen] = useState(false)
   const open = () => {
@@ -40,7 +40,7 @@ export function RollBack({
       >
         <div className="panel-head">
           <h2>
-            Roll back to {when} in {target.cluster}
+            {when === undefined ? 'Undo this change' : `Roll back to ${when}`} in {target.cluster}
           </h2>
           <div className="panel-actions">
             <IconButton icon="x" label="Close" onClick={() => dialog.current?.close()} />

@@ -1,23 +1,15 @@
 'use client'
 
+import type { KeyName } from '@/lib/contract/plain'
 import { RollBack } from './RollBack'
 
 interface RollBackChangeProps {
   readonly cluster: string
-  readonly change: { readonly key: string; readonly revision: string; readonly epoch?: number | undefined }
+  readonly change: KeyName & { readonly revision: string; readonly epoch?: number | undefined }
   readonly isProven: boolean
 }
 
-/** A button that opens the rollback of one change to a Kubernetes object: an update, a deletion or a creation. */
-export function RollBackChange({ cluster, change: { key, revision, epoch }, isProven }: RollBackChangeProps) {
-  return (
-    <RollBack
-      cluster={cluster}
-      undoKey={key}
-      at={revision}
-      epoch={epoch}
-      isPrimary={isProven}
-      when="the state before this change"
-    />
-  )
+/** A button that opens the rollback of one change: an update, a deletion or a creation. */
+export function RollBackChange({ cluster, change, isProven }: RollBackChangeProps) {
+  return <RollBack cluster={cluster} undoKey={change} at={change.revision} epoch={change.epoch} isPrimary={isProven} />
 }

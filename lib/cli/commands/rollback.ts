@@ -7,7 +7,6 @@ import { noPatchText, patchConflictText } from '../../format/patchConflict'
 import { plural } from '../../format/units'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { type KeyArgument, keyArgument, resolveKey } from '../objectKey'
-import { plainRollback } from '../plainRollback'
 import { queryCommand } from '../queryCommand'
 import { saveManifest, saveOnce } from '../saveRollback'
 import type { Source } from '../source/source'
@@ -15,7 +14,7 @@ import { visibleLines } from '../terminal/visibleText'
 import { parseRevisionOrTime } from '../timeOptions'
 import { colorizeDiff } from './diff'
 
-const plainKeyReason = 'The key is not a Kubernetes object.'
+const conflictCode = 4
 
 export const rollback = queryCommand(
   {
@@ -24,28 +23,29 @@ export const rollback = queryCommand(
     about:
       'Saves a manifest in the current directory, and prints its diff and the kubectl commands that apply it. ' +
       'For a key that is not a Kubernetes object, saves a transaction for etcdctl. ' +
+      'The undo of an update keeps later edits, or reports a conflict. ' +
       "Without --undo or --at, rolls back the object's latest configuration change. etcdscope never writes to a cluster.",
     arguments: { key: { ...keyArgument, optional: true } },
     options: {
       undo: { value: 'REV', help: 'roll back the change that this revision made to KEY' },
-      at: { value: 'REV|TIME', help: 'restore the state at a revision (12345) or a time (1h, 2026-01-31 14:00)' },
+      at: { value: 'REV|TIME', help: 'restore the whole state at a revision (12345) or a time (1h, 2026-01-31 14:00)' },
       namespace: {
         short: 'n',
         value: 'NAME',
         help: 'the namespace of KIND/NAME, or without KEY the namespace to restore',
       },
       app: { value: 'NAME', help: 'restore only this application of the namespace' },
-      patch: { help: 'undo only that change of KEY, and keep later ones' },
+      patch: { help: 'save the undo as a JSON patch of only KEY, even if Helm or a sync made the change' },
       related: { help: 'also undo the writes that seem to be from the same command' },
       'dry-run': { help: 'do not save the manifest' },
       ...clusterOption,
     },
     examples: [
       { line: 'etcdscope rollback deploy/web -n shop', description: "roll back a Deployment's latest change" },
-      { line: 'etcdscope rollback deploy/web -n shop --undo 12345', description: 'roll back revision 12345' },
-      { line: 'etcdscope rollback cm/app -n shop --undo 12345 --patch', description: 'keep the later edits' },
+      { line: 'etcdscope rollback deploy/web -n shop --undo 12345', description: 'undo only revision 12345' },
       { line: 'etcdscope rollback -n shop --at 1h', description: 'restore a namespace as it was an hour ago' },
     ],
+    exitCodes: { [conflictCode]: 'the undo conflicts with a later change' },
   },
   async ({ key, undo, at, namespace, app, cluster, ...more }, { source, terminal, asJson, printJson }) => {
     if (undo !== undefined && at !== undefined) throw badRequest('--undo', 'Specify either --undo or --at, not both.')
@@ -56,34 +56,44 @@ export const rollback = queryCommand(
       throw badRequest('--patch', '--patch needs KEY, and cannot be used with --at.')
     if (more.related && (at !== undefined || more.patch))
       throw badRequest('--related', '--related cannot be used with --at or --patch.')
-    const chosen = await chosenCluster(source, cluster)
-    const { name } = chosen
+    const { name } = await chosenCluster(source, cluster)
     const keyName = key === undefined ? null : await resolveKey(source, name, key, namespace)
     const point =
       keyName !== null && undo === undefined && at === undefined
         ? await latestEdit(source, name, keyName)
         : { undo, at: parseRevisionOrTime(at, 'at') }
-    const plain = keyName && (await plainRollback(source, chosen, keyName, point))
     const related = more.related ? 'true' : undefined
-    const response =
-      plain ??
-      (await source.request('rollback', { cluster: name, ...(keyName ?? { namespace, app }), ...point, related }))
-    if (asJson) return printJson(response)
-
-    const { file, commands, objects, warnings, advice, truncated, patch, commandTarget } =
-      response
-    const printCommands = (lines: string) => {
-      if (commandTarget) terminal.note(visibleLines((plain ? endpointNote : contextNote)(commandTarget)))
-      return terminal.write(visibleLines(`\n${lines}\n`))
+    const response = await source.request('rollback', {
+      cluster: name,
+      ...(keyName ?? { namespace, app }),
+      ...point,
+      related,
+    })
+    const { file, commands, objects, advice, truncated, patch, commandTarget, notes } = response
+    const isPlain = notes !== undefined
+    const hasConflict =
+      more.patch && patch ? patch.conflicts.length > 0 : advice.some(({ kind }) => kind === 'conflict')
+    const exitCode = hasConflict ? conflictCode : 0
+    if (asJson) {
+      await printJson(response)
+      return exitCode
     }
+
+    const printCommands = async (lines: string) => {
+      if (commandTarget) terminal.note(visibleLines((isPlain ? endpointNote : contextNote)(commandTarget)))
+      await terminal.write(visibleLines(`\n${lines}\n`))
+      return exitCode
+    }
+    const reportConflict = (text: string) => terminal.note(visibleLines(`Conflict: ${text}`))
     if (more.patch) {
       if (patch?.file) await terminal.write(visibleLines(patch.file.text))
       for (const warning of patch?.advice ?? []) terminal.note(visibleLines(`Warning: ${warning.text}`))
+      if (patch?.conflicts.length) {
+        reportConflict(patchConflictText(patch))
+        return conflictCode
+      }
       if (patch?.file == null || patch.command === null)
-        throw badRequest(
-          '--patch',
-          patch ? patchConflictText(patch) : noPatchText(plain ? plainKeyReason : response.noPatchReason),
-        )
+        throw badRequest('--patch', noPatchText(response.noPatchReason))
       if (!more['dry-run']) {
         await saveOnce(patch.file.name, patch.file.text)
         terminal.note(`Saved ${patch.file.name}. Read it before you apply it.`)
@@ -91,23 +101,27 @@ export const rollback = queryCommand(
       return printCommands(patch.command)
     }
     await terminal.write(colorizeDiff(visibleLines(objects.map(({ unified }) => unified).join('')), terminal.paint))
-    for (const note of plain?.notes ?? []) await terminal.write(visibleLines(`${note}\n`))
+    for (const note of notes ?? []) await terminal.write(visibleLines(`${note}\n`))
     if (objects.some(({ simplified }) => simplified)) terminal.note(simplifiedDiffNote)
     if (truncated) terminal.note('The diff is incomplete. Read the file for the other objects.')
-    for (const warning of warnings) terminal.note(visibleLines(`Warning: ${warning}`))
+    for (const { kind, text } of advice)
+      if (kind === 'conflict') reportConflict(text)
+      else terminal.note(visibleLines(`Warning: ${text}`))
+    if (hasConflict) terminal.note('To restore a whole version, use --at with that revision.')
     if (patch?.file && advice.some(({ kind }) => kind === 'later-changes'))
       terminal.note(`To keep the later changes, use --undo ${patch.revision} --patch.`)
     if (response.related && !more.related)
       terminal.note(`To also undo ${plural(response.related, 'related change')}, use --related.`)
     if (file !== null && !more['dry-run']) {
       const content = file.text ?? source.download('export', { ...file.exportQuery, cluster: name })
-      if (plain) await saveOnce(basename(file.name), content)
+      if (isPlain) await saveOnce(basename(file.name), content)
       else await saveManifest(basename(file.name), content, JSON.stringify([name, keyName ?? { namespace, app }]))
       const use = isFileOptional({ file, commands }) ? 'The commands do not read it.' : 'Read it before you apply it.'
       terminal.note(visibleLines(`Saved ${file.name}. ${use}`))
     }
-    if (commands.length === 0) terminal.note('There is nothing to apply.')
-    else await printCommands(commands.join('\n'))
+    if (commands.length > 0) return printCommands(commands.join('\n'))
+    if (!hasConflict) terminal.note('There is nothing to apply.')
+    return exitCode
   },
 )
 

@@ -23,7 +23,10 @@ export const recoveryQuery = z.object({
 
 export const recoveryStep = z.object({
   text: z.string(),
-  command: z.string().optional().describe('Quoted for a POSIX shell. It names its cluster, or fails until a variable does.'),
+  command: z
+    .string()
+    .optional()
+    .describe('Quoted for a POSIX shell. It names its cluster, or fails until a variable does.'),
 })
 export type RecoveryStep = z.infer<typeof recoveryStep>
 

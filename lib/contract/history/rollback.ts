@@ -3,13 +3,14 @@ import { int64 } from '../api/common'
 import { commandTarget } from '../clusters/commandTarget'
 import { exportQuery } from './compare'
 
-/** Schemas for a prepared rollback of Kubernetes objects: its file, its effect and its commands. */
+/** Schemas for a prepared rollback of Kubernetes objects or of one plain key: its file, its effect and its commands. */
 
 export const rollbackQuery = exportQuery.omit({ format: true, owned: true, pinned: true }).extend({
   undo: int64
     .optional()
     .describe(
-      'Rolls back the change that this revision made to `key`, instead of restoring the state at `at`. A deleted ' +
+      'Rolls back the change that this revision made to `key`, instead of restoring the state at `at`. The undo of an update keeps ' +
+        'later edits, or has advice of the kind `conflict` and no command. A deleted ' +
         'Namespace or CustomResourceDefinition is restored with its objects.',
     ),
   related: z
@@ -22,7 +23,7 @@ export const rollbackQuery = exportQuery.omit({ format: true, owned: true, pinne
 
 const advice = z.object({
   kind: z
-    .enum(['outdated', 'overwrite', 'restart', 'helm', 'operation', 'later-changes', 'manual', 'manifest'])
+    .enum(['conflict', 'outdated', 'overwrite', 'restart', 'helm', 'operation', 'later-changes', 'manual', 'manifest'])
     .describe('What the warning is about. The rollback guide describes each kind.'),
   text: z.string(),
   command: z.string().optional().describe('The command in the text.'),
@@ -34,11 +35,11 @@ export const rollbackResponse = z.object({
     .object({
       name: z.string(),
       text: z.string().nullable().describe('Null if the file is too large. Download it from the export endpoint.'),
-      exportQuery: z.record(z.string(), z.string()).describe('The export parameters for the same objects.'),
+      exportQuery: z.record(z.string(), z.string()).describe('The export parameters for a file that is too large.'),
     })
     .nullable()
     .describe(
-      'The manifest of the restored state. Only some commands read it. Null if the rollback needs none, or has nothing to apply.',
+      'The manifest of the restored state, or the transaction for a plain key. Only some commands read it. Null if the rollback needs none, or has nothing to apply.',
     ),
   commandTarget: commandTarget.optional(),
   commands: z
@@ -61,6 +62,10 @@ export const rollbackResponse = z.object({
   unchanged: z.number().int().describe('The number of objects in the file that already have this state.'),
   related: z.number().int().optional().describe('The number of other objects that `related=true` covers, if any.'),
   truncated: z.boolean().describe('True if the file changes more objects than are listed, or may do so.'),
+  notes: z
+    .array(z.string())
+    .optional()
+    .describe('Present only for a plain key. What its transaction does or leaves out.'),
   warnings: z.array(z.string()).describe('What to know first, such as a GitOps tool that would undo the rollback.'),
   advice: z.array(advice).default([]).describe('The same warnings, each with its kind.'),
   patch: z
@@ -74,7 +79,9 @@ export const rollbackResponse = z.object({
       advice: z.array(advice).default([]).describe('What to know before applying the patch instead of the commands.'),
     })
     .nullish()
-    .describe('Undoes only the change that `undo` names, or the first edit of `key` after `at`, and keeps later ones.'),
+    .describe(
+      'Undoes only the change that `undo` names, or the first edit of `key` after `at`, as a patch file for that one object.',
+    ),
   noPatchReason: z.string().optional().describe('Why `patch` is null.'),
 })
 export type RollbackResponse = z.infer<typeof rollbackResponse>

@@ -31,7 +31,9 @@ export interface Step extends RecoveryStep {
 
 export function step(text: string, shell?: Shell, ...effects: Effect[]): Step {
   if (shell === undefined) return { text, effects }
-  const note = needsContext(shell) ? ' Set the variable in the command to your kubeconfig context for this cluster.' : ''
+  const note = needsContext(shell)
+    ? ' Set the variable in the command to your kubeconfig context for this cluster.'
+    : ''
   return { text: `${text}${note}`, command: shell.text, effects }
 }
 

@@ -45,6 +45,10 @@ export function immutableFieldsRemark(recorded: JsonObject, live: JsonObject): s
   return `${fields} cannot be changed in place: ${recreateAdvice(kind)}`
 }
 
+/** Other kinds are left to the user, because deleting them stops Pods, loses data or revokes the right to create them. */
+export const needsRecreation = (recorded: JsonObject, live: JsonObject | null): boolean =>
+  live?.kind === 'ConfigMap' && immutableFieldsRemark(recorded, live) !== null
+
 function recreateAdvice(kind: string): string {
   if (kind === 'StatefulSet') return 'delete it with --cascade=orphan to keep its Pods, then create it from the file'
   if (kind === 'PersistentVolumeClaim') return 'keep the claim as it is, because re-creating it could delete its data'

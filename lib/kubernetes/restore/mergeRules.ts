@@ -7,6 +7,7 @@ import { managersOf } from '../describe/managedFields'
 /** Decides which parts of an object are one value, and what identifies the elements of a list (ADR 0078). */
 
 export interface Place {
+  readonly isInIngress: boolean
   /** The name of the field. For an element, it is the name of its list followed by `[]`. */
   readonly name: string
   /** What `managedFields` lists at this place, for each manager and version. It reflects the API server's schema. */
@@ -18,15 +19,18 @@ export interface ElementKey {
   readonly fields: readonly string[]
   /** False for a key such as a port number, which an edit can change without meaning another element. */
   readonly isIdentity: boolean
+  /** True if one element can lack the key. */
+  readonly isOptional?: boolean
 }
 
 /** The entries of these maps are independent of each other, so an absent map is the same as an empty one. */
 const openMaps = new Set('labels annotations data binaryData metadata resources limits requests hard'.split(' '))
 /** The API merges most of these by field, but their fields exclude each other or only make sense together. */
 const singleValues = [
-  /(selector|probe|ref|backend|profile)$/i,
+  /(selector|(?<!^liveness|^readiness|^startup)probe|ref|backend|profile)$/i,
+  /^(httpGet|tcpSocket|exec|grpc)$/,
   /^(postStart|preStop|clientConfig|valueFrom|matchLabels|strategy|updateStrategy)$/,
-  /^(env|volumes|volumeMounts)\[]$/,
+  /^(env|volumes|volumeMounts|tolerations)\[]$/,
 ]
 /** Custom resources embed these structures, which have no fields that exclude each other. */
 const withoutUnions = /^(labels|annotations|metadata|limits|requests|(containers|initContainers)\[])$/
@@ -55,10 +59,12 @@ function parsedObject(text: string): JsonObject {
 
 export const rootPlace = (versions: readonly JsonObject[]): Place => ({
   name: '',
+  isInIngress: versions.every(({ kind, apiVersion }) => kind === 'Ingress' && apiVersion === 'networking.k8s.io/v1'),
   fieldSets: versions.flatMap(managersOf).map(({ fields }) => parsedObject(fields)),
 })
 
-export const placeOfField = ({ fieldSets }: Place, name: string): Place => ({
+export const placeOfField = ({ fieldSets, isInIngress }: Place, name: string): Place => ({
+  isInIngress,
   name,
   fieldSets: fieldSets.map((fieldSet) => ownField(fieldSet, `f:${name}`)).filter(isJsonObject),
 })
@@ -86,10 +92,16 @@ export function isSingleValue(place: Place, versions: readonly JsonObject[]): bo
 }
 
 /** Returns null if the element lacks the key. */
-export function idOfElement(element: unknown, { fields }: Pick<ElementKey, 'fields'>): string | null {
+export function idOfElement(element: unknown, { fields, isOptional }: Omit<ElementKey, 'isIdentity'>): string | null {
   const parts = fields.length === 0 ? [element] : fields.map((field) => ownField(element, field))
   const isScalar = (part: unknown) => typeof part !== 'object'
-  return parts[0] !== undefined && parts.every(isScalar) ? stringifyExactJson(parts) : null
+  return (isOptional || parts[0] !== undefined) && parts.every(isScalar) ? stringifyExactJson(parts) : null
+}
+
+/** The API declares these lists atomic, but the order of their elements means nothing, and each has its own subject. */
+function naturalKeys({ name, isInIngress }: Place): readonly (readonly string[])[] | null {
+  if (name === 'rules' && isInIngress) return [['host']]
+  return name === 'tolerations' ? [['key'], ['key', 'effect']] : null
 }
 
 function candidateKeys(place: Place): readonly (readonly string[])[] {
@@ -102,18 +114,23 @@ function candidateKeys(place: Place): readonly (readonly string[])[] {
 
 /** Returns null if the list is one value, because it has no key or because a version repeats one. */
 export function keyOfElements(place: Place, versions: readonly (readonly unknown[])[]): ElementKey | null {
+  const natural = naturalKeys(place)
+  const isOptional = natural !== null
   const isUnique = (list: readonly unknown[], fields: readonly string[]) => {
     const ids = new Set<string | null>([null])
-    return list.every((element) => ids.size < ids.add(idOfElement(element, { fields })).size)
+    return list.every((element) => ids.size < ids.add(idOfElement(element, { fields, isOptional })).size)
   }
-  const fields = candidateKeys(place).find((candidate) => versions.every((list) => isUnique(list, candidate)))
-  return fields === undefined ? null : { fields, isIdentity: fields.every((field) => field === 'name') }
+  const fields = (natural ?? candidateKeys(place)).find((candidate) =>
+    versions.every((list) => isUnique(list, candidate)),
+  )
+  return fields === undefined ? null : { fields, isOptional, isIdentity: fields.every((field) => field === 'name') }
 }
 
 /** Returns a function that gives the place of the element with an ID. */
 export function placesOfElements(place: Place, key: ElementKey): (id: string) => Place {
   const members = groupBy(membersAt(place), ([member]) => idOfElement(parsedObject(member.slice(2)), key))
   return (id) => ({
+    ...place,
     name: `${place.name}[]`,
     fieldSets: (members.get(id) ?? []).map(([, fieldSet]) => fieldSet).filter(isJsonObject),
   })

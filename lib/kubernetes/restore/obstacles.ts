@@ -33,6 +33,10 @@ export function obstacleOfPatch(operations: readonly PatchOperation[]): string |
   return null
 }
 
+/** Whether a value has a part that is redacted or undecoded, and so differs from what the API server has. */
+export const isIncomplete = (value: unknown): boolean =>
+  Object.values(incompleteFieldsOf(value)).some(({ length }) => length > 0)
+
 function incompleteFieldsOf(value: unknown) {
   const [redacted, undecoded]: [string[], string[]] = [[], []]
   const visit = (part: unknown, path: readonly string[]) => {

@@ -25,7 +25,7 @@ export interface PatchOperation {
   readonly value?: unknown
 }
 
-interface Versions<T = unknown> {
+export interface Versions<T = unknown> {
   readonly before: T
   readonly after: T
   readonly live: T
@@ -226,11 +226,22 @@ class Undo {
   }
 }
 
-/** `conflicts` has the paths of the fields that were changed again. There are no operations if there are any. */
+export function isCustomResource({ apiVersion }: JsonObject): boolean {
+  const [, group = ''] = String(apiVersion).split('/').reverse()
+  return !isBuiltIn(group)
+}
+
+/**
+ * `conflicts` has the paths of the fields that were changed again. There are no operations if there are any. `patched` is
+ * what the API server makes of the operations.
+ */
 export function undoPatch({ before, after, live }: Versions<JsonObject>) {
-  const [, group = ''] = String(live.apiVersion).split('/').reverse()
-  const undo = new Undo(!isBuiltIn(group))
-  undo.part('', rootPlace([before, after, live]), { before: userFields(before), after: userFields(after), live }, 0)
+  const undo = new Undo(isCustomResource(live))
+  const versions = { before: userFields(before), after: userFields(after), live }
+  const merged = undo.part('', rootPlace([before, after, live]), versions, 0)
   const conflicts = [...undo.conflicts]
-  return { operations: conflicts.length > 0 ? [] : [...undo.tests, ...undo.edits], conflicts }
+  if (conflicts.length > 0 || !isJsonObject(merged)) return { operations: [], conflicts, patched: live }
+  const metadata = Object.entries(metadataOf(merged)).filter(([, field]) => !isEqualJson(field, {}))
+  const patched: JsonObject = { ...merged, metadata: Object.fromEntries(metadata) }
+  return { operations: [...undo.tests, ...undo.edits], conflicts, patched }
 }

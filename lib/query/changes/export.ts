@@ -57,7 +57,7 @@ export async function exportKeys(scope: Scope, typed: InputOf<'export'>): Promis
   }
 }
 
-async function exportTransaction(scope: Scope, cluster: ClusterRow, input: InputOf<'export'>): Promise<Export> {
+export async function planTransaction(scope: Scope, cluster: ClusterRow, input: Selection) {
   if (cluster.source !== 'etcd' || input.namespace !== undefined || input.app !== undefined) {
     throw badRequest('format', 'The txn formats are for plain keys. Use yaml for Kubernetes objects.')
   }
@@ -73,10 +73,15 @@ async function exportTransaction(scope: Scope, cluster: ClusterRow, input: Input
     `etcdscope ${scope.version} rollback of cluster ${cluster.name}: review it before use`,
     ...[scopeNotice(cluster, point.epoch) ?? [], discarded ?? []].flat(),
   ]
+  return { plan, heading, what: nameOf(range.from), point }
+}
+
+async function exportTransaction(scope: Scope, cluster: ClusterRow, input: InputOf<'export'>): Promise<Export> {
+  const { plan, heading, ...named } = await planTransaction(scope, cluster, input)
   const isScript = input.format === 'txn-script'
   const text = (isScript ? txnScript : txnFile)(cluster, plan, heading)
   return {
-    fileName: `${fileStem(cluster.name, { what: nameOf(range.from), point })}.${isScript ? 'sh' : 'txn'}`,
+    fileName: `${fileStem(cluster.name, named)}.${isScript ? 'sh' : 'txn'}`,
     mediaType: 'text/plain; charset=utf-8',
     pieces: (async function* () {
       yield text

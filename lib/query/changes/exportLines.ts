@@ -48,24 +48,28 @@ export interface YamlPart {
   readonly document?: JsonObject
   /** True if the text has a commented-out object that the user can complete. */
   readonly needsCompletion?: boolean
+  /** The commented-out object. A patch can restore its complete fields, and then has these remarks. */
+  readonly incomplete?: { readonly document: JsonObject; readonly remarks: readonly string[] }
   /** What the user must know or do before applying the file. */
   readonly remarks?: readonly string[]
 }
 
 /**
  * Returns a YAML document, or a comment that explains why there is none. `live` is the current state of the key. If
- * `owned` is true, objects that a controller would re-create are exported too.
+ * `owned` is true, objects that a controller would re-create are exported too. `undone` replaces the row's object.
  */
 export function restorePart(
   row: ValueRow,
   live: { readonly isExisting: boolean; readonly object: JsonObject | null },
   owned: boolean,
   target = unknownContext,
+  undone?: JsonObject,
 ): YamlPart {
-  const at = `revision ${row.revision}`
+  const at = `revision ${row.revision}${undone ? ' and the later edits' : ''}`
   if (row.value === null) return redactedPart(row, at, live.isExisting)
   const presented = presentValue(row.key, row.value, row.revision)
-  const recorded = presented.encoding === 'kubernetes' && isJsonObject(presented.object) ? presented.object : null
+  const recorded =
+    undone ?? (presented.encoding === 'kubernetes' && isJsonObject(presented.object) ? presented.object : null)
   if (recorded?.kind === 'Secret') return redactedPart(row, at, live.isExisting, 'Secret')
   const restorable = recorded && restorableObject(recorded, live.object)
   if (!restorable) {
@@ -103,7 +107,8 @@ export function restorePart(
   }
   // The object is commented out, so that a placeholder or an incomplete object is never applied by accident.
   const lines = [...comments, ...obstacles, '---', ...printYaml(object).trimEnd().split('\n')]
-  return { kind: 'withheld', text: lines.map(comment).join(''), needsCompletion: true, remarks: obstacles }
+  const incomplete = { document: object, remarks }
+  return { kind: 'withheld', text: lines.map(comment).join(''), needsCompletion: true, incomplete, remarks: obstacles }
 }
 
 /**

@@ -6,10 +6,12 @@ import { sh } from '../../format/shellQuote'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { objectAt, textAt } from '../../kubernetes/decode/fields'
 import { metadataOf } from '../../kubernetes/decode/identity'
+import { applicablePatch } from '../../kubernetes/restore/applicablePatch'
 import { mayReclaimVolume } from '../../kubernetes/restore/boundFields'
-import { obstacleOfPatch } from '../../kubernetes/restore/obstacles'
+import { isIncomplete, obstacleOfPatch } from '../../kubernetes/restore/obstacles'
 import { type PatchOperation, pointer, undoPatch } from '../../kubernetes/restore/undoPatch'
 import type { ClusterRow } from '../../store/store'
+import { deleteBeforeCreationOf } from './deleteCommand'
 import { previewPointOf } from './exportTarget'
 import { patchCommandOf } from './patchCommand'
 import { manifestOf } from './recordedObject'
@@ -19,13 +21,17 @@ import { adviceOf, isAppliedByHelm } from './undoAdvice'
 
 /** Larger rollbacks are applied from their file, because nobody could review or paste their commands. */
 const maxPatchedObjects = 20
-const maxPatchChars = 16_000
+const maxPatchBytes = 16_000
+/** For an object that the file cannot restore. Linux accepts 128 KiB in one argument. */
+const maxOnlyPatchBytes = 100_000
 
 /** An object that the rollback reverts or re-creates. */
 export interface Written {
+  /** False if `create` restores it. If it has a `live` version nevertheless, that is deleted first. */
   readonly isExisting: boolean
   readonly live: JsonObject | null
   readonly recorded: JsonObject
+  /** If it is incomplete, it is commented out in the file, and only a patch can restore it. */
   readonly document: JsonObject
 }
 
@@ -45,27 +51,42 @@ export function checkedCommands(
 ): Pick<RollbackResponse, 'file' | 'commands' | 'advice'> {
   const target = commandTargetOf(cluster)
   if (file === null) return { file, commands, advice }
-  const ofHelm = written.filter(({ recorded }) => isAppliedByHelm(recorded))
-  const others = commands.filter((command) => command !== replaceCommandOf(file.name, target))
   const existing = written.filter(({ isExisting }) => isExisting)
-  const reverts = file.text === null || existing.length > maxPatchedObjects ? null : revertsOf(existing, target)
-  if (reverts === null) {
-    const pinned = { ...file, text: pinnedText, exportQuery: { ...file.exportQuery, pinned: previewPointOf(cluster) } }
-    const warnings = adviceOf('manifest', pinnedWarning, ...(ofHelm.length > 0 ? [forceWarning] : []))
-    return { file: pinned, commands, advice: [...advice, ...warnings] }
-  }
-  const handovers = new Map(ofHelm.map((object) => [object, handoverOf(object, target)]))
+  const inFile = existing.filter(({ document }) => !isIncomplete(document))
+  const mayPatchAll = file.text !== null && inFile.length <= maxPatchedObjects
+  const candidates = existing.filter((object) => mayPatchAll || !inFile.includes(object))
+  const reverts = new Map(candidates.map((object) => [object, revertOf(object, target)]))
+  // `replace` applies the whole file, so it restores either all of its objects or none.
+  const isPinned = !mayPatchAll || inFile.some((object) => reverts.get(object) === null)
+  const patched = existing.filter((object) => !isPinned || !inFile.includes(object))
+  const created = written.filter(({ isExisting }) => !isExisting)
+  const deletions = created.flatMap(({ live }) => (live ? deleteBeforeCreationOf(live, file.name, target) : []))
+  const handovers = new Map(
+    written
+      .filter(({ recorded }) => isAppliedByHelm(recorded))
+      .map((object) => [object, isPinned && !patched.includes(object) ? null : handoverOf(object, target)]),
+  )
   return {
-    file,
+    file: isPinned
+      ? { ...file, text: pinnedText, exportQuery: { ...file.exportQuery, pinned: previewPointOf(cluster) } }
+      : file,
     commands: [
-      ...[...reverts].map(([object, revert]) => [revert, handovers.get(object)].filter(Boolean).join(' && ')),
-      ...others,
-      ...ofHelm.flatMap((object) => (object.isExisting ? [] : (handovers.get(object) ?? []))),
+      ...patched.map((object) => [reverts.get(object), handovers.get(object)].filter(Boolean).join(' && ')),
+      ...deletions,
+      ...commands.filter((command) => isPinned || command !== replaceCommandOf(file.name, target)),
+      ...created.flatMap((object) => handovers.get(object) ?? []),
     ],
-    advice: [...advice, ...handoverAdvice([...handovers.values()])],
+    advice: [
+      ...advice,
+      ...adviceOf('manifest', ...(isPinned ? [pinnedWarning] : []), ...(deletions.length > 0 ? [deletionWarning] : [])),
+      ...handoverAdvice([...handovers.values()]),
+    ],
   }
 }
 
+const deletionWarning =
+  'The commands delete each immutable ConfigMap and create it again. Objects that it owns are deleted with it. Keep the ' +
+  'file until create has succeeded.'
 const pinnedWarning =
   'replace reports an error for an object that was written after this preview, even if only its status changed. ' +
   'After a conflict, prepare the rollback again.'
@@ -77,25 +98,25 @@ function handoverAdvice(handovers: readonly (string | null)[]): RollbackAdvice[]
   return handovers.length === 0 ? [] : adviceOf('manifest', handovers.includes(null) ? forceWarning : handoverWarning)
 }
 
-/** Returns null unless every object has a patch, because `replace` would apply the whole file. */
-function revertsOf(objects: readonly Written[], target: ContextTarget): Map<Written, string> | null {
-  const reverts = new Map<Written, string>()
-  for (const object of objects) {
-    const { live, document } = object
-    const uid = live && textAt(metadataOf(live), 'uid')
-    if (live === null || uid === null || live.apiVersion !== document.apiVersion) return null
-    const { operations } = undoPatch({ before: document, after: manifestOf(live), live })
-    const command = inlinePatchOf(live, [{ op: 'test', path: '/metadata/uid', value: uid }, ...operations], target)
-    if (operations.length === 0 || command === null || mayReclaimVolume(live, operations)) return null
-    reverts.set(object, command)
-  }
-  return reverts
+/** Returns the command that patches an existing object, or null if there is none. */
+export function revertOf({ live, recorded, document }: Written, target: ContextTarget): string | null {
+  const uid = live && textAt(metadataOf(live), 'uid')
+  if (live === null || uid === null || live.apiVersion !== document.apiVersion) return null
+  const { operations } = undoPatch({ before: document, after: manifestOf(live), live })
+  if (operations.length === 0 || mayReclaimVolume(live, operations)) return null
+  // The handover cannot test these parts. They become a test of the object's version here, just before it.
+  const untestable = isAppliedByHelm(recorded) ? contentTests(recorded, document).filter(isIncomplete) : []
+  const all: PatchOperation[] = [{ op: 'test', path: '/metadata/uid', value: uid }, ...untestable, ...operations]
+  return inlinePatchOf(live, all, target, isIncomplete(document) ? maxOnlyPatchBytes : maxPatchBytes)
 }
 
 /** kubectl becomes the owner of the fields that it writes, so a second write restores the recorded owners. */
 function handoverOf({ isExisting, recorded, document }: Written, target: ContextTarget): string | null {
   const handover = { op: 'add', path: '/metadata/managedFields', value: metadataOf(recorded).managedFields } as const
-  if (isExisting) return inlinePatchOf(document, [...contentTests(recorded, document), handover], target)
+  if (isExisting) {
+    const testable = contentTests(recorded, document).filter((test) => !isIncomplete(test))
+    return inlinePatchOf(document, [...testable, handover], target)
+  }
   const release = textAt(objectAt(metadataOf(document), 'annotations'), 'meta.helm.sh/release-name')
   if (release === null) return null
   // This also runs if `create` has failed, because Helm or someone else has taken the name.
@@ -125,12 +146,18 @@ function contentTests(recorded: JsonObject, document: JsonObject): PatchOperatio
   ]
 }
 
-function inlinePatchOf(object: JsonObject, operations: readonly PatchOperation[], target: ContextTarget) {
+function inlinePatchOf(
+  object: JsonObject,
+  wanted: readonly PatchOperation[],
+  target: ContextTarget,
+  maxBytes = maxPatchBytes,
+) {
+  const operations = applicablePatch(wanted, object)
   // kubectl reads a patch as YAML. The other escapes keep the command printable and within plain quotes.
   const json = yamlSafeJson(stringifyExactJson(operations)).replace(
     /[`\u00a0\p{Bidi_Control}]/gu,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
   )
-  if (json.length > maxPatchChars || obstacleOfPatch(operations) !== null) return null
+  if (Buffer.byteLength(json) > maxBytes || obstacleOfPatch(operations) !== null) return null
   return sh`${patchCommandOf(object, target)} -p ${json}`.text
 }

@@ -1,5 +1,6 @@
 import { type ContextTarget, kubectl, unknownContext } from '../../format/clusterCommands'
 import { operands, sh } from '../../format/shellQuote'
+import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { textAt } from '../../kubernetes/decode/fields'
 import { metadataOf } from '../../kubernetes/decode/identity'
 import { type ParsedKey, parseKey } from '../../kubernetes/decode/parseKey'
@@ -23,7 +24,7 @@ export function deletionOf(row: ValueRow, prefixes: readonly string[], target = 
   if (parsed === null) return null
   if (containerResources.has(parsed.resource))
     return { command: null, reason: 'deleting it also deletes everything it contains' }
-  const command = guardedCommandOf(row, parsed, target)
+  const command = commandOf(row, parsed, target)
   return command === null ? { command, reason: 'its value is not stored, so no command can identify it' } : { command }
 }
 
@@ -35,7 +36,7 @@ export function uidOf(row: ValueRow): string | null {
  * Returns a command that deletes the object of this version, and fails for another object of that name. Without a
  * recorded UID, as for a Secret, it also fails after any later write. Null if the object's URL is unknown.
  */
-function guardedCommandOf(row: ValueRow, parsed: ParsedKey, target: ContextTarget): string | null {
+function commandOf(row: ValueRow, parsed: ParsedKey, target: ContextTarget): string | null {
   const { resource, group, namespace, name } = parsed
   const object = recordedObject(row)
   // A key does not show the version. The built-in resources whose values can be withheld are all served as v1.
@@ -55,14 +56,27 @@ function guardedCommandOf(row: ValueRow, parsed: ParsedKey, target: ContextTarge
     ...(uid === null ? { resourceVersion: String(row.revision) } : { uid }),
     propagationPolicy: 'Background',
   })
-  // kubectl has no flag for a precondition.
   const path = `/${segments.map(encodeURIComponent).join('/')}?${query}`
-  if (uid !== null) return sh`${kubectl(target)} delete --raw ${path}`.text
+  if (uid !== null) return sh`${rawDelete(target)} ${path}`.text
   // For --raw, older versions of kubectl drop the path of the server's URL, and can reach another cluster. A resource
   // version can match there, but not a UID that is read without --raw. The API server would ignore an empty one.
   const flags = [namespace === null ? [] : ['-n', namespace], '-o', 'jsonpath={.metadata.uid}']
   const readUid = sh`${kubectl(target)} get ${flags} ${operands(resource, name)} || echo unknown`
-  return sh`${kubectl(target)} delete --raw ${`${path}&uid=`}"$(${readUid})"`.text
+  return sh`${rawDelete(target)} ${`${path}&uid=`}"$(${readUid})"`.text
+}
+
+/**
+ * kubectl has no flag for a precondition, so the URL has it. The kuberc that Kubernetes suggests makes every deletion
+ * interactive, which `--raw` rejects. Older versions of kubectl have no `--interactive=false`.
+ */
+const rawDelete = (target: ContextTarget) => sh`KUBERC=off ${kubectl(target)} delete --raw`
+
+/** Deletes exactly this version of a ConfigMap, and only if the file that creates it again can be read. */
+export function deleteBeforeCreationOf(configMap: JsonObject, fileName: string, target: ContextTarget): string {
+  const field = (name: string) => encodeURIComponent(textAt(metadataOf(configMap), name) ?? 'unknown')
+  const path = `/api/v1/namespaces/${field('namespace')}/configmaps/${field('name')}`
+  const url = `${path}?uid=${field('uid')}&resourceVersion=${field('resourceVersion')}`
+  return sh`${kubectl(target)} create --dry-run=client -o name -f ${fileName} && ${rawDelete(target)} ${url}`.text
 }
 
 /** Deleting these also deletes data or other objects, so a rollback never contains a command for them. */

@@ -17,6 +17,8 @@ export interface ExportTarget {
   readonly selections: readonly ExportSelection[]
   /** The version to export, if a single key was requested. */
   readonly row: ValueRow | null
+  /** Is exported instead of `row`: the present object without the change that followed that version. */
+  readonly undone?: JsonObject | undefined
   /** Limits the export to this application. */
   readonly app: string | null
 }

@@ -133,11 +133,12 @@ export async function* restorePieces(
     if (row === null) yield unknownPiece(one.key)
     else if ('row' in one || isSelected(row, one.selection, members)) {
       const live = await latestStateOf(scope, target, row)
-      const part = restorePart(row, live, owned, commandTarget)
+      const part = restorePart(row, live, owned, commandTarget, row === target.row ? target.undone : undefined)
+      const document = part.document ?? part.incomplete?.document
       const isSameVersion = isCurrentEpoch && live.revision === row.revision
       const isUnchanged =
         options.isRollback &&
-        (isSameVersion || (!!part.document && !!live.object && isEqualJson(manifestOf(live.object), part.document)))
+        (isSameVersion || (!!document && !!live.object && isEqualJson(manifestOf(live.object), document)))
       // Otherwise, `create` would bring the object back if someone deletes it after the preview.
       if (isUnchanged && part.kind === 'object' && target.row === null) {
         counts.leftOut += 1
@@ -252,6 +253,7 @@ async function headerOf(scope: Scope, target: ExportTarget, definitions: readonl
       `# etcdscope ${scope.version} rollback manifest: review it before use`,
       `# cluster ${cluster.name}, epoch ${point.epoch}, revision ${point.revision}`,
       `# time ${writtenMs === null ? 'unknown' : timeOf(writtenMs)}`,
+      ...(target.undone ? ['# this is the present object without the change that followed that revision'] : []),
       ...(missing === '' ? [] : [`# keys may be missing because retention removed changes: ${missing}`]),
       ...(partial === null ? [] : [comment(partial).trimEnd()]),
       ...(target.app === null
@@ -278,7 +280,7 @@ async function commandsOf(scope: Scope, target: ExportTarget): Promise<{ plain: 
   if (target.row !== null) {
     const live = await latestStateOf(scope, target, target.row)
     if (!live.isExisting) return { plain: [`# the object no longer exists: ${program} create -f FILE`] }
-    if (restorePart(target.row, live, true).document === undefined) return { plain: [] }
+    if (restorePart(target.row, live, true, undefined, target.undone).document === undefined) return { plain: [] }
     return {
       plain: ['# the object still exists', ...revertNote],
       pinned: [

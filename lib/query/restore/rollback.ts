@@ -10,7 +10,7 @@ import { lastDeployed, releaseIn } from '../../explain/rules/release'
 import { isReverted } from '../../explain/suspects'
 import type { ObjectChange } from '../../explain/version'
 import { withBinaryDescribed } from '../../format/binaryData'
-import { kubectl } from '../../format/clusterCommands'
+import { type ContextTarget, kubectl } from '../../format/clusterCommands'
 import { latestLabel, outdatedWarnings } from '../../format/outdated'
 import {
   approximateUndoWarning,
@@ -23,6 +23,7 @@ import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { textAt } from '../../kubernetes/decode/fields'
 import { metadataOf } from '../../kubernetes/decode/identity'
 import { parseKey } from '../../kubernetes/decode/parseKey'
+import { needsRecreation } from '../../kubernetes/restore/immutableFields'
 import { restorableObject } from '../../kubernetes/restore/restorableObject'
 import { restoreRank } from '../../kubernetes/restore/restoreOrder'
 import type { ChangeRow, ClusterRow, ValueRow } from '../../store/store'
@@ -34,12 +35,15 @@ import { keptValueAt } from '../common/keptValue'
 import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import { prunedAt } from '../common/pruned'
 import { clusterOf, type Scope } from '../common/scope'
+import { withStoredKey } from '../common/storedKey'
 import { unifiedDiff } from '../values/unifiedDiff'
-import { checkedCommands, replaceCommandOf, type UncheckedPlan, type Written } from './checkedCommands'
+import { checkedCommands, replaceCommandOf, revertOf, type Written } from './checkedCommands'
 import { deleteCommandOf, deletionOf, uidOf } from './deleteCommand'
 import { epochHistory } from './epochHistory'
 import { type ExportTarget, latestRowOf, latestStateOf } from './exportTarget'
 import { overwriteWarnings } from './overwriteWarnings'
+import { plainKeyRollback } from './plainKeyRollback'
+import { nothingToApply, type Plan, type Preview } from './plan'
 import { prefixOfInstances } from './prerequisites'
 import { manifestOf, recordedObject } from './recordedObject'
 import { pinnedTextOf, plainTextOf, restorePieces, waitCommandOf } from './restoreFile'
@@ -47,14 +51,15 @@ import { scalingWarnings } from './scalingWarnings'
 import { discardedEdits, editsAfter, patchFor } from './singleChange'
 import {
   adviceOf,
+  conflictAdvice,
   helmCommandOf,
   helmTargetOf,
   leftOutAdvice,
   operationAdvice,
-  type Rewrite,
   restartWarnings,
   titleOf,
 } from './undoAdvice'
+import { undoUpdates } from './undoUpdate'
 
 /** Prepares a rollback. The preview, the warnings and the commands are all derived from the documents of its file. */
 
@@ -63,24 +68,15 @@ const maxObjects = 50
 const maxNotes = 20
 
 type Input = InputOf<'rollback'>
-type Preview = Omit<RollbackResponse['objects'][number], 'unified'> & { readonly input: FreshnessInput }
-type Plan = Omit<RollbackResponse, 'warnings' | 'objects'> &
-  UncheckedPlan & {
-    /** True if the file has a commented-out object that the user can complete. */
-    readonly needsCompletion?: boolean
-    readonly objects: Preview[]
-    readonly rewrites?: readonly Rewrite[]
-  }
 
-const nothingToApply = { file: null, commands: [], objects: [], unchanged: 0, truncated: false }
-
-export async function rollback(scope: Scope, input: Input): Promise<RollbackResponse> {
-  const cluster = await clusterOf(scope, input.cluster)
-  const plan = await prepare(scope, cluster, input)
-  const { rewrites = [], patch, noPatchReason, unchanged, truncated, objects, related } = plan
+export async function rollback(scope: Scope, typed: Input): Promise<RollbackResponse> {
+  const cluster = await clusterOf(scope, typed.cluster)
+  const input = await withStoredKey(scope, cluster, typed)
+  const key = keyIfGiven(input)
+  const plan = (key && (await plainKeyRollback(scope, cluster, key, input))) ?? (await prepare(scope, cluster, input))
+  const { rewrites = [], patch, noPatchReason, unchanged, truncated, objects, related, notes } = plan
   const found = { objects, unchanged, truncated, noPatchReason, ...checkedCommands(plan, cluster) }
   const status = { freshness: freshnessOf(cluster, scope.nowMs) }
-  const key = keyIfGiven(input)
   const parsed =
     key && found.objects.length + found.unchanged <= 1 && rewrites.length <= 1
       ? parseKey(key, kubernetesPrefixesOf(scope, cluster))
@@ -94,6 +90,7 @@ export async function rollback(scope: Scope, input: Input): Promise<RollbackResp
   return {
     ...found,
     ...(related && { related }),
+    ...(notes && { notes }),
     commandTarget: commandTargetOf(cluster),
     objects: found.objects.map((one) => withDiff(one, latestLabel(status, one.input))),
     advice,
@@ -134,25 +131,28 @@ async function undo(scope: Scope, cluster: ClusterRow, input: Input, revision: b
   const related = (await writerOf(history, change))?.tool === 'command' ? operation.length - 1 : 0
   const writes = related > 0 && input.related !== 'true' ? [change] : operation
   let found = await helmRollback(scope, history, change, writes)
+  const undone = new Map<string, Plan>()
   if (found === null) {
     const rankOf = (one: ObjectChange) => restoreRank(one.row.key, kubernetesPrefixesOf(scope, cluster))
-    const parts: Plan[] = []
     for (const write of firstWrites(writes).sort((a, b) => rankOf(a) - rankOf(b))) {
       const selection = write.key === change.key ? input : { cluster: input.cluster, at: input.at, key: write.key }
-      parts.push(await undoWrite(scope, cluster, selection, write))
+      const further = writes.filter((one) => one.key === write.key && one !== write).map(({ row }) => row)
+      undone.set(write.key, await undoWrite(scope, cluster, selection, write, further))
     }
-    const plan = combined(parts, `rollback-r${revision}.yaml`)
+    const plan = combined([...undone.values()], `rollback-r${revision}.yaml`)
     found = { ...plan, related, advice: [...(await leftOutAdvice(history, change, writes)), ...plan.advice] }
   }
   const offer = await patchFor(scope, cluster, row, await operationAdvice(history, change))
   if (found.commands.length === 0) return { ...found, ...offer, file: found.needsCompletion ? found.file : null }
   const present = epochHistory(scope, cluster, key)
   const rewrites = await Promise.all(
-    firstWrites(writes).map(async (write) => ({
-      row: write.row,
-      live: (await present.at(write.key, present.now.revision))?.object ?? null,
-      restored: write.before?.object ?? null,
-    })),
+    firstWrites(writes)
+      .filter((write) => undone.get(write.key)?.commands.length !== 0)
+      .map(async ({ key, row, before }) => ({
+        row,
+        live: (await present.at(key, present.now.revision))?.object ?? null,
+        restored: undone.get(key)?.undone ?? before?.object ?? null,
+      })),
   )
   return { ...found, rewrites, ...offer }
 }
@@ -185,7 +185,7 @@ function combined(parts: readonly Plan[], name: string): Plan {
     needsCompletion: inFile.some(({ needsCompletion }) => needsCompletion),
     objects: objects.slice(0, maxObjects),
     unchanged:
-      commands.length === 0 && !advice.some(({ kind }) => kind === 'manual')
+      commands.length === 0 && !advice.some(({ kind }) => kind === 'manual' || kind === 'conflict')
         ? parts.reduce((sum, one) => sum + one.unchanged, 0)
         : 0,
     truncated: objects.length > maxObjects || parts.some(({ truncated }) => truncated),
@@ -199,11 +199,13 @@ function combined(parts: readonly Plan[], name: string): Plan {
   }
 }
 
+/** `further` has the operation's later writes of the same object. */
 async function undoWrite(
   scope: Scope,
   cluster: ClusterRow,
   input: Input,
   { row: change, before }: ObjectChange,
+  further: readonly ChangeRow[],
 ): Promise<Plan> {
   const { key, epoch } = change
   const latestUpTo = async (toRevision: bigint) =>
@@ -222,11 +224,16 @@ async function undoWrite(
     if (!isPruned)
       throw new AppError('NOT_FOUND', 'The version before this change is not recorded.', { subject: 'undo' })
   }
+  const isUpdate =
+    first === change && [change, ...further].every((one) => one.op === 'update' && !requestsDeletion(one))
+  const undone = isUpdate ? await undoUpdates(scope, cluster, [change, ...further]) : {}
+  if ('conflict' in undone) return { ...nothingToApply, advice: conflictAdvice(change, undone.conflict) }
   const base = { cluster: input.cluster, epoch }
   const contents = (await latestStateOf(scope, { cluster }, change)).isExisting
     ? null
     : await contentsOf(scope, cluster, first)
-  if (contents !== null) return restore(scope, cluster, { ...base, ...contents, at: String(first.revision - 1n) }, key)
+  if (contents !== null)
+    return restore(scope, cluster, { ...base, ...contents, at: String(first.revision - 1n) }, { alsoKey: key })
 
   // For a re-creation, the deletion has replaced the version that is restored.
   const replacing = (first.op === 'create' && (await latestUpTo(first.revision - 1n))) || first
@@ -238,10 +245,16 @@ async function undoWrite(
   }
   // Reading at the later revision makes the file say that its version is approximate.
   const at = String(replaced?.isApproximate ? replacing.revision - 1n : kept.revision)
-  const found = await restore(scope, cluster, { ...input, ...base, at })
+  const found = await restore(scope, cluster, { ...input, ...base, at }, { undone: undone.object })
   if (found.objects.length === 0) return found
-  return { ...found, advice: [...found.advice, ...(await laterChangesAdvice(scope, cluster, change))] }
+  const advice = isUpdate
+    ? adviceOf('manifest', ...(change.origin === 'watch' ? [] : [gapWarning]))
+    : await laterChangesAdvice(scope, cluster, change)
+  return { ...found, undone: undone.object, advice: [...found.advice, ...advice] }
 }
+
+const requestsDeletion = ({ marks }: ChangeRow) => marks?.includes('deletion-requested') === true
+const gapWarning = 'The change was found after a gap, so it can consist of several edits. All of them are undone.'
 
 async function laterChangesAdvice(scope: Scope, cluster: ClusterRow, change: ChangeRow) {
   if (!(await isEditedAfter(scope, cluster, change))) return []
@@ -373,15 +386,17 @@ function isSameObject(created: ValueRow, live: ValueRow): boolean | null {
 }
 
 /** Restores the state at `input.at`. `alsoKey` adds one object to a prefix or namespace. */
-async function restore(scope: Scope, cluster: ClusterRow, input: Input, alsoKey?: Uint8Array): Promise<Plan> {
-  const source = await exportSourceOf(scope, cluster, input)
+async function restore(
+  scope: Scope,
+  cluster: ClusterRow,
+  input: Input,
+  { alsoKey, undone }: { alsoKey?: Uint8Array; undone?: JsonObject | undefined } = {},
+): Promise<Plan> {
+  const source = { ...(await exportSourceOf(scope, cluster, input)), undone }
   const isExtended = alsoKey !== undefined && input.namespace === undefined
   const target = isExtended ? { ...source, selections: [keyRange(alsoKey), ...source.selections] } : source
-  if (target.row?.value != null && target.row.name === null && recordedObject(target.row) === null) {
-    const message = 'This key is not a Kubernetes object. Export it in the txn format instead.'
-    throw badRequest('key', message)
-  }
   const { text, pinnedText, changed, unchanged, notes, unknown, toFillIn, definitions } = await readFile(scope, target)
+  if (undone && text === null) throw badRequest('undo', 'This object is too large for a rollback.')
   const listed = changed.slice(0, maxObjects)
   // A file that is too large to inline is downloaded separately, so the commands must use the download's name.
   const name = `${text === null ? fileStem(cluster.name, source) : shortStemOf(source)}.yaml`
@@ -404,7 +419,9 @@ async function restore(scope: Scope, cluster: ClusterRow, input: Input, alsoKey?
     ...selection
   } = { ...input, at: target.point.revision, epoch: target.point.epoch }
   const exportQuery = Object.fromEntries(
-    Object.entries(selection).flatMap(([field, value]) => (value === undefined ? [] : [[field, String(value)]])),
+    Object.entries(undone ? {} : selection).flatMap(([field, value]) =>
+      value === undefined ? [] : [[field, String(value)]],
+    ),
   )
   return {
     file: commands.length === 0 && notes.length + unknown.length === 0 ? null : { name, text, exportQuery },
@@ -461,7 +478,7 @@ async function readFile(scope: Scope, target: ExportTarget) {
     unchanged: 0,
     notes: [] as string[],
     unknown: [] as string[],
-    /** Documents that are commented out until the user completes them. */
+    /** Documents that the user must complete or apply by hand. */
     toFillIn: [] as { isExisting: boolean }[],
     definitions: [] as ValueRow[],
   }
@@ -473,20 +490,33 @@ async function readFile(scope: Scope, target: ExportTarget) {
     found.definitions.push(...(piece.definitions ?? []))
     found.notes.push(...(piece.warnings ?? []))
     if (piece.source === undefined) continue
-    const { row, live, document, needsCompletion, isUnchanged, remarks = [] } = piece.source
-    const recorded = recordedObject(row)
+    const { row, live, incomplete, needsCompletion, isUnchanged, remarks = [] } = piece.source
+    const document = piece.source.document ?? incomplete?.document
+    const recorded = (row === target.row && target.undone) || recordedObject(row)
     const title = [row.resource, [row.namespace, row.name].filter(Boolean).join('/')].join(' ')
+    const note = (texts: readonly string[]) => found.notes.push(...texts.map((text) => `${title}: ${text}`))
     if (isUnchanged) {
       if (document !== undefined || target.row !== null) found.unchanged += 1
       continue
     }
-    if (document !== undefined && recorded !== null)
-      found.changed.push({ row, isExisting: live.isExisting, live: live.object, recorded, document })
-    else if (needsCompletion) found.toFillIn.push(live)
-    const all = needsCompletion && live.isExisting ? [...remarks, uncommentRemark] : remarks
-    found.notes.push(...all.map((remark) => `${title}: ${remark}`))
+    const isExisting = live.isExisting && !(document && needsRecreation(document, live.object))
+    const written = document && recorded && { row, isExisting, live: live.object, recorded, document }
+    if (written && hasCommand(written, incomplete !== undefined, commandTargetOf(target.cluster))) {
+      found.changed.push(written)
+      note(incomplete?.remarks ?? remarks)
+      continue
+    }
+    if (needsCompletion || written) found.toFillIn.push(live)
+    note(needsCompletion && live.isExisting ? [...remarks, uncommentRemark] : remarks)
   }
   return found
+}
+
+function hasCommand(written: Written, isIncomplete: boolean, target: ContextTarget): boolean {
+  const { isExisting, live } = written
+  if (isIncomplete) return isExisting && revertOf(written, target) !== null
+  // A finalizer would keep the name taken after the deletion, so the object could not be created again.
+  return isExisting || live === null || metadataOf(live).finalizers === undefined
 }
 
 type Identity = Pick<ChangeRow, 'resource' | 'namespace'>

@@ -8,21 +8,22 @@ import { approximateUndoWarning } from '../../format/pruned'
 import { sh } from '../../format/shellQuote'
 import { plural } from '../../format/units'
 import { changeOfObject } from '../../kubernetes/describe/objectChange'
+import { applicablePatch } from '../../kubernetes/restore/applicablePatch'
 import { mayReclaimVolume } from '../../kubernetes/restore/boundFields'
+import { needsRecreation } from '../../kubernetes/restore/immutableFields'
 import { obstacleOfPatch } from '../../kubernetes/restore/obstacles'
 import { undoPatch } from '../../kubernetes/restore/undoPatch'
 import type { ChangeRow, ClusterRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
 import { routineOfPeople } from '../audit/authorFilter'
-import { keptValueAt } from '../common/keptValue'
 import { snapshotOf } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
 import { epochHistory } from './epochHistory'
 import { latestStateOf } from './exportTarget'
 import { overwriteWarnings } from './overwriteWarnings'
 import { patchCommandOf } from './patchCommand'
-import { recordedObject } from './recordedObject'
 import { adviceOf, isAppliedByHelm, restartWarnings } from './undoAdvice'
+import { versionsAround } from './undoUpdate'
 
 /** Separates one change of an object from the edits that followed it. */
 
@@ -87,27 +88,26 @@ export async function patchFor(
   change: ChangeRow,
   aboutOperation: readonly RollbackAdvice[],
 ): Promise<PatchOffer> {
-  const { key, epoch, revision, name } = change
+  const { key, revision, name } = change
   if (name === null) return noPatch('The key is not a Kubernetes object.')
   if (change.op !== 'update') return noPatch(`The change is a ${change.op === 'create' ? 'creation' : 'deletion'}.`)
   if (change.origin !== 'watch') return noPatch('The change was found after a gap, so it can consist of several edits.')
-  const rows = await Promise.all(
-    [revision - 1n, revision].map((at) => keptValueAt(scope.reader, cluster, epoch, key, at)),
-  )
+  const { rows, before, after } = await versionsAround(scope, cluster, change)
   if (rows.some((row) => !row)) return noPatch('The version before or after the change is not recorded.')
-  const [before = null, after = null] = rows.map((row) => row && recordedObject(row))
   const { isExisting, object: live } = await latestStateOf(scope, { cluster }, change)
   if (!isExisting) return noPatch('The object has been deleted.')
   if (before === null || after === null || live === null)
     return noPatch('The whole value of the object is redacted or cannot be decoded.')
   if (before.apiVersion !== live.apiVersion || after.apiVersion !== live.apiVersion)
     return noPatch('The object is now stored in another API version.')
-  const { operations, conflicts } = undoPatch({ before, after, live })
+  const { operations: wanted, conflicts, patched } = undoPatch({ before, after, live })
+  const operations = applicablePatch(wanted, live)
   const subject = { revision: String(revision), summary: change.summary ?? '', conflicts }
   if (conflicts.length > 0) return { patch: { ...subject, file: null, command: null, advice: [...aboutOperation] } }
   if (operations.length === 0) return noPatch('The change is already undone, or changed only what the server manages.')
   if (mayReclaimVolume(live, operations))
     return noPatch("A patch of a volume's claim or reclaim policy can delete its disk. Roll back the whole object.")
+  if (needsRecreation(patched, live)) return noPatch('The ConfigMap is immutable.')
   const obstacle = obstacleOfPatch(operations)
   if (obstacle !== null) return noPatch(obstacle)
   const advice = [

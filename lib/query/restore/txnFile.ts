@@ -45,7 +45,10 @@ function batchesOf(writes: readonly RollbackWrite[]): RollbackWrite[][] {
   return batches
 }
 
-function notes({ from, to, writes, leftOut, isApproximate }: RollbackPlan, heading: readonly string[]): string {
+export function noteLines(
+  { from, to, writes, leftOut, isApproximate }: RollbackPlan,
+  heading: readonly string[],
+): string[] {
   const deletions = writes.filter(({ value }) => value === null).length
   return [
     ...heading,
@@ -54,9 +57,9 @@ function notes({ from, to, writes, leftOut, isApproximate }: RollbackPlan, headi
     ...leftOut.map(({ key, reason }) => `left out: ${quoted(key)}: ${reason}`),
     `keys restored ${writes.length - deletions}, deleted ${deletions}, left out ${leftOut.length}`,
   ]
-    .map(comment)
-    .join('')
 }
+
+const notes = (plan: RollbackPlan, heading: readonly string[]) => noteLines(plan, heading).map(comment).join('')
 
 /** Formats the input for `etcdctl txn`. The format has no comments, so the notes follow the part that etcdctl reads. */
 export function txnFile(cluster: ClusterRow, plan: RollbackPlan, heading: readonly string[]): string {

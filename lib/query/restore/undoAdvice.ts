@@ -72,6 +72,14 @@ export const titleOf = ({ resource, namespace, name }: Pick<ChangeRow, 'resource
     ? 'the key'
     : `${kindLabelOfResource(resource ?? '')} ${namespace === null ? '' : `${namespace}/`}${name}`
 
+/** `reason` is a clause about the object or key. */
+export const conflictAdvice = (change: ChangeRow, reason: string): RollbackAdvice[] =>
+  adviceOf(
+    'conflict',
+    `Revision ${change.revision} of ${isKubernetesObject(change) ? titleOf(change) : 'the key'} cannot be undone alone, because ${reason}. ` +
+      `Restoring its state at revision ${change.revision - 1n} would also revert the later changes.`,
+  )
+
 /** Names the objects of a change's operation that an undo of only the `undone` writes leaves as they are. */
 export async function leftOutAdvice(history: ObjectHistory, change: ObjectChange, undone: readonly ObjectChange[]) {
   const writes = await operationOf(history, change, 'cluster')

@@ -41,7 +41,11 @@ beforeAll(async () => {
   plane = await startControlPlane()
   const { certificates, endpoints } = plane.etcd
   etcd = await createCollectorHarness(plane.etcd)
-  await etcd.start({ commandContext: 'test', endpoints, tls: { ca: certificates?.ca ?? null, cert: null, key: null, serverName: null } })
+  await etcd.start({
+    commandContext: 'test',
+    endpoints,
+    tls: { ca: certificates?.ca ?? null, cert: null, key: null, serverName: null },
+  })
   mkdirSync(join(folder, 'chart/templates'), { recursive: true })
   writeFileSync(join(folder, 'chart/Chart.yaml'), '{ apiVersion: v2, name: shop, version: 1.0.0 }')
   writeFileSync(join(folder, 'chart/templates/all.yaml'), template)

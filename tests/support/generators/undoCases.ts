@@ -41,16 +41,13 @@ const variables = (name: string) =>
     { name },
     { name, valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } },
   )
-const probes = optional(
-  { httpGet: { port: 80 } },
-  { httpGet: { port: 81 } },
-  { httpGet: { port: 80 }, periodSeconds: 3 },
-  { exec: { command: ['true'] } },
-)
+const probes = optional({ httpGet: { port: 80 } }, { httpGet: { port: 81 } }, { exec: { command: ['true'] } })
 const containerSlots = (name: string) => ({
   [`${name}.image`]: ['web:1', 'web:2', 'web:3'],
   [`${name}.args`]: words,
   [`${name}.probe`]: probes,
+  [`${name}.handler`]: probes.slice(1),
+  [`${name}.period`]: [3, 4, 5],
   ...slotsOf(['A', 'B', 'C'], `${name}.env.`, variables),
   ...slotsOf(['cpu', 'memory'], `${name}.limits.`, texts),
 })
@@ -65,6 +62,7 @@ const containerIn = (model: Model, name: string) => ({
   imagePullPolicy: 'Always',
   args: model.get(`${name}.args`),
   livenessProbe: model.get(`${name}.probe`),
+  readinessProbe: { ...model.get(`${name}.handler`), periodSeconds: model.get(`${name}.period`) },
   env: listIn(model, `${name}.env.`),
   resources: { limits: mapIn(model, `${name}.limits.`) },
 })
@@ -96,7 +94,9 @@ const kinds: readonly Kind[] = [
       ),
       replicas: [1, 2, 3],
       nodeSelector: selectorMaps,
-      tolerations: listsOf({ key: 'a', operator: 'Exists' }, { key: 'b', value: 'x' }, { key: 'b', value: 'y' }),
+      ...slotsOf(['a', 'b'], 'toleration.', (key) =>
+        optional({ key, operator: 'Exists' }, { key, value: 'x' }, { key, value: 'y' }),
+      ),
     },
     content: (model) => ({
       spec: {
@@ -108,7 +108,7 @@ const kinds: readonly Kind[] = [
             containers: [containerIn(model, 'web'), containerIn(model, 'proxy'), ...listIn(model, 'sidecar.')],
             volumes: listIn(model, 'volume.'),
             nodeSelector: model.get('nodeSelector'),
-            tolerations: model.get('tolerations'),
+            tolerations: listIn(model, 'toleration.'),
           },
         },
       },
@@ -146,6 +146,7 @@ const kinds: readonly Kind[] = [
     content: (model) => ({
       spec: {
         clusterIP: 'None',
+        ipFamilyPolicy: 'SingleStack',
         selector: model.get('selector'),
         ports: [{ name: 'web', port: 80, protocol: 'TCP' }, ...listIn(model, 'port.')],
       },
@@ -204,15 +205,16 @@ const kinds: readonly Kind[] = [
   },
 ]
 
-const droppedIfEmpty = ['labels', 'data', 'env', 'volumes', 'limits']
-const keyedLists = ['containers', 'env', 'volumes', 'ports']
+const droppedIfEmpty = ['labels', 'data', 'env', 'volumes', 'limits', 'tolerations']
+const keyedLists = ['containers', 'env', 'volumes', 'ports', 'tolerations']
+const nameOf = ({ key, name = key }) => name
 
 /** Drops empty maps and lists as the API server does. It can also sort the lists whose elements have names. */
 export const normalized = (object: object, isSorted = false) =>
   JSON.parse(JSON.stringify(object), (name, value) => {
     if (droppedIfEmpty.includes(name) && Object.keys(value).length === 0) return undefined
-    const isKeyed = isSorted && keyedLists.includes(name) && value[0].name !== undefined
-    return isKeyed ? value.toSorted((a, b) => a.name.localeCompare(b.name)) : value
+    const isKeyed = isSorted && keyedLists.includes(name) && nameOf(value[0]) !== undefined
+    return isKeyed ? value.toSorted((a, b) => nameOf(a).localeCompare(nameOf(b))) : value
   })
 
 /** A new element is appended, and an edited one keeps its place. */

@@ -351,8 +351,8 @@ describe("5. a person's write that was stored as routine work is an edit everywh
       scale(script)
     }, options)
     const [release] = await cluster.changes({ manager: 'deploy-bot' })
-    const plan = await cluster.request('rollback', { key: web, undo: release.revision })
-    expect(JSON.stringify(plan)).toContain('Deployment shop/web has changed again')
+    const plan = await cluster.request('rollback', { key: web, at: String(BigInt(release.revision) - 1n) })
+    expect(JSON.stringify(plan)).toContain('also reverts 1 later change')
   })
 
   it('after its author has expired', async () => {

@@ -4,8 +4,10 @@ import { applyJsonPatch } from '../../support/kubernetes/applyJsonPatch'
 
 /** tests/systems/changesByPeople.test.ts applies such patches to a real API server. */
 
-const patchOf = (before: object, after: object, live: object) =>
-  undoPatch({ before: { ...before }, after: { ...after }, live: { ...live } })
+const patchOf = (before: object, after: object, live: object) => {
+  const { operations, conflicts } = undoPatch({ before: { ...before }, after: { ...after }, live: { ...live } })
+  return { operations, conflicts }
+}
 
 it('removes a first label by its name, so that a later label does not make the patch fail', () => {
   const labelled = { metadata: { labels: { team: 'x' } } }
@@ -34,12 +36,10 @@ it.each([
     [{ kind: 'Group', name: 'a' }],
     [{ kind: 'Group', name: 'a' }, { name: 'b' }],
   ],
-  [
-    'readinessProbe',
-    { httpGet: { port: 1, path: '/a' } },
-    { httpGet: { port: 2, path: '/a' } },
-    { httpGet: { port: 2, path: '/b' } },
-  ],
+  ['httpGet', { port: 1, path: '/a' }, { port: 2, path: '/a' }, { port: 2, path: '/b' }],
+  ['readinessProbe', { httpGet: { port: 1 } }, { grpc: { port: 1 } }, { tcpSocket: { port: 1 } }],
+  // Only an Ingress is known to have one rule for each host.
+  ['rules', [{ host: 'a' }], [{ host: 'a', to: 1 }], [{ host: 'a', to: 1 }, { host: 'b' }]],
   ['source', { type: 'Git', path: 'a' }, { type: 'Git', path: 'b' }, { type: 'Bucket', path: 'b' }],
   ['ports', [port(80)], [port(81)], [port(82, 'web')]],
   ['ports', [port(80), port(1, 'a')], [port(1, 'a')], [port(1, 'a'), port(81)]],
@@ -49,6 +49,12 @@ it.each([
 ])('does not merge two edits of %s: %j, %j, %j', (field, ...values) => {
   const [before, after, live] = values.map((value) => ({ [field]: value }))
   expect(patchOf(before, after, live)).toEqual({ operations: [], conflicts: [`/${field}`] })
+})
+
+it('does not merge two edits of one toleration', () => {
+  const versions = [{}, { value: '1' }, { value: '1', effect: 'NoExecute' }]
+  const [before, after, live] = versions.map((fields) => ({ tolerations: [{ key: 'a', ...fields }] }))
+  expect(patchOf(before, after, live).conflicts).toEqual(['/tolerations/0'])
 })
 
 it('restores the order of a list, and keeps a later edit of an element', () => {

@@ -27,6 +27,11 @@ describe.each([1, 2])('an edit, later edits and the undo of the first (seed %i)'
       expect([conflicts, normalized(applyJsonPatch(live, operations))]).toEqual([[], expected])
   })
 
+  it('knows the object that its patch makes', () => {
+    for (const { live, operations, patched } of cases)
+      expect(normalized(patched)).toEqual(normalized(applyJsonPatch(live, operations)))
+  })
+
   it('reports a conflict if they gave an edited field a third value', () => {
     for (const { before, after, live, operations, conflicts } of atLeast(
       200,
@@ -38,7 +43,7 @@ describe.each([1, 2])('an edit, later edits and the undo of the first (seed %i)'
   it('has no conflict if the value is again as the edit left or found it', () => {
     const overlapping = cases.filter(({ isDisjoint, isConflict }) => !isDisjoint && !isConflict)
     for (const { live, operations, conflicts, expected, isOrderOpen } of atLeast(200, overlapping)) {
-      const isAboutOrder = (path: string) => isOrderOpen && /\/(env|volumes|containers|ports)$/.test(path)
+      const isAboutOrder = (path: string) => isOrderOpen && /\/(env|volumes|containers|ports|tolerations)$/.test(path)
       if (conflicts.length > 0 && conflicts.every(isAboutOrder)) continue
       const patched = normalized(applyJsonPatch(live, operations), isOrderOpen)
       expect([conflicts, patched]).toEqual([[], normalized(expected, isOrderOpen)])

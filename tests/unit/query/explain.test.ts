@@ -588,16 +588,15 @@ it('explains a blocked drain by a second PodDisruptionBudget that covers the sam
   expect(await blamed(writes, '/registry/minions/node-1')).toBe(100)
 })
 
-it('warns that the rollback of a label also reverts a later label', async () => {
+it('keeps a later label in the undo of a label', async () => {
   const metadata = { significance: 'metadata' }
   const history = await recorded([
     [1, namespaceWith({ zone: 'a' })],
     [2, namespaceWith({ zone: 'b' }), metadata],
     [3, namespaceWith({ zone: 'b', rack: '1' }), metadata],
   ])
-  const warningsOf = async (revision) => (await history.undo('/registry/namespaces/shop', revision)).warnings.join()
-  expect(await warningsOf(2)).toContain('also reverts 1 later change: revision 3 by test.')
-  expect(await warningsOf(3)).not.toContain('also reverts')
+  const { objects } = await history.undo('/registry/namespaces/shop', 2)
+  expect(objects[0].unified.match(/^[-+] .*/gm)).toEqual(['-    zone: b', '+    zone: a'])
 })
 
 describe('a caller who is limited to namespaces', () => {

@@ -144,7 +144,9 @@ describe('the recovery plan', () => {
   it("does not use the restore of Bitnami's chart on etcd 3.6", async () => {
     const recent = pods.map((one) => ({ ...one, lastKnown: { ...one.lastKnown, version: '3.6.4' } }))
     const commands = commandsOf(await planOf([], recent)).join('\n')
-    expect(commands).toMatch(/kubectl --context \S+CONTEXT_OF_\S+ -n db scale statefulset\/db-etcd --replicas=0\netcdutl snapshot restore/)
+    expect(commands).toMatch(
+      /kubectl --context \S+CONTEXT_OF_\S+ -n db scale statefulset\/db-etcd --replicas=0\netcdutl snapshot restore/,
+    )
     expect(commands).not.toContain('startFromSnapshot')
   })
 

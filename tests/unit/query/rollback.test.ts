@@ -115,10 +115,28 @@ describe('the rollback of a change', () => {
     expect(limited).not.toMatch(/payroll|salaries|widgets|other objects/)
   })
 
-  it('warns that later changes are reverted too, and has nothing to apply once the change is reverted', async () => {
+  it('has no conflict while a field is as the change left it, and has nothing to apply once the change is reverted', async () => {
     const { prepare } = await recorded([web(1, 'a', {}, created), web(2, 'b'), web(3, 'c'), web(4, 'b')])
-    expect((await prepare({ key: webKey, undo: '2' })).warnings).toEqual([expect.stringContaining('changed again')])
+    expect(await prepare({ key: webKey, undo: '2' })).toMatchObject({
+      commands: [expect.stringContaining('"value":"a"')],
+      advice: [],
+    })
     expect(await prepare({ key: webKey, undo: '3' })).toMatchObject({ file: null, commands: [], unchanged: 1 })
+  })
+
+  it('undoes each write of an operation, and keeps an edit between them and one after them', async () => {
+    const synced = { manager: 'kustomize-controller', atMs: timeOf(2) }
+    const labelled = (more = {}) => ({ labels: { 'kustomize.toolkit.fluxcd.io/name': 'apps', ...more } })
+    const { prepare } = await recorded([
+      web(1, 'a', labelled(), created),
+      web(2, 'b', labelled(), synced),
+      web(3, 'b', labelled({ between: '1' }), { manager: 'operator', atMs: timeOf(2) }),
+      web(4, 'c', labelled({ between: '1' }), synced),
+      web(60, 'c', labelled({ between: '1', after: '1' })),
+    ])
+    const { objects, file } = await prepare({ key: webKey, undo: '4' })
+    expect(objects[0].unified.match(/^[-+] .*/gm)).toEqual(['-  image: c', '+  image: a'])
+    expect(file.text).toContain(objects[0].after)
   })
 
   it('deletes a created object, but not one whose earlier versions are unknown', async () => {
@@ -200,7 +218,9 @@ describe('the rollback of a change', () => {
       change(1, 'secrets', null, name, { ...created, fingerprint: new Uint8Array(32) }),
     ])
     const { commands } = await prepare({ key: `/registry/secrets/shop/${name}`, undo: '1' })
-    expect(commands).toEqual([expect.stringMatching(/^helm --kube-context \S+CONTEXT_OF_prod\S+ rollback till 2 -n shop$/)])
+    expect(commands).toEqual([
+      expect.stringMatching(/^helm --kube-context \S+CONTEXT_OF_prod\S+ rollback till 2 -n shop$/),
+    ])
   })
 
   it('shows nothing of another namespace to a limited user', async () => {
