@@ -124,19 +124,24 @@ describe('the rollback of a change', () => {
     expect(await prepare({ key: webKey, undo: '3' })).toMatchObject({ file: null, commands: [], unchanged: 1 })
   })
 
-  it('undoes each write of an operation, and keeps an edit between them and one after them', async () => {
-    const synced = { manager: 'kustomize-controller', atMs: timeOf(2) }
+  it('undoes the objects of a sync that have no conflict, and names the other', async () => {
+    const synced = { manager: 'kustomize-controller', atMs: timeOf(3) }
     const labelled = (more = {}) => ({ labels: { 'kustomize.toolkit.fluxcd.io/name': 'apps', ...more } })
+    const map = (revision: number, size: string, more = {}) =>
+      change(revision, 'configmaps', object('v1', 'ConfigMap', 'pool', { data: { size } }, labelled()), 'pool', more)
     const { prepare } = await recorded([
       web(1, 'a', labelled(), created),
-      web(2, 'b', labelled(), synced),
-      web(3, 'b', labelled({ between: '1' }), { manager: 'operator', atMs: timeOf(2) }),
-      web(4, 'c', labelled({ between: '1' }), synced),
-      web(60, 'c', labelled({ between: '1', after: '1' })),
+      map(2, '1', created),
+      web(3, 'b', labelled(), synced),
+      map(4, '2', synced),
+      web(60, 'b', labelled({ later: '1' })),
+      map(61, '3'),
     ])
-    const { objects, file } = await prepare({ key: webKey, undo: '4' })
-    expect(objects[0].unified.match(/^[-+] .*/gm)).toEqual(['-  image: c', '+  image: a'])
+    const { objects, file, commands, advice } = await prepare({ key: webKey, undo: '3' })
+    expect(objects.flatMap(({ unified }) => unified.match(/^[-+] .*/gm))).toEqual(['-  image: b', '+  image: a'])
     expect(file.text).toContain(objects[0].after)
+    expect(commands).toEqual([expect.stringContaining(' patch deployment')])
+    expect(advice).toContainEqual({ kind: 'conflict', text: expect.stringMatching(/shop\/pool .* \/data\/size/) })
   })
 
   it('deletes a created object, but not one whose earlier versions are unknown', async () => {
