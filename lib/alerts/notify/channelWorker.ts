@@ -12,6 +12,7 @@ import { withholdQueuedValues } from './message/withholdValues'
 import { notification } from './notification'
 import { opensIncidents } from './senders/incident'
 import { maxRetryDelayMs, notSent, type SendOutcome } from './sendOutcome'
+import { withoutStaleEnds } from './staleEnds'
 
 /**
  * Sends the outbox messages of one channel. Each channel has its own worker, so a failing channel delays no other.
@@ -152,20 +153,20 @@ export class ChannelWorker {
 
   async #sendDue({ row, next, overtaken }: DueMessage, failures: number): Promise<void> {
     const outcome = await this.#attempt(row, failures, overtaken)
-    if (outcome.ok || outcome.refused || outcome.retryAfterMs !== null || !messageSpecificStatuses.has(outcome.status))
-      return
+    if (outcome === null || outcome.ok || outcome.refused || outcome.retryAfterMs !== null) return
+    if (!messageSpecificStatuses.has(outcome.status)) return
     // Try the group's next message. If that succeeds, the failed message is dropped as outdated. Do not wait first: an
     // outage could end during the wait, and a deliverable message would then be dropped.
     if (next !== undefined && row.attempts + 1 >= maxAttemptsInOrder) await this.#attempt(next, failures, row)
   }
 
-  async #attempt(row: NotificationRow, failures: number, overtaken?: NotificationRow): Promise<SendOutcome> {
+  async #attempt(row: NotificationRow, failures: number, overtaken?: NotificationRow): Promise<SendOutcome | null> {
     const { writer, clock } = this.#options
     const outcome = await this.#send(row)
     const atMs = clock.nowMs()
-    if (outcome.ok) {
+    if (outcome === null || outcome.ok) {
       this.#failed.delete(row.id)
-      this.#lastSentMs = atMs
+      if (outcome !== null) this.#lastSentMs = atMs
       if (overtaken !== undefined && this.#endsPageOfChanges(overtaken)) {
         const error = 'A message was dropped, because it would have ended the page about a newer change.'
         await writer.recordFailure(overtaken, { atMs, error, giveUp: true, failures: 0, nextTryMs: null })
@@ -203,12 +204,15 @@ export class ChannelWorker {
     return this.#channel.target.kind !== 'alertmanager' && alerts.some(isChangeEvent)
   }
 
-  async #send(row: NotificationRow): Promise<SendOutcome> {
+  /** Returns null if nothing in the message is left to send. */
+  async #send(row: NotificationRow): Promise<SendOutcome | null> {
     const { reader, deliver, redactQueued, externalUrl, clock } = this.#options
     if (this.#channel.fault !== null) return notSent(this.#channel.fault)
     const parsed = notification.safeParse(row.document)
     if (!parsed.success) return notSent('The stored message cannot be read.', { refused: true })
-    const queued = await redactQueued(parsed.data, row.createdMs)
+    const current = await withoutStaleEnds(reader, this.#channel, parsed.data)
+    if (current === null) return null
+    const queued = await redactQueued(current, row.createdMs)
     const isReady = this.#channel.quoteValues || queued.withholdsValues
     const message = isReady ? queued : await withholdQueuedValues(reader, queued)
     const late = await lateNote(reader, this.#channel, message, { createdMs: row.createdMs, nowMs: clock.nowMs() })
