@@ -1,7 +1,7 @@
 import { severityRank } from '../../format/severity'
 import { runbookOf } from '../builtin'
 import { incidentRule } from '../builtin/memberRules'
-import { asSeen, unsentCountOf, withChangesSent } from './events/memberChanges'
+import { asAlertPerChange, asSeen, unsentCountOf, withChangesSent } from './events/memberChanges'
 import type { GroupDocument, GroupMember, GroupRules, Mute } from './groupDocument'
 import { causeCheckMs, isAddedTo, isBetter, isSameCause, isWorse } from './incidents/corrections'
 import { tellFaults } from './incidents/faultNews'
@@ -44,7 +44,7 @@ export function planGroup(stored: GroupDocument, rules: GroupRules, context: Gro
     const isCovered = mute?.by === 'covered' || (!rules.keepAlive && isKnownProblem(before, covering))
     const one = isCovered ? { ...before, wasCovered: true } : before
     if (mute !== undefined) muted.set(one, mute)
-    else if (!isCovered && (one.alert.firing ? !one.told : one.told?.state !== 'resolved')) unsent.push(one)
+    else if (!isCovered && isUnsent(one)) unsent.push(one)
     return one
   })
   const unmuted = members.filter((one) => !muted.has(one))
@@ -54,6 +54,9 @@ export function planGroup(stored: GroupDocument, rules: GroupRules, context: Gro
   if (reason !== null && reason !== 'updated') return planMessage(next, reason, muted, rules, context)
   return { ...planWait(next, times, muted, rules, nowMs), ...(reason && planCorrection(next, unmuted, context)) }
 }
+
+const isUnsent = (one: GroupMember) =>
+  unsentCountOf(one) > 0 || (one.alert.firing ? !one.told : one.told?.state !== 'resolved')
 
 /** Drops the ended alerts that need no message, and finds the mutes of the others. */
 export function sortOut(group: GroupDocument, sendResolved: boolean, { muteOf }: GroupContext) {
@@ -190,9 +193,10 @@ function planMessage(
       return muted.has(one) ? one : { ...withChangesSent(one), told, outdatedSinceMs: undefined }
     })
   const { toldFaults, faultNews } = tellFaults(group, included, causes, nowMs)
+  const seenOf = (one: GroupMember) => (rules.keepAlive ? asAlertPerChange(one, muted.has(one)) : [asSeen(one)])
   // Firing alerts come first, then an incident, then higher severities.
   const alerts = included
-    .map((one) => asSent({ ...one, alert: asSeen(one) }, rules))
+    .flatMap((one) => seenOf(one).map((alert) => asSent({ ...one, alert }, rules)))
     .map((alert) => (faultNews && alert.firing && alert.rule === incidentRule ? { ...alert, faultNews } : alert))
     .sort((a, b) => rank(a) - rank(b) || a.startsMs - b.startsMs)
   const wasCritical = openSeveritiesOf(group).includes('critical')
@@ -208,7 +212,10 @@ function planMessage(
   if (keepsCriticalPage && !firingSeverities.includes('critical')) firingSeverities.unshift('critical')
   return {
     ...planWait(next, [repeatTime(next, unmuted, rules, context)], muted, rules, nowMs),
-    message: { reason, stillFiring: firingSeverities.length > 0, firingSeverities, relapses, alerts },
+    message:
+      alerts.length === 0
+        ? null
+        : { reason, stillFiring: firingSeverities.length > 0, firingSeverities, relapses, alerts },
   }
 }
 

@@ -401,7 +401,7 @@ export class Planner {
         key: this.#options.newKey(),
         createdMs: nowMs,
         document: notification,
-        alertIds: message.alerts.map((alert) => alert.id),
+        alertIds: [...new Set(message.alerts.map((alert) => alert.id))],
       })
       waiting.set(channel.id, { ...outbox, notifications: outbox.notifications + 1 })
     }

@@ -45,8 +45,13 @@ export async function watching(rule, settings = {}) {
       await history.append([history.write({ name: 'prices', manager, ...given })])
       await wait(seconds)
     },
-    silence(seconds: number, matcher = { name: 'name', op: '=', value: 'prices' }) {
-      const times = { startsMs: history.nowMs, endsMs: history.nowMs + seconds * 1_000, createdMs: 0, updatedMs: 0 }
+    silence(seconds: number, matcher = { name: 'name', op: '=', value: 'prices' }, afterMs = 0) {
+      const times = {
+        startsMs: history.nowMs + afterMs,
+        endsMs: history.nowMs + seconds * 1_000,
+        createdMs: 0,
+        updatedMs: 0,
+      }
       return operator.saveSilence({ id: `s${silences++}`, author: 'a', reason: 'r', matchers: [matcher], ...times })
     },
   }

@@ -1,4 +1,4 @@
-import { type ChangeRecord, changeAnnotations, maxRecentChanges } from '../../../contract'
+import { type ChangeRecord, changeAnnotations, isChangeEvent, maxRecentChanges } from '../../../contract'
 import { plural } from '../../../format/units'
 import { overflowSummary } from '../../rules/defaultSummary'
 import type { GroupMember } from '../groupDocument'
@@ -87,6 +87,22 @@ export function asSeen({ alert, changes }: GroupMember, count = changes?.total ?
   if (isDescribed) return seen
   const summary = `${alert.cluster}: ${alert.rule}: ${undescribed(change)}`
   return { ...seen, summary, quotedSummary: null, needsDescription: true }
+}
+
+/**
+ * Returns an alert that counts as one alert per recent change, because Alertmanager announces only new labels. All of
+ * them are refreshed, since one that expires before Alertmanager's group interval has passed is never announced.
+ */
+export function asAlertPerChange(member: GroupMember, isMuted: boolean): NotifiedAlert[] {
+  const { alert, changes } = member
+  if (!changes?.recent.length || !isChangeEvent(alert) || countsChanges(alert) || 'revision' in alert.labels)
+    return [asSeen(member)]
+  const delayed = isMuted ? unsentChangesOf(member) : []
+  return changes.recent.flatMap((change, at) => {
+    if (delayed.includes(change)) return []
+    const seen = asSeen({ ...member, changes: { ...changes, recent: changes.recent.slice(0, at + 1) } })
+    return { ...seen, labels: { ...seen.labels, revision: change.id.replace(/^e\d+-/, '') } }
+  })
 }
 
 /** Announces the unsent changes. A change is no less new because its rule's window has passed while it waited. */

@@ -177,6 +177,18 @@ it('shows Alertmanager no change that was made during a silence', async () => {
   expect(JSON.stringify(messages)).not.toContain('user2')
 })
 
+it('delays a further change for Alertmanager during a later silence, and keeps the first one alive', async () => {
+  const { edit, wait, silence, messages } = await watching(counting, { target: { ...webhook, kind: 'alertmanager' } })
+  await edit('user1', 5)
+  await edit('user2', 0)
+  await silence(100, undefined, 1_000)
+  await wait(90)
+  expect(messages.map(({ alerts }) => alerts.length)).toEqual([1, 1])
+  expect(JSON.stringify(messages)).not.toContain('user2')
+  await wait(20)
+  expect(messages.at(-1).alerts.map(({ change }) => change.author)).toEqual(['user1', 'user2'])
+})
+
 it('keeps the records of changes out of the history of alerts, and deletes them once they are planned', async () => {
   const { history, edit, wait } = await watching(counting)
   const kindsOf = (steps) => steps.map(({ kind }) => kind)
