@@ -1,16 +1,16 @@
 import type { IncomingMessage } from 'node:http'
-import { rootCertificates } from 'node:tls'
 import { z } from 'zod'
 import { proxyFor } from '../../../core/outbound/proxyFor'
 import { sendRequest } from '../../../core/outbound/sendRequest'
 import { describeConnectionError, maxRetryDelayMs, notSent, type SendOutcome, sent } from '../sendOutcome'
 import type { AddressCheck } from './addressRules'
+import { caOptions } from './caOptions'
 import { BlockedTargetError, checkedAddresses, checkProxiedTarget, pinnedLookup, type Resolve } from './checkedTarget'
 
 export interface Network {
   readonly check: AddressCheck
   readonly resolve: Resolve
-  /** The PEM of a CA that is trusted in addition to the public ones. */
+  /** The PEM of a CA that is trusted in addition to the default ones. */
   readonly ca: string | null
   /** The timeout of the whole request, from DNS lookup to response. */
   readonly timeoutMs: number
@@ -77,11 +77,6 @@ export async function postJson(request: PostRequest, network: Network): Promise<
     const caAdvice = network.ca === null ? 'Set alerts.caFile to its CA' : 'The file in alerts.caFile lacks its CA'
     return notSent(`${target.hostname} cannot be reached: ${describeConnectionError(error, caAdvice)}.`)
   }
-}
-
-/** Returns TLS options that add a CA. Node's `ca` option replaces the public CAs, so they are listed too. */
-export function caOptions(ca: string | null): { ca?: string[] } {
-  return ca === null ? {} : { ca: [...rootCertificates, ca] }
 }
 
 async function textOf(response: IncomingMessage): Promise<string> {

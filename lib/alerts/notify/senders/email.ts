@@ -6,8 +6,9 @@ import { connectionCause } from '../../../core/outbound/connectionCause'
 import { tlsIdentity } from '../../../core/outbound/tlsIdentity'
 import type { ChannelOf, Sender } from '../channels/decryptedChannel'
 import { bodyText, messageText } from '../message/messageText'
+import { caOptions } from '../network/caOptions'
 import { BlockedTargetError, checkedAddresses, pinnedLookup } from '../network/checkedTarget'
-import { caOptions, type Network, quote } from '../network/postJson'
+import { type Network, quote } from '../network/postJson'
 import { describeConnectionError, maxRetryDelayMs, notSent, type SendOutcome, sent } from '../sendOutcome'
 
 /**

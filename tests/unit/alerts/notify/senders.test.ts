@@ -1,9 +1,12 @@
 // @module-tag openssl
 
+import { execFile } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { Delivery } from '@/lib/alerts/notify/channels/decryptedChannel'
 import { createDeliver } from '@/lib/alerts/notify/deliver'
@@ -489,6 +492,23 @@ describe('TLS', () => {
       expect(sink.mails).toMatchObject([{ encrypted: true }])
     },
   )
+
+  it.each(['webhook', 'email'])('still trusts NODE_EXTRA_CA_CERTS if another CA is added, for %s', async (kind) => {
+    const ca = certificates.otherCa.toString()
+    const mail = { host: '127.0.0.1', from: 'a@b.org', to: ['c@d.org'], ca }
+    const target =
+      kind === 'email'
+        ? { kind, ...mail, port: (await startSmtpSink(certificate, false)).port }
+        : { kind, url: (await startHttpReceiver(certificate)).url }
+    const input = { channel: fakeChannel('one', { target }), delivery: delivery(), ca: kind === 'email' ? null : ca }
+    const script = fileURLToPath(new URL('../../../support/alerts/deliverOnce.ts', import.meta.url))
+    const { stdout } = await promisify(execFile)(
+      process.execPath,
+      ['--import', '@oxc-node/core/register', script, JSON.stringify(input)],
+      { env: { ...process.env, NODE_EXTRA_CA_CERTS: certificates.caFile } },
+    )
+    expect(JSON.parse(stdout)).toMatchObject({ ok: true })
+  })
 
   it('names a mail server that does not use TLS on its port', async () => {
     const { port } = await startSmtpSink()
