@@ -1,6 +1,6 @@
 /** Authentication and authorization. The composition root creates the sign-in services once, through `access.ts`. */
 export type { Access } from './access'
-export { actorOf, type Caller, canAccessCluster } from './caller'
+export { actorOf, type Caller, canAccessCluster, isLimited } from './caller'
 export { checkPermissions } from './checkPermissions'
 export { isSilenceShown, limitedOperator } from './limitedOperator'
 export { limitedReader } from './limitedReader'

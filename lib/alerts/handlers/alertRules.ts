@@ -19,6 +19,7 @@ import { printMeasure } from '../rules/promql'
 import { windowMsOf } from '../rules/ruleWindow'
 import { topicOf } from '../rules/topicOf'
 import { unitOf } from '../rules/unitOf'
+import { renamedChannels } from './renamedChannels'
 
 /** More rules than this are probably a mistake, and would slow down every response. */
 const rulesLimit = 2_000
@@ -50,12 +51,18 @@ export async function createAlertRule(scope: WriteScope, input: InputOf<'createA
 export async function changeAlertRule(scope: WriteScope, input: InputOf<'changeAlertRule'>): Promise<AlertRule> {
   const rule = await ruleOf(scope, input.id)
   rejectIfConfigured(rule)
-  rejectDuplicateName(input.body, await loadEffectiveRules(scope), rule.id)
+  const rules = await loadEffectiveRules(scope)
+  rejectDuplicateName(input.body, rules, rule.id)
   if (rule.source === 'builtin' && input.body.name !== rule.rule.name) {
     throw badRequest('name', 'A built-in rule cannot be renamed. Create a new rule instead.')
   }
   await validateRule(scope, input.body, rule.rule)
+  const [from, to] = [rule.rule.name, input.body.name]
+  // If another rule has the old name too, that one took precedence and keeps its channels.
+  const isNameKept = from === to || rules.some((other) => other.id !== rule.id && other.rule.name === from)
+  const channels = isNameKept ? [] : await renamedChannels(scope, from, to)
   await saveRule(scope, rule.id, input.body)
+  for (const channel of channels) await scope.operator.saveChannel(channel)
   return itemOf(scope, await ruleOf(scope, rule.id))
 }
 
