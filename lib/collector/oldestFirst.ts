@@ -1,6 +1,6 @@
 import { hourMs } from '../core/time/lengths'
 import type { ClusterRef, StoreWriter } from '../store'
-import { type Cutoffs, cutoffsOf, type RemovalKind, type RemovalStep } from '../store/interfaces/retention'
+import { type Cutoffs, cutoffsOf, mayRemove, type RemovalKind, type RemovalStep } from '../store/interfaces/retention'
 import { planRemoval } from './removalPlan'
 import type { RarePosition, RetentionRun } from './retentionRun'
 
@@ -47,8 +47,9 @@ export class OldestFirst {
   /** Removes data of one kind until the database fits. A run that stops takes no further part. */
   async remove(
     kind: RemovalKind,
-    { bytes, runs, others = [], share = 1, canBeMet }: Removal,
+    { bytes, runs: candidates, others = [], share = 1, canBeMet }: Removal,
   ): Promise<'met' | 'waiting' | 'unmet'> {
+    const runs = candidates.filter(({ policy }) => mayRemove(policy, kind))
     const untilMs = this.#untilMs
     const excess = async () => (await this.#writer.usage()).usedBytes - bytes
     const positionOf = ({ cluster, rare }: OtherCluster, run: RetentionRun | null) => {
@@ -105,7 +106,12 @@ export class OldestFirst {
     const { kind, atMs, range } = step
     // The rollout of an edit goes with that edit.
     const derived = kind === 'derived' ? { derived: atMs } : kind === 'configuration' && { derived: this.#untilMs }
-    await run.remove({ ...cutoffsOf(run.policy, this.#nowMs), ...this.#exhausted.get(run), ...derived, step })
+    await run.remove({
+      ...cutoffsOf(run.policy, this.#nowMs),
+      ...this.#exhausted.get(run),
+      ...(mayRemove(run.policy, 'derived') && derived),
+      step,
+    })
     if (run.problem !== null) return
     if (kind === 'rare' && range) run.rare = { epoch: range.epoch, through: String(range.through) }
     if (kind === 'configuration') this.#configurationRemovedMs.set(run, atMs)

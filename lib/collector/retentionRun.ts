@@ -6,7 +6,7 @@ import { errorMessage } from '../core/errors'
 import type { Log } from '../core/log'
 import { withLease } from '../core/time/withLease'
 import type { ClusterRef, Ownership, StoreWriter } from '../store'
-import { type Cutoffs, cutoffsOf } from '../store/interfaces/retention'
+import { type Cutoffs, cutoffsOf, mayRemove } from '../store/interfaces/retention'
 import { cleanupAt, cleanupCutoffs, isCleanupDue, lastCleanupIn, nearLimitShare } from './cleanup'
 import { createSeriesOf } from './writeSeries'
 
@@ -31,6 +31,8 @@ export interface ClusterPolicy {
 const storedState = z.object({ rare: z.object({ epoch: z.number(), through: z.string().regex(/^\d+$/) }) })
 export type RarePosition = z.infer<typeof storedState>['rare']
 export const rarePositionIn = (state: unknown) => storedState.safeParse(state).data?.rare
+export const keepsConfigurationIn = (state: unknown) =>
+  z.object({ keepsConfiguration: z.literal(true) }).safeParse(state).success
 export const stoppedSinceMsIn = (state: unknown) =>
   z.object({ stoppedSinceMs: z.number() }).safeParse(state).data?.stoppedSinceMs
 
@@ -115,6 +117,8 @@ export class RetentionRun {
     if (!this.#isPruned && this.#settings === undefined) return true
     await this.#writeState()
     if (this.#removedChanges > 0) log(`${cluster.name}: retention removed ${this.#removedChanges} changes`)
+    // The alert reaches nobody without a channel.
+    if (this.notice !== null) log(`${cluster.name}: ${this.notice}`, 'warn')
     // Near the size limit, sums would take the place of history.
     const limitBytes = this.policy.maxDatabaseBytes
     const withSums = limitBytes === null || (await writer.usage()).usedBytes < nearLimitShare * limitBytes
@@ -182,6 +186,8 @@ export class RetentionRun {
       freedBytes: Math.max(0, this.#freedBytes),
       cleanup: this.#cleanup,
       rare: this.rare,
+      // Another collector can have another configuration file, and must not wait for this cluster's edits.
+      keepsConfiguration: !mayRemove(this.policy, 'configuration'),
       problem: this.problem ?? this.notice,
       stoppedSinceMs: this.problem === null ? undefined : this.stoppedSinceMs,
       sizeLimit: this.sizeLimit,

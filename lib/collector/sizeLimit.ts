@@ -4,10 +4,20 @@ import { timeOf } from '../core/time/instant'
 import { dayMs, hourMs } from '../core/time/lengths'
 import { formatUtc } from '../format/units'
 import type { ClusterRef, StoreWriter } from '../store'
+import { mayRemove } from '../store/interfaces/retention'
 import { maxWaitMs, OldestFirst, type OtherCluster } from './oldestFirst'
-import { type ClusterPolicy, type RetentionRun, rarePositionIn, stoppedSinceMsIn } from './retentionRun'
+import {
+  type ClusterPolicy,
+  keepsConfigurationIn,
+  type RetentionRun,
+  rarePositionIn,
+  stoppedSinceMsIn,
+} from './retentionRun'
 
-/** Enforces `maxDatabaseSize`. Configuration is removed last, after a warning, and only if that helps (ADR 0005). */
+/**
+ * Enforces `maxDatabaseSize`. What is kept forever stays. Other configuration is removed last, after a warning, and only
+ * if that helps (ADR 0005).
+ */
 
 /** The size limit never removes the last hour, because users are viewing it. */
 const keptForSizeMs = hourMs
@@ -73,7 +83,7 @@ export async function enforceSizeLimits(runs: readonly RetentionRun[], shrinking
 
 /** Removes rare writes and then configuration, if routine data was not enough. */
 async function removeAuditTrail(group: Group, all: readonly RetentionRun[]): Promise<(run: RetentionRun) => Outcome> {
-  const { bytes, runs, removal, writer, clock } = group
+  const { bytes, removal, writer, clock } = group
   const outcome = (state: SizeLimitState['state'], problem: string | null) => ({ problem, sizeLimit: { bytes, state } })
   const met = () => metOutcome(bytes)
   const { usedBytes, tellsFreed } = await writer.usage()
@@ -95,6 +105,13 @@ async function removeAuditTrail(group: Group, all: readonly RetentionRun[]): Pro
   }
   const others = await otherClusters(group, all, usedBytes)
   if (others.canShrink) return waitingFor('routine data')
+  const runs = group.runs.filter(({ policy }) => mayRemove(policy, 'configuration'))
+  const keptForever = () =>
+    outcome(
+      'unreachable',
+      `${exceeded} The limit does not remove what is kept forever, so the disk can fill. Raise the limit, or set a retention period for more classes.`,
+    )
+  if (runs.length === 0) return keptForever
   const routineOfOthers = await removal.removableBytes(others.unlimited, 'routine')
   if (routineOfOthers >= (usedBytes - bytes) * minShareOfOthers) {
     return () =>
@@ -140,6 +157,7 @@ async function removeAuditTrail(group: Group, all: readonly RetentionRun[]): Pro
       }
     }
     if (result === 'met') return met()
+    if (!runs.includes(run)) return keptForever()
     if (result === 'unmet' && isAnnounced(run)) return unreachable()
     return {
       problem: `${exceeded} The oldest configuration changes will be removed from ${removesAt} on. Raise the limit to keep them.`,
@@ -174,7 +192,8 @@ async function otherClusters(group: Group, all: readonly RetentionRun[], usedByt
     if (stoppedSinceMs !== undefined && clock.nowMs() - stoppedSinceMs >= maxWaitMs) continue
     const isDone = clock.nowMs() - endedMs < maxWaitMs && run?.problem !== null && stoppedSinceMs === undefined
     found.canShrink ||= !isDone
-    if (limit === bytes) found.withSameLimit.push({ cluster, rare: rarePositionIn(stored) })
+    if (limit === bytes && !keepsConfigurationIn(stored))
+      found.withSameLimit.push({ cluster, rare: rarePositionIn(stored) })
   }
   return found
 }

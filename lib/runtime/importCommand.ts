@@ -63,8 +63,9 @@ async function warnOfPolicy(reader: StoreReader, name: string): Promise<void> {
     const keptMs = policy[`${kind}Ms`]
     return keptMs === null ? [] : `${kind} older than ${formatSpan(keptMs)}`
   })
-  if (policy.maxDatabaseBytes !== null) limits.push(`the oldest changes above ${formatBytes(policy.maxDatabaseBytes)}`)
   if (limits.length === 0) return
+  if (policy.maxDatabaseBytes !== null)
+    limits.push(`the oldest others of these classes above ${formatBytes(policy.maxDatabaseBytes)}`)
   log(
     `The retention policy of ${name} also applies to imported changes. Every hour, and at the collector's start, it ` +
       `removes ${limits.join(', ')}. Change it in Settings to keep them.`,

@@ -82,7 +82,7 @@ export function RetentionPanel({ cluster, retention }: { cluster: string; retent
           <tr>
             <th scope="row">
               Database
-              <small>above this size, the oldest changes are removed first, by class from the top</small>
+              <small>above this size, the oldest changes are removed, by class from the top, unless kept forever</small>
             </th>
             <td data-label="At most">
               {isReadOnly ? (

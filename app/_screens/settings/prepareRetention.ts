@@ -101,6 +101,7 @@ export function formatRetentionAge(ms: number | null): string {
   if (known !== undefined) return known.label
   if (ms === null) return 'forever'
   const days = ms / dayMs
+  if (days >= 36_500) return '100 years'
   if (days >= 1 && Number.isInteger(days)) return `${formatCount(days)} days`
   return `${formatCount(Math.round((ms / hourMs) * 10) / 10)} hours`
 }
@@ -122,7 +123,7 @@ export function retentionHeadline(
   if (keepsAll(policy)) return { tone: 'ok', sentence: `Everything is kept; ${size}` }
   const limited = retentionClassInfos.filter(({ field }) => policy[field] !== null)
   const parts = limited.map(({ title, field }) => `${title.toLowerCase()} ${formatRetentionAge(policy[field])}`)
-  const ageSentence = parts.length === 0 ? 'The database is limited by size' : `Kept: ${parts.join(', ')}`
+  const ageSentence = parts.length === 0 ? 'Everything is kept, even above the size limit' : `Kept: ${parts.join(', ')}`
   const rest = limited.length > 0 && limited.length < retentionClassInfos.length ? ', the rest forever' : ''
   return { tone: 'ok', sentence: `${ageSentence}${rest}; ${size}` }
 }

@@ -72,6 +72,7 @@ persistence:
   storageClass: ""
   existingClaim: ""
   # Sets retention.maxDatabaseSize to this share of the volume. The rest is for the write-ahead log and migrations.
+  # The limit removes only classes that config.retention does not keep forever, and alerts if that is not enough.
   maxDatabasePercent: 75
 
 serviceAccount:

@@ -59,10 +59,11 @@ export const recordingRules: readonly BuiltInRule[] = [
     description: '{{ labels.reason }}',
     meaning: "etcdscope's database exceeds `retention.maxDatabaseSize`, and removing routine data is not enough.",
     impact:
-      'The oldest configuration changes are removed a day after the first alert. If that would not meet the limit, they are kept and the disk can fill.',
+      'What is kept forever stays, so the disk can fill. If configuration has a retention period, its oldest changes are removed a day after the first alert, provided that this meets the limit.',
     diagnosis: ['Read the result of the last retention run in Settings.'],
     mitigation: [
       'Raise `retention.maxDatabaseSize`, and enlarge the volume if necessary.',
+      'To let the limit remove configuration changes, set `retention.configuration` to a period.',
       'To keep a copy of the changes, run `etcdscope export-changes`.',
     ],
   }),

@@ -117,12 +117,12 @@ function auditOf(
   where: Where,
   { folder }: ConfigContext,
 ): AuditSettings {
-  const keepMs = keepMsOf(keep, where('audit', 'keep'))
-  const keepAuthorsMs = keepMsOf(keepAuthors, where('audit', 'keepAuthors')) ?? keepMs
+  const keepAuthorsMs = keepMsOf(keepAuthors, where('audit', 'keepAuthors'))
+  // A request names its user too, so by default it is not kept longer than the author.
+  const defaultKeepMs = Math.min(clusterDefaults.auditKeepMs, keepAuthorsMs ?? Number.POSITIVE_INFINITY)
   return {
     logFile: logFile === undefined ? null : resolve(folder, logFile),
-    // A request names its user too, so it is not kept longer than the author.
-    keepMs: Math.min(keepMs ?? clusterDefaults.auditKeepMs, keepAuthorsMs ?? Number.POSITIVE_INFINITY),
+    keepMs: keepMsOf(keep, where('audit', 'keep')) ?? defaultKeepMs,
     ...(keepAuthorsMs !== undefined && { keepAuthorsMs }),
     addresses,
   }

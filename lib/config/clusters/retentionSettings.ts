@@ -6,13 +6,18 @@ import type { RetentionSettings } from '../settings'
 
 /** Parses a retention policy from the configuration file. It has the same limits as a policy set in the UI. */
 
-/** A class of changes without a setting is kept forever. `where` returns a setting's location for errors. */
+/**
+ * A class without a setting does not expire. The size limit spares what is kept forever, so it gives an omitted routine
+ * class the longest period instead. `where` returns a setting's location for errors.
+ */
 export function retentionOf(
   written: ConfigRetention | undefined,
   where: (...path: string[]) => string,
 ): RetentionSettings | null {
   if (written === undefined) return null
   const age = (name: 'heartbeats' | 'events' | 'status' | 'configuration') => {
+    if (written[name] === undefined && written.maxDatabaseSize !== undefined && name !== 'configuration')
+      return maxRetentionMs
     const read = readAge(written[name] ?? 'forever')
     if ('fault' in read) throw badSetting(where(name), `${where(name)} ${read.fault}, or forever.`)
     if (read.value === null) return null

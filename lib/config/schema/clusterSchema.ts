@@ -135,15 +135,16 @@ const kubernetes = z.strictObject({
   ),
 })
 
-const keptFor = (what: string) => optionalKey(quantity, `How long to keep ${what}, from 1h to 100y.`, 'forever')
+const keptFor = (what: string, byDefault = 'forever, or 100y with `maxDatabaseSize`') =>
+  optionalKey(quantity, `How long to keep ${what}, from 1h to 100y, or forever.`, byDefault)
 export const retention = z.strictObject({
   heartbeats: keptFor('heartbeats, such as Lease renewals and no-op writes'),
   events: keptFor('Kubernetes Events'),
   status: keptFor('status changes, the endpoints of Services and other routine work'),
-  configuration: keptFor('configuration changes'),
+  configuration: keptFor('configuration changes', 'forever'),
   maxDatabaseSize: optionalKey(
     quantity,
-    'Database size limit. Above it, routine changes are removed first, then old chart data, and configuration last.',
+    'Database size limit. Above it, routine changes are removed first, then old chart data, and configuration last. What is kept forever stays.',
     'no limit',
   ),
 })
@@ -151,11 +152,15 @@ export type ConfigRetention = z.infer<typeof retention>
 
 const audit = z.strictObject({
   logFile: optionalKey(text, 'Audit log file to follow. Log rotation is supported.'),
-  keep: optionalKey(quantity, 'How long to keep audit requests, from 1h to 100y.', '90d'),
+  keep: optionalKey(
+    quantity,
+    'How long to keep audit requests, from 1h to 100y.',
+    '90d, or `audit.keepAuthors` if that is shorter',
+  ),
   keepAuthors: optionalKey(
     quantity,
     'How long to keep the author of each change, from 1h to 100y.',
-    '`audit.keep` if it is set, or else as long as the change',
+    'as long as the change',
   ),
   addresses: optionalKey(
     z.enum(addressRules),

@@ -23,7 +23,7 @@ const retentionPeriod = z
   .min(minRetentionMs, 'must be at least an hour')
   .max(maxRetentionMs, 'must be at most 100 years')
   .nullable()
-  .describe('Retention period in milliseconds. Null means forever.')
+  .describe('Retention period in milliseconds. Null means forever, even above the size limit.')
 
 /** The retention period of each class. The newest version of an existing key is never removed. */
 export const retentionPolicy = z.strictObject({
@@ -38,7 +38,7 @@ export const retentionPolicy = z.strictObject({
     .max(Number.MAX_SAFE_INTEGER)
     .nullable()
     .describe(
-      'Limit on used database space. Above it, routine changes are removed first, then derived data, then configuration.',
+      'Limit on used database space. Above it, routine changes are removed first, then derived data, then configuration. A class that is kept forever stays.',
     ),
 })
 export type RetentionPolicy = z.infer<typeof retentionPolicy>

@@ -9,7 +9,7 @@ import {
 } from '../../contract'
 import { AppError } from '../../core/errors'
 import { timeOf, timeOrNull } from '../../core/time/instant'
-import { type ClassCost, type Cutoffs, cutoffsOf, isReplacedByFile } from '../../store/interfaces/retention'
+import { type ClassCost, type Cutoffs, cutoffsOf, isReplacedByFile, mayRemove } from '../../store/interfaces/retention'
 import type { ClusterRow } from '../../store/store'
 import { horizonItem } from '../common/pruned'
 import { snapshotOf } from '../common/recordedSnapshot'
@@ -54,9 +54,9 @@ export async function previewRetention(
   const excess = limit === null ? 0 : Math.max(0, usage.usedBytes - freed - limit)
   let left = excess
   const classes = byAge.map((each) => {
-    const { rest, takes: needed } = removedForSize(cost[each.class], left)
-    const takes = each.class === 'configuration' && rest > 0 ? { changes: 0, bytes: 0 } : needed
-    left = rest
+    const needed = removedForSize(cost[each.class], mayRemove(input.body, each.class) ? left : 0)
+    left -= needed.bytes
+    const takes = each.class === 'configuration' && left > 0 ? { changes: 0, bytes: 0 } : needed
     const changes = each.changes + takes.changes
     const bytes = each.bytes + takes.bytes
     return {
@@ -79,7 +79,7 @@ function removedForSize(cost: ClassCost, wantedBytes: number) {
   const remaining = { changes: cost.changes - cost.freed.changes, bytes: cost.bytes - cost.freed.bytes }
   const bytes = Math.min(wantedBytes, Math.max(0, remaining.bytes))
   const changes = remaining.bytes === 0 ? 0 : Math.round((remaining.changes * bytes) / remaining.bytes)
-  return { rest: wantedBytes - bytes, takes: { changes, bytes } }
+  return { changes, bytes }
 }
 
 function sizeNote(excess: number, left: number): string | null {

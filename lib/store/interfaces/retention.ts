@@ -24,6 +24,12 @@ export type Cutoffs = Readonly<Record<RetentionClass, number | null>> & {
 /** What the size limit can remove. `rare` is the routine work that is kept because it does not repeat. */
 export type RemovalKind = RetentionClass | 'derived' | 'rare'
 
+/** The size limit shortens periods, and never removes what a policy keeps forever. */
+export function mayRemove(policy: RetentionPolicy, kind: RemovalKind): boolean {
+  if (kind === 'derived') return [policy.heartbeatsMs, policy.eventsMs, policy.statusMs].every((ms) => ms !== null)
+  return policy[`${kind === 'rare' ? 'configuration' : kind}Ms`] !== null
+}
+
 export interface RemovalStep {
   readonly kind: RemovalKind
   readonly atMs: number

@@ -39,7 +39,7 @@ export async function runRetention(
     owner,
     clock: clockOf(() => atMs),
     log(message) {
-      if (message.includes('retention removed')) return
+      if (/retention removed|size limit|its limit/.test(message)) return
       failures.push(message)
       stop.abort()
     },

@@ -1,6 +1,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { endpoints, keepAll, type ResponseOf, type RetentionPolicy } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
+import { previewRetention } from '@/lib/query/record/retention'
 import { provideServerContext } from '@/lib/query/service/serverContext'
 import { openOperatorWriter } from '@/lib/store'
 import { noChannels, openToAll } from '../../support/fakes/fakeOperator'
@@ -94,6 +95,18 @@ describe('the retention endpoints', () => {
     await prune(record)
     const left = (await responseOf('retention')).classes[0]
     expect(left?.changes).toBe(48 - preview.changes)
+  })
+
+  it('preview no removal for the size limit in a class that is kept forever', async () => {
+    const record = await serveHistory()
+    const { usedBytes } = await record.reader.usage()
+    const scope = { reader: record.reader, nowMs: Date.now() }
+    const removed = async (periods: object) => {
+      const body = { ...keepAll, ...periods, maxDatabaseBytes: usedBytes - 1_000 }
+      return (await previewRetention(scope, { cluster: 'prod', body })).changes
+    }
+    expect(await removed({})).toBe(0)
+    expect(await removed({ heartbeatsMs: 1_000_000 * hourMs })).toBeGreaterThan(0)
   })
 
   it('store a policy from the UI with the time that it was set', async () => {

@@ -9,6 +9,7 @@ import type { ClusterSettings } from '@/lib/config/settings'
 import { keepAll, type RetentionPolicy, recommendedRetention } from '@/lib/contract'
 import { openOperatorWriter } from '@/lib/store'
 import { seededRandom } from '../../support/generators/seededRandom'
+import { longestRetention } from '../../support/history/longestRetention'
 import { bytes, change, type TestDatabase, testDatabase } from '../store/testDatabase'
 
 const hourMs = 3_600_000
@@ -169,7 +170,7 @@ describe('retention in the collector', () => {
   })
 
   const limitTo = (record: TestDatabase, maxDatabaseBytes: number | null, hoursLater = 0, names = ['prod']) => {
-    const clusters = names.map((name) => settings({ name, retention: policy({ maxDatabaseBytes }) }))
+    const clusters = names.map((name) => settings({ name, retention: { ...longestRetention, maxDatabaseBytes } }))
     return runSupervisorOnce(record, { clusters }, hoursLater * hourMs)
   }
   const usedBytes = async ({ reader }: TestDatabase) => (await reader.usage()).usedBytes
@@ -204,6 +205,19 @@ describe('retention in the collector', () => {
     await limitTo(record, Math.round((await usedBytes(record)) * 0.7))
     await limitTo(record, raised, 25)
     expect([(await counts(record)).configuration, await alertsOf(record)]).toEqual([20, []])
+  })
+
+  it("removes only routine data under the chart's policy, and says that the limit cannot be met", async () => {
+    const record = await hundredHours()
+    const retention = { ...recommendedRetention, maxDatabaseBytes: Math.round((await usedBytes(record)) * 0.7) }
+    for (const hours of [0, 25, 50]) {
+      const lines = await runSupervisorOnce(record, { clusters: [settings({ retention })] }, hours * hourMs)
+      expect([await counts(record), await alertsOf(record)]).toEqual([
+        { heartbeats: 1, configuration: 20 },
+        ['unreachable'],
+      ])
+      expect(lines.join()).toMatch(/exceeds its limit .* kept forever/)
+    }
   })
 
   it('keeps the configuration and alerts if its removal cannot meet the limit', async () => {
@@ -243,7 +257,7 @@ describe('retention in the collector', () => {
     const writer = { ...record.writer, usage: async () => ({ ...(await record.writer.usage()), tellsFreed: false }) }
     await runSupervisorOnce(
       { ...record, writer },
-      { clusters: [settings({ retention: policy({ maxDatabaseBytes: 50_000 }) })] },
+      { clusters: [settings({ retention: { ...longestRetention, maxDatabaseBytes: 50_000 } })] },
     )
     expect(await counts(record)).toEqual(before)
     expect(await record.reader.retentionState(record.cluster)).toMatchObject({

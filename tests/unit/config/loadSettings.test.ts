@@ -439,6 +439,27 @@ role: collector
     expect(loadYaml(`${cluster('')}secretKeyFile: secret.keys\n`).secretKeys).toHaveLength(2)
   })
 
+  it('opens an omitted routine class to the size limit, but not one that is kept forever, or configuration', () => {
+    const yaml = 'clusters: [{ name: a, endpoints: [a:1], retention: { status: forever, maxDatabaseSize: 1GiB } }]'
+    expect(loadYaml(yaml).clusters[0].retention).toMatchObject({
+      heartbeatsMs: expect.any(Number),
+      statusMs: null,
+      configurationMs: null,
+    })
+  })
+
+  it.each([
+    ['keep: 180d', 180, undefined],
+    ['keep: 7d', 7, undefined],
+    ['keep: 180d, keepAuthors: 30d', 180, 30],
+    ['keepAuthors: 30d', 30, 30],
+    ['keepAuthors: 400d', 90, 400],
+  ])('keeps requests and authors under audit: { %s } for %s and %s days', (audit, requestDays, authorDays) => {
+    const { keepMs, keepAuthorsMs } = loadYaml(`clusters: [{ name: a, endpoints: [a:1], audit: { ${audit} } }]`)
+      .clusters[0].audit
+    expect([keepMs, keepAuthorsMs].map((ms) => ms && ms / 86_400_000)).toEqual([requestDays, authorDays])
+  })
+
   it('loads the default retention policy and a cluster’s own', () => {
     const common = 'retention: { heartbeats: 7d, status: 4w, maxDatabaseSize: 20GiB }\n'
     const own = 'clusters: [{ name: a, endpoints: [a:1] }, { name: b, endpoints: [b:1], retention: { events: 12h } }]\n'
@@ -454,6 +475,7 @@ role: collector
     expect(a?.retention).toEqual({
       ...forEver,
       heartbeatsMs: 7 * dayMs,
+      eventsMs: 100 * 366 * dayMs,
       statusMs: 28 * dayMs,
       maxDatabaseBytes: 20 * 2 ** 30,
     })

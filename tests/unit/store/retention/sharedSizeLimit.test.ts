@@ -3,8 +3,8 @@
 import { expect, it, vi } from 'vitest'
 import { superviseRetention } from '@/lib/collector/retention'
 import { clusterDefaults } from '@/lib/config/clusters/clusterDefaults'
-import { keepAll } from '@/lib/contract'
 import { seededRandom } from '../../../support/generators/seededRandom'
+import { longestRetention } from '../../../support/history/longestRetention'
 import { storedChanges } from '../../../support/history/prunedHistory'
 import { bytes, change, testDatabase } from '../testDatabase'
 
@@ -38,7 +38,13 @@ async function twoClusters(ofStaging) {
   return { ...record, staging: cluster, limit: (await record.reader.usage()).usedBytes - 250_000 }
 }
 
-async function runRetention({ writer }, limits: Record<string, number | null>, hours: number, owner = 'test') {
+async function runRetention(
+  { writer },
+  limits: Record<string, number | null>,
+  hours: number,
+  owner = 'test',
+  forever = '',
+) {
   const abort = new AbortController()
   const clock = {
     nowMs: () => startMs + hours * hourMs,
@@ -50,7 +56,7 @@ async function runRetention({ writer }, limits: Record<string, number | null>, h
   const clusters = Object.entries(limits).map(([name, maxDatabaseBytes]) => ({
     ...clusterDefaults,
     name,
-    retention: { ...keepAll, maxDatabaseBytes },
+    retention: { ...longestRetention, ...(name === forever && { configurationMs: null }), maxDatabaseBytes },
   }))
   await superviseRetention({ clusters, writer, owner, clock, log: () => {}, signal: abort.signal })
 }
@@ -127,13 +133,13 @@ async function clustersWith(agesInDays: Record<string, number[]>, significance: 
     usedBytes,
     states: () => Promise.all(clusters.map(({ cluster }) => record.reader.retentionState(cluster))),
     /** With `hasOwnFile`, a collector knows only the policy of its own cluster. */
-    async limitTo(limit: number, hours: number[], hasOwnFile = false) {
+    async limitTo(limit: number, hours: number[], hasOwnFile = false, forever = '') {
       const limits = Object.fromEntries(clusters.map(({ name }) => [name, limit]))
       for (const hour of hours) {
         for (const { cluster, name } of clusters)
           await record.writer.acquire(cluster, ownerOf(name), hourMs, startMs + hour * hourMs)
         for (const { name } of isShared ? clusters : clusters.slice(0, 1))
-          await runRetention(record, hasOwnFile ? { [name]: limit } : limits, hour, ownerOf(name))
+          await runRetention(record, hasOwnFile ? { [name]: limit } : limits, hour, ownerOf(name), forever)
       }
     },
     async losers() {
@@ -260,3 +266,15 @@ it('meets a limit that needs the edits of several clusters', async () => {
   await record.limitTo(limit, [0, 25])
   expect(await record.usedBytes()).toBeLessThanOrEqual(limit)
 })
+
+it.each([false, true])(
+  'spares the older edits of a cluster that keeps them forever (two collectors: %s)',
+  async (isShared) => {
+    const record = await clustersWith({ prod: between(300, 200, 80), staging: between(9, 2, 80) }, 'spec', isShared)
+    const limit = (await record.usedBytes()) - 200_000
+    await record.limitTo(limit, [0, 1, 2, 26, 27], isShared, 'prod')
+    expect(await record.usedBytes()).toBeLessThanOrEqual(limit)
+    expect(await record.losers()).toEqual(['staging'])
+    expect((await record.states())[0].sizeLimit.state).toBe('met')
+  },
+)

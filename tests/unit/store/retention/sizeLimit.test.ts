@@ -1,11 +1,11 @@
 // @module-tag slow
 
 import { expect, it, vi } from 'vitest'
-import { keepAll } from '@/lib/contract'
 import { dayMs, hourMs } from '@/lib/core/time/lengths'
 import { seededRandom } from '../../../support/generators/seededRandom'
 import { runRetention } from '../../../support/history/agedHistory'
 import { openTables } from '../../../support/history/databaseTables'
+import { longestRetention } from '../../../support/history/longestRetention'
 import { storedChanges } from '../../../support/history/prunedHistory'
 import { bytes, change, testDatabase } from '../testDatabase'
 
@@ -34,9 +34,14 @@ async function stored(writes: readonly object[], seed = 1) {
     ...record,
     usedBytes,
     /** The second run follows the day of notice. */
-    async limitTo(maxDatabaseBytes: number, hours = [0, 25]) {
+    async limitTo(maxDatabaseBytes: number, hours = [0, 25], periods = {}) {
       for (const hour of hours)
-        await runRetention(record.writer, nowMs + hour * hourMs, { ...keepAll, maxDatabaseBytes }, 'prod')
+        await runRetention(
+          record.writer,
+          nowMs + hour * hourMs,
+          { ...longestRetention, ...periods, maxDatabaseBytes },
+          'prod',
+        )
       return (await record.reader.retentionState(record.cluster)).sizeLimit.state
     },
   }
@@ -111,6 +116,32 @@ it('keeps rare writes if their removal cannot meet the limit', async () => {
   const record = await rareAndEdits()
   expect(await record.limitTo(50_000)).toBe('unreachable')
   expect(await countsOf(record)).toEqual([100, 100])
+})
+
+it('keeps edits and rare writes if configuration is kept forever', async () => {
+  const record = await rareAndEdits()
+  expect(await record.limitTo((await record.usedBytes()) - 160_000, [0, 25], { configurationMs: null })).toBe(
+    'unreachable',
+  )
+  expect(await countsOf(record)).toEqual([100, 100])
+})
+
+it('keeps a routine class that is kept forever with the counts of charts, and removes the other classes', async () => {
+  const significances = ['status', 'heartbeat', 'spec']
+  const record = await stored(
+    many(count, (at) => ({
+      name: significances[at % 3],
+      significance: significances[at % 3],
+      atMs: nowMs - 3 * dayMs + at * 200_000,
+    })),
+  )
+  const limit = (await record.usedBytes()) - (count / 3 + 50) * valueBytes
+  expect(await record.limitTo(limit, [0, 25], { statusMs: null })).toBe('removed')
+  const [status, heartbeats, edits] = await Promise.all(
+    significances.map(async (name) => (await storedChanges(record, { key: bytes(`/app/${name}`) })).length),
+  )
+  expect([status, heartbeats < 5, edits < count / 3]).toEqual([count / 3, true, true])
+  expect((await record.reader.cluster('prod')).epochs[0]).not.toHaveProperty('derivedFromMs')
 })
 
 it('looks for rare writes among the same edits only once', async () => {

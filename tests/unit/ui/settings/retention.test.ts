@@ -31,7 +31,10 @@ describe('retention settings', () => {
   it.each([
     [keepAll, 'Everything is kept; the database uses 20 MiB'],
     [suggested, 'Kept: heartbeats 7 days, events 30 days, status 90 days, the rest forever; the database uses 20 MiB'],
-    [{ ...keepAll, maxDatabaseBytes: 2 ** 30 }, 'The database is limited by size; the database uses 20 MiB'],
+    [
+      { ...keepAll, maxDatabaseBytes: 2 ** 30 },
+      'Everything is kept, even above the size limit; the database uses 20 MiB',
+    ],
   ])('summarizes what the policy keeps', (policy, sentence) => {
     expect(retentionHeadline(retention({ policy }))).toEqual({ tone: 'ok', sentence })
   })
