@@ -11,7 +11,7 @@ components:
 images:
   - name: etcdscope
     newName: registry.example/etcdscope
-    newTag: 1.6.0
+    newTag: 2.0.0-rc.1
 configMapGenerator:
   - name: etcdscope-file
     files: [etcdscope.yaml]
