@@ -1,5 +1,5 @@
 import { type AlertRuleInput, quotaGuessedMetric } from '../../contract'
-import { snapshotOf } from '../../query/common/recordedSnapshot'
+import { hasMemberSource } from '../../query/members/hasMemberSource'
 import type { ClusterRow } from '../../store'
 import { ruleDependencies } from '../evaluation/dependencies'
 import { absencePattern } from '../evaluation/preparedRule'
@@ -8,22 +8,14 @@ import { expressionOf } from './expressionOf'
 /** The API server and etcdscope itself supply these, so every cluster has a source for them. */
 const alwaysSupplied = /^(apiserver_|etcd_request|etcdscope_(source|recording|collector|storage_failure)_)/
 
-/**
- * Whether a rule reads only metrics of etcd's members, and the cluster has no source for them, as a managed one does.
- * A source that is configured or has ever delivered counts, so that its silence can fire the rule.
- */
+/** Whether a rule reads only metrics of etcd's members, and the cluster has no source for them, as a managed one does. */
 export function isWithoutSource(
   rule: AlertRuleInput,
   cluster: ClusterRow,
   recorded: ReadonlySet<string>,
   nowMs: number,
 ) {
-  const document = snapshotOf(cluster, nowMs)?.document
-  if (cluster.source === 'etcd' || document === undefined) return false
-  const { prometheus, members, lostSight, readsMemberMetrics } = document
-  // Every scrape has this metric.
-  const wasScraped = recorded.has('etcd_disk_wal_fsync_duration_seconds')
-  if (prometheus || readsMemberMetrics || lostSight || members.length > 0 || wasScraped) return false
+  if (hasMemberSource(cluster, recorded, nowMs)) return false
   const { metrics, states, changes } = ruleDependencies([expressionOf(rule.measure)])
   const names = [...metrics.keys()].filter((name) => name !== quotaGuessedMetric)
   const isUnsupplied = (name: string) => !recorded.has(name) && !alwaysSupplied.test(name)

@@ -1,9 +1,12 @@
-import { settingsChannelName } from '../../contract'
+import { z } from 'zod'
+import { type ChannelInput, settingsChannelId, settingsChannelName } from '../../contract'
 import type { Scope } from '../common/scope'
 import { type Family, family, withLabel } from './prometheusText'
 
+const disabledChannel = z.object({ enabled: z.literal(false) })
+
 /** Metrics about notification delivery, so that an external system can monitor etcdscope's alerting. */
-export async function channelFamilies({ reader }: Scope): Promise<Family[]> {
+export async function channelFamilies({ reader }: Scope, configured: readonly ChannelInput[]): Promise<Family[]> {
   const [channels, health, counts] = await Promise.all([
     reader.channels(),
     reader.channelHealth(),
@@ -11,10 +14,18 @@ export async function channelFamilies({ reader }: Scope): Promise<Family[]> {
   ])
   const names = new Map(channels.map(({ id, name }) => [id, name]))
   const labelsOf = (channelId: string) => ({ channel: names.get(channelId) ?? settingsChannelName(channelId) })
+  const disabledIds = new Set([
+    ...channels.filter(({ document }) => disabledChannel.safeParse(document).success).map(({ id }) => id),
+    ...configured.filter(({ enabled }) => !enabled).map(({ name }) => settingsChannelId(name)),
+  ])
+  const inUse = health.filter(({ channelId }) => !disabledIds.has(channelId))
   return withLabel('channel', [
-    family('etcdscope_channel_up', 'gauge', 'Whether the last notification was delivered (1 or 0).', [
-      ...health.map(({ channelId, failures }) => ({ labels: labelsOf(channelId), value: failures === 0 ? 1 : 0 })),
-    ]),
+    family(
+      'etcdscope_channel_up',
+      'gauge',
+      'Whether the last notification was delivered (1 or 0). Absent while the channel is disabled.',
+      [...inUse.map(({ channelId, failures }) => ({ labels: labelsOf(channelId), value: failures === 0 ? 1 : 0 }))],
+    ),
     family('etcdscope_notifications_waiting', 'gauge', 'Notifications waiting in the outbox.', [
       ...counts.map(({ channelId, waiting }) => ({ labels: labelsOf(channelId), value: waiting })),
     ]),

@@ -2,6 +2,7 @@ import { type Cluster, hasLeader } from '../../contract'
 import { gapsWithin } from '../../contract/history/gaps'
 import { ifAllowed } from '../allClusters/selectClusters'
 import type { Scope } from '../common/scope'
+import { hasMemberSource } from '../members/hasMemberSource'
 import { channelFamilies } from './channelFamilies'
 import { listClusters } from './clusters'
 import { eventFamilies } from './eventFamilies'
@@ -16,16 +17,17 @@ export async function exposition(scope: Scope, context: ServerContext): Promise<
 
 export async function exposedFamilies(scope: Scope, context: ServerContext): Promise<readonly Family[]> {
   const [{ items: clusters }, state] = await Promise.all([listClusters(scope), health(scope)])
-  const changeCounts = await leaderChangeCounts(scope)
+  const withoutMembers = await clustersWithoutMemberSource(scope)
+  const changeCounts = await leaderChangeCounts(scope, withoutMembers)
   return [
-    ...withLabel('cluster', clusterFamilies(clusters)),
+    ...withLabel('cluster', clusterFamilies(clusters, withoutMembers)),
     family('etcdscope_leader_changes_total', 'counter', 'Recorded leader changes.', changeCounts, [
       'cluster',
       'planned',
     ]),
     ...(await eventFamilies(scope)),
     ...(await alertFamilies(scope)),
-    ...(await channelFamilies(scope)),
+    ...(await channelFamilies(scope, context.notify.settings.channels)),
     ...processFamilies(scope, context),
     family(
       'etcdscope_store_size_bytes',
@@ -73,12 +75,26 @@ async function alertFamilies({ reader }: Scope): Promise<Family[]> {
   ]
 }
 
-async function leaderChangeCounts(scope: Scope): Promise<ExportedSample[]> {
+async function clustersWithoutMemberSource({ reader, nowMs }: Scope): Promise<ReadonlySet<string>> {
+  const names = new Set<string>()
+  // The stored metrics are read only if the snapshot shows no source.
+  const rows = (await reader.clusters()).filter((row) => !row.storageError && !hasMemberSource(row, new Set(), nowMs))
+  await Promise.all(
+    rows.map(async (row) => {
+      const recorded = (await ifAllowed(reader.metricNames(row))) ?? []
+      if (!hasMemberSource(row, new Set(recorded.map(({ metric }) => metric)), nowMs)) names.add(row.name)
+    }),
+  )
+  return names
+}
+
+async function leaderChangeCounts(scope: Scope, withoutMembers: ReadonlySet<string>): Promise<ExportedSample[]> {
   const rows = (await scope.reader.clusters()).filter(({ storageError }) => storageError === undefined)
   const all = await Promise.all(
     rows.map(async (row) => {
       const changes = await ifAllowed(scope.reader.leaderChanges(row, 0, scope.nowMs))
-      if (changes === null) return []
+      // etcd's log can also show leader changes.
+      if (changes === null || (changes.length === 0 && withoutMembers.has(row.name))) return []
       const planned = changes.filter((change) => change.planned).length
       return [
         { labels: { cluster: row.name, planned: 'true' }, value: planned },
@@ -93,7 +109,7 @@ const collectorStates = ['backfilling', 'live', 'reconnecting', 'stopped', 'arch
 /** In these collector states, the current state of the cluster is unknown. */
 const unobservedStates: ReadonlySet<Cluster['state']> = new Set(['stopped', 'archived'])
 
-function clusterFamilies(clusters: readonly Cluster[]): Family[] {
+function clusterFamilies(clusters: readonly Cluster[], withoutMembers: ReadonlySet<string>): Family[] {
   const gauge = (name: string, help: string, value: (cluster: Cluster) => number | string | boolean | null) => {
     const samples = clusters.flatMap((cluster): ExportedSample[] => {
       const known = value(cluster)
@@ -103,32 +119,32 @@ function clusterFamilies(clusters: readonly Cluster[]): Family[] {
   }
   const observedGauge = (name: string, help: string, value: (cluster: Cluster) => number | boolean | null) =>
     gauge(name, help, (c) => (unobservedStates.has(c.state) ? null : value(c)))
+  const memberGauge: typeof observedGauge = (name, help, value) =>
+    observedGauge(name, help, (c) => (withoutMembers.has(c.name) ? null : value(c)))
   return [
-    observedGauge(
+    memberGauge(
       'etcdscope_cluster_up',
-      '1 while the cluster is confirmed to have a leader and quorum.',
+      '1 while the cluster is confirmed to have a leader and quorum, otherwise 0.',
       (c) => c.quorum.state === 'available' && hasLeader(c) === true,
     ),
-    observedGauge('etcdscope_has_quorum', '1 if the cluster has quorum, 0 if it is lost. Absent while unknown.', (c) =>
+    memberGauge('etcdscope_has_quorum', '1 if the cluster has quorum, 0 if it is lost. Absent while unknown.', (c) =>
       c.quorum.state === 'unknown' ? null : c.quorum.state === 'available',
     ),
-    observedGauge('etcdscope_members_unknown', 'Voting members whose health is unknown.', (c) => c.quorum.unknown),
-    observedGauge(
-      'etcdscope_foreign_endpoints',
-      'Endpoints that respond with a different cluster ID.',
-      (c) => c.foreign.length,
+    memberGauge('etcdscope_members_unknown', 'Voting members whose health is unknown.', (c) => c.quorum.unknown),
+    observedGauge('etcdscope_foreign_endpoints', 'Endpoints that respond with a different cluster ID.', (c) =>
+      c.source === 'etcd' ? c.foreign.length : null,
     ),
     gauge('etcdscope_last_snapshot_timestamp_seconds', 'When a member last served a snapshot to a client.', (c) =>
       c.backup?.lastSnapshotAt ? Date.parse(c.backup.lastSnapshotAt) / 1000 : null,
     ),
-    observedGauge('etcdscope_members', 'Voting members.', (c) => (c.quorum.isPartial ? null : c.quorum.voters)),
-    observedGauge(
+    memberGauge('etcdscope_members', 'Voting members.', (c) => (c.quorum.isPartial ? null : c.quorum.voters)),
+    memberGauge(
       'etcdscope_members_degraded',
       'Healthy voting members that are slow, fail reads or restart repeatedly.',
       (c) => c.degraded?.length ?? 0,
     ),
-    observedGauge('etcdscope_members_healthy', 'Voting members that are known to be healthy.', (c) => c.quorum.healthy),
-    observedGauge(
+    memberGauge('etcdscope_members_healthy', 'Voting members that are known to be healthy.', (c) => c.quorum.healthy),
+    memberGauge(
       'etcdscope_has_leader',
       'Whether the cluster has a known leader (1 or 0).',
       (c) => hasLeader(c) === true,
@@ -151,7 +167,9 @@ function clusterFamilies(clusters: readonly Cluster[]): Family[] {
       'etcd database size in use on the fullest member.',
       (c) => c.dbSizeInUseBytes,
     ),
-    gauge('etcdscope_quota_bytes', 'etcd backend quota.', (c) => c.quotaBytes),
+    gauge('etcdscope_quota_bytes', 'etcd backend quota. Absent if it is only a guess.', (c) =>
+      c.quotaGuessed ? null : c.quotaBytes,
+    ),
     gauge('etcdscope_alarms', 'Active etcd alarms.', (c) =>
       c.alarmsKnown || c.alarms.length > 0 ? c.alarms.length : null,
     ),

@@ -119,7 +119,7 @@ ${generatedNotice('metricsReference')}
 [API token](../operations/authentication.md) or set \`access.openMetrics: true\`. \`GET /api/v1/grafana-dashboard\` returns a
 Grafana dashboard for them.
 
-Names that end in \`_total\` are counters, and the others are gauges. A series is omitted while its value is unknown. \`ALERTS\` also has the labels of each alert.
+Names that end in \`_total\` are counters, and the others are gauges. A series is omitted while its value is unknown. A managed cluster has no source for etcd's members, so it has no series about them, such as \`etcdscope_cluster_up\`. If a source stops answering, that gauge is 0. \`ALERTS\` also has the labels of each alert.
 
 ${markdownTable(['Metric', 'Labels', 'Description'], exported)}
 
