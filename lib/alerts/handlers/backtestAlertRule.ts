@@ -13,6 +13,7 @@ import { checkPaths } from '../rules/checkPaths'
 import { checkRule } from '../rules/checkRule'
 import { expressionOf } from '../rules/expressionOf'
 import { missingInputsOf } from '../rules/missingInput'
+import { ownRuleGroup } from '../rules/ownRules'
 import { ruleFileOf } from '../rules/ruleFile'
 import { topicOf } from '../rules/topicOf'
 import { labelledClusters, loadEffectiveRules, recordedMetrics, ruleOf } from './alertRules'
@@ -60,5 +61,5 @@ export async function alertRuleFile(scope: Scope): Promise<string> {
   const rules = (await loadEffectiveRules(scope)).filter(({ unused }) => unused === null).map(({ rule }) => rule)
   const clusters = await scope.reader.clusters()
   const members = clusters.flatMap((cluster) => snapshotOf(cluster, scope.nowMs)?.document.members ?? [])
-  return ruleFileOf(rules, members)
+  return ruleFileOf(rules, members, [ownRuleGroup])
 }

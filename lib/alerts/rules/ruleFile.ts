@@ -13,7 +13,11 @@ import { unitOf } from './unitOf'
  * Exports the rules that PromQL can express as a Prometheus rule file, with one alert per severity. A header comment
  * lists the other rules and the reason, so that the file is not mistaken for a complete export.
  */
-export function ruleFileOf(rules: readonly AlertRuleInput[], members: readonly NamedMember[]): string {
+export function ruleFileOf(
+  rules: readonly AlertRuleInput[],
+  members: readonly NamedMember[],
+  otherGroups: readonly object[] = [],
+): string {
   const exported: unknown[] = []
   const skipped: string[] = []
   const clusterScoped: string[] = []
@@ -36,7 +40,7 @@ export function ruleFileOf(rules: readonly AlertRuleInput[], members: readonly N
   const header = notes
     .filter(([, lines]) => lines.length > 0)
     .map(([title, lines]) => [`# ${title}`, ...lines.map(comment), '', ''].join('\n'))
-  return header.join('') + printYaml({ groups: [{ name: 'etcdscope', rules: exported }] })
+  return header.join('') + printYaml({ groups: [{ name: 'etcdscope', rules: exported }, ...otherGroups] })
 }
 
 function printed(rule: AlertRuleInput, members: readonly NamedMember[]): PrintedExpression {
