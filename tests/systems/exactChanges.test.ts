@@ -180,10 +180,10 @@ it('names the edit of a network policy in a message, and says what the undo of t
   let attempts = 0
   for (let isUnbroken = false; !isUnbroken; ) {
     await sleep(2 * operationPauseMs.command)
-    await write(`pear-${++attempts}`, { podSelector: {}, ingress: [{}] })
+    await write(`pear-${++attempts}`, { podSelector: {}, ingress: Array(attempts).fill({}) })
     const spans = clusters.map(async (cluster) => {
-      await expect.poll(() => updates(cluster, 'map-5'), slowly).toHaveLength(attempts)
-      const [[first], [last]] = await Promise.all(['map-0', 'map-5'].map((name) => updates(cluster, name)))
+      await expect.poll(() => updates(cluster, 'deny'), slowly).toHaveLength(attempts)
+      const [[first], [last]] = await Promise.all(['map-0', 'deny'].map((name) => updates(cluster, name)))
       return Date.parse(last.at) - Date.parse(first.at)
     })
     isUnbroken = Math.max(...(await Promise.all(spans))) <= operationPauseMs.command
