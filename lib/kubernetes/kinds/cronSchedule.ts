@@ -194,15 +194,10 @@ function fieldOf(
     const [from, to] = (match[1] ?? '').split('-')
     const open = from === '*' || from === '?'
     const first = open ? low : parseFieldValue(from, low, names)
-    const last = open
-      ? names === weekdays
-        ? 6
-        : high
-      : to === undefined
-        ? match[2] === undefined
-          ? first
-          : high
-        : parseFieldValue(to, low, names)
+    // 7 is accepted as Sunday, but an open range ends on Saturday.
+    const end = names === weekdays ? 6 : high
+    const isToEnd = open || (to === undefined && match[2] !== undefined)
+    const last = isToEnd ? end : parseFieldValue(to ?? from, low, names)
     const step = match[2] === undefined ? 1 : Number(match[2])
     if (!(first >= low && last <= high && first <= last && step > 0)) return null
     for (let value = first; value <= last; value += step) found.add(value)

@@ -23,6 +23,9 @@ it.each<[string, string, string]>([
   ['0 0 * * 7', '2026-11-22T12:00:00Z', '2026-11-29T00:00Z'],
   ['0 0 * * 0', '2026-11-22T12:00:00Z', '2026-11-29T00:00Z'],
   ['0 0 * * Mon-Fri', '2026-11-27T12:00:00Z', '2026-11-30T00:00Z'],
+  // robfig/cron, which the controller uses, counts a step up to Saturday.
+  ['0 3 * * MON/2', '2026-11-27T12:00:00Z', '2026-11-30T03:00Z'],
+  ['0 3 * * TUE/2', '2026-11-27T12:00:00Z', '2026-11-28T03:00Z'],
   // If both a day of the month and a weekday are given, either one may match.
   ['0 0 25 * mon', '2026-11-22T12:00:00Z', '2026-11-23T00:00Z'],
   ['0 0 25 * mon', '2026-11-23T12:00:00Z', '2026-11-25T00:00Z'],
