@@ -26,6 +26,7 @@ export async function lostRunOf({ reader }: Scope, row: ClusterRow, alert: Endin
       failure.series === series &&
       Math.max(failure.leftMs ?? endsMs, failure.endedMs + failureMemoryMs) >= activeMs,
   )
+  if (failures.some(({ namespaceDeletedMs = 0 }) => namespaceDeletedMs >= activeMs)) return 'subject-gone'
   if (failures.some(({ repairedMs, leftMs }) => repairedMs === null && leftMs !== null)) return 'not-repeated'
   if (failures.some(({ name, repairedMs }) => name === run && repairedMs !== null)) return null
 

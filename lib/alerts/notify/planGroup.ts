@@ -151,7 +151,7 @@ function isKnownProblem({ alert, told }: GroupMember, members: readonly GroupMem
     other.rule === incidentRule
       ? alert.rule !== incidentRule
       : problem !== undefined && other.annotations.problem === problem && runbookOf(alert.rule) !== null
-  // A single failed run stays open for a day without reminders, so it must not stand for anything else.
+  // A single failed run stays open for over a day without reminders, so it must not stand for anything else.
   const covers = (other: GroupMember) =>
     (other.alert.annotations.reminders !== 'false' || alert.annotations.run !== undefined) &&
     isOpen(other) &&

@@ -163,7 +163,7 @@ export const workloadItem = z.object({
       isProblem: z
         .boolean()
         .describe(
-          'True if it is stuck, or if it failed and no later run has a result. With `runs=grouped`, also for a day after a failure that no equal work has ended, even if the run is deleted.',
+          'True if it is stuck, or if it failed and no later run has a result. With `runs=grouped`, also for 36 hours after a failure that no equal work has ended, even if the run is deleted.',
         ),
       failingSince: time.optional().describe('When the failures began, if the run before it failed too.'),
       count: z.number().int().optional().describe('With `runs=grouped`, the number of existing runs in the series.'),

@@ -33,8 +33,8 @@ export interface RunResult {
 /** The work of a Pod that someone is attached to. A series does not remember its exit code. */
 export const interactiveWork = 'interactive'
 
-/** A series remembers a failure for this long, unless equal work succeeds. */
-export const failureMemoryMs = 24 * 3_600_000
+/** A series remembers a failure for this long, unless equal work succeeds. A late or slow nightly run ends within it. */
+export const failureMemoryMs = 36 * 3_600_000
 
 export const isLatestRun = (run: Run | null | undefined): boolean =>
   run?.state === 'latest' || run?.state === 'repeated'

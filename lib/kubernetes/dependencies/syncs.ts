@@ -20,11 +20,7 @@ export const toolManagers = { 'Argo CD': /^argocd-(application-)?controller$/, F
 export const isSyncManager = (manager: string | null): boolean =>
   Object.values(toolManagers).some((pattern) => pattern.test(manager ?? ''))
 
-/** Whether the object is a hook of Helm or Argo CD. */
-export function isHook(object: JsonObject | null | undefined): boolean {
-  const annotations = objectAt(objectAt(object ?? {}, 'metadata'), 'annotations')
-  return (annotations['helm.sh/hook'] ?? annotations['argocd.argoproj.io/hook']) !== undefined
-}
+export { isHook } from '../decode/hook'
 
 export function syncSourceOf(objectName: string | null, labels: Labels, annotations: Labels): SyncSource | null {
   for (const [kind, group] of [

@@ -38,7 +38,9 @@ export const hasGeneratedName = (object: JsonObject): boolean => stemOf(object) 
 
 /** Returns the name that the runs of one schedule or pipeline share. It has no slash. */
 export function seriesOf(object: JsonObject): string {
-  const stem = stemOf(object)
+  // Charts often append the release's revision to the name of a hook.
+  const isHelmHook = textAt(objectAt(metadataOf(object), 'annotations'), 'helm.sh/hook') !== null
+  const stem = isHelmHook ? stemOf(object).replace(/-\d+$/, '') : stemOf(object)
   // Different pipelines often share a prefix such as `run-`, and one must not hide the failure of another.
   const spec = objectAt(object, 'spec')
   const field = Object.keys(spec).find((name) => definitionFields.test(name))

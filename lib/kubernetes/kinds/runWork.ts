@@ -1,6 +1,7 @@
 import { interactiveWork } from '../../core/cluster/runs'
 import type { JsonObject } from '../decode/decodeObject'
 import { objectAt, objectsAt, textAt } from '../decode/fields'
+import { isHook } from '../decode/hook'
 import { metadataOf } from '../decode/identity'
 import { hashOf } from './template'
 
@@ -9,6 +10,8 @@ import { hashOf } from './template'
 /** Returns an empty text for other runs, whose series alone says what they do. */
 export function workOf(resource: string, object: JsonObject): string {
   if (resource !== 'jobs' && resource !== 'pods') return ''
+  // A hook gets the values of its revision, and the next revision replaces it. Only its release tells it from another.
+  if (isHook(object)) return hashOf(['hook', releaseOf(object)]).toString(36)
   const pod = resource === 'pods' ? object : objectAt(objectAt(object, 'spec'), 'template')
   const spec = objectAt(pod, 'spec')
   const containers = [...objectsAt(spec, 'initContainers'), ...objectsAt(spec, 'containers')]
@@ -25,6 +28,11 @@ export function workOf(resource: string, object: JsonObject): string {
       .sort(),
   ])
   return hashOf([programs, objectsAt(spec, 'volumes').flatMap(dataOf).sort()]).toString(36)
+}
+
+function releaseOf(object: JsonObject): string {
+  const labels = objectAt(metadataOf(object), 'labels')
+  return textAt(labels, 'app.kubernetes.io/instance') ?? textAt(labels, 'release') ?? ''
 }
 
 function sourceOf(variable: JsonObject, metadata: JsonObject): string {

@@ -1,14 +1,14 @@
 import { failureMemoryMs, seriesId } from '../../core/cluster/runs'
 import { groupBy } from '../../core/groupBy'
-import { hourMs } from '../../core/time/lengths'
+import { dayMs, hourMs } from '../../core/time/lengths'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { FailedRun, StatusLane, StatusStepRow } from '../../store/interfaces/workloads'
 import type { ClusterRef, StoreReader } from '../../store/store'
 import { cacheFor } from '../common/readerCache'
 
 /**
- * A series remembers a failure for a day after its run was deleted, or was followed by other work. Only a success of
- * the same work ends it sooner (ADR 0095).
+ * A series remembers a failure for `failureMemoryMs` if its run was deleted, or was followed by other work. Only a
+ * success of the same work or the deletion of its namespace ends it sooner (ADR 0095).
  */
 
 interface Point {
@@ -16,6 +16,14 @@ interface Point {
   readonly revision: bigint
   readonly atMs: number
 }
+
+export interface SeriesFailure extends FailedRun {
+  /** When its namespace was deleted, if that came before a repair. */
+  readonly namespaceDeletedMs?: number | undefined
+}
+
+/** Only the newest deletions are read. An older failure is then remembered for the usual time. */
+const maxNamespaceDeletions = 5_000
 
 const startRevisions = cacheFor<bigint | null>(hourMs)
 
@@ -25,37 +33,54 @@ export async function failedRunsUntil(
   cluster: ClusterRef,
   { epoch, revision, atMs }: Point,
   fromMs = atMs,
-): Promise<FailedRun[]> {
-  const countedFromMs = fromMs - failureMemoryMs
+): Promise<SeriesFailure[]> {
+  const oldestMs = fromMs - failureMemoryMs
   // The store keeps the rows of a range for as long as its start stays the same.
-  const startMs = countedFromMs - (countedFromMs % hourMs)
+  const startMs = oldestMs - (oldestMs % hourMs)
   const from = await startRevisions(reader, cluster, `${epoch} ${startMs}`, atMs, () =>
     reader.revisionAt(cluster, epoch, startMs),
   )
-  return reader.failedRuns(cluster, epoch, { from: from ?? 0n, to: revision, countedFromMs })
+  const failures = await reader.failedRuns(cluster, epoch, {
+    from: from ?? 0n,
+    to: revision,
+    countedFromMs: fromMs - dayMs,
+  })
+  if (!failures.some(({ leftMs, repairedMs }) => leftMs !== null && (repairedMs ?? Infinity) > fromMs)) return failures
+  const deletions = await reader.changes(
+    cluster,
+    { epoch, resources: ['namespaces'], ops: ['delete'], fromRevision: from ?? 0n, toRevision: revision },
+    { order: 'desc', limit: maxNamespaceDeletions, after: null, withoutSummaries: true },
+  )
+  const byName = groupBy(deletions, ({ name }) => name)
+  return failures.map((failure) => {
+    const deletion = byName.get(failure.namespace)?.findLast(({ revision }) => revision > failure.revision)
+    const isFirst = deletion !== undefined && deletion.atMs < (failure.repairedMs ?? Infinity)
+    return isFirst ? { ...failure, namespaceDeletedMs: deletion.atMs } : failure
+  })
 }
 
 export const seriesIdOf = ({ kind, namespace, series }: FailedRun): string =>
   seriesId(kind, namespace, { series, partOf: null })
 
 /** Returns the period in which only its series has the failure. It is empty if the run itself still has it. */
-function memoryOf({ leftMs, repairedMs, endedMs }: FailedRun): TimeSpan {
-  return { fromMs: leftMs ?? Infinity, toMs: Math.min(repairedMs ?? Infinity, endedMs + failureMemoryMs) }
+function memoryOf({ leftMs, repairedMs, namespaceDeletedMs, endedMs }: SeriesFailure): TimeSpan {
+  const toMs = Math.min(namespaceDeletedMs ?? repairedMs ?? Infinity, endedMs + failureMemoryMs)
+  return { fromMs: leftMs ?? Infinity, toMs }
 }
 
-export function isRemembered(failure: FailedRun, atMs: number): boolean {
+export function isRemembered(failure: SeriesFailure, atMs: number): boolean {
   const { fromMs, toMs } = memoryOf(failure)
   return fromMs <= atMs && atMs < toMs
 }
 
 /** Returns the newest remembered failure of each series. */
-export function rememberedAt(failures: readonly FailedRun[], atMs: number): FailedRun[] {
+export function rememberedAt(failures: readonly SeriesFailure[], atMs: number): FailedRun[] {
   const remembered = failures.filter((failure) => isRemembered(failure, atMs)).sort((a, b) => a.endedMs - b.endedMs)
   return [...new Map(remembered.map((failure) => [seriesIdOf(failure), failure])).values()]
 }
 
 /** Returns a failure for each period in which its series remembers one, and has no run that is a failure itself. */
-export function rememberedPeriods(failures: readonly FailedRun[], range: TimeSpan): (FailedRun & TimeSpan)[] {
+export function rememberedPeriods(failures: readonly SeriesFailure[], range: TimeSpan): (FailedRun & TimeSpan)[] {
   return [...groupBy(failures, seriesIdOf).values()].flatMap((own) => {
     const edges = own
       .flatMap((failure) => {

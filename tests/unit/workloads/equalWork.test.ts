@@ -9,6 +9,7 @@ import { shortOrLong } from '../../support/longRun'
 import { fakeChannel, notifyFixture } from '../alerts/notify/notifyFixture'
 
 const dayMs = 24 * hourMs
+const memoryMs = 36 * hourMs
 const stepMs = 10 * minuteMs
 
 /** The ways in which a Pod's spec can say which tenant it works for. */
@@ -109,13 +110,13 @@ function playSeries(script, seed: number): PlayedRun[] {
   return runs
 }
 
-/** The oracle: the failures of the last day for whose tenant no run has succeeded since. */
+/** The oracle: the failures of the last 36 hours for whose tenant no run has succeeded since. */
 const owedAt = (runs: readonly PlayedRun[], atMs: number) =>
   runs.filter(
     (failed) =>
       !failed.isGood &&
       failed.endedMs <= atMs &&
-      atMs < failed.endedMs + dayMs &&
+      atMs < failed.endedMs + memoryMs &&
       !runs.some(
         ({ series, tenant, isGood, endedMs }) =>
           isGood && series === failed.series && tenant === failed.tenant && endedMs > failed.endedMs && endedMs <= atMs,
@@ -165,16 +166,16 @@ describe('a failure that no equal work has ended', () => {
   it.each([
     ['is followed by the success of another tenant', (script) => run(script, 'backup-1042', 'bob', true)],
     ['is deleted', (script) => script.remove('/registry/jobs/ops/backup-1041')],
-  ])('notifies once and is closed after a day, if it %s', async (_name, afterwards) => {
+  ])('notifies once and is closed after 36 hours, if it %s', async (_name, afterwards) => {
     const cluster = await played((script) => [run(script, 'backup-1041', 'ada', false), afterwards(script)])
     expect(cluster.shape).toEqual(['firing backup'])
     expect(cluster.transitions[0].alert.annotations).toMatchObject({ run: 'backup-1041', reminders: 'false' })
     expect((await cluster.problems()).map(({ name }) => name)).toEqual(['backup-1041'])
     expect(await rowsAt(cluster)).toMatchObject([{ name: 'backup-1041', health: 'Degraded', run: { isProblem: true } }])
 
-    await cluster.runUntil(startMs + dayMs - stepMs, 3 * hourMs)
+    await cluster.runUntil(startMs + memoryMs - stepMs, 3 * hourMs)
     expect(await cluster.problems()).toHaveLength(1)
-    await cluster.runUntil(startMs + dayMs + 2 * stepMs, stepMs)
+    await cluster.runUntil(startMs + memoryMs + 2 * stepMs, stepMs)
     expect(await cluster.problems()).toEqual([])
     const ends = (await cluster.reader.alertTransitionsAfter(0, 100)).filter(({ kind }) => kind === 'resolved')
     expect(ends.map(({ alert }) => alert.annotations.end_reason)).toEqual(['not-repeated'])
@@ -225,7 +226,7 @@ describe('a failure that no equal work has ended', () => {
   it('is not called repaired when it is forgotten, and a later failure of its series is repaired', async () => {
     const play = (script) => {
       script.remove(run(script, 'backup-1041', 'ada', false))
-      script.atMs += 20 * hourMs
+      script.atMs += 32 * hourMs
       run(script, 'backup-1042', 'bob', false)
       script.atMs += 8 * hourMs
       run(script, 'backup-1043', 'bob', true)

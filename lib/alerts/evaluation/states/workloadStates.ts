@@ -6,7 +6,7 @@ import { forMessage } from '@/lib/kubernetes/redact/forMessage'
 import { overdueWorkloads, withOverdue } from '@/lib/query/workloads/deadlines'
 import { insightMessage } from '@/lib/query/workloads/insightItems'
 import { withPodRejections } from '@/lib/query/workloads/podRejections'
-import { failedRunsUntil, isRemembered } from '@/lib/query/workloads/seriesFailures'
+import { failedRunsUntil, isRemembered, type SeriesFailure } from '@/lib/query/workloads/seriesFailures'
 import type {
   ClusterRef,
   RolloutRow,
@@ -16,7 +16,7 @@ import type {
   StoreReader,
   TrackedRole,
 } from '@/lib/store'
-import { type FailedRun, insightsAt } from '@/lib/store/interfaces/workloads'
+import { insightsAt } from '@/lib/store/interfaces/workloads'
 import { groupBy } from '../../../core/groupBy'
 import { labelsKey, type Measured } from '../measured'
 import { sharedProblems } from './problemStates'
@@ -28,7 +28,7 @@ interface EpochStatus {
   readonly fromMs: number
   readonly isRebuilding: boolean
   readonly lanes: readonly StatusLane[]
-  readonly failures: readonly FailedRun[]
+  readonly failures: readonly SeriesFailure[]
   readonly rollouts: ReadonlyMap<number, readonly RolloutRow[]>
   /** The known problems of each unhealthy object. They are read only for a live evaluation (`isNow`). */
   readonly insights: ReadonlyMap<number, readonly StoredInsight[]>
