@@ -1,11 +1,14 @@
 // @module-tag etcd
 // @module-tag kubernetes
 
-import { writeFileSync } from 'node:fs'
+import { execFile } from 'node:child_process'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
+import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { entriesOf } from '@/lib/format/changeEntries'
 import { type ControlPlane, startControlPlane } from '../support/kubernetes/controlPlane'
+import { program } from '../support/processes/programs'
 import { type Product, startProduct } from '../support/product/product'
 import { until } from '../support/until'
 
@@ -151,6 +154,50 @@ it('shows no unfinished work as healthy, and reports a CronJob whose runs are re
         'train Current Progressing Running',
       ])
   }
+})
+
+it('forgets a failed hook when it succeeds in a later revision, or its namespace is deleted', {
+  tags: ['helm'],
+}, async () => {
+  await kubectl('create namespace hooks')
+  const chart = path.join(plane.etcd.folder, 'chart')
+  mkdirSync(path.join(chart, 'templates'), { recursive: true })
+  writeFileSync(path.join(chart, 'Chart.yaml'), JSON.stringify({ apiVersion: 'v2', name: 'shop', version: '1.0.0' }))
+  const containers = [{ name: 'main', image: 'shop:1', env: [{ name: 'VERSION', value: 'v{{ .Release.Revision }}' }] }]
+  const annotations = { 'helm.sh/hook': 'pre-upgrade', 'helm.sh/hook-delete-policy': 'hook-succeeded,hook-failed' }
+  const spec = { backoffLimit: 0, template: { spec: { restartPolicy: 'Never', containers } } }
+  const hook = { apiVersion: 'batch/v1', kind: 'Job', metadata: { name: 'migrate', annotations }, spec }
+  writeFileSync(path.join(chart, 'templates/hook.yaml'), JSON.stringify(hook))
+  const env = { HOME: plane.etcd.folder, KUBECONFIG: plane.kubeconfig }
+  const helm = (command: string) =>
+    promisify(execFile)(program('helm'), [command, 'shop', chart, '-n', 'hooks'], { env })
+  async function upgrade(phase: string, expected: string[]) {
+    const hasSucceeded = helm('upgrade').then(Boolean, () => false)
+    const pods = async () => (await kubectl('get pods -n hooks --field-selector=status.phase=Pending -o name')).trim()
+    const pod = await until('a Pod', async () => (await pods()) || undefined)
+    await kubectl(`patch ${pod} -n hooks --subresource=status -p ${JSON.stringify({ status: { phase } })}`)
+    expect(await hasSucceeded).toBe(phase === 'Succeeded')
+    await expectHealth(expected)
+  }
+  async function expectHealth(expected: string[]) {
+    for (const source of sources) {
+      const rows = async () => (await get(`${source}/workloads?namespace=hooks&runs=grouped`)).items
+      await expect.poll(async () => (await rows()).map(({ health }) => health)).toEqual(expected)
+    }
+  }
+  await helm('install')
+  await upgrade('Failed', ['Degraded'])
+  await upgrade('Succeeded', [])
+  await upgrade('Failed', ['Degraded'])
+  await kubectl('delete namespace hooks')
+  await expectHealth([])
+})
+
+it('exports the gauges of members only for the source that sees them', async () => {
+  const metrics = async () => (await fetch(`${product.address}/metrics`)).text()
+  await expect.poll(metrics).toContain('etcdscope_cluster_up{cluster="direct"} 1')
+  expect(await metrics()).toContain('etcdscope_collector_state{cluster="kube",state="live"} 1')
+  expect(await metrics()).not.toMatch(/^etcdscope_(cluster_up|has_|members|leader_changes)\w*\{cluster="kube"/m)
 })
 
 it('remembers a failed Job that its time to live deleted, until the same work succeeds', async () => {

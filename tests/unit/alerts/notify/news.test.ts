@@ -65,7 +65,7 @@ it.each([
   await set(70, 'warning', 'resolved')
   await becomes(90, kind)
   await set(100, 'again')
-  expect(await sentBy(410)).toEqual(['0 firing warning', `${at} firing again warning`])
+  expect(await sentBy(410)).toEqual(['0 firing warning', `${at} firing again`])
 })
 
 it.each([
