@@ -20,7 +20,10 @@ export function memoryStore() {
     alert: async (id: string) => alerts.get(id) ?? null,
     alerts: async ({ rule, phases }) =>
       [...alerts.values()].filter((one) => phases.includes(one.phase) && one.rule === (rule ?? one.rule)).reverse(),
-    notifiedOf: async ([id]) => outbox.filter(({ alertIds }) => alertIds.includes(id)).reverse(),
+    notifiedOf: async (ids: string[]) =>
+      ids.flatMap((alertId) =>
+        outbox.flatMap((row) => (row.alertIds.includes(alertId) ? { ...row, alertId } : [])).reverse(),
+      ),
     channelHealth: async () => [...health.values()],
   }
   const writer = {

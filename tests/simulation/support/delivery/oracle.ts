@@ -21,6 +21,9 @@ export function brokenPromises(scenario: Scenario, { messages, sightings }: Run)
   for (const { at, alerts } of messages) {
     const rules = [...new Set<string>(alerts.map(({ rule }) => rule))]
     if (rules.length > 1 && rules.some(isUsers)) broken.push(`${rules} share a message at ${at}`)
+    const open = alerts.flatMap(({ firing, fingerprint }) => (firing ? fingerprint : []))
+    if (alerts.some(({ firing, fingerprint }) => !firing && open.includes(fingerprint)))
+      broken.push(`the message at ${at} ends an alert that it also opens`)
   }
   for (const { name, minSeverity } of channels) {
     const heard = messages
@@ -65,8 +68,11 @@ export function brokenPromises(scenario: Scenario, { messages, sightings }: Run)
         one.rule === alert.rule && (incident ? one.labels.incident === incident : one.at >= at - groupInterval)
       require(`${alert.rule} ${incident ?? ''} (${alert.severity})`, at, promised, (one) =>
         isAsSevere(one) && (isFamiliar(one) || (!isUsers(alert.rule) && covers(one))))
+      // An alert that is over and has returned is sent only as its return, which its end would close.
+      const isItsReturn = (one) => one.firing && one.fingerprint === alert.fingerprint && one.startsMs > alert.startsMs
       if (isUsers(alert.rule))
-        require(`a further alert of ${alert.rule}`, at, groupInterval + tick, ({ id }) => id === alert.id)
+        require(`a further alert of ${alert.rule}`, at, groupInterval + tick, (one) =>
+          one.id === alert.id || isItsReturn(one))
 
       for (const cause of worseCauses) {
         const since = seen.find((one) => one.cause === cause)?.at
