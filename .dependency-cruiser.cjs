@@ -121,7 +121,7 @@ const layers = Object.entries(may).map(([layer, allowed]) => ({
 const mayInKubernetes = {
   decode: [],
   redact: ['decode'],
-  kinds: ['decode'],
+  kinds: ['decode', 'redact'],
   describe: ['decode', 'redact'],
   restore: ['decode', 'describe', 'redact'],
   routine: ['decode', 'dependencies', 'describe', 'kinds'],

@@ -104,7 +104,6 @@ export const refreshPolicies: Partial<Record<EndpointName, RefreshPolicy>> = {
   etcdUsers: once,
   rollback: once,
   searchClusters: once,
-  probableCredentials: once,
   progress: { ...once, pollMs: 1000 },
   previewRetention: once,
   backtestAlertRule: once,

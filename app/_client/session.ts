@@ -1,7 +1,7 @@
 'use client'
 
 import { useQuery } from '@tanstack/react-query'
-import { type EndpointName, endpointDenialReason, routes } from '@/lib/contract/plain'
+import { type EndpointName, endpointDenialReason, mayUnseal, routes } from '@/lib/contract/plain'
 import { apiQuery } from './useApi'
 
 /** The current user's session. It is fetched once, because signing in or out reloads the page. */
@@ -12,4 +12,9 @@ export const useSession = () => useQuery(sessionQuery)
 export function useDenialReason(endpoint: EndpointName): string | null {
   const user = useSession().data?.user
   return user === undefined || user === null ? null : endpointDenialReason(routes[endpoint], user)
+}
+
+export function useMayUnseal(): boolean {
+  const user = useSession().data?.user
+  return user !== undefined && user !== null && mayUnseal(user)
 }

@@ -69,6 +69,7 @@ export function limitedOperator(operator: OperatorWriter, reader: StoreReader, g
     setRetentionPolicy: (cluster, ...rest) =>
       ownsCluster(cluster) ? operator.setRetentionPolicy(cluster, ...rest) : deny(),
     addIncidentNote: (cluster, ...rest) => (ownsCluster(cluster) ? operator.addIncidentNote(cluster, ...rest) : deny()),
+    recordUnsealing: (cluster, purpose) => (ownsCluster(cluster) ? operator.recordUnsealing(cluster, purpose) : deny()),
     saveChannel: deny,
     resealChannel: deny,
     deleteChannel: deny,

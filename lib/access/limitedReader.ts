@@ -221,6 +221,9 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     storedSizes: requireAllNamespaces(reader.storedSizes),
     storedNames: requireAllNamespaces(reader.storedNames),
     storedValues: requireAllNamespaces(reader.storedValues),
+    sealOf: requireAllNamespaces(reader.sealOf),
+    sealKeyIds: requireAllNamespaces(reader.sealKeyIds),
+    firstFingerprintKey: reader.firstFingerprintKey,
 
     alerts: async (filter, page) =>
       (await reader.alerts({ ...filter, within }, page)).map(await createAlertLimiter(reader, namespaces)),

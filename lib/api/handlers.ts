@@ -115,7 +115,6 @@ export const handlers = {
   setRetention: async () => (await import('../query/record/retention')).setRetention,
   previewRetention: async () => (await import('../query/record/retention')).previewRetention,
   redaction: async () => (await import('../query/redaction/redaction')).redaction,
-  probableCredentials: async () => (await import('../query/redaction/probableCredentials')).probableCredentials,
   operatorLog: async () => (await import('../query/record/operatorLog')).operatorLog,
   session: async () => (await import('../access/handlers/session')).session,
   users: async () => (await import('../access/handlers/users')).users,

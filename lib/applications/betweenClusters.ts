@@ -2,10 +2,13 @@
  * Summarises how the value of one key differs between two clusters. The two objects were created independently, so only
  * user-defined fields are compared. netSummary.ts compares two versions of the same object instead.
  */
+import { areComparable } from '../core/text/placeholderText'
 import type { JsonObject } from '../kubernetes/decode/decodeObject'
+import { describeAcrossKeys } from '../kubernetes/describe/acrossKeys'
 import type { NetDescription } from '../kubernetes/describe/netSummary'
 import { changeOfObject } from '../kubernetes/describe/objectChange'
 import { updateSummary } from '../kubernetes/describe/objectSummary'
+import { unknownChange } from '../kubernetes/describe/unknownParts'
 import { compareFingerprints, readFingerprint } from '../kubernetes/redact/fingerprint'
 import { entriesSummary } from '../kubernetes/redact/secretEntries'
 import { plainUpdate } from './plainSummary'
@@ -46,7 +49,8 @@ function differenceOf(
     return { summary: `only in ${before === null ? second : first}`, significance: 'spec' }
   }
   if (before.fingerprint !== null || after.fingerprint !== null) return betweenRedacted(before, after)
-  if (before.object !== null && after.object !== null) return betweenObjects(before.object, after.object)
+  const unknown = before.value && after.value && !areComparable(before.value, after.value) ? unknownChange : null
+  if (before.object !== null && after.object !== null) return betweenObjects(before.object, after.object) ?? unknown
   const [isFirstGenerated, isSecondGenerated] = [before, after].map(
     ({ isObject, object }) => isObject && object === null,
   )
@@ -55,7 +59,7 @@ function differenceOf(
     return { summary: `made by its owner in ${generatedIn}, written by people in ${writtenIn}`, significance: 'spec' }
   }
   if (before.value === null || after.value === null || Buffer.compare(before.value, after.value) === 0) return null
-  return { summary: plainUpdate(key, before.value, after.value).summary, significance: 'spec' }
+  return unknown ?? { summary: plainUpdate(key, before.value, after.value).summary, significance: 'spec' }
 }
 
 function betweenObjects(before: JsonObject, after: JsonObject): NetDescription | null {
@@ -72,7 +76,10 @@ function betweenObjects(before: JsonObject, after: JsonObject): NetDescription |
 function betweenRedacted(before: ClusterSide, after: ClusterSide): NetDescription | null {
   if (before.fingerprint === null || after.fingerprint === null)
     return { summary: 'redacted in one of the two clusters, not comparable', significance: 'spec' }
-  if (compareFingerprints(before.fingerprint, after.fingerprint) !== 'changed') return null
+  const compared = compareFingerprints(before.fingerprint, after.fingerprint)
+  if (compared === 'unknown')
+    return { ...describeAcrossKeys(before.fingerprint, after.fingerprint), significance: 'spec' }
+  if (compared !== 'changed') return null
   const [old, now] = [readFingerprint(before.fingerprint), readFingerprint(after.fingerprint)]
   return { summary: entriesSummary(old.entries, now.entries) ?? 'redacted values differ', significance: 'spec' }
 }

@@ -3,12 +3,14 @@
  * redacted here, before any other code sees the value. It does not throw on any input.
  */
 
+import { areComparable, withoutFingerprints } from '../core/text/placeholderText'
 import { isKubernetesProtobuf } from '../kubernetes/decode/decodeObject'
 import { keyPrefixes, parseKeyText, textOfKey } from '../kubernetes/decode/parseKey'
 import { tenantNames } from '../kubernetes/decode/tenants'
 import type { ChangeToDescribe, Described } from '../kubernetes/describe/described'
 import { createObjectDescriber } from '../kubernetes/describe/describeObject'
 import { describeRedacted } from '../kubernetes/describe/describeRedacted'
+import { withUnknownParts } from '../kubernetes/describe/unknownParts'
 import { withClass } from '../kubernetes/describe/write'
 import { compareFingerprints, fingerprintOf, readFingerprint } from '../kubernetes/redact/fingerprint'
 import type { KeySubject } from '../kubernetes/redact/redactor'
@@ -26,7 +28,11 @@ export interface Describer {
   readonly series: RoutineWork['series']
 }
 
-export function createDescriber(options: DescriberOptions): Describer {
+/** `seal` encrypts what the placeholders of a stored value replace. Only a description that is stored needs it. */
+export function createDescriber(
+  options: DescriberOptions,
+  seal?: (stored: Uint8Array, original: Uint8Array) => Uint8Array,
+): Describer {
   const { fingerprintKey } = options
   const redactor = createRedactor(options)
   const routine = new RoutineWork(options)
@@ -47,7 +53,7 @@ export function createDescriber(options: DescriberOptions): Describer {
     const { printable, parsed } = subject
     const isSecret = subject.isSecret || wasSecret(change)
     const isPlain = parsed === null && !isSecret && !isKubernetesProtobuf(valueForType)
-    const kept = wasRedacted(change) ? 'whole' : redactor.redact(subject, valueForType)
+    const kept = wasRedacted(change) ? 'whole' : redactor.destroy(subject, valueForType)
     if (kept === 'secret' || kept === 'whole') {
       const {
         resource,
@@ -60,13 +66,27 @@ export function createDescriber(options: DescriberOptions): Describer {
       const found = routine.classify({ ...redacted, key: printable, resource: resource ?? '', writer, object: null })
       return { ...redacted, ...withClass(redacted.marks, found) }
     }
-    const shown = { ...change, previous: redactedPrevious(subject, change, kept !== null), value: kept ?? change.value }
-    const described = isPlain ? plain.describe(shown, printable, null) : describeObject(shown, printable, parsed)
-    if (kept === null || change.op === 'delete') return described
-    // A redacted field can have changed too, so the write is not taken for a heartbeat.
-    const { isNamedHeartbeat: _, ...partial } = described
-    // Store a fingerprint of the original value. Its presence marks the stored value as partly redacted.
-    return { ...partial, fingerprint: fingerprintOf(fingerprintKey, change.value, null) }
+    const hidden = redactor.hideGuesses(subject, kept ?? valueForType)
+    const stored = hidden ?? kept
+    const previous = redactedPrevious(subject, change, stored !== null)
+    const describeBetween = (before: Uint8Array | null, value: Uint8Array) => {
+      const shown = { ...change, previous: before, value }
+      return isPlain ? plain.describe(shown, printable, null) : describeObject(shown, printable, parsed)
+    }
+    if (stored === null || change.op === 'delete') return describeBetween(previous, change.value)
+    const described =
+      previous === null || areComparable(previous, stored)
+        ? describeBetween(previous, stored)
+        : withUnknownParts(describeBetween(...withoutFingerprints(previous, stored)))
+    // A field that a rule redacts can have changed too, so the write is not taken for a heartbeat.
+    const { isNamedHeartbeat: _, ...unnamed } = described
+    return {
+      ...(kept === null ? described : unnamed),
+      value: stored,
+      // The fingerprint is of the original value. Its presence marks the stored value as partly redacted.
+      fingerprint: fingerprintOf(fingerprintKey, change.value, null),
+      ...(hidden && seal && { seal: seal(hidden, kept ?? change.value) }),
+    }
   }
 
   /**

@@ -3,6 +3,7 @@
 import type { ChangeMark } from '../contract/history/kindIds'
 import { groupBy } from '../core/groupBy'
 import { changedLines } from '../core/text/changedLines'
+import { lengthBeforeRedaction } from '../core/text/placeholderText'
 import { bufferOf } from '../kubernetes/decode/decodeObject'
 import { plainText } from '../kubernetes/decode/plainText'
 import { parseContainer } from '../kubernetes/decode/recogniseValue'
@@ -37,7 +38,7 @@ export function plainUpdate(
   noise: readonly string[] = [],
 ): PlainUpdate {
   const opaque = (summary: string) => ({ summary, differences: null, isNoise: false, marks: textMarks(before, after) })
-  if (before === null) return opaque(`changed, ${sizeText(after.length)}; the value before is not known`)
+  if (before === null) return opaque(`changed, ${sizeOf(after)}; the value before is not known`)
   return (
     jsonUpdate(name, before, after, noise) ??
     textUpdate(name, before, after) ??
@@ -46,11 +47,17 @@ export function plainUpdate(
 }
 
 export function plainCreateSummary(value: Uint8Array): string {
-  return `created, ${sizeText(value.length)}`
+  return `created, ${sizeOf(value)}`
+}
+
+/** The size in etcd. A placeholder is longer than most credentials. */
+function sizeOf(value: Uint8Array): string {
+  const bytes = bufferOf(value)
+  return sizeText(bytes.includes(' B, fingerprint ') ? lengthBeforeRedaction(bytes.toString('latin1')) : bytes.length)
 }
 
 function sizes(before: Uint8Array, after: Uint8Array): string {
-  const [from, to] = [sizeText(before.length), sizeText(after.length)]
+  const [from, to] = [sizeOf(before), sizeOf(after)]
   return from === to ? `changed, ${to}` : `${from} → ${to}`
 }
 

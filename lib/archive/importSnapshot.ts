@@ -1,5 +1,5 @@
-import { createDescriber } from '../applications'
 import { createChangeWriter, createCollectorStatus, snapshotOf, superviseRecording } from '../collector'
+import { createRecordingDescriber } from '../collector/ingest/recordingDescriber'
 import { contradictionAtRevision } from '../collector/recording/contradictions'
 import type { ClusterRedaction } from '../config/clusters/redactSettings'
 import { clusterSnapshot } from '../contract'
@@ -28,6 +28,7 @@ export interface ImportOptions {
   readonly writer: StoreWriter
   readonly reader: StoreReader
   readonly fingerprintKey: Buffer
+  readonly secretKey: Uint8Array
   readonly env: Readonly<Record<string, string | undefined>>
   readonly clock: Clock
   readonly signal: AbortSignal
@@ -116,7 +117,8 @@ async function record(snapshot: Snapshot, options: ImportOptions): Promise<void>
       const { storedRevision, eventsPerSecond } = status.view(lastRevision)
       log(`  revision ${storedRevision ?? 0n} of ${lastRevision}, ${Math.round(eventsPerSecond ?? 0)} changes/s`)
     })
-    const describer = createDescriber({
+    const describer = await createRecordingDescriber(writer, cluster, {
+      secretKey: options.secretKey,
       prefixes: settings.kubernetesPrefixes,
       redact: settings.redact,
       profiles: settings.profiles,

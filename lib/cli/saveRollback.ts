@@ -1,5 +1,5 @@
 import { createHash, randomUUID } from 'node:crypto'
-import { readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { AppError } from '../core/errors'
@@ -33,7 +33,7 @@ export async function saveManifest(name: string, content: Content, selection: st
 async function writeWhole(name: string, content: Content, { isNew }: { isNew: boolean }): Promise<void> {
   const partial = join(dirname(name), `.etcdscope-${randomUUID()}.part`)
   try {
-    await writeFile(partial, content, { flag: 'wx', mode: isNew ? undefined : (await stat(name)).mode })
+    await writeFile(partial, content, { flag: 'wx' })
     if (isNew) await writeFile(name, '', { flag: 'wx' })
     await rename(partial, name)
   } finally {

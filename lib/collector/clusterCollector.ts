@@ -58,6 +58,7 @@ export interface CollectorContext {
   readonly reader?: Pick<AsyncReader, 'logEntries' | 'leaderChanges' | 'cluster'> | undefined
   readonly ingest: Ingest
   readonly fingerprintKey: Buffer
+  readonly secretKey: Uint8Array
   readonly owner: string
   readonly clock: Clock
   readonly signal: AbortSignal
@@ -303,12 +304,12 @@ async function collectOwned(
   const ingestAbort = new AbortController()
   const { kubernetesPrefixes: prefixes, redact, profiles, heartbeats, healthRules, healthScripts } = settings
   const { routine, automation, peopleClients } = settings
-  const { fingerprintKey } = context
+  const { fingerprintKey, secretKey } = context
   const ingesting = failureLog
     .run('the writer failed', () =>
       ingest.follow(
         { cluster, ownership, healthRules, healthScripts },
-        { prefixes, redact, profiles, heartbeats, routine, automation, peopleClients, fingerprintKey },
+        { prefixes, redact, profiles, heartbeats, routine, automation, peopleClients, fingerprintKey, secretKey },
         async ([message, level]) => log(`${settings.name}: ${message}`, level),
         ingestAbort.signal,
       ),

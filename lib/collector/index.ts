@@ -41,6 +41,8 @@ export interface CollectorOptions {
   readonly ingest?: Ingest
   /** The key for the fingerprints that replace secret values. It is stored outside the database. */
   readonly fingerprintKey: Buffer
+  /** The key under which guessed credentials are sealed. */
+  readonly secretKey: Uint8Array
   readonly clock: Clock
   readonly log: Log
   /** If omitted, this collector reads neither audit logs nor etcd's log, and does not attribute changes. */
@@ -63,7 +65,7 @@ const logSettingsText = ({ name, audit, logs, keepLogsMs, scope, kubernetesPrefi
 
 /** Starts recording all clusters. A failure in one cluster does not affect the others. */
 export function startCollector(options: CollectorOptions): Collector {
-  const { writer, clock, log, fingerprintKey, ingest = createIngest(writer, clock) } = options
+  const { writer, clock, log, fingerprintKey, secretKey, ingest = createIngest(writer, clock) } = options
   const abort = new AbortController()
   const { signal } = abort
   // Each background job listens to this signal, which Node would report as a leak.
@@ -104,7 +106,16 @@ export function startCollector(options: CollectorOptions): Collector {
     const failureLog = new FailureLog((message, level) => log(`${settings.name}: ${message}`, level))
     while (!stop.signal.aborted) {
       try {
-        await collectCluster({ ...shared, settings, fingerprintKey, shares, overload, failureLog, signal: stop.signal })
+        await collectCluster({
+          ...shared,
+          settings,
+          fingerprintKey,
+          secretKey,
+          shares,
+          overload,
+          failureLog,
+          signal: stop.signal,
+        })
       } catch (error) {
         const code = error instanceof AppError ? error.code : null
         if (code !== 'NOT_OWNER') failureLog.failed(recordingFailed, error)

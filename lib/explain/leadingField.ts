@@ -45,5 +45,7 @@ export function leadingWithCause(
   if (isStored && weighed[0]?.weight === weighed.at(-1)?.weight) return summary
   if (summary.includes(`, ${lead}`)) return `${lead}, ${summary.replace(`, ${lead}`, '')}`
   // Only the stored summary knows how to describe a redacted value.
-  return row.fingerprint === null ? (joinPhrases(phrases, isPartial || phrases.length >= maxParts) ?? summary) : summary
+  return row.fingerprint === null || row.isSealed
+    ? (joinPhrases(phrases, isPartial || phrases.length >= maxParts) ?? summary)
+    : summary
 }

@@ -6,6 +6,7 @@ import { decodeStored } from '../kubernetes/decode/decodedObjectCache'
 import type { JsonObject } from '../kubernetes/decode/decodeObject'
 import { storagePrefix } from '../kubernetes/decode/storagePrefix'
 import { readFingerprint } from '../kubernetes/redact/fingerprint'
+import { entryPlaceholders } from '../kubernetes/redact/placeholder'
 import type { AuditRequest, AuthorName } from '../store/interfaces/audit'
 import type { ChangeFilter, ChangeRow, ClusterRow, StoreReader, ValueRow } from '../store/store'
 import type { Chain, ObjectFinding } from './chain'
@@ -268,9 +269,7 @@ function versionOf(row: StoredVersion): ObjectVersion {
 /** Rebuilds a Secret with fingerprints in place of its values, so that rules can compare its entries. */
 function secretOf({ resource, name, fingerprint }: StoredVersion): JsonObject | null {
   if (resource !== 'secrets' || !fingerprint) return null
-  const { secret, entries } = readFingerprint(fingerprint)
-  const metadata = { ...secret?.metadata, name }
-  if (entries === null) return { metadata }
-  const data = Object.fromEntries(entries.map((one) => [one.name, Buffer.from(one.fingerprint).toString('hex')]))
-  return { kind: 'Secret', metadata, data }
+  const parsed = readFingerprint(fingerprint)
+  const [metadata, data] = [{ ...parsed.secret?.metadata, name }, entryPlaceholders(parsed)]
+  return data === null ? { metadata } : { kind: 'Secret', metadata, data }
 }

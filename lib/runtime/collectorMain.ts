@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto'
 import { join } from 'node:path'
 import { retryPlugins } from '../apiserver/pluginCredentials'
 import { followPrometheus } from '../archive/prometheus/followPrometheus'
@@ -6,17 +5,21 @@ import { startCollector } from '../collector'
 import { ingestMethods } from '../collector/ingest/ingestMethods'
 import { demoCluster } from '../config/clusters/demoCluster'
 import { logFormat } from '../config/server/logFormat'
-import { AppError } from '../core/errors'
 import { logLine as log, openLog } from '../core/log'
 import { createSteadyClock, shareAcceptedTime } from '../core/time/steadyClock'
-import { onCommit, openCollectorStores, type StoreWriter, withSeriesIds } from '../store'
+import { checkOfKey } from '../kubernetes/redact/fingerprintKey'
+import { onCommit, openCollectorStores, withSeriesIds } from '../store'
 import { withAddressMasking } from './addressMasking'
 import { runChild } from './childEntry'
 import { receiveSettings } from './childSettings'
 import { onSignInRequest } from './connect/signInRequests'
-import { loadFingerprintKey } from './dataFolder'
+import { loadFingerprintKey, loadSecretKeys } from './dataFolder'
 import { startTracing } from './startTracing'
 import { tuneV8 } from './tuneV8'
+
+const newKeyWarning =
+  'The fingerprint key differs from the one that this database last used, so redacted values from before and after ' +
+  'cannot be compared. Give every collector the same ETCDSCOPE_FINGERPRINT_KEY, or the same fingerprint.key.'
 
 /** The collector process's entry point. It keeps decoding, compression and writes off the web server's event loop. */
 runChild(async (child) => {
@@ -40,7 +43,10 @@ runChild(async (child) => {
   })
   const { writer, reader, ...stores } = await openCollectorStores(settings.databaseUrl)
   const fingerprintKey = loadFingerprintKey(settings)
-  await checkFingerprintKey(writer, fingerprintKey)
+  const [secretKey] = loadSecretKeys(settings)
+  // Recording notes the key again, and reports a database that is not writable.
+  const noted = await writer.noteFingerprintKey(checkOfKey(fingerprintKey)).catch(() => null)
+  if (noted?.isNew) log(newKeyWarning, 'warn')
   const ingest = await stores.open(ingestMethods)
   // The steps above run while the demo generates its history.
   const demoEndpoints = settings.demo ? await received.demoEndpoints() : null
@@ -57,6 +63,7 @@ runChild(async (child) => {
     reader,
     ingest,
     fingerprintKey,
+    secretKey,
     clock,
     log,
   })
@@ -68,18 +75,3 @@ runChild(async (child) => {
   await stores.close()
   await endTracing()
 })
-
-/**
- * Rejects if `key` differs from the key of the stored fingerprints.
- * With a different key, every Secret would appear changed after this collector takes over a cluster.
- */
-async function checkFingerprintKey(writer: StoreWriter, key: Buffer): Promise<void> {
-  const check = createHash('sha256').update('check').update(key).digest().readUIntBE(0, 6)
-  if (await writer.matchesFingerprintKey(check)) return
-  throw new AppError(
-    'BAD_SETTING',
-    'The Secret fingerprints in this database were created with a different key. Give every collector the ' +
-      'same ETCDSCOPE_FINGERPRINT_KEY, or copy fingerprint.key from the first collector.',
-    { subject: 'ETCDSCOPE_FINGERPRINT_KEY' },
-  )
-}

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import type { SecretKeys } from '../alerts/notify/channels/sealedSecrets'
 import type { Settings } from '../config/settings'
 import { AppError, systemErrorCode } from '../core/errors'
+import type { StoreWriter } from '../store'
 
 /**
  * Creates the data directory if necessary and checks that it is writable. Its contents are as confidential as the
@@ -26,11 +27,23 @@ const keyBytes = 32
 
 /**
  * Returns the key for the fingerprints that replace secret values. Unless it is configured, it is generated once and
- * stored in the data directory, outside the database. It must not change, or equal secrets would get different
- * fingerprints.
+ * stored in the data directory, outside the database. Fingerprints from different keys cannot be compared.
  */
 export function loadFingerprintKey({ dataDir, fingerprintKey }: Pick<Settings, 'dataDir' | 'fingerprintKey'>): Buffer {
   return fingerprintKey === null ? loadKey(dataDir, 'fingerprint.key') : Buffer.from(fingerprintKey)
+}
+
+/**
+ * Like `loadFingerprintKey`, for the first process that opens the database. A history can predate the note of its first
+ * key. If there is no key, that one is lost, and the new one must not be taken for it.
+ */
+export async function provideFingerprintKey(
+  settings: Pick<Settings, 'dataDir' | 'fingerprintKey'>,
+  writer: Pick<StoreWriter, 'noteLostFingerprintKey'>,
+): Promise<Buffer> {
+  if (settings.fingerprintKey === null && !existsSync(join(settings.dataDir, 'fingerprint.key')))
+    await writer.noteLostFingerprintKey()
+  return loadFingerprintKey(settings)
 }
 
 /**
@@ -62,7 +75,7 @@ export function hasFingerprintKey(settings: Pick<Settings, 'dataDir' | 'fingerpr
 }
 
 /**
- * Returns the keys for channel secrets: the configured keys first, then the key file in the data directory if it
+ * Returns the keys for channel secrets and seals: the configured keys first, then the key file in the data directory if it
  * exists. The key file is generated only if no key is configured.
  */
 export function loadSecretKeys({ dataDir, secretKeys }: Pick<Settings, 'dataDir' | 'secretKeys'>): SecretKeys {
@@ -70,6 +83,15 @@ export function loadSecretKeys({ dataDir, secretKeys }: Pick<Settings, 'dataDir'
   if (first === undefined) return [loadKey(dataDir, generatedKeyFile)]
   const own = readIfExists(join(dataDir, generatedKeyFile), dataDir)
   return [first, ...others, ...(own === null ? [] : [checkKeyLength(own, join(dataDir, generatedKeyFile))])]
+}
+
+/** Like `loadSecretKeys`, but never creates a key file, and skips one that cannot be read. */
+export function existingSecretKeys(settings: Pick<Settings, 'dataDir' | 'secretKeys'>): readonly Uint8Array[] {
+  try {
+    return existsSync(join(settings.dataDir, generatedKeyFile)) ? loadSecretKeys(settings) : settings.secretKeys
+  } catch {
+    return settings.secretKeys
+  }
 }
 
 const generatedKeyFile = 'channels.key'

@@ -5,7 +5,7 @@ import { errorMessage } from '../core/errors'
 import type { Log } from '../core/log'
 import { snapshotOf } from '../query/common/recordedSnapshot'
 import type { ServerStores, StoreReader } from '../store'
-import { loadFingerprintKey } from './dataFolder'
+import { loadFingerprintKey, loadSecretKeys } from './dataFolder'
 
 /** After a longer pause, the demo would lead with its effects, such as a gap and missed CronJobs. */
 const maxPauseMs = 60_000
@@ -34,7 +34,8 @@ export async function demoMessageFor(
   const isRecent = clock.nowMs() - (row?.snapshot?.atMs ?? 0) < maxPauseMs
   // Generated data must never be added to a real cluster that is also named `demo`.
   if (isRecent || row?.demo === false) return {}
-  return { history: { databaseUrl: settings.databaseUrl, fingerprintKey: loadFingerprintKey(settings) } }
+  const [fingerprintKey, [secretKey]] = [loadFingerprintKey(settings), loadSecretKeys(settings)]
+  return { history: { databaseUrl: settings.databaseUrl, fingerprintKey, secretKey } }
 }
 
 const pollMs = 100

@@ -27,7 +27,7 @@ import {
   type StoreWriter,
 } from '../store'
 import { withAddressMasking } from './addressMasking'
-import { loadFingerprintKey, prepareDataFolder } from './dataFolder'
+import { loadSecretKeys, prepareDataFolder, provideFingerprintKey } from './dataFolder'
 import { logEnvFile, readSettings } from './readSettings'
 import { onStopSignals } from './stopSignals'
 
@@ -43,7 +43,8 @@ export async function importSnapshotFile(request: ImportRequest): Promise<void> 
       ...context,
       file: resolve(request.file),
       settings: { name: request.cluster, ...combinedRedaction(settings.clusters) },
-      fingerprintKey: loadFingerprintKey(settings),
+      fingerprintKey: await provideFingerprintKey(settings, context.writer),
+      secretKey: loadSecretKeys(settings)[0],
       env,
       log,
     })

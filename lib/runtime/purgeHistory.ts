@@ -1,9 +1,10 @@
-import { userInfo } from 'node:os'
 import type { Settings } from '../config/settings'
 import { systemClock } from '../core/clock'
 import { AppError } from '../core/errors'
+import { accountName } from '../core/system/accountName'
 import { byteText } from '../core/text/byteText'
 import { withoutCredentials } from '../kubernetes/redact/credentials'
+import { keyForDatabase } from '../kubernetes/redact/fingerprintKey'
 import { rescrub, withoutQuoted } from '../logs/parse/scrub'
 import { createMasker, type Masker } from '../query/redaction/masker'
 import { redactionForReading } from '../query/redaction/recordedRedaction'
@@ -19,10 +20,13 @@ import {
 } from '../store'
 import { idOfName } from '../store/interfaces/redaction'
 import { purgeAlerts, type UncheckedTexts } from './purgeAlerts'
+import { createSealPurge } from './purgeSeal'
 
 export interface PurgeRequest {
   readonly settings: Pick<Settings, 'databaseUrl' | 'clusters'>
   readonly fingerprintKey: Uint8Array
+  /** A purge edits seals, and seals the credentials that an earlier release has stored. */
+  readonly secretKeys: readonly Uint8Array[]
   /** If undefined, all clusters are purged. */
   readonly cluster?: string | undefined
   readonly apply: boolean
@@ -75,7 +79,7 @@ export interface PurgeResult {
 
 /** Applies the current redaction rules to stored history. It skips purged changes, so it is safe to repeat. */
 export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> {
-  const { settings, fingerprintKey, apply, signal, onProgress } = request
+  const { settings, apply, signal, onProgress } = request
   const database = { databaseUrl: settings.databaseUrl, clock: systemClock }
   await upgradeDatabase(database)
   const [reader, purger] = [await openReader({ ...database, waitMs: 0 }), await openPurger(database)]
@@ -84,6 +88,7 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
     if (request.cluster !== undefined && clusters.length === 0) {
       throw new AppError('NOT_FOUND', `Cluster ${JSON.stringify(request.cluster)} was not found.`)
     }
+    const fingerprintKey = keyForDatabase(request.fingerprintKey, await reader.firstFingerprintKey())
     const resources: PurgedResource[] = []
     const keptNames = { objects: 0, alerts: 0 }
     const rules: AppliedRules[] = []
@@ -111,7 +116,11 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
       let alerts = await purgeAlerts(reader, purger, cluster, masker, request)
       logTexts += alerts.count
       logTexts += await purger.purgeMessages(cluster, messagePurge)
-      const changes = await purgeCluster(purger, cluster, masker, { ...request, renames })
+      const changes = await purgeCluster(purger, cluster, masker, {
+        ...request,
+        renames,
+        withSeal: createSealPurge(reader, cluster, masker, request),
+      })
       resources.push(...changes.resources)
       const keptCount = apply && renames.size > 0 ? (await renamesOf(masker, signal)).size : 0
       keptNames.objects += keptCount
@@ -187,9 +196,12 @@ async function purgeCluster(
   purger: Purger,
   cluster: ClusterRef,
   masker: Masker,
-  request: PurgeRequest & { readonly renames: ReadonlyMap<string, string> },
+  request: PurgeRequest & {
+    readonly renames: ReadonlyMap<string, string>
+    withSeal: ReturnType<typeof createSealPurge>
+  },
 ) {
-  const { apply, signal, onProgress, onKey, purgesUnchecked, renames } = request
+  const { apply, signal, onProgress, onKey, purgesUnchecked, renames, withSeal } = request
   const purged = createTally(cluster.name)
   let checked = 0
   let uncheckedCount = 0
@@ -203,20 +215,11 @@ async function purgeCluster(
       const masked = await masker.mask(change)
       const unchecked = purgesUnchecked ? undefined : masked?.unchecked
       if (unchecked) uncheckedCount++
-      const replacement = unchecked ? unchecked.kept : (masked?.fields ?? null)
+      const replacement = await withSeal(change, unchecked ? unchecked.kept : (masked?.fields ?? null))
       if (replacement === null && !(renames.size > 0 && renames.has(idOfName(change)))) return null
       if (purged.add(change)) onKey?.({ cluster: cluster.name, key: change.key })
       return replacement
     },
   })
   return { resources: purged.resources(), uncheckedCount }
-}
-
-/** Returns the OS user name, or else the user ID. A container can run under a user ID that has no name. */
-function accountName(): string {
-  try {
-    return userInfo().username
-  } catch {
-    return `uid ${process.getuid?.()}`
-  }
 }

@@ -21,13 +21,14 @@ import { RejectedBatches } from '../http/rejectedBatches'
 import { newestSeq } from '../live'
 import type { ProblemsOfRules } from '../query/common/scope'
 import { maskedReader } from '../query/redaction/maskedReader'
+import { sealOpener } from '../query/redaction/sealOpener'
 import { provideServerContext, updateServerContext } from '../query/service/serverContext'
 import { announceCommit, openReader, openServerStores, openWriter, type ServerStores, type StoreReader } from '../store'
 import { withAddressMasking } from './addressMasking'
 import type { Configuration } from './configuration'
 import { announceInstance } from './connect/runningInstance'
 import { webConnector } from './connect/webConnector'
-import { loadFingerprintKey, loadSecretKeys, prepareDataFolder } from './dataFolder'
+import { loadFingerprintKey, loadSecretKeys, prepareDataFolder, provideFingerprintKey } from './dataFolder'
 import { setDefaultRetention } from './defaultRetention'
 import { type DemoProcess, startDemoProcess } from './demoProcess'
 import { deleteDemoHistory, demoMessageFor, untilDemoIsRecorded } from './demoStart'
@@ -40,6 +41,7 @@ import { mayLogLink, recognizesBrowser } from './ownerLink'
 import { makeDatabasePrivate } from './privateDatabase'
 import { askForProblems } from './problemsChannel'
 import { reencryptSecrets } from './reencryptSecrets'
+import { renewSeals } from './renewSeals'
 import { addressLine, clusterLine, dataLine, firstAdminLine, openWarning, ownerLinkLine } from './startupLines'
 import { startProcess, startThread, superviseChild } from './supervisedChild'
 import { watchStorage } from './watchStorage'
@@ -81,9 +83,9 @@ export async function serve(options: ServeOptions): Promise<RunningServer> {
   try {
     prepareDataFolder(settings.dataDir)
     makeDatabasePrivate(settings.databaseUrl, log)
-    loadFingerprintKey(settings)
     // Opening a writer creates and migrates the database.
-    await (await openWriter({ databaseUrl: settings.databaseUrl, clock, log })).close()
+    const writer = await openWriter({ databaseUrl: settings.databaseUrl, clock, log })
+    await provideFingerprintKey(settings, writer).finally(() => writer.close())
     closers.push(keepDiskReserve(settings.databaseUrl, clock, log))
     // The demo starts first, because generating its history takes longer than everything else.
     const demo = settings.demo && settings.role !== 'web' ? await startDemo(options) : null
@@ -104,6 +106,11 @@ export async function serve(options: ServeOptions): Promise<RunningServer> {
     await unlessUnwritable(
       reencryptSecrets(stores, loadSecretKeys(settings), log),
       'Channel secrets still need the old key.',
+      log,
+    )
+    await unlessUnwritable(
+      renewSeals(stores.reader, settings, loadSecretKeys(settings), options),
+      'Sealed credentials still need the old key.',
       log,
     )
     // This listener comes before the collector's, which would create the new clusters without a policy.
@@ -289,6 +296,7 @@ async function startWeb(
   // Query caches are keyed by reader. Creating a reader on reload discards results that predate a new redaction rule.
   const reloadable = ({ clusters, alerts, demo: isDemo }: Settings) => ({
     reader: maskedReader(reader, clusters, fingerprintKey),
+    sealOpener: sealOpener(reader, clusters, fingerprintKey, keys),
     audit: withAddressMasking(clusters, auditStore),
     notify: { keys, settings: alerts.notify },
     settings: {

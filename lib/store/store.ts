@@ -36,6 +36,7 @@ import type {
   ValueRow,
 } from './interfaces/rows'
 import type { EncodedScrape, SampleInput, SampleReader, SeriesIds } from './interfaces/samples'
+import type { SealReader } from './interfaces/seals'
 import type { WorkloadReader, WorkloadWriter } from './interfaces/workloads'
 
 export type * from './interfaces/change'
@@ -149,13 +150,14 @@ export interface StoreWriter
   renew(cluster: ClusterRef, ownership: Ownership, ttlMs: number, nowMs: number): Promise<boolean>
   release(cluster: ClusterRef, ownership: Ownership): Promise<void>
   /**
-   * Whether this process has the same fingerprint key as the other collectors on this database. That key is the secret
-   * with which redacted values are hashed, so a different key would make every Secret appear changed.
-   *
-   * `check` is a short hash of the key. The first call on a database stores `check`, and later calls compare their
-   * `check` with the stored one. Always true on SQLite, where the key file is kept with the database.
+   * Notes the fingerprint key that is in use, by a short hash. Returns the hash of the database's first key, and whether
+   * another key was noted last.
    */
-  matchesFingerprintKey(check: number): Promise<boolean>
+  noteFingerprintKey(check: number): Promise<{ first: number; isNew: boolean }>
+  /** Keeps the next key from being taken for the first one, if something was recorded before a key was noted. */
+  noteLostFingerprintKey(): Promise<void>
+  /** Encrypts the seals that need one of the other keys with the first one, and returns their number. */
+  renewSeals(cluster: ClusterRef, secretKeys: readonly Uint8Array[]): Promise<number>
   /**
    * Marks this collector as running for the next `ttlMs`. Returns the number of running collectors with the same
    * `listId`, which identifies their list of clusters. Always 1 on SQLite.
@@ -277,6 +279,7 @@ export interface StoreReader
     NotifyReader,
     OperatorLogReader,
     RedactionReader,
+    SealReader,
     RetentionReader,
     SampleReader,
     WorkloadReader {

@@ -17,6 +17,7 @@ import { parseUnified } from '../history/object/prepareLines'
 import { AdviceList } from './AdviceList'
 import { PatchSteps } from './PatchSteps'
 import { Steps } from './Steps'
+import { UnsealButton } from './UnsealButton'
 
 /**
  * Shows the steps of a Kubernetes rollback, or of the undo of any change. The response normally contains the file to download. If the file is too
@@ -25,22 +26,30 @@ import { Steps } from './Steps'
 export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryParams<'rollback'> }) {
   const [withRelated, setWithRelated] = useState(false)
   const [isWhole, setWhole] = useState(false)
+  const [isUnsealed, setUnsealed] = useState(false)
   const { undo, ...selection } = what
   const isUndo = undo !== undefined && !isWhole
   const point = undo === undefined ? {} : isWhole ? { at: String(BigInt(undo) - 1n) } : { undo }
   const query = useApi(
     'rollback',
-    { cluster, ...selection, ...point, related: withRelated ? 'true' : 'false' },
+    {
+      cluster,
+      ...selection,
+      ...point,
+      related: withRelated ? 'true' : 'false',
+      unseal: isUnsealed ? 'true' : undefined,
+    },
     {
       gcTime: 0,
-
+      // Each such request is written to the operator log.
+      ...(isUnsealed && { staleTime: Number.POSITIVE_INFINITY }),
       // Never show the manifest of another point in time.
       placeholderData: () => undefined,
     },
   )
   if (query.data === undefined) return queryState(query, { failed: 'The rollback could not be prepared' })
   const { file, commands, objects, unchanged, truncated, advice, patch, commandTarget } = query.data
-  const { noPatchReason, related, notes } = query.data
+  const { noPatchReason, related, notes, sealed } = query.data
   const targetNote = commandTarget && (notes ? endpointNote : contextNote)(commandTarget)
   const isPatchSame = (isUndo || patch?.isLatest === true) && file !== null && objects.length === 1
   const isOptional = isFileOptional({ file, commands })
@@ -67,6 +76,7 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
         </p>
       )}
       <AdviceList label="Warnings" advice={advice} />
+      {(sealed || isUnsealed) && <UnsealButton isOn={isUnsealed} onChange={setUnsealed} />}
       {related !== undefined && (
         <p>
           <Button onClick={() => setWithRelated(!withRelated)}>

@@ -1,7 +1,7 @@
 'use client'
 
 import { useQuery } from '@tanstack/react-query'
-import { type ReactNode, useMemo } from 'react'
+import { type ReactNode, useMemo, useState } from 'react'
 import { requestText } from '@/app/_client/api'
 import { ApiProblem } from '@/app/_client/apiProblem'
 import { useCluster, useDiff } from '@/app/_client/queries'
@@ -13,6 +13,7 @@ import { DiffTable } from '../history/object/DiffTable'
 import { parseUnified } from '../history/object/prepareLines'
 import { ManifestSteps } from './ManifestSteps'
 import { Steps } from './Steps'
+import { UnsealButton } from './UnsealButton'
 import '../history/object/object.css'
 
 const MAX_NOTES_SHOWN = 24
@@ -83,12 +84,14 @@ interface TransactionProps {
  */
 function TransactionSteps({ cluster, what, at, epoch, file, children }: TransactionProps) {
   const target = useCluster(cluster).data?.commandTarget ?? { cluster, context: null, endpoint: null }
+  const [isUnsealed, setUnsealed] = useState(false)
   const query = useQuery({
-    queryKey: ['moment', cluster, 'rollback', what, at, epoch],
+    queryKey: ['moment', cluster, 'rollback', what, at, epoch, isUnsealed],
     gcTime: 0,
+    staleTime: Number.POSITIVE_INFINITY,
     queryFn: async ({ signal }) => {
       const load = (format: 'txn' | 'txn-script') =>
-        requestText('export', { cluster, ...what, at, epoch, format }, signal)
+        requestText('export', { cluster, ...what, at, epoch, format, unseal: isUnsealed ? 'true' : undefined }, signal)
       try {
         return { isScript: false, text: await load('txn') }
       } catch (error) {
@@ -109,6 +112,7 @@ function TransactionSteps({ cluster, what, at, epoch, file, children }: Transact
     >
       {children}
       <pre>{[...notes.slice(0, -1).slice(0, MAX_NOTES_SHOWN), ...notes.slice(-1)].join('\n')}</pre>
+      <UnsealButton isOn={isUnsealed} onChange={setUnsealed} />
       <p>The transaction fails if one of its keys has changed since this dialog opened.</p>
     </Steps>
   )

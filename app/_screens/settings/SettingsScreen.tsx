@@ -8,7 +8,6 @@ import { Headline } from '@/app/_ui/Headline'
 import { FailedState, LoadingState } from '@/app/_ui/States'
 import { CostPanel } from './CostPanel'
 import { LastRunPanel } from './LastRunPanel'
-import { ProbableCredentialsPanel } from './ProbableCredentialsPanel'
 import { retentionHeadline } from './prepareRetention'
 import { RedactionPanel } from './RedactionPanel'
 import { RetentionPanel } from './RetentionPanel'
@@ -41,7 +40,6 @@ export function SettingsScreen({ cluster: name }: { cluster: string }) {
       <UsedSpacePanel retention={status} />
       <CostPanel cluster={name} />
       <RedactionPanel cluster={name} />
-      <ProbableCredentialsPanel cluster={name} />
     </div>
   )
 }

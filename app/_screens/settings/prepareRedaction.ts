@@ -1,5 +1,5 @@
 import { formatCount } from '@/app/_client/format'
-import type { ProbableCredential, RedactionResponse, RedactionRuleItem } from '@/lib/contract'
+import type { RedactionResponse, RedactionRuleItem } from '@/lib/contract'
 
 const maxResourcesNamed = 3
 
@@ -21,17 +21,11 @@ export function unpurgedWarning({ rules }: RedactionResponse): string | null {
   return `${stored} stored before the rule was added. Such values are hidden, but they stay in the database until you run etcdscope purge. Rotate those credentials.`
 }
 
-/** Returns the line to add under `redact` in the configuration file. JSON quoting makes any string valid YAML. */
-export function suggestedRule({ resource, keyPrefix, path }: ProbableCredential): string {
-  const target = JSON.stringify(resource ?? keyPrefix)
-  if (path === null) return `keyPrefixes: [${target}]`
-  return `paths: [{ ${resource === null ? 'keyPrefix' : 'resource'}: ${target}, path: ${JSON.stringify(path)} }]`
-}
-
 export function describeDefaultRedaction({ credentialConfigMaps, disabledDefaults }: RedactionResponse): string {
   return [
     `Values of Secrets${credentialConfigMaps ? ' and of ConfigMaps with probable credentials' : ''} are never stored.`,
-    'Built-in rules redact private keys, passwords in URLs and the credentials of known applications.',
+    'Built-in rules remove private keys and the credentials of known applications.',
+    'Other recognized credentials, such as DB_PASSWORD or a password in a URL, are sealed: only an admin can open them.',
     ...(disabledDefaults.length === 0 ? [] : [`These built-in rules are turned off: ${disabledDefaults.join(', ')}.`]),
   ].join(' ')
 }

@@ -26,6 +26,7 @@ import {
   truncatedNote,
   type ValueTab,
 } from './prepareValue'
+import { SealedFields } from './SealedFields'
 import './value.css'
 
 interface ValueViewProps {
@@ -100,6 +101,15 @@ function Tabs({ cluster, name, at, epoch, param, value }: ValueViewProps) {
         {shown !== undefined && <CopyValue value={shown} tab={tab} managers={managed !== null} />}
       </div>
       {value.note !== null && <p className="mid value-note">{value.note}</p>}
+      {value.sealedFields !== undefined && (
+        <SealedFields
+          cluster={cluster}
+          name={name}
+          revision={value.modRevision}
+          epoch={epoch}
+          fields={value.sealedFields}
+        />
+      )}
       {shown?.truncated === true && <p className="mid value-note">{truncatedNote(shown)}</p>}
       {fetchesRaw && shown === undefined ? (
         queryState(raw, { failed: 'The stored bytes could not be loaded' })

@@ -87,5 +87,7 @@ function managersAgree({ change }: AuditedVersion, { request, effect }: Write): 
     return (client !== '' && change.manager.startsWith(client)) || null
   }
   // For a redacted update, `change.manager` was guessed without the previous value, so a mismatch proves nothing.
-  return request.manager === change.manager || (change.op === 'update' && change.fingerprint !== null ? null : false)
+  return request.manager === change.manager || (change.op === 'update' && isRedacted(change) ? null : false)
 }
+
+const isRedacted = ({ fingerprint, isSealed }: AuditedVersion['change']) => fingerprint !== null && !isSealed

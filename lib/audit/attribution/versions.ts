@@ -15,6 +15,7 @@ export type RecordedChange = Pick<
   | 'summary'
   | 'marks'
   | 'fingerprint'
+  | 'isSealed'
   | 'atMs'
   | 'atSource'
   | 'origin'

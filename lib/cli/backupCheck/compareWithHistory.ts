@@ -8,6 +8,7 @@ import { formatCount, plural } from '../../format/units'
 import { scopeFilter } from '../../kubernetes'
 import { parseKey } from '../../kubernetes/decode/parseKey'
 import { fingerprintOf } from '../../kubernetes/redact/fingerprint'
+import { checkOfKey, tagOfCheck } from '../../kubernetes/redact/fingerprintKey'
 import { allPages } from '../pages'
 import type { Source } from '../source/source'
 
@@ -51,6 +52,10 @@ export async function compareWithHistory(snapshot: Snapshot, point: RestorePrevi
     if (found.different++ < maxListed) found.problems.push(`${Buffer.from(key).toString().slice(0, 300)} ${how}.`)
   }
 
+  const ownTag = fingerprintKey && tagOfCheck(checkOfKey(fingerprintKey))
+  const hasOwnFingerprint = (item: Exclude<KeyItem, { prefix: string }>) =>
+    ownTag !== null && item.fingerprint !== undefined && (item.fingerprintKey ?? ownTag) === ownTag
+
   function differenceOf(stored: KeyEvent, item: Exclude<KeyItem, { prefix: string }>): string | undefined {
     if (String(stored.modRevision) !== item.modRevision)
       return `has revision ${stored.modRevision} in the backup, but ${item.modRevision} in the history`
@@ -62,7 +67,7 @@ export async function compareWithHistory(snapshot: Snapshot, point: RestorePrevi
     if (stored.value.length !== item.valueBytes) return different
     if (item.sha256)
       return createHash('sha256').update(stored.value).digest('hex') === item.sha256 ? undefined : different
-    if (fingerprintKey === null || !item.fingerprint) return limit('length')
+    if (fingerprintKey === null || !hasOwnFingerprint(item)) return limit('length')
     const isEqual =
       Buffer.from(fingerprintOf(fingerprintKey, stored.value, null)).toString('hex', 8, 16) === item.fingerprint
     found.fingerprints[isEqual ? 'equal' : 'different']++
@@ -93,7 +98,7 @@ export async function compareWithHistory(snapshot: Snapshot, point: RestorePrevi
         const how = position === undefined ? 'is missing from the backup' : differenceOf(snapshot.read(position), item)
         if (how === undefined) found.equal++
         else differs(key, how)
-        const hasDigest = !isApi && (item.sha256 || (fingerprintKey !== null && item.fingerprint))
+        const hasDigest = !isApi && (item.sha256 || hasOwnFingerprint(item))
         if (how === undefined && hasDigest && history.onLimited) provenKeys.add(id)
       }
     }

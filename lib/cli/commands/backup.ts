@@ -6,6 +6,9 @@ import { command } from '../command'
 import { runInterruptible } from '../runInterruptible'
 import { reportBroken } from '../verifyCopy'
 
+const withoutKeysNote =
+  'Without the keys, channel secrets and sealed credentials are lost, and redacted values from before and after a restore cannot be compared.'
+
 export const backup = command(
   {
     name: 'backup',
@@ -13,7 +16,7 @@ export const backup = command(
     about:
       'The backup is a consistent snapshot and can be taken while etcdscope is running. Restore it with ' +
       '`etcdscope restore`, or query it with DATABASE_URL=file:FILE. The key files in the data directory are ' +
-      'needed to decrypt channel secrets and to compare Secret fingerprints. They and the saved clusters are copied ' +
+      'needed to decrypt channel secrets and sealed credentials, and to compare fingerprints. They and the saved clusters are copied ' +
       'only with --with-keys.',
     arguments: { file: { placeholder: 'FILE', help: 'path of the backup file', completes: 'file' } },
     options: {
@@ -54,8 +57,11 @@ export const backup = command(
       const others = [...keys, savedClustersPath(dataDir)].filter(existsSync)
       if (withKeys && path === to) copySavedClusters(dataDir, dirname(to))
       if (!withKeys && others.length > 0) terminal.note(`Also back up ${others.join(' and ')} to a separate location.`)
+      if (!withKeys && keys.length > 0) terminal.note(withoutKeysNote)
       if (secretKeys.length > 0)
-        terminal.note('Keep the current secret key. It is needed to decrypt the channel secrets in this backup.')
+        terminal.note(
+          'Keep the current secret key. It is needed to decrypt the channel secrets and sealed credentials in this backup.',
+        )
       return reportBroken(terminal, broken)
     }),
 )

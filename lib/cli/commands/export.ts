@@ -35,6 +35,7 @@ export const exportKeys = sourceCommand(
         help: 'export one application (identified by Helm, Argo CD, Flux or labels) and the objects its Pods use; requires --namespace',
       },
       owned: { help: 'include finished Jobs and Pods, and objects that their owner would re-create' },
+      unseal: { help: 'include sealed credentials in clear text (needs an admin, and is logged)' },
       lost: { help: 'export the writes that the last restore or reset lost, or those of --epoch' },
       format: {
         value: 'FORMAT',
@@ -63,7 +64,7 @@ export const exportKeys = sourceCommand(
       },
     ],
   },
-  async ({ prefix, key, at, epoch, format, namespace, app, owned, lost, cluster }, context) => {
+  async ({ prefix, key, at, epoch, format, namespace, app, owned, unseal, lost, cluster }, context) => {
     const { source, terminal, abort } = context
     const { name, contents } = await clusterWithWarning(source, cluster, terminal, inputsOfPrefix(key ?? prefix))
     const selection = { cluster: name, prefix, epoch }
@@ -76,6 +77,7 @@ export const exportKeys = sourceCommand(
         ...selection,
         ...flags,
         ...named,
+        unseal: unseal ? 'true' : undefined,
         namespace,
         app,
         format: chosen,

@@ -34,7 +34,7 @@ export const purge = command(
     about:
       'Applies the redaction rules in the configuration file, and the defaults, to the whole history. Without --apply it ' +
       'only reports what would change. A purge cannot be undone. It can run while etcdscope records, and running it ' +
-      'again resumes it. It needs the database and the fingerprint key, so run it where the collector runs.',
+      "again resumes it. It needs the database and the collector's keys, so run it where the collector runs.",
     options: {
       cluster: { value: 'NAME', completes: 'cluster', help: 'purge only this cluster (default: all)' },
       keys: { help: 'list every affected key' },
@@ -49,7 +49,7 @@ export const purge = command(
   },
   ({ cluster, keys, unchecked, apply }, { terminal, env, abort }) =>
     runInterruptible(abort, async () => {
-      const { existingFingerprintKey, hasFingerprintKey } = await import('../../runtime/dataFolder')
+      const { existingFingerprintKey, existingSecretKeys, hasFingerprintKey } = await import('../../runtime/dataFolder')
       const { purgeHistory } = await import('../../runtime/purgeHistory')
       const { readSettings } = await import('../../runtime/readSettings')
       const { requireExistingDatabase } = await import('../source/requireExistingDatabase')
@@ -57,11 +57,13 @@ export const purge = command(
       const { settings } = readSettings(env)
       requireExistingDatabase(settings.databaseUrl)
       const fingerprintKey = existingFingerprintKey(settings, { isRequired: apply })
+      const secretKeys = existingSecretKeys(settings)
       const onProgress = (text: string) => terminal.progress(text)
       const purgedKeys: PurgedKey[] = []
       const result = await purgeHistory({
         settings,
         fingerprintKey,
+        secretKeys,
         cluster,
         apply,
         purgesUnchecked: unchecked,

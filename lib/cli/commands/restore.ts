@@ -30,7 +30,8 @@ export const restore = command(
       const { demoClusterName } = await import('../../config/clusters/demoCluster')
       const { savedClustersPath } = await import('../../config/clusters/savedClusters')
       const { migrateDatabase } = await import('../migrateDatabase')
-      const { databaseUrl, dataDir, demo } = readSettings(env).settings
+      const { settings } = readSettings(env)
+      const { databaseUrl, dataDir, demo } = settings
       // Copy the keys first, so that the restore does not start if the data directory has another database's keys.
       prepareDataFolder(dataDir)
       copyKeys(keyFilesIn(dirname(from)), dataDir)
@@ -40,6 +41,8 @@ export const restore = command(
         await terminal.write(`${name}: ${exactNumber(changes)} changes restored\n`)
       }
       const code = reportBroken(terminal, result.broken)
+      const { missingKeyNotes } = await import('../missingKeys')
+      for (const note of await missingKeyNotes(settings)) terminal.note(note)
       const saved = savedClustersPath(dataDir)
       if (existsSync(saved)) return code
       if (copySavedClusters(dirname(from), dataDir)) terminal.note(`The saved clusters were restored to ${saved}.`)

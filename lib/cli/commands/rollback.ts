@@ -15,6 +15,14 @@ import { parseRevisionOrTime } from '../timeOptions'
 import { colorizeDiff } from './diff'
 
 const conflictCode = 4
+const unsealedNote =
+  'The file and the commands can contain credentials. The operator log records that they were opened.'
+
+/** Everyone but an admin gets the rollback of the other fields. */
+function unlessDenied(error: unknown): null {
+  if (error instanceof AppError && error.code === 'PERMISSION_DENIED') return null
+  throw error
+}
 
 export const rollback = queryCommand(
   {
@@ -23,7 +31,7 @@ export const rollback = queryCommand(
     about:
       'Saves a manifest in the current directory, and prints its diff and the kubectl commands that apply it. ' +
       'For a key that is not a Kubernetes object, saves a transaction for etcdctl. ' +
-      'The undo of an update keeps later edits, or reports a conflict. ' +
+      'The undo of an update keeps later edits, or reports a conflict. For an admin, it also restores sealed credentials. ' +
       "Without --undo or --at, rolls back the object's latest configuration change. etcdscope never writes to a cluster.",
     arguments: { key: { ...keyArgument, optional: true } },
     options: {
@@ -63,12 +71,14 @@ export const rollback = queryCommand(
         ? await latestEdit(source, name, keyName)
         : { undo, at: parseRevisionOrTime(at, 'at') }
     const related = more.related ? 'true' : undefined
-    const response = await source.request('rollback', {
-      cluster: name,
-      ...(keyName ?? { namespace, app }),
-      ...point,
-      related,
-    })
+    const request = { cluster: name, ...(keyName ?? { namespace, app }), ...point, related }
+    const plain = await source.request('rollback', request)
+    const needsSeals = more.patch ? plain.sealed && !plain.patch : plain.advice.some(({ kind }) => kind === 'sealed')
+    const opened = needsSeals
+      ? await source.request('rollback', { ...request, unseal: 'true' }).catch(unlessDenied)
+      : null
+    const response = opened ?? plain
+    if (opened !== null) terminal.note(unsealedNote)
     const { file, commands, objects, advice, truncated, patch, commandTarget, notes } = response
     const isPlain = notes !== undefined
     const hasConflict =

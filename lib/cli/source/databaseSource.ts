@@ -2,10 +2,12 @@ import { downloads, type Handlers, handlers } from '../../api/handlers'
 import type { Settings } from '../../config/settings'
 import { systemClock } from '../../core/clock'
 import { errorMessage } from '../../core/errors'
+import { accountName } from '../../core/system/accountName'
 import { LiveHub } from '../../live'
-import type { Scope } from '../../query/common/scope'
+import type { Scope, SealAccess } from '../../query/common/scope'
 import { maskedReader } from '../../query/redaction/maskedReader'
-import { existingFingerprintKey } from '../../runtime/dataFolder'
+import { sealOpener } from '../../query/redaction/sealOpener'
+import { existingFingerprintKey, existingSecretKeys } from '../../runtime/dataFolder'
 import { discoverEndpoints } from '../../runtime/readSettings'
 import { openOperatorWriter, openReader, upgradeDatabase } from '../../store'
 import { checkedInput } from './parameters'
@@ -22,7 +24,7 @@ const engineSilenceMs = 30_000
 
 /** A source that reads the database directly, with or without a running server. */
 export async function openDatabaseSource(options: {
-  readonly settings: Pick<Settings, 'databaseUrl' | 'clusters' | 'dataDir' | 'fingerprintKey'>
+  readonly settings: Pick<Settings, 'databaseUrl' | 'clusters' | 'dataDir' | 'fingerprintKey' | 'secretKeys'>
   readonly version: string
   readonly signal: AbortSignal
 }): Promise<Source> {
@@ -32,7 +34,19 @@ export async function openDatabaseSource(options: {
   await upgradeDatabase({ databaseUrl, clock: systemClock })
   const reader = await openReader({ databaseUrl, waitMs: 0 })
   const hub = new LiveHub(reader, { pollMs: pollIntervalMs })
-  const masked = maskedReader(reader, settings.clusters, existingFingerprintKey(settings, { isRequired: false }))
+  const fingerprintKey = existingFingerprintKey(settings, { isRequired: false })
+  const masked = maskedReader(reader, settings.clusters, fingerprintKey)
+  // Whoever can read the database and its keys is an admin.
+  const seals: SealAccess = {
+    ...sealOpener(reader, settings.clusters, fingerprintKey, existingSecretKeys(settings)),
+    async record(cluster, purpose) {
+      const operator = await openOperatorWriter({ databaseUrl, clock: systemClock })
+      await operator
+        .as(`${accountName()} (command line)`)
+        .recordUnsealing(cluster, purpose)
+        .finally(() => operator.close())
+    },
+  }
   const etcd = {
     async survey(cluster: string) {
       const { createLiveEtcd } = await import('../../runtime/liveEtcd')
@@ -42,7 +56,7 @@ export async function openDatabaseSource(options: {
       return await createLiveEtcd(() => clusters, systemClock, reader).survey(cluster)
     },
   }
-  const scope = (): Scope => ({ reader: masked, version, signal, etcd, nowMs: systemClock.nowMs() })
+  const scope = (): Scope => ({ reader: masked, version, signal, etcd, seals, nowMs: systemClock.nowMs() })
   /** Without a running server, nothing else analyzes the data of an earlier version or ends an open incident. */
   async function analyzeFor(name: string, parameters: object) {
     if (!incidentReads.includes(name) || !('cluster' in parameters)) return

@@ -1,11 +1,10 @@
-import { createDescriber } from '../../applications'
-import type { DescriberOptions } from '../../applications/redactor'
 import type { Clock } from '../../core/clock'
 import { AppError } from '../../core/errors'
 import type { Log } from '../../core/log'
 import type { ClusterRef, StoreWriter } from '../../store'
 import { createDeriver, type DeriverContext } from '../../workloads/deriver'
 import { type ChangeWriter, createChangeWriter, type WriteTarget } from './changeWriter'
+import { createRecordingDescriber, type RecordingOptions } from './recordingDescriber'
 
 type OwnedCluster = Omit<WriteTarget, 'epoch'> & Pick<DeriverContext, 'healthRules' | 'healthScripts'>
 
@@ -14,7 +13,7 @@ export interface Ingest extends ChangeWriter {
   /** Accepts the cluster's changes and derives its workloads, from this call until the signal aborts. */
   follow(
     owned: OwnedCluster,
-    options: DescriberOptions,
+    options: RecordingOptions,
     log: (entry: Parameters<Log>) => Promise<void>,
     signal: AbortSignal,
   ): Promise<void>
@@ -23,12 +22,12 @@ export interface Ingest extends ChangeWriter {
 }
 
 export function createIngest(writer: StoreWriter, clock: Clock): Ingest {
-  const followed = new Map<number, ChangeWriter>()
+  const followed = new Map<number, () => Promise<ChangeWriter>>()
 
-  function writerOf({ id, name }: ClusterRef): ChangeWriter {
+  function writerOf({ id, name }: ClusterRef): Promise<ChangeWriter> {
     const found = followed.get(id)
     if (found === undefined) throw new AppError('NOT_OWNER', `The writer of cluster "${name}" has stopped.`)
-    return found
+    return found()
   }
 
   const deriverOf = (owned: OwnedCluster, fingerprintKey: Uint8Array, log: Log, signal: AbortSignal) =>
@@ -37,17 +36,26 @@ export function createIngest(writer: StoreWriter, clock: Clock): Ingest {
   return {
     async follow(owned, options, log, signal) {
       const deriver = deriverOf(owned, options.fingerprintKey, (...entry) => void log(entry), signal)
-      followed.set(
-        owned.cluster.id,
-        createChangeWriter(writer, createDescriber(options), deriver.wake, deriver.listProvisionally),
-      )
+      const prepare = async () => {
+        const describer = await createRecordingDescriber(writer, owned.cluster, options)
+        return createChangeWriter(writer, describer, deriver.wake, deriver.listProvisionally)
+      }
+      let prepared: Promise<ChangeWriter> | undefined
+      // The first write prepares it, because that is repeated while the database is not writable.
+      followed.set(owned.cluster.id, () => {
+        prepared ??= prepare()
+        prepared.catch(() => {
+          prepared = undefined
+        })
+        return prepared
+      })
       await deriver.run().finally(() => followed.delete(owned.cluster.id))
     },
     // The logger is a no-op, because `catchUp` reports errors by rejecting.
     deriveStored: (owned, fingerprintKey, signal) => deriverOf(owned, fingerprintKey, () => {}, signal).catchUp(),
-    append: async (target, batch) => writerOf(target.cluster).append(target, batch),
-    appendLate: async (target, late) => writerOf(target.cluster).appendLate(target, late),
-    appendPage: async (target, page) => writerOf(target.cluster).appendPage(target, page),
-    finishResync: async (target, end) => writerOf(target.cluster).finishResync(target, end),
+    append: async (target, batch) => (await writerOf(target.cluster)).append(target, batch),
+    appendLate: async (target, late) => (await writerOf(target.cluster)).appendLate(target, late),
+    appendPage: async (target, page) => (await writerOf(target.cluster)).appendPage(target, page),
+    finishResync: async (target, end) => (await writerOf(target.cluster)).finishResync(target, end),
   }
 }

@@ -109,6 +109,7 @@ export function changeOf(
     value: event.type === 'delete' ? null : described.value,
     valueBytes: event.type === 'delete' ? 0 : event.value.length,
     fingerprint: described.fingerprint,
+    seal: described.seal,
     createRevision: event.createRevision,
     version: event.version,
     leaseId: event.leaseId,

@@ -9,11 +9,11 @@ export const demoClusterName = 'demo'
 /** The length of the history that the demo generates at its start. */
 export const demoHistoryMs = 70 * 60_000
 
+const key = z.custom<Uint8Array>((bytes) => bytes instanceof Uint8Array)
+
 /** A message to the demo process. If `history` is set, the demo starts over and writes its history to that database. */
 export const demoMessage = z.object({
-  history: z
-    .object({ databaseUrl: z.string(), fingerprintKey: z.custom<Uint8Array>((key) => key instanceof Uint8Array) })
-    .optional(),
+  history: z.object({ databaseUrl: z.string(), fingerprintKey: key, secretKey: key }).optional(),
 })
 export type DemoMessage = z.infer<typeof demoMessage>
 

@@ -138,7 +138,7 @@ export const configFile = z.strictObject({
   ),
   secretKeyFile: optionalKey(
     text,
-    'File with the encryption keys for channel secrets, one per line. The first key encrypts, and all keys decrypt.',
+    'File with the encryption keys for channel secrets and sealed credentials, one per line. The first key encrypts, and all keys decrypt.',
     'a key generated in the data directory',
   ),
   host: optionalKey(text, 'Address to listen on.', '127.0.0.1'),

@@ -18,6 +18,7 @@ export const operatorLogEntry = z.object({
     'purge',
     'cluster',
     'incident note',
+    'unsealing',
   ]),
   name: z.string(),
   note: z.string().nullable().describe('Details that are not visible in before and after.'),

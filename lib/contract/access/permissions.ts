@@ -58,3 +58,6 @@ export function endpointDenialReason(
   const isByCluster = limited === 'byCluster' || path.includes('{cluster}')
   return grant.clusters !== null && !isByCluster ? needsAllClustersMessage : null
 }
+
+/** Whether the caller may open the sealed credentials of the clusters that they can see. */
+export const mayUnseal = ({ role, namespaces }: CallerGrant): boolean => role === 'admin' && namespaces === null

@@ -115,7 +115,7 @@ import {
 import { changeFeedInput, changeFeedResponse } from '../history/changeFeed'
 import { compareQuery, compareResponse, exportQuery } from '../history/compare'
 import { groupingParams } from '../history/grouping'
-import { probableCredentialsResponse, redactionResponse } from '../history/redaction'
+import { redactionResponse } from '../history/redaction'
 import { aboutResponse, retentionPolicy, retentionPreview, retentionResponse } from '../history/retention'
 import { rollbackQuery, rollbackResponse } from '../history/rollback'
 import { searchQuery, searchResponse } from '../history/search'
@@ -772,12 +772,6 @@ export const endpoints = {
     'List redaction rules and what they currently match',
     none,
     redactionResponse,
-  ),
-  probableCredentials: clusterEndpoint(
-    routes.probableCredentials,
-    'Find probable credentials that no rule redacts',
-    none,
-    probableCredentialsResponse,
   ),
   operatorLog: jsonEndpoint(
     routes.operatorLog,

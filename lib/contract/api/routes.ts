@@ -135,7 +135,6 @@ export const routes = {
   setRetention: { method: 'PUT', path: '/api/v1/clusters/{cluster}/retention', ...adminOfAll },
   previewRetention: { method: 'POST', path: '/api/v1/clusters/{cluster}/retention/preview', ...adminOfAll },
   redaction: { path: '/api/v1/clusters/{cluster}/redaction', ...viewerOfAll },
-  probableCredentials: { path: '/api/v1/clusters/{cluster}/probable-credentials', ...viewerOfAll },
   operatorLog: { path: '/api/v1/operator-log', ...adminOfAll },
   session: { path: '/api/v1/session', ...anyone },
   signIn: { method: 'POST', path: '/api/v1/session', ...anyone },

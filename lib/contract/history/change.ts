@@ -54,6 +54,10 @@ export const change = z.object({
   leaseId: leaseId.nullable(),
   valueBytes: z.number().int(),
   redacted: z.boolean(),
+  sealed: z
+    .boolean()
+    .optional()
+    .describe('True if the value is readable except for credentials that an admin can open.'),
   summary: z.string(),
   marks: z
     .array(z.enum(changeMarks))
@@ -183,6 +187,7 @@ export const keyItem = z.union([
       .describe('True if retention removed the version at this time. The other fields describe an earlier version.'),
     sha256: z.string().optional().describe('The hash of the value in hex, unless it is redacted.'),
     fingerprint: z.string().optional().describe('The keyed hash of a redacted value in hex.'),
+    fingerprintKey: z.string().optional().describe('Identifies the key of that hash.'),
   }),
   z.object({
     prefix: z.string().describe('Bytes that are not valid UTF-8 appear as replacement characters.'),
@@ -206,6 +211,12 @@ export const valueQuery = z.object({
   at: atParam.default('now'),
   epoch: epochParam,
   raw: z.enum(['true', 'false']).optional().describe('Also returns the stored bytes as base64.'),
+  unseal: z
+    .string()
+    .min(1)
+    .max(2000)
+    .optional()
+    .describe('One of `sealedFields`, to be returned as `unsealed`. It needs an admin, and is logged.'),
 })
 
 export const valueResponse = z.object({
@@ -232,6 +243,8 @@ export const valueResponse = z.object({
   object: z.unknown().optional(),
   text: z.string().optional(),
   base64: z.string().optional(),
+  sealedFields: z.array(z.string()).optional().describe('The paths of the fields that have a sealed credential.'),
+  unsealed: z.string().optional().describe('The original content of the field in `unseal`.'),
   truncated: z.boolean().describe('True if text or base64 was truncated at 2 MiB.'),
   note: z.string().nullable().describe('Why the value could not be fully decoded or shown.'),
   status: z.object({ status: z.string(), reason: z.string().nullable(), message: z.string().nullable() }).nullable(),
@@ -256,6 +269,7 @@ export const diffResponse = z.object({
   unified: z.string().describe('Unified diff of the formatted values, with three lines of context.'),
   simplified: z.boolean().optional().describe('True if `unified` may mark equal lines, because too many differ.'),
   approximate,
+  incomparable: z.boolean().optional().describe('True if it is unknown whether the redacted parts differ.'),
   before: z.string().describe('The formatted value at `from`. Empty if the key did not exist.'),
   after: z.string(),
   language: z.enum(['yaml', 'json', 'text', 'hex', 'redacted']),

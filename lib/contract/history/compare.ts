@@ -91,6 +91,10 @@ export const exportQuery = z.object({
       'For YAML, exports only the objects that differ at this EPOCH:REVISION, each with its `resourceVersion` there. ' +
         'Replacing an object then fails after any later write.',
     ),
+  unseal: z
+    .enum(['true', 'false'])
+    .optional()
+    .describe('Includes sealed credentials in clear text. It needs an admin of the cluster, and is logged.'),
   lost: z
     .enum(['true', 'false'])
     .optional()

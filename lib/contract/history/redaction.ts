@@ -28,18 +28,3 @@ export const redactionResponse = z.object({
   rules: z.array(redactionRule).describe('Additional rules. Secrets are always redacted.'),
 })
 export type RedactionResponse = z.infer<typeof redactionResponse>
-
-export const probableCredentialsResponse = z.object({
-  items: z.array(
-    z.object({
-      resource: z.string().nullable().describe('The resource for the suggested rule. Null for a keyPrefix rule.'),
-      keyPrefix: z.string().nullable(),
-      path: z.string().nullable().describe('The field to redact. Null for the whole value.'),
-      keys: z.number().int().describe('Number of keys in which it was found.'),
-      examples: z.array(z.string()).describe('Up to three of those keys.'),
-    }),
-  ),
-  checked: z.number().int().describe('Number of values that were checked.'),
-  truncated: z.boolean().describe('True if the scan stopped at its limit.'),
-})
-export type ProbableCredential = z.infer<typeof probableCredentialsResponse>['items'][number]

@@ -23,7 +23,18 @@ export const rollbackQuery = exportQuery.omit({ format: true, owned: true, pinne
 
 const advice = z.object({
   kind: z
-    .enum(['conflict', 'outdated', 'overwrite', 'restart', 'helm', 'operation', 'later-changes', 'manual', 'manifest'])
+    .enum([
+      'conflict',
+      'sealed',
+      'outdated',
+      'overwrite',
+      'restart',
+      'helm',
+      'operation',
+      'later-changes',
+      'manual',
+      'manifest',
+    ])
     .describe('What the warning is about. The rollback guide describes each kind.'),
   text: z.string(),
   command: z.string().optional().describe('The command in the text.'),
@@ -61,6 +72,7 @@ export const rollbackResponse = z.object({
     .describe('The objects that the commands change.'),
   unchanged: z.number().int().describe('The number of objects in the file that already have this state.'),
   related: z.number().int().optional().describe('The number of other objects that `related=true` covers, if any.'),
+  sealed: z.boolean().optional().describe('True if the commands or the patch lack a credential that `unseal` opens.'),
   truncated: z.boolean().describe('True if the file changes more objects than are listed, or may do so.'),
   notes: z
     .array(z.string())

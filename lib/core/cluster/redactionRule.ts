@@ -15,7 +15,8 @@ export interface RedactionRule {
 /** The built-in rules. Each one is on unless `redact.defaults` turns it off. */
 export const redactionDefaults = {
   privateKeys: 'private keys in any value, as PEM, JSON Web Key or base64',
-  urlPasswords: 'passwords, tokens and signatures in URLs in any value',
+  credentials: 'values with a name such as `DB_PASSWORD` or a well-known token format, which are sealed',
+  urlPasswords: 'passwords, tokens and signatures in URLs in any value, which are sealed',
   openshift: 'Route keys, OAuth and webhook secrets, Template parameters and MachineConfig files of OpenShift',
   rancher: 'API tokens, registration tokens and password hashes of Rancher',
   dex: 'signing keys, tokens, client secrets, connector settings and password hashes of Dex',

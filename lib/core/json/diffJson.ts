@@ -1,4 +1,5 @@
 /** The structural diff behind summaries, the change panel, search, exports and rules (ADR 0096). */
+import { mayBeEqual } from '../text/placeholderText'
 import { alignLists, hasNewOrder } from './alignLists'
 import { type ElementName, namesOfElements } from './elementNames'
 import { isEqualJson, maxComparedDepth, ownField } from './isEqualJson'
@@ -54,6 +55,8 @@ class Search {
     if (mayDescend && isJsonObject(before) && isJsonObject(after)) this.#compareFields(before, after)
     else if (isEqualJson(before, after, this.#steps.length)) return
     else if (mayDescend && Array.isArray(before) && Array.isArray(after)) this.#compareLists(before, after)
+    // Fingerprints from two keys differ although their values may not.
+    else if (typeof before === 'string' && typeof after === 'string' && mayBeEqual(before, after)) return
     else if (!this.options.isSame?.(this.#steps, before, after))
       this.found.push({ steps: [...this.#steps], before, after })
   }

@@ -1,7 +1,7 @@
-import { createDescriber } from '../../applications'
 import { requestOf } from '../../audit/requestOf'
 import { createChangeWriter } from '../../collector'
 import { createIngest } from '../../collector/ingest/ingest'
+import { createRecordingDescriber } from '../../collector/ingest/recordingDescriber'
 import { transactionsOf } from '../../collector/recording/eventBatch'
 import { type DemoMessage, demoCluster, demoHistoryMs } from '../../config/clusters/demoCluster'
 import type { DemoStep } from '../../contract'
@@ -51,7 +51,7 @@ const { name, kubernetesPrefixes } = demoCluster([])
  * history into the empty etcd cluster. The collector can then continue without starting a new epoch. See ADR 0038.
  */
 export async function recordHistory(
-  { databaseUrl, fingerprintKey }: HistoryTarget,
+  { databaseUrl, fingerprintKey, secretKey }: HistoryTarget,
   starting: Promise<LocalCluster>,
   { seed, clock, signal, onStep = () => {} }: HistoryOptions,
 ): Promise<void> {
@@ -76,7 +76,7 @@ export async function recordHistory(
     if (cluster === null || ownership === null) return
     const owned = { writer, cluster, ownership }
     const storeWrites = async () => {
-      await recordChanges(owned, writes, { clusterId, fromMs, fingerprintKey })
+      await recordChanges(owned, writes, { clusterId, fromMs, fingerprintKey, secretKey })
       onStep('workloads')
       await createIngest(writer, clock).deriveStored({ cluster, ownership }, fingerprintKey, signal)
       // The collector matches these requests to the changes as soon as it starts.
@@ -142,11 +142,11 @@ async function emptyCluster(writer: StoreWriter, options: { databaseUrl: string;
 async function recordChanges(
   { writer, cluster, ownership }: { writer: StoreWriter; cluster: ClusterRef; ownership: Ownership },
   { commits, keyspace }: GeneratedWrites,
-  { clusterId, fromMs, fingerprintKey }: { clusterId: string; fromMs: number; fingerprintKey: Uint8Array },
+  { clusterId, fromMs, ...keys }: { clusterId: string; fromMs: number } & Omit<HistoryTarget, 'databaseUrl'>,
 ): Promise<void> {
   await writer.setEpochClusterId(cluster, ownership, clusterId)
   const target = { cluster, ownership, epoch: (await writer.cursor(cluster)).epoch }
-  const describer = createDescriber({ prefixes: kubernetesPrefixes, fingerprintKey: Buffer.from(fingerprintKey) })
+  const describer = await createRecordingDescriber(writer, cluster, { prefixes: kubernetesPrefixes, ...keys })
   const changeWriter = createChangeWriter(writer, describer)
   const timing = {
     receivedAtMs: fromMs,

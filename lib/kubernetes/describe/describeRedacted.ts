@@ -6,10 +6,18 @@
 import type { ChangeOp, Significance } from '../../contract/history/change'
 import { decodeStored } from '../decode/decodedObjectCache'
 import { describeReencryption, type Reencryption, reencryption, storedFormOf } from '../decode/encryptionAtRest'
-import { compareFingerprints, fingerprintOf, type ParsedFingerprint, readFingerprint } from '../redact/fingerprint'
+import {
+  type Comparison,
+  compareFingerprints,
+  fingerprintOf,
+  type ParsedFingerprint,
+  readFingerprint,
+} from '../redact/fingerprint'
 import { entriesSummary } from '../redact/secretEntries'
+import { describeAcrossKeys } from './acrossKeys'
 import type { ChangeToDescribe, Described } from './described'
 import { latestManager } from './managedFields'
+import { truncateSummary } from './objectSummary'
 import { arrow, deletionRequested, hasDeletionTimestamp } from './phrases'
 import { sizeText } from './sizeText'
 import { writeTimeOf } from './writeTime'
@@ -46,9 +54,7 @@ export function describeRedacted(
   if (encrypted !== null) {
     return { op, ...common, manager: null, ...describeReencryption(encrypted), fingerprint, written: null }
   }
-  const summary =
-    (compared === 'changed' ? entriesChanged(change.previousFingerprint, fingerprint) : null) ??
-    `${redactedValueSummary}, ${sizeText(change.value.length)}, ${op === 'create' ? 'created' : verbs[compared ?? 'changed']}`
+  const { significance, summary } = describeComparison(change, compared, fingerprint)
   return {
     op,
     ...common,
@@ -56,12 +62,28 @@ export function describeRedacted(
       object === null || compared === 'same'
         ? null
         : latestManager(object, setPaths(change.previousFingerprint, fingerprint)),
-    significance: compared === null ? 'spec' : significances[compared],
+    significance,
     summary: hasDeletionTimestamp(object) ? `${summary}, ${deletionRequested}` : summary,
     marks: hasDeletionTimestamp(object) ? ['deletion-requested'] : undefined,
     fingerprint,
     written: object === null ? null : writeTimeOf(object, null, change.created),
   }
+}
+
+function describeComparison(
+  { created, value, previousFingerprint }: ChangeToDescribe,
+  compared: Comparison | null,
+  fingerprint: Uint8Array,
+): { significance: Significance; summary: string } {
+  const sized = (text: string) => `${redactedValueSummary}, ${sizeText(value.length)}, ${text}`
+  if (compared === null || previousFingerprint === null)
+    return { significance: 'spec', summary: sized(created ? 'created' : verbs.changed) }
+  if (compared === 'unknown') {
+    const { significance, summary } = describeAcrossKeys(previousFingerprint, fingerprint)
+    return { significance, summary: truncateSummary(sized(summary)) }
+  }
+  const entries = compared === 'changed' ? entriesChanged(previousFingerprint, fingerprint) : null
+  return { significance: significances[compared], summary: entries ?? sized(verbs[compared]) }
 }
 
 /**
@@ -76,8 +98,7 @@ function detectReencryption({ previousFingerprint, value }: ChangeToDescribe): R
   return reencryption({ encryption: before.encryption, bytes: null }, storedFormOf(value))
 }
 
-function entriesChanged(before: Uint8Array | null, after: Uint8Array): string | null {
-  if (before === null) return null
+function entriesChanged(before: Uint8Array, after: Uint8Array): string | null {
   const [old, now] = [readFingerprint(before), readFingerprint(after)]
   return helmSummary(old, now) ?? entriesSummary(old.entries, now.entries)
 }
@@ -97,7 +118,7 @@ function setPaths(previous: Uint8Array | null, current: Uint8Array): string[][] 
   const labels = Object.entries((before.secret && after.secret?.metadata.labels) ?? {}).filter(
     ([name, value]) => before.secret?.metadata.labels?.[name] !== value,
   )
-  const entries = ((before.entries && after.entries) ?? []).filter(
+  const entries = ((before.keyTag === after.keyTag && before.entries && after.entries) || []).filter(
     ({ name, fingerprint }) =>
       !before.entries?.some((old) => old.name === name && Buffer.compare(old.fingerprint, fingerprint) === 0),
   )

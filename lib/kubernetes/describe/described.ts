@@ -42,6 +42,8 @@ export interface Described {
   readonly value: Uint8Array | null
   /** Present if the value is fully or partly redacted. See redact/fingerprint.ts. */
   readonly fingerprint: Uint8Array | null
+  /** Present if credentials were guessed in the value, and the describer can seal. */
+  readonly seal?: Uint8Array
   /** The write time according to the object's own timestamps. Null for deletes, and if it was observed live. */
   readonly written: WriteTime | null
 }

@@ -3,14 +3,17 @@
  * describeObject.ts does the same for a single write.
  */
 import type { Significance } from '../../contract/history/change'
+import { areComparable, withoutFingerprints } from '../../core/text/placeholderText'
 import { decodeStored } from '../decode/decodedObjectCache'
 import { isJsonObject, type JsonObject, kindOf } from '../decode/decodeObject'
 import { describeReencryption, reencryption, storedFormOf } from '../decode/encryptionAtRest'
 import { compareFingerprints, type ParsedFingerprint, readFingerprint } from '../redact/fingerprint'
 import { entriesSummary } from '../redact/secretEntries'
+import { describeAcrossKeys } from './acrossKeys'
 import { changeOfObject } from './objectChange'
 import { createSummary, deleteSummary, updateSummary } from './objectSummary'
 import { routineSignificance, significanceOfCreateOrDelete, significanceOfUpdate } from './significance'
+import { withUnknownParts } from './unknownParts'
 
 /** One side of the comparison. If both fields are null, the key does not exist on that side. */
 export interface NetSide {
@@ -39,6 +42,10 @@ export function describeNet(
 ): NetDescription {
   if (before.fingerprint !== null || after.fingerprint !== null)
     return describeRedacted(subject.resource === 'secrets' ? 'Secret' : 'redacted value', before, after)
+  if (before.value !== null && after.value !== null && !areComparable(before.value, after.value)) {
+    const [was, is] = withoutFingerprints(before.value, after.value)
+    return withUnknownParts(describeNet(subject, { ...before, value: was }, { ...after, value: is }, describePlain))
+  }
   const old = before.value === null ? null : decodeStored(before.value).object
   const now = after.value === null ? null : decodeStored(after.value).object
   const [resource, name] = [subject.resource ?? '', subject.name ?? '']
@@ -75,7 +82,9 @@ function describeRedacted(label: string, before: NetSide, after: NetSide): NetDe
   if (isAbsent(after)) return { summary: `${label} deleted`, significance: 'spec' }
   if (before.fingerprint === null) return { summary: 'changed, now a redacted value', significance: 'spec' }
   if (after.fingerprint === null) return { summary: 'changed, was a redacted value', significance: 'spec' }
-  if (compareFingerprints(before.fingerprint, after.fingerprint) !== 'changed') {
+  const compared = compareFingerprints(before.fingerprint, after.fingerprint)
+  if (compared === 'unknown') return describeAcrossKeys(before.fingerprint, after.fingerprint)
+  if (compared !== 'changed') {
     return { summary: `same ${label} content, only labels or other metadata changed`, significance: 'metadata' }
   }
   const [old, now] = [readFingerprint(before.fingerprint), readFingerprint(after.fingerprint)]

@@ -21,7 +21,7 @@ import { hasRollouts, kindOfResource, listingOf } from './kinds'
 import { rejectionCondition } from './podRejection'
 import { type RunFacts, runOf } from './run'
 import { type ObjectStatus, statusOf } from './statusOf'
-import { restHashOf, templateHashOf } from './template'
+import { restHashOf, type TemplateHash, templateHashOf } from './template'
 
 /**
  * The fields of one object version that lib/workloads needs to derive workload state. They are small enough to keep in
@@ -48,9 +48,8 @@ export interface ObjectFacts extends KindFacts {
 }
 
 /** The desired state. `template` hashes the pod template, and `rest` hashes the spec without template and replicas. */
-export interface Desired {
+export interface Desired extends TemplateHash {
   readonly generation: number
-  readonly template: number | null
   readonly replicas: number | null
   readonly rest: number
   /** The labels of the object's Pods, or its own labels if it is a Pod. */
@@ -137,9 +136,11 @@ function desiredOf(
   const same = before !== null && generation !== null && before.generation === generation
   const podMetadata = resource === 'pods' ? metadataOf(object) : metadataOf(objectAt(spec, 'template'))
   const replicaFailure = rejectionCondition(conditions)
+  const { template, credentials } = same ? before : templateHashOf(object, before)
   return {
     generation: generation ?? 0,
-    template: same ? before.template : templateHashOf(object),
+    template,
+    ...(credentials && { credentials }),
     replicas: integerAt(spec, 'replicas'),
     rest: same ? before.rest : hasRollouts(resource) ? restHashOf(object) : 0,
     podLabels: same && resource !== 'pods' ? before.podLabels : labelsIn(podMetadata, 'labels'),

@@ -2,10 +2,10 @@ import { hasPlaceholder } from './placeholder'
 
 /**
  * Heuristics that detect probable credentials. A change summary never quotes one, because summaries are read, searched
- * and sent more widely than values. The value itself is still stored, unless a rule redacts it.
+ * and sent more widely than values. They reject more than `detect` seals.
  */
 
-/** Names that suggest a credential strongly enough to report the value to the user. */
+/** Names that strongly suggest a credential. */
 const credentialName =
   /pass(word|wd|phrase)|(^|[^a-z])(pass|pwd?)([^a-z]|$)|secret|token|credential|^authorization$|(api|access|private|encryption|signing|license|master)[-_.]?key/i
 /** Names whose values are often harmless, but are too risky to quote in a summary. */
@@ -37,11 +37,6 @@ const credentialFormats =
 const credentialValue = new RegExp(`${credentialFormats.source}|${shortGoAddress}`)
 const credentialWords = '(?:password|passwd|pwd|secret|token|(?:api|access|secret)[-_.]?key)'
 const mentioned = new RegExp(String.raw`${credentialWords}["']?\s*[:=]`, 'i')
-/** Matches `password=x` or `password: x` in a file, unless `x` is a variable reference or a boolean. */
-const assigned = new RegExp(
-  String.raw`(?<!existing)${credentialWords}["']?[ \t]*[:=][ \t]*["']?(?![$<{[]|(?:true|false|null)\b|redacted, )[^\s"',]{3}`,
-  'i',
-)
 
 export function mayQuote(name: string, value: string): boolean {
   if ((credentialName.test(name) || doubtfulName.test(name)) && !harmlessName.test(name)) return false
@@ -75,19 +70,6 @@ export function withoutCredentials(text: string): string {
       '$1…',
     )
     .replace(/[^\s"'`]+/g, (word) => (credentialValue.test(word) ? '…' : word))
-}
-
-/** Flags fewer values than {@link mayQuote} rejects, because each match is reported to the user as a finding. */
-export function isProbableCredential(name: string, value: string): boolean {
-  if (credentialValue.test(value.replace(/-----BEGIN |@sha256:/g, '')) || assigned.test(value)) return true
-  if (!isCredentialName(name) || hasPlaceholder(value)) return false
-  return !/^(|true|false|\d{1,3}|[/$].*|.*\n.*)$/is.test(value)
-}
-
-/** Whether a field's name suggests a credential. A name such as `tlsSecret` does not, as it refers to a Secret. */
-export function isCredentialName(name: string): boolean {
-  const isReference = /^(secrets?|(?!client|app|shared).*Secrets?|.*Namespace|.*Ur[il])$|\/|(^|_)(URL|ID)$/.test(name)
-  return credentialName.test(name) && !harmlessName.test(name) && !isReference
 }
 
 /** Matches long tokens of digits and mixed-case letters. Image digests contain a colon and do not match. */

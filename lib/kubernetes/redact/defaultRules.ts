@@ -1,7 +1,7 @@
 import type { RedactionDefault } from '../../core/cluster/redactionRule'
 import { privateWebKeyFields } from './keyForms'
 import type { PathSegments } from './redactPaths'
-import { privateKeys, type TextPattern, urlPasswords } from './redactText'
+import { privateKeys, type TextPattern } from './redactText'
 import type { RedactionSubject } from './subject'
 
 /** A redaction rule that is on by default. Application profiles add more. See docs/reference/security.md. */
@@ -55,7 +55,6 @@ export const anywhere = (names: string) => names.split(/\s+/).map((name) => `**.
 
 export const defaultRules: readonly DefaultRule[] = [
   { name: 'privateKeys', text: privateKeys },
-  { name: 'urlPasswords', text: urlPasswords },
   openShift('Route', ['spec.tls.key']),
   openShift('OAuthClient', ['secret', 'additionalSecrets.*']),
   openShift('OAuthAccessToken', ['authorizeToken', 'refreshToken']),

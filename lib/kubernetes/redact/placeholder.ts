@@ -1,15 +1,29 @@
 import { stringifyExactJson } from '../../core/json/exactJson'
-import { fingerprintOfEntry } from './fingerprint'
+import { placeholderPattern } from '../../core/text/placeholderText'
+import { fingerprintOfEntry, type ParsedFingerprint } from './fingerprint'
+import { tagOfKey } from './fingerprintKey'
 
 /** The text that replaces a redacted part of a value. Equal parts get equal texts, so a rotation stays visible. */
 
-const pattern = String.raw`redacted, (\d+) B, fingerprint [0-9a-f]{16}`
-const [exactMatch, substringMatch] = [new RegExp(`^${pattern}$`), new RegExp(pattern)]
+const [exactMatch, substringMatch] = [new RegExp(`^${placeholderPattern}$`), new RegExp(placeholderPattern)]
 
-export function placeholderOf(part: unknown, fingerprintKey: Uint8Array): string {
+export function placeholderOf(part: unknown, fingerprintKey: Uint8Array, tag = tagOfKey(fingerprintKey)): string {
   const bytes = Buffer.from(typeof part === 'string' ? part : stringifyExactJson(part))
-  return `redacted, ${bytes.length} B, fingerprint ${fingerprintOfEntry(fingerprintKey, bytes).toString('hex')}`
+  return placeholderText(bytes.length, fingerprintOfEntry(fingerprintKey, bytes), tag)
 }
+
+export function placeholderText(length: number, fingerprint: Uint8Array, tag: string): string {
+  const hex = Buffer.from(fingerprint).toString('hex')
+  return `redacted, ${length} B, fingerprint ${`${tag && `${tag}-`}${hex}`.slice(0, hex.length)}`
+}
+
+/** Stands in for the data of a Secret, so that two versions can be compared like other objects. */
+export const entryPlaceholders = ({ entries, keyTag }: ParsedFingerprint): Record<string, string> | null =>
+  entries &&
+  Object.fromEntries(entries.map((one) => [one.name, placeholderText(one.valueBytes, one.fingerprint, keyTag)]))
+
+/** For a part of a longer text. */
+export const inlinePlaceholder = (part: string, key: Uint8Array) => `[${placeholderOf(part, key)}]`
 
 export const isPlaceholder = (part: unknown): boolean => typeof part === 'string' && exactMatch.test(part)
 export const hasPlaceholder = (text: string): boolean => substringMatch.test(text)

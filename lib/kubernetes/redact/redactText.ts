@@ -1,6 +1,6 @@
 import { looksLikeToken, notAPathValue } from './credentials'
 import { replaceDerKeys, replaceWebKeys } from './keyForms'
-import { placeholderOf } from './placeholder'
+import { inlinePlaceholder } from './placeholder'
 
 /**
  * Finds credentials in any text by their format. The patterns accept escapes because the text can be JSON, or JSON
@@ -13,8 +13,6 @@ export interface TextPattern {
   mayMatch(bytes: Buffer): boolean
   redact(text: string, fingerprintKey: Uint8Array): string
 }
-
-const inlinePlaceholder = (secret: string, key: Uint8Array) => `[${placeholderOf(secret, key)}]`
 
 /** Decodes JSON escapes. The lookbehind keeps the time linear by matching a run of backslashes only from its start. */
 const unescaped = (text: string) =>
@@ -264,8 +262,9 @@ export const urlPasswords: TextPattern = {
   },
 }
 
+/** A parameter of a URL is left to `urlPasswords`. */
 const postgresqlOption =
-  /(\b(?:ldapbindpasswd|radiussecrets?|\w*password|\w*secret_access_key|\w*_secret_key|\w*_access_key)=(?:\\+"|')?)((?<=["'])[^"'\\]{1,512}|[^\s"'\\]{1,512})/gi
+  /((?<![?&]|u0026)\b(?:ldapbindpasswd|radiussecrets?|\w*password|\w*secret_access_key|\w*_secret_key|\w*_access_key)=(?:\\+"|')?)((?<=["'])[^"'\\]{1,512}|[^\s"'\\]{1,512})/gi
 
 const passwordFlag =
   /((?<=[\s"])--[\w-]{0,40}(?:(?<!no-)password|passphrase|secret|token|(?:secret|access|account|cipher)-(?:key|pass))[ =]{1,8}(?:\\+"|')?)((?<=["'])[^"'\\]{1,512}|(?![-[])[^\s"'\\]{1,512})/gi

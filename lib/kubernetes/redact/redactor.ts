@@ -1,5 +1,6 @@
-import type { RedactionRules } from '../../core/cluster/redactionRule'
+import type { RedactionDefault, RedactionRules } from '../../core/cluster/redactionRule'
 import { stringifyExactJson } from '../../core/json/exactJson'
+import { secondHandTag } from '../../core/text/placeholderText'
 import { cborAsJson, isCbor } from '../decode/cbor'
 import { bufferOf, isJsonObject, isKubernetesProtobuf } from '../decode/decodeObject'
 import { objectTypeOf } from '../decode/objectType'
@@ -15,7 +16,9 @@ import { plainText } from '../decode/plainText'
 import { parseContainer, recogniseValue } from '../decode/recogniseValue'
 import { containsSecret } from './containsSecret'
 import type { DefaultRule } from './defaultRules'
-import { isPlaceholder, placeholderOf } from './placeholder'
+import { base64Field, createCredentialHider } from './detect/hideCredentials'
+import { nameOfKey } from './detect/names'
+import { hasPlaceholder, isPlaceholder, placeholderOf } from './placeholder'
 import { compileRules, noRules, type RedactionPlan } from './redactionRules'
 import { PathNotEvaluated, type PathSegments, replaceAll } from './redactPaths'
 import type { TextPattern } from './redactText'
@@ -49,7 +52,12 @@ export interface KeySubject extends RedactionSubject {
 export interface Redactor {
   /** Pass null as `value` if only the key is known. */
   subjectOf(key: Uint8Array, value: Uint8Array | null): KeySubject
+  /** Applies `destroy` and then `hideGuesses`. */
   redact(subject: KeySubject, value: Uint8Array): Redacted
+  /** Removes what must never be recovered: Secrets, private keys, and what a rule names. */
+  destroy(subject: KeySubject, value: Uint8Array): Redacted
+  /** Replaces what only looks like a credential. The caller seals the original. Null if there is nothing. */
+  hideGuesses(subject: KeySubject, value: Uint8Array): Uint8Array | null
   /** Whether a rule selects this key by its prefix, resource or kind. Patterns for every value do not count. */
   covers(subject: KeySubject): boolean
   /** Applies the patterns that are enabled for every value. */
@@ -63,7 +71,31 @@ export function redactorOf(
 ): Redactor {
   const prefixes = keyPrefixes(options.prefixes)
   const rules = compileRules(options.redact ?? noRules, prefixes, profileRules)
+  const isOn = (name: RedactionDefault) => !options.redact?.disabledDefaults?.includes(name)
+  const detectors = { urlPasswords: isOn('urlPasswords'), credentials: isOn('credentials') }
+  const hider = createCredentialHider(detectors, fingerprintKey)
+  // A schema is documentation, and has only the names of credentials.
+  const schemaHider = createCredentialHider({ ...detectors, credentials: false }, fingerprintKey)
+
+  function destroy(subject: KeySubject, stored: Uint8Array): Redacted {
+    const value = asJsonIfCbor(stored)
+    if (value === null) return 'whole'
+    const plan = rules.planFor(subject, bufferOf(value))
+    if (plan === 'whole') return 'whole'
+    // A Secret's data is never stored, so a path rule must be meant for its metadata. `whole` drops the metadata too.
+    if (subject.isSecret) return plan.paths.length === 0 ? 'secret' : 'whole'
+    return containsSecret(value, subject.type) ? 'whole' : redactParts(plan, bufferOf(value), fingerprintKey)
+  }
+
+  function hideGuesses({ type, isKubernetesKey, printable }: KeySubject, value: Uint8Array): Uint8Array | null {
+    const name = isKubernetesKey || type !== null ? '' : nameOfKey(printable)
+    const { inValue } = type?.kind === 'CustomResourceDefinition' ? schemaHider : hider
+    return inValue(bufferOf(asJsonIfCbor(value) ?? value), name)
+  }
+
   return {
+    destroy,
+    hideGuesses,
     subjectOf(key, value) {
       const printable = textOfKey(key)
       const parsed = parseKeyText(printable, prefixes)
@@ -74,20 +106,17 @@ export function redactorOf(
       const isSecret = isSecretKeyText(text, prefixes) || type?.kind === 'Secret'
       return { text, printable, parsed, resource, type, isSecret, isKubernetesKey: parsed !== null }
     },
-    redact(subject, stored) {
-      // The rules see CBOR as JSON, which is also what is stored if they redact a part. They cannot check invalid CBOR.
-      const value = isCbor(stored) ? cborAsJson(stored) : stored
-      if (value === null) return 'whole'
-      const plan = rules.planFor(subject, bufferOf(value))
-      if (plan === 'whole') return 'whole'
-      // A Secret's data is never stored, so a path rule must be meant for its metadata. `whole` drops the metadata too.
-      if (subject.isSecret) return plan.paths.length === 0 ? 'secret' : 'whole'
-      return containsSecret(value, subject.type) ? 'whole' : redactParts(plan, bufferOf(value), fingerprintKey)
+    redact(subject, value) {
+      const kept = destroy(subject, value)
+      return typeof kept === 'string' ? kept : (hideGuesses(subject, kept ?? value) ?? kept)
     },
     covers: rules.covers,
-    redactText: (text) => applyPatterns(rules.patterns, text, fingerprintKey),
+    redactText: (text) => hider.inFreeText(applyPatterns(rules.patterns, text, fingerprintKey)),
   }
 }
+
+/** The rules see CBOR as JSON, which is also what is stored if they redact a part. They cannot check invalid CBOR. */
+const asJsonIfCbor = (value: Uint8Array) => (isCbor(value) ? cborAsJson(value) : value)
 
 function redactParts(plan: RedactionPlan, value: Buffer, key: Uint8Array): Redacted {
   const byPath = plan.paths.length + plan.fields.length === 0 ? null : redactPaths(plan, value, key)
@@ -109,7 +138,10 @@ function redactPaths(
     // Paths cannot be matched in this value, so redact all of it. An encrypted value is kept if `paths` is empty.
     return paths.length === 0 && recognised.encoding === 'encrypted' ? null : 'whole'
   }
-  const redact = (part: unknown) => (isPlaceholder(part) ? null : placeholderOf(part, key))
+  const wasRedacted = value.includes(' B, fingerprint ')
+  const isSecondHand = (part: unknown) => wasRedacted && hasPlaceholder(stringifyExactJson(part))
+  const redact = (part: unknown) =>
+    isPlaceholder(part) ? null : placeholderOf(part, key, isSecondHand(part) ? secondHandTag : undefined)
   const { object } = recognised
   function movedPaths(): PathSegments[] {
     if (finders.length === 0 || !isJsonObject(object)) return []
@@ -160,7 +192,7 @@ function redactProtobuf(value: Buffer, apply: (text: string) => string, key: Uin
   if (recognised.encoding !== 'kubernetes') return 'whole'
   const json = stringifyExactJson(recognised.object)
   // Fields of type bytes are base64 in JSON, so they are decoded and checked separately.
-  const redacted = apply(json).replace(/(?<=[:,[]")(?:base64:)?([A-Za-z0-9+/]{12,}={0,2})(?=")/g, (field, encoded) => {
+  const redacted = apply(json).replace(base64Field, (field, encoded) => {
     const bytes = Buffer.from(encoded, 'base64').toString('latin1')
     return apply(bytes) === bytes ? field : placeholderOf(encoded, key)
   })

@@ -20,6 +20,7 @@ import { planRollback } from '../restore/plainRollback'
 import { restoreFile } from '../restore/restoreFile'
 import { discardedEdits, editsAfter } from '../restore/singleChange'
 import { txnFile, txnScript } from '../restore/txnFile'
+import { unsealedIfAsked } from '../restore/unsealing'
 import { versionAt } from '../values/value'
 import { ndjsonLine, thinnedLine, unknownLine } from './exportLines'
 
@@ -41,9 +42,10 @@ interface Source extends ExportTarget {
  * Exports a key, prefix, namespace or application as it was at one point in history. An invalid request rejects before
  * the first chunk, with NOT_COVERED, NOT_FOUND or BAD_REQUEST. Later writes are not included.
  */
-export async function exportKeys(scope: Scope, typed: InputOf<'export'>): Promise<Export> {
-  const cluster = await clusterOf(scope, typed.cluster)
-  const input = await withStoredKey(scope, cluster, typed)
+export async function exportKeys(given: Scope, typed: InputOf<'export'>): Promise<Export> {
+  const cluster = await clusterOf(given, typed.cluster)
+  const input = await withStoredKey(given, cluster, typed)
+  const scope = await unsealedIfAsked(given, cluster, 'Export', input)
   if (input.lost === 'true') return exportLost(scope, cluster, input)
   if (input.format === 'txn' || input.format === 'txn-script') return exportTransaction(scope, cluster, input)
   const source = await exportSourceOf(scope, cluster, input)

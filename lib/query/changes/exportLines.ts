@@ -106,7 +106,13 @@ export function restorePart(
     }
   }
   // The object is commented out, so that a placeholder or an incomplete object is never applied by accident.
-  const lines = [...comments, ...obstacles, '---', ...printYaml(object).trimEnd().split('\n')]
+  const lines = [
+    ...comments,
+    ...obstacles,
+    ...(row.isSealed ? [unsealHint] : []),
+    '---',
+    ...printYaml(object).trimEnd().split('\n'),
+  ]
   const incomplete = { document: object, remarks }
   return { kind: 'withheld', text: lines.map(comment).join(''), needsCompletion: true, incomplete, remarks: obstacles }
 }
@@ -121,6 +127,7 @@ export function pinnedText({ text, document, needsCompletion }: YamlPart, revisi
   return text.replace('\nmetadata:\n', `$&  resourceVersion: "${revision}"\n`)
 }
 
+const unsealHint = 'an admin gets the sealed credentials from etcdscope rollback, or from export with --unseal'
 const rerunRemark = 'retention removed its status, so it may have finished and would run again if restored'
 
 const canFinish = ({ kind, spec }: JsonObject) =>

@@ -8,6 +8,7 @@ import { objectAt } from '../../kubernetes/decode/fields'
 import { metadataOf } from '../../kubernetes/decode/identity'
 import { isHook } from '../../kubernetes/dependencies/syncs'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
+import { entryPlaceholders } from '../../kubernetes/redact/placeholder'
 import type { ChangeRow, ClusterRef, StoreReader, ValueRow } from '../../store/store'
 import { keptValueAt } from '../common/keptValue'
 import { perReader } from '../common/readerCache'
@@ -99,7 +100,6 @@ function writableFields({ status: _status, ...object }: JsonObject): JsonObject 
 /** Builds an object to compare in place of a redacted Secret, with fingerprints as its values. */
 function secretStandIn(fingerprint: Uint8Array | null): JsonObject | null {
   if (fingerprint === null) return null
-  const { entries, secret } = readFingerprint(fingerprint)
-  const data = (entries ?? []).map((entry) => [entry.name, Buffer.from(entry.fingerprint).toString('hex')])
-  return { metadata: { ...secret?.metadata }, data: Object.fromEntries(data) }
+  const parsed = readFingerprint(fingerprint)
+  return { metadata: { ...parsed.secret?.metadata }, data: entryPlaceholders(parsed) ?? {} }
 }

@@ -138,7 +138,7 @@ async function groupingOf(
   const id = idOf(item.manager ?? [key], item.resource, fields)
   grouping.rewrite = { id, fields }
   if (isByPerson(item, people)) grouping.rewrite.isByPerson = true
-  else if (!item.redacted && item.manager !== null && !kubernetesClients.test(item.manager))
+  else if ((!item.redacted || item.sealed) && item.manager !== null && !kubernetesClients.test(item.manager))
     grouping.rewrite.heartbeat = row.isNamedHeartbeat ? 'named' : 'possible'
   return grouping
 }

@@ -12,11 +12,12 @@ import type {
 import type { RecordingScope } from '../../core/cluster/recordingScope'
 import type { RedactionRules } from '../../core/cluster/redactionRule'
 import { AppError } from '../../core/errors'
+import type { JsonObject } from '../../core/json/jsonObject'
 import type { Facts } from '../../doctor/facts'
 import type { RejectedBatches } from '../../http/rejectedBatches'
 import type { BackupCheckWriter } from '../../store/interfaces/incidents'
 import type { OperatorWriter } from '../../store/interfaces/operator'
-import type { ClusterRow, StoreReader } from '../../store/store'
+import type { ClusterRef, ClusterRow, StoreReader, ValueRow } from '../../store/store'
 
 /** The context of every query: the database reader, the current time and an abort signal. Queries are stateless. */
 export interface Scope {
@@ -37,7 +38,25 @@ export interface Scope {
   readonly demoStep?: DemoStep | undefined
   /** Absent if this process evaluates no alert rules, or if the caller is limited to namespaces. */
   readonly problemsOfRules?: ProblemsOfRules | undefined
+  /** Present only for an admin who is not limited to namespaces. Use it through `withSealsOpen`. */
+  readonly seals?: SealAccess | undefined
+  /** Set if the reader opens seals. It hides the credentials again, because a preview does not need them. */
+  readonly hideOpened?: OpenedHider | undefined
 }
+
+export interface SealAccess {
+  /** Returns a version with its sealed credentials, or null if the key of its seal is missing. */
+  open(cluster: ClusterRef, row: ValueRow): Promise<ValueRow | null>
+  hider(cluster: ClusterRef): Promise<OpenedHider>
+  record(cluster: ClusterRef, purpose: string): Promise<void>
+}
+
+export interface OpenedHider {
+  value(key: Uint8Array, value: Uint8Array): Uint8Array
+  object(object: JsonObject): JsonObject
+}
+
+export type SealOpener = Omit<SealAccess, 'record'>
 
 /** Returns the present problems that the alert rules have found in a cluster, or null if they have no recent result. */
 export type ProblemsOfRules = (cluster: string) => Promise<FoundProblems | null>

@@ -150,7 +150,7 @@ class History {
         if (
           before?.fingerprint &&
           row.fingerprint &&
-          compareFingerprints(before.fingerprint, row.fingerprint) !== 'changed'
+          ['same', 'rewritten'].includes(compareFingerprints(before.fingerprint, row.fingerprint))
         )
           return row
         continue

@@ -1,10 +1,12 @@
 import type { DiffResponse } from '../../contract'
+import { incomparableNote } from '../../format/diffNotes'
 import { approximateDiffNote } from '../../format/pruned'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
 import { withoutField } from '../../kubernetes/restore/boundFields'
 import type { ChangeRow, ClusterRef, StoreReader, ValueRow } from '../../store/store'
 import { keptValueAt, withoutStatus } from '../common/keptValue'
+import { comparableVersions } from '../values/comparableVersions'
 import { redactedEntries, redactedText } from '../values/redactedText'
 import { structuralDiff } from '../values/structuralDiff'
 import { secretMetadataOf } from '../values/value'
@@ -30,10 +32,12 @@ export async function changedFields(
     op === 'delete' ? null : read(revision),
   ])
   if (op !== 'delete' && current?.revision !== revision) return { fields: [], note: 'Retention removed the value.' }
-  const [before, after] = [contentOf(previous), contentOf(current)]
+  const [old, now] = comparableVersions(previous, current)
+  const [before, after] = [contentOf(old), contentOf(now)]
   const notes = [
     op !== 'create' && before.value === undefined ? 'The previous value is unknown.' : null,
     previous?.isApproximate ? approximateDiffNote : null,
+    now?.isIncomparable ? incomparableNote : null,
     isFirstRead ? 'This is the state that the first read found. When it was written is not known.' : null,
     origin === 'resync' && !isFirstRead ? 'Found by a re-list after a gap. It can combine several writes.' : null,
     ...new Set([before.note, after.note]),

@@ -204,7 +204,8 @@ async function blamedItem(
   const writes = await operationOf(history, change)
   const retried = await history.revisionBefore(history.now, retryMs)
   const { row, before, after } = change
-  const isReplacement = row.op === 'create' && row.fingerprint === null && before?.object.kind && after
+  const isReplacement =
+    row.op === 'create' && (row.fingerprint === null || row.isSealed) && before?.object.kind && after
   const summary = isReplacement ? describeObjects(after, before.object, after.object).summary : item.summary
   return {
     ...item,

@@ -179,7 +179,6 @@ function isControlPlaneState(key: Uint8Array, prefixes: readonly string[]): bool
 function hasSameContent(a: ValueRow | null, b: ValueRow | null): boolean {
   if (a === null || b === null) return a === b
   if (isSameVersion(a, b)) return true
-  if (a.fingerprint !== null || b.fingerprint !== null) return false
   const [left, right] = [recordedObject(a), recordedObject(b)]
   if (left === null || right === null) return false
   const [first, second] = [restorableObject(left, right), restorableObject(right, right)]

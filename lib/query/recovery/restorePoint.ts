@@ -5,6 +5,7 @@ import { keyRange } from '../../core/text/keyBytes'
 import type { ChangeRow, ClusterRow, EpochRow, RevisionAt, ValueRow } from '../../store/store'
 import { withGapsOf } from '../common/coverage'
 import type { Scope } from '../common/scope'
+import { areIncomparable } from '../values/comparableVersions'
 
 /**
  * Finds where the cluster's present history branched from an earlier epoch. etcd does not say which revision it was
@@ -101,6 +102,8 @@ const fingerprintBytes = 16
 
 export function isSameVersion(a: ValueRow, b: ValueRow): boolean {
   if (a.op === 'delete' || b.op === 'delete') return a.op === b.op
+  // Nothing shows that they differ. Two writes with one revision and one length are almost always the same.
+  if (areIncomparable(a, b)) return a.revision === b.revision && a.valueBytes === b.valueBytes
   const isFingerprinted = a.fingerprint !== null && b.fingerprint !== null
   const [left, right] = [a, b].map((row) =>
     isFingerprinted ? row.fingerprint?.subarray(0, fingerprintBytes) : row.value,

@@ -1,4 +1,5 @@
 import type { ClusterSettings } from '../../config/settings'
+import { keyForDatabase } from '../../kubernetes/redact/fingerprintKey'
 import type { ClusterRef, StoreReader } from '../../store'
 import { createMasker, type Masker } from './masker'
 import { redactionForReading } from './recordedRedaction'
@@ -35,9 +36,10 @@ export function currentMaskers(
       const key = `${cluster.id} ${cluster.name}`
       const known = maskers.get(key)
       if (known !== undefined) return known
-      const masker = redactionForReading(reader, clusters, cluster.name).then((redaction) =>
-        createMasker(reader, cluster, redaction, fingerprintKey),
-      )
+      const masker = Promise.all([
+        redactionForReading(reader, clusters, cluster.name),
+        reader.firstFingerprintKey(),
+      ]).then(([redaction, first]) => createMasker(reader, cluster, redaction, keyForDatabase(fingerprintKey, first)))
       maskers.set(key, masker)
       masker.catch(() => maskers.delete(key))
       return masker

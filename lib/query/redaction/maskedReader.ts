@@ -8,6 +8,7 @@ import type {
   ChangeRow,
   ClusterRef,
   DifferenceRow,
+  PurgedFields,
   StoreReader,
   ValueRow,
 } from '../../store'
@@ -39,7 +40,10 @@ export function maskedReader(
     if (row === null) return null
     const masker = await maskerOf(cluster)
     const replacement = await masker.mask(row)
-    return withShownName(masker, replacement ? { ...row, ...replacement.fields, isMasked: true } : row)
+    return withShownName(
+      masker,
+      replacement ? { ...withFields(masker, row, row.value, replacement.fields), isMasked: true } : row,
+    )
   }
 
   /** The values in which a masker found nothing to hide. A comparison asks for them right after their rows. */
@@ -55,8 +59,8 @@ export function maskedReader(
       harmless.set(row, { masker, value })
     }
     if (replacement === null) return withShownName(masker, row)
-    const { value: _, ...fields } = replacement.fields
-    return withShownName(masker, { ...row, ...fields })
+    const { value: _, ...masked } = withFields(masker, row, value, replacement.fields)
+    return withShownName(masker, masked)
   }
 
   const changes: StoreReader['changes'] = async (cluster, filter, page) => {
@@ -164,6 +168,18 @@ export function maskedReader(
 
   // Inherit from the reader instead of copying its methods, because the reader replaces its methods after a failover.
   return Object.assign(Object.create(reader), masked)
+}
+
+/** A guess that an earlier release stored in clear text is treated like a sealed one. */
+function withFields(
+  masker: Masker,
+  { isSealed, ...row }: ChangeRow,
+  stored: Uint8Array | null,
+  fields: PurgedFields,
+): ValueRow {
+  const hasGuess =
+    stored === null ? isSealed : fields.value !== null && (isSealed || masker.split(row.key, stored).original !== null)
+  return { ...row, ...fields, ...(hasGuess && { isSealed: true }) }
 }
 
 /** Returns the same row if its name stays. Most rows are of Kubernetes objects, and should not each cost a promise. */

@@ -26,6 +26,10 @@ export interface Masker extends MessageMasker, ApplicationMasker, NameMasker {
   /** Whether the user has configured anything beyond the defaults. */
   readonly hasOwnRules: boolean
   maskValue(key: Uint8Array, value: Uint8Array): Uint8Array | null
+  /** What would be stored of a value today, and what its seal would restore. `original` is null without a seal. */
+  split(key: Uint8Array, value: Uint8Array): { value: Uint8Array | null; original: Uint8Array | null }
+  /** Whether a rule names a part that is already a placeholder. */
+  namesPlaceholder(key: Uint8Array, value: Uint8Array): boolean
 }
 
 const coveredKeysBytes = 256 * 1024
@@ -64,6 +68,20 @@ export function createMasker(
       const isCovered = redactor.covers(redactor.subjectOf(key, null))
       coveredKeys.set(text, isCovered, text.length)
       return isCovered
+    },
+    split(key, value) {
+      const subject = redactor.subjectOf(key, value)
+      const kept = redactor.destroy(subject, value) ?? value
+      if (typeof kept === 'string') return { value: null, original: null }
+      const hidden = redactor.hideGuesses(subject, kept)
+      return hidden === null ? { value: kept, original: null } : { value: hidden, original: kept }
+    },
+    namesPlaceholder(key, value) {
+      const subject = redactor.subjectOf(key, value)
+      if (!redactor.covers(subject)) return false
+      // Rules skip placeholders. The disguise keeps the length, which protobuf needs.
+      const disguised = Buffer.from(byteText(value).replaceAll('redacted, ', 'Redacted, '), 'latin1')
+      return redactor.destroy(subject, disguised) !== null
     },
     maskValue(key, value) {
       const kept = redacted(key, value)

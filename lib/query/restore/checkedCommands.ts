@@ -31,8 +31,9 @@ export interface Written {
   readonly isExisting: boolean
   readonly live: JsonObject | null
   readonly recorded: JsonObject
-  /** If it is incomplete, it is commented out in the file, and only a patch can restore it. */
   readonly document: JsonObject
+  /** An incomplete object is commented out in the file, and only a patch can restore it. */
+  readonly isInFile: boolean
 }
 
 export interface UncheckedPlan extends Pick<RollbackResponse, 'file' | 'commands' | 'advice'> {
@@ -52,7 +53,7 @@ export function checkedCommands(
   const target = commandTargetOf(cluster)
   if (file === null) return { file, commands, advice }
   const existing = written.filter(({ isExisting }) => isExisting)
-  const inFile = existing.filter(({ document }) => !isIncomplete(document))
+  const inFile = existing.filter(({ isInFile }) => isInFile)
   const mayPatchAll = file.text !== null && inFile.length <= maxPatchedObjects
   const candidates = existing.filter((object) => mayPatchAll || !inFile.includes(object))
   const reverts = new Map(candidates.map((object) => [object, revertOf(object, target)]))
@@ -99,7 +100,7 @@ function handoverAdvice(handovers: readonly (string | null)[]): RollbackAdvice[]
 }
 
 /** Returns the command that patches an existing object, or null if there is none. */
-export function revertOf({ live, recorded, document }: Written, target: ContextTarget): string | null {
+export function revertOf({ live, recorded, document, isInFile }: Written, target: ContextTarget): string | null {
   const uid = live && textAt(metadataOf(live), 'uid')
   if (live === null || uid === null || live.apiVersion !== document.apiVersion) return null
   const { operations } = undoPatch({ before: document, after: manifestOf(live), live })
@@ -107,7 +108,7 @@ export function revertOf({ live, recorded, document }: Written, target: ContextT
   // The handover cannot test these parts. They become a test of the object's version here, just before it.
   const untestable = isAppliedByHelm(recorded) ? contentTests(recorded, document).filter(isIncomplete) : []
   const all: PatchOperation[] = [{ op: 'test', path: '/metadata/uid', value: uid }, ...untestable, ...operations]
-  return inlinePatchOf(live, all, target, isIncomplete(document) ? maxOnlyPatchBytes : maxPatchBytes)
+  return inlinePatchOf(live, all, target, isInFile ? maxPatchBytes : maxOnlyPatchBytes)
 }
 
 /** kubectl becomes the owner of the fields that it writes, so a second write restores the recorded owners. */

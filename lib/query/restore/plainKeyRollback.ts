@@ -9,9 +9,11 @@ import { planTransaction } from '../changes/export'
 import type { Scope } from '../common/scope'
 import { printForComparison } from '../values/printForComparison'
 import { latestRowOf } from './exportTarget'
+import { sealedReason } from './plainRollback'
 import { nothingToApply, type Plan } from './plan'
 import { noteLines, txnFile } from './txnFile'
 import { conflictAdvice } from './undoAdvice'
+import { sealedAdvice } from './unsealing'
 
 /** Prepares the transaction that rolls back one plain key. Returns null for a Kubernetes object or an unknown key. */
 export async function plainKeyRollback(
@@ -33,7 +35,8 @@ export async function plainKeyRollback(
   const base = { ...nothingToApply, patch: null, noPatchReason: 'The key is not a Kubernetes object.' }
   const [write] = plan.writes
   const notes = noteLines(plan, heading)
-  if (write === undefined) return { ...base, notes, advice: [], unchanged: plan.leftOut.length === 0 ? 1 : 0 }
+  const sealed = sealedAdvice(scope, plan.leftOut[0]?.reason === sealedReason ? [printKey(key)] : [])
+  if (write === undefined) return { ...base, notes, advice: sealed, unchanged: plan.leftOut.length === 0 ? 1 : 0 }
   const live = await latestRowOf(scope, cluster, key)
   if (upTo && change.op === 'update' && !(await hasValueOf(scope, cluster, change, live))) {
     const reason =
@@ -41,7 +44,8 @@ export async function plainKeyRollback(
     return { ...base, notes: [], advice: conflictAdvice(change, reason) }
   }
   const name = upTo ? `undo-r${undo}.txn` : 'rollback.txn'
-  const print = (value: Uint8Array | null) => (value ? printForComparison(presentValue(key, value, 0n)).text : '')
+  const print = (value: Uint8Array | null) =>
+    value ? printForComparison(presentValue(key, scope.hideOpened?.value(key, value) ?? value, 0n)).text : ''
   const action = write.value === null ? 'delete' : live === null ? 'create' : 'replace'
   const before = live?.value === null ? '(redacted)\n' : print(live?.value ?? null)
   return {

@@ -82,6 +82,8 @@ export async function versionOf(
 
 export const applicationStateReason = 'state that the application maintains'
 
+export const sealedReason = 'it has a sealed credential, which an admin can restore with --unseal'
+
 export function skipReason(
   cluster: ClusterRow,
   earlier: ValueRow | null,
@@ -92,10 +94,12 @@ export function skipReason(
   if (versions.some((row) => isKubernetesObject(row) || (row.value !== null && isKubernetesProtobuf(row.value))))
     return 'a Kubernetes object, use the YAML format'
   if (versions.some(({ leaseId }) => leaseId !== 0n)) return 'leased'
+  if (earlier?.isSealed) return sealedReason
   if (earlier !== null && (earlier.value === null || earlier.fingerprint !== null))
     return 'redacted, the earlier value is not stored in full'
   // The key is not deleted, because its value is redacted and so could not be restored from the history.
-  if (earlier === null && now?.fingerprint != null) return 'redacted and created later, delete it yourself'
+  if (earlier === null && now?.fingerprint != null && !now.isSealed)
+    return 'redacted and created later, delete it yourself'
   const found = recognizeVersions(cluster, versions)
   const isState = found !== null && typeOf(found.rule) !== 'configuration'
   return isState && !isOneKey ? applicationStateReason : null

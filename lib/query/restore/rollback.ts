@@ -24,6 +24,7 @@ import { textAt } from '../../kubernetes/decode/fields'
 import { metadataOf } from '../../kubernetes/decode/identity'
 import { parseKey } from '../../kubernetes/decode/parseKey'
 import { needsRecreation } from '../../kubernetes/restore/immutableFields'
+import { keepRedacted } from '../../kubernetes/restore/keepRedacted'
 import { restorableObject } from '../../kubernetes/restore/restorableObject'
 import { restoreRank } from '../../kubernetes/restore/restoreOrder'
 import type { ChangeRow, ClusterRow, ValueRow } from '../../store/store'
@@ -60,6 +61,7 @@ import {
   titleOf,
 } from './undoAdvice'
 import { undoUpdates } from './undoUpdate'
+import { sealedAdvice, unsealedIfAsked } from './unsealing'
 
 /** Prepares a rollback. The preview, the warnings and the commands are all derived from the documents of its file. */
 
@@ -69,9 +71,10 @@ const maxNotes = 20
 
 type Input = InputOf<'rollback'>
 
-export async function rollback(scope: Scope, typed: Input): Promise<RollbackResponse> {
-  const cluster = await clusterOf(scope, typed.cluster)
-  const input = await withStoredKey(scope, cluster, typed)
+export async function rollback(given: Scope, typed: Input): Promise<RollbackResponse> {
+  const cluster = await clusterOf(given, typed.cluster)
+  const input = await withStoredKey(given, cluster, typed)
+  const scope = await unsealedIfAsked(given, cluster, 'Rollback', input)
   const key = keyIfGiven(input)
   const plan = (key && (await plainKeyRollback(scope, cluster, key, input))) ?? (await prepare(scope, cluster, input))
   const { rewrites = [], patch, noPatchReason, unchanged, truncated, objects, related, notes } = plan
@@ -91,6 +94,7 @@ export async function rollback(scope: Scope, typed: Input): Promise<RollbackResp
     ...found,
     ...(related && { related }),
     ...(notes && { notes }),
+    ...((plan.sealed || advice.some(({ kind }) => kind === 'sealed')) && { sealed: true }),
     commandTarget: commandTargetOf(cluster),
     objects: found.objects.map((one) => withDiff(one, latestLabel(status, one.input))),
     advice,
@@ -185,7 +189,7 @@ function combined(parts: readonly Plan[], name: string): Plan {
     needsCompletion: inFile.some(({ needsCompletion }) => needsCompletion),
     objects: objects.slice(0, maxObjects),
     unchanged:
-      commands.length === 0 && !advice.some(({ kind }) => kind === 'manual' || kind === 'conflict')
+      commands.length === 0 && !advice.some(({ kind }) => kind === 'manual' || kind === 'conflict' || kind === 'sealed')
         ? parts.reduce((sum, one) => sum + one.unchanged, 0)
         : 0,
     truncated: objects.length > maxObjects || parts.some(({ truncated }) => truncated),
@@ -315,10 +319,11 @@ async function helmRollback(
   if ((await Promise.all(edits.map((one) => isReverted(history, one)))).every(Boolean))
     return { ...nothingToApply, unchanged: edits.length, advice: [] }
   const now = history.now.revision
-  const stored = edits.filter(({ row }) => row.resource !== 'secrets' && row.fingerprint === null)
+  const stored = edits.filter(({ row }) => row.resource !== 'secrets' && (row.fingerprint === null || row.isSealed))
   const live = await Promise.all(stored.map(async ({ key }) => (await history.at(key, now))?.object ?? null))
   const objects = stored.map(({ row, before }, index) =>
     previewOf(
+      scope,
       row,
       live[index] ?? null,
       before && (restorableObject(before.object, live[index] ?? null)?.object ?? null),
@@ -371,7 +376,7 @@ async function undoCreation(scope: Scope, cluster: ClusterRow, change: ChangeRow
   return {
     ...nothingToApply,
     commands: [deletion.command],
-    objects: object === null ? [] : [previewOf(change, object, null)],
+    objects: object === null ? [] : [previewOf(scope, change, object, null)],
     advice: [...advice, ...(await laterChangesAdvice(scope, cluster, change))],
   }
 }
@@ -395,7 +400,10 @@ async function restore(
   const source = { ...(await exportSourceOf(scope, cluster, input)), undone }
   const isExtended = alsoKey !== undefined && input.namespace === undefined
   const target = isExtended ? { ...source, selections: [keyRange(alsoKey), ...source.selections] } : source
-  const { text, pinnedText, changed, unchanged, notes, unknown, toFillIn, definitions } = await readFile(scope, target)
+  const { text, pinnedText, changed, unchanged, notes, unknown, sealed, toFillIn, definitions } = await readFile(
+    scope,
+    target,
+  )
   if (undone && text === null) throw badRequest('undo', 'This object is too large for a rollback.')
   const listed = changed.slice(0, maxObjects)
   // A file that is too large to inline is downloaded separately, so the commands must use the download's name.
@@ -429,13 +437,14 @@ async function restore(
     written: changed,
     pinnedText,
     needsCompletion: toFillIn.length > 0,
-    objects: listed.map(({ row, live, document }) => previewOf(row, live, document)),
+    objects: listed.map(({ row, live, document }) => previewOf(scope, row, live, document)),
     // Clients would say that the current state already matches.
     unchanged: changed.length === 0 && unknown.length > 0 ? 0 : unchanged,
     truncated: text === null || changed.length > listed.length,
     rewrites: changed.flatMap(({ row, live, recorded }) => (live === null ? [] : { row, live, restored: recorded })),
     advice: [
       ...(unknown.length === 0 ? [] : adviceOf('manual', unknownObjectsWarning(unknown))),
+      ...sealedAdvice(scope, sealed),
       ...(hasExpiredEdits(await prunedAt(scope, cluster, target.row === null ? [target.point] : []))
         ? adviceOf('manifest', expiredObjectsWarning)
         : []),
@@ -459,6 +468,7 @@ async function restore(
 }
 
 const mixedWarning = 'Expect "already exists" errors from create.'
+const partialRemark = 'its redacted fields keep their present values, and the commands restore only the others'
 const uncommentRemark =
   'the diff does not show it, so compare the completed object with the present one; replacing it fails after any further write'
 const definitionWarning =
@@ -478,6 +488,8 @@ async function readFile(scope: Scope, target: ExportTarget) {
     unchanged: 0,
     notes: [] as string[],
     unknown: [] as string[],
+    /** The titles of the objects that are not fully restored, because a credential is sealed. */
+    sealed: [] as string[],
     /** Documents that the user must complete or apply by hand. */
     toFillIn: [] as { isExisting: boolean }[],
     definitions: [] as ValueRow[],
@@ -500,10 +512,16 @@ async function readFile(scope: Scope, target: ExportTarget) {
       continue
     }
     const isExisting = live.isExisting && !(document && needsRecreation(document, live.object))
-    const written = document && recorded && { row, isExisting, live: live.object, recorded, document }
-    if (written && hasCommand(written, incomplete !== undefined, commandTargetOf(target.cluster))) {
+    const stored =
+      incomplete && isExisting && live.object ? keepRedacted(incomplete.document, manifestOf(live.object)) : document
+    const isPartial = stored !== document && !isEqualJson(stored, document)
+    const written = stored &&
+      recorded && { row, isExisting, live: live.object, recorded, document: stored, isInFile: !incomplete }
+    const isRestored = written && hasCommand(written, commandTargetOf(target.cluster))
+    if (row.isSealed && incomplete && (isPartial || !isRestored)) found.sealed.push(title)
+    if (written && isRestored) {
       found.changed.push(written)
-      note(incomplete?.remarks ?? remarks)
+      note([...(incomplete?.remarks ?? remarks), ...(isPartial && !row.isSealed ? [partialRemark] : [])])
       continue
     }
     if (needsCompletion || written) found.toFillIn.push(live)
@@ -512,9 +530,9 @@ async function readFile(scope: Scope, target: ExportTarget) {
   return found
 }
 
-function hasCommand(written: Written, isIncomplete: boolean, target: ContextTarget): boolean {
-  const { isExisting, live } = written
-  if (isIncomplete) return isExisting && revertOf(written, target) !== null
+function hasCommand(written: Written, target: ContextTarget): boolean {
+  const { isExisting, live, isInFile } = written
+  if (!isInFile) return isExisting && revertOf(written, target) !== null
   // A finalizer would keep the name taken after the deletion, so the object could not be created again.
   return isExisting || live === null || metadataOf(live).finalizers === undefined
 }
@@ -524,11 +542,17 @@ type Identity = Pick<ChangeRow, 'resource' | 'namespace'>
 const inputOf = ({ resource, namespace }: Identity): FreshnessInput =>
   resource === null ? 'objects' : { resources: [resource], namespace }
 
-function previewOf(row: Identity, live: JsonObject | null, document: JsonObject | null): Preview {
+function previewOf(
+  { hideOpened }: Scope,
+  row: Identity,
+  live: JsonObject | null,
+  document: JsonObject | null,
+): Preview {
   const object = document ?? live ?? {}
   const name = ['namespace', 'name'].flatMap((field) => textAt(metadataOf(object), field) ?? []).join('/')
   const title = `${textAt(object, 'kind')} ${name}`
-  const print = (one: unknown) => (one === null ? '' : printYaml(withBinaryDescribed(one)))
+  const print = (one: JsonObject | null) =>
+    one === null ? '' : printYaml(withBinaryDescribed(hideOpened?.object(one) ?? one))
   const [before, after] = [print(live && manifestOf(live)), print(document)]
   const action = document === null ? 'delete' : live === null ? 'create' : 'replace'
   return { title, action, before, after, input: inputOf(row) }

@@ -77,7 +77,7 @@ export async function discardedEdits(scope: Scope, cluster: ClusterRow, change: 
   return `The rollback also reverts ${count}${later.length > listed.length ? ', among them' : ''}: ${edits.join('; ')}.`
 }
 
-type PatchOffer = Pick<RollbackResponse, 'patch' | 'noPatchReason'>
+type PatchOffer = Pick<RollbackResponse, 'patch' | 'noPatchReason' | 'sealed'>
 
 const noPatch = (noPatchReason: string): PatchOffer => ({ patch: null, noPatchReason })
 
@@ -109,7 +109,7 @@ export async function patchFor(
     return noPatch("A patch of a volume's claim or reclaim policy can delete its disk. Roll back the whole object.")
   if (needsRecreation(patched, live)) return noPatch('The ConfigMap is immutable.')
   const obstacle = obstacleOfPatch(operations)
-  if (obstacle !== null) return noPatch(obstacle)
+  if (obstacle !== null) return { ...noPatch(obstacle), ...(rows[0]?.isSealed && { sealed: true }) }
   const advice = [
     ...aboutOperation,
     ...(rows[0]?.isApproximate ? adviceOf('manifest', approximateUndoWarning) : []),

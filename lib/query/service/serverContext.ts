@@ -1,6 +1,7 @@
 import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks'
 import { type Access, actorOf, type Caller, limitedOperator, limitedReader } from '../../access'
 import type { ConfigurationStatus, DemoStep, Grant, RetentionPolicy } from '../../contract'
+import { mayUnseal } from '../../contract/access/permissions'
 import { AppError } from '../../core/errors'
 import { steadyClock } from '../../core/time/steadyClock'
 import { Admission } from '../../http/admission'
@@ -18,6 +19,7 @@ import type {
   NotifyAccess,
   ProblemsOfRules,
   RedactedCluster,
+  SealOpener,
   WriteScope,
 } from '../common/scope'
 import { RequestCounts } from './requestCounts'
@@ -29,6 +31,7 @@ export interface ServerContextInput {
   readonly cancellable?: ServerStores['cancellable']
   readonly operator: OperatorWriter
   readonly notify: NotifyAccess
+  readonly sealOpener?: SealOpener
   /** Absent if this process does not accept audit events. */
   readonly audit?: AuditStore
   readonly webhook?: AuditWebhook
@@ -105,7 +108,7 @@ export function provideServerContext(input: ServerContextInput): () => void {
 
 /** Applies a reloaded configuration to later requests. Open streams stay connected. */
 export function updateServerContext(
-  changed: Pick<ServerContextInput, 'reader' | 'audit' | 'notify' | 'settings'>,
+  changed: Pick<ServerContextInput, 'reader' | 'sealOpener' | 'audit' | 'notify' | 'settings'>,
 ): void {
   Object.assign(serverContext(), changed).answers.end()
 }
@@ -162,6 +165,8 @@ export function scopeOf(context: RequestContext, signal?: AbortSignal): WriteSco
     webhook: context.webhook,
     connector: context.connector,
     demoStep: settings.demoStep?.(),
+    seals:
+      context.sealOpener && mayUnseal(caller) ? { ...context.sealOpener, record: operator.recordUnsealing } : undefined,
     // The rules see all namespaces.
     problemsOfRules: caller.namespaces === null ? context.problemsOfRules : undefined,
   }

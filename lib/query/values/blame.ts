@@ -11,6 +11,7 @@ import { plainLines, printedLines } from './blamePrinted'
 import { firstLines, lineLimit } from './blameText'
 import { attributeRemaining, type BlameNode, blameTree, compareWithOlder } from './blameTree'
 import { blamedVersion, isCreation, relationOf } from './blameVersions'
+import { areIncomparable } from './comparableVersions'
 import { maxDisplayBytes, versionAt } from './value'
 
 /** These limits bound the response time, regardless of the length of the history. */
@@ -107,8 +108,9 @@ async function walkBack(
       const older = blamedVersion(found)
       // Early etcdscope releases stored no fingerprint per Secret entry. Treat such a version like a gap.
       const known = older.withEntries || !newer.withEntries
+      const isCertain = known && !areIncomparable(found, newer.row)
       const olderValue = older.language === newer.language && known ? older.value : undefined
-      compareWithOlder(root, newer.value, olderValue, known ? origin : { ...origin, afterGap: true })
+      compareWithOlder(root, newer.value, olderValue, isCertain ? origin : { ...origin, afterGap: true })
       newer = older
       versions += 1
       readBytes += found.valueBytes

@@ -1,11 +1,14 @@
 import type { PodConfigItem } from '../../contract'
 import { typeAsEdit } from '../../contract/history/routine'
 import { stringifyExactJson } from '../../core/json/exactJson'
+import { mayBeEqual } from '../../core/text/placeholderText'
 import { timeOf } from '../../core/time/instant'
+import { incomparableNote } from '../../format/diffNotes'
 import { decodeStored } from '../../kubernetes/decode/decodedObjectCache'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { type ConfigUse, configUsesOf } from '../../kubernetes/kinds/podConfig'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
+import { entryPlaceholders, placeholderText } from '../../kubernetes/redact/placeholder'
 import type { ChangeRow, ClusterRow, ValueRow } from '../../store/store'
 import type { Scope } from '../common/scope'
 
@@ -74,10 +77,12 @@ async function stalenessOf(
   const from = `Inferred from timestamps: revision ${atStart.revision}${derived} was the latest when the container started`
   if (atStart.revision === current.revision) return { stale: false, reason: `${from}, and still is.` }
   if (use.way === 'imagePullSecrets') return { stale: false, reason: `${from}; it is only used to pull the image.` }
-  const same =
-    (await versions.isOnlyRewritten(atStart, current)) ||
-    (await versions.content(atStart, use.keys)) === (await versions.content(current, use.keys))
-  if (same) {
+  const [old, now] = (await versions.isOnlyRewritten(atStart, current))
+    ? []
+    : [await versions.content(atStart, use.keys), await versions.content(current, use.keys)]
+  if (old !== undefined && now !== undefined && old !== now && mayBeEqual(old, now))
+    return { stale: null, reason: incomparableNote }
+  if (old === now) {
     const what = use.keys === null ? 'content' : `${use.keys.length === 1 ? 'entry' : 'entries'} ${use.keys.join(', ')}`
     return { stale: false, reason: `${from}; later revisions have the same ${what}.` }
   }
@@ -158,8 +163,8 @@ function entriesIn(map: unknown, keys: readonly string[] | null): unknown {
 
 /** If the entries have no fingerprints, the fingerprint of the entire Secret is used. */
 function contentOfSecret(fingerprint: Uint8Array, keys: readonly string[] | null): string {
-  const { entries, whole } = readFingerprint(fingerprint)
-  if (keys === null || entries === null) return Buffer.from(whole.subarray(0, 8)).toString('hex')
-  const read = entries.filter(({ name }) => keys.includes(name))
-  return stringifyExactJson(read.map(({ name, fingerprint: print }) => [name, Buffer.from(print).toString('hex')]))
+  const parsed = readFingerprint(fingerprint)
+  const entries = entryPlaceholders(parsed)
+  if (keys === null || entries === null) return placeholderText(0, parsed.whole.subarray(0, 8), parsed.keyTag)
+  return stringifyExactJson(Object.entries(entries).filter(([name]) => keys.includes(name)))
 }

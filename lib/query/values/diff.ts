@@ -9,6 +9,7 @@ import { noiseOf, withoutNoise, withoutNoiseText } from '../applications/without
 import { keptValueAt, withoutStatus } from '../common/keptValue'
 import { clusterOf, type Scope } from '../common/scope'
 import { withoutServerFields } from '../restore/withoutServerFields'
+import { comparableVersions } from './comparableVersions'
 import { printForComparison, withSortedFields } from './printForComparison'
 import { redactedEntries, redactedText } from './redactedText'
 import { stepLimit, structuralDiff } from './structuralDiff'
@@ -44,8 +45,9 @@ export async function diff(scope: Scope, input: InputOf<'diff'>): Promise<DiffRe
     [old, now].some(({ row }) => row?.isApproximate) ||
     (other === null && (await skipsPrunedWrites(scope, cluster, old.row, now.row)))
   const hidden = { serverFields: other !== null, status: isApproximate, noise }
-  const before = sideOf(old.row, hidden)
-  const after = sideOf(now.row, hidden)
+  const [from, to] = comparableVersions(old.row, now.row)
+  const before = sideOf(from, hidden)
+  const after = sideOf(to, hidden)
   const name = printKey(key)
   const steps = stepsOf(before, after)
   const changes = withoutNoise(noise, steps)
@@ -64,6 +66,7 @@ export async function diff(scope: Scope, input: InputOf<'diff'>): Promise<DiffRe
     language,
     changes,
     ...(isApproximate && { approximate: true }),
+    ...(to?.isIncomparable && { incomparable: true }),
     truncated,
   }
 }

@@ -3,6 +3,8 @@ import { z } from 'zod'
 import type { InputOf, KeyItem, ResponseOf } from '../../contract'
 import { badRequest } from '../../core/errors'
 import { keyFieldsOf, keyOf, prefixOf, prefixRange, textOfBytes } from '../../core/text/keyBytes'
+import { readFingerprint } from '../../kubernetes/redact/fingerprint'
+import { tagOfCheck } from '../../kubernetes/redact/fingerprintKey'
 import type { KeyAtRow } from '../../store/store'
 import { withoutGapsBelow } from '../common/coverage'
 import { digits, pageFrom, readCursor, writeCursor } from '../common/pageCursor'
@@ -66,12 +68,21 @@ async function keysBelow(scope: Scope, input: InputOf<'keys'>): Promise<Response
     const last = 'prefix' in row ? row.prefix : row.key
     return writeCursor(kind, [point.epoch, String(point.revision), Buffer.from(last).toString('base64url')])
   })
+  let firstKey: Promise<number | null> | undefined
+  async function firstKeyTag() {
+    firstKey ??= scope.reader.firstFingerprintKey()
+    const check = await firstKey
+    return check === null ? undefined : tagOfCheck(check)
+  }
   async function addDigest(item: KeyItem): Promise<void> {
     if ('prefix' in item || item.unknown) return
     const row = await scope.reader.valueAt(cluster, point.epoch, keyOf(item), point.revision)
     // These 8 bytes of a fingerprint cover the entire value.
-    if (row?.fingerprint) item.fingerprint = Buffer.from(row.fingerprint).toString('hex', 8, 16)
-    else if (row?.value) item.sha256 = createHash('sha256').update(row.value).digest('hex')
+    if (row?.fingerprint) {
+      const { whole, keyTag } = readFingerprint(row.fingerprint)
+      item.fingerprint = Buffer.from(whole).toString('hex', 8, 16)
+      item.fingerprintKey = keyTag || (await firstKeyTag())
+    } else if (row?.value) item.sha256 = createHash('sha256').update(row.value).digest('hex')
   }
   if (input.digests === 'true')
     for await (const _ of readInBatches(found.items, addDigest)) scope.signal?.throwIfAborted()

@@ -1,5 +1,6 @@
 import type { ResponseOf } from '../../contract'
-import type { ValueRow } from '../../store/store'
+import { notComparable } from '../../core/text/placeholderText'
+import type { ComparedVersion } from './comparableVersions'
 import { entriesOf, storedFingerprintOf } from './value'
 
 type Redacted = NonNullable<ResponseOf<'value'>['redacted']>
@@ -8,9 +9,13 @@ type Redacted = NonNullable<ResponseOf<'value'>['redacted']>
  * Formats a redacted value as fingerprints, which show whether it changed without revealing it. The first line is for
  * the entire value, followed by one line per known entry.
  */
-export function redactedText(row: ValueRow): string {
-  return redactedLines({ fingerprint: storedFingerprintOf(row), valueBytes: row.valueBytes, entries: entriesOf(row) })
+export function redactedText(row: ComparedVersion): string {
+  const fingerprint = row.isIncomparable ? notComparable : storedFingerprintOf(row)
+  return redactedLines({ fingerprint, valueBytes: row.valueBytes, entries: comparedEntries(row) })
 }
+
+const comparedEntries = (row: ComparedVersion) =>
+  entriesOf(row)?.map((entry) => (row.isIncomparable ? { ...entry, fingerprint: notComparable } : entry)) ?? null
 
 /** Like `redactedText`, for the `redacted` field of an API response. */
 export function redactedLines({ fingerprint, valueBytes, entries }: Redacted): string {
@@ -19,8 +24,8 @@ export function redactedLines({ fingerprint, valueBytes, entries }: Redacted): s
 }
 
 /** Maps each entry of a Secret to a text that changes with its value. Null if the entries are unknown. */
-export function redactedEntries(row: ValueRow): Readonly<Record<string, string>> | null {
-  const entries = entriesOf(row)
+export function redactedEntries(row: ComparedVersion): Readonly<Record<string, string>> | null {
+  const entries = comparedEntries(row)
   if (entries === null) return null
   return Object.fromEntries(entries.map((entry) => [entry.name, entryText(entry)]))
 }

@@ -12,6 +12,7 @@ import { readFingerprint } from '../../kubernetes/redact/fingerprint'
 import type { ClusterRow, ValueRow } from '../../store/store'
 import { isTime, resolvePoint } from '../common/resolvePoint'
 import { clusterOf, type Scope } from '../common/scope'
+import { sealedFieldsOf, unsealField } from './sealedFields'
 
 /** Values are truncated at this size, because larger ones are unreadable and slow down the browser. */
 export const maxDisplayBytes = 2 * 1024 * 1024
@@ -43,6 +44,8 @@ export async function value(scope: Scope, input: InputOf<'value'>): Promise<Resp
     at: timeOf(row.atMs),
     valueBytes: row.valueBytes,
     ...content,
+    ...(row.isSealed && { sealedFields: sealedFieldsOf(row) }),
+    ...(input.unseal !== undefined && { unsealed: await unsealField(scope, cluster, row, input.unseal) }),
     note: notes.filter(Boolean).join(' ') || null,
     ...(row.isApproximate && { approximate: true, status: null }),
   }

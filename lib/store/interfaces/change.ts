@@ -15,6 +15,8 @@ export interface ChangeInput {
   readonly valueBytes: number
   /** A keyed fingerprint of the original value. Set if the value is fully or partly redacted. */
   readonly fingerprint: Uint8Array | null
+  /** Restores the credentials that were guessed in the value. See `value/seal.ts`. */
+  readonly seal?: Uint8Array | undefined
   readonly createRevision: bigint
   readonly version: bigint
   /** 0n when the key has no lease. */

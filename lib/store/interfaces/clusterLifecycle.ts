@@ -37,6 +37,8 @@ export interface ClusterOperator {
   ): Promise<string[]>
   /** Accepts that these resources are forbidden. The last of them was recorded until `throughMs`. */
   acceptRole(cluster: ClusterRef, resources: readonly string[], throughMs: number): Promise<void>
+  /** Only writes the operator log. `purpose` says which sealed credentials are about to be opened. */
+  recordUnsealing(cluster: ClusterRef, purpose: string): Promise<void>
   /** Rejects while the configuration of a running instance lists the cluster. */
   archiveCluster(cluster: ClusterRef): Promise<string[]>
   /** Hides the cluster and frees its name. A collector erases the rows later. Rejects like `archiveCluster`. */

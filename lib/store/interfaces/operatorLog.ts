@@ -11,6 +11,7 @@ export const operatorKinds = [
   'purge',
   'cluster',
   'incident note',
+  'unsealing',
 ] as const
 export type OperatorKind = (typeof operatorKinds)[number]
 

@@ -7,9 +7,15 @@ import type { RolloutFailure, StoredInsight } from './workloads'
 /** Removing credentials from stored history. docs/adr/0003-hash-chain.md explains the method. */
 
 /** The fields of a stored change that a purge can replace. */
-export type PurgedFields = Pick<ValueRow, 'value' | 'fingerprint' | 'summary' | 'marks' | 'holders'>
+export type PurgedFields = Pick<ValueRow, 'value' | 'fingerprint' | 'summary' | 'marks' | 'holders'> & {
+  /** Null deletes the seal. If it is absent, the seal stays. */
+  readonly seal?: Uint8Array | null | undefined
+}
 
-export type PurgeCandidate = Pick<ValueRow, 'epoch' | 'revision' | 'key' | 'op' | 'resource' | 'name' | 'leaseId'> &
+export type PurgeCandidate = Pick<
+  ValueRow,
+  'epoch' | 'revision' | 'ordinal' | 'key' | 'op' | 'resource' | 'name' | 'leaseId'
+> &
   PurgedFields
 
 export interface PurgeOptions {

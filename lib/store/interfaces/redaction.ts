@@ -30,6 +30,8 @@ export interface StoredValues {
 
 /** Counts the stored values that a redaction rule applies to. */
 export interface RedactionReader {
+  /** The hash by which `noteFingerprintKey` knows the database's first key. Null if nothing has been recorded. */
+  firstFingerprintKey(): Promise<number | null>
   resourcesOf(cluster: ClusterRef): Promise<string[]>
   /** The current and former names of application keys, unless the key ends with its name. */
   storedNames(cluster: ClusterRef, notResources: readonly string[]): Promise<NamedKey[]>

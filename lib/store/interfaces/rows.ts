@@ -91,7 +91,9 @@ export interface ClusterRow extends ClusterRef {
 }
 
 /** A change as stored: {@link ChangeInput} without the value bytes. */
-export interface ChangeRow extends Omit<ChangeInput, 'value' | 'marks'> {
+export interface ChangeRow extends Omit<ChangeInput, 'value' | 'marks' | 'seal'> {
+  /** Set if the value has placeholders for credentials that an admin can open. */
+  readonly isSealed?: true
   /** Absent before storage format 12, so read it with `hasMark`. */
   readonly marks?: readonly ChangeMark[] | undefined
   readonly epoch: number

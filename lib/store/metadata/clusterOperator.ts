@@ -97,6 +97,10 @@ export function createClusterOperator({ change, clock, engine }: LoggedChanges):
         const name = acceptedRoleMark(cluster.id)
         await db.upkeep.upsert({ where: { name }, create: { name, value: throughMs }, update: { value: throughMs } })
       }),
+    recordUnsealing: (cluster, purpose) =>
+      change({ ...clusterSubject(cluster.id, purpose), kind: 'unsealing' }, async (db) => {
+        await checkExists(db, cluster)
+      }),
     archiveCluster: (cluster) =>
       change(clusterSubject(cluster.id, 'archived'), async (db, announce) => {
         const nowMs = Math.round(clock.nowMs())

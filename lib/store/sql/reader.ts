@@ -16,6 +16,7 @@ import { readCommitMark } from './changes/read/commitOrder'
 import { createCompareReader } from './changes/read/compareReader'
 import { createKeysReader } from './changes/read/keysReader'
 import { createRedactionReader } from './changes/read/redactionReader'
+import { createSealReader } from './changes/seals'
 import { readAcrossClusters } from './citus/acrossClusters'
 import { perCluster } from './citus/perCluster'
 import { outdatedSchemas } from './citus/schemas'
@@ -159,6 +160,7 @@ function createQueries(db: Database): Queries {
       changes(cluster, { key }, { order: 'desc', limit, after: position }),
     ...createActivityReader(parts),
     ...createRedactionReader(parts),
+    ...createSealReader(statements),
     ...createRetentionReader(statements),
     ...createSeriesReader(statements),
     ...createAlertReader(statements),

@@ -10,6 +10,7 @@ import { adoptHistory, epochEntry, namedBody } from './chain/chainActions'
 import { createChainWriter } from './chain/chainWriter'
 import { keysAround } from './changes/keyRange'
 import { createKeyWriter } from './changes/keys'
+import { renewSeals } from './changes/seals'
 import { createActivityTally } from './changes/write/activityWriter'
 import { appendInTransaction, dropStagedRows, type WriteParts } from './changes/write/append'
 import { createChangeRowWriter } from './changes/write/changeRowWriter'
@@ -23,6 +24,7 @@ import { createChangeCounterWriter } from './clusters/changeCounters'
 import { applyClusterList } from './clusters/clusterList'
 import { createEpochTable, cursorOf } from './clusters/epochs'
 import { eraseDeletedClusters } from './clusters/eraseClusters'
+import { noteKeyCheck, noteLostKey } from './clusters/keyChecks'
 import { createLabelReader, createLabelWriter } from './clusters/labels'
 import { createOwnershipTable } from './clusters/ownership'
 import { createResourceCursorTable } from './clusters/resourceCursors'
@@ -99,7 +101,6 @@ export async function upgradeDatabase(options: WriterOptions): Promise<void> {
 
 /** The name prefix of the `upkeep` rows that contain collector heartbeats. */
 const heartbeatPrefix = 'collector '
-const keyCheck = 'fingerprint key'
 
 /** Caches the values that workload derivation has read, because a key's next version is a delta against one of them. */
 const derivationCacheBytes = 8 * 1024 * 1024
@@ -230,13 +231,9 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
       tokens.set(cluster.id, taken.token)
       return taken
     },
-    async matchesFingerprintKey(check) {
-      if (db.engine === 'sqlite') return true
-      return write(() => {
-        statements.run('INSERT INTO upkeep (name, value) VALUES (?, ?) ON CONFLICT DO NOTHING').run(keyCheck, check)
-        return statements.select(int('value')).from('upkeep WHERE name = ?').get(keyCheck) === check
-      })
-    },
+    noteFingerprintKey: async (check) => noteKeyCheck(statements, write, check),
+    noteLostFingerprintKey: async () => noteLostKey(statements, write),
+    renewSeals: (cluster, secretKeys) => renewSeals(statements, write, cluster, secretKeys),
     async heartbeatCollector(owner, ttlMs, nowMs, listId = '') {
       if (db.engine === 'sqlite') return 1
       return write(

@@ -67,7 +67,7 @@ export const readerMethods = methodTable<AsyncReader>('reader')({
     'notifyGroups', 'memberStates', 'incidents', 'incident', 'incidentNotes', 'analysisResults', 'analysisProgress',
     'isRebuilding', 'trackedAt', 'trackedStep', 'findTracked', 'workloadSteps', 'troubledLanes', 'rolloutsWithin',
     'trackedPage', 'provisionalPage', 'workloadDeltas', 'terminatingPods', 'usedSpace', 'latestRollouts',
-    'trackedVersions', 'topicCounters', 'changeKinds', 'failedRuns', 'lastSuccessMs',
+    'sealOf', 'sealKeyIds', 'firstFingerprintKey', 'trackedVersions', 'topicCounters', 'changeKinds', 'failedRuns', 'lastSuccessMs',
     'rollouts', 'ownedBy', 'lastVersions', 'podSteps', 'keyNames', 'apiResources', 'changeCounters', 'writeError', 'verify',
   ],
 })
@@ -90,10 +90,10 @@ export const writerMethods = methodTable<RemoteWriter>('writer')({
     'retentionState', 'takeCensus',
     'writeRetentionState', 'keepRawSamples', 'importSamples', 'importMemberStates', 'finishMetricImport',
     'firstSampleMs', 'derivation', 'derivationResumeState', 'objectChanges', 'writeDerived', 'rewindDerived',
-    'checkpointPage', 'addProvisional', 'beginFirstRead',
+    'checkpointPage', 'addProvisional', 'beginFirstRead', 'renewSeals',
   ],
   general: [
-    'ensureCluster', 'applyClusterList', 'eraseDeletedClusters', 'matchesFingerprintKey', 'sweepValues', 'uiPolicies',
+    'ensureCluster', 'applyClusterList', 'eraseDeletedClusters', 'noteFingerprintKey', 'noteLostFingerprintKey', 'sweepValues', 'uiPolicies',
     'maintainSamples', 'maintainSummaries', 'usage', 'underived', 'removableBytes',
   ],
 })
@@ -112,7 +112,7 @@ export const operatorMethods = methodTable<Omit<OperatorWriter, 'as'>>('operator
     'saveUser', 'deleteUser', 'endSessions', 'addLink', 'useLink', 'createToken', 'deleteToken', 'saveAlertRule',
     'deleteAlertRule', 'acknowledgeAlert', 'renameCluster', 'archiveCluster', 'deleteCluster', 'saveSilence',
     'deleteSilence', 'saveChannel', 'resealChannel', 'deleteChannel', 'recordChannelTest', 'setRetentionPolicy',
-    'addIncidentNote', 'acceptRole',
+    'addIncidentNote', 'acceptRole', 'recordUnsealing',
   ],
 })
 

@@ -38,6 +38,7 @@ startCollector({
   ],
   writer,
   fingerprintKey: Buffer.alloc(32, 7),
+  secretKey: Buffer.alloc(32, 8),
   clock: systemClock,
   log: (message) => process.stderr.write(`${message}\n`),
 })

@@ -49,6 +49,7 @@ beforeAll(async () => {
     writer,
     reader,
     fingerprintKey: Buffer.alloc(32, 7),
+    secretKey: Buffer.alloc(32, 8),
     env: {},
     clock: systemClock,
     signal,

@@ -37,7 +37,7 @@ it('replaces the earlier history with a generated one, which the collector conti
     env: { PATH: '/nowhere' },
     log: () => {},
     signal: new AbortController().signal,
-    history: { databaseUrl, fingerprintKey: Buffer.alloc(32, 7) },
+    history: { databaseUrl, fingerprintKey: Buffer.alloc(32, 7), secretKey: Buffer.alloc(32, 8) },
   })
   onTestFinished(() => demo.stop())
   expect([...steps, 'connect']).toEqual(demoSteps)

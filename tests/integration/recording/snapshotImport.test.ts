@@ -57,6 +57,7 @@ async function importFile(file: string, cluster = name) {
     writer,
     reader,
     fingerprintKey: Buffer.alloc(32, 7),
+    secretKey: Buffer.alloc(32, 8),
     env: {},
     clock: systemClock,
     signal: new AbortController().signal,

@@ -166,6 +166,7 @@ function createRecorder(
         clusters: [{ ...settings, name }],
         writer,
         fingerprintKey: Buffer.alloc(32, 7),
+        secretKey: Buffer.alloc(32, 8),
         clock: systemClock,
         log,
       })

@@ -80,6 +80,7 @@ export async function createCollectorHarness(cluster: Pick<EtcdCluster, 'endpoin
         clusters: [clusterSettings(cluster.endpoints, overrides)],
         writer,
         fingerprintKey: Buffer.alloc(32, 7),
+        secretKey: Buffer.alloc(32, 8),
         clock: systemClock,
         log: (message) => log.push(message),
       })

@@ -19,6 +19,7 @@ startCollector({
   writer,
   ingest,
   fingerprintKey: Buffer.alloc(32, 7),
+  secretKey: Buffer.alloc(32, 8),
   clock,
   log: (message) => process.stderr.write(`${message}\n`),
 })

@@ -114,7 +114,14 @@ export async function countedChanges(
     },
     purge(redact: object, options = {}) {
       const settings = { databaseUrl, clusters: clustersWith(redact) }
-      return purgeHistory({ settings, fingerprintKey, apply: true, signal, ...options })
+      return purgeHistory({
+        secretKeys: [Buffer.alloc(32, 8)],
+        settings,
+        fingerprintKey,
+        apply: true,
+        signal,
+        ...options,
+      })
     },
     purgeCommand(redact: object, ...flags: string[]) {
       const configFile = path.join(temporaryFolder(), 'config.yaml')

@@ -89,7 +89,15 @@ async function runningEngine(by: string[], threshold: number, comparison = '>') 
     setMode: (name: string, mode: string) => record([modeChange(name, mode)]),
     withDatabase,
     alerts: () => reader.alerts({}, { limit: 100, after: null }),
-    purge: (options = {}) => purgeHistory({ settings: purgeSettings, fingerprintKey, apply: true, signal, ...options }),
+    purge: (options = {}) =>
+      purgeHistory({
+        secretKeys: [Buffer.alloc(32, 8)],
+        settings: purgeSettings,
+        fingerprintKey,
+        apply: true,
+        signal,
+        ...options,
+      }),
     stored() {
       const rows = withDatabase((db) =>
         ['alert', 'alert_transition'].map((table) => db.prepare(`SELECT * FROM ${table}`).all()),

@@ -488,7 +488,13 @@ describe('the gains of a stored alert', () => {
     expect(await showsSubject(maskedReader(reader, clusters, fingerprintKey))).toBe(!isHidden)
 
     const { signal } = new AbortController()
-    await purgeHistory({ settings: { databaseUrl, clusters }, fingerprintKey, apply: true, signal })
+    await purgeHistory({
+      secretKeys: [Buffer.alloc(32, 8)],
+      settings: { databaseUrl, clusters },
+      fingerprintKey,
+      apply: true,
+      signal,
+    })
     expect(await showsSubject(reader)).toBe(!isHidden)
     expect(readFileSync(databasePath(databaseUrl)).includes(secretSubject)).toBe(!isHidden)
   })
@@ -522,7 +528,13 @@ describe('the gains of a stored alert', () => {
     expect(await showsSubject(maskedReader(reader, clusters, fingerprintKey))).toBe(!isHidden)
 
     const { signal } = new AbortController()
-    await purgeHistory({ settings: { databaseUrl, clusters }, fingerprintKey, apply: true, signal })
+    await purgeHistory({
+      secretKeys: [Buffer.alloc(32, 8)],
+      settings: { databaseUrl, clusters },
+      fingerprintKey,
+      apply: true,
+      signal,
+    })
     expect(await showsSubject(reader)).toBe(!isHidden)
   })
 })

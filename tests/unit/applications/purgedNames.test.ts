@@ -100,6 +100,7 @@ it.each([
     const clusters = clustersWith({ paths: [{ keyPrefix: '/billing/', path }] }).map((own) => ({ ...own, profiles }))
     expect(await names({ ...history, reader: maskedReader(history.reader, clusters, fingerprintKey) })).toEqual([name])
     await purgeHistory({
+      secretKeys: [Buffer.alloc(32, 8)],
       settings: { databaseUrl: history.databaseUrl, clusters },
       fingerprintKey,
       apply: true,

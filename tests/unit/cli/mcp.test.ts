@@ -40,6 +40,7 @@ beforeAll(async () => {
     clusters: [],
     dataDir: folder,
     fingerprintKey: null,
+    secretKeys: [],
   }
   source = await openDatabaseSource({ settings, version: 'test', signal })
   client = await connect(source)

@@ -10,7 +10,7 @@ import { readRecordedHistory } from '../../support/history/recordedHistory'
 import { openWorkloadDatabase } from '../../support/history/workloadDatabase'
 import { derivedRows } from '../workloads/derivedRows'
 
-const options = { prefixes: ['/registry'], fingerprintKey: Buffer.alloc(32, 1) }
+const options = { prefixes: ['/registry'], fingerprintKey: Buffer.alloc(32, 1), secretKey: Buffer.alloc(32, 8) }
 
 async function follow(override: (writer: StoreWriter) => Partial<StoreWriter> = () => ({})) {
   const database = await openWorkloadDatabase()

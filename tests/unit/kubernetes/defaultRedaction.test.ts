@@ -6,7 +6,6 @@ import { redactOf } from '@/lib/config/clusters/redactSettings'
 import type { Described } from '@/lib/kubernetes'
 import { parseKey } from '@/lib/kubernetes/decode/parseKey'
 import { recordedResource } from '@/lib/kubernetes/decode/storagePrefix'
-import { findProbableCredentials } from '@/lib/kubernetes/redact/findProbableCredentials'
 import { restorePart } from '@/lib/query/changes/exportLines'
 import { canary, hasCanary, pemOf, planted, protobufOf } from '../../support/generators/plantedCredentials'
 import { bytesOf, seededRandom } from '../../support/generators/seededRandom'
@@ -60,7 +59,7 @@ describe('default rules', () => {
     ['/app/d', 'The key starts with -----BEGIN PRIVATE KEY----- and ends with -----END PRIVATE KEY-----.'],
     ['/app/e', pemOf('', 'CERTIFICATE')],
     ['/app/f', Buffer.from(pemOf('', 'CERTIFICATE')).toString('base64')],
-    ['/app/routes/1', { token: 'a', password: 'b' }],
+    ['/app/routes/1', { key: 'a', salt: 'b' }],
     ['/apisix/routes/', 'init_dir'],
     [
       '/apisix/routes/1',
@@ -239,18 +238,6 @@ describe('handling of probable credentials', () => {
   ])('does not quote them in the summary of %s, case %#', (at, before, after, summary) => {
     expect(record(at, [before, after]).summary).toBe(summary)
   })
-
-  it('reports a path that redacts each one', () => {
-    const references = { envFrom: [{ secretRef: { name: 'db' } }], volumes: [{ secret: { secretName: 'db' } }] }
-    const value = bytes(deployment({ env, args: ['--db-password', canary], ...references }))
-    const paths = findProbableCredentials(key, value)
-    expect(paths).toEqual([
-      'spec.template.spec.containers[*].env[name=DB_PASSWORD].value',
-      'spec.template.spec.containers[name=till].args',
-    ])
-    const described = record(key, [value], { paths: paths.map((path) => ({ resource: 'deployments', path })) })
-    expect([hasCanary(stored(described)), findProbableCredentials(key, described.value)]).toEqual([false, []])
-  })
 })
 
 describe('undecoded bytes', () => {
@@ -344,15 +331,4 @@ it('does not apply an object that has a placeholder in a map key', () => {
   const key = '/registry/a.example/as/shop/x'
   const row = change({ key: Buffer.from(key), ...record(key, [object]) })
   expect(restorePart(row, { isExisting: false, object: null }, true).kind).toBe('withheld')
-})
-
-it.each([
-  [{ headers: { Authorization: 'Bearer abc' } }, ['headers.Authorization']],
-  [{ env: [{ key: 'DB_PASSWORD', value: 'abcdef' }] }, ['env[*].value']],
-  [{ password: { value: 'abcdef' } }, ['password.value']],
-  [{ passwords: ['abcdef'], password: 123458 }, ['passwords[*]', 'password']],
-  [{ hook: 'https://hooks.slack.com/services/T0/B0/x', run: 'mysql -uroot -pabc' }, ['hook', 'run']],
-  [{ token_endpoint: 'https://id.example/token' }, []],
-])('finds the probable credentials in %j', (value, paths) => {
-  expect(findProbableCredentials('/app/a', bytes(value))).toEqual(paths)
 })

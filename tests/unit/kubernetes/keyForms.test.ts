@@ -4,7 +4,6 @@ import { createSecretKey, generateKeyPairSync, randomBytes } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { stringify } from 'yaml'
 import { createRedactor } from '@/lib/applications'
-import { findProbableCredentials } from '@/lib/kubernetes/redact/findProbableCredentials'
 
 const redactor = createRedactor({ prefixes: [], fingerprintKey: Buffer.alloc(32, 7) })
 function stored(text: string, key = '/app/x'): string {
@@ -56,19 +55,6 @@ it('redacts a symmetric JSON Web Key, but not another field with the same name',
   const key = createSecretKey(randomBytes(16)).export({ format: 'jwk' })
   expect(stored(JSON.stringify(key))).not.toContain(key.k)
   expect(stored(JSON.stringify({ k: key.k }))).toContain(key.k)
-})
-
-it('keeps a Token of another API group, and reports its status in the scan', () => {
-  const key = '/registry/example.io/tokens/x'
-  const text = JSON.stringify({
-    apiVersion: 'example.io/v1',
-    kind: 'Token',
-    metadata: { name: 'x' },
-    token: 'abcd',
-    status: { token: 'abcd' },
-  })
-  expect(stored(text, key)).toBe(text)
-  expect(findProbableCredentials(key, Buffer.from(text))).toEqual(['token', 'status.token'])
 })
 
 it.each(['kty ', 'd: \\n', 'MHcCAQEEI', 'MHcCAQEEI\\', '\\'])('takes linear time on a megabyte of %j', (unit) => {

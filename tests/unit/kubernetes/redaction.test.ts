@@ -271,7 +271,7 @@ describe('configured redaction of entire values', () => {
   })
 
   it('stores other values unchanged', () => {
-    expect(write('/app/token', canary).value?.toString()).toBe(canary)
+    expect(write('/app/other', canary).value?.toString()).toBe(canary)
     expect(write(configMap, object('ConfigMap', { data: { mode: 'fast' } })).value).not.toBeNull()
     expect(put(configMap, object('ConfigMap', { data: { password: canary } })).value).not.toBeNull()
   })

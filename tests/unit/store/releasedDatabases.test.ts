@@ -17,6 +17,7 @@ import { openAccessStore, openAlertStore, openAuditStore, openReader, openWriter
 import { openTables } from '../../support/history/databaseTables'
 import { parseLog, recordedLog } from '../../support/history/recordedLogs'
 import { releasedDatabases, unpackDatabase } from '../../support/history/releasedDatabase'
+import { runCli } from '../../support/product/runCli'
 import { change, temporaryFolder } from './testDatabase'
 
 /** The expected content of the fixture for database format 3. The fixtures of later formats build on it. */
@@ -86,6 +87,7 @@ const known = {
   14: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
   15: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
   16: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
+  17: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
 }
 
 /** A new installation enables only the first. An upgrade must not disable the others. */
@@ -385,6 +387,18 @@ describe('databases written by released versions', () => {
     ])
   })
 
+  it('opens the seals of format 17, and knows which fingerprints have another key', async () => {
+    const { databaseUrl } = unpackDatabase('17', temporaryFolder())
+    const cli = (...args: string[]) =>
+      runCli([...args, '--cluster', 'with-seals'], { env: { DATABASE_URL: databaseUrl } })
+    for (const at of ['2', '3'])
+      expect((await cli('get', '/app/db', '--at', at, '--unseal', 'password')).out).toBe('hunter2')
+    expect(JSON.parse((await cli('diff', '/app/db', '--json')).out)).toMatchObject({
+      incomparable: true,
+      changes: [{ path: 'port' }],
+    })
+  })
+
   it('purges a database of format 5', async () => {
     const { folder, databaseUrl } = unpackDatabase('5', temporaryFolder())
     const redact = redactOf({ redact: { resources: ['configmaps'] } }, String)
@@ -398,7 +412,13 @@ describe('databases written by released versions', () => {
     const deletions = await reader.changes(cluster, filter, { order: 'asc', limit: 1_000, after: null })
     // A deletion has no value, but its summary can quote the last one.
     const quoting = deletions.filter(({ summary }) => summary !== 'deleted')
-    await purgeHistory({ settings, fingerprintKey, apply: true, signal: new AbortController().signal })
+    await purgeHistory({
+      secretKeys: [Buffer.alloc(32, 8)],
+      settings,
+      fingerprintKey,
+      apply: true,
+      signal: new AbortController().signal,
+    })
     const { firstBad, purged, checkedValues, chain } = await reader.verify(cluster, undefined, third.head)
     expect([firstBad, chain.holdsKnownHead, checkedValues + purged.changes - quoting.length]).toEqual([
       null,

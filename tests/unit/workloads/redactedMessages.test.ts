@@ -97,7 +97,14 @@ async function unredactedCluster(redact: object, healthScripts = [], profiles = 
     },
     stored: () => textsOf(reader),
     shown: () => textsOf(maskedReader(reader, clusters, fingerprintKey)),
-    purge: (apply: boolean) => purgeHistory({ settings: { databaseUrl, clusters }, fingerprintKey, apply, signal }),
+    purge: (apply: boolean) =>
+      purgeHistory({
+        secretKeys: [Buffer.alloc(32, 8)],
+        settings: { databaseUrl, clusters },
+        fingerprintKey,
+        apply,
+        signal,
+      }),
   }
 }
 

@@ -172,7 +172,7 @@ function ChangeDetails({ cluster, change, newestEpoch, onClose }: ChangeDetailsP
             <dt>Size</dt>
             <dd>
               <Bytes value={change.valueBytes} />
-              {change.redacted && ', redacted'}
+              {change.redacted && (change.sealed ? ', credentials sealed' : ', redacted')}
             </dd>
           </>
         )}

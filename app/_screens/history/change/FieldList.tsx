@@ -3,6 +3,7 @@
 import { useMemo } from 'react'
 import { plural } from '@/app/_client/format'
 import type { DiffResponse } from '@/lib/contract'
+import { incomparableNote } from '@/lib/format/diffNotes'
 import { approximateDiffNote } from '@/lib/format/pruned'
 import { DiffNotes } from '../object/DiffNotes'
 import { parseUnified } from '../object/prepareLines'
@@ -21,6 +22,7 @@ export function FieldList({ diff, moreHref }: { diff: DiffResponse; moreHref: st
     <>
       <Differences diff={diff} moreHref={moreHref} />
       {diff.approximate && <p className="field-more dim">{approximateDiffNote}</p>}
+      {diff.incomparable && <p className="field-more dim">{incomparableNote}</p>}
     </>
   )
 }
@@ -32,7 +34,7 @@ function Differences({ diff, moreHref }: { diff: DiffResponse; moreHref: string 
   return (
     <>
       <Lines diff={diff} moreHref={moreHref} />
-      <DiffNotes diff={{ ...diff, approximate: false }} className="field-more dim" />
+      <DiffNotes diff={{ ...diff, approximate: false, incomparable: false }} className="field-more dim" />
     </>
   )
 }
@@ -170,13 +172,19 @@ function Redacted({ diff }: { diff: DiffResponse }) {
         <div>
           {before !== null && changed && <Removed parts={[{ text: `${before}, redacted`, changed: false }]} />}
           {after !== null && changed && <Added parts={[{ text: `${after}, redacted, changed`, changed: false }]} />}
-          {!changed && <p>{after ?? before}, redacted, unchanged</p>}
+          {!changed && (
+            <p>
+              {after ?? before}, redacted{!diff.incomparable && ', unchanged'}
+            </p>
+          )}
         </div>
       </div>
       <p className="field-more dim">
         Secret values are never stored. Their lengths and keyed fingerprints show which ones changed.
       </p>
-      {entries !== null && <RedactedEntries entries={entries.filter(({ state }) => state !== 'equal')} />}
+      {entries !== null && (
+        <RedactedEntries entries={entries.filter(({ state }) => state !== 'equal' && state !== 'unknown')} />
+      )}
     </section>
   )
 }

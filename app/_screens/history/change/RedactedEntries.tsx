@@ -1,6 +1,6 @@
 import type { EntryChange } from './prepareEntries'
 
-const order = { replaced: 0, added: 1, removed: 2, equal: 3 } as const
+const order = { replaced: 0, added: 1, removed: 2, unknown: 3, equal: 4 } as const
 
 /** Lists the entries of a Secret with their length, their fingerprint and whether they changed. */
 export function RedactedEntries({ entries }: { entries: readonly EntryChange[] }) {

@@ -6,16 +6,19 @@ export interface EntryChange {
   /** A description such as "1.2 KiB, fingerprint 0f…", or null if the entry does not exist. */
   readonly before: string | null
   readonly after: string | null
-  readonly state: 'equal' | 'replaced' | 'added' | 'removed'
+  readonly state: 'equal' | 'unknown' | 'replaced' | 'added' | 'removed'
 }
 
 /** Compares two versions of a Secret by entry. Returns null for older history, which has no per-entry fingerprints. */
-export function prepareEntries(diff: Pick<DiffResponse, 'before' | 'after'>): readonly EntryChange[] | null {
+export function prepareEntries(
+  diff: Pick<DiffResponse, 'before' | 'after' | 'incomparable'>,
+): readonly EntryChange[] | null {
   const [old, now] = [entriesOf(diff.before), entriesOf(diff.after)]
   if (old === null || now === null || old.size + now.size === 0) return null
+  const same = diff.incomparable ? 'unknown' : 'equal'
   return [...new Set([...old.keys(), ...now.keys()])].sort().map((name) => {
     const [before, after] = [old.get(name) ?? null, now.get(name) ?? null]
-    const state = before === null ? 'added' : after === null ? 'removed' : before === after ? 'equal' : 'replaced'
+    const state = before === null ? 'added' : after === null ? 'removed' : before === after ? same : 'replaced'
     return { name, before, after, state }
   })
 }

@@ -5,7 +5,7 @@ import { isKubernetesObject } from '@/lib/core/cluster/resourceLabel'
 /** Whether a change has something to undo. A key that was first seen in a listing has no known earlier state. */
 export function isUndoable(change: Change): boolean {
   if (change.op === 'create' && change.origin !== 'watch') return false
-  if (change.redacted && !isKubernetesObject(change)) return false
+  if (change.redacted && !change.sealed && !isKubernetesObject(change)) return false
   return isEditOrRoutine(change)
 }
 

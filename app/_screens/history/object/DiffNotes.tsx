@@ -1,9 +1,9 @@
 import type { DiffResponse } from '@/lib/contract'
-import { simplifiedDiffNote } from '@/lib/format/diffNotes'
+import { incomparableNote, simplifiedDiffNote } from '@/lib/format/diffNotes'
 import { approximateDiffNote } from '@/lib/format/pruned'
 import { isTruncatedValue } from './longLines'
 
-export type ComparedTexts = Pick<DiffResponse, 'before' | 'after' | 'simplified' | 'approximate'>
+export type ComparedTexts = Pick<DiffResponse, 'before' | 'after' | 'simplified' | 'approximate' | 'incomparable'>
 
 /** Says in which ways a comparison of lines is incomplete. */
 export function DiffNotes({ diff, className }: { diff: ComparedTexts; className: string }) {
@@ -14,6 +14,7 @@ export function DiffNotes({ diff, className }: { diff: ComparedTexts; className:
       )}
       {diff.simplified && <p className={className}>{simplifiedDiffNote}</p>}
       {diff.approximate && <p className={className}>{approximateDiffNote}</p>}
+      {diff.incomparable && <p className={className}>{incomparableNote}</p>}
     </>
   )
 }

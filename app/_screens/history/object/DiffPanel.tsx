@@ -14,6 +14,7 @@ import type { Change, DiffResponse } from '@/lib/contract'
 import type { KeyName } from '@/lib/contract/plain'
 import { writerOf } from '@/lib/format/author'
 import { hasVersion } from '@/lib/format/changeLabels'
+import { incomparableNote } from '@/lib/format/diffNotes'
 import { prepareEntries } from '../change/prepareEntries'
 import { redactedSizes } from '../change/prepareFields'
 import { RedactedEntries } from '../change/RedactedEntries'
@@ -190,11 +191,13 @@ function RedactedDiff({ diff }: { diff: DiffResponse }) {
             {before !== null && before !== after && `${before} before, `}
             {after === null
               ? 'deleted'
-              : `${after}, redacted, ${before === null ? 'created' : changed ? 'changed' : 'unchanged'}`}
+              : `${after}, redacted, ${before === null ? 'created' : changed ? 'changed' : diff.incomparable ? 'possibly changed' : 'unchanged'}`}
           </b>
         </p>
         <p className="mid">
-          Secret values are never stored. Their lengths and keyed fingerprints show which ones changed.
+          {diff.incomparable
+            ? incomparableNote
+            : 'Secret values are never stored. Their lengths and keyed fingerprints show which ones changed.'}
         </p>
       </div>
       {entries !== null && <RedactedEntries entries={entries} />}

@@ -150,7 +150,7 @@ interface RollBackVersionProps {
 function RollBackVersion({ cluster, named, versions, compared: { from: version, to } }: RollBackVersionProps) {
   const only = version && onlyChangeBetween(versions, version, to)
   if (only?.key !== undefined) return <RollBackChange cluster={cluster} change={{ ...only, key: only.key }} isProven />
-  if (version === null || version.op === 'delete' || version.redacted) return null
+  if (version === null || version.op === 'delete' || (version.redacted && !version.sealed)) return null
   const when = formatTimestamp(Date.parse(version.at), serverNowMs())
   const fileName = `${(version.name ?? 'key').replace(/[^\w.-]+/g, '-')}-r${version.revision}`
   return (

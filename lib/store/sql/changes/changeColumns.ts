@@ -20,6 +20,7 @@ export const changeColumns = {
   ...ofTable('c', { summaryId: int.orNull, valueId: int.orNull, managerId: int.orNull }),
   markBits: int.orNull('c.marks'),
   holdersJson: text.orNull('c.holders'),
+  sealKey: int.orNull('c.seal_key'),
   key: lazy(keyColumns),
   fields: lazy(
     ofTable('c', {
@@ -77,6 +78,7 @@ export function changeOfRow(row: StoredChange, epoch: number, { labels, summarie
     { epoch, revision, ordinal, manager, summary },
     describeKey(row.key(), labels),
     mark === undefined ? decodeMarks(row) : { ...decodeMarks(row), ...mark },
+    row.sealKey === null ? undefined : { isSealed: true as const },
   )
 }
 

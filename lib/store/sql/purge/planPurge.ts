@@ -39,12 +39,13 @@ export class LinkMismatch extends AppError {
   }
 }
 
-const purgedFieldsOf = ({ value, fingerprint, summary, marks, holders }: PurgedFields): PurgedFields => ({
+const purgedFieldsOf = ({ value, fingerprint, summary, marks, holders, seal }: PurgedFields): PurgedFields => ({
   value,
   fingerprint,
   summary,
   marks,
   holders,
+  seal,
 })
 
 const linksPerPage = 256

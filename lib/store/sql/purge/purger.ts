@@ -5,6 +5,7 @@ import type { PurgeOptions, Purger } from '../../interfaces/purge'
 import { appendToOperatorLog } from '../access/operatorLog'
 import { checksumBytes, createChainWriter } from '../chain/chainWriter'
 import { encodeMarks, isIndexed } from '../changes/markColumns'
+import { sealColumns } from '../changes/seals'
 import { perCluster } from '../citus/perCluster'
 import { createChangeCounterWriter } from '../clusters/changeCounters'
 import { int } from '../engine/columns'
@@ -98,6 +99,10 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
       statements
         .run(`UPDATE change SET value_id = ?, fingerprint = ?, marks = ?, holders = ? WHERE ${here}`)
         .run(value && store(value, keyId), fingerprint, markBits, holdersJson, epoch.id, revision, ordinal)
+      if (change.seal !== undefined)
+        statements
+          .run(`UPDATE change SET seal = ?, seal_key = ? WHERE ${here}`)
+          .run(...sealColumns(change.seal), epoch.id, revision, ordinal)
       if (isIndexed(markBits)) index.run(epoch.id, revision, ordinal, markBits)
       if (change.name !== undefined) renameThrough(statements, keyId, seq, change.name)
       keyIds.add(keyId)

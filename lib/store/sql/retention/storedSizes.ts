@@ -36,7 +36,7 @@ export async function* sampledSizes(
       resource: text("coalesce(l.text, '')"),
       significance: int('c.significance'),
       bytes: int(
-        `${rowBytes} + coalesce(length(v.bytes) + ${valueHeaderBytes}, 0) + coalesce(length(c.fingerprint), 0)`,
+        `${rowBytes} + coalesce(length(v.bytes) + ${valueHeaderBytes}, 0) + coalesce(length(c.fingerprint), 0) + coalesce(length(c.seal), 0)`,
       ),
     })
     .from(`change AS c LEFT JOIN key AS k ON k.id = c.key_id LEFT JOIN label AS l ON l.id = k.resource_id

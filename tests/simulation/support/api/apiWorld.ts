@@ -61,7 +61,14 @@ export async function openApiWorlds() {
       startRecording() {
         const { writer } = database
         const fingerprintKey = Buffer.alloc(32, 7)
-        collector ??= startCollector({ clusters: [settings], writer, fingerprintKey, clock: systemClock, log: note })
+        collector ??= startCollector({
+          clusters: [settings],
+          writer,
+          fingerprintKey,
+          secretKey: Buffer.alloc(32, 8),
+          clock: systemClock,
+          log: note,
+        })
       },
       async stopRecording() {
         await collector?.stop()

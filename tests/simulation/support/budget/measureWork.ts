@@ -122,7 +122,15 @@ export async function startProduct(settings: Settings, plant: Plant = (writer) =
     incidents: await openIncidentStore(options),
   }
   const writer = plant(stores.writer, stores.ofCollector)
-  const collector = startCollector({ clusters, writer, reader: stores.ofCollector, fingerprintKey, clock, log })
+  const collector = startCollector({
+    clusters,
+    writer,
+    reader: stores.ofCollector,
+    fingerprintKey,
+    secretKey: Buffer.alloc(32, 8),
+    clock,
+    log,
+  })
   const reader = maskedReader(stores.ofAlerts, clusters, fingerprintKey)
   const redactQueued = queuedRedactor(
     stores.ofAlerts,

@@ -54,7 +54,14 @@ async function notifiedAlert(message: string, redact: object, { explanation = ''
   const { signal } = new AbortController()
   return {
     ...fixture,
-    purge: (apply: boolean) => purgeHistory({ settings: { databaseUrl, clusters }, fingerprintKey, apply, signal }),
+    purge: (apply: boolean) =>
+      purgeHistory({
+        secretKeys: [Buffer.alloc(32, 8)],
+        settings: { databaseUrl, clusters },
+        fingerprintKey,
+        apply,
+        signal,
+      }),
     shown: async () =>
       textOf(await maskedReader(reader, clusters, fingerprintKey).alertHistory({}, { limit: 9, beforeSeq: null })),
     stored() {

@@ -74,7 +74,7 @@ describe(`the hash chain (seed ${seed})`, () => {
     const record = await testDatabase()
     await record.append([change({ revision: 2n }), change({ revision: 4n })])
     opened(record).exec(`INSERT INTO change SELECT epoch_id, 3, 0, key_id, kind, at_ms, 1, 0, value_bytes, value_id,
-        manager_id, summary_id, lease_id, fingerprint, marks, holders FROM change WHERE revision = 2;
+        manager_id, summary_id, lease_id, fingerprint, marks, holders, seal, seal_key FROM change WHERE revision = 2;
       INSERT INTO late_change VALUES (1, 3, 0, ${seq})`)
     expect((await verified(record)).firstBad?.revision).toBe(3n)
   })
@@ -223,7 +223,7 @@ const tamperings: [string, (at: Row) => string, RegExp][] = [
     'an inserted row',
     (
       at,
-    ) => `INSERT INTO change SELECT epoch_id, revision, ordinal + 50, key_id, kind, at_ms, age, version, value_bytes, value_id, manager_id, summary_id, lease_id, fingerprint, marks, holders
+    ) => `INSERT INTO change SELECT epoch_id, revision, ordinal + 50, key_id, kind, at_ms, age, version, value_bytes, value_id, manager_id, summary_id, lease_id, fingerprint, marks, holders, seal, seal_key
       FROM change WHERE epoch_id = 1 AND revision = ${at.revision} AND ordinal = 0`,
     /not written by etcdscope/,
   ],

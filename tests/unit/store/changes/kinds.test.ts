@@ -122,6 +122,7 @@ it.each([0, 13])(
     const clusters = [{ name: cluster.name, kubernetesPrefixes: ['/registry'], redact }]
     expect(await holdersIn(maskedReader(reader, clusters, fingerprintKey), cluster)).toEqual([])
     await purgeHistory({
+      secretKeys: [Buffer.alloc(32, 8)],
       settings: { databaseUrl, clusters },
       fingerprintKey,
       apply: true,

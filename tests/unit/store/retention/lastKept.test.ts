@@ -109,7 +109,13 @@ describe('a read in a pruned range', () => {
     const now = vi.spyOn(systemClock, 'nowMs').mockReturnValue(timeOf(10n) + offsetMs)
     onTestFinished(() => now.mockRestore())
     const { signal } = new AbortController()
-    await purgeHistory({ settings, fingerprintKey: Buffer.alloc(32), apply: true, signal })
+    await purgeHistory({
+      secretKeys: [Buffer.alloc(32, 8)],
+      settings,
+      fingerprintKey: Buffer.alloc(32),
+      apply: true,
+      signal,
+    })
     expect(await read()).toBe(isApproximate)
   })
 

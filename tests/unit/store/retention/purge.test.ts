@@ -62,7 +62,8 @@ async function unredactedHistory() {
   for (const [number, others] of [450, 450, 3].entries()) await record.append(round(number, others))
   await record.append([put('/app/tokens/b', `${canary} is the newest value`, 'created')])
   const settings = { databaseUrl: record.databaseUrl, clusters }
-  const purge = (apply: boolean, options = {}) => purgeHistory({ settings, fingerprintKey, apply, signal, ...options })
+  const purge = (apply: boolean, options = {}) =>
+    purgeHistory({ secretKeys: [Buffer.alloc(32, 8)], settings, fingerprintKey, apply, signal, ...options })
   return { ...record, put, purge }
 }
 type Recorded = Awaited<ReturnType<typeof unredactedHistory>>

@@ -352,7 +352,7 @@ describe('verification of pruned history', () => {
     ['a deleted retained change', `DELETE FROM change WHERE (revision, ordinal) = (${retainedChangeSql})`, /missing/],
     [
       'an inserted copy of a change',
-      `INSERT INTO change SELECT epoch_id, revision, 900, key_id, kind, at_ms, age, version, value_bytes, value_id, manager_id, summary_id, lease_id, fingerprint, marks, holders
+      `INSERT INTO change SELECT epoch_id, revision, 900, key_id, kind, at_ms, age, version, value_bytes, value_id, manager_id, summary_id, lease_id, fingerprint, marks, holders, seal, seal_key
        FROM change WHERE (revision, ordinal) = (${retainedChangeSql})`,
       /not written by etcdscope/,
     ],

@@ -1,6 +1,7 @@
 import { isApplicationResource } from '@/lib/core/cluster/resourceLabel'
 import { OP_DELETE } from '../../../codes'
 import type { KeySelection, RedactionReader, StoredValues } from '../../../interfaces/redaction'
+import { firstKeyCheck } from '../../clusters/keyChecks'
 import { blob, flag, int, text } from '../../engine/columns'
 import { createYielder } from '../../engine/yielder'
 import type { ReadParts } from '../changeColumns'
@@ -51,6 +52,7 @@ export function createRedactionReader({ statements, labels, epochs }: ReadParts)
   }
 
   return {
+    firstFingerprintKey: async () => firstKeyCheck(statements),
     resourcesOf: async (cluster) => resources.all(cluster.id, cluster.id),
     async storedNames(cluster, notResources) {
       const isWanted = (resource: string | null) =>

@@ -16,6 +16,7 @@ import type { SummaryWriter } from '../../summaries/summaryWriter'
 import type { ValueWriter } from '../../values/valueWriter'
 import type { Keyed, KeyWriter } from '../keys'
 import { encodeMarks, isIndexed } from '../markColumns'
+import { sealColumns } from '../seals'
 import type { ActivityTally } from './activityWriter'
 
 export type ChangeRowWriter = ReturnType<typeof createChangeRowWriter>
@@ -30,7 +31,7 @@ const changeRows: Insert = {
   table: 'change',
   columns: [
     ...['epoch_id', 'revision', 'ordinal', 'key_id', 'kind', 'at_ms', 'age', 'version', 'value_bytes', 'value_id'],
-    ...['manager_id', 'summary_id', 'lease_id', 'fingerprint', 'marks', 'holders'],
+    ...['manager_id', 'summary_id', 'lease_id', 'fingerprint', 'marks', 'holders', 'seal', 'seal_key'],
   ],
 }
 const markedRows: Insert = {
@@ -144,6 +145,7 @@ export function createChangeRowWriter(
         change.fingerprint,
         markBits,
         holdersJson,
+        ...sealColumns(change.seal),
       ])
       if (isIndexed(markBits)) insertMarked([epochId, change.revision, ordinal, markBits])
       if (change.origin === 'watch') {

@@ -1,0 +1,21 @@
+import { createDescriber, type Describer } from '../../applications'
+import type { DescriberOptions } from '../../applications/redactor'
+import { checkOfKey, keyForDatabase } from '../../kubernetes/redact/fingerprintKey'
+import type { ClusterRef, StoreWriter } from '../../store'
+import { createSeals } from '../../store/value/seal'
+
+export interface RecordingOptions extends DescriberOptions {
+  /** The key under which guessed credentials are sealed. */
+  readonly secretKey: Uint8Array
+}
+
+/** Creates the describer of changes that are stored in this cluster's history. */
+export async function createRecordingDescriber(
+  writer: StoreWriter,
+  cluster: ClusterRef,
+  { secretKey, ...options }: RecordingOptions,
+): Promise<Describer> {
+  const { first } = await writer.noteFingerprintKey(checkOfKey(options.fingerprintKey))
+  const fingerprintKey = keyForDatabase(options.fingerprintKey, first)
+  return createDescriber({ ...options, fingerprintKey }, createSeals([secretKey], cluster.id).seal)
+}

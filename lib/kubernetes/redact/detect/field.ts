@@ -1,0 +1,45 @@
+/** What the readers of JSON and protobuf tell the detector about a string. They judge nothing themselves. */
+
+export interface Field {
+  /** The name of the field or its list. For `value`, it is the `name` or `key` beside it, or else its parent's name. */
+  readonly name: string
+  /** The name of the object or list that has the field. */
+  readonly parent: string
+  /** The preceding element of a list, which can be a flag. */
+  readonly previous: string
+}
+
+/** Returns the text with placeholders for its credentials. */
+export type Hide = (text: string, field: Field) => string
+
+/** The sorted offsets at which a credential or its name can be. A string without one is not even decoded. */
+export class Hints {
+  constructor(private readonly offsets: readonly number[]) {}
+
+  areWithin(start: number, end: number): boolean {
+    let [low, high] = [0, this.offsets.length]
+    while (low < high) {
+      const middle = (low + high) >> 1
+      if ((this.offsets[middle] as number) < start) low = middle + 1
+      else high = middle
+    }
+    return (this.offsets[low] ?? end) < end
+  }
+}
+
+export interface Edit {
+  readonly start: number
+  readonly end: number
+  readonly bytes: Uint8Array
+}
+
+/** Returns `source[start, end)` with edits that do not overlap. */
+export function edited(source: Buffer, edits: Edit[], start = 0, end = source.length): Buffer {
+  const parts: Uint8Array[] = []
+  let at = start
+  for (const edit of edits.sort((a, b) => a.start - b.start)) {
+    parts.push(source.subarray(at, edit.start), edit.bytes)
+    at = edit.end
+  }
+  return Buffer.concat([...parts, source.subarray(at, end)])
+}

@@ -1,0 +1,66 @@
+import { AppError } from '../../core/errors'
+import { type PathStep, pathText } from '../../core/json/jsonPath'
+import { printKey } from '../../core/text/printedKey'
+import { isJsonObject } from '../../kubernetes/decode/decodeObject'
+import { recogniseValue } from '../../kubernetes/decode/recogniseValue'
+import { hasPlaceholder, isPlaceholder } from '../../kubernetes/redact/placeholder'
+import type { ClusterRef, ValueRow } from '../../store'
+import type { Scope } from '../common/scope'
+import { withSealsOpen } from '../redaction/withSealsOpen'
+
+/** Lists the fields of a version that have a sealed credential, and opens one of them. */
+
+const maxFields = 100
+const maxDepth = 200
+/** The path of a value that has no fields. */
+const wholeValue = '.'
+
+type Place = readonly (string | number)[]
+
+function contentOf(value: Uint8Array): unknown {
+  const recognised = recogniseValue(value)
+  return 'object' in recognised ? recognised.object : Buffer.from(value).toString()
+}
+
+function placesOf({ isSealed, value }: ValueRow): Map<string, Place> {
+  const places = new Map<string, Place>()
+  function visit(part: unknown, place: Place, path: readonly PathStep[]): void {
+    if (places.size >= maxFields || place.length > maxDepth) return
+    if (typeof part === 'string' && hasPlaceholder(part)) places.set(pathText(path) || wholeValue, place)
+    else if (isJsonObject(part))
+      for (const [name, inner] of Object.entries(part)) visit(inner, [...place, name], [...path, name])
+    else if (Array.isArray(part)) {
+      const names = part.map((inner) =>
+        isJsonObject(inner) && /^[\w.-]+$/.test(`${inner.name ?? ''}`) ? inner.name : null,
+      )
+      const isNamed = !names.includes(null) && new Set(names).size === names.length
+      for (const [at, inner] of part.entries())
+        visit(inner, [...place, at], [...path, isNamed ? { name: String(names[at]) } : at])
+    }
+  }
+  if (isSealed && value !== null) visit(contentOf(value), [], [])
+  return places
+}
+
+export const sealedFieldsOf = (row: ValueRow): string[] => [...placesOf(row).keys()]
+
+export async function unsealField(scope: Scope, cluster: ClusterRef, row: ValueRow, field: string): Promise<string> {
+  const places = placesOf(row)
+  const place = places.get(field)
+  if (place === undefined) {
+    const known = places.size === 0 ? 'It has none.' : `It has: ${[...places.keys()].join(', ')}`
+    throw new AppError('NOT_FOUND', `This version has no such sealed field. ${known}`, { subject: 'unseal' })
+  }
+  const purpose = `Shown: ${field} of ${printKey(row.key)} at revision ${row.revision}.`
+  const { reader } = await withSealsOpen(scope, cluster, purpose)
+  const opened = await reader.valueAt(cluster, row.epoch, row.key, row.revision, { orLastKept: true })
+  if (opened?.isSealed) throw new AppError('NOT_FOUND', missingKeyMessage, { subject: 'unseal' })
+  const content = place.reduce((part: unknown, step) => Object(part)[step], opened?.value && contentOf(opened.value))
+  const shown = place.reduce((part: unknown, step) => Object(part)[step], row.value && contentOf(row.value))
+  if (content == null || content === shown || (typeof content === 'string' && isPlaceholder(content)))
+    throw new AppError('NOT_FOUND', 'A redaction rule covers this field, so it cannot be shown.', { subject: 'unseal' })
+  return String(content)
+}
+
+export const missingKeyMessage =
+  'This version was sealed with another secret key. If you have that key, add it to ETCDSCOPE_SECRET_KEY.'

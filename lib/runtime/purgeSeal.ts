@@ -1,0 +1,37 @@
+import { AppError } from '../core/errors'
+import type { Masker } from '../query/redaction/masker'
+import type { ClusterRef, PurgeCandidate, PurgedFields, StoreReader } from '../store'
+import { createSeals } from '../store/value/seal'
+
+const missingKeyMessage =
+  "The purge stopped, because it needs the secret key to keep sealed credentials. Use the collector's data directory, or set ETCDSCOPE_SECRET_KEY."
+
+/**
+ * Completes what a purge stores for a change. A guess in a value from an earlier release is sealed, and a seal loses
+ * whatever a rule now names. The masker has described the change, but knows nothing of seals.
+ */
+export function createSealPurge(
+  reader: StoreReader,
+  cluster: ClusterRef,
+  masker: Masker,
+  { secretKeys, apply }: { readonly secretKeys: readonly Uint8Array[]; readonly apply: boolean },
+) {
+  const seals = createSeals(secretKeys, cluster.id)
+  return async (change: PurgeCandidate, fields: PurgedFields | null): Promise<PurgedFields | null> => {
+    const { key, value: stored, fingerprint } = change
+    if (stored === null) return fields
+    const isRewritten = fields !== null && (fields.value === null || Buffer.compare(fields.value, stored) !== 0)
+    if (!isRewritten && (fingerprint === null || !masker.namesPlaceholder(key, stored))) return fields
+    const seal = fingerprint === null ? null : await reader.sealOf(cluster, change)
+    // A seal without its key cannot be edited, so it is deleted.
+    const source = (seal && seals.open(stored, seal)) ?? stored
+    const { value, original } = masker.split(key, source)
+    const isSame = seal === null || (original !== null && source !== stored && Buffer.compare(original, source) === 0)
+    if (!isRewritten && isSame) return fields
+    if (apply && secretKeys.length === 0 && value !== null && (seal ?? original) !== null)
+      throw new AppError('BAD_SETTING', missingKeyMessage)
+    const { summary, marks, holders } = change
+    const next = fields ?? { fingerprint, summary, marks, holders }
+    return { ...next, value, seal: (apply && value && original && seals.seal(value, original)) || null }
+  }
+}

@@ -1,0 +1,8 @@
+import type { ClusterRef } from './identity'
+
+/** Reads what is stored about seals. Nothing here can open one. */
+export interface SealReader {
+  sealOf(cluster: ClusterRef, change: { epoch: number; revision: bigint; ordinal: number }): Promise<Uint8Array | null>
+  /** The IDs of the secret keys that the cluster's seals need. */
+  sealKeyIds(cluster: ClusterRef): Promise<number[]>
+}
