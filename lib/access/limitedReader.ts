@@ -223,6 +223,7 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     storedValues: requireAllNamespaces(reader.storedValues),
     sealOf: requireAllNamespaces(reader.sealOf),
     sealKeyIds: requireAllNamespaces(reader.sealKeyIds),
+    lastSealKey: reader.lastSealKey,
     firstFingerprintKey: reader.firstFingerprintKey,
 
     alerts: async (filter, page) =>

@@ -9,6 +9,7 @@ import { logLine as log, openLog } from '../core/log'
 import { createSteadyClock, shareAcceptedTime } from '../core/time/steadyClock'
 import { checkOfKey } from '../kubernetes/redact/fingerprintKey'
 import { onCommit, openCollectorStores, withSeriesIds } from '../store'
+import { sealKeyId } from '../store/value/seal'
 import { withAddressMasking } from './addressMasking'
 import { runChild } from './childEntry'
 import { receiveSettings } from './childSettings'
@@ -46,6 +47,7 @@ runChild(async (child) => {
   const [secretKey] = loadSecretKeys(settings)
   // Recording notes the key again, and reports a database that is not writable.
   const noted = await writer.noteFingerprintKey(checkOfKey(fingerprintKey)).catch(() => null)
+  await writer.noteSealKey(sealKeyId(secretKey)).catch(() => {})
   if (noted?.isNew) log(newKeyWarning, 'warn')
   const ingest = await stores.open(ingestMethods)
   // The steps above run while the demo generates its history.

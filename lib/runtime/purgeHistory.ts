@@ -119,7 +119,7 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
       const changes = await purgeCluster(purger, cluster, masker, {
         ...request,
         renames,
-        withSeal: createSealPurge(reader, cluster, masker, request),
+        withSeal: await createSealPurge(reader, cluster, masker, request),
       })
       resources.push(...changes.resources)
       const keptCount = apply && renames.size > 0 ? (await renamesOf(masker, signal)).size : 0
@@ -198,7 +198,7 @@ async function purgeCluster(
   masker: Masker,
   request: PurgeRequest & {
     readonly renames: ReadonlyMap<string, string>
-    withSeal: ReturnType<typeof createSealPurge>
+    withSeal: Awaited<ReturnType<typeof createSealPurge>>
   },
 ) {
   const { apply, signal, onProgress, onKey, purgesUnchecked, renames, withSeal } = request

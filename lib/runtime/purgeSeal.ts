@@ -1,21 +1,25 @@
 import { AppError } from '../core/errors'
 import type { Masker } from '../query/redaction/masker'
 import type { ClusterRef, PurgeCandidate, PurgedFields, StoreReader } from '../store'
-import { createSeals } from '../store/value/seal'
+import { createSeals, sealKeyId } from '../store/value/seal'
 
 const missingKeyMessage =
-  "The purge stopped, because it needs the secret key to keep sealed credentials. Use the collector's data directory, or set ETCDSCOPE_SECRET_KEY."
+  'The purge stopped, because it needs the secret key of the collector to keep sealed credentials. Use its data directory, or set ETCDSCOPE_SECRET_KEY.'
 
 /**
  * Completes what a purge stores for a change. A guess in a value from an earlier release is sealed, and a seal loses
  * whatever a rule now names. The masker has described the change, but knows nothing of seals.
  */
-export function createSealPurge(
+export async function createSealPurge(
   reader: StoreReader,
   cluster: ClusterRef,
   masker: Masker,
-  { secretKeys, apply }: { readonly secretKeys: readonly Uint8Array[]; readonly apply: boolean },
+  { secretKeys: given, apply }: { readonly secretKeys: readonly Uint8Array[]; readonly apply: boolean },
 ) {
+  // What is sealed under another key would be lost to the server.
+  const usedId = await reader.lastSealKey()
+  const used = given.find((key) => usedId === null || sealKeyId(key) === usedId)
+  const secretKeys = used === undefined ? [] : [used, ...given]
   const seals = createSeals(secretKeys, cluster.id)
   return async (change: PurgeCandidate, fields: PurgedFields | null): Promise<PurgedFields | null> => {
     const { key, value: stored, fingerprint } = change

@@ -156,6 +156,8 @@ export interface StoreWriter
   noteFingerprintKey(check: number): Promise<{ first: number; isNew: boolean }>
   /** Keeps the next key from being taken for the first one, if something was recorded before a key was noted. */
   noteLostFingerprintKey(): Promise<void>
+  /** Notes the ID of the key under which the collector seals, so that a purge can use the same one. */
+  noteSealKey(id: number): Promise<void>
   /** Encrypts the seals that need one of the other keys with the first one, and returns their number. */
   renewSeals(cluster: ClusterRef, secretKeys: readonly Uint8Array[]): Promise<number>
   /**

@@ -75,7 +75,7 @@ export class Derivation {
   constructor(
     private readonly healthRules: readonly HealthRule[],
     readonly checkpoint: Checkpoint,
-    fingerprintKey: Uint8Array,
+    private readonly fingerprintKey: Uint8Array,
   ) {
     this.#series = new Series(fingerprintKey)
   }
@@ -84,7 +84,7 @@ export class Derivation {
   load(objects: readonly ObjectRow[]): void {
     const ignored = new Set<Entry>()
     for (const row of objects) {
-      const facts = this.checkpoint.factsOf(row, () => readFacts(row, null, this.healthRules))
+      const facts = this.checkpoint.factsOf(row, () => readFacts(row, null, this.healthRules, this.fingerprintKey))
       if (facts !== null) this.#model.put(identityOf(row), facts, ignored)
     }
     this.#model.adopted.clear()
@@ -250,7 +250,7 @@ export class Derivation {
   #applyChange(row: ObjectRow, at: RevisionTime, touched: Set<Entry>): void {
     const before = this.#model.entries.get(row.keyId) ?? null
     const factsBefore = before?.facts ?? null
-    const facts = this.checkpoint.factsOf(row, () => readFacts(row, factsBefore, this.healthRules))
+    const facts = this.checkpoint.factsOf(row, () => readFacts(row, factsBefore, this.healthRules, this.fingerprintKey))
     // A different UID means that the object was re-created, during a gap or within one transaction.
     const replaced = before !== null && facts !== null && factsBefore?.uid !== facts.uid
     if (before !== null && (facts === null || replaced)) this.#remove(before, at, touched)

@@ -84,7 +84,7 @@ const retryMs = 5_000
 const minCheckpointIntervalMs = 300_000
 
 /** Raise this when the built-in rules or conventions change. Every stored history is then derived again. */
-const healthVersion = 7
+const healthVersion = 8
 
 interface Position {
   readonly epoch: number

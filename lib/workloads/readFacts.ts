@@ -14,6 +14,7 @@ export function readFacts(
   row: AssessedRow,
   before: ObjectFacts | null,
   rules: readonly HealthRule[],
+  fingerprintKey?: Uint8Array,
 ): ObjectFacts | null {
   // If several control planes share one etcd, only the first has workloads. `tenantNames` gives the objects of the
   // other control planes a name with a slash.
@@ -24,6 +25,6 @@ export function readFacts(
     const status = unknown('Unreadable', `The object cannot be evaluated: ${why}.`)
     return before && { ...before, health: assessment('Unknown', ['Unreadable']), status }
   }
-  const facts = factsOf(row.resource ?? '', decoded.object, row.atMs, before, rules, row.scripted)
+  const facts = factsOf(row.resource ?? '', decoded.object, row.atMs, before, rules, row.scripted, fingerprintKey)
   return facts && shareFacts(facts)
 }

@@ -71,6 +71,7 @@ export function factsOf(
   before: ObjectFacts | null,
   healthRules: readonly HealthRule[] = [],
   scripted: HealthAssessment | null = null,
+  fingerprintKey?: Uint8Array,
 ): ObjectFacts | null {
   const metadata = metadataOf(object)
   const statusPart = objectAt(object, 'status')
@@ -107,7 +108,10 @@ export function factsOf(
     generation,
     observedGeneration,
     replicaCounts: counts,
-    desired: counts === null ? null : desiredOf(resource, object, generation, conditions, before?.desired ?? null),
+    desired:
+      counts === null
+        ? null
+        : desiredOf(resource, object, generation, conditions, before?.desired ?? null, fingerprintKey),
     run: runOf(resource, object),
     ...(certificate && { certificate }),
     ...noKindFacts,
@@ -131,12 +135,13 @@ function desiredOf(
   generation: number | null,
   conditions: readonly Condition[],
   before: Desired | null,
+  fingerprintKey: Uint8Array | undefined,
 ): Desired {
   const spec = objectAt(object, 'spec')
   const same = before !== null && generation !== null && before.generation === generation
   const podMetadata = resource === 'pods' ? metadataOf(object) : metadataOf(objectAt(spec, 'template'))
   const replicaFailure = rejectionCondition(conditions)
-  const { template, credentials } = same ? before : templateHashOf(object, before)
+  const { template, credentials } = same ? before : templateHashOf(object, before, fingerprintKey)
   return {
     generation: generation ?? 0,
     template,

@@ -10,29 +10,32 @@ import { createCredentialHider } from '../redact/detect/hideCredentials'
 export interface TemplateHash {
   /** A 48-bit hash that identifies the pod template, or null if the object has none. */
   readonly template: number | null
-  /** Only for a template with credentials. `shape` leaves them out, and `stored` says in which form they are stored. */
-  readonly credentials?: { readonly exact: number; readonly shape: number; readonly stored: string }
+  /** Only for a template with credentials. `shape` leaves out their fingerprints, and `tags` names the keys of those. */
+  readonly credentials?: { readonly exact: number; readonly shape: number; readonly tags: string }
 }
 
-const hider = createCredentialHider({ urlPasswords: true, credentials: true }, new Uint8Array(16))
 const placeholders = new RegExp(placeholderPattern, 'g')
 
 /**
- * The stored form of an unchanged credential changes with a new fingerprint key, and when it is first sealed. Such a
- * template keeps its identity, because it would otherwise start a rollout that never happened.
+ * The stored form of an unchanged credential must start no rollout. One that is stored in clear text is therefore hashed
+ * as its placeholder, and a template keeps its identity if it differs only in fingerprints from another key.
  */
-export function templateHashOf(object: JsonObject, before: TemplateHash | null): TemplateHash {
+export function templateHashOf(
+  object: JsonObject,
+  before: TemplateHash | null,
+  fingerprintKey: Uint8Array | undefined,
+): TemplateHash {
   const { template } = objectAt(object, 'spec')
   if (!isJsonObject(template)) return { template: null }
-  const text = canonical(template)
+  const stored = canonical(template)
+  const hider = fingerprintKey && createCredentialHider({ urlPasswords: true, credentials: true }, fingerprintKey)
+  const text = hider?.inValue(Buffer.from(stored), '')?.toString() ?? stored
   const exact = hashOfText(text)
-  const hidden = hider.inValue(Buffer.from(text), '')?.toString() ?? text
-  const withoutCredentials = hidden.replace(placeholders, '$1')
-  if (withoutCredentials === text) return { template: exact }
-  const stored = Array.from(text.matchAll(placeholders), ([, , tag]) => tag ?? 'first').join()
-  const credentials = { exact, shape: hashOfText(withoutCredentials), stored }
+  const tags = Array.from(text.matchAll(placeholders), ([, , tag]) => tag ?? 'first').join()
+  if (tags === '') return { template: exact }
+  const credentials = { exact, shape: hashOfText(text.replace(placeholders, '$1')), tags }
   const old = before?.credentials
-  const isSame = old?.shape === credentials.shape && (old.exact === exact || old.stored !== stored)
+  const isSame = old?.shape === credentials.shape && (old.exact === exact || old.tags !== tags)
   return { template: isSame && before !== null ? before.template : exact, credentials }
 }
 

@@ -1,4 +1,5 @@
 import { alignLists } from '../../core/json/alignLists'
+import { diffJson } from '../../core/json/diffJson'
 import { isEqualJson, ownField } from '../../core/json/isEqualJson'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { isIncomplete } from './obstacles'
@@ -9,7 +10,13 @@ import { isIncomplete } from './obstacles'
  */
 export function keepRedacted(wanted: JsonObject, live: JsonObject): JsonObject {
   const kept = keep(wanted, live)
-  return isJsonObject(kept) ? kept : live
+  if (!isJsonObject(kept)) return live
+  // What was added since can have replaced a credential that does not come back. Removing it would leave neither.
+  return removesAnything(wanted, kept) && removesAnything(live, kept) ? live : kept
+}
+
+function removesAnything(from: JsonObject, to: JsonObject): boolean {
+  return diffJson(from, to, { limit: Number.POSITIVE_INFINITY }).some(({ after }) => after === undefined)
 }
 
 function keep(wanted: unknown, live: unknown): unknown {

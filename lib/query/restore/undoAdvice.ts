@@ -107,7 +107,7 @@ export async function canRollBack(history: ObjectHistory, change: ObjectChange):
   // A rollback leaves out a key with a lease.
   if (before !== null && !isKubernetesObject(row) && (await history.rowAt(key, revision - 1n))?.leaseId) return false
   // The earlier value of a redacted object, such as a Secret, is not stored.
-  if (before !== null) return after === null || row.fingerprint === null
+  if (before !== null) return after === null || row.fingerprint === null || row.isSealed === true
   const created = await history.rowAt(key, revision)
   return created !== null && deleteCommandOf(created, [history.root])?.command != null
 }

@@ -5,4 +5,6 @@ export interface SealReader {
   sealOf(cluster: ClusterRef, change: { epoch: number; revision: bigint; ordinal: number }): Promise<Uint8Array | null>
   /** The IDs of the secret keys that the cluster's seals need. */
   sealKeyIds(cluster: ClusterRef): Promise<number[]>
+  /** The ID of the key under which a collector last sealed. Null if none has run. */
+  lastSealKey(): Promise<number | null>
 }

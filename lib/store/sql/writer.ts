@@ -24,7 +24,7 @@ import { createChangeCounterWriter } from './clusters/changeCounters'
 import { applyClusterList } from './clusters/clusterList'
 import { createEpochTable, cursorOf } from './clusters/epochs'
 import { eraseDeletedClusters } from './clusters/eraseClusters'
-import { noteKeyCheck, noteLostKey } from './clusters/keyChecks'
+import { noteKeyCheck, noteLostKey, noteSealKey } from './clusters/keyChecks'
 import { createLabelReader, createLabelWriter } from './clusters/labels'
 import { createOwnershipTable } from './clusters/ownership'
 import { createResourceCursorTable } from './clusters/resourceCursors'
@@ -233,6 +233,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
     },
     noteFingerprintKey: async (check) => noteKeyCheck(statements, write, check),
     noteLostFingerprintKey: async () => noteLostKey(statements, write),
+    noteSealKey: async (id) => noteSealKey(statements, write, id),
     renewSeals: (cluster, secretKeys) => renewSeals(statements, write, cluster, secretKeys),
     async heartbeatCollector(owner, ttlMs, nowMs, listId = '') {
       if (db.engine === 'sqlite') return 1

@@ -67,7 +67,7 @@ export const readerMethods = methodTable<AsyncReader>('reader')({
     'notifyGroups', 'memberStates', 'incidents', 'incident', 'incidentNotes', 'analysisResults', 'analysisProgress',
     'isRebuilding', 'trackedAt', 'trackedStep', 'findTracked', 'workloadSteps', 'troubledLanes', 'rolloutsWithin',
     'trackedPage', 'provisionalPage', 'workloadDeltas', 'terminatingPods', 'usedSpace', 'latestRollouts',
-    'sealOf', 'sealKeyIds', 'firstFingerprintKey', 'trackedVersions', 'topicCounters', 'changeKinds', 'failedRuns', 'lastSuccessMs',
+    'sealOf', 'sealKeyIds', 'lastSealKey', 'firstFingerprintKey', 'trackedVersions', 'topicCounters', 'changeKinds', 'failedRuns', 'lastSuccessMs',
     'rollouts', 'ownedBy', 'lastVersions', 'podSteps', 'keyNames', 'apiResources', 'changeCounters', 'writeError', 'verify',
   ],
 })
@@ -93,7 +93,7 @@ export const writerMethods = methodTable<RemoteWriter>('writer')({
     'checkpointPage', 'addProvisional', 'beginFirstRead', 'renewSeals',
   ],
   general: [
-    'ensureCluster', 'applyClusterList', 'eraseDeletedClusters', 'noteFingerprintKey', 'noteLostFingerprintKey', 'sweepValues', 'uiPolicies',
+    'ensureCluster', 'applyClusterList', 'eraseDeletedClusters', 'noteFingerprintKey', 'noteLostFingerprintKey', 'noteSealKey', 'sweepValues', 'uiPolicies',
     'maintainSamples', 'maintainSummaries', 'usage', 'underived', 'removableBytes',
   ],
 })

@@ -25,6 +25,9 @@ export const textForms = [
   'curl -H "X-Api-Key: %" https://shop.example',
   '{\n  "database": { "password": "%", "port": 5432 }\n}\n',
   '{"env":[{"value":"%","name":"DB_PASSWORD"}],"args":["--token","-v"]}',
+  'Job "migrate" is invalid: []core.EnvVar{core.EnvVar{Name:"DB_PASSWORD", Value:"%", ValueFrom:nil}}',
+  'patch failed: {"env":[{"name":"DB_PASSWORD","value":"%"}]}',
+  '{"passwords":{"app":"%"}}',
   'postgres://shop:%@db:5432/shop',
   'https://shop.example/hook?token=%&mode=fast',
   'shop:%@tcp(db:3306)/shop',
@@ -42,6 +45,10 @@ export const credentialNames = [
   'SECRET_KEY_BASE',
   'GITHUB_TOKEN_2',
   'clientSecret',
+  'NO_REPLY_PASSWORD',
+  'HTTP_PROXY_PASS',
+  'K3S_CLUSTER_TOKEN',
+  'DB_PASSWORD_USER',
 ]
 
 /** `round` makes the secrets of one version differ from those of another. */

@@ -43,6 +43,16 @@ describe('a recognized credential', () => {
       { 'example.com/api-token': '%', tlsSecret: '%' },
     ],
     [{ message: 'probe failed: psql password=abc: exit 2' }, { message: 'probe failed: psql password=% exit 2' }],
+    [
+      { message: 'command "mongosh --password abc" timed out' },
+      { message: 'command "mongosh --password %" timed out' },
+    ],
+    [{ message: 'EnvVar{Name:"API_KEY", Value:"abc"}' }, { message: 'EnvVar{Name:"API_KEY", Value:"%"}' }],
+    [
+      { ACCESS_TOKEN_SECRET: 'supersecret123', password: '/hunter2', tokens: 'abc\ndef\n', secretKey: 'minio123' },
+      { ACCESS_TOKEN_SECRET: '%', password: '%', tokens: '%', secretKey: '%' },
+    ],
+    [{ API_KEYS: '{"ci":"abc123"}' }, { API_KEYS: '{"ci":"%"}' }],
   ])('is replaced in %j', (value, expected) => {
     expect(JSON.parse(shown(value))).toEqual(expected)
   })
@@ -51,7 +61,7 @@ describe('a recognized credential', () => {
     expect(shown('{"password":"a", "password":"b"}')).toBe('{"password":"%", "password":"%"}')
   })
 
-  it.each(['/app/db/password', 'app/api-keys/stripe', '/secrets/db', '/app/signing_key'])(
+  it.each(['/app/db/password', 'app/api-keys/stripe', '/secrets/db', '/app/tokens/service', '/app/signing_key'])(
     'is the value of %s',
     (key) => {
       expect([shown('abc def\n', key), shown(Uint8Array.of(0, 200, 3), key)]).toEqual(['%', '%'])
@@ -94,6 +104,10 @@ describe('a reference or a setting stays readable', () => {
     ['script', 'TOKEN=$(cat /var/run/token)\ntoken = read_token()\nsecret = os.environ["S"]'],
     ['message', 'failed to fetch token: serviceaccounts "web" not found'],
     ['message', 'secret: not found'],
+    ['message', 'the flag --password is required'],
+    ['SECRETS_BACKEND', 'vault'],
+    ['token-service', 'tokens.shop:8080'],
+    ['PWD', '/app'],
   ])('%s: %j', (name, value) => {
     for (const object of [{ [name]: value }, { env: [{ name, value }] }].slice(0, name === 'message' ? 1 : 2))
       expect(JSON.parse(shown(object))).toEqual(object)
@@ -103,7 +117,8 @@ describe('a reference or a setting stays readable', () => {
     const labels = { token: 'abc' }
     const pod = { metadata: { labels }, spec: { nodeSelector: labels, tolerations: [{ key: 'token', value: 'abc' }] } }
     const schema = { apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition', spec: { password: 'a' } }
-    for (const object of [pod, schema]) expect(JSON.parse(shown(object))).toEqual(object)
+    const external = { spec: { data: [{ secretKey: 'username', remoteRef: { key: 'db', property: 'password' } }] } }
+    for (const object of [pod, schema, external]) expect(JSON.parse(shown(object))).toEqual(object)
   })
 
   it.each(['/service/secrets/leader', '/services/token-service/a', '/app/token/ttl'])('under the key %s', (key) => {

@@ -9,6 +9,7 @@ import { maskedReader } from '@/lib/query/redaction/maskedReader'
 import { sealOpener } from '@/lib/query/redaction/sealOpener'
 import { purgeHistory } from '@/lib/runtime/purgeHistory'
 import { openOperatorWriter } from '@/lib/store'
+import { sealKeyId } from '@/lib/store/value/seal'
 import { createDeriver } from '@/lib/workloads/deriver'
 import { openTables } from '../../support/history/databaseTables'
 import { testDatabase } from './testDatabase'
@@ -38,6 +39,7 @@ export async function sealedHistory(first: Installation = {}) {
   async function start({ fingerprintKey = keyOf(1), secretKeys = [keyOf(2)], redact: typed }: Installation) {
     const redact = redactOf({ redact: typed }, String)
     const options = { prefixes: ['/registry'], redact, fingerprintKey, secretKey: secretKeys[0] ?? keyOf(9) }
+    await writer.noteSealKey(sealKeyId(options.secretKey))
     const changes = createChangeWriter(writer, await createRecordingDescriber(writer, cluster, options))
     const clusters = [{ name: 'prod', kubernetesPrefixes: ['/registry'], redact }]
     return { changes, clusters, fingerprintKey, secretKeys }
@@ -79,8 +81,8 @@ export async function sealedHistory(first: Installation = {}) {
     },
     newest: async (key: string) => (await request('history', { key })).items[0],
     unseal: async (key: string, unseal: string, at = 'now') => (await request('value', { key, unseal, at })).unsealed,
-    purge: (apply = true) => {
-      const { clusters, fingerprintKey, secretKeys } = running
+    purge: (apply = true, ownKeys = {}) => {
+      const { clusters, fingerprintKey, secretKeys } = { ...running, ...ownKeys }
       return purgeHistory({ settings: { databaseUrl, clusters }, fingerprintKey, secretKeys, apply, signal })
     },
     async rolloutCauses() {

@@ -2,6 +2,9 @@
 
 import { describe, expect, it } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
+import { readObjectChange } from '@/lib/explain/lastBreak'
+import { epochHistory } from '@/lib/query/restore/epochHistory'
+import { canRollBack } from '@/lib/query/restore/undoAdvice'
 import { renewSeals } from '@/lib/runtime/renewSeals'
 import { createSeals } from '@/lib/store/value/seal'
 import { bytesOf, seededRandom } from '../../support/generators/seededRandom'
@@ -175,7 +178,57 @@ describe.each([
 
     await history.put(key, deployment({ labels, replicas: 2, generation: 3, password: 'hunter3' }))
     expect((await history.newest(key)).summary).toBe('env DB_PASSWORD of web changed')
-    expect(await history.rolloutCauses()).toEqual(['create', 'scale', 'template'])
+    expect(await history.rolloutCauses()).toEqual(['create', 'template'])
+  })
+})
+
+it('sees a rotation that is the first edit after an upgrade, and a rollback to a template from before it', async () => {
+  const history = await sealedHistory(earlierRelease)
+  await history.put(key, deployment())
+  await history.restart({})
+  await history.put(key, deployment({ password: 'hunter3', generation: 2 }))
+  await history.put(key, deployment({ generation: 3 }))
+  expect(await history.rolloutCauses()).toEqual(['create', 'template', 'rollback'])
+})
+
+it('refuses a purge with a secret key that the collector does not use', async () => {
+  const history = await sealedHistory(earlierRelease)
+  await history.put(key, deployment())
+  await history.restart({})
+  await expect(history.purge(true, { secretKeys: [keyOf(7)] })).rejects.toThrow('needs the secret key')
+  await history.purge(true, { secretKeys: [keyOf(7), keyOf(2)] })
+  expect(await history.unseal(key, password)).toBe('hunter2')
+})
+
+describe('a rollback without its seals', () => {
+  const withVariables = (generation: number, image: string, env: object[]) => {
+    const object = deployment({ generation, image })
+    object.spec.template.spec.containers[0].env = env
+    return object
+  }
+  const old = withVariables(1, 'web:1', [{ name: 'DB_PASS', value: 'hunter2' }])
+
+  it.each([
+    ['never removes what has replaced a credential', [{ name: 'DB_PASSWORD', value: 'hunter2' }], 0],
+    ['never removes a reference that has replaced it', [{ name: 'DB_URL', value: 'db' }], 0],
+    ['restores the other fields if the credential was only removed', [], 1],
+    ['restores the other fields if it was rotated', [{ name: 'DB_PASS', value: 'hunter3' }], 1],
+  ])('%s', async (_, env, count) => {
+    const history = await sealedHistory()
+    const at = await history.put(key, old)
+    await history.put(key, withVariables(2, 'web:2', env))
+    const { commands, sealed } = await history.request('rollback', { key, at }, { isAdmin: false })
+    expect([commands.length, sealed, /DB_|redacted/.test(commands.join())]).toEqual([count, true, false])
+  })
+
+  it('is offered for a change of another field', async () => {
+    const history = await sealedHistory()
+    await history.put(key, deployment())
+    const revision = BigInt(await history.put(key, deployment({ image: 'web:2', generation: 2 })))
+    const { reader } = history
+    const objects = epochHistory({ reader, nowMs: Date.now() }, await reader.cluster('prod'), Buffer.from(key))
+    const [row] = await objects.changes({ key: Buffer.from(key), toRevision: revision }, 1)
+    expect(await canRollBack(objects, await readObjectChange(objects, row))).toBe(true)
   })
 })
 

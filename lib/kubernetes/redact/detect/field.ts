@@ -5,6 +5,8 @@ export interface Field {
   readonly name: string
   /** The name of the object or list that has the field. */
   readonly parent: string
+  /** Whether the object that has the field is an element of a list. */
+  readonly isInElement?: boolean
   /** The preceding element of a list, which can be a flag. */
   readonly previous: string
 }

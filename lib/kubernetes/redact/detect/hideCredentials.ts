@@ -9,7 +9,7 @@ import { type Field, type Hide, Hints } from './field'
 import { hideInJson } from './inJson'
 import { hideInProtobuf } from './inProtobuf'
 import { credentialsInText, formatHint } from './inText'
-import { isCredential, kindOfName, nameHint } from './names'
+import { isCollection, isCredential, kindOfName, nameHint } from './names'
 
 /** Replaces what looks like a credential with its placeholder, and changes nothing else. Its findings are sealed. */
 
@@ -58,14 +58,18 @@ export function createCredentialHider(detectors: Detectors, key: Uint8Array) {
     }
   }
 
-  function inString(text: string, { name, parent, previous }: Field, nesting: number): string {
+  function inString(text: string, { name, parent, isInElement, previous }: Field, nesting: number): string {
     if (!detectors.credentials) return text
     const flag = /^--?[\w.-]+$/.test(previous) && !text.startsWith('-') ? previous : ''
-    const ownName = selects.test(parent) ? '' : name
+    // An ExternalSecret lists the entries of its Secret in this way.
+    const isReference = selects.test(parent) || (name === 'secretKey' && parent === 'data' && isInElement)
+    const ownName = isReference ? '' : name !== '' && isCollection(parent) ? `${parent}.${name}` : name
     const nested = nesting < maxNesting && startsLikeJson.test(text) && inJson(Buffer.from(text), ownName, nesting + 1)
     if (nested) return nested.toString()
     const line = text.trim()
-    const isWhole = !line.includes('\n') && (isCredential(ownName, line) || isCredential(flag, line))
+    // Several lines are a file, whose other settings must stay readable, unless they have none.
+    const isFile = line.includes('\n') && (/[= ]/.test(line) || /\.\w+$/.test(name))
+    const isWhole = !isFile && (isCredential(ownName, line) || isCredential(flag, line))
     return isWhole ? placeholderOf(text, key) : inText(text, prose.test(name))
   }
 

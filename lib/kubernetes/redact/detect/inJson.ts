@@ -33,6 +33,7 @@ const isLiteral = Uint8Array.from({ length: 256 }, (_, code) =>
 /** `text` is `bytes` as Latin-1. Returns `bytes` itself if nothing is hidden, and null if they are not JSON. */
 export function hideInJson(bytes: Buffer, text: string, topName: string, hints: Hints, hide: Hide): Buffer | null {
   const edits: Edit[] = []
+  let within = null as Container | null
   const read = ({ start, end }: Token): string =>
     bytes[start] === quote ? JSON.parse(bytes.toString('utf8', start, end)) : text.slice(start, end)
   const is = (token: Token | null, name: string) =>
@@ -40,10 +41,11 @@ export function hideInJson(bytes: Buffer, text: string, topName: string, hints: 
 
   /** A null name is the name of the whole text. */
   function check(token: Token, name: Token | null, parent: Token | null, previous: Token | null = null): void {
-    if (!token.hasHint && !(name?.hasHint ?? topName !== '') && !previous?.hasHint) return
+    if (!token.hasHint && !name?.hasHint && !previous?.hasHint && !(parent?.hasHint ?? topName !== '')) return
     const field = {
       name: name === token ? '' : name === null ? topName : read(name),
-      parent: parent === null ? '' : read(parent),
+      parent: parent === null ? topName : read(parent),
+      isInElement: within?.outer?.isList === true,
       previous: previous === null ? '' : read(previous),
     }
     // A number is a setting, such as a lifetime, unless it is called a password.
@@ -71,7 +73,6 @@ export function hideInJson(bytes: Buffer, text: string, topName: string, hints: 
     }
   }
 
-  let within: Container | null = null
   try {
     for (let at = 0; at < text.length; at++) {
       const code = text.charCodeAt(at)

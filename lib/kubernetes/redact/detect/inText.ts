@@ -33,8 +33,8 @@ const nameStart = /(?<=([\w.-]{0,100}))/y
 const nameEnd = /[\w.-]{0,100}/y
 
 /**
- * Returns the spans in order, without overlaps. In `isProse`, as in the message of an Event, a colon or a space after a
- * name is punctuation.
+ * Returns the spans in order, without overlaps. In `isProse`, as in the message of an Event, a colon after a name
+ * is punctuation.
  */
 export function credentialsInText(text: string, isProse: boolean): Span[] {
   const spans: Span[] = []
@@ -73,7 +73,7 @@ function matchAt(pattern: RegExp, text: string, at: number): RegExpExecArray | n
 
 const lineStart = /(?<=(?:^|\n)[ \t#-]{0,80}(?:export )?["']?)/y
 const entryStart = /(?<=[{,;(] ?|["'])/y
-const variableName = /(?<=\b(?:name|key)["']?: {1,8}["']?)/y
+const variableName = /(?<=\b(?:name|key)\\{0,8}["']?: {0,8}\\{0,8}["']?)/iy
 
 /** How a value follows its name. A form gives the text between the two, and where the name must stand. */
 const forms: readonly { readonly between: RegExp; readonly after?: RegExp; readonly inProse?: true }[] = [
@@ -84,10 +84,18 @@ const forms: readonly { readonly between: RegExp; readonly after?: RegExp; reado
   // password: x, and password = x
   { between: /["']?[ \t]{0,80}(?::[ \t]|=(?![=~]))[ \t]{0,80}/y, after: lineStart },
   { between: /["']?: {1,8}/y, after: entryStart },
-  // An environment variable in YAML.
-  { between: /["']?(?:[ \t]{0,8}\r?\n[ \t]{0,80}|, ?)["']?value["']?: {1,8}/y, after: variableName },
+  // An environment variable in YAML, or in the JSON or Go syntax that an error quotes.
+  {
+    between: /\\{0,8}["']?(?:[ \t]{0,8}\r?\n[ \t]{0,80}|, ?)\\{0,8}["']?value\\{0,8}["']?: {0,8}/iy,
+    after: variableName,
+    inProse: true,
+  },
   // --password x
-  { between: /(?<=(?:^|\s)--?[\w.-]{3,100})(?:[ \t]{1,8}|[ \t]{1,8}\\\n[ \t]{0,80})(?![-|&>;\\])/y },
+  {
+    between:
+      /(?<=(?:^|\s)--?[\w.-]{3,100})(?:[ \t]{1,8}|[ \t]{1,8}\\\n[ \t]{0,80})(?![-|&>;\\]|(?:is|was|must|and|or|flag|option) )/y,
+    inProse: true,
+  },
   // The same in a YAML list.
   { between: /(?<=- ["']?--[\w.-]{3,100})["']?\r?\n[ \t]{0,80}- (?!["']?-)/y },
   // requirepass x

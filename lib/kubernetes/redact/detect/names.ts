@@ -17,32 +17,37 @@ const hasCredentialWord = new RegExp(`${credentialWord}\\b`)
 const endsWithCredentialWord = new RegExp(`${credentialWord}$`)
 const anyOf = (words: string) => words.trim().split(/\s+/).join('|')
 
+const endsWith = (words: string) => `\\b(?:${anyOf(words)})s?$`
+
 /** A name that ends with one of these describes a credential, such as its location or lifetime. */
 const describes = new RegExp(
-  `(?:name|ref|path|file|ttl|\\b(?:${anyOf(`
-    account action addr address age alg algorithm annotation arn at attempt attribute audience auth backend bucket cache
-    checksum claim class client cmd command config controller count day dir directory disabled domain driver duration
-    enable enabled encoding encryption endpoint engine env expiration expire expiry field filter folder format generation
-    generator group header holder host hour id image initialize interval issuer kind label leader len length level
-    lifetime limit location lock manager max message method min minute mode mount ms namespace operator option owner
-    param parameter pattern period phase plugin policies policy port prefix project prompt provider reason reference
-    regex region required resource retries role rotation scope sec second selector server service size source state
-    status stdin store strategy suffix tag template time timeout timestamp type uid uri url user validity var variable
-    version volume sh py js lua tpl tmpl
-  `)}))s?$`,
+  `(?:name|ref|path|file|ttl)s?$|${endsWith(`
+    addr address age alg algorithm annotation arn at attempt attribute audience checksum claim class cmd command count
+    day dir directory disabled duration enable enabled encoding encryption endpoint expiration expire expiry field filter
+    folder format generation header holder hour id initialize interval issuer kind label leader len length level lifetime
+    limit location lock max message method min minute mode mount ms namespace option param parameter pattern period phase
+    policies policy port prefix prompt reason reference regex required retries rotation scope sec second selector size
+    state status stdin strategy suffix tag template time timeout timestamp type uid uri url validity var variable version
+    sh py js lua tpl tmpl
+  `)}`,
+)
+/** One of these can be the owner of a credential, as in `PASSWORD_USER`, or the subject, as in `SECRETS_BACKEND`. */
+const namesParty = new RegExp(
+  endsWith(`
+    account action auth backend bucket cache client config controller domain driver engine env generator group host image
+    manager operator owner plugin project provider region resource role server service source store user volume
+  `),
 )
 /** These words make a name that of a position, a quantity or a switch. */
-const qualifies = new RegExp(
-  `\\b(?:${anyOf('initial cluster page next continue continuation resume fencing idempotency max min num')}) tokens?$|` +
-    `(?:^| )(?:${anyOf('no ask use skip enable disable require allow checksum')}) |(?:proxy|cgi|grpc) pass$|secrets? hash$`,
-)
+const qualifies =
+  /\b(?:initial(?: cluster)?|page|next|continue|continuation|resume|fencing|idempotency|max|min|num) tokens?$|^(?:no|ask|skip) \w+$|\bchecksum |secrets? hash$/
 /** Such a name usually holds the name of a Secret or of its entry, as in `tlsSecret` or `passwordKey`. */
 const refers = new RegExp(
-  `^secrets?$|\\b(?:${anyOf('existing tls ssl pull ca cert certs certificate credentials password token key')}) secrets?$|` +
-    '(?:password|token|credentials?|existing secret) key$',
+  `^secrets?$|\\b(?:${anyOf('existing tls ssl pull ca cert certs certificate credentials')}) secrets?$|` +
+    '(?:password|credentials?|existing secret) key$',
 )
-const camelCaseSecret =
-  /^(?!.*(?:client|app|shared|jwt|api|signing|session|cookie|consumer|hmac))[a-z].*Secrets?$|^authorization$/
+const camelCaseReference =
+  /^(?!.*(?:client|app|shared|jwt|api|access|refresh|signing|session|cookie|consumer|hmac))[a-z].*(?:Secrets?|[tT]okenKey)$|^authorization$/
 
 /** `doubtful` is a credential only if its value is not a name. */
 type NameKind = 'password' | 'credential' | 'doubtful' | null
@@ -76,8 +81,13 @@ function classify(name: string): NameKind {
   if (/(pass(word|wd|phrase)?|pwd?)$/.test(words)) return 'password'
   if (own !== name)
     return endsWithCredentialWord.test(words) ? (/secrets?$/.test(words) ? 'doubtful' : 'credential') : null
-  return refers.test(words) || camelCaseSecret.test(name) ? 'doubtful' : 'credential'
+  if (namesParty.test(words)) return /password|s\.[^.]*$/i.test(name) ? 'credential' : 'doubtful'
+  return refers.test(words) || camelCaseReference.test(name) ? 'doubtful' : 'credential'
 }
+
+/** Whether each field of an object with this name is a credential, as in `passwords: {app: …}`. */
+export const isCollection = (name: string): boolean =>
+  /(?:password|token|key)s$/i.test(name) && kindOfName(name) === 'credential'
 
 /** The name of a plain key's value. A folder such as `/tokens/` names its keys, but `/token-service/` does not. */
 export function nameOfKey(key: string): string {
@@ -98,18 +108,18 @@ const reference = new RegExp(
   's',
 )
 const path = /^(?:~|\.{1,2}|\$\{?\w+\}?)?(?:\/[\w.@*-]+)+\/?$/
-const objectName = /^[a-z\d][a-z\d._/-]*$|^[A-Z][a-z]*(?:[A-Z][a-z]*)*$|^[A-Z][A-Z_]*$/
+const objectName = /^[a-z\d][a-z\d._/:@-]*$|^[A-Z][a-z]*(?:[A-Z][a-z]*)*$|^[A-Z][A-Z_]*$/
 
 export function isCredential(name: string, value: string): boolean {
   const kind = kindOfName(name)
   if (kind === null || value === '' || hasPlaceholder(value) || setting.test(value)) return false
-  if (isReference(value) || (kind !== 'password' && quantity.test(value))) return false
+  // A key in base64 can start with a slash too, and so can a password.
+  const isLocation =
+    path.test(value) && !looksLikeToken(value) && (kind !== 'password' || name === 'PWD' || /.\//.test(value))
+  if (isLocation || reference.test(value) || isNameOfVariable(value) || (kind !== 'password' && quantity.test(value)))
+    return false
   return kind !== 'doubtful' || !objectName.test(value) || looksLikeToken(value)
 }
-
-/** A key in base64 can start with a slash too. */
-const isReference = (value: string) =>
-  reference.test(value) || isNameOfVariable(value) || (path.test(value) && !looksLikeToken(value))
 
 /** As in `$token` and `YOUR_TOKEN`. */
 const isNameOfVariable = (value: string) =>

@@ -1,14 +1,20 @@
 import { int } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
-/** Recognizes fingerprint keys by a short hash. The keys themselves are never in the database. */
+/** Recognizes keys by a short hash. The keys themselves are never in the database. */
 
-const [firstName, lastName] = ['fingerprint key', 'last fingerprint key']
+const [firstName, lastName, sealName] = ['fingerprint key', 'last fingerprint key', 'seal key']
 
 const checkNamed = (statements: Statements, name: string) =>
   statements.select(int('value')).from('upkeep WHERE name = ?').get(name) ?? null
 
 export const firstKeyCheck = (statements: Statements): number | null => checkNamed(statements, firstName)
+
+export const lastSealKey = (statements: Statements): number | null => checkNamed(statements, sealName)
+
+export function noteSealKey(statements: Statements, write: <T>(work: () => T) => T, id: number): void {
+  if (lastSealKey(statements) !== id) write(() => statements.upsert('upkeep', 'name', 'value').run(sealName, id))
+}
 
 export function noteKeyCheck(statements: Statements, write: <T>(work: () => T) => T, check: number) {
   const [first, last] = [firstKeyCheck(statements), checkNamed(statements, lastName)]

@@ -86,8 +86,8 @@ export function createRoutineRanges(statements: Statements) {
         first !== undefined && (first < firstPruned || first === kept.revision) && kept.resource !== 'pods'
       const isCurrent = () => (wasFound && first === kept.revision) || isLastEdit(at, kept)
       if (range.first <= range.editHorizon && (at.revision < range.editHorizon || !isCurrent())) return false
-      // A purge may have replaced the kept value.
-      if (kept.fingerprint !== null && kept.atMs <= lastPurgeMs(at, range.purges)) return false
+      // A purge may have replaced the kept value. Sealing it has lost nothing.
+      if (kept.fingerprint !== null && !kept.isSealed && kept.atMs <= lastPurgeMs(at, range.purges)) return false
       // A routine deletion and creation may have been pruned too, as for the Pods of a StatefulSet. That cannot have
       // happened to an object whose creation or deletion is an edit.
       const { op, createRevision, isEdit } = range.next

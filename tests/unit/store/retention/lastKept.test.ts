@@ -98,8 +98,9 @@ describe('a read in a pruned range', () => {
   it.each([
     ['after it was recorded', 1, undefined],
     ['before it was recorded', -1, true],
-  ])('judges a redacted value by a purge that ran %s', async (_, offsetMs, isApproximate) => {
-    const record = await historyOf('Cuuu', { fingerprint: Buffer.alloc(16) })
+    ['later, unless the value is only sealed', 1, true, Buffer.alloc(80)],
+  ])('judges a redacted value by a purge that ran %s', async (_, offsetMs, isApproximate, seal = undefined) => {
+    const record = await historyOf('Cuuu', { fingerprint: Buffer.alloc(16), seal })
     await record.append([change({ revision: 50n, key: bytes('/app/token'), value: bytes('pear') })])
     await prune(record, allRoutine)
     const read = async () => (await keptValueAt(record.reader, record.cluster, 1, bytes(key), 25n))?.isApproximate
