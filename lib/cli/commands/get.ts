@@ -22,7 +22,10 @@ export const get = queryCommand(
       ...clusterOption,
       ...managedFieldsOption,
       raw: { help: 'write the exact stored bytes to a file or pipe' },
-      unseal: { value: 'FIELD', help: 'print the original of one sealed field (needs an admin, and is logged)' },
+      'unseal-field': {
+        value: 'FIELD',
+        help: 'print the original of one sealed field (needs an admin, and is logged)',
+      },
     },
     examples: [
       { line: 'etcdscope get deploy/web -n shop --at 1h', description: 'print a Deployment as it was an hour ago' },
@@ -32,7 +35,7 @@ export const get = queryCommand(
       },
     ],
   },
-  async ({ key, at, epoch, namespace, cluster, raw, unseal, ...more }, { source, terminal, asJson, printJson }) => {
+  async ({ key, at, epoch, namespace, cluster, raw, ...more }, { source, terminal, asJson, printJson }) => {
     if (raw && terminal.columns !== null) {
       const message = '--raw output can contain terminal control characters. Redirect it to a file or a pipe.'
       throw badRequest('--raw', message)
@@ -44,12 +47,12 @@ export const get = queryCommand(
       at: parseRevisionOrTime(at, 'at'),
       epoch,
       raw: raw ? 'true' : undefined,
-      unseal,
+      unseal: more['unseal-field'],
     })
     if (response.unsealed !== undefined && !asJson)
       return terminal.write(terminal.columns === null ? response.unsealed : `${visibleLines(response.unsealed)}\n`)
     if (response.sealedFields?.length && !asJson)
-      terminal.note(`Sealed: ${response.sealedFields.join(', ')}. An admin can print one with --unseal FIELD.`)
+      terminal.note(`Sealed: ${response.sealedFields.join(', ')}. An admin can print one with --unseal-field FIELD.`)
     if (raw && response.redacted === null && response.note !== null) terminal.note(response.note)
     if (raw) return terminal.write(bytesOf(response))
     if (asJson) return printJson(response)

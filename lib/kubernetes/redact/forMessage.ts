@@ -1,3 +1,4 @@
+import { placeholderPattern } from '../../core/text/placeholderText'
 import { looksLikeToken, mayQuote, mayQuoteChanged } from './credentials'
 import { knownPartsOf } from './knownErrors'
 
@@ -13,7 +14,8 @@ import { knownPartsOf } from './knownErrors'
 export type RecordedKind = 'name' | 'image' | 'grant' | 'error' | 'words' | 'symptom'
 
 /** Returns the part of a recorded text that a notification may contain. All such text passes through here (ADR 0092). */
-export function forMessage(kind: RecordedKind, text: string, context = ''): string {
+export function forMessage(kind: RecordedKind, recorded: string, context = ''): string {
+  const text = recorded.replace(placeholders, hidden)
   switch (kind) {
     case 'name':
       return isHarmlessName(text) && !credentialMap.test(context) ? text : hidden
@@ -33,6 +35,7 @@ export function forMessage(kind: RecordedKind, text: string, context = ''): stri
 }
 
 export const hidden = '…'
+const placeholders = new RegExp(String.raw`\[?${placeholderPattern}\]?`, 'g')
 
 /** In a custom resource, a field named `image` can also be a download URL with a token. */
 const imageReference = /^(?!.*:\/\/)[\w.:/+-]+(@sha\d+:[\da-f]+)?$/

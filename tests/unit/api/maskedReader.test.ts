@@ -4,7 +4,11 @@ import { maskedReader } from '@/lib/query/redaction/maskedReader'
 const cluster = { id: 1, name: 'prod' }
 const alert = { cluster, summary: 'down', annotations: {}, newestChange: null }
 const open = (readCluster) =>
-  maskedReader({ cluster: readCluster, alerts: async () => Array(1_000).fill(alert) }, [], new Uint8Array(32))
+  maskedReader(
+    { cluster: readCluster, firstFingerprintKey: async () => null, alerts: async () => Array(1_000).fill(alert) },
+    [],
+    new Uint8Array(32),
+  )
 
 it("reads a cluster's redaction rules once for a page of alerts", async () => {
   const readCluster = vi.fn(async () => null)

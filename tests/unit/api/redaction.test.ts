@@ -32,20 +32,20 @@ const person = { apiVersion: 'example.io/v1', kind: 'Person', metadata: { name: 
 const before: [string, unknown][] = [
   ['/registry/apiextensions.k8s.io/customresourcedefinitions/people.example.io', definition],
   ['/app/tokens/old', 'one'],
-  ['/registry/db.acme.example/databases/shop/old', database('old', { password: 'two' })],
+  ['/registry/db.acme.example/databases/shop/old', database('old', { pin: 'two' })],
 ]
 const after: [string, unknown][] = [
   ['/app/tokens/old', 'three'],
   ['/app/tokens/new', 'four'],
   ['app/tokens/slashless', 'five'],
-  ['/registry/db.acme.example/databases/shop/new', database('new', { password: 'six', template })],
+  ['/registry/db.acme.example/databases/shop/new', database('new', { pin: 'six', template })],
   ['/registry/example.io/people/a', person],
 ]
 const redact = {
   keyPrefixes: ['app/tokens/*', '/nothing/'],
   resources: ['Person', 'pp', 'databse'],
   paths: [
-    { resource: 'Database', path: '{.spec.password}' },
+    { resource: 'Database', path: '{.spec.pin}' },
     { resource: 'Database', path: 'spec.token' },
     { resource: 'Database', path: 'spec.template.spec.containers[0].args' },
     { resource: 'Database', path: 'spec.template.spec.containers[name=db].args' },
@@ -117,7 +117,7 @@ it("reports each rule's matching keys and clear-text versions, and warns if it m
     ['Person', 'people.example.io', 1, 0, null],
     ['pp', '', 0, 0, 'The rule matches no keys: did you mean people.example.io?'],
     ['databse', '', 0, 0, 'The rule matches no keys: did you mean databases.db.acme.example?'],
-    ['Database: {.spec.password}', 'databases.db.acme.example', 2, 1, null],
+    ['Database: {.spec.pin}', 'databases.db.acme.example', 2, 1, null],
     ['Database: spec.token', 'databases.db.acme.example', 2, 0, 'The path matches no field in the 2 values checked.'],
     [expect.stringContaining('containers[0]'), 'databases.db.acme.example', 2, 0, expect.stringContaining('[name=')],
     [expect.stringContaining('[name=db]'), 'databases.db.acme.example', 2, 0, null],
@@ -127,13 +127,13 @@ it("reports each rule's matching keys and clear-text versions, and warns if it m
 describe('the clear-text versions of a path rule', () => {
   const key = '/registry/db.acme.example/databases/shop/db'
   const versions = (...specs: (object | null)[]) => specs.map((spec) => [key, spec && database('db', spec)])
-  const rule = { paths: [{ keyPrefix: 'db.acme.example/databases/', path: 'spec.password' }] }
+  const rule = { paths: [{ keyPrefix: 'db.acme.example/databases/', path: 'spec.pin' }] }
 
   it.each([
-    ['each version with the field', versions({}, { password: 'a' }, { password: 'b' }), [], 2],
-    ['a field that was removed', versions({ password: 'a' }, { size: 1 }), [], 1],
-    ['an object that was deleted', versions({ password: 'a' }, null), [], 1],
-    ['no version that precedes the field', versions({ size: 1 }, { size: 2 }), versions({ password: 'a' }), 0],
+    ['each version with the field', versions({}, { pin: 'a' }, { pin: 'b' }), [], 2],
+    ['a field that was removed', versions({ pin: 'a' }, { size: 1 }), [], 1],
+    ['an object that was deleted', versions({ pin: 'a' }, null), [], 1],
+    ['no version that precedes the field', versions({ size: 1 }, { size: 2 }), versions({ pin: 'a' }), 0],
   ])('include %s', async (_, before, after, inClear) => {
     expect(await rulesAfter(before, after, rule)).toMatchObject([{ inClear, more: false, remark: null }])
   })
@@ -145,24 +145,24 @@ describe('the clear-text versions of a path rule', () => {
   })
 
   it('are those that retention has kept', async () => {
-    const before = versions({ password: 'a' }, { password: 'b' }, { password: 'c' })
+    const before = versions({ pin: 'a' }, { pin: 'b' }, { pin: 'c' })
     expect(await rulesAfter(before, [], rule, { configuration: farFutureMs })).toMatchObject([{ inClear: 1 }])
   })
 
   it('are marked as incomplete if a key has too many versions to check', async () => {
     const later = Array.from({ length: 300 }, (_, size) => ({ size }))
-    expect(await rulesAfter(versions({ password: 'a' }, ...later), [], rule)).toMatchObject([{ more: true }])
+    expect(await rulesAfter(versions({ pin: 'a' }, ...later), [], rule)).toMatchObject([{ more: true }])
   })
 
   it('are marked as incomplete if there are too many keys to check', async () => {
     const others = Array.from({ length: 100 }, (_, index) => [`${key}-${index}`, database('db', {})])
-    const before = [...others, [`${key}-last`, database('db', { password: 'a' })]]
+    const before = [...others, [`${key}-last`, database('db', { pin: 'a' })]]
     expect(await rulesAfter(before, [], rule)).toMatchObject([{ more: true }])
   })
 
   it('are found among many keys once the field was recorded redacted', async () => {
     const others = Array.from({ length: 100 }, (_, index) => [`${key}-${index}`, database('db', {})])
-    const last = (password: string) => [`${key}-last`, database('db', { password })]
+    const last = (pin: string) => [`${key}-last`, database('db', { pin })]
     expect(await rulesAfter([...others, last('a')], [last('b')], rule)).toMatchObject([{ inClear: 1, remark: null }])
   })
 })

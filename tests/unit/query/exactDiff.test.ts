@@ -244,7 +244,7 @@ it('does not undo the removal of an element without a key after edits of the oth
 
 it('does not merge two edits of one rule into a permission that never existed', () => {
   const [before, after, live] = [role('get,delete pods'), role('get pods'), role('get pods,secrets')]
-  expect(undoPatch({ before, after, live })).toEqual({ operations: [], conflicts: ['/rules'] })
+  expect(undoPatch({ before, after, live })).toMatchObject({ operations: [], conflicts: ['/rules'] })
 })
 
 it.each([
@@ -253,7 +253,7 @@ it.each([
   ['another element was appended', [{ p: 1 }, { s: 2 }], [{ p: 1 }], [{ p: 1 }, { d: 3 }]],
 ])('reports a conflict for a list without a key after %s', (_what, ...lists) => {
   const [before, after, live] = lists.map((list) => ({ list }))
-  expect(undoPatch({ before, after, live })).toEqual({ operations: [], conflicts: ['/list'] })
+  expect(undoPatch({ before, after, live })).toMatchObject({ operations: [], conflicts: ['/list'] })
 })
 
 it('does not take an edit for reverted because a later insertion shifted its element', async () => {

@@ -31,6 +31,12 @@ it.each([
   ['never replaces a real cluster that is named demo', 5 * 60_000, false, false],
 ])('%s', async (_name, pauseMs, demo, generates) => {
   const reader = { clusters: async () => [], cluster: async () => ({ demo, snapshot: { atMs: Date.now() - pauseMs } }) }
-  const settings = { demo: true, databaseUrl: 'file:demo.db', fingerprintKey: Buffer.alloc(32) }
+  const settings = {
+    demo: true,
+    databaseUrl: 'file:demo.db',
+    fingerprintKey: Buffer.alloc(32),
+    secretKeys: [Buffer.alloc(32)],
+    dataDir: 'none',
+  }
   expect('history' in (await demoMessageFor(settings, reader, systemClock, vi.fn()))).toBe(generates)
 })

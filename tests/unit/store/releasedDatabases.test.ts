@@ -392,7 +392,7 @@ describe('databases written by released versions', () => {
     const cli = (...args: string[]) =>
       runCli([...args, '--cluster', 'with-seals'], { env: { DATABASE_URL: databaseUrl } })
     for (const at of ['2', '3'])
-      expect((await cli('get', '/app/db', '--at', at, '--unseal', 'password')).out).toBe('hunter2')
+      expect((await cli('get', '/app/db', '--at', at, '--unseal-field', 'password')).out).toBe('hunter2')
     expect(JSON.parse((await cli('diff', '/app/db', '--json')).out)).toMatchObject({
       incomparable: true,
       changes: [{ path: 'port' }],

@@ -31,10 +31,10 @@ export function createRedactionReader({ statements, labels, epochs }: ReadParts)
     .select({
       all: int('count(*)'),
       kept: int('count(value_id)'),
-      unredacted: int('count(CASE WHEN fingerprint IS NULL THEN value_id END)'),
+      unredacted: int('count(CASE WHEN fingerprint IS NULL OR seal_key IS NOT NULL THEN value_id END)'),
     })
     .from(
-      `(SELECT value_id, fingerprint FROM change ${dialect.indexedBy('change_key')} WHERE key_id = ? LIMIT ${maxVersionsPerKey}) AS versions`,
+      `(SELECT value_id, fingerprint, seal_key FROM change ${dialect.indexedBy('change_key')} WHERE key_id = ? LIMIT ${maxVersionsPerKey}) AS versions`,
     )
 
   function* keysOf(clusterId: number, selection: KeySelection): Generator<{ id: number; key: Buffer }> {
