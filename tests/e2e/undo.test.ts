@@ -97,6 +97,28 @@ it('reports a conflict, and restores the whole version only on request', async (
   expect(readFileSync(await download(dialog, 'Download'), 'utf8')).toMatch(/^put .*route.*good/m)
 })
 
+it('shows a sealed password, and includes it in an undo, only on request', async () => {
+  await plane.kubectl(['create', 'configmap', 'db', '--from-literal=DB_PASSWORD=Tr0ub4dor', '--from-literal=host=db'])
+  await plane.kubectl(['patch', 'cm/db', '-p', JSON.stringify({ data: { DB_PASSWORD: 'c0rrect-horse' } })])
+  const key = '/registry/configmaps/default/db'
+  const { page, dialog } = await openUndo('kube', key, 2, 0)
+  const include = dialog.getByRole('button', { name: 'Include sealed credentials' })
+  await include.waitFor()
+  expect(await page.content()).not.toMatch(/Tr0ub4dor|c0rrect-horse/)
+  await include.click()
+  const command = await dialog.getByText(/^kubectl --context test patch /).innerText()
+  expect(command).toContain('Tr0ub4dor')
+
+  await page.goto(`${product.address}/c/kube/keys?key=${encodeURIComponent(key)}`)
+  const sealed = page.getByRole('region', { name: 'Sealed fields' })
+  await sealed.waitFor()
+  expect(await page.content()).not.toContain('c0rrect-horse')
+  await sealed.getByRole('button', { name: 'Show' }).click()
+  expect(await sealed.locator('pre').innerText()).toBe('c0rrect-horse')
+  await sealed.getByRole('button', { name: 'Hide' }).click()
+  await sealed.locator('pre').waitFor({ state: 'detached' })
+})
+
 it('turns a search on History into a rule for that cluster, whose preview has the same change', async () => {
   await plane.kubectl(['create', 'configmap', 'flags', '--from-literal=level=verbose'])
   await until('the change', async () => (await get('kube/changes?name=flags')).items[0])
