@@ -16,6 +16,7 @@ import { projectDir } from '../config/installation'
 import { systemClock } from '../core/clock'
 import { AppError, isTransient } from '../core/errors'
 import { formatBytes, formatShare } from '../format/units'
+import { ownerKeyPath } from '../runtime/ownerKey'
 import { openReader, upgradeDatabase } from '../store'
 import type { Terminal } from './terminal/terminal'
 import { brokenOperatorLog, verifyCopy } from './verifyCopy'
@@ -150,11 +151,11 @@ async function verifyDatabase(path: string, signal: AbortSignal): Promise<Pick<B
   }
 }
 
-/** Lists the key files in the data directory. Channel secrets cannot be decrypted without them. */
+/** Lists the key files that a restore needs. The owner's key admits its readers, and a new one does as well. */
 export function keyFilesIn(dataDir: string): readonly string[] {
   if (!existsSync(dataDir)) return []
   const names = readdirSync(dataDir).filter((name) => name.endsWith('.key'))
-  return names.map((name) => join(dataDir, name))
+  return names.map((name) => join(dataDir, name)).filter((file) => file !== ownerKeyPath(dataDir))
 }
 
 /** Whether the folder has other saved clusters that no backup wrote. A backup leaves key files or a database next to them. */

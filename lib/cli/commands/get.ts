@@ -51,8 +51,7 @@ export const get = queryCommand(
     })
     if (response.unsealed !== undefined && !asJson)
       return terminal.write(terminal.columns === null ? response.unsealed : `${visibleLines(response.unsealed)}\n`)
-    if (response.sealedFields?.length && !asJson)
-      terminal.note(`Sealed: ${response.sealedFields.join(', ')}. An admin can print one with --unseal-field FIELD.`)
+    if (response.sealedFields?.length && !asJson) terminal.note(sealedNote(response.sealedFields))
     if (raw && response.redacted === null && response.note !== null) terminal.note(response.note)
     if (raw) return terminal.write(bytesOf(response))
     if (asJson) return printJson(response)
@@ -84,3 +83,8 @@ async function formatValue(response: Value, withManagedFields: boolean): Promise
     bytes: Buffer.from(base64 ?? '', 'base64'),
   }).text
 }
+
+const sealedNote = (fields: readonly string[]) =>
+  fields[0] === '.'
+    ? 'The value has a sealed credential. An admin can print it with --unseal-field ".".'
+    : visibleLines(`Sealed: ${fields.join(', ')}. An admin can print one with --unseal-field FIELD.`)

@@ -124,8 +124,7 @@ export const rollback = queryCommand(
       terminal.note(`To also undo ${plural(response.related, 'related change')}, use --related.`)
     if (file !== null && !more['dry-run']) {
       const content = file.text ?? source.download('export', { ...file.exportQuery, cluster: name })
-      if (isPlain) await saveOnce(basename(file.name), content)
-      else await saveManifest(basename(file.name), content, JSON.stringify([name, keyName ?? { namespace, app }]))
+      await saveManifest(basename(file.name), content, JSON.stringify([name, keyName ?? { namespace, app }]))
       const use = isFileOptional({ file, commands }) ? 'The commands do not read it.' : 'Read it before you apply it.'
       terminal.note(visibleLines(`Saved ${file.name}. ${use}`))
     }

@@ -82,7 +82,8 @@ export async function versionOf(
 
 export const applicationStateReason = 'state that the application maintains'
 
-export const sealedReason = 'it has a sealed credential, which an admin can restore with --unseal'
+export const sealedReason =
+  'it has a sealed credential, which an admin gets from rollback, or from export with --unseal'
 
 export function skipReason(
   cluster: ClusterRow,

@@ -14,6 +14,7 @@ import { plural } from '../../format/units'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { isSame, labelsOf, objectIn, objectsIn } from '../../kubernetes/dependencies/paths'
 import { entriesOf, podSpecOf, referencesOf, templateOf } from '../../kubernetes/dependencies/podSpec'
+import { keepRedacted } from '../../kubernetes/restore/keepRedacted'
 import type { ChangeRow } from '../../store/store'
 import { deleteCommandOf, isShellSafe } from './deleteCommand'
 
@@ -127,7 +128,10 @@ export async function restartWarnings(history: ObjectHistory, writes: readonly R
   const alters = ({ live, restored }: Rewrite, part: (object: JsonObject) => unknown) =>
     live !== null && restored !== null && !isSame(part(live), part(restored))
   const restarts = new Map<string, RollbackAdvice>()
-  const rolledOut = writes.filter((one) => alters(one, templateOf))
+  // The commands leave a redacted part as it is.
+  const rolledOut = writes.filter(({ row, live, restored }) =>
+    alters({ row, live, restored: live && restored && keepRedacted(restored, live) }, templateOf),
+  )
   const warnings = rolledOut
     .filter(({ row }) => row.resource === 'statefulsets' || row.resource === 'cronjobs')
     .map(

@@ -58,9 +58,12 @@ export async function unsealField(scope: Scope, cluster: ClusterRef, row: ValueR
   const content = place.reduce((part: unknown, step) => Object(part)[step], opened?.value && contentOf(opened.value))
   const shown = place.reduce((part: unknown, step) => Object(part)[step], row.value && contentOf(row.value))
   if (content == null || content === shown || (typeof content === 'string' && isPlaceholder(content)))
-    throw new AppError('NOT_FOUND', 'A redaction rule covers this field, so it cannot be shown.', { subject: 'unseal' })
+    throw new AppError('NOT_FOUND', notSealedMessage, { subject: 'unseal' })
   return String(content)
 }
+
+const notSealedMessage =
+  'This field is redacted and not sealed, so it cannot be shown. A redaction rule covers it, or version 1.x removed it from a URL.'
 
 export const missingKeyMessage =
   'This version was sealed with another secret key. If you have that key, add it to ETCDSCOPE_SECRET_KEY.'

@@ -172,6 +172,14 @@ it.each([true, false])(
   },
 )
 
+it("copies the keys that a restore needs, and not the owner's", async () => {
+  const { env, path: source } = await backedUp()
+  const folder = temporaryFolder()
+  for (const name of ['channels.key', 'owner.key']) writeFileSync(path.join(path.dirname(source), name), 'key')
+  await runCli(['backup', path.join(folder, 'copy.db'), '--with-keys'], { env })
+  expect(['channels.key', 'owner.key'].map((name) => readdirSync(folder).includes(name))).toEqual([true, false])
+})
+
 it("restores an older version's backup without changing it, but not an empty file", async () => {
   const older = gunzipSync(readFileSync(new URL('../../fixtures/store/pruned-by-1.4.db.gz', import.meta.url)))
   const file = path.join(temporaryFolder(), 'backup.db')

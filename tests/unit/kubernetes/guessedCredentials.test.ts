@@ -52,6 +52,10 @@ describe('a recognized credential', () => {
       { ACCESS_TOKEN_SECRET: 'supersecret123', password: '/hunter2', tokens: 'abc\ndef\n', secretKey: 'minio123' },
       { ACCESS_TOKEN_SECRET: '%', password: '%', tokens: '%', secretKey: '%' },
     ],
+    [
+      { BASIC_AUTH: 'admin:abc', file: 'tokens:\n- abc\n- def\nport: 80' },
+      { BASIC_AUTH: '%', file: 'tokens:\n- %\nport: 80' },
+    ],
     [{ API_KEYS: '{"ci":"abc123"}' }, { API_KEYS: '{"ci":"%"}' }],
   ])('is replaced in %j', (value, expected) => {
     expect(JSON.parse(shown(value))).toEqual(expected)
@@ -108,6 +112,13 @@ describe('a reference or a setting stays readable', () => {
     ['SECRETS_BACKEND', 'vault'],
     ['token-service', 'tokens.shop:8080'],
     ['PWD', '/app'],
+    ['SORT_KEY', 'createdAt'],
+    ['routing_key', 'orders.created'],
+    ['SSH_PUBLIC_KEY', 'AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoq'],
+    ['auth', 'oidc'],
+    ['FETCH_CREDENTIALS', 'include'],
+    ['script', 'curl -u "$USER:$PASSWORD" https://shop.example\nredis-cli -a $REDIS_PASSWORD ping'],
+    ['file', 'imagePullSecrets:\n- regcred\napi_keys:\n- name: ci\n'],
   ])('%s: %j', (name, value) => {
     for (const object of [{ [name]: value }, { env: [{ name, value }] }].slice(0, name === 'message' ? 1 : 2))
       expect(JSON.parse(shown(object))).toEqual(object)
@@ -175,6 +186,8 @@ it.each([
   'password: |\n ',
   '"token":"',
   'mysql ',
+  'curl -u ',
+  'api_keys:\n- ',
   'eyJ',
   'sk-',
   '{"a":',

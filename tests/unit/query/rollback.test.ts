@@ -11,6 +11,7 @@ import { rollback } from '@/lib/query/restore/rollback'
 import type { ChangeInput } from '@/lib/store'
 import { liveStatus } from '../../support/history/liveStatus'
 import { runCli } from '../../support/product/runCli'
+import { sealedHistory } from '../store/sealedHistory'
 import { temporaryFolder, testDatabase } from '../store/testDatabase'
 import { change, timeOf } from '../workloads/testObjects'
 
@@ -355,6 +356,21 @@ it('saves a manifest that is too large to inline, can save it again, and never o
   expect((await text(pieces)).match(/(?<=^ {2}resourceVersion: ")\d+/gm)).toEqual(['1', '2', '3', '4', '5'])
 
   writeFileSync(file, 'edited')
+  expect((await run()).err).toContain('already exists with other content')
+})
+
+it('saves the transaction of a plain key again after another write, unless it was edited', async () => {
+  const history = await sealedHistory()
+  for (const value of ['a', 'b']) await history.put('/app/mode', value)
+  const startFolder = process.cwd()
+  process.chdir(temporaryFolder())
+  onTestFinished(() => process.chdir(startFolder))
+  const run = () => runCli(['rollback', '/app/mode'], { env: { DATABASE_URL: history.databaseUrl } })
+
+  expect((await run()).code).toBe(0)
+  await history.put('/app/other', 'x')
+  expect((await run()).code).toBe(0)
+  writeFileSync('undo-r3.txn', 'edited')
   expect((await run()).err).toContain('already exists with other content')
 })
 

@@ -263,6 +263,20 @@ describe('across fingerprint keys', () => {
     expect([diff.incomparable, diff.changes.map(({ path }) => path).filter(Boolean)]).toEqual([true, paths])
   })
 
+  it("the undo of a StatefulSet's label asks for no deletion of Pods, but that of its image does", async () => {
+    const at = '/registry/statefulsets/shop/web'
+    const warningsAfter = async (edit: object) => {
+      const history = await sealedHistory()
+      await history.put(at, { ...deployment(), kind: 'StatefulSet' })
+      await history.restart({ fingerprintKey: keyOf(5) })
+      const undo = await history.put(at, { ...deployment(edit), kind: 'StatefulSet' })
+      const { commands, advice } = await history.request('rollback', { key: at, undo })
+      return [commands.length, advice.some(({ kind }) => kind === 'restart')]
+    }
+    expect(await warningsAfter({ labels: { x: 'y' } })).toEqual([1, false])
+    expect(await warningsAfter({ image: 'web:2' })).toEqual([1, true])
+  })
+
   it('a history without a note of its key has lost that key, unless there is one', async () => {
     for (const isLost of [true, false]) {
       const history = await sealedHistory()

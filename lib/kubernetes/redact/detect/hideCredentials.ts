@@ -111,7 +111,9 @@ export function createCredentialHider(detectors: Detectors, key: Uint8Array) {
     if (structured) return structured
     const plain = plainText(value)
     if (plain !== null) return Buffer.from(inString(inUrls(plain), { name, parent: '', previous: '' }, maxNesting))
-    return isNamed ? Buffer.from(placeholderOf(text, key)) : Buffer.from(inBinary(text), 'latin1')
+    return isNamed && kindOfName(name) !== 'unlikely'
+      ? Buffer.from(placeholderOf(text, key))
+      : Buffer.from(inBinary(text), 'latin1')
   }
 
   return {

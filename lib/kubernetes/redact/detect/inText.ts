@@ -1,5 +1,5 @@
 import { looksLikeToken } from '../credentials'
-import { isCredential, kindOfName, nameHint } from './names'
+import { isCollection, isCredential, kindOfName, nameHint } from './names'
 
 /**
  * Finds credentials in files, command lines and connection strings: well-known token formats, and the value after a
@@ -12,7 +12,10 @@ const maxValue = 8192
 
 /** Every match of `formats` contains one of these. */
 export const formatHint =
-  'eyJ|AKIA|ASIA|gh[pousr]_|github_pat_|gl(?:pat|dt|ptt|rt)-|xox[abprs]-|hvs[._-]|[sr]k[-_]|hooks.slack|Bearer |Basic |mysql'
+  'eyJ|AKIA|ASIA|gh[pousr]_|github_pat_|gl(?:pat|dt|ptt|rt)-|xox[abprs]-|hvs[._-]|[sr]k[-_]|hooks.slack|/webhooks|Bearer |Basic |mysql|curl |redis-cli|IDENTIFIED |stats auth'
+
+/** A word of a command line, without its quotes, unless it has a variable. */
+const argument = String.raw`["']?((?<=')[^'$\n]+|(?<=")[^"$\n]+|(?<!["'])[^\s$"'[][^\s"']*)`
 
 /** Each alternative has one group, which ends the match and is the credential. */
 const formats = new RegExp(
@@ -23,7 +26,9 @@ const formats = new RegExp(
     String.raw`(?<![\w-])((?:sk[-_]|hvs[._-])(?=[\w-]{0,200}?(?:[A-Z]|[a-z\d]{20}))[\w-]{10,})`,
     String.raw`hooks\.slack\.com/services/([\w/]{10,})`,
     String.raw`\b(?:Bearer|Basic) ((?=[\w+/.-]{0,200}?(?:[\d=]|[a-z][A-Z]\w?[A-Z]))[\w+/=.~-]{12,})`,
-    String.raw`\bmysql\w* [^\n]{0,200}?(?<= )-p["']?((?<=')[^'$\n]+|(?<=")[^"$\n]+|(?<=-p)[^\s$"'[][^\s"']*)`,
+    String.raw`discord\w{0,3}\.com/api/webhooks/\d{1,30}/([\w-]{10,})`,
+    String.raw`(?:\bmysql\w* [^\n]{0,200}?(?<= )-p|\bredis-cli [^\n]{0,200}?(?<= )-a |\bIDENTIFIED (?:WITH \w{1,40} )?BY (?=["']))${argument}`,
+    String.raw`(?:\bcurl [^\n]{0,200}?(?<= )(?:-u|--user) ["']?|\bstats auth )[\w.@-]{1,100}:([^\s$"'[{<][^\s"']*)`,
   ].join('|'),
   'g',
 )
@@ -90,6 +95,15 @@ const forms: readonly { readonly between: RegExp; readonly after?: RegExp; reado
     after: variableName,
     inProse: true,
   },
+  // define('PASSWORD', 'x'), and <add key="password" value="x"/>
+  { between: /["'], ?(?=["'])/y, after: /(?<=\w\( ?["'])/y },
+  { between: /["'] {1,8}value=(?=["'])/y, after: /(?<=\b(?:name|key)=["'])/y },
+  // PASSWORD 'x' in SQL
+  { between: /(?<=password) {1,8}(?=')/iy, after: /(?<=\b(?:WITH|LOGIN|ENCRYPTED) )/iy },
+  // The default of a shell variable.
+  { between: /:[-=]/y, after: /(?<=\$\{)/y, inProse: true },
+  // A header in nginx, and a line of .netrc.
+  { between: / {1,80}/y, after: /(?<=_header {1,8}|\bmachine \S{1,200} login \S{1,100} )/y },
   // --password x
   {
     between:
@@ -100,20 +114,26 @@ const forms: readonly { readonly between: RegExp; readonly after?: RegExp; reado
   { between: /(?<=- ["']?--[\w.-]{3,100})["']?\r?\n[ \t]{0,80}- (?!["']?-)/y },
   // requirepass x
   {
-    between: /(?<=(?:requirepass|password))[ \t]{1,80}(?=\S{1,200}[ \t]{0,8}(?:\r?\n|$))/y,
+    between:
+      /(?<=(?:requirepass|masterauth|password|passwd|_Passwd|_Password))[ \t]{1,80}(?=\S{1,200}[ \t]{0,8}(?:\r?\n|$))/y,
     after: /(?<=(?:^|\n)[ \t]{0,80})/y,
   },
 ]
 
 const scheme = /(?:Bearer|Basic|Token) /y
 const element = new RegExp(`>([^<\\n]{1,${maxValue}})</`, 'y')
+/** The words of a YAML list, which become one placeholder. */
+const item = String.raw`[^\s#$[{]\S{0,500}(?<!:)(?=\r?\n|$)`
+const items = new RegExp(String.raw`:\r?\n( {0,80})- (${item}(?:\r?\n\1- ${item}){0,200})`, 'y')
 
 function valueAfter(text: string, [start, end]: Span, isProse: boolean): Span | null {
+  const name = text.slice(start, end)
+  const list = isCollection(name) ? matchAt(items, text, end) : null
+  if (list !== null) return spanOf(list, 0)
   if (text[start - 1] === '<') return spanOf(matchAt(element, text, end), 2)
   for (const { between, after, inProse } of forms) {
     const gap = isProse && !inProse ? null : matchAt(between, text, end)
     if (gap === null || (after !== undefined && matchAt(after, text, start) === null)) continue
-    const name = text.slice(start, end)
     // A shell ends `PASSWORD=x` at the first space. Other files continue a value to the end of its line.
     const fillsLine =
       after === variableName || (matchAt(lineStart, text, start) !== null && !/^[A-Z\d_]+=$/.test(name + gap[0]))

@@ -8,11 +8,11 @@ import { hasPlaceholder } from '../placeholder'
 
 /** Every name that {@link kindOfName} accepts has a match. */
 export const nameHint =
-  'pass|pw|secret|token|credential|authorization|(?:api|access|private|encryption|signing|license|master)[-_.]?key'
+  'pass|pw|secret|token|credential|auth|salt|cookie|(?:api|access|account|private|encryption|signing|license|master|[-_.])key'
 
 /** These patterns read a name as lowercase words, separated by spaces. */
 const credentialWord =
-  '(?:(?:pass(?:word|wd|phrase)|secret|token|credential|(?:api|access|private|encryption|signing|license|master|secret) ?key)s?\\d*|\\b(?:pass|pwd?)\\d*|requirepass|^authorization)'
+  '(?:(?:pass(?:word|wd|phrase)|secret|token|credential|(?:api|access|account|auth|private|encryption|signing|license|master|secret) ?key)s?\\d*|\\b(?:pass|pwd?)\\d*|requirepass|masterauth|erlang cookie|(?:redis|rediscli|neo4j) auth|^authorization)'
 const hasCredentialWord = new RegExp(`${credentialWord}\\b`)
 const endsWithCredentialWord = new RegExp(`${credentialWord}$`)
 const anyOf = (words: string) => words.trim().split(/\s+/).join('|')
@@ -49,8 +49,11 @@ const refers = new RegExp(
 const camelCaseReference =
   /^(?!.*(?:client|app|shared|jwt|api|access|refresh|signing|session|cookie|consumer|hmac))[a-z].*(?:Secrets?|[tT]okenKey)$|^authorization$/
 
-/** `doubtful` is a credential only if its value is not a name. */
-type NameKind = 'password' | 'credential' | 'doubtful' | null
+/** Such a name usually holds a setting, as in `SORT_KEY` or `auth`. */
+const mayNameCredential = /(?<!pub|public|cache|idempotency)[-_.]key$|(?:auth|salt|cookie)$/i
+
+/** `doubtful` is a credential only if its value is not a name, and `unlikely` only if its value looks like one. */
+type NameKind = 'password' | 'credential' | 'doubtful' | 'unlikely' | null
 
 const maxNameLength = 200
 const maxMemoized = 4096
@@ -77,7 +80,8 @@ function classify(name: string): NameKind {
   // The domain of an annotation names its owner, as in `external-secrets.io/managed`.
   const own = name.startsWith('checksum/') ? '' : name.slice(name.lastIndexOf('/') + 1)
   const words = wordsOf(own)
-  if (!hasCredentialWord.test(words) || describes.test(words) || qualifies.test(words)) return null
+  if (!hasCredentialWord.test(words)) return mayNameCredential.test(own) ? 'unlikely' : null
+  if (describes.test(words) || qualifies.test(words)) return null
   if (/(pass(word|wd|phrase)?|pwd?)$/.test(words)) return 'password'
   if (own !== name)
     return endsWithCredentialWord.test(words) ? (/secrets?$/.test(words) ? 'doubtful' : 'credential') : null
@@ -95,7 +99,8 @@ export function nameOfKey(key: string): string {
   return endsWithCredentialWord.test(wordsOf(folder.slice(-maxNameLength))) ? `${folder}.${last}` : last
 }
 
-const setting = /^(?:true|false|yes|no|on|off|none|null|nil|~|enabled|disabled|required|optional|auto|\*+|["']{2})$/i
+const setting =
+  /^(?:true|false|yes|no|on|off|none|null|nil|~|enabled|disabled|required|optional|auto|include|omit|same-origin|\*+|["']{2})$/i
 const quantity = /^-?\d{1,3}(?:\.\d+)?$|^(?:\d{1,6}(?:ms|s|m|h|d))+$|^\d{4}-\d\d-\d\d(?:T[\d:.Z+-]+)?$/
 const reference = new RegExp(
   [
@@ -109,6 +114,7 @@ const reference = new RegExp(
 )
 const path = /^(?:~|\.{1,2}|\$\{?\w+\}?)?(?:\/[\w.@*-]+)+\/?$/
 const objectName = /^[a-z\d][a-z\d._/:@-]*$|^[A-Z][a-z]*(?:[A-Z][a-z]*)*$|^[A-Z][A-Z_]*$/
+const userAndPassword = /^[\w.@-]{1,100}:(?![\d$]\d*$|\$)\S+$/
 
 export function isCredential(name: string, value: string): boolean {
   const kind = kindOfName(name)
@@ -118,6 +124,7 @@ export function isCredential(name: string, value: string): boolean {
     path.test(value) && !looksLikeToken(value) && (kind !== 'password' || name === 'PWD' || /.\//.test(value))
   if (isLocation || reference.test(value) || isNameOfVariable(value) || (kind !== 'password' && quantity.test(value)))
     return false
+  if (kind === 'unlikely') return looksLikeToken(value) || (/auth$/i.test(name) && userAndPassword.test(value))
   return kind !== 'doubtful' || !objectName.test(value) || looksLikeToken(value)
 }
 
