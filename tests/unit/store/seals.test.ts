@@ -268,9 +268,9 @@ describe('across fingerprint keys', () => {
     const warningsAfter = async (edit: object) => {
       const history = await sealedHistory()
       await history.put(at, { ...deployment(), kind: 'StatefulSet' })
-      await history.restart({ fingerprintKey: keyOf(5) })
+      await history.restart({ fingerprintKey: keyOf(5), secretKeys: [keyOf(6)] })
       const undo = await history.put(at, { ...deployment(edit), kind: 'StatefulSet' })
-      const { commands, advice } = await history.request('rollback', { key: at, undo })
+      const { commands, advice } = await history.request('rollback', { key: at, undo, unseal: 'true' })
       return [commands.length, advice.some(({ kind }) => kind === 'restart')]
     }
     expect(await warningsAfter({ labels: { x: 'y' } })).toEqual([1, false])

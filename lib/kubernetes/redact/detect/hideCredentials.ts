@@ -1,4 +1,5 @@
 import { stringifyExactJson } from '../../../core/json/exactJson'
+import { wordFinder } from '../../../core/text/wordFinder'
 import { isKubernetesProtobuf } from '../../decode/decodeObject'
 import { encryptionOf } from '../../decode/encryptionAtRest'
 import { plainText } from '../../decode/plainText'
@@ -8,8 +9,8 @@ import { urlPasswords } from '../redactText'
 import { type Field, type Hide, Hints } from './field'
 import { hideInJson } from './inJson'
 import { hideInProtobuf } from './inProtobuf'
-import { credentialsInText, formatHint } from './inText'
-import { isCollection, isCredential, kindOfName, nameHint } from './names'
+import { credentialsInText, formatHints } from './inText'
+import { isCollection, isCredential, kindOfName, nameHints } from './names'
 
 /** Replaces what looks like a credential with its placeholder, and changes nothing else. Its findings are sealed. */
 
@@ -19,15 +20,8 @@ export interface Detectors {
   readonly credentials: boolean
 }
 
-const urlHint = String.raw`:\\{0,8}/\\{0,8}/|@[(\\/]|@tcp|@unix|jdbc:oracle`
-const hint = new RegExp(`${nameHint}|${formatHint}|${urlHint}`, 'gi')
-
-function hintsIn(text: string): Hints | null {
-  const offsets: number[] = []
-  hint.lastIndex = 0
-  while (hint.test(text)) offsets.push(hint.lastIndex - 1)
-  return offsets.length === 0 ? null : new Hints(offsets)
-}
+const urlHints = ['://', '\\/', '@(', '@/', '@\\', '@tcp', '@unix', 'jdbc:oracle']
+const findHints = wordFinder([...nameHints, ...formatHints, ...urlHints])
 
 /** The values in these fields select or name other objects. */
 const selects = /^(?:labels|selector|taints|tolerations|match\w+|secretKeys)$|(?:Labels|Selector|Refs?)$/
@@ -46,7 +40,9 @@ export function createCredentialHider(detectors: Detectors, key: Uint8Array) {
     return hidden + text.slice(at)
   }
 
-  const inUrls = (text: string) => (detectors.urlPasswords ? urlPasswords.redact(text, key) : text)
+  // Each pattern for URLs has `:/` or `@`.
+  const inUrls = (text: string) =>
+    detectors.urlPasswords && /:\\*\/|@/.test(text) ? urlPasswords.redact(text, key) : text
 
   /** The patterns for URLs read a string with its JSON escapes. A fingerprint depends on that. */
   function inUrlsOfString(text: string): string {
@@ -78,7 +74,7 @@ export function createCredentialHider(detectors: Detectors, key: Uint8Array) {
   function inJson(bytes: Buffer, name: string, nesting: number): Buffer | null {
     const text = bytes.toString('latin1')
     const hide: Hide = nesting === 0 ? inField : (inner, field) => inString(inner, field, nesting)
-    return hideInJson(bytes, text, kindOfName(name) === null ? '' : name, hintsIn(text) ?? new Hints([]), hide)
+    return hideInJson(bytes, text, kindOfName(name) === null ? '' : name, new Hints(findHints(bytes)), hide)
   }
 
   /** Stores the object as JSON, where a field of bytes or an unknown field can be replaced by a placeholder. */
@@ -101,14 +97,15 @@ export function createCredentialHider(detectors: Detectors, key: Uint8Array) {
     detectors.credentials ? inUrls(latin1).replace(/[ -~]{12,}/g, (run) => inText(run, true)) : inUrls(latin1)
 
   function inValue(value: Buffer, name: string): Buffer {
-    const text = value.toString('latin1')
-    const hints = hintsIn(text)
+    const offsets = findHints(value)
     const isNamed = detectors.credentials && kindOfName(name) !== null
-    if ((hints === null && !isNamed) || encryptionOf(value) !== null) return value
-    const structured = isKubernetesProtobuf(value)
-      ? (hideInProtobuf(value, hints ?? new Hints([]), inField) ?? inDecoded(value))
-      : startsLikeJson.test(text) && hideInJson(value, text, isNamed ? name : '', hints ?? new Hints([]), inField)
-    if (structured) return structured
+    if ((offsets.length === 0 && !isNamed) || encryptionOf(value) !== null) return value
+    const hints = new Hints(offsets)
+    const object = isKubernetesProtobuf(value) && (hideInProtobuf(value, hints, inField) ?? inDecoded(value))
+    if (object) return object
+    const text = value.toString('latin1')
+    const json = startsLikeJson.test(text) && hideInJson(value, text, isNamed ? name : '', hints, inField)
+    if (json) return json
     const plain = plainText(value)
     if (plain !== null) return Buffer.from(inString(inUrls(plain), { name, parent: '', previous: '' }, maxNesting))
     return isNamed && kindOfName(name) !== 'unlikely'

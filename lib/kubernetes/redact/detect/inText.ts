@@ -1,5 +1,5 @@
 import { looksLikeToken } from '../credentials'
-import { isCollection, isCredential, kindOfName, nameHint } from './names'
+import { isCollection, isCredential, kindOfName, nameHints } from './names'
 
 /**
  * Finds credentials in files, command lines and connection strings: well-known token formats, and the value after a
@@ -11,8 +11,13 @@ export type Span = readonly [start: number, end: number]
 const maxValue = 8192
 
 /** Every match of `formats` contains one of these. */
-export const formatHint =
-  'eyJ|AKIA|ASIA|gh[pousr]_|github_pat_|gl(?:pat|dt|ptt|rt)-|xox[abprs]-|hvs[._-]|[sr]k[-_]|hooks.slack|/webhooks|Bearer |Basic |mysql|curl |redis-cli|IDENTIFIED |stats auth'
+export const formatHints = [
+  ...'eyJ AKIA ASIA ghp_ gho_ ghu_ ghs_ ghr_ github_pat_ glpat- gldt- glptt- glrt- sk- sk_ rk_ hvs. hvs_ hvs-'.split(
+    ' ',
+  ),
+  ...'xoxa- xoxb- xoxp- xoxr- xoxs- hooks.slack /webhooks mysql redis-cli'.split(' '),
+  ...['Bearer ', 'Basic ', 'curl ', 'IDENTIFIED ', 'stats auth'],
+]
 
 /** A word of a command line, without its quotes, unless it has a variable. */
 const argument = String.raw`["']?((?<=')[^'$\n]+|(?<=")[^"$\n]+|(?<!["'])[^\s$"'[][^\s"']*)`
@@ -33,7 +38,7 @@ const formats = new RegExp(
   'g',
 )
 
-const nameHints = new RegExp(nameHint, 'gi')
+const nameHint = new RegExp(nameHints.join('|').replaceAll('.', '\\.'), 'gi')
 const nameStart = /(?<=([\w.-]{0,100}))/y
 const nameEnd = /[\w.-]{0,100}/y
 
@@ -48,15 +53,15 @@ export function credentialsInText(text: string, isProse: boolean): Span[] {
     const end = match.index + match[0].length
     if (!found.startsWith('[redacted, ')) spans.push([end - found.length, end])
   }
-  nameHints.lastIndex = 0
-  for (let hint = nameHints.exec(text); hint !== null; hint = nameHints.exec(text)) {
+  nameHint.lastIndex = 0
+  for (let hint = nameHint.exec(text); hint !== null; hint = nameHint.exec(text)) {
     const start = hint.index - (matchAt(nameStart, text, hint.index)?.[1]?.length ?? 0)
     const end = hint.index + (matchAt(nameEnd, text, hint.index)?.[0].length ?? 0)
     const name = text.slice(start, end)
     const value = kindOfName(name) === null ? null : valueAfter(text, [start, end], isProse)
     const isFound = value !== null && isCredential(name, text.slice(...value))
     if (isFound) spans.push(value)
-    nameHints.lastIndex = isFound ? value[1] : end
+    nameHint.lastIndex = isFound ? value[1] : end
   }
   return merged(spans)
 }

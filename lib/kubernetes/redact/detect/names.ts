@@ -6,9 +6,11 @@ import { hasPlaceholder } from '../placeholder'
  * stored in clear text, so a name counts unless something shows that it is a setting or a reference.
  */
 
-/** Every name that {@link kindOfName} accepts has a match. */
-export const nameHint =
-  'pass|pw|secret|token|credential|auth|salt|cookie|(?:api|access|account|private|encryption|signing|license|master|[-_.])key'
+/** Every name that {@link kindOfName} accepts contains one of these, in any case. */
+export const nameHints = [
+  ...'pass pw secret token credential auth salt cookie'.split(' '),
+  ...'api access account private encryption signing license master - _ .'.split(' ').map((word) => `${word}key`),
+]
 
 /** These patterns read a name as lowercase words, separated by spaces. */
 const credentialWord =
