@@ -224,6 +224,7 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     sealOf: requireAllNamespaces(reader.sealOf),
     sealKeyIds: requireAllNamespaces(reader.sealKeyIds),
     lastSealKey: reader.lastSealKey,
+    sealingSinceMs: reader.sealingSinceMs,
     firstFingerprintKey: reader.firstFingerprintKey,
 
     alerts: async (filter, page) =>

@@ -109,7 +109,7 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
         count: redaction.redact?.rules.length ?? 0,
         warnings: checked.rules.flatMap(({ typed, remark }) => (remark === null ? [] : { rule: typed, text: remark })),
       })
-      const masker = createMasker(reader, cluster, redaction, fingerprintKey)
+      const masker = createMasker(reader, cluster, redaction, fingerprintKey, await reader.sealingSinceMs())
       const messagePurge = { messages: masker, apply, signal, by: `${accountName()} (command line)` }
       const renames = await renamesOf(masker, signal)
       // Purge alerts and messages first. The text to remove from them is looked up in the original changes.

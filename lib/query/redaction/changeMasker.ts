@@ -34,6 +34,7 @@ export function createChangeMasker(
   redaction: ClusterRedaction,
   redactor: Redactor,
   options: DescriberOptions,
+  mayQuoteGuess: (key: Uint8Array, summary: string | null, atMs: number) => boolean,
 ): ChangeMasker {
   const describer = createDescriber(options)
   const profiles = profilesWith(options.profiles)
@@ -87,7 +88,12 @@ export function createChangeMasker(
 
   /** Whether the summary may quote a redacted value that only the previous version has. */
   async function quotesRemoved(change: PurgeCandidate): Promise<boolean> {
-    const { key, value, op } = change
+    const { key, value, op, summary, atMs } = change
+    // A credential can have been replaced by a reference.
+    if (op === 'update' && value !== null && mayQuoteGuess(key, summary, atMs)) {
+      const previous = await previousOf(change)
+      if (previous !== null && isRedacted(previous)) return true
+    }
     const isPossible = op === 'delete' ? hasOwnRules(redaction) : value !== null && hasMark(change, 'value-removed')
     if (op === 'create' || !isPossible) return false
     const subject = redactor.subjectOf(key, value)

@@ -39,7 +39,10 @@ export function currentMaskers(
       const masker = Promise.all([
         redactionForReading(reader, clusters, cluster.name),
         reader.firstFingerprintKey(),
-      ]).then(([redaction, first]) => createMasker(reader, cluster, redaction, keyForDatabase(fingerprintKey, first)))
+        reader.sealingSinceMs(),
+      ]).then(([redaction, first, sinceMs]) =>
+        createMasker(reader, cluster, redaction, keyForDatabase(fingerprintKey, first), sinceMs),
+      )
       maskers.set(key, masker)
       masker.catch(() => maskers.delete(key))
       return masker

@@ -94,7 +94,9 @@ export async function earlierSummariesToRedact(
   if (detailsIn(newestChange.summary) !== '' && quotesChange(text, newestChange)) return []
   const replaced = isKnown ? quotesOfSummary : asWholeText
   const byPatterns = replaced(text, masker.maskSummary(text) ?? text)
-  if (isAboutOneKey(alert, newestChange) && !masker.covers(Buffer.from(newestChange.key))) return byPatterns
+  const key = Buffer.from(newestChange.key)
+  const needsValues = masker.covers(key) || masker.mayQuoteGuess(key, text, alert.activeMs)
+  if (isAboutOneKey(alert, newestChange) && !needsValues) return byPatterns
 
   const masked = (change: ChangeRow) => maskedSummaryOf(reader, masker, cluster, change)
   const candidates = await candidatesFor(reader, alert, earlier, (change) => quotesChange(text, change))

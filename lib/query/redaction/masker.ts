@@ -3,6 +3,7 @@ import type { ClusterRedaction } from '../../config/clusters/redactSettings'
 import { createBoundedCache } from '../../core/boundedCache'
 import { byteText } from '../../core/text/byteText'
 import { rbacResources } from '../../kubernetes/dependencies/rbacObjects'
+import { findHints } from '../../kubernetes/redact/detect/hideCredentials'
 import { grantFields } from '../../kubernetes/redact/quotedFields'
 import type { ClusterRef, StoreReader } from '../../store'
 import type { MessageMasker } from '../../store/interfaces/purge'
@@ -18,6 +19,8 @@ export interface Masker extends MessageMasker, ApplicationMasker, NameMasker {
   readonly mask: ChangeMasker
   /** Whether a redaction rule covers this key. If so, the summaries of its changes may quote redacted text. */
   covers(key: Uint8Array): boolean
+  /** Whether a summary from before sealing began can quote a credential that only its value shows to be one. */
+  mayQuoteGuess(key: Uint8Array, summary: string | null, atMs: number): boolean
   maskSummary(summary: string | null): string | null
   readonly maskError: ErrorMasker
   /** The gains of an alert quote several roles and bindings, so a rule for any of them hides the whole text. */
@@ -40,6 +43,7 @@ export function createMasker(
   cluster: ClusterRef,
   redaction: ClusterRedaction,
   fingerprintKey: Uint8Array,
+  sealingSinceMs: number | null = null,
 ): Masker {
   const { redact, kubernetesPrefixes, profiles } = redaction
   const options = { prefixes: kubernetesPrefixes, redact, profiles, fingerprintKey }
@@ -51,12 +55,19 @@ export function createMasker(
   const coversRbac = rbacResources.some((resource) => canRedact(redaction, { resource }, grantFields))
   const maskSummary = (summary: string | null) => summary && redactor.redactText(summary)
 
+  function mayQuoteGuess(key: Uint8Array, summary: string | null, atMs: number): boolean {
+    if (summary === null || atMs >= (sealingSinceMs ?? Number.POSITIVE_INFINITY)) return false
+    // The summary of a file quotes its changed lines, without the name above them. Others name their field.
+    const { parsed } = redactor.subjectOf(key, null)
+    return parsed === null || parsed.resource === 'configmaps' || findHints(Buffer.from(summary)).length > 0
+  }
+
   return {
     maskSummary,
     ...createMessageMasker(reader, cluster, redaction, redactor),
     ...createApplicationMasker(reader, cluster, redaction, redactor),
     ...createNameMasker(reader, cluster, redaction, redactor),
-    mask: createChangeMasker(reader, cluster, redaction, redactor, options),
+    mask: createChangeMasker(reader, cluster, redaction, redactor, options, mayQuoteGuess),
     maskError: createErrorMasker(reader, cluster, redaction, redactor),
     hasOwnRules: hasOwnRules(redaction),
     hidesGains: coversRbac,
@@ -69,6 +80,7 @@ export function createMasker(
       coveredKeys.set(text, isCovered, text.length)
       return isCovered
     },
+    mayQuoteGuess,
     split(key, value) {
       const subject = redactor.subjectOf(key, value)
       const kept = redactor.destroy(subject, value) ?? value

@@ -34,11 +34,11 @@ export async function summariesToRedact(
   const quotes = new Map<string, MaskedSummary>([[summary, { text: masker.maskSummary(summary) ?? summary }]])
   if (gains !== undefined) quotes.set(gains, { text: masker.maskGains(gains) })
   const unchecked: Quote[] = []
-  if (masker.covers(key)) {
+  if (masker.covers(key) || masker.mayQuoteGuess(key, summary, activeMs)) {
     const page = { order: 'desc', limit: maxChanges, after: null } as const
     const changes = await reader.changes(cluster, { key, toRevision: revision }, page)
     // If retention has removed the change, its summary cannot be checked, so all of it is hidden.
-    if (changes[0]?.revision !== revision && !isPlainWord(summary))
+    if (changes[0]?.revision !== revision && !isPlainWord(summary) && masker.covers(key))
       unchecked.push(...asUnchecked(quotesOfSummary(summary, 'changed')))
     for (const change of changes) {
       const masked = await maskedSummaryOf(reader, masker, cluster, change)

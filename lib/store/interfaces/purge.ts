@@ -14,7 +14,7 @@ export type PurgedFields = Pick<ValueRow, 'value' | 'fingerprint' | 'summary' | 
 
 export type PurgeCandidate = Pick<
   ValueRow,
-  'epoch' | 'revision' | 'ordinal' | 'key' | 'op' | 'resource' | 'name' | 'leaseId'
+  'epoch' | 'revision' | 'ordinal' | 'key' | 'op' | 'resource' | 'name' | 'leaseId' | 'atMs'
 > &
   PurgedFields
 

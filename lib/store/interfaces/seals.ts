@@ -7,4 +7,6 @@ export interface SealReader {
   sealKeyIds(cluster: ClusterRef): Promise<number[]>
   /** The ID of the key under which a collector last sealed. Null if none has run. */
   lastSealKey(): Promise<number | null>
+  /** When a collector first sealed. Earlier changes can have credentials in clear text. Null if none has run. */
+  sealingSinceMs(): Promise<number | null>
 }

@@ -233,7 +233,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
     },
     noteFingerprintKey: async (check) => noteKeyCheck(statements, write, check),
     noteLostFingerprintKey: async () => noteLostKey(statements, write),
-    noteSealKey: async (id) => noteSealKey(statements, write, id),
+    noteSealKey: async (id) => noteSealKey(statements, write, id, clock.nowMs()),
     renewSeals: (cluster, secretKeys) => renewSeals(statements, write, cluster, secretKeys),
     async heartbeatCollector(owner, ttlMs, nowMs, listId = '') {
       if (db.engine === 'sqlite') return 1

@@ -67,7 +67,7 @@ export const readerMethods = methodTable<AsyncReader>('reader')({
     'notifyGroups', 'memberStates', 'incidents', 'incident', 'incidentNotes', 'analysisResults', 'analysisProgress',
     'isRebuilding', 'trackedAt', 'trackedStep', 'findTracked', 'workloadSteps', 'troubledLanes', 'rolloutsWithin',
     'trackedPage', 'provisionalPage', 'workloadDeltas', 'terminatingPods', 'usedSpace', 'latestRollouts',
-    'sealOf', 'sealKeyIds', 'lastSealKey', 'firstFingerprintKey', 'trackedVersions', 'topicCounters', 'changeKinds', 'failedRuns', 'lastSuccessMs',
+    'sealOf', 'sealKeyIds', 'lastSealKey', 'sealingSinceMs', 'firstFingerprintKey', 'trackedVersions', 'topicCounters', 'changeKinds', 'failedRuns', 'lastSuccessMs',
     'rollouts', 'ownedBy', 'lastVersions', 'podSteps', 'keyNames', 'apiResources', 'changeCounters', 'writeError', 'verify',
   ],
 })

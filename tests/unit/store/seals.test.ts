@@ -7,6 +7,7 @@ import { epochHistory } from '@/lib/query/restore/epochHistory'
 import { canRollBack } from '@/lib/query/restore/undoAdvice'
 import { renewSeals } from '@/lib/runtime/renewSeals'
 import { createSeals } from '@/lib/store/value/seal'
+import { credentialForms, marker } from '../../support/generators/credentialForms'
 import { bytesOf, seededRandom } from '../../support/generators/seededRandom'
 import { deployment, earlierRelease, deploymentKey as key, keyOf, sealedHistory, variable } from './sealedHistory'
 
@@ -139,6 +140,39 @@ describe('a sealed field', () => {
 })
 
 describe('a credential that an earlier release stored', () => {
+  it('is in no summary, in any form, when it is added, changed or removed', async () => {
+    const history = await sealedHistory(earlierRelease)
+    // Round 0 has empty values.
+    const put = (at: string, value) => history.put(at, JSON.parse(JSON.stringify(value).replace(/Zq7k0\w*/g, '')))
+    for (const round of [0, 1, 2, 0]) {
+      const { container, data, plain } = credentialForms(round)
+      const metadata = (name: string) => ({ name, namespace: 'shop' })
+      const pair = { '/app/pair': { name: 'DB_PASSWORD', value: `${marker}${round}` } }
+      for (const [at, value] of Object.entries({ ...plain, ...pair })) await put(at, value)
+      for (const [at, { name, value }] of container.env.entries()) {
+        await put(`/app/json/${at}`, { [name]: value })
+        await put(`/app/own/${name}`, value)
+        const spec = { template: { spec: { containers: [{ name: 'web', env: [{ name, value }] }] } } }
+        await put(`${key}${at}`, { ...deployment(), metadata: metadata(`web${at}`), spec })
+      }
+      for (const [at, entry] of Object.entries(data).entries()) {
+        const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: metadata(`c${at}`) }
+        await put(`/registry/configmaps/shop/c${at}`, { ...object, data: Object.fromEntries([entry]) })
+      }
+    }
+    for (const mode of ['fast', 'slow']) await history.put('/app/mode', mode)
+    history.tables.run("DELETE FROM upkeep WHERE name = 'sealing since'")
+    await history.restart({})
+    const leaks = (rows) => rows.map(({ summary }) => summary).filter((text) => text?.includes(marker))
+    const stored = () => history.reader.changes(history.cluster, {}, { order: 'asc', limit: 9999, after: null })
+    expect(leaks(await stored())).not.toEqual([])
+    for (const prefix of ['/app/', '/registry/'])
+      expect(leaks((await history.request('changes', { prefix, limit: '1000' })).items)).toEqual([])
+    await history.purge()
+    expect(leaks(await stored())).toEqual([])
+    expect((await history.newest('/app/mode')).summary).toBe('fast → slow')
+  })
+
   it('is hidden and can be opened, before and after a purge has sealed it', async () => {
     const history = await sealedHistory(earlierRelease)
     await history.put(key, deployment())

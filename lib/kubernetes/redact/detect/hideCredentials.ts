@@ -21,7 +21,7 @@ export interface Detectors {
 }
 
 const urlHints = ['://', '\\/', '@(', '@/', '@\\', '@tcp', '@unix', 'jdbc:oracle']
-const findHints = wordFinder([...nameHints, ...formatHints, ...urlHints])
+export const findHints = wordFinder([...nameHints, ...formatHints, ...urlHints])
 
 /** The values in these fields select or name other objects. */
 const selects = /^(?:labels|selector|taints|tolerations|match\w+|secretKeys)$|(?:Labels|Selector|Refs?)$/

@@ -1,7 +1,7 @@
 import type { ClusterRef } from '../../interfaces/identity'
 import type { SealReader } from '../../interfaces/seals'
 import { createSeals, keyIdOfSeal, sealKeyId } from '../../value/seal'
-import { lastSealKey } from '../clusters/keyChecks'
+import { lastSealKey, sealingSinceMs } from '../clusters/keyChecks'
 import { blob, int, int64 } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { createYielder } from '../engine/yielder'
@@ -18,6 +18,7 @@ const epochIdsOf = (statements: Statements, { id }: ClusterRef) =>
 export function createSealReader(statements: Statements): SealReader {
   return {
     lastSealKey: async () => lastSealKey(statements),
+    sealingSinceMs: async () => sealingSinceMs(statements),
     sealOf: async (cluster, { epoch, revision, ordinal }) =>
       statements
         .select(blob.orNull('seal'))
