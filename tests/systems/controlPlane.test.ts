@@ -254,9 +254,8 @@ describe('a real control plane', () => {
       const file = await exported('--namespace', 'shop', '--at', savedRevision)
       expect(file).not.toContain('c4n4ry')
       expect((await plane.tryKubectl(['replace', '-f', '-'], file)).err).toBe('')
-      const removal = /#\s+kubectl --context \S+ delete --raw '(\S+\/shop\/configmaps\/newcomer\?\S+)'\n/.exec(
-        file,
-      )?.[1]
+      const removal =
+        /#\s+KUBERC=off kubectl --context \S+ delete --raw '(\S+\/shop\/configmaps\/newcomer\?\S+)'\n/.exec(file)?.[1]
       await plane.kubectl(['delete', '--raw', removal])
       expect(await declaredObjects()).toEqual(before)
     })

@@ -100,9 +100,11 @@ describeEachEtcd('plain keys on etcd %s', (version) => {
     )
   })
 
-  it('lists the leased and redacted keys that it leaves out', async () => {
+  it('lists the leased, redacted and sealed keys that it leaves out', async () => {
     await client.put('c/url').value('postgres://app:first-canary@db/app')
+    await client.put('c/pem').value(`-----BEGIN PRIVATE KEY-----\n${'Ab1'.repeat(30)}\n-----END PRIVATE KEY-----\n`)
     const savedRevision = await headRevision(etcd)
+    await client.put('c/pem').value('none')
     await client.put('c/url').value('postgres://app:second-canary@db/app')
     await client
       .put('c/session')
@@ -110,8 +112,9 @@ describeEachEtcd('plain keys on etcd %s', (version) => {
       .lease((await client.leaseClient.leaseGrant({ TTL: 600 })).ID)
     const text = await exported('c/', savedRevision, 'txn')
     expect(text.match(/# left out: .*/g)).toEqual([
+      '# left out: "c/pem": redacted, the earlier value is not stored in full',
       '# left out: "c/session": leased',
-      '# left out: "c/url": redacted, the earlier value is not stored in full',
+      '# left out: "c/url": it has a sealed credential, which an admin gets from rollback, or from export with --unseal',
     ])
     const before = await client.getAll().prefix('c/').strings()
     expect(apply('etcdctl txn <', text).stdout).toMatch(/^SUCCESS/)

@@ -10,7 +10,7 @@ import { runCli } from '../../support/product/runCli'
 import { until } from '../../support/until'
 
 const manual = readFileSync(new URL('../../../docs/operations/backup-and-upgrade.md', import.meta.url), 'utf8')
-const notes = manual.split(/^#+ /m).find((section) => section.startsWith('Purge after an upgrade from 1.4'))
+const notes = manual.split(/^#+ /m).find((section) => section.startsWith('Purge after an upgrade from 1.x'))
 
 it('removes the credentials that 1.4 stored with the commands of the upgrade notes', async () => {
   const { etcd, client } = await etcdWithClient()
@@ -21,7 +21,14 @@ it('removes the credentials that 1.4 stored with the commands of the upgrade not
       file,
       JSON.stringify({ clusters: [{ name: 'prod', endpoints: etcd.endpoints, redact: { defaults } }] }),
     )
-  const asStored = { rancher: false, dex: false, metallb: false, privateKeys: false, urlPasswords: false }
+  const asStored = {
+    rancher: false,
+    dex: false,
+    metallb: false,
+    privateKeys: false,
+    urlPasswords: false,
+    credentials: false,
+  }
   configure(asStored)
   const product = await startProduct({ ETCDSCOPE_CONFIG: file })
   onTestFinished(product.dispose)

@@ -83,7 +83,6 @@ async function expectEveryRouteToRespond(key: string, valueAt: Case[1], more: [s
     ['changes/export', { prefix: key }],
     ['search', { q: key.slice(-8) }],
     ['fights', {}],
-    ['probable-credentials', {}],
     ...more,
   ]
   const bodies = new Map<string, string>()
