@@ -3,6 +3,8 @@
 import { describe, expect, it } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
 import { readObjectChange } from '@/lib/explain/lastBreak'
+import { createMasker } from '@/lib/query/redaction/masker'
+import { summariesToRedact } from '@/lib/query/redaction/summariesToRedact'
 import { epochHistory } from '@/lib/query/restore/epochHistory'
 import { canRollBack } from '@/lib/query/restore/undoAdvice'
 import { renewSeals } from '@/lib/runtime/renewSeals'
@@ -171,6 +173,19 @@ describe('a credential that an earlier release stored', () => {
     await history.purge()
     expect(leaks(await stored())).toEqual([])
     expect((await history.newest('/app/mode')).summary).toBe('fast → slow')
+  })
+
+  it.each([
+    ['before sealing began', 1, ['value abc123 → def456']],
+    ['afterwards, when no summary has one', 0, []],
+  ])('is looked for in the summary of an alert from %s', async (_, sinceOffset, hidden) => {
+    const { put, newest, reader, cluster } = await sealedHistory(earlierRelease)
+    for (const value of ['abc123', 'def456']) await put('/app/pair', { name: 'DB_PASSWORD', value })
+    const { key, summary, revision } = await newest('/app/pair')
+    const stored = (await reader.history(cluster, Buffer.from(key), { limit: 1, after: null }))[0]
+    const masker = createMasker(reader, cluster, { kubernetesPrefixes: [] }, keyOf(1), stored.atMs + sinceOffset)
+    const alert = { cluster, activeMs: stored.atMs, newestChange: { key, summary, revision: BigInt(revision) } }
+    expect((await summariesToRedact(reader, masker, alert)).map(({ before }) => before)).toEqual(hidden)
   })
 
   it('is hidden and can be opened, before and after a purge has sealed it', async () => {
