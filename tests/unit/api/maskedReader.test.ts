@@ -5,7 +5,12 @@ const cluster = { id: 1, name: 'prod' }
 const alert = { cluster, summary: 'down', annotations: {}, newestChange: null }
 const open = (readCluster) =>
   maskedReader(
-    { cluster: readCluster, firstFingerprintKey: async () => null, alerts: async () => Array(1_000).fill(alert) },
+    {
+      cluster: readCluster,
+      firstFingerprintKey: async () => null,
+      sealingSinceMs: async () => null,
+      alerts: async () => Array(1_000).fill(alert),
+    },
     [],
     new Uint8Array(32),
   )
