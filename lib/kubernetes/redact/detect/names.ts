@@ -1,3 +1,4 @@
+import { createBoundedCache } from '../../../core/boundedCache'
 import { looksLikeToken } from '../credentials'
 import { hasPlaceholder } from '../placeholder'
 
@@ -58,16 +59,14 @@ const mayNameCredential = /(?<!pub|public|cache|idempotency)[-_.]key$|(?:auth|sa
 type NameKind = 'password' | 'credential' | 'doubtful' | 'unlikely' | null
 
 const maxNameLength = 200
-const maxMemoized = 4096
-const kinds = new Map<string, NameKind>()
+const kinds = createBoundedCache<string, NameKind>(1024 * 1024)
 
 export function kindOfName(name: string): NameKind {
   if (name.length > maxNameLength) return null
   const known = kinds.get(name)
   if (known !== undefined) return known
-  if (kinds.size >= maxMemoized) kinds.clear()
   const kind = classify(name)
-  kinds.set(name, kind)
+  kinds.set(name, kind, name.length)
   return kind
 }
 
