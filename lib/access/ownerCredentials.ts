@@ -56,7 +56,8 @@ export function createOwnerCredentials(
   return {
     useLink(link, request) {
       const [created, nonce = ''] = link.split('.')
-      const [createdMs, nowMs] = [Number(created), Math.floor(clock.nowMs())]
+      const createdMs = Number(created)
+      const nowMs = Math.floor(clock.nowMs())
       const isCurrent = createdMs >= startedMs && nowMs < createdMs + linkMs
       if (!isCurrent || spent.has(link) || !isSame(link, linkOf(key, createdMs, nonce))) {
         throw new AppError('NOT_FOUND', 'This link has expired or has already been used.', { subject: 'link' })

@@ -57,7 +57,8 @@ function sizeOf(value: Uint8Array): string {
 }
 
 function sizes(before: Uint8Array, after: Uint8Array): string {
-  const [from, to] = [sizeOf(before), sizeOf(after)]
+  const from = sizeOf(before)
+  const to = sizeOf(after)
   return from === to ? `changed, ${to}` : `${from} → ${to}`
 }
 

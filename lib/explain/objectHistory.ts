@@ -270,6 +270,7 @@ function versionOf(row: StoredVersion): ObjectVersion {
 function secretOf({ resource, name, fingerprint }: StoredVersion): JsonObject | null {
   if (resource !== 'secrets' || !fingerprint) return null
   const parsed = readFingerprint(fingerprint)
-  const [metadata, data] = [{ ...parsed.secret?.metadata, name }, entryPlaceholders(parsed)]
+  const metadata = { ...parsed.secret?.metadata, name }
+  const data = entryPlaceholders(parsed)
   return data === null ? { metadata } : { kind: 'Secret', metadata, data }
 }

@@ -30,11 +30,13 @@ const maxSearches = 3
  * looked up once, and connections that arrive together share one read.
  */
 export function createSocketOwners(read = (path: string) => readFile(path, 'latin1')) {
-  const [ipv4, ipv6] = [sharedRead(() => read('/proc/net/tcp')), sharedRead(() => read('/proc/net/tcp6'))]
+  const ipv4 = sharedRead(() => read('/proc/net/tcp'))
+  const ipv6 = sharedRead(() => read('/proc/net/tcp6'))
   const owners = new WeakMap<Connection, Promise<number | null>>()
 
   async function search({ remoteAddress = '', remotePort = 0, localAddress = '', localPort = 0 }: Connection) {
-    const [client, server] = [bytesOf(remoteAddress), bytesOf(localAddress)]
+    const client = bytesOf(remoteAddress)
+    const server = bytesOf(localAddress)
     if (client === null || server === null) return null
     const row = (from: number) => `${column(client.slice(from), remotePort)} ${column(server.slice(from), localPort)}`
     // A client can reach an IPv4 address through an IPv6 socket, as Java does.

@@ -57,7 +57,8 @@ export async function changeAlertRule(scope: WriteScope, input: InputOf<'changeA
     throw badRequest('name', 'A built-in rule cannot be renamed. Create a new rule instead.')
   }
   await validateRule(scope, input.body, rule.rule)
-  const [from, to] = [rule.rule.name, input.body.name]
+  const from = rule.rule.name
+  const to = input.body.name
   // If another rule has the old name too, that one took precedence and keeps its channels.
   const isNameKept = from === to || rules.some((other) => other.id !== rule.id && other.rule.name === from)
   const channels = isNameKept ? [] : await renamedChannels(scope, from, to)

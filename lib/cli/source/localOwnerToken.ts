@@ -10,7 +10,8 @@ export async function localOwnerToken(url: string, dataDir: string): Promise<{ u
   const running = await runningInstance(dataDir)
   const key = running?.ownerOnly ? readOwnerKey(dataDir) : null
   if (running === null || key === null) return null
-  const [target, own] = [new URL(url), new URL(running.url)]
+  const target = new URL(url)
+  const own = new URL(running.url)
   // localhost has two addresses, and another account can listen on the second.
   if (target.hostname === 'localhost' && target.protocol === 'http:') target.hostname = own.hostname
   return target.origin === own.origin ? { url: target.href.replace(/\/$/, ''), token: ownerToken(key) } : null

@@ -26,7 +26,8 @@ const tagsIn = (value: Uint8Array) => new Set(Array.from(textOf(value).matchAll(
 
 /** False if both values have placeholders, but with different tags. */
 export function areComparable(before: Uint8Array, after: Uint8Array): boolean {
-  const [old, now] = [tagsIn(before), tagsIn(after)]
+  const old = tagsIn(before)
+  const now = tagsIn(after)
   return old.size === 0 || now.size === 0 || (old.size === now.size && [...old].every((tag) => now.has(tag)))
 }
 

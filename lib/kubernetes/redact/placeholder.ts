@@ -17,7 +17,7 @@ export function placeholderText(length: number, fingerprint: Uint8Array, tag: st
   return `redacted, ${length} B, fingerprint ${`${tag && `${tag}-`}${hex}`.slice(0, hex.length)}`
 }
 
-/** Stands in for the data of a Secret, so that two versions can be compared like other objects. */
+/** Replaces the data of a Secret, so that two versions can be compared like other objects. */
 export const entryPlaceholders = ({ entries, keyTag }: ParsedFingerprint): Record<string, string> | null =>
   entries &&
   Object.fromEntries(entries.map((one) => [one.name, placeholderText(one.valueBytes, one.fingerprint, keyTag)]))
