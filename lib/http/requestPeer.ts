@@ -20,6 +20,7 @@ export function createRequestPeers(): (request: IncomingMessage) => Promise<Peer
   return async (request) => {
     if (isForwarded(request)) return 'forwarded'
     const uid = ownUid === null ? null : await ownerOf(request.socket)
+    if (uid === 'proxy') return 'forwarded'
     return uid === null ? 'unknown' : uid === ownUid ? 'owner' : `uid ${uid}`
   }
 }

@@ -2,6 +2,7 @@ import { accessSync, constants, readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { isIPv4, type Socket } from 'node:net'
 import { endianness } from 'node:os'
+import { isHeldByProxy, processesOf } from './proxyProcess'
 
 /** Finds the Unix account at the other end of a loopback connection, in the socket tables of Linux (ADR 0130). */
 
@@ -22,17 +23,23 @@ export function provableUid(): number | null {
 
 type Connection = Pick<Socket, 'localAddress' | 'localPort' | 'remoteAddress' | 'remotePort' | 'write' | 'writable'>
 
+type Owner = number | 'proxy' | null
+
 /** The kernel prints a table in pieces, and can skip a row if another socket closes in between. */
 const maxSearches = 3
 
 /**
- * Returns a function that resolves to the UID of a connection's client, or to null if it is unknown. Each connection is
- * looked up once, and connections that arrive together share one read.
+ * Returns a function that resolves to the UID of a connection's client, to `proxy` for a proxy of our own account, or to
+ * null if it is unknown. Each connection is looked up once, and connections that arrive together share one read.
  */
 export function createSocketOwners(read = (path: string) => readFile(path, 'latin1')) {
-  const ipv4 = sharedRead(() => read('/proc/net/tcp'))
-  const ipv6 = sharedRead(() => read('/proc/net/tcp6'))
-  const owners = new WeakMap<Connection, Promise<number | null>>()
+  const ownUid = process.getuid?.() ?? -1
+  // A machine without IPv6 has no table for it.
+  const table = (path: string) => sharedRead(() => read(path).catch(() => ''))
+  const ipv4 = table('/proc/net/tcp')
+  const ipv6 = table('/proc/net/tcp6')
+  const ownProcesses = sharedRead(async () => processesOf(ownUid))
+  const owners = new WeakMap<Connection, Promise<Owner>>()
 
   async function search({ remoteAddress = '', remotePort = 0, localAddress = '', localPort = 0 }: Connection) {
     const client = bytesOf(remoteAddress)
@@ -40,19 +47,27 @@ export function createSocketOwners(read = (path: string) => readFile(path, 'lati
     if (client === null || server === null) return null
     const row = (from: number) => `${column(client.slice(from), remotePort)} ${column(server.slice(from), localPort)}`
     // A client can reach an IPv4 address through an IPv6 socket, as Java does.
-    return (remoteAddress === '::1' ? null : uidOf(await ipv4(), row(12))) ?? uidOf(await ipv6(), row(0))
+    return (remoteAddress === '::1' ? null : rowOf(await ipv4(), row(12))) ?? rowOf(await ipv6(), row(0))
   }
 
-  async function lookUp(socket: Connection): Promise<number | null> {
+  async function lookUp(socket: Connection): Promise<Owner> {
     for (let searches = 0; searches < maxSearches && socket.writable; searches++) {
-      const uid = await search(socket)
+      const row = await search(socket)
+      if (row === null) continue
+      const processes = row.uid === ownUid ? await ownProcesses() : null
+      if (processes !== null && processes.proxies.length > 0) {
+        const isProxy = isHeldByProxy(row.inode, processes)
+        if (isProxy !== false) return isProxy ? 'proxy' : null
+        // A proxy could have closed the socket just before it was searched.
+        if ((await search(socket))?.inode !== row.inode) continue
+      }
       // After a reset, the row can be that of a new connection from the same port.
-      if (uid !== null) return (await isConnected(socket)) ? uid : null
+      return (await isConnected(socket)) ? row.uid : null
     }
     return null
   }
 
-  return (socket: Connection): Promise<number | null> => {
+  return (socket: Connection): Promise<Owner> => {
     const owner = owners.get(socket) ?? lookUp(socket)
     owners.set(socket, owner)
     return owner
@@ -60,27 +75,26 @@ export function createSocketOwners(read = (path: string) => readFile(path, 'lati
 }
 
 /** Runs one read at a time. A caller never gets a read that began before its call, which could lack its socket. */
-function sharedRead(read: () => Promise<string>): () => Promise<string> {
+function sharedRead<Result>(read: () => Promise<Result>): () => Promise<Result> {
   let running: Promise<unknown> = Promise.resolve()
-  let next: Promise<string> | null = null
+  let next: Promise<Result> | null = null
   return () => {
     next ??= running.then(() => {
       next = null
-      // A machine without IPv6 has no table for it.
-      const table = read().catch(() => '')
-      running = table
-      return table
+      const result = read()
+      running = result.catch(() => {})
+      return result
     })
     return next
   }
 }
 
 /** Only an established socket (state 01) counts. A closed one stays in the table with UID 0. */
-function uidOf(table: string, addresses: string): number | null {
+function rowOf(table: string, addresses: string): { uid: number; inode: string } | null {
   const start = table.indexOf(`: ${addresses} 01 `)
   if (start < 0) return null
   const [, , , , , , , uid, , inode] = table.slice(start, table.indexOf('\n', start)).split(/ +/)
-  return inode === undefined || inode === '0' ? null : Number(uid)
+  return inode === undefined || inode === '0' ? null : { uid: Number(uid), inode }
 }
 
 /** An empty write sends nothing, but fails after a reset that Node.js has not read yet. */

@@ -91,17 +91,33 @@ it("judges each request on the owner's connection by its own headers", async () 
   expect(results).toEqual(['200 false', '401 true', '401 true', '200 true'])
 })
 
-it("refuses the clients of a plain nginx, even under the owner's account", { tags: ['nginx'] }, async () => {
-  const [port] = await freePorts(1)
+const nginxWith = (directives: string) => (port: number) => {
   const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) => `${name}_temp_path ${name};`)
   const config = `daemon off; master_process off; pid nginx.pid; events {}
     http { access_log off; ${temporary.join(' ')}
-      server { listen 127.0.0.1:${port}; location / { proxy_pass ${product.address}; } } }`
+      server { listen 127.0.0.1:${port}; location / { proxy_pass ${product.address}; ${directives} } } }`
   writeFileSync(path.join(folder, 'nginx.conf'), config)
-  onTestFinished(await startListening(program('nginx'), ['-p', folder, '-e', 'stderr', '-c', 'nginx.conf'], port))
+  return startListening(program('nginx'), ['-p', folder, '-e', 'stderr', '-c', 'nginx.conf'], port)
+}
+
+function haproxy(port: number) {
+  const config = path.join(folder, 'haproxy.cfg')
+  const lines = ['listen dashboard', `bind 127.0.0.1:${port}`, `server one ${new URL(product.address).host}`]
+  writeFileSync(config, `${lines.join('\n  ')}\n`)
+  return startListening(program('haproxy'), ['-db', '-f', config], port)
+}
+
+it.each([
+  ['a plain nginx', nginxWith('')],
+  ['nginx with HTTP/1.1', nginxWith('proxy_http_version 1.1;')],
+  ['HAProxy in TCP mode', haproxy],
+])("refuses the clients of %s, even under the owner's account", { tags: ['nginx', 'haproxy'] }, async (_, start) => {
+  const [port] = await freePorts(1)
+  onTestFinished(await start(port))
   const refusal = await requestAs(colleague, `http://127.0.0.1:${port}${value}`)
   expect(refusal).toMatchObject({ status: 401, text: expect.stringContaining('ETCDSCOPE_EXTERNAL_URL') })
   expect(await statusOf(colleague, `http://127.0.0.1:${port}/readyz`)).toBe(200)
+  expect(await statusOf({}, at(value))).toBe(200)
 })
 
 it('admits the holder of a printed link once, and no account that copies the session', async () => {
