@@ -50,12 +50,24 @@ export const textForms = [
   'https://shop.example/hook?token=%&mode=fast',
   'shop:%@tcp(db:3306)/shop',
   'see https://hooks.slack.com/services/%',
+  'x-honeycomb-team=%,x-honeycomb-dataset=shop',
+  'echo "db:5432:*:shop:%" > ~/.pgpass\npsql shop',
+  `echo '"shop" "%"' >> /etc/pgbouncer/userlist.txt`,
 ]
+
+/** Files in which only its position marks a credential, by their names. */
+export const fileForms = {
+  '.pgpass': '# host:port:database:user:password\ndb:5432:shop:app:%\n',
+  'pgpass.conf': '# any host\r\n*:*:*:app:%\r\n',
+  'userlist.txt': '; the users of the shop\n"app" "%"\n',
+  '.htpasswd': '# the admins\nada:%\n',
+}
 
 const tokenPrefixes = ['ghp_', 'github_pat_', 'glpat-', 'xoxb-', 'hvs.', 'sk-', 'sk_live_', 'eyJhbGciOiJIUzI1NiJ9.']
 export const credentialNames = [
   'DB_PASSWORD',
   'PGPASSWORD',
+  'DBPASS',
   'MYSQL_PWD',
   'SMTP_PASS',
   'apiKey',
@@ -84,6 +96,7 @@ export function credentialForms(round: number) {
   }
   const entries = () => ({
     ...Object.fromEntries(textForms.map((form, at) => [`file${at}`, form.replace('%', secret())])),
+    ...Object.fromEntries(Object.entries(fileForms).map(([name, form]) => [name, form.replace('%', secret())])),
     ...Object.fromEntries(tokenPrefixes.map((prefix, at) => [`value${at}`, secret(prefix)])),
     ...Object.fromEntries(credentialNames.map((name) => [name, secret()])),
   })
@@ -103,6 +116,9 @@ export function credentialForms(round: number) {
     '/app/tokens/ci': `${secret()}\n`,
     '/app/config': `{ "database": {"password": "${secret()}", "port": 5432} }`,
     ...Object.fromEntries(textForms.map((form, at) => [`/app/files/${at}`, form.replace('%', secret())])),
+    ...Object.fromEntries(
+      Object.entries(fileForms).map(([name, form]) => [`/app/files/${name}`, form.replace('%', secret())]),
+    ),
   }
   return { container, data: entries(), plain, secrets }
 }

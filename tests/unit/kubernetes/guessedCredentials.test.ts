@@ -5,7 +5,7 @@ import { parse } from 'yaml'
 import { createRedactor } from '@/lib/applications'
 import { redactOf } from '@/lib/config/clusters/redactSettings'
 import { recogniseValue } from '@/lib/kubernetes/decode/recogniseValue'
-import { credentialForms, marker, textForms } from '../../support/generators/credentialForms'
+import { credentialForms, fileForms, marker, textForms } from '../../support/generators/credentialForms'
 import { protobufOf } from '../../support/generators/plantedCredentials'
 import { seededRandom } from '../../support/generators/seededRandom'
 import { readRecordedHistory } from '../../support/history/recordedHistory'
@@ -25,6 +25,21 @@ describe('a recognized credential', () => {
   it.each(textForms)('is the only part of %j that is replaced, also as a string in JSON', (form) => {
     const text = form.replace('%', 'Zq7k0x001Wv5mT')
     expect([shown(text), JSON.parse(shown({ file: text })).file]).toEqual([form, form])
+  })
+
+  it.each(Object.entries(fileForms))('is found by its position only in a file that is called %s', (name, form) => {
+    const text = form.replace('%', 'Zq7k0x001Wv5mT')
+    expect([shown(text, `/app/${name}`), JSON.parse(shown({ [name]: text }))[name]]).toEqual([form, form])
+    expect(shown(text, '/app/table.txt')).toBe(text)
+  })
+
+  it.each([
+    'auth_file = /etc/pgbouncer/userlist.txt\nexec pgbouncer "$CONFIG" "-v"\n',
+    'echo "db:5432:*:shop:$PGPASSWORD" > ~/.pgpass',
+    `echo "\\"$USER\\" \\"$PASSWORD\\"" > userlist.txt`,
+    'auth_basic_user_file /etc/nginx/.htpasswd;\nhttps://shop.example/status\n',
+  ])('is not found in %j, which only mentions such a file', (text) => {
+    expect(shown(text)).toBe(text)
   })
 
   it.each([
@@ -194,6 +209,8 @@ it.each([
   'Bearer ',
   '--token ',
   'token="',
+  '.pgpass "a:1:b:',
+  `userlist '"a" """`,
 ])('takes linear time on a megabyte of %j', (unit) => {
   const costOf = (bytes: number) => {
     const [text, cpu] = [unit.repeat(bytes / unit.length), process.cpuUsage()]

@@ -11,6 +11,7 @@ import { hideInJson } from './inJson'
 import { hideInProtobuf } from './inProtobuf'
 import { credentialsInText, formatHints } from './inText'
 import { isCollection, isCredential, kindOfName, nameHints } from './names'
+import { fileHints, isPasswordFile } from './passwordFiles'
 
 /** Replaces what looks like a credential with its placeholder, and changes nothing else. Its findings are sealed. */
 
@@ -21,7 +22,7 @@ export interface Detectors {
 }
 
 const urlHints = ['://', '\\/', '@(', '@/', '@\\', '@tcp', '@unix', 'jdbc:oracle']
-export const findHints = wordFinder([...nameHints, ...formatHints, ...urlHints])
+export const findHints = wordFinder([...nameHints, ...formatHints, ...fileHints, ...urlHints])
 
 /** The values in these fields select or name other objects. */
 const selects = /^(?:labels|selector|taints|tolerations|match\w+|secretKeys)$|(?:Labels|Selector|Refs?)$/
@@ -31,9 +32,9 @@ const startsLikeJson = /^\s{0,64}[[{]/
 const maxNesting = 4
 
 export function createCredentialHider(detectors: Detectors, key: Uint8Array) {
-  function inText(text: string, isProse: boolean): string {
+  function inText(text: string, isProse: boolean, fileName = ''): string {
     let [hidden, at] = ['', 0]
-    for (const [start, end] of credentialsInText(text, isProse)) {
+    for (const [start, end] of credentialsInText(text, isProse, fileName)) {
       hidden += text.slice(at, start) + inlinePlaceholder(text.slice(start, end), key)
       at = end
     }
@@ -66,7 +67,7 @@ export function createCredentialHider(detectors: Detectors, key: Uint8Array) {
     // Several lines are a file, whose other settings must stay readable, unless they have none.
     const isFile = line.includes('\n') && (/[= ]/.test(line) || /\.\w+$/.test(name))
     const isWhole = !isFile && (isCredential(ownName, line) || isCredential(flag, line))
-    return isWhole ? placeholderOf(text, key) : inText(text, prose.test(name))
+    return isWhole ? placeholderOf(text, key) : inText(text, prose.test(name), name)
   }
 
   const inField: Hide = (text, field) => inString(inUrlsOfString(text), field, 0)
@@ -99,7 +100,7 @@ export function createCredentialHider(detectors: Detectors, key: Uint8Array) {
   function inValue(value: Buffer, name: string): Buffer {
     const offsets = findHints(value)
     const isNamed = detectors.credentials && kindOfName(name) !== null
-    if ((offsets.length === 0 && !isNamed) || encryptionOf(value) !== null) return value
+    if ((offsets.length === 0 && !isNamed && !isPasswordFile(name)) || encryptionOf(value) !== null) return value
     const hints = new Hints(offsets)
     const object = isKubernetesProtobuf(value) && (hideInProtobuf(value, hints, inField) ?? inDecoded(value))
     if (object) return object

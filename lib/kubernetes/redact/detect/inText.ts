@@ -1,5 +1,6 @@
 import { looksLikeToken } from '../credentials'
 import { isCollection, isCredential, kindOfName, nameHints } from './names'
+import { passwordsInFile } from './passwordFiles'
 
 /**
  * Finds credentials in files, command lines and connection strings: well-known token formats, and the value after a
@@ -46,8 +47,8 @@ const nameEnd = /[\w.-]{0,100}/y
  * Returns the spans in order, without overlaps. In `isProse`, as in the message of an Event, a colon after a name
  * is punctuation.
  */
-export function credentialsInText(text: string, isProse: boolean): Span[] {
-  const spans: Span[] = []
+export function credentialsInText(text: string, isProse: boolean, fileName = ''): Span[] {
+  const spans = passwordsInFile(fileName, text)
   for (const match of text.matchAll(formats)) {
     const [found = ''] = match.slice(1).filter((group) => group !== undefined)
     const end = match.index + match[0].length

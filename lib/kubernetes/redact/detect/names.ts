@@ -9,13 +9,13 @@ import { hasPlaceholder } from '../placeholder'
 
 /** Every name that {@link kindOfName} accepts contains one of these, in any case. */
 export const nameHints = [
-  ...'pass pw secret token credential auth salt cookie'.split(' '),
+  ...'pass pw secret token credential auth salt cookie honeycomb'.split(' '),
   ...'api access account private encryption signing license master - _ .'.split(' ').map((word) => `${word}key`),
 ]
 
 /** These patterns read a name as lowercase words, separated by spaces. */
 const credentialWord =
-  '(?:(?:pass(?:word|wd|phrase)|secret|token|credential|(?:api|access|account|auth|private|encryption|signing|license|master|secret) ?key)s?\\d*|\\b(?:pass|pwd?)\\d*|requirepass|masterauth|erlang cookie|(?:redis|rediscli|neo4j) auth|^authorization)'
+  '(?:(?:pass(?:word|wd|phrase)|secret|token|credential|(?:api|access|account|auth|private|encryption|signing|license|master|secret) ?key)s?\\d*|\\b(?:pass|pwd?)\\d*|(?:require|db|pg)pass|masterauth|honeycomb team|erlang cookie|(?:redis|rediscli|neo4j) auth|^authorization)'
 const hasCredentialWord = new RegExp(`${credentialWord}\\b`)
 const endsWithCredentialWord = new RegExp(`${credentialWord}$`)
 const anyOf = (words: string) => words.trim().split(/\s+/).join('|')
