@@ -1,4 +1,5 @@
-import { changeGroupNames, engineAnnotation } from '../contract'
+import { createHash } from 'node:crypto'
+import { changeGroupNames, engineAnnotation, hiddenRuleName } from '../contract'
 import { isJsonObject } from '../core/json/jsonObject'
 import type { AcknowledgeableAlert, AlertRuleRow, StoreReader } from '../store'
 import { coversOnly } from './limitedRules'
@@ -17,15 +18,25 @@ export async function createAlertLimiter(reader: StoreReader, namespaces: readon
     const isBuiltIn = rule === undefined ? alert.ruleId.startsWith('builtin-') : rule.source === 'builtin'
     // An alert and its history keep the texts of earlier versions of the rule, which can have covered more.
     const isUnchanged = rule !== undefined && rule.updatedMs < alert.activeMs
-    if (isUnchanged && coversOnly(rule, namespaces, roots)) return alert
-    const areTextsKnown = isBuiltIn ? (textChanges.get(alert.rule) ?? 0) < alert.activeMs : isUnchanged
-    if (areTextsKnown) return withoutRuleTexts(alert, rule, isBuiltIn)
+    const isRuleShown = rule !== undefined && coversOnly(rule, namespaces, roots)
+    if (isUnchanged && isRuleShown) return alert
+    if (!isBuiltIn && !(isRuleShown && rule.name === alert.rule))
+      return withoutRuleName(withoutRuleTexts(alert, rule, false))
+    if (isBuiltIn && (textChanges.get(alert.rule) ?? 0) < alert.activeMs) return withoutRuleTexts(alert, rule, true)
     return { ...withoutRuleTexts(alert, rule, false), summary: plainSummary(alert) }
   }
 }
 
-function plainSummary({ rule, labels: { key, namespace, name } }: AcknowledgeableAlert): string {
-  return `${rule}: ${name === undefined ? (key ?? namespace) : `${namespace}/${name}`}`
+function plainSummary({ cluster, rule, labels: { key, namespace, name } }: AcknowledgeableAlert): string {
+  return `${cluster.name}: ${rule}: ${name === undefined ? (key ?? namespace) : `${namespace}/${name}`}`
+}
+
+/** The name is also in the summary, the group's key and, for a rule of the configuration file, the rule's ID. */
+function withoutRuleName(alert: AcknowledgeableAlert): AcknowledgeableAlert {
+  const ruleId = `hidden-${createHash('sha256').update(alert.ruleId).digest('hex').slice(0, 12)}`
+  const groupKey = JSON.stringify([ruleId, alert.cluster.name])
+  const hidden = { ...alert, rule: hiddenRuleName, matchedRule: alert.rule, ruleId, groupKey, shownGroupKey: groupKey }
+  return { ...hidden, summary: plainSummary(hidden) }
 }
 
 /** The labels that describe an alert's object. A rule adds its own to them, and a deleted rule's names are unknown. */

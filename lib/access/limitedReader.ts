@@ -227,8 +227,11 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     sealingSinceMs: reader.sealingSinceMs,
     firstFingerprintKey: reader.firstFingerprintKey,
 
+    // A filter must not confirm the name of a hidden rule.
     alerts: async (filter, page) =>
-      (await reader.alerts({ ...filter, within }, page)).map(await createAlertLimiter(reader, namespaces)),
+      (await reader.alerts({ ...filter, within }, page))
+        .map(await createAlertLimiter(reader, namespaces))
+        .filter(({ rule }) => rule === (filter.rule ?? rule)),
     async alert(id) {
       const found = await reader.alert(id)
       const isWithin =
@@ -237,11 +240,13 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     },
     async alertHistory(filter, page) {
       const limit = await createAlertLimiter(reader, namespaces)
-      return (await reader.alertHistory({ ...filter, within }, page)).map((transition) => ({
-        ...transition,
-        alert: limit(transition.alert),
-        summary: limit({ ...transition.alert, summary: transition.summary }).summary,
-      }))
+      return (await reader.alertHistory({ ...filter, within }, page))
+        .map((transition) => ({
+          ...transition,
+          alert: limit(transition.alert),
+          summary: limit({ ...transition.alert, summary: transition.summary }).summary,
+        }))
+        .filter(({ alert: { rule } }) => rule === (filter.rule ?? rule))
     },
     alertTransitionsAfter: () =>
       Promise.reject(new AppError('INTERNAL', 'Only the notifier may read all alert state transitions.')),

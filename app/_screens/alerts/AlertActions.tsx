@@ -5,7 +5,7 @@ import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
 import { Button, LinkButton } from '@/app/_ui/Button'
 import type { Alert, AlertRule } from '@/lib/contract'
-import { causeHref, leaderChangeHref, ruleHref, screenHref, silenceHref } from '@/lib/contract/plain'
+import { causeHref, hiddenRuleName, leaderChangeHref, ruleHref, screenHref, silenceHref } from '@/lib/contract/plain'
 import { AcknowledgeForm } from './AcknowledgeForm'
 import { acknowledgementText, groupDeliveryText } from './deliveryText'
 
@@ -19,7 +19,8 @@ export function AlertActions({ alerts, children }: { alerts: readonly Alert[]; c
   if (first === undefined) return null
   const open = alerts.filter(({ endsAt }) => endsAt === null)
   const unacknowledged = open.filter(({ acknowledged }) => acknowledged === null)
-  const labels = { alertname: first.rule, cluster: first.cluster, ...(alerts.length === 1 ? first.labels : {}) }
+  const rule = first.rule === hiddenRuleName ? {} : { alertname: first.rule }
+  const labels = { ...rule, cluster: first.cluster, ...(alerts.length === 1 ? first.labels : {}) }
   const acknowledgement = acknowledgementText(alerts, nowMs)
   return (
     <>
@@ -58,7 +59,7 @@ export function AlertLinks({ alert, topic }: { alert: Alert; topic: AlertRule['t
         <LinkButton href={screenHref(cluster, 'revisions')}>Growth</LinkButton>
       )}
       {cause !== null && <LinkButton href={cause.href}>{cause.label}</LinkButton>}
-      <LinkButton href={ruleHref(cluster, alert.ruleId)}>Rule</LinkButton>
+      {alert.rule !== hiddenRuleName && <LinkButton href={ruleHref(cluster, alert.ruleId)}>Rule</LinkButton>}
       {alert.runbookUrl !== null && (
         <a className="btn" href={alert.runbookUrl} rel="noreferrer" target="_blank">
           Runbook

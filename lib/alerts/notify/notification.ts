@@ -169,7 +169,8 @@ export const toneOf = (alert: NotifiedAlert) =>
 
 /** Returns the labels that silences and channel filters match against. */
 export function labelsOf(alert: AcknowledgeableAlert): Record<string, string> {
-  return { ...alert.labels, alertname: alert.rule, severity: alert.severity, cluster: alert.cluster.name }
+  const alertname = alert.matchedRule ?? alert.rule
+  return { ...alert.labels, alertname, severity: alert.severity, cluster: alert.cluster.name }
 }
 
 export function notifiedAlertOf(alert: AcknowledgeableAlert): NotifiedAlert {

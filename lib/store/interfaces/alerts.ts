@@ -74,6 +74,8 @@ export interface AcknowledgeableAlert extends AlertRow {
   readonly namedObject?: NamedKey | undefined
   /** Set if `groupKey` has a redacted name. Notifications must keep their group, so only the API uses this. */
   readonly shownGroupKey?: string | undefined
+  /** Set if `rule` hides the rule's name from a viewer. Silences and channels match this name, which is never shown. */
+  readonly matchedRule?: string | undefined
   /** The ID of that change. */
   readonly changeId?: string | undefined
   /** Set if the alert announces changes, to the newest one. */

@@ -2,6 +2,7 @@
 
 import { expect, it, onTestFinished } from 'vitest'
 import { limitedReader } from '@/lib/access/limitedReader'
+import { alertHistory, alerts } from '@/lib/alerts/handlers/alerts'
 import { openOperatorWriter } from '@/lib/store'
 import { eachChangeRule, feedHistory } from '@/tests/support/history/feedHistory'
 
@@ -31,7 +32,9 @@ async function fired(where: object, edit = (rules) => rules) {
       reader.alertHistory({}, page),
       reader.alertRules(),
     ])
-    return results.map((result) => JSON.stringify(result, (_, value) => (typeof value === 'bigint' ? '' : value)))
+    // `matchedRule` is for matching silences and channels, and no response has it.
+    const shown = (name: string, value: unknown) => (typeof value === 'bigint' || name === 'matchedRule' ? '' : value)
+    return results.map((result) => JSON.stringify(result, shown))
   }
 }
 
@@ -40,15 +43,15 @@ it.each([
   { namespaces: ['shop', 'bank'] },
   { prefix: '/registry/configmaps/' },
   { prefix: '/registry/configmaps/shop' },
-])('hides a rule for %j, and shows its alerts without its texts', async (where) => {
+])('hides a rule for %j, and shows its alerts without its name and texts', async (where) => {
   const read = await fired(where)
   for (const result of await read(null)) expect(result).toContain('Tell payroll')
   expect((await read(['shop']))[3]).toBe('[]')
   for (const result of (await read(['shop'])).slice(0, 3)) {
-    expect(result).toContain('Edits')
-    expect(result).not.toContain('payroll')
+    expect(result).not.toMatch(/payroll|Edits/)
   }
   expect(JSON.parse((await read(['shop']))[0])).toMatchObject({
+    rule: 'Hidden rule',
     summary: expect.stringContaining('menu'),
     annotations: { change_id: expect.any(String) },
   })
@@ -138,6 +141,24 @@ it('withholds the earlier texts of a rule that was narrowed and disabled', async
   history.remove('Edits')
   await history.evaluate()
   expect(await read()).not.toContain('payroll')
+})
+
+it('applies a silence for a hidden rule, but neither shows nor confirms its name', async () => {
+  const { history, operator } = await firedAndStored('payroll', 'database')
+  const { nowMs } = history
+  const times = { startsMs: 0, endsMs: nowMs + 60_000, createdMs: 0, updatedMs: 0 }
+  const matchers = [{ name: 'alertname', op: '=', value: 'payroll' }]
+  await operator.saveSilence({ id: 'silence-1', matchers, author: 'ada', reason: 'known', ...times })
+  async function read(namespaces: string[] | null, filter = {}) {
+    const scope = { nowMs, reader: limitedReader(history.reader, { role: 'viewer', clusters: null, namespaces }) }
+    const input = { limit: 10, ...filter }
+    return [...(await alerts(scope, input)).items, ...(await alertHistory(scope, input)).items]
+  }
+  const shown = await read(['shop'])
+  expect(shown[0]).toMatchObject({ rule: 'Hidden rule', silencedBy: 'silence-1' })
+  expect(JSON.stringify(shown)).not.toContain('payroll')
+  expect(await read(['shop'], { rule: 'payroll' })).toEqual([])
+  expect(await read(null, { rule: 'payroll' })).toHaveLength(shown.length)
 })
 
 it.each([
