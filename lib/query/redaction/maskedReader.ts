@@ -70,9 +70,11 @@ export function maskedReader(
     // The pages grow, because every row of a filter can be hidden.
     for (let { after, limit } = page; ; limit = Math.max(limit, Math.min(limit * 4, maxRefetchedRows))) {
       const rows = await reader.changes(cluster, filter, { ...page, limit, after })
-      for (const row of rows) {
+      const pairs = await mapInBatches(rows, async (row) => {
         const isUnchecked = row.op === 'update' && !row.isSealed && mayQuoteGuess(row.key, row.summary, row.atMs)
-        const masked = await maskChange(cluster, row, isUnchecked || covers(row.key))
+        return { row, masked: await maskChange(cluster, row, isUnchecked || covers(row.key)) }
+      })
+      for (const { row, masked } of pairs) {
         // Search the masked summary again. Otherwise, a user could guess the hidden text and confirm it with a search.
         const text = masked === row ? needle : foldCase(`${Buffer.from(row.key)}\n${masked.summary}`)
         if (text.includes(needle) && (filter.name === undefined || masked.name === row.name)) found.push(masked)
