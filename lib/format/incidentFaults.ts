@@ -1,4 +1,5 @@
 import type { IncidentFault } from '../contract'
+import { removalText } from './endReasons'
 import { formatSpan } from './units'
 
 /** Describes the faults of an incident, each with its own state and duration. */
@@ -61,9 +62,10 @@ function phrasesOf({ kind, members: [name], title }: IncidentFault): Phrases {
 export const faultText = (fault: IncidentFault) => phrasesOf(fault)[fault.to === null ? 'present' : 'past']
 
 /** Returns "for 5 min" while a fault lasts, and otherwise how long it lasted. */
-export function faultDuration({ from, to, isEndUnseen }: IncidentFault, nowMs: number): string {
+export function faultDuration({ from, to, isEndUnseen, isRemoved }: IncidentFault, nowMs: number): string {
   const length = formatSpan(Math.max(0, (to === null ? nowMs : Date.parse(to)) - Date.parse(from)))
   if (to === null) return `for ${length}`
+  if (isRemoved) return `${length}, until its removal`
   return isEndUnseen ? `at least ${length}, its end was not seen` : `lasted ${length}`
 }
 
@@ -76,6 +78,7 @@ export function progressText(
 ) {
   const lasting = lastingFaults(faults)
   const overText = (fault: IncidentFault) => {
+    if (fault.isRemoved) return removalText(fault.members)
     if (fault.isEndUnseen) return `No longer observed: ${phrasesOf(fault).past}`
     const hasNoQuorum = lasting.some(({ kind }) => kind === 'quorum')
     return fault.kind === 'nospace' && hasNoQuorum ? 'The NOSPACE alarm is cleared' : phrasesOf(fault).over

@@ -153,7 +153,7 @@ function unknownTitle({ isFromLog }: IncidentGroup, members: readonly string[]):
     : `Problem on ${listText(members)} with an unknown cause`
 }
 
-function unknownCause(title: string, precededBy: Incident['precededBy']): IncidentCause {
+export function unknownCause(title: string, precededBy: Incident['precededBy']): IncidentCause {
   const change =
     precededBy.findLast(({ kind }) => kind === 'setting' || kind === 'version' || kind === 'membership') ??
     precededBy.findLast(({ kind }) => kind !== 'compaction')

@@ -11,7 +11,8 @@ import { overAfterMs } from './present'
 
 /**
  * Lists what is broken in an incident, with the times of each fault. A detector can lose sight of a fault while it
- * lasts, as it does of a partition once the quorum is lost. So the members' states decide when one has ended.
+ * lasts, as it does of a partition once the quorum is lost. So the times come from the members' stored states, and
+ * `faultEnds.ts` decides about the present.
  */
 
 /** An election or a quick restart is no fault of its own. */
@@ -27,7 +28,7 @@ interface Observation {
   readonly observedMs: number
 }
 
-interface Fault extends TimeSpan, Pick<IncidentFault, 'id' | 'kind' | 'title'> {
+interface Fault extends TimeSpan, Pick<IncidentFault, 'id' | 'kind' | 'title' | 'memberIds' | 'alarm'> {
   readonly members: readonly string[]
   readonly end: 'seen' | 'unseen' | null
 }
@@ -59,9 +60,13 @@ export function faultsOf(
   const standsFor = (absence: Fault, cause: DetectorFinding) =>
     absence.members.some((name) => cause.members.includes(name)) &&
     (absence.end === null || lastsUntil(cause) <= absence.toMs + lagMs)
+  const withAbsent = (fault: Fault): Fault => {
+    const ids = fault.members.filter(mayRun).map((name) => lastAbsenceOf(name, incident, observation)?.memberIds)
+    return fault.kind === 'other' && ids.some(Boolean) ? { ...fault, memberIds: Object.assign({}, ...ids) } : fault
+  }
   const others = causes
     .filter((cause) => !isAboutMembers(cause) || !absences.some((absence) => standsFor(absence, cause)))
-    .map((cause) => faultOfCause(cause, observation))
+    .map((cause) => withAbsent(faultOfCause(cause, observation)))
   // A cause that outlasts an absence, such as a restart loop, replaces it.
   return [...groupBy([...others, ...absences], ({ id }) => id).values()]
     .flatMap((same) => same.find(({ end }) => end === null) ?? same.slice(0, 1))
@@ -97,7 +102,8 @@ function lastAbsenceOf(name: string, incident: TimeSpan, { states, observedMs }:
   const shown = rows.findLast((row) => lengthOf(row) >= minAbsenceMs) ?? rows[0]
   const kind = shown?.state === 'down' ? 'down' : 'no-leader'
   const title = kind === 'down' ? `${name} down` : `${name} without a leader`
-  return { id: `member ${name}`, kind, title, members: [name], fromMs, toMs: returnedMs ?? toMs, end }
+  const memberIds = { [name]: shown?.memberId ?? '' }
+  return { id: `member ${name}`, kind, title, members: [name], memberIds, fromMs, toMs: returnedMs ?? toMs, end }
 }
 
 function faultOfCause(cause: DetectorFinding, { states, observedMs }: Observation): Fault {
@@ -112,7 +118,8 @@ function faultOfCause(cause: DetectorFinding, { states, observedMs }: Observatio
   // Only a member that works shows that an alarm is gone, or that the quorum is back.
   const isConfirmed = kind === 'other' || states.some((row) => isWorking(row) && row.toMs > toMs + overAfterMs / 2)
   const end = Math.max(toMs + holdMs, resumedMs) < observedMs - overAfterMs && isConfirmed ? 'seen' : null
-  return { id: faultIdsOf(cause).join(), kind, title: hedgedTitleOf(cause), members, fromMs, toMs, end }
+  const alarm = cause.kind === 'corruption' && { alarm: 'CORRUPT' as const }
+  return { id: faultIdsOf(cause).join(), kind, title: hedgedTitleOf(cause), members, ...alarm, fromMs, toMs, end }
 }
 
 /** Joins the stored faults with those of an analysis that may have missed the start of a long incident. */

@@ -102,7 +102,21 @@ export function groupIncidents({ findings, symptoms, logSurges, pauses = [] }: A
   return [...incidents, ...chained(separate, 0).map(separateIncident)].sort((a, b) => a.fromMs - b.fromMs)
 }
 
-const severityOf = (group: readonly Opener[]) =>
+/** Makes one incident of two groups. */
+export function joinedGroups(a: IncidentGroup, b: IncidentGroup): IncidentGroup {
+  const span = hullOf([a, b])
+  return {
+    ...span,
+    severity: severityOf([{ opens: a.severity }, { opens: b.severity }]),
+    quietAtMs: Math.max(a.quietAtMs, b.quietAtMs),
+    isFromLog: a.isFromLog && b.isFromLog,
+    causes: rankCauses([...a.causes, ...b.causes], span),
+    effects: rankCauses([...a.effects, ...b.effects], span),
+    symptoms: [...new Set([...a.symptoms, ...b.symptoms])],
+  }
+}
+
+const severityOf = (group: readonly Pick<Opener, 'opens'>[]) =>
   (['critical', 'warning'] as const).find((one) => group.some(({ opens }) => opens === one)) ?? 'info'
 
 /** Neighbouring chunks find the same event, and the longest finding has seen the most of it. */

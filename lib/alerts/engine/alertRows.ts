@@ -7,7 +7,7 @@ import type { AlertState, RuleState } from '../evaluation/ruleState'
 import { annotationPlaceholders } from '../rules/checkRule'
 import { defaultSummary } from '../rules/defaultSummary'
 import { type EffectiveRule, isUsersRule } from '../rules/effectiveRules'
-import { type EndReason, withEndReason } from '../rules/endReasons'
+import { type Closure, withEndReason } from '../rules/endReasons'
 import { windowText } from '../rules/ruleWindow'
 import { fillTemplate, type TemplateValues, truncated, valueText } from '../rules/template'
 
@@ -137,7 +137,7 @@ function filledTexts(rule: AlertRuleInput, state: AlertState, plain: TemplateVal
 }
 
 /** Builds the final row of an alert: resolved if it was firing, cancelled if it was pending. */
-export function endedAlert(last: AlertInput, atMs: number, reason: EndReason | null = null): AlertInput {
+export function endedAlert(last: AlertInput, atMs: number, reason: Closure | null = null): AlertInput {
   const phase = last.phase === 'firing' ? 'resolved' : 'cancelled'
   return { ...withEndReason(last, reason), phase, endsMs: atMs, evaluatedMs: atMs, supersededBy: null }
 }

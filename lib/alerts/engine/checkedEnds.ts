@@ -1,12 +1,12 @@
 import { severityRank } from '../../format/severity'
 import { labelsKey } from '../evaluation/measured'
 import type { AlertState, AlertTransition } from '../evaluation/ruleState'
-import type { EndReason, EndVerdict } from '../rules/endReasons'
+import type { Closure, EndVerdict } from '../rules/endReasons'
 import type { AnnouncedUpdate } from './announcingRule'
 
 export interface CheckedUpdate extends AnnouncedUpdate {
   /** Why each alert has ended whose problem was not seen to end. */
-  readonly reasons: ReadonlyMap<AlertState, EndReason>
+  readonly reasons: ReadonlyMap<AlertState, Closure>
 }
 
 /** A check that fails is repeated for this long. The alert is then closed, so that no pager incident stays open. */
@@ -18,7 +18,7 @@ export async function withCheckedEnds(
   nowMs: number,
   verdictOf: (alert: AlertState, endsMs: number) => Promise<EndVerdict>,
 ): Promise<CheckedUpdate> {
-  const reasons = new Map<AlertState, EndReason>()
+  const reasons = new Map<AlertState, Closure>()
   const steps: AlertTransition[] = []
   const kept: AlertState[] = []
   let { error } = update

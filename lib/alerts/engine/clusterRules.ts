@@ -212,11 +212,12 @@ export class ClusterRules {
       if (alert.phase === 'pending') return null
       const lost = lostSamplesOf(prepared, alert, endsMs, view)
       // The end of an announcement is not sent as a recovery.
-      if (lost !== null || alert.changes !== undefined || this.#checkEnd === undefined) return lost
-      const { activeMs, firedMs } = alert
+      if (alert.changes !== undefined || this.#checkEnd === undefined) return lost
+      const { severity, activeMs, firedMs } = alert
       const labels = stored?.labels ?? alert.labels
       const run = stored?.annotations.run ?? alert.details.run
-      return this.#checkEnd(rule, { labels, run, activeMs, startsMs: firedMs ?? activeMs, endsMs }, view.nowMs)
+      const ending = { labels, severity, run, activeMs, startsMs: firedMs ?? activeMs, endsMs }
+      return this.#checkEnd(rule, ending, view.nowMs, lost)
     }
   }
 

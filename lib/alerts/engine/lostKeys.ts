@@ -1,4 +1,4 @@
-import type { AlertRuleInput, AlertStateName } from '../../contract'
+import type { AlertRuleInput, AlertStateName, Severity } from '../../contract'
 import { isSameScope, mayRecordUnder } from '../../core/cluster/recordingScope'
 import { AppError } from '../../core/errors'
 import { timeOf } from '../../core/time/instant'
@@ -19,6 +19,7 @@ import { expressionOf } from '../rules/expressionOf'
 
 export interface EndingAlert {
   readonly labels: Labels
+  readonly severity: Severity
   /** The run that it named last. Its label `name` is then that of the series. */
   readonly run?: string | undefined
   readonly activeMs: number

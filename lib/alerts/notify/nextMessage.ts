@@ -78,10 +78,12 @@ function flushTime(group: GroupDocument, unsent: Members, rules: GroupRules, cau
   if (lastMs === null || isEscalation(unsent, group) || unsent.some((one) => isNews(one, group, rules, causes)))
     return newsSinceMs + rules.groupWaitMs
   // A milder incident waits, because its return would have to wait too, and the channel would take it to be over.
-  const wasPaged = unsent.some(
-    ({ told, alert }) => told && alert.rule === incidentRule && alert.severity === 'critical',
+  // A removed member does not return.
+  const isFinal = unsent.some(
+    ({ told, alert }) =>
+      told && alert.rule === incidentRule && (alert.severity === 'critical' || alert.annotations.removed_members),
   )
-  if (!members.some(({ alert }) => alert.firing) && (wasPaged || wasPartlyRepaired(group))) return newsSinceMs
+  if (!members.some(({ alert }) => alert.firing) && (isFinal || wasPartlyRepaired(group))) return newsSinceMs
   // The alerts of an incident that is over resolve one by one. The channel gets one resolution, and no milder alert.
   const isFading = members.some(
     ({ alert }) => causes?.get(alert.id)?.hasEnded && knownRankOf(alert, group) > severityRank[alert.severity],

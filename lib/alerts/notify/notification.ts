@@ -160,7 +160,8 @@ export const closureOf = (alert: NotifiedAlert) =>
 
 export function closureLine(alert: NotifiedAlert): string | undefined {
   const closure = closureOf(alert)
-  return closure && `The alert was closed, because ${closure}. Nothing shows that the problem is solved.`
+  const doubt = alert.annotations.removed_members ? '' : ' Nothing shows that the problem is solved.'
+  return closure && `The alert was closed, because ${closure}.${doubt}`
 }
 
 /** Selects the colour of an alert. Only a problem that was seen to end is green. */

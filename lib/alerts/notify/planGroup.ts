@@ -67,8 +67,11 @@ export function sortOut(group: GroupDocument, sendResolved: boolean, { muteOf }:
     if (one.alert.firing) return true
     if (one.told) return unsentCountOf(one) > 0 || (sendResolved && one.told.state !== 'over')
     if (one.wasCovered && !sendResolved) return false
-    // This was only the last stage of a more severe alert that the channel knows.
-    if (one.wasSuperseded && knownRankOf(one.alert, group) > severityRank[one.alert.severity]) return false
+    // This was only the last stage of a more severe alert that the channel knows, unless it alone names a removal.
+    const { removed_members: removed } = one.alert.annotations
+    const isOnlyRemoval = removed && !group.members.some(({ told, alert }) => told && alert.annotations.removed_members)
+    if (one.wasSuperseded && !isOnlyRemoval && knownRankOf(one.alert, group) > severityRank[one.alert.severity])
+      return false
     // This alert ended before the channel was notified of it. Send it anyway, unless it is silenced or inhibited. Quiet
     // hours, a later silence and the wait for an incident only delay it.
     return mute === null || mute.by === 'quiet hours' || mute.by === 'later silence' || mute.by === 'incident'

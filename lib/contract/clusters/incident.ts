@@ -94,9 +94,15 @@ export const incidentFault = z.object({
   kind: z.enum(['down', 'no-leader', 'nospace', 'quorum', 'other']).describe('`other` is the finding of a detector.'),
   title: z.string(),
   members: memberNames,
+  memberIds: z
+    .record(z.string(), z.string())
+    .optional()
+    .describe('The IDs of those members that were down or had no leader, by name.'),
+  alarm: z.literal('CORRUPT').optional().describe('The alarm that keeps this fault from ending while it is active.'),
   from: time.describe('If a member failed repeatedly, the times are those of its last failure.'),
   to: time.nullable().describe('Null while the fault lasts.'),
   isEndUnseen: z.boolean().optional().describe('True if `to` is only when the fault was last seen.'),
+  isRemoved: z.boolean().optional().describe('True if the fault ended with the removal of its member.'),
 })
 export type IncidentFault = z.infer<typeof incidentFault>
 

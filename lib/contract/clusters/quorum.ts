@@ -35,6 +35,9 @@ export const memberListDeniedMessage =
 /** Like {@link memberListDeniedMessage}, for members that are known only from their metrics. */
 export const unscrapedMembersMessage = 'The number of members is unknown, because some have never been scraped'
 
+export const hasPartialMemberList = ({ restrictions }: { readonly restrictions: readonly { what: string }[] }) =>
+  restrictions.some(({ what }) => what === memberListDeniedMessage || what === unscrapedMembersMessage)
+
 /** False if only the API server is observed, which exposes no members or leader changes. */
 export const hasMemberData = ({ source, prometheus, quorum }: Pick<Cluster, 'source' | 'prometheus' | 'quorum'>) =>
   source === 'etcd' || prometheus !== undefined || quorum.voters > 0

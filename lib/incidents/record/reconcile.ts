@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { contains, lengthOf, overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
+import { presentOf } from '../../members/presentOf'
 import type { ClusterRef, IncidentRecord, IncidentUpdate } from '../../store'
 import { chunkMs, settleMs } from '../../store/interfaces/incidents'
 import type { AnalysisScope, Analyzer } from '../analyzer'
@@ -8,12 +9,14 @@ import { diagnose } from '../diagnose'
 import { faultsOf } from '../faults'
 import { recurrenceMs } from '../groupIncidents'
 import { idAt } from '../incidentIds'
-import { milderPartOf, quietSince, remainderOf } from '../present'
+import { milderPartOf, overAfterMs, quietSince, remainderOf } from '../present'
 import { signals } from '../timeline/signals'
+import { heldFaultsOf, heldOpen } from './heldOpen'
 import { keptLogLines } from './keptLogLines'
 import { presentCaution } from './presentCaution'
 import { developed, isWorse, logEvidenceOf, newRecord, reassessed } from './revisions'
 import {
+  followHeldFaults,
   hasSameCause,
   isDeletion,
   isUnexplained,
@@ -62,9 +65,12 @@ export async function reconcile(pass: Pass) {
     const isNew = ({ toMs }: TimeSpan) => !finished.some((one) => contains(widened(one, jitterMs), toMs))
     return (finished.length > 0 && milderPartOf(sighting, isNew)) || sighting
   }
-  const all = sighted.all.map(withoutFinished)
-  const wanted = all.filter((_, at) => sighted.wanted.some((one) => one === sighted.all[at]))
-  const matches = matchRecords(all, records, fits)
+  const separate = sighted.all.map(withoutFinished)
+  const wanted = separate.filter((_, at) => sighted.wanted.some((one) => one === sighted.all[at]))
+  const matches = matchRecords(separate, records, fits)
+  const all = followHeldFaults(separate, records, matches)
+  const hasOpen = [...all, ...records].some(({ isOpen }) => isOpen)
+  const present = isLive && hasOpen ? presentOf(await reader.cluster(cluster.name), nowMs) : null
   const incidents: IncidentUpdate[] = []
 
   async function unusedId(atMs: number): Promise<string> {
@@ -74,7 +80,13 @@ export async function reconcile(pass: Pass) {
   }
 
   async function revise(seen: Sighting, record: IncidentRecord | undefined): Promise<IncidentRecord | undefined> {
+    // Trouble that lasts needs an open incident that still has it, whatever an earlier one has said.
+    const covers = (other: IncidentRecord) =>
+      !seen.isOpen ||
+      seen.toMs < observedMs - overAfterMs ||
+      (other.isOpen && hasSameCause(seen, { assessments: [other.diagnosis] }))
     const repeats = (other: IncidentRecord) =>
+      covers(other) &&
       overlaps(seen, other) &&
       fits(seen, other) &&
       (hasSameCause(seen, other) || (!other.isOpen && isUnexplained(seen) && !isDeletion(other.diagnosis)))
@@ -142,11 +154,13 @@ export async function reconcile(pass: Pass) {
   for (const sighting of all) {
     const record = matches.get(sighting)
     if (!wanted.includes(sighting) && !(isLive && record?.isOpen)) continue
+    // The past says nothing about a fault that lasts.
+    if (!isLive && heldFaultsOf(record).length > 0) continue
     const revised = await revise(sighting, record)
     if (revised === undefined) continue
-    const present = await withPresent(revised, sighting)
+    const current = heldOpen(await withPresent(revised, sighting), record, present, nowMs)
     const isFinal = isLive && revised === record && !record.isOpen
-    const next = isFinal ? present : await withLogGroups(pass, cluster, present, record)
+    const next = isFinal ? current : await withLogGroups(pass, cluster, current, record)
     matches.set(sighting, next)
     if (!isDeepStrictEqual(next, record)) incidents.push(await withEvidence(pass, next, record))
   }
@@ -155,7 +169,8 @@ export async function reconcile(pass: Pass) {
     if (incidents.some((one) => one.record.id === record.id)) continue
     if (isLive && record.isOpen && !matched.has(record.id)) {
       const mergedInto = [...matches].find(([one]) => hasAbsorbed(one, record))?.[1].id ?? null
-      incidents.push(await withEvidence(pass, { ...record, isOpen: false, mergedInto }, record))
+      const next = heldOpen({ ...record, isOpen: false, mergedInto }, record, present, nowMs)
+      incidents.push(await withEvidence(pass, next, record))
     } else if (!isLive && overlaps(record, range)) {
       incidents.push({ record, logLineIds: await keptLogLines(reader, cluster, record) })
     }

@@ -1,10 +1,12 @@
 import type { CauseKind } from '../../contract'
 import { contains, hullOf, overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
+import { faultIdsOf } from '../../format/incidentFaults'
 import type { IncidentRecord } from '../../store'
 import { chunkMs } from '../../store/interfaces/incidents'
 import type { Analyzer } from '../analyzer'
-import { groupIncidents, type IncidentGroup, recurrenceMs, unobservedMs } from '../groupIncidents'
+import { groupIncidents, type IncidentGroup, joinedGroups, recurrenceMs, unobservedMs } from '../groupIncidents'
 import { isExplainedBy } from '../rankCauses'
+import { heldFaultsOf } from './heldOpen'
 
 /** A sighting is an incident as one run of the detectors sees it. It may be only a part of a long incident. */
 export type Sighting = IncidentGroup & Pick<IncidentRecord, 'isOpen' | 'hasStart' | 'hasEnd'>
@@ -55,7 +57,10 @@ export const isUnexplained = ({ causes }: Sighting) => !isExplainedBy(causes)
 export const isDeletion = ({ causes }: { readonly causes: readonly { kind: CauseKind }[] }) =>
   causes[0]?.kind === 'mass-deletion'
 
-export const hasSameCause = ({ causes: [first] }: Sighting, { assessments }: IncidentRecord) =>
+export const hasSameCause = (
+  { causes: [first] }: Sighting,
+  { assessments }: { assessments: readonly Pick<IncidentRecord['diagnosis'], 'causes'>[] },
+) =>
   assessments.some(({ causes }) =>
     causes.some(({ kind, members }) => kind === first?.kind && `${members}` === `${first.members}`),
   )
@@ -87,4 +92,33 @@ export function matchRecords(
     taken.add(record)
   }
   return matches
+}
+
+/**
+ * A fault stays with the incident that has reported it, however the analysis groups it now. Adds each open sighting
+ * without a record to the one that holds its fault, and returns the sightings that are left.
+ */
+export function followHeldFaults(
+  sightings: readonly Sighting[],
+  records: readonly IncidentRecord[],
+  matches: Map<Sighting, IncidentRecord>,
+): Sighting[] {
+  const left = new Set(sightings)
+  for (const sighting of sightings.filter((one) => one.isOpen && !matches.has(one) && !isDeletion(one))) {
+    const ids = [
+      ...sighting.causes.filter(({ opens }) => opens !== null).flatMap(faultIdsOf),
+      ...sighting.symptoms.flatMap(({ kind }) => (kind === 'quorum' ? 'quorum-lost' : [])),
+    ]
+    const record = records.find((one) => heldFaultsOf(one).some(({ id }) => ids.includes(id)))
+    if (record === undefined) continue
+    const [other] = [...matches].find(([, one]) => one === record) ?? []
+    const joined = other ? { ...sighting, ...joinedGroups(other, sighting), hasStart: other.hasStart } : sighting
+    for (const replaced of other ? [other, sighting] : []) {
+      left.delete(replaced)
+      matches.delete(replaced)
+    }
+    left.add(joined)
+    matches.set(joined, record)
+  }
+  return [...left]
 }

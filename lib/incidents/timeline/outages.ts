@@ -124,10 +124,11 @@ const maintenanceMs = 2 * 60_000
 const nextTurnMs = 5 * 60_000
 
 export function severityOfOutage(timeline: Timeline, outage: MemberOutage) {
+  // An outage that overlapped the other one is no part of a rolling restart.
+  const before = { fromMs: outage.fromMs - nextTurnMs, toMs: outage.fromMs + timeline.intervalMs }
   const followsAnother = timeline.histories.some(
     ({ name, outages }) =>
-      name !== outage.member &&
-      outages.some(({ end, toMs }) => end === 'restarted' && contains(widened(outage, nextTurnMs, 0), toMs)),
+      name !== outage.member && outages.some(({ end, toMs }) => end === 'restarted' && contains(before, toMs)),
   )
   const limitMs = outage.isClean || followsAnother ? maintenanceMs : notifiedAfterMs
   // The allowance is for the time until etcd runs again, and not for a process that runs and serves nobody.

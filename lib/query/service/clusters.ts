@@ -2,13 +2,12 @@ import {
   type Cluster,
   commandTargetOf,
   type Freshness,
+  hasPartialMemberList,
   type InputOf,
   type Member,
-  memberListDeniedMessage,
   outdatedParts,
   quorumOf,
   type ResponseOf,
-  unscrapedMembersMessage,
 } from '../../contract'
 import { epochKindOf, gapKindOf } from '../../contract/history/kinds'
 import { compareVersions } from '../../core/cluster/serverVersion'
@@ -54,9 +53,7 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
   const members = membersOf(snapshot, staleness)
   const epoch = row.epochs.at(-1)
   const recordedFromMs = epoch === undefined ? null : epochRecordedFromMs(row, epoch)
-  const isPartial = lastSnapshot?.restrictions.some(
-    ({ what }) => what === memberListDeniedMessage || what === unscrapedMembersMessage,
-  )
+  const isPartial = lastSnapshot !== null && hasPartialMemberList(lastSnapshot)
   const disputed = members.flatMap(({ id, name, isDisputed }) => (isDisputed ? [{ memberId: id, name }] : []))
   const degraded = members.flatMap(({ id, name, isLearner, degraded: reason }) =>
     reason === null || isLearner ? [] : [{ memberId: id, name, reason }],

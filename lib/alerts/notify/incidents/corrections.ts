@@ -1,6 +1,5 @@
 import { z } from 'zod'
 import type { Incident, IncidentFault } from '../../../contract'
-import type { ClusterRef, StoreReader } from '../../../store'
 
 /** Decides when the cause that a message gave for an incident has to be corrected. */
 
@@ -12,8 +11,6 @@ export const causeCheckMs = 5_000
 export const settleMs = 15_000
 /** A step changes as soon as another member fails. By this time that is a fault, and one update reports both. */
 export const stepSettleMs = 30_000
-/** A member's state counts as current if it was seen this recently. */
-const currentMs = 10_000
 
 /** What a message said about the first cause of an incident. */
 export const statedCause = z.object({
@@ -49,20 +46,14 @@ export type RecentIncident = Incident & { readonly allCauses?: Incident['causes'
 export const unknownCause: StatedCause = { kind: 'unknown', members: [], title: '', elections: 0 }
 
 /** Whether the first cause has ended. A lost quorum stays first for a while after that, if a member is still down. */
-export async function hasCauseEnded(
-  reader: StoreReader,
-  cluster: ClusterRef,
-  { causes: [cause], to, quietSince }: Incident,
-  nowMs: number,
-): Promise<boolean> {
-  if (to ?? quietSince) return true
-  if (cause?.kind !== 'quorum-lost') return false
-  const states = await reader.memberStates(cluster, nowMs - currentMs, nowMs).catch(() => [])
-  const changedMs = Math.max(...states.map(({ fromMs }) => fromMs))
-  return states.some(({ state, toMs }) => state === 'leader' && toMs > changedMs)
+export function hasCauseEnded({ causes: [cause], to, quietSince, faults = [] }: Incident): boolean {
+  return (
+    Boolean(to ?? quietSince) ||
+    faults.some((fault) => fault.id === 'quorum-lost' && fault.id === cause?.kind && fault.to !== null)
+  )
 }
 
-export function currentCauseOf(incident: RecentIncident, isOver: boolean, nowMs: number): CurrentCause {
+export function currentCauseOf(incident: RecentIncident, nowMs: number): CurrentCause {
   const { causes, allCauses = causes, leaderChanges, to, quietSince, faults } = incident
   const { kind, members, title, stepKind = '' } = causes[0] ?? unknownCause
   const isAmong = (one: Fault, others: readonly Fault[] = []) => others.some((other) => isSameCause(one, other))
@@ -71,7 +62,7 @@ export function currentCauseOf(incident: RecentIncident, isOver: boolean, nowMs:
     ...allCauses.filter((one) => one.kind !== 'unknown' && !isAmong(one, causes)),
   ]
   const elections = leaderChanges.filter(({ planned, at }) => !planned && Date.parse(at) <= nowMs).length
-  const hasEnded = Boolean(to ?? quietSince)
+  const [isOver, hasEnded] = [hasCauseEnded(incident), Boolean(to ?? quietSince)]
   return { kind, members: members.toSorted(), title, stepKind, isOver, hasEnded, elections, separate, faults }
 }
 

@@ -1,4 +1,5 @@
 import type { AlertMeasure, Incident } from '../../../contract'
+import { lastingFaults } from '../../../format/incidentFaults'
 import { detectorOf } from '../../../incidents/detectors'
 import { lostLeader } from '../../../incidents/explainedInputs'
 import { ruleDependencies } from '../../evaluation/dependencies'
@@ -13,6 +14,11 @@ const leaderChangeInputs = /^(unplanned-|recent-|etcd_server_)?leader.changes/
 /** Each row has the names of rule inputs that an incident accounts for by its effects, whatever its cause is. */
 const effects: readonly (readonly [RegExp, Test])[] = [
   [leaderChangeInputs, ({ leaderChanges }) => leaderChanges.some(({ planned }) => !planned)],
+  // A message names a lost quorum as a fault, even if the failure of a member is the first cause.
+  [
+    /^(quorum-lost|etcd_server_(has_leader|is_learner))$/,
+    ({ faults }) => lastingFaults(faults).some(({ id }) => id === 'quorum-lost'),
+  ],
   [
     /^grpc_server_handl|^etcd_server_proposals_failed/,
     ({ impact }, labels) => impact.level === 'unavailable' || impact.members.includes(labels.member ?? ''),

@@ -2,9 +2,11 @@ import { isDeepStrictEqual } from 'node:util'
 import type { IncidentFault } from '../../../contract'
 import { lastingFaults } from '../../../format/incidentFaults'
 import { severityRank } from '../../../format/severity'
+import { withPresentEnds } from '../../../incidents/faultEnds'
 import { findIncidents } from '../../../incidents/findIncidents'
 import { recurrenceMs } from '../../../incidents/groupIncidents'
 import { asOfNow } from '../../../incidents/present'
+import { presentOf } from '../../../members/presentOf'
 import type { AcknowledgeableAlert, ClusterRef, SilenceRow, StoreReader } from '../../../store'
 import { builtInRules } from '../../builtin'
 import { incidentRule } from '../../builtin/memberRules'
@@ -16,16 +18,8 @@ import type { ChannelRoute } from '../routes'
 import type { Silencing } from '../silencing'
 import { causesStatedFor } from '../statements'
 import { aftermathMsOf } from './aftermath'
-import {
-  type CurrentCause,
-  causeCheckMs,
-  currentCauseOf,
-  hasCauseEnded,
-  mayCorrect,
-  type RecentIncident,
-} from './corrections'
+import { type CurrentCause, causeCheckMs, currentCauseOf, mayCorrect, type RecentIncident } from './corrections'
 import { countsLeaderChanges, explains, explainsAsStated, reportsLostLeader } from './explains'
-import { presentStatus, withPresentEnds } from './presentStatus'
 
 /** The longest time that an alert waits for the notification of an incident that explains it. */
 const maxWaitMs = 45_000
@@ -43,9 +37,12 @@ export async function recentIncidents(
 ): Promise<readonly RecentIncident[]> {
   const found = await findIncidents({ reader, nowMs }, cluster, { fromMs: nowMs - 2 * recurrenceMs, toMs: nowMs }, 50)
   const hasFaults = found.some(({ faults }) => lastingFaults(faults).length > 0)
-  const status = hasFaults ? await presentStatus(reader, cluster.name, nowMs) : null
+  // The status shows a repair some seconds before the incident does, and no message may contradict its own member count.
+  const present = hasFaults ? presentOf(await reader.cluster(cluster.name), nowMs) : null
   return found
-    .map((incident) => (status ? withPresentEnds(incident, status, nowMs) : incident))
+    .map((one) =>
+      one.faults && one.to === null ? { ...one, faults: withPresentEnds(one.faults, present, nowMs) } : one,
+    )
     .map((incident) => ({ ...asOfNow(incident), allCauses: incident.causes }))
 }
 
@@ -240,7 +237,7 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
         const cluster = labels.incident !== undefined && firing ? await reader.cluster(name) : null
         const incident = cluster && (await incidentsOf(cluster)).find((one) => one.id === labels.incident)
         if (!incident) continue
-        const cause = currentCauseOf(incident, await hasCauseEnded(reader, cluster, incident, nowMs), nowMs)
+        const cause = currentCauseOf(incident, nowMs)
         causes.set(id, { ...cause, isRising: await isIncidentRising(alert) })
       }
       return causes

@@ -2,6 +2,7 @@ import { type CauseKind, type Cluster, type Incident, isChangeEvent } from '../.
 import { clusterHealth, memberCountBeside } from '../../../format/clusterHealth'
 import { faultText, lastingFaults } from '../../../format/incidentFaults'
 import { bySeverity } from '../../../format/severity'
+import { hasSubject } from '../../../incidents/faultEnds'
 import { clusterOf, type Scope } from '../../../query/common/scope'
 import type { AcknowledgeableAlert } from '../../../store'
 import { builtInRules } from '../../builtin'
@@ -35,12 +36,15 @@ export function shortHealthOf(
 export async function stillFiringText(scope: Scope, cluster: Cluster): Promise<string | null> {
   if (cluster.state === 'archived') return null
   const row = await clusterOf(scope, cluster.name)
-  const open = (await recentIncidents(scope.reader, row, scope.nowMs))
-    .filter(({ to, severity }) => to === null && severity !== 'info')
-    .sort(bySeverity)
-  const ofIncidents = open
+  const all = (await recentIncidents(scope.reader, row, scope.nowMs)).filter(({ to }) => to === null).sort(bySeverity)
+  const open = all.filter(({ severity }) => severity !== 'info')
+  const ofIncidents = all
     .filter(({ quietSince }) => quietSince === undefined)
-    .flatMap(({ faults = [], title }) => (faults.length === 0 ? title : lastingFaults(faults).map(faultText)))
+    .flatMap(({ faults = [], title, severity }) => {
+      // A member that has just failed has no alert yet, but a resolution must not read as if all of them worked.
+      if (severity === 'info') return lastingFaults(faults).filter(hasSubject).map(faultText)
+      return faults.length === 0 ? title : lastingFaults(faults).map(faultText)
+    })
   const alerts = await scope.reader.alerts(
     { clusterId: row.id, phases: ['firing'] },
     { limit: alertsLimit, after: null },

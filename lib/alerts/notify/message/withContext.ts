@@ -13,6 +13,7 @@ import { progressText } from '../../../format/incidentFaults'
 import { pauseCaution } from '../../../format/pauseCaution'
 import { needsRecovery } from '../../../format/recovery/needsRecovery'
 import { severityRank } from '../../../format/severity'
+import { presentOf } from '../../../members/presentOf'
 import { operationsOfChanges } from '../../../query/changes/operationsOfChanges'
 import { clusterOf } from '../../../query/common/scope'
 import { clusterItem } from '../../../query/service/clusters'
@@ -26,7 +27,6 @@ import { topicOf } from '../../rules/topicOf'
 import { hasCauseEnded } from '../incidents/corrections'
 import { countsLeaderChanges, explains } from '../incidents/explains'
 import { recentIncidents } from '../incidents/incidentAlerts'
-import { presentStatus } from '../incidents/presentStatus'
 import { type Brief, type Context, correctionOf, type NotificationReason, type NotifiedAlert } from '../notification'
 import { type DescribedChanges, describedChanges } from './describedChanges'
 import { type EventTimes, eventTimes } from './eventTimes'
@@ -155,7 +155,7 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
     // The incident's own text replaces the rule's generic description.
     const specific = Object.entries(annotations).filter(([, text]) => text !== incidentDescription)
     const recovery = incident.to === null && needsRecovery(incident) && { needsRecovery: true }
-    const isOutdated = isDisarmed || (isUpdate && (await hasCauseEnded(reader, row, incident, nowMs)))
+    const isOutdated = isDisarmed || (isUpdate && hasCauseEnded(incident))
     const shown = isOutdated ? withoutAdvice(incident) : incident
     // A summary that the title cuts is repeated in the text.
     const isCut = `[critical] ${summary}`.length > incidentTitleLength
@@ -188,7 +188,10 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
   const cautions = bestEffort<string | null>(failureLog, 'cannot check the fault tolerance for a step')
   const cautionFor = ({ rule, cluster }: NotifiedAlert) =>
     builtInNamed(rule)?.pausesMember
-      ? cautions(cluster, async () => pauseCaution((await presentStatus(reader, cluster, nowMs)).members)?.text ?? null)
+      ? cautions(
+          cluster,
+          async () => pauseCaution(presentOf(await reader.cluster(cluster), nowMs)?.members ?? [])?.text ?? null,
+        )
       : null
   const withContext: WithContext = async (alert, reason, message = { alerts: [alert] }) => {
     const isUpdate = reason === 'updated'

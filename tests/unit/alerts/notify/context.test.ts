@@ -163,19 +163,19 @@ describe('a notification', () => {
   })
 
   it.each([
-    ['was removed', { member: 'm4', member_id: 'a4' }, 'subject-gone'],
+    ['was removed', { member: 'm4', member_id: 'a4' }, { removedMembers: ['m4'] }],
     ['still exists', { member: 'm1', member_id: 'a1' }, undefined],
   ])('says whether the member of an ended alert %s', async (_, labels, reason) => {
     const record = recordOf()
     const ended = { labels, activeMs: nowMs, startsMs: nowMs, endsMs: nowMs }
-    expect(await endCheckOf(fakeReader(record), record.clusters[0])(churn, ended, nowMs)).toBe(reason ?? null)
+    expect(await endCheckOf(fakeReader(record), record.clusters[0])(churn, ended, nowMs)).toEqual(reason ?? null)
   })
 
   it.each([
-    ['no put follows', { puts: 0 }, 'end-unseen'],
+    ['no put follows', { puts: 0 }, 'undecided'],
     ['a put follows', { puts: 4 }, null],
-    ['only one of two members has puts', { puts: 4, idleMembers: 1 }, 'end-unseen'],
-    ['a write has an estimated time', { changes: [{ atSource: 'bound' }] }, 'end-unseen'],
+    ['only one of two members has puts', { puts: 4, idleMembers: 1 }, 'undecided'],
+    ['a write has an estimated time', { changes: [{ atSource: 'bound' }] }, 'undecided'],
     ['a write is recorded', { changes: [{}] }, null],
     ['the alarms can be read', { alarmsKnown: true }, null],
     ['it had another cause', { kind: 'slow-disk' }, null],
@@ -184,7 +184,7 @@ describe('a notification', () => {
     const record = recordOf({ alarmsKnown })
     const diagnosis = {
       causes: [{ kind, members: [], evidence: [] }],
-      faults: [{ id: kind, to: new Date(nowMs - minuteMs).toISOString() }],
+      faults: [{ id: kind, members: [], to: new Date(nowMs - minuteMs).toISOString() }],
     }
     const toMs = nowMs - minuteMs
     const samples = [

@@ -1,0 +1,88 @@
+import type { AlertRuleInput } from '../../contract'
+import { criticalFaultsOf, subjectsOf } from '../../incidents/faultEnds'
+import { incidentOf } from '../../incidents/findIncidents'
+import { endOf, endOfAll, type Present, type Subject } from '../../members/endOf'
+import { presentOf } from '../../members/presentOf'
+import type { Scope } from '../../query/common/scope'
+import { mayHaveUnseenAlarm } from '../../query/incidents/unseenAlarm'
+import type { ClusterRow } from '../../store'
+import type { EndVerdict } from '../rules/endReasons'
+import type { EndingAlert } from './lostKeys'
+
+/** Finds the members, quorum and alarms that an alert is about, and lets their states decide its end. */
+
+/** Returns undefined if the members' states leave the decision to the rule's other data. */
+export async function subjectEndOf(
+  scope: Scope,
+  row: ClusterRow,
+  rule: AlertRuleInput,
+  alert: EndingAlert,
+): Promise<EndVerdict | undefined> {
+  const present = presentOf(row, scope.nowMs)
+  const verdictOf = (subjects: readonly Subject[]): EndVerdict | undefined => {
+    const end = endOfAll(subjects, present)
+    if (end !== 'removed') return end === 'lasts' ? 'undecided' : end === 'works' ? null : undefined
+    const began = row.epochs.findLast(({ startedMs }) => startedMs <= alert.activeMs)?.etcdClusterId
+    if (began && began !== row.epochs.at(-1)?.etcdClusterId) return 'source-changed'
+    const removed = subjects.flatMap((one) =>
+      one.kind === 'member' && endOf(one, present) === 'removed' ? one.name : [],
+    )
+    return { removedMembers: [...new Set(removed)] }
+  }
+  const { incident, member: name, member_id: id, type = '' } = alert.labels
+  if (incident !== undefined) return incidentEnd(scope, row, incident, alert, present, verdictOf)
+  const member: Subject[] = name === undefined ? [] : [{ kind: 'member', id, name }]
+  switch (rule.name) {
+    case 'etcdInsufficientMembers':
+      return verdictOf([{ kind: 'quorum' }])
+    case 'etcdAlarm':
+      return verdictOf([{ kind: 'alarm', type }])
+    case 'etcdQuorumAtRisk':
+      return verdictOf([{ kind: 'spare voter' }]) === null
+        ? null
+        : verdictOf(await absentVoters(scope, row, alert, present))
+    case 'etcdMembersDown':
+      return verdictOf(await absentVoters(scope, row, alert, present))
+    case 'etcdNoLeader':
+    case 'etcdMemberLagging':
+      return verdictOf(member)
+    case 'etcdHashDivergence':
+      // A member that works can still have other data.
+      return verdictOf(member) ?? undefined
+    default:
+      // A rule can use the label `member` for something else, but only the series of etcd's members have their ID.
+      return id !== undefined && endOfAll(member, present) === 'removed' ? verdictOf(member) : undefined
+  }
+}
+
+async function incidentEnd(
+  scope: Scope,
+  row: ClusterRow,
+  id: string,
+  { severity }: EndingAlert,
+  present: Present | null,
+  verdictOf: (subjects: readonly Subject[]) => EndVerdict | undefined,
+): Promise<EndVerdict> {
+  const found = await scope.reader.incident(row, id)
+  if (found === null) return null
+  if (await mayHaveUnseenAlarm(scope, row, found.record)) return row.snapshot ? 'undecided' : 'no-source'
+  const incident = incidentOf(found.record)
+  const { faults = [] } = incident
+  const verdict = verdictOf(faults.flatMap(subjectsOf))
+  // The critical alert ends with the critical part. The warning stays for the rest.
+  if (verdict === 'undecided' && severity === 'critical')
+    return verdictOf(criticalFaultsOf(incident).flatMap(subjectsOf)) ?? null
+  const unseen = faults.filter(({ isEndUnseen }) => isEndUnseen)
+  if (present === null && unseen.some((fault) => subjectsOf(fault).length > 0)) return 'no-source'
+  // A finding that another incident has taken over can last. One that was withdrawn leaves nothing.
+  const isTakenOver = found.record.mergedInto !== null && unseen.some((fault) => subjectsOf(fault).length === 0)
+  return verdict ?? (isTakenOver ? 'end-unseen' : null)
+}
+
+/** Returns the voters that were down or had no leader at some time of the alert. */
+async function absentVoters({ reader, nowMs }: Scope, row: ClusterRow, alert: EndingAlert, present: Present | null) {
+  const isLearner = (id: string) => present?.members.some((one) => one.id === id && one.isLearner)
+  return (await reader.memberStates(row, alert.activeMs, nowMs))
+    .filter(({ state, memberId }) => (state === 'down' || state === 'no-leader') && !isLearner(memberId))
+    .map(({ memberId, name }): Subject => ({ kind: 'member', id: memberId, name: name || memberId }))
+}

@@ -1,0 +1,54 @@
+import type { Incident, IncidentFault } from '../contract'
+import { timeOf } from '../core/time/instant'
+import { lastingFaults } from '../format/incidentFaults'
+import { endOfAll, type Present, type Subject } from '../members/endOf'
+
+/** Applies the members' present states to the faults of an incident. What a detector finds cannot end such a fault. */
+
+/** Returns nothing for a fault that only its detector can judge, such as a slow disk. */
+export function subjectsOf({ id, kind, members, memberIds = {}, alarm }: IncidentFault): Subject[] {
+  if (id === 'quorum-lost') return [{ kind: 'quorum' }]
+  if (id === 'quota-exceeded') return [{ kind: 'alarm', type: 'NOSPACE' }]
+  const absent = kind === 'other' ? Object.keys(memberIds) : members
+  return [
+    ...absent.map((name): Subject => ({ kind: 'member', id: memberIds[name], name })),
+    ...(alarm === undefined ? [] : [{ kind: 'alarm', type: alarm } as const]),
+  ]
+}
+
+export const hasSubject = (fault: IncidentFault) => subjectsOf(fault).length > 0
+
+/** Returns the faults that make an incident critical: those of the whole cluster, or else those of its first cause. */
+export function criticalFaultsOf({ faults = [], causes: [first] }: Pick<Incident, 'faults' | 'causes'>) {
+  const ofCluster = faults.filter((fault) => subjectsOf(fault).some(({ kind }) => kind !== 'member'))
+  if (ofCluster.length > 0) return ofCluster
+  return faults.filter((fault) => hasSubject(fault) && fault.members.some((name) => first?.members.includes(name)))
+}
+
+/** Returns the faults as they are now. One that lasted in `known` stays, whether or not it was found again. */
+export function withPresentEnds(
+  found: readonly IncidentFault[],
+  present: Present | null,
+  nowMs: number,
+  known: readonly IncidentFault[] = [],
+): IncidentFault[] {
+  const lasted = lastingFaults(known).filter(hasSubject)
+  const lost = lasted
+    .filter(({ id }) => !found.some((fault) => fault.id === id))
+    .map((fault) => ({ ...fault, to: timeOf(nowMs), isEndUnseen: true }))
+  return [...found, ...lost].map((one) => {
+    const before = lasted.find(({ id }) => id === one.id)
+    const fault = before && !hasSubject(one) ? { ...one, memberIds: memberIdsOf(before) } : one
+    if (!hasSubject(fault) || (fault.to !== null && !fault.isEndUnseen && before === undefined)) return fault
+    const end = endOfAll(subjectsOf(fault), present)
+    if (end === 'unknowable') return fault
+    const { isEndUnseen: _, ...seen } = fault
+    if (end === 'lasts') return { ...seen, to: null }
+    // A finding such as a restart loop goes on while its member works.
+    if (fault.kind === 'other' && fault.to === null) return fault
+    return { ...seen, to: fault.to ?? timeOf(nowMs), ...(end === 'removed' && { isRemoved: true }) }
+  })
+}
+
+const memberIdsOf = (fault: IncidentFault) =>
+  Object.fromEntries(subjectsOf(fault).flatMap((one) => (one.kind === 'member' ? [[one.name, one.id ?? '']] : [])))
