@@ -5,15 +5,63 @@ import { shortOrLong } from '../support/longRun'
 import { chatMessages, transcriptOf } from './support/outages/messages'
 import { violationsOf } from './support/outages/oracle'
 import { runOutages } from './support/outages/runOutages'
-import { namesOf, scheduleOf, undisturbed } from './support/outages/schedule'
+import { namesOf, type Schedule, scheduleOf, schedulesPerRound, undisturbed } from './support/outages/schedule'
 
-/** `SIMULATION_SEED=17` runs one seed, and `17-40` runs a range. */
-const [from = '0', to = from] = process.env.SIMULATION_SEED?.split('-') ?? shortOrLong(['12'], ['0', '59'])
-const seeds = Array.from({ length: Number(to) - Number(from) + 1 }, (_, index) => Number(from) + index)
+/** `SIMULATION_SEED=17` runs one schedule, and `17-40` runs a range. The gate takes a few from all over the first round. */
+function seeds(): number[] {
+  const [from, to = from] = process.env.SIMULATION_SEED?.split('-').map(Number) ?? []
+  if (from !== undefined) return Array.from({ length: to - from + 1 }, (_, index) => from + index)
+  const step = shortOrLong(67, 1)
+  return Array.from({ length: Math.ceil(schedulesPerRound / step) }, (_, index) => schedulesPerRound - 1 - index * step)
+}
 
-it.each(seeds)('every message is true (seed %i)', async (seed) => {
-  const run = await runOutages(scheduleOf(seed), seed)
+/** Plays a schedule that must break no requirement, and returns what the chat has received. */
+async function chatOf(schedule: Schedule, seed = 0) {
+  const run = await runOutages(schedule, seed)
   expect(violationsOf(run), transcriptOf(run)).toEqual([])
+  return chatMessages(run.requests)
+}
+
+it.each(seeds())('every message is true (schedule %i)', async (seed) => {
+  await chatOf(scheduleOf(seed), seed)
+})
+
+it('says that a member is still down if only one of two that crashed is started', async () => {
+  const chat = await chatOf(
+    undisturbed(namesOf(3), [
+      { kind: 'crash', member: 'm1', from: 30, to: 65 },
+      { kind: 'crash', member: 'm2', from: 30, to: 240 },
+    ]),
+  )
+  expect(chat.map(({ title }) => title)).toEqual([
+    expect.stringMatching(/^\[critical\] prod: .*uorum lost/),
+    expect.stringMatching(/^\[UPDATE\] prod: .*The quorum is back\. m2 is still down\./),
+    expect.stringMatching(/^\[RESOLVED\] prod: m2/),
+  ])
+})
+
+it('keeps an incident open for a member that froze while etcdscope was stopped', async () => {
+  const faults = undisturbed(namesOf(3), [
+    { kind: 'crash', member: 'm0', from: 30, to: 285 },
+    { kind: 'freeze', member: 'm1', from: 210, to: 450 },
+  ])
+  const chat = await chatOf({ ...faults, restarts: [{ from: 150, to: 240 }] })
+  expect(chat.find(({ at }) => at > 285).title).toMatch(/^\[UPDATE\] prod: .*m1 is still down\./)
+  expect(chat.filter(({ at, title }) => at < 450 && /already over|^\[RESOLVED/.test(title))).toEqual([])
+})
+
+it('says at once that a dead member was removed', async () => {
+  const chat = await chatOf(
+    undisturbed(namesOf(3), [{ kind: 'crash', member: 'm1', from: 30, to: 100, isRemoved: true }]),
+  )
+  expect(chat[1].title).toMatch(/^\[CLOSED\] prod: m1 down.*\(m1 was removed\)$/)
+  expect(chat[1].at).toBeLessThan(100 + 90)
+})
+
+it('holds the alert of a dead member while etcdscope is stopped for a quarter of an hour', async () => {
+  const crash = undisturbed(namesOf(3), [{ kind: 'crash', member: 'm1', from: 30, to: 1_150 }])
+  const chat = await chatOf({ ...crash, restarts: [{ from: 100, to: 1_000 }] })
+  expect(chat.map(({ title }) => title.split(' ')[0])).toEqual(['[warning]', '[RESOLVED]'])
 })
 
 it('pages once for a member that stays down while etcdscope restarts, and says that the page is late', async () => {

@@ -1,18 +1,30 @@
 import { groupBy } from '@/lib/core/groupBy'
-import { acceptedBy, type ChatMessage, chatMessages } from './messages'
-import { type Run, startMs } from './runOutages'
-import type { Period, Schedule } from './schedule'
-import { overlaps, type Subject, secondsOf, subjectOf, truthOf } from './truth'
+import { earlyResolutions, earlyStandDowns, unreportedFaults, wrongClosures } from './ends'
+import { acceptedBy, type ChatMessage, chatMessages, owedEnds } from './messages'
+import type { Run } from './runOutages'
+import {
+  deadline,
+  detection,
+  endedIn,
+  endedWithin,
+  knownDuring,
+  namedIn,
+  namedWithin,
+  periodOf,
+  saysOver,
+  sentencesOf,
+  subjectsIn,
+  unmarkedDelay,
+} from './statements'
+import { type Subject, secondsOf, subjectOf, truthOf } from './truth'
 
 /** Compares the received messages with the injected faults. It uses no code of the product, and none of its data. */
 
-/** The manual's limits, in seconds. */
-const detection = 60
-const unmarkedDelay = 60
-const namedWithin = detection + 75
-const endedWithin = detection + 300 + 60
-
-export const requirements = {
+const requirements = {
+  earlyStandDowns,
+  earlyResolutions,
+  wrongClosures,
+  unreportedFaults,
   falseAllClears,
   falseStates,
   unnamedFaults,
@@ -22,42 +34,11 @@ export const requirements = {
   hastyUpdates,
   falseForecasts,
   wrongReceiverStates,
+  loggedFailures: ({ failures }: Run) => failures,
 }
 
-export const violationsOf = (run: Run): string[] => Object.values(requirements).flatMap((check) => check(run))
-
-/** The period in which a statement of this time can have been true. etcdscope sees nothing while it is stopped. */
-function knownDuring({ restarts }: Schedule, period: Period): Period {
-  const restart = restarts.find((one) => overlaps(one, { from: period.from - detection, to: period.to }))
-  return { from: Math.min(period.from, restart?.from ?? Infinity) - detection, to: period.to }
-}
-
-/** A message is about its time of arrival, unless it says how old it is. */
-function periodOf(truth: Schedule, { at, text }: ChatMessage): Period {
-  const [, minutes] = /^Delayed: .*?(\d+) min/m.exec(text) ?? []
-  if (minutes !== undefined) return knownDuring(truth, { from: at - 60 * (+minutes + 1), to: at - 60 * (+minutes - 1) })
-  const mayBeDelayed = truth.receiverOutages.some((one) => overlaps(one, { from: at - unmarkedDelay, to: at }))
-  return knownDuring(truth, { from: at - (mayBeDelayed ? unmarkedDelay : 0), to: at })
-}
-
-const sentencesOf = (text: string) => text.split(/\n|(?<=[.;]) /)
-
-function subjectsIn(sentence: string): Subject[] {
-  if (/quota exceeded|NOSPACE|Writes work/.test(sentence)) return ['quota']
-  if (/quorum (lost|is)/i.test(sentence)) return ['quorum']
-  if (/cannot tolerate/.test(sentence)) return ['tolerance']
-  return sentence.match(/\bm\d\b/g) ?? []
-}
-
-const saysOver = (sentence: string) =>
-  /^\[RESOLVED\]|^Resolved: |already over|is back|works? again|leader again|is cleared/.test(sentence)
-const saysBroken = (sentence: string) =>
-  !saysOver(sentence) &&
-  !/^\[CLOSED\]|^Closed: |This (adds to|corrects)/.test(sentence) &&
-  /down|crash|no leader|not respond|without a leader|cannot elect|quota exceeded|NOSPACE/.test(sentence)
-
-const endedIn = ({ text }: ChatMessage) => sentencesOf(text).filter(saysOver).flatMap(subjectsIn)
-const namedIn = ({ text }: ChatMessage) => sentencesOf(text).filter(saysBroken).flatMap(subjectsIn)
+export const violationsOf = (run: Run): string[] =>
+  Object.entries(requirements).flatMap(([name, check]) => check(run).map((text) => `${name}: ${text}`))
 
 function falseAllClears({ truth, requests }: Run): string[] {
   const { isBrokenThroughout } = truthOf(truth)
@@ -73,7 +54,8 @@ function falseAllClears({ truth, requests }: Run): string[] {
     const isCounted = /^Still firing: .* more/m.test(message.text)
     return [
       ...endedIn(message)
-        .filter(isBroken)
+        // The end of an earlier failure can arrive during the next one, which the message then has to name.
+        .filter((subject) => isBroken(subject) && !namedIn(message).includes(subject))
         .map((subject) => `${message.at}: ${subject} is called resolved`),
       ...omitted
         .filter((subject) => isOmitted(subject) && !isCounted)
@@ -82,7 +64,7 @@ function falseAllClears({ truth, requests }: Run): string[] {
   })
 }
 
-function falseStates({ truth, requests }: Run): string[] {
+function falseStates({ truth, requests, startMs }: Run): string[] {
   const { healthyAt, isEverBroken } = truthOf(truth)
   return chatMessages(requests).flatMap((message) => {
     const { at, text } = message
@@ -101,17 +83,10 @@ function falseStates({ truth, requests }: Run): string[] {
   })
 }
 
-/** Returns the end of the first period of this length in which nothing prevents a message. */
-function deadline(truth: Schedule, from: number, length: number): number {
-  const obstacles = [...truth.silences, ...truth.receiverOutages, ...truth.restarts]
-  const next = obstacles.find((one) => one.to > from && one.from <= from + length)
-  return next === undefined ? from + length : deadline(truth, next.to, length)
-}
-
 function unnamedFaults({ truth, requests }: Run): string[] {
   const messages = chatMessages(requests)
   return truth.faults.flatMap((fault) => {
-    const due = deadline(truth, fault.from, namedWithin)
+    const due = deadline(truth, fault.from, namedWithin(truth, fault))
     const isNamed = messages.some((one) => one.at <= due && namedIn(one).includes(subjectOf(fault)))
     // Without a quorum, no member has a leader, so nothing shows which of them is cut off.
     const isHidden = fault.kind === 'partition' && truthOf(truth).isEverBroken('quorum', { from: fault.from, to: due })
@@ -121,17 +96,19 @@ function unnamedFaults({ truth, requests }: Run): string[] {
 
 function unsentEnds({ truth, requests }: Run): string[] {
   const messages = chatMessages(requests)
-  const allHealthy = `${truth.members.length} of ${truth.members.length} members healthy`
+  const allHealthy = /(\d) of \1 members healthy/
   const { isEverBroken } = truthOf(truth)
   return truth.faults.flatMap((fault) => {
     const subject = subjectOf(fault)
+    // The end of a removed member has its own requirement, and a member that fails again has not come to an end.
+    const isOpenEnded = (one) => subjectOf(one) === subject && (one.isRemoved || (one !== fault && one.to > fault.to))
+    if (truth.faults.some(isOpenEnded)) return []
     if (!messages.some((one) => one.at < fault.to && namedIn(one).includes(subject))) return []
     // A member that returns to a cluster without a quorum does not work yet.
     let end = fault.to
     while (isEverBroken('quorum', { from: end, to: end + detection })) end++
     const due = deadline(truth, end, endedWithin)
-    const tells = (one: ChatMessage) =>
-      endedIn(one).includes(subject) || (fault.member && one.text.includes(allHealthy))
+    const tells = (one: ChatMessage) => endedIn(one).includes(subject) || (fault.member && allHealthy.test(one.text))
     const isSent = messages.some((one) => one.at >= fault.to && one.at <= due && tells(one))
     return isSent ? [] : `the end of ${subject} is not sent by ${due}`
   })
@@ -141,20 +118,21 @@ function unsentEnds({ truth, requests }: Run): string[] {
 function unsafeSteps({ truth, requests }: Run): string[] {
   return chatMessages(requests).flatMap((message) => {
     const [, step = ''] = /^Next: (.*)/m.exec(message.text) ?? []
-    const pausesFirst = /defrag|restart it/.test(step) && !/^(First restore|Restore .*? first)/.test(step)
+    const pausesFirst =
+      /defrag|restart it/.test(step) && !/^(First restore|Restore .*? first|The cluster serves nothing)/.test(step)
     const isUnsafe = pausesFirst && truthOf(truth).isBrokenThroughout('tolerance', periodOf(truth, message))
     return isUnsafe ? `${message.at}: the step takes the quorum away` : []
   })
 }
 
-/** Follows the incidents of the pager. Each event has those that are open after it. */
+/** Follows the incidents of the pager. */
 function pagerEvents({ requests }: Run) {
   const open = new Set<string>()
   return acceptedBy('pager', requests).map(({ at, event_action: action, dedup_key: key, payload }) => {
     const pages = action === 'trigger' && !open.has(key)
-    const closes = action === 'resolve' && open.delete(key)
+    if (action === 'resolve') open.delete(key)
     if (pages) open.add(key)
-    return { at, pages, closes, payload, open: [...open] }
+    return { at, pages, payload }
   })
 }
 
@@ -163,9 +141,18 @@ function extraPages(run: Run): string[] {
   const isMilder = ({ payload }, index: number) =>
     payload.severity === 'warning' &&
     pages.slice(0, index).some((one) => one.payload.group === payload.group && one.payload.severity === 'critical')
-  const limit = run.truth.faults.length > 1 ? Infinity : 1
+  const { faults } = run.truth
+  const failures = faults.filter(({ kind }) => kind !== 'stop' && kind !== 'removal')
+  const isQuiet = faults.every(({ kind }) => kind === 'stop')
+  const pagesAt = (severity: string) => pages.filter(({ payload }) => payload.severity === severity).length
+  // A cluster that is left with two members for five minutes has a warning of its own.
+  const limitAt = (severity: string) =>
+    failures.length + Number(severity === 'warning' && faults.some((one) => one.isRemoved))
   return [
-    ...(pages.length > limit ? [`one fault pages ${pages.length} times`] : []),
+    ...(isQuiet && run.requests.length > 0 ? ['a cluster without a failure notifies'] : []),
+    ...['critical', 'warning']
+      .filter((severity) => pagesAt(severity) > limitAt(severity))
+      .map((severity) => `${failures.length} faults page ${pagesAt(severity)} times as ${severity}`),
     ...pages.filter(isMilder).map(({ at }) => `${at}: a partial repair pages`),
   ]
 }
@@ -190,17 +177,8 @@ function falseForecasts({ truth, requests }: Run): string[] {
 }
 
 function wrongReceiverStates(run: Run): string[] {
-  const { truth, requests } = run
-  const found: string[] = []
-  const events = pagerEvents(run)
-  if (events.at(-1)?.open.length) found.push('an incident of the pager stays open')
-  for (const { at } of events.filter(({ closes, open }) => closes && open.length === 0)) {
-    // The page about a remaining fault can itself be held back.
-    const period = { from: at - namedWithin, to: at }
-    const isPrompt = deadline(truth, period.from, namedWithin) <= at + 0.001
-    const lasting = truth.faults.map(subjectOf).filter((one) => truthOf(truth).isBrokenThroughout(one, period))
-    if (isPrompt && lasting.length > 0) found.push(`${at}: the pager has no open incident for ${lasting}`)
-  }
+  const { requests } = run
+  const found = owedEnds(requests).map(({ receiver, labels }) => `${labels.alertname} stays open at the ${receiver}`)
   const firing = new Map<string, string>()
   for (const { at, status, groupKey, alerts } of acceptedBy('webhook', requests)) {
     for (const alert of alerts) {
@@ -210,7 +188,6 @@ function wrongReceiverStates(run: Run): string[] {
     if (status === 'resolved' && [...firing.values()].includes(groupKey))
       found.push(`${at}: a webhook resolves a group that still fires`)
   }
-  if (firing.size > 0) found.push('an alert of the webhook stays open')
   const attempts = groupBy(
     requests.filter(({ channel }) => channel === 'webhook'),
     ({ key }) => key,

@@ -5,6 +5,7 @@ import type { Period } from './schedule'
 export interface Request {
   /** Seconds since the start of the run. */
   readonly at: number
+  readonly nowMs: number
   readonly channel: string
   readonly key: string
   readonly body: string
@@ -19,7 +20,14 @@ export async function startReceiver(now: () => number, outages: readonly Period[
     const body = Buffer.concat(await request.toArray()).toString()
     const at = now()
     const isAccepted = !outages.some(({ from, to }) => from <= at && at < to)
-    requests.push({ at, channel: request.url.slice(1), key: `${request.headers['idempotency-key']}`, body, isAccepted })
+    requests.push({
+      at,
+      nowMs: Date.now(),
+      channel: request.url.split('/')[1],
+      key: `${request.headers['idempotency-key']}`,
+      body,
+      isAccepted,
+    })
     response.writeHead(isAccepted ? 200 : 503).end()
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))

@@ -1,0 +1,120 @@
+import { acceptedBy, alertEvents, chatMessages, openAfter } from './messages'
+import type { Run } from './runOutages'
+import { deadline, namedIn, namedWithin } from './statements'
+import { type Subject, secondsOf, subjectOf, truthOf } from './truth'
+
+/** What each kind of receiver may be told about the end of an alert. */
+
+const receivers = ['webhook', 'pager', 'alertmanager'] as const
+
+/** Returns the subjects that were broken when a message named them, and that have stayed so until `at`. */
+function stillBroken({ truth }: Run, messages: readonly { at: number; text: string }[], at: number): Subject[] {
+  const { isBrokenThroughout } = truthOf(truth)
+  const named = messages
+    .filter((one) => one.at < at)
+    .flatMap((one) => namedIn(one).filter((subject) => isBrokenThroughout(subject, { from: one.at, to: at })))
+  return [...new Set(named)].filter((subject) => subject !== 'tolerance')
+}
+
+/** A receiver keeps something open for whatever was named. So it does for a member that a paged loss of the quorum hid. */
+export function earlyStandDowns(run: Run): string[] {
+  const { truth, requests } = run
+  const { isBrokenThroughout } = truthOf(truth)
+  const chat = chatMessages(requests)
+  const losses = chat.filter(
+    (one) => namedIn(one).includes('quorum') && isBrokenThroughout('quorum', { from: one.at, to: one.at }),
+  )
+  const hidden = (at: number) =>
+    truth.members.filter((member) =>
+      losses.some((one) => one.at < at && isBrokenThroughout(member, { from: one.at, to: at })),
+    )
+  const ofReceivers = receivers.flatMap((receiver) => {
+    const events = alertEvents(requests).filter((one) => one.receiver === receiver)
+    // The requests of one moment arrive in any order, unless one replaces the key of another.
+    const isEmptyAfter = (index: number) =>
+      openAfter(receiver === 'pager' ? events.slice(0, index + 1) : events.filter(({ at }) => at <= events[index].at))
+        .length === 0
+    return events.flatMap(({ at, fires }, index) => {
+      if (fires || !isEmptyAfter(index) || openAfter(events.slice(0, index)).length === 0) return []
+      return [...stillBroken(run, chat, at), ...hidden(at)].map(
+        (one) => `${at}: the ${receiver} stands down, but ${one} is broken`,
+      )
+    })
+  })
+  const groups = acceptedBy('webhook', requests).map((one) => ({ ...one, text: `${one.title}\n${one.text}` }))
+  const ofGroups = groups
+    .filter(({ status }) => status === 'resolved')
+    .flatMap(({ at, groupKey }) => {
+      const sent = groups.filter((one) => one.at < at)
+      const isOpen = (key: string) => sent.findLast((one) => one.groupKey === key).status === 'firing'
+      const own = sent.filter((one) => one.groupKey === groupKey && one.status === 'firing')
+      // A message also mentions the fault of an earlier incident, which stays with that one.
+      const earlier = sent.filter((one) => one.groupKey !== groupKey && one.at < own[0]?.at && isOpen(one.groupKey))
+      return stillBroken(run, own, at)
+        .filter((one) => !stillBroken(run, earlier, at).includes(one))
+        .map((one) => `${at}: the webhook resolves a group that named ${one}`)
+    })
+  return [...new Set([...ofReceivers, ...ofGroups])]
+}
+
+/** The subject of each built-in rule must have worked at some time since its alert was received. */
+export function earlyResolutions({ truth, requests }: Run): string[] {
+  const { isBrokenThroughout } = truthOf(truth)
+  const events = alertEvents(requests).filter(({ receiver }) => receiver !== 'pager')
+  return events.flatMap(({ at, fires, key, labels, annotations }, index) => {
+    const earlier = events.slice(0, index).filter((one) => one.key === key)
+    const from = earlier[earlier.findLastIndex((one) => !one.fires) + 1]?.at
+    if (fires || from === undefined) return []
+    const subjects = {
+      etcdIncident: labels.severity === 'critical' ? ['quorum', 'quota'] : [],
+      etcdInsufficientMembers: ['quorum'],
+      etcdAlarm: ['quota'],
+      etcdNoLeader: [labels.member],
+      etcdMembersDown: truth.members,
+      etcdQuorumAtRisk: annotations.end_reason === 'subject-gone' ? [] : ['tolerance'],
+    }
+    return (subjects[labels.alertname] ?? [])
+      .filter((subject) => isBrokenThroughout(subject, { from, to: at }))
+      .map((subject) => `${at}: ${labels.alertname} ends, but ${subject} is broken`)
+  })
+}
+
+/** Only a removal closes an alert, and the chat hears of it if it has heard of the member's failure. */
+export function wrongClosures({ truth, requests }: Run): string[] {
+  const { conditionAt, isBrokenThroughout } = truthOf(truth)
+  const chat = chatMessages(requests)
+  const removedIn = (text: string) =>
+    [...text.matchAll(/((?:m\d(?:, | and )?)+) (?:was|were) removed/g)].flatMap(([, names]) => names.match(/m\d/g))
+  const closures = chat.flatMap(({ at, text }) => [
+    ...(/^\[CLOSED\]|^Closed: /m.test(text) && removedIn(text).length === 0
+      ? [`${at}: an alert is closed without a removal`]
+      : []),
+    ...removedIn(text)
+      .filter((member) => conditionAt(member, at) !== 'removed')
+      .map((member) => `${at}: ${member} is called removed`),
+  ])
+  const untold = truth.faults
+    .filter(({ isRemoved, member, to }) => {
+      const wasNamed = (one) =>
+        one.at < to && namedIn(one).includes(member) && isBrokenThroughout(member, { from: one.at, to: to - 1 })
+      return isRemoved && chat.some(wasNamed) && !chat.some(({ text }) => removedIn(text).includes(member))
+    })
+    .map(({ member }) => `the removal of ${member} is not sent`)
+  return [...closures, ...untold]
+}
+
+/** Every receiver has something open while a fault lasts that has had the time to be reported. */
+export function unreportedFaults({ truth, requests }: Run): string[] {
+  const events = alertEvents(requests)
+  return truth.faults.flatMap((fault) => {
+    const due = deadline(truth, fault.from, namedWithin(truth, fault))
+    if (due >= fault.to || truthOf(truth).conditionAt(fault.member, due) === 'removed') return []
+    return receivers.flatMap((receiver) => {
+      const own = events.filter((one) => one.receiver === receiver)
+      const at = secondsOf({ from: due, to: fault.to - 1 }).find(
+        (second) => openAfter(own.filter((one) => one.at <= second)).length === 0,
+      )
+      return at === undefined ? [] : `${at}: the ${receiver} has nothing open for ${subjectOf(fault)}`
+    })
+  })
+}
