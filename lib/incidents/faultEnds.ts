@@ -5,9 +5,12 @@ import { endOfAll, type Present, type Subject } from '../members/endOf'
 
 /** Applies the members' present states to the faults of an incident. What a detector finds cannot end such a fault. */
 
+/** A cluster that cannot be reached is seen to work once it shows a quorum. */
+export const isAboutQuorum = ({ id }: Pick<IncidentFault, 'id'>) => id === 'quorum-lost' || id === 'unreachable'
+
 /** Returns nothing for a fault that only its detector can judge, such as a slow disk. */
 export function subjectsOf({ id, kind, members, memberIds = {}, alarm }: IncidentFault): Subject[] {
-  if (id === 'quorum-lost') return [{ kind: 'quorum' }]
+  if (isAboutQuorum({ id })) return [{ kind: 'quorum' }]
   if (id === 'quota-exceeded') return [{ kind: 'alarm', type: 'NOSPACE' }]
   const absent = kind === 'other' ? Object.keys(memberIds) : members
   return [
@@ -37,6 +40,9 @@ export function withPresentEnds(
     .filter(({ id }) => !found.some((fault) => fault.id === id))
     .map((fault) => ({ ...fault, to: timeOf(nowMs), isEndUnseen: true }))
   return [...found, ...lost].map((one) => {
+    // A removal is final, even if contact is lost afterwards.
+    const removal = known.find(({ id, to, isRemoved }) => id === one.id && isRemoved && to !== null && one.from <= to)
+    if (removal !== undefined && hasSubject(one)) return removal
     const before = lasted.find(({ id }) => id === one.id)
     const fault = before && !hasSubject(one) ? { ...one, memberIds: memberIdsOf(before) } : one
     if (!hasSubject(fault) || (fault.to !== null && !fault.isEndUnseen && before === undefined)) return fault
@@ -45,7 +51,7 @@ export function withPresentEnds(
     const { isEndUnseen: _, ...seen } = fault
     if (end === 'lasts') return { ...seen, to: null }
     // A finding such as a restart loop goes on while its member works.
-    if (fault.kind === 'other' && fault.to === null) return fault
+    if (fault.kind === 'other' && fault.to === null && !isAboutQuorum(fault)) return fault
     return { ...seen, to: fault.to ?? timeOf(nowMs), ...(end === 'removed' && { isRemoved: true }) }
   })
 }

@@ -50,6 +50,29 @@ it('keeps an incident open for a member that froze while etcdscope was stopped',
   expect(chat.filter(({ at, title }) => at < 450 && /already over|^\[RESOLVED/.test(title))).toEqual([])
 })
 
+it('stays on the member that is still frozen when contact with the cluster returns', async () => {
+  const ends = { m0: 220, m1: 220, m2: 320 }
+  const chat = await chatOf(
+    undisturbed(
+      namesOf(3),
+      Object.entries(ends).map(([member, to]) => ({ kind: 'freeze', member, from: 30, to })),
+    ),
+  )
+  expect(chat[1].title).toMatch(/^\[UPDATE\] prod: .*m2 is down/)
+})
+
+it('ends the alarm of a removed member when it is disarmed, also after a restart', async () => {
+  const faults = undisturbed(namesOf(3), [
+    { kind: 'quota', member: null, from: 30, to: 270 },
+    { kind: 'crash', member: 'm0', from: 70, to: 150, isRemoved: true },
+  ])
+  const chat = await chatOf({ ...faults, restarts: [{ from: 170, to: 200 }] })
+  expect(chat.filter(({ at }) => at > 270).map(({ title }) => title)).toEqual([
+    '[RESOLVED] prod: Database quota exceeded',
+  ])
+  expect(chat.at(-1).text).toContain('13:00 to 13:04')
+})
+
 it('says at once that a dead member was removed', async () => {
   const chat = await chatOf(
     undisturbed(namesOf(3), [{ kind: 'crash', member: 'm1', from: 30, to: 100, isRemoved: true }]),

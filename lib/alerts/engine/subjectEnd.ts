@@ -67,12 +67,10 @@ async function incidentEnd(
   if (found === null) return null
   if (await mayHaveUnseenAlarm(scope, row, found.record)) return row.snapshot ? 'undecided' : 'no-source'
   const incident = incidentOf(found.record)
-  const { faults = [] } = incident
-  const verdict = verdictOf(faults.flatMap(subjectsOf))
   // The critical alert ends with the critical part. The warning stays for the rest.
-  if (verdict === 'undecided' && severity === 'critical')
-    return verdictOf(criticalFaultsOf(incident).flatMap(subjectsOf)) ?? null
-  const unseen = faults.filter(({ isEndUnseen }) => isEndUnseen)
+  const faults = severity === 'critical' ? criticalFaultsOf(incident) : (incident.faults ?? [])
+  const verdict = verdictOf(faults.flatMap(subjectsOf))
+  const unseen = (incident.faults ?? []).filter(({ isEndUnseen }) => isEndUnseen)
   if (present === null && unseen.some((fault) => subjectsOf(fault).length > 0)) return 'no-source'
   // A finding that another incident has taken over can last. One that was withdrawn leaves nothing.
   const isTakenOver = found.record.mergedInto !== null && unseen.some((fault) => subjectsOf(fault).length === 0)

@@ -3,7 +3,7 @@ import { lastingFaults } from '../../format/incidentFaults'
 import { endOfAll, type Present } from '../../members/endOf'
 import type { IncidentRecord } from '../../store'
 import { unknownCause } from '../diagnose'
-import { criticalFaultsOf, hasSubject, subjectsOf, withPresentEnds } from '../faultEnds'
+import { criticalFaultsOf, hasSubject, isAboutQuorum, subjectsOf, withPresentEnds } from '../faultEnds'
 
 /** An incident that can have notified stays open, and severe enough, until the subjects of its faults have ended. */
 
@@ -23,13 +23,19 @@ export function heldOpen(
   nowMs: number,
 ): IncidentRecord {
   if (present === null || !(next.isOpen || before?.isOpen) || next.diagnosis.severity === 'info') return next
-  const known = heldFaultsOf(before)
+  const known = before?.isOpen ? (before.diagnosis.faults ?? []) : []
   const own = withPresentEnds(next.diagnosis.faults ?? [], present, nowMs, known)
   const faults = [...own, ...leftBehind(own, before?.diagnosis.faults ?? [], present)]
   const diagnosis = { ...next.diagnosis, faults }
   const lasting = lastingFaults(faults).filter((fault) => endOfAll(subjectsOf(fault), present) === 'lasts')
   const [first] = lasting
-  if (first === undefined) return { ...next, diagnosis }
+  // The analysis may have lost sight of a fault long before its end.
+  if (first === undefined)
+    return {
+      ...next,
+      diagnosis,
+      toMs: next.isOpen || heldFaultsOf(before).length === 0 ? next.toMs : Math.max(next.toMs, before?.toMs ?? 0),
+    }
 
   const { remainder, quietSince, ...whole } = diagnosis
   const isFound = next.isOpen && quietSince === undefined
@@ -52,8 +58,8 @@ function leftBehind(
   known: readonly IncidentFault[],
   present: Present,
 ): IncidentFault[] {
-  const loss = faults.find(({ id, to }) => id === 'quorum-lost' && to !== null)
-  if (loss === undefined || known.some(({ id, to }) => id === loss.id && to !== null)) return []
+  const loss = faults.find(isAboutQuorum)
+  if (loss === undefined || !present.hasQuorum || known.some(({ id, to }) => id === loss.id && to !== null)) return []
   return present.members.flatMap((member) => {
     const { id, name, isLearner } = member
     const role = roleOf(member, true)

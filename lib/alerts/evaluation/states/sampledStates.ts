@@ -1,3 +1,4 @@
+import { clusterWideMemberId } from '@/lib/contract'
 import { dayMs } from '@/lib/core/time/lengths'
 import { formatSpan } from '@/lib/format/units'
 import { overloadedStaleAfterMs } from '@/lib/query/common/recordedSnapshot'
@@ -74,10 +75,16 @@ const raised = newestOf('etcdscope_alarm', (value) => (value > 0 ? 1 : null), ['
  */
 export const alarm: SampledState = {
   ...raised,
-  at: (view, windowMs) =>
-    raised.at(view, windowMs).map((one) => {
+  at(view, windowMs) {
+    // A complete reading always has the cluster's own series. After a restart, it lacks that of a removed member.
+    const newestMs = (series: SampleSeries) => series.rows[series.firstAfter(view.nowMs) - 1]?.atMs ?? 0
+    const ofCluster = view.series('etcdscope_alarm').filter(({ labels }) => labels.member_id === clusterWideMemberId)
+    const readMs = Math.max(0, ...ofCluster.map(newestMs))
+    const series = (metric: string) => view.series(metric).filter((one) => newestMs(one) >= readMs)
+    return raised.at({ nowMs: view.nowMs, series }, windowMs).map((one) => {
       return { ...one, details: { ...one.details, raisedBy: one.labels.member ?? 'etcd' } }
-    }),
+    })
+  },
 }
 const differing = votersOnly(newestOf('etcdscope_hash_agrees', (agrees) => (agrees === 0 ? 1 : 0), ['member']))
 /** If no majority decides, one value without a member replaces the members' older ones. `finding` has the sentence. */

@@ -1,6 +1,6 @@
 import { acceptedBy, alertEvents, chatMessages, openAfter } from './messages'
 import type { Run } from './runOutages'
-import { deadline, namedIn, namedWithin } from './statements'
+import { deadline, namedWithin, reportedIn } from './statements'
 import { type Subject, secondsOf, subjectOf, truthOf } from './truth'
 
 /** What each kind of receiver may be told about the end of an alert. */
@@ -12,7 +12,7 @@ function stillBroken({ truth }: Run, messages: readonly { at: number; text: stri
   const { isBrokenThroughout } = truthOf(truth)
   const named = messages
     .filter((one) => one.at < at)
-    .flatMap((one) => namedIn(one).filter((subject) => isBrokenThroughout(subject, { from: one.at, to: at })))
+    .flatMap((one) => reportedIn(one).filter((subject) => isBrokenThroughout(subject, { from: one.at, to: at })))
   return [...new Set(named)].filter((subject) => subject !== 'tolerance')
 }
 
@@ -22,7 +22,7 @@ export function earlyStandDowns(run: Run): string[] {
   const { isBrokenThroughout } = truthOf(truth)
   const chat = chatMessages(requests)
   const losses = chat.filter(
-    (one) => namedIn(one).includes('quorum') && isBrokenThroughout('quorum', { from: one.at, to: one.at }),
+    (one) => reportedIn(one).includes('quorum') && isBrokenThroughout('quorum', { from: one.at, to: one.at }),
   )
   const hidden = (at: number) =>
     truth.members.filter((member) =>
@@ -96,7 +96,7 @@ export function wrongClosures({ truth, requests }: Run): string[] {
   const untold = truth.faults
     .filter(({ isRemoved, member, to }) => {
       const wasNamed = (one) =>
-        one.at < to && namedIn(one).includes(member) && isBrokenThroughout(member, { from: one.at, to: to - 1 })
+        one.at < to && reportedIn(one).includes(member) && isBrokenThroughout(member, { from: one.at, to: to - 1 })
       return isRemoved && chat.some(wasNamed) && !chat.some(({ text }) => removedIn(text).includes(member))
     })
     .map(({ member }) => `the removal of ${member} is not sent`)

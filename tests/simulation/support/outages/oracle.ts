@@ -11,6 +11,7 @@ import {
   namedIn,
   namedWithin,
   periodOf,
+  reportedIn,
   saysOver,
   sentencesOf,
   subjectsIn,
@@ -90,7 +91,9 @@ function unnamedFaults({ truth, requests }: Run): string[] {
     const isNamed = messages.some((one) => one.at <= due && namedIn(one).includes(subjectOf(fault)))
     // Without a quorum, no member has a leader, so nothing shows which of them is cut off.
     const isHidden = fault.kind === 'partition' && truthOf(truth).isEverBroken('quorum', { from: fault.from, to: due })
-    return isNamed || isHidden || fault.to < due ? [] : `${subjectOf(fault)} is not named by ${due}`
+    // Members that all fall silent together look like a fault of etcdscope's own network.
+    const isBlind = truth.members.every((member) => truthOf(truth).conditionAt(member, fault.from + 10) === 'frozen')
+    return isNamed || isHidden || isBlind || fault.to < due ? [] : `${subjectOf(fault)} is not named by ${due}`
   })
 }
 
@@ -103,7 +106,7 @@ function unsentEnds({ truth, requests }: Run): string[] {
     // The end of a removed member has its own requirement, and a member that fails again has not come to an end.
     const isOpenEnded = (one) => subjectOf(one) === subject && (one.isRemoved || (one !== fault && one.to > fault.to))
     if (truth.faults.some(isOpenEnded)) return []
-    if (!messages.some((one) => one.at < fault.to && namedIn(one).includes(subject))) return []
+    if (!messages.some((one) => one.at < fault.to && reportedIn(one).includes(subject))) return []
     // A member that returns to a cluster without a quorum does not work yet.
     let end = fault.to
     while (isEverBroken('quorum', { from: end, to: end + detection })) end++
