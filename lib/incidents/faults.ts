@@ -47,7 +47,9 @@ export function faultsOf(
   known: readonly IncidentFault[] = [],
 ): IncidentFault[] {
   const causes = incident.causes.filter(({ opens }) => opens !== null)
-  const ofMembers = [...causes, ...incident.effects.filter(({ opens }) => opens !== null)].filter(isAboutMembers)
+  // A symptom can open the incident, and its title then still names the members of the first cause.
+  const named = [...incident.causes.slice(0, 1), ...causes, ...incident.effects.filter(({ opens }) => opens !== null)]
+  const ofMembers = named.filter(isAboutMembers)
   const mayRun = (name: string) =>
     ofMembers.some(
       ({ kind, stepKind, members }) =>
@@ -67,8 +69,17 @@ export function faultsOf(
   const others = causes
     .filter((cause) => !isAboutMembers(cause) || !absences.some((absence) => standsFor(absence, cause)))
     .map((cause) => withAbsent(faultOfCause(cause, observation)))
+  // A lost quorum is no cause if something else explains it, such as a change of the membership.
+  const losses = incident.symptoms
+    .filter(({ kind, members }) => kind === 'quorum' && members.length > 1)
+    .slice(-1)
+    .map(({ fromMs, toMs }): Fault => {
+      const end = isSeenOver(toMs, observation) ? 'seen' : null
+      return { id: 'quorum-lost', kind: 'quorum', title: 'Quorum lost', members: [], fromMs, toMs, end }
+    })
+    .filter((loss) => !others.some(({ id }) => id === loss.id))
   // A cause that outlasts an absence, such as a restart loop, replaces it.
-  return [...groupBy([...others, ...absences], ({ id }) => id).values()]
+  return [...groupBy([...others, ...losses, ...absences], ({ id }) => id).values()]
     .flatMap((same) => same.find(({ end }) => end === null) ?? same.slice(0, 1))
     .sort((a, b) => a.fromMs - b.fromMs)
     .map(({ fromMs, toMs, end, members, ...fault }) => ({
@@ -106,6 +117,10 @@ function lastAbsenceOf(name: string, incident: TimeSpan, { states, observedMs }:
   return { id: `member ${name}`, kind, title, members: [name], memberIds, fromMs, toMs: returnedMs ?? toMs, end }
 }
 
+/** Only a member that works shows that an alarm is gone, or that the quorum is back. */
+const isSeenOver = (toMs: number, { states, observedMs }: Observation) =>
+  toMs < observedMs - overAfterMs && states.some((row) => isWorking(row) && row.toMs > toMs + overAfterMs / 2)
+
 function faultOfCause(cause: DetectorFinding, { states, observedMs }: Observation): Fault {
   const { toMs, holdMs = 0, resumedMs = 0, members } = cause
   const isAlarm = cause.kind === 'quota-exceeded' && cause.isAlarm
@@ -115,8 +130,7 @@ function faultOfCause(cause: DetectorFinding, { states, observedMs }: Observatio
     kind === 'quorum' && row.state === 'leader' && row.fromMs < toMs - overAfterMs && row.toMs < toMs ? row.toMs : [],
   )
   const fromMs = Math.max(cause.fromMs, ...ledUntil)
-  // Only a member that works shows that an alarm is gone, or that the quorum is back.
-  const isConfirmed = kind === 'other' || states.some((row) => isWorking(row) && row.toMs > toMs + overAfterMs / 2)
+  const isConfirmed = kind === 'other' || isSeenOver(toMs, { states, observedMs })
   const end = Math.max(toMs + holdMs, resumedMs) < observedMs - overAfterMs && isConfirmed ? 'seen' : null
   const alarm = cause.kind === 'corruption' && { alarm: 'CORRUPT' as const }
   return { id: faultIdsOf(cause).join(), kind, title: hedgedTitleOf(cause), members, ...alarm, fromMs, toMs, end }

@@ -14,7 +14,7 @@ const finding = (kind: string, members: string[], from: number, to: number, rest
 const state = (name: string, state: string, from: number, to: number) => ({ name, state, ...span(from, to) })
 const quota = finding('quota-exceeded', ['m1'], 60, 300, { isAlarm: true })
 const faultsAt600 = (causes, states) =>
-  faultsOf({ ...span(0, 600), causes, effects: [] }, { states, observedMs: 600_000 })
+  faultsOf({ ...span(0, 600), causes, effects: [], symptoms: [] }, { states, observedMs: 600_000 })
 const linesOf = (causes, states) => faultsAt600(causes, states).map((fault) => faultLine(fault, 600_000))
 
 it('gives a member that is down and a repaired quota their own durations', () => {
@@ -66,7 +66,9 @@ it('takes a member as back although its incident stays open in case the fault re
 it('keeps the fault of an absent member that no finding names any more', () => {
   const states = [state('m0', 'no-leader', 0, 600)]
   const known = faultsAt600([finding('member-isolated', ['m0'], 0, 600)], states)
-  expect(faultsOf({ ...span(0, 600), causes: [], effects: [] }, { states, observedMs: 600_000 }, known)).toEqual(known)
+  expect(
+    faultsOf({ ...span(0, 600), causes: [], effects: [], symptoms: [] }, { states, observedMs: 600_000 }, known),
+  ).toEqual(known)
   expect(known).toHaveLength(1)
 })
 

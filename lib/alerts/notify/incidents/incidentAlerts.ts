@@ -152,12 +152,12 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
   }
 
   /** If the alert is about a member without a leader, returns the open incidents' alerts that have it as a fault. */
-  async function namingFault(alert: NotifiedAlert): Promise<{ open: AcknowledgeableAlert; faultId: string }[]> {
+  async function namingFault(alert: NotifiedAlert): Promise<{ open: AcknowledgeableAlert; fault: IncidentFault }[]> {
     const { member } = alert.labels
     const rule = await builtInNamed(alert.rule)
     if (member === undefined || rule === undefined || !reportsLostLeader(rule.measure)) return []
     const isFaultOfAlert = ({ kind, members, to }: IncidentFault) =>
-      kind === 'no-leader' &&
+      (kind === 'no-leader' || kind === 'down') &&
       members.includes(member) &&
       (to === null || Date.parse(to) + maxWaitMs > (alert.endsMs ?? nowMs))
     const found = []
@@ -165,7 +165,7 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
       if (open.cluster.name !== alert.cluster || open.supersededBy !== null) continue
       const incident = (await incidentsOf(open.cluster)).find(({ id }) => id === open.labels.incident)
       const fault = incident?.faults?.find(isFaultOfAlert)
-      if (fault !== undefined) found.push({ open, faultId: fault.id })
+      if (fault !== undefined) found.push({ open, fault })
     }
     return found
   }
@@ -177,13 +177,13 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
   async function isNamedFault(alert: NotifiedAlert, route: ChannelRoute, groupOf: GroupOf): Promise<boolean> {
     const naming = await namingFault(alert)
     if (naming.length === 0 || (await explaining(alert)).length > 0) return false
-    for (const { open, faultId } of naming) {
+    for (const { open, fault } of naming) {
       const labels = labelsOf(open)
       if (!mayShareGroup(route, labels, alert.labels)) continue
       const { toldFaults } = await groupOf(open)
       // No update says that a member which was down has returned without a leader.
-      if (toldFaults?.downIds?.includes(faultId)) continue
-      if (!toldFaults?.ids.includes(faultId) && !isAudible(route, open.severity, labels)) continue
+      if (fault.kind === 'no-leader' && toldFaults?.downIds?.includes(fault.id)) continue
+      if (!toldFaults?.ids.includes(fault.id) && !isAudible(route, open.severity, labels)) continue
       if (['sent', 'waiting', undefined].includes(await deliveryOf(open, route))) return true
     }
     return false
@@ -272,7 +272,11 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
           return one
         }
       }
-      if (candidates.length > 0) return ageMs < maxWaitMs ? 'wait' : null
+      // An old alert comes here when the warning that has stood in for it rises to its severity.
+      const isRising = candidates.some(
+        ({ phase, activeMs }) => phase === 'pending' && Math.abs(nowMs - activeMs) < maxRiseMs,
+      )
+      if (candidates.length > 0) return ageMs < maxWaitMs || isRising ? 'wait' : null
       const { cluster, severity } = alert
       const isEarly =
         ageMs < detectionMs &&

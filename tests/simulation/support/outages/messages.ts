@@ -54,9 +54,11 @@ export function alertEvents(requests: readonly Request[]): AlertEvent[] {
 export const openAfter = (events: readonly AlertEvent[]): AlertEvent[] =>
   [...new Map(events.map((one) => [`${one.receiver} ${one.key}`, one])).values()].filter(({ fires }) => fires)
 
-/** Returns the open alerts, apart from the warning about a removed member that no schedule replaces. */
+/** Returns the open alerts. No schedule replaces a removed member, or lasts until a full database has left the forecast. */
 export const owedEnds = (requests: readonly Request[]) =>
-  openAfter(alertEvents(requests)).filter(({ annotations }) => !/no failure is tolerated/i.test(annotations.summary))
+  openAfter(alertEvents(requests)).filter(
+    ({ annotations }) => !/no failure is tolerated|growing toward its quota/i.test(annotations.summary),
+  )
 
 export function chatMessages(requests: readonly Request[]): ChatMessage[] {
   return acceptedBy('chat', requests).map(({ at, text: title, attachments }) => {

@@ -149,8 +149,15 @@ function extraPages(run: Run): string[] {
   const isQuiet = faults.every(({ kind }) => kind === 'stop')
   const pagesAt = (severity: string) => pages.filter(({ payload }) => payload.severity === severity).length
   // A cluster that is left with two members for five minutes has a warning of its own.
+  const { isEverBroken } = truthOf(run.truth)
+  // A member that returns without a leader has a critical alert of its own.
+  const returnsCutOff = (one) =>
+    one.kind === 'partition' && failures.some((other) => other.member === one.member && other.to < one.to)
+  const criticals = failures.filter(
+    (one) => one.kind === 'quota' || returnsCutOff(one) || isEverBroken('quorum', { from: one.from, to: one.from }),
+  )
   const limitAt = (severity: string) =>
-    failures.length + Number(severity === 'warning' && faults.some((one) => one.isRemoved))
+    severity === 'critical' ? criticals.length : failures.length + Number(faults.some((one) => one.isRemoved))
   return [
     ...(isQuiet && run.requests.length > 0 ? ['a cluster without a failure notifies'] : []),
     ...['critical', 'warning']
