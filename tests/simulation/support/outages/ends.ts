@@ -1,7 +1,7 @@
 import { acceptedBy, alertEvents, chatMessages, openAfter } from './messages'
 import type { Run } from './runOutages'
 import { deadline, namedWithin, reportedIn } from './statements'
-import { type Subject, secondsOf, subjectOf, truthOf } from './truth'
+import { overlaps, type Subject, secondsOf, subjectOf, truthOf } from './truth'
 
 /** What each kind of receiver may be told about the end of an alert. */
 
@@ -64,7 +64,9 @@ export function earlyResolutions({ truth, requests }: Run): string[] {
   return events.flatMap(({ at, fires, key, labels, annotations }, index) => {
     const earlier = events.slice(0, index).filter((one) => one.key === key)
     const from = earlier[earlier.findLastIndex((one) => !one.fires) + 1]?.at
-    if (fires || from === undefined) return []
+    // Of two alerts with the same labels in one request, the later one counts.
+    if (fires || from === undefined || events.slice(index + 1).some((one) => one.key === key && one.at === at))
+      return []
     const subjects = {
       etcdIncident: labels.severity === 'critical' ? ['quorum', 'quota'] : [],
       etcdInsufficientMembers: ['quorum'],
@@ -97,7 +99,10 @@ export function wrongClosures({ truth, requests }: Run): string[] {
     .filter(({ isRemoved, member, to }) => {
       const wasNamed = (one) =>
         one.at < to && reportedIn(one).includes(member) && isBrokenThroughout(member, { from: one.at, to: to - 1 })
-      return isRemoved && chat.some(wasNamed) && !chat.some(({ text }) => removedIn(text).includes(member))
+      const isSilenced = truth.silences.some((one) => overlaps(one, { from: to, to: to + 90 }))
+      return (
+        isRemoved && !isSilenced && chat.some(wasNamed) && !chat.some(({ text }) => removedIn(text).includes(member))
+      )
     })
     .map(({ member }) => `the removal of ${member} is not sent`)
   return [...closures, ...untold]
