@@ -1,45 +1,54 @@
-import { isChangeEvent } from '../../contract'
 import type { Clock } from '../../core/clock'
+import { groupBy } from '../../core/groupBy'
 import type { Log } from '../../core/log'
 import { dayMs } from '../../core/time/lengths'
 import { Waker } from '../../core/time/scheduler'
-import type { NotificationRow, NotifyWriter, StoreReader } from '../../store'
-import type { DecryptedChannel } from './channels/decryptedChannel'
+import type { NotificationHead, NotificationRow, NotifyWriter, StoreReader } from '../../store'
 import type { Deliver } from './deliver'
+import { incidentAlertsAt, type recentIncidents } from './incidents/incidentAlerts'
 import { lateNote } from './message/lateNote'
 import type { RedactQueued } from './message/redactQueued'
 import { withholdQueuedValues } from './message/withholdValues'
-import { notification } from './notification'
-import { opensIncidents } from './senders/incident'
+import { asHeard } from './outbox/asHeard'
+import { type QueuedMessage, queuedMessageOf } from './outbox/queuedMessage'
+import { RetrySchedule } from './outbox/retrySchedule'
+import { editsOf, halvesOf, type Revision, reviseMessage } from './outbox/reviseMessage'
+import { isOverdue, type Present } from './outbox/verdicts'
+import { type ChannelRoute, documentOf, emptyGroup } from './routes'
 import { maxRetryDelayMs, notSent, type SendOutcome } from './sendOutcome'
-import { withoutStaleEnds } from './staleEnds'
+import type { Silencing } from './silencing'
 
 /**
  * Sends the outbox messages of one channel. Each channel has its own worker, so a failing channel delays no other.
- * Messages of one alert group are sent in order, and different groups are sent concurrently.
+ * Messages of one alert group are sent in order, and different groups are sent concurrently. While the channel fails,
+ * the worker sends one message at a time with backoff, fewest attempts first.
  *
- * While the channel fails, the worker sends one message at a time with backoff, fewest attempts first. A message that
- * keeps failing while others succeed gets its own backoff. If a message fails repeatedly and its content may be the
- * cause, the worker tries the group's next message. If the next message succeeds, the older one is dropped as outdated.
+ * What is rejected or held is set aside, so that it blocks nothing. It stays in the outbox for as long as it is owed.
  */
 export interface WorkerOptions {
   readonly reader: StoreReader
   readonly writer: NotifyWriter
   readonly deliver: Deliver
   readonly redactQueued: RedactQueued
+  readonly readIncidents?: typeof recentIncidents
   readonly clock: Clock
   readonly random: () => number
+  readonly newKey: () => string
   readonly externalUrl: string
   /** Returns false while another process is the coordinator, which is the only process that sends notifications. */
   readonly isCoordinator: () => boolean
   readonly log: Log
 }
 
+/** Both are new objects after a channel or a silence has changed. */
+export interface WorkerSettings {
+  readonly route: ChannelRoute
+  readonly silencing: Silencing
+}
+
 const maxConcurrentSends = 4
 const firstRetryMs = 1_000
 const maxChannelBackoffMs = 15_000
-/** The maximum backoff of a message that fails while the channel works. */
-const maxMessageBackoffMs = 10 * 60_000
 /** How many waiting messages are read at once. The query returns at most two per group. */
 const waitingPageSize = 200
 /** After a message has failed this often, the next message of its group may be sent first. */
@@ -49,51 +58,46 @@ const maxAttemptsInOrder = 5
  * a problem with the receiver or network.
  */
 const messageSpecificStatuses: ReadonlySet<number | null> = new Set([200, 403, 500])
-/** A message that is still undelivered after this time is outdated, and is marked as failed. */
-export const giveUpAfterMs = dayMs
-/** How often a worker with waiting messages checks whether a user has reset the channel's backoff. */
+/** How often a worker with unsent messages checks whether a user has saved or tested the channel. */
 const pollIntervalMs = 1_000
 /** An empty outbox needs no poll, because the planner wakes the worker for each message. */
 const idleMs = dayMs
 
-interface MessageFailure {
-  readonly atMs: number
-  /** The earliest time of the next attempt. */
-  readonly nextMs: number
-  readonly isMessageSpecific: boolean
-}
-
-/** A message that is due, and the next message of its group, which may overtake it. */
 interface DueMessage {
-  readonly row: NotificationRow
-  readonly next: NotificationRow | undefined
-  /** The oldest message of the group, if `row` goes ahead of it. */
-  readonly overtaken?: NotificationRow
+  readonly head: NotificationHead
+  readonly tries: number
+  /** The next message of the group, which may overtake this one. */
+  readonly next?: NotificationHead | undefined
+  /** True if an older message of the group is still waiting. */
+  readonly overtakes?: boolean
 }
 
 export class ChannelWorker {
   readonly #options: WorkerOptions
   readonly #stop = new AbortController()
-  #channel: DecryptedChannel
+  #settings: WorkerSettings
   readonly #waker: Waker
   #lastSentMs = Number.NEGATIVE_INFINITY
-  readonly #failed = new Map<number, MessageFailure>()
+  #hasNewSettings = false
+  readonly #retries = new RetrySchedule()
   readonly #running: Promise<void>
 
-  constructor(channel: DecryptedChannel, options: WorkerOptions) {
-    this.#channel = channel
+  constructor(settings: WorkerSettings, options: WorkerOptions) {
+    this.#settings = settings
     this.#options = options
     this.#waker = new Waker(options.clock, this.#stop.signal)
     this.#running = this.#run()
   }
 
-  get channel(): DecryptedChannel {
-    return this.#channel
+  /** Wakes the worker after a message was queued. */
+  kick(): void {
+    this.#waker.wake()
   }
 
-  /** Wakes the worker after a message was queued or the channel changed. */
-  kick(channel: DecryptedChannel): void {
-    this.#channel = channel
+  configure(settings: WorkerSettings): void {
+    if (settings.route === this.#settings.route) return
+    this.#settings = settings
+    this.#hasNewSettings = true
     this.#waker.wake()
   }
 
@@ -111,10 +115,8 @@ export class ChannelWorker {
         waitMs = await this.#sendBatch()
       } catch (error) {
         // The database is busy or unavailable. The messages stay in the outbox.
-        this.#options.log(
-          `Notifications to ${this.#channel.name} are delayed: ${error instanceof Error ? error.message : error}`,
-          'warn',
-        )
+        const cause = error instanceof Error ? error.message : error
+        this.#options.log(`Notifications to ${this.#settings.route.channel.name} are delayed: ${cause}`, 'warn')
         waitMs = pollIntervalMs
       }
       if (waitMs !== null) await this.#waker.sleep(waitMs)
@@ -124,99 +126,149 @@ export class ChannelWorker {
   /** Sends one batch. Returns how long to sleep, or null to continue immediately. */
   async #sendBatch(): Promise<number | null> {
     const { reader, writer, clock, isCoordinator } = this.#options
+    const { id } = this.#settings.route.channel
     if (!isCoordinator()) return pollIntervalMs
-    const health = (await reader.channelHealth()).find(({ channelId }) => channelId === this.#channel.id)
+    const health = (await reader.channelHealth()).find(({ channelId }) => channelId === id)
+    this.#noteRepairs(health?.lastSentMs ?? null)
     const failures = health?.failures ?? 0
     const backoffMs = (health?.nextTryMs ?? 0) - clock.nowMs()
     // A wait longer than `maxRetryDelayMs` means that the clock was set back, so it is ignored.
     if (backoffMs > 0 && backoffMs <= maxRetryDelayMs) return Math.min(backoffMs, pollIntervalMs)
-    const waiting = await writer.waiting(this.#channel.id, waitingPageSize)
-    const ids = new Set(waiting.map(({ id }) => id))
-    for (const id of this.#failed.keys()) if (!ids.has(id)) this.#failed.delete(id)
-    const due = [...new Set(waiting.map(({ groupKey }) => groupKey))]
-      .flatMap((group) => this.#nextDue(waiting.filter(({ groupKey }) => groupKey === group)) ?? [])
-      .sort((a, b) => a.row.attempts - b.row.attempts || a.row.id - b.row.id)
+    const unsent = [...(await writer.waiting(id, waitingPageSize)), ...(await writer.setAside(id))]
+    this.#retries.keepOnly(unsent)
+    const due = [...groupBy(unsent, ({ groupKey }) => groupKey).values()]
+      .flatMap((group) => this.#dueIn(group).sort((a, b) => a.tries - b.tries)[0] ?? [])
+      .sort((a, b) => a.tries - b.tries || a.head.id - b.head.id)
       .slice(0, failures > 0 ? 1 : maxConcurrentSends)
-    if (due.length === 0) return waiting.length === 0 ? idleMs : pollIntervalMs
-    await Promise.all(due.map((message) => this.#sendDue(message, failures + 1)))
+    if (due.length === 0) return unsent.length === 0 ? idleMs : pollIntervalMs
+    // Every attempt must have finished before the next batch, even if one throws.
+    const results = await Promise.allSettled(due.map((message) => this.#sendDue(message, failures + 1)))
+    for (const result of results) if (result.status === 'rejected') throw result.reason
     return null
   }
 
-  /** Picks the message to send from one group, given oldest first. Returns null if none is due. */
-  #nextDue([oldest, next]: readonly NotificationRow[]): DueMessage | null {
-    if (oldest === undefined) return null
-    const isDue = ({ id }: NotificationRow) => (this.#failed.get(id)?.nextMs ?? 0) <= this.#options.clock.nowMs()
-    if (isDue(oldest)) return { row: oldest, next }
-    const canOvertake = oldest.attempts >= maxAttemptsInOrder && this.#failed.get(oldest.id)?.isMessageSpecific === true
-    return canOvertake && next !== undefined && isDue(next) ? { row: next, next: undefined, overtaken: oldest } : null
+  /** A success that this worker does not know of was a test message. */
+  #noteRepairs(lastSentMs: number | null): void {
+    const wasTested = lastSentMs !== null && lastSentMs > this.#lastSentMs
+    if (wasTested) {
+      this.#lastSentMs = lastSentMs
+      this.#retries.succeed(null)
+    }
+    if (wasTested || this.#hasNewSettings) this.#retries.releaseAll()
+    this.#hasNewSettings = false
   }
 
-  async #sendDue({ row, next, overtaken }: DueMessage, failures: number): Promise<void> {
-    const outcome = await this.#attempt(row, failures, overtaken)
+  /** Lists the messages of one group that may be sent now: at most one that is waiting, then those that are set aside. */
+  #dueIn(group: readonly NotificationHead[]): DueMessage[] {
+    const isDue = (head: NotificationHead) => this.#retries.isDue(head, this.#options.clock.nowMs())
+    const aside = group
+      .filter((head) => head.state !== 'waiting' && isDue(head))
+      .map((head) => ({ head, tries: this.#retries.triesOf(head) }))
+    const [oldest, next] = group.filter(({ state }) => state === 'waiting')
+    if (oldest === undefined) return aside
+    if (isDue(oldest)) return [{ head: oldest, tries: oldest.attempts, next }, ...aside]
+    const canOvertake = oldest.attempts >= maxAttemptsInOrder && this.#retries.isSpecific(oldest)
+    return canOvertake && next && isDue(next)
+      ? [{ head: next, tries: next.attempts, overtakes: true }, ...aside]
+      : aside
+  }
+
+  async #sendDue({ head, next, overtakes = false }: DueMessage, failures: number): Promise<void> {
+    const outcome = await this.#attempt(head, failures, overtakes)
     if (outcome === null || outcome.ok || outcome.refused || outcome.retryAfterMs !== null) return
     if (!messageSpecificStatuses.has(outcome.status)) return
-    // Try the group's next message. If that succeeds, the failed message is dropped as outdated. Do not wait first: an
-    // outage could end during the wait, and a deliverable message would then be dropped.
-    if (next !== undefined && row.attempts + 1 >= maxAttemptsInOrder) await this.#attempt(next, failures, row)
+    // Try the group's next message. If that succeeds, the failed one is set aside. Do not wait first: an outage could
+    // end during the wait, and the messages would then lose their order.
+    if (next !== undefined && head.attempts + 1 >= maxAttemptsInOrder) await this.#attempt(next, failures, true)
   }
 
-  async #attempt(row: NotificationRow, failures: number, overtaken?: NotificationRow): Promise<SendOutcome | null> {
-    const { writer, clock } = this.#options
-    const outcome = await this.#send(row)
-    const atMs = clock.nowMs()
-    if (outcome === null || outcome.ok) {
-      this.#failed.delete(row.id)
-      if (outcome !== null) this.#lastSentMs = atMs
-      if (overtaken !== undefined && this.#endsPageOfChanges(overtaken)) {
-        const error = 'A message was dropped, because it would have ended the page about a newer change.'
-        await writer.recordFailure(overtaken, { atMs, error, giveUp: true, failures: 0, nextTryMs: null })
-      }
-      // A change is in only one message. It is recorded apart from its group, so that no older message is dropped.
-      await writer.recordSent(this.#reportsChanges(row) ? { ...row, groupKey: row.key } : row, atMs)
-      return outcome
+  /** Returns null if nothing was sent. */
+  async #attempt(head: NotificationHead, failures: number, overtakes: boolean): Promise<SendOutcome | null> {
+    const { reader, writer, clock, newKey } = this.#options
+    const { revision: fromRevision } = await reader.notifyState()
+    const stored = await writer.message(head.id)
+    if (stored === null) return null
+    const row = queuedMessageOf(stored)
+    if (row === null) {
+      const failure = { atMs: clock.nowMs(), error: 'The stored message cannot be read.', failures, nextTryMs: null }
+      await writer.recordFailure(stored, { ...failure, state: 'failed' })
+      return null
     }
-    const before = this.#failed.get(row.id)
-    // If other messages were sent since this one last failed, the channel works and only this message backs off.
-    const isMessageSpecific = before !== undefined && this.#lastSentMs > before.atMs
-    const giveUp = outcome.refused || atMs - row.createdMs >= giveUpAfterMs
-    const error = outcome.detail
-    if (giveUp) this.#failed.delete(row.id)
-    else {
-      const backoffMs = isMessageSpecific
-        ? Math.min(maxMessageBackoffMs, firstRetryMs * 2 ** Math.min(row.attempts, 20))
-        : 0
-      this.#failed.set(row.id, { atMs, nextMs: atMs + backoffMs, isMessageSpecific })
+    const present = this.#presentFor(row)
+    const revision = await reviseMessage(row, present, newKey)
+    const { ready, edits, held } = revision
+    const commit = async () => {
+      if (held !== null) this.#retries.hold({ key: held.key, groupKey: row.groupKey }, held.untilMs)
+      return edits.length === 0 || writer.rewrite({ fromRevision, atMs: present.nowMs, edits })
     }
-    const nextTryMs =
-      isMessageSpecific || outcome.refused ? null : atMs + (outcome.retryAfterMs ?? this.#backoffMs(failures))
-    await writer.recordFailure(row, { atMs, error, giveUp, failures: isMessageSpecific ? 0 : failures, nextTryMs })
+    // The older messages keep their place unless the receiver gives a verdict on the one that overtakes them.
+    const commitsLater = overtakes && ready !== null
+    if ((!commitsLater && !(await commit())) || ready === null) return null
+    const outcome = await this.#send(ready, revision, present)
+    const isFinal = outcome.ok || outcome.refused
+    if (commitsLater && isFinal && !(await commit())) return outcome
+    if (outcome.ok) await this.#recordSent(ready)
+    else
+      await this.#recordFailure(commitsLater && !isFinal ? row : ready, outcome, { failures, fromRevision, overtakes })
     return outcome
   }
 
-  /** A resolution or an acknowledgement of changes is queued only behind no other message, so it is the oldest. */
-  #endsPageOfChanges(row: NotificationRow): boolean {
-    if (!opensIncidents(this.#channel.target) || !this.#reportsChanges(row)) return false
-    return notification.parse(row.document).reason !== 'firing'
+  async #recordSent(row: NotificationRow): Promise<void> {
+    const atMs = this.#options.clock.nowMs()
+    this.#lastSentMs = Math.max(this.#lastSentMs, atMs)
+    this.#retries.succeed(row.groupKey)
+    await this.#options.writer.recordSent(row, atMs)
   }
 
-  #reportsChanges({ document }: NotificationRow): boolean {
-    const { alerts = [] } = notification.safeParse(document).data ?? {}
-    return this.#channel.target.kind !== 'alertmanager' && alerts.some(isChangeEvent)
+  async #recordFailure(
+    row: QueuedMessage,
+    { refused, detail: error, retryAfterMs }: Extract<SendOutcome, { ok: false }>,
+    { failures, fromRevision, overtakes }: { failures: number; fromRevision: number; overtakes: boolean },
+  ): Promise<void> {
+    const { writer, clock, newKey } = this.#options
+    const atMs = clock.nowMs()
+    const isSpecific = this.#retries.fail(row, refused, atMs)
+    const isStuck = !overtakes && isOverdue(row, atMs)
+    const isAtFault = isSpecific && (refused || (row.state === 'rejected' && row.attempts >= maxAttemptsInOrder))
+    const canSplit = row.document.alerts.length > 1
+    const state = isAtFault && isStuck && !canSplit ? 'failed' : refused || isStuck ? 'rejected' : row.state
+    const pausesChannel = !isSpecific && !refused
+    const nextTryMs = pausesChannel ? atMs + (retryAfterMs ?? this.#backoffMs(failures)) : null
+    await writer.recordFailure(row, { atMs, error, state, failures: isSpecific ? 0 : failures, nextTryMs })
+    if (!isAtFault || !canSplit) return
+    const halves = halvesOf(row, newKey)
+    for (const half of halves) this.#retries.retryPart(half)
+    await writer.rewrite({ fromRevision, atMs, edits: editsOf(row, halves) })
   }
 
-  /** Returns null if nothing in the message is left to send. */
-  async #send(row: NotificationRow): Promise<SendOutcome | null> {
-    const { reader, deliver, redactQueued, externalUrl, clock } = this.#options
-    if (this.#channel.fault !== null) return notSent(this.#channel.fault)
-    const parsed = notification.safeParse(row.document)
-    if (!parsed.success) return notSent('The stored message cannot be read.', { refused: true })
-    const current = await withoutStaleEnds(reader, this.#channel, parsed.data)
-    if (current === null) return null
-    const queued = await redactQueued(current, row.createdMs)
-    const isReady = this.#channel.quoteValues || queued.withholdsValues
-    const message = isReady ? queued : await withholdQueuedValues(reader, queued)
-    const late = await lateNote(reader, this.#channel, message, { createdMs: row.createdMs, nowMs: clock.nowMs() })
-    return deliver(this.#channel, { key: row.key, notification: message, externalUrl, ...(late && { late }) })
+  #presentFor(row: QueuedMessage): Present {
+    const { reader, writer, clock, readIncidents } = this.#options
+    const { route, silencing } = this.#settings
+    const nowMs = clock.nowMs()
+    let others: Promise<QueuedMessage[]> | undefined
+    return {
+      reader,
+      route,
+      silencing,
+      nowMs,
+      incidents: incidentAlertsAt(reader, silencing, nowMs, readIncidents),
+      others: () => (others ??= writer.earlier(row).then((rows) => rows.flatMap((one) => queuedMessageOf(one) ?? []))),
+      acceptedOf: (alertIds) => writer.acceptedOf(row.channelId, [...new Set(alertIds)]),
+    }
+  }
+
+  async #send(row: QueuedMessage, revision: Revision, present: Present): Promise<SendOutcome> {
+    const { reader, writer, deliver, redactQueued, externalUrl, clock } = this.#options
+    const { channel } = present.route
+    const { key, createdMs } = row
+    if (channel.fault !== null) return notSent(channel.fault)
+    const readGroup = () => writer.group(channel.id, row.groupKey).then((one) => (one ? documentOf(one) : emptyGroup))
+    const queued = await redactQueued(row.document, createdMs)
+    const isReady = channel.quoteValues || queued.withholdsValues
+    const safe = isReady ? queued : await withholdQueuedValues(reader, queued)
+    const message = await asHeard(safe, revision, present, readGroup)
+    const late = await lateNote(reader, channel, message, { createdMs, nowMs: clock.nowMs() })
+    return deliver(channel, { key, notification: message, externalUrl, ...(late && { late }) })
   }
 
   /** Exponential backoff with 50% jitter, so that retries do not synchronize. */

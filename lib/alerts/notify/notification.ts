@@ -106,6 +106,8 @@ export const notifiedAlert = z.object({
   needsRecovery: z.boolean().optional(),
   /** True if the database is full. The message then links to the whole procedure, of which its step is a summary. */
   needsSpace: z.boolean().optional(),
+  /** In a message, true if an earlier one was queued that has the alert, and its change, as firing. */
+  isKnown: z.boolean().optional(),
   acknowledged: z.object({ by: z.string(), note: z.string(), atMs: z.number() }).nullable(),
 })
 export type NotifiedAlert = z.infer<typeof notifiedAlert>
@@ -139,6 +141,10 @@ export const notification = z.object({
   firingSeverities: z.array(severity).default([]),
   /** How often an incident became critical again while the receiver still had it as critical. Each time must page. */
   relapses: z.number().optional(),
+  /** The values of `relapses` that a pager may still have open, because this message went ahead of others. */
+  skippedRelapses: z.array(z.number()).optional(),
+  /** The end of the last silence that held the message's changes. */
+  heldUntilMs: z.number().optional(),
   /** True if the texts were built for a channel without `quoteValues`. */
   withholdsValues: z.boolean().optional(),
   /** The firing alerts and those that ended since the last message. */

@@ -84,8 +84,12 @@ export class Planner {
   }
 
   /** The enabled channels. They are new objects after every configuration change. */
-  get channels(): readonly DecryptedChannel[] {
-    return this.#routes.map((route) => route.channel)
+  get routes(): readonly ChannelRoute[] {
+    return this.#routes
+  }
+
+  get silencing(): Silencing {
+    return this.#silencing
   }
 
   /** Rejects with NOT_OWNER if another process has taken over sending notifications, or if the plan became outdated. */
@@ -390,7 +394,7 @@ export class Planner {
       const groupLabels = groupLabelsOf(message.alerts, groupKey, channel)
       const notification: Notification = {
         ...message,
-        alerts,
+        alerts: withKnownMarked(alerts, document),
         groupKey,
         groupLabels,
         withholdsValues: !channel.quoteValues,
@@ -463,6 +467,17 @@ export class Planner {
     if (!isQuiet(channel.quietHours, alert.severity, nowMs)) return null
     return { by: 'quiet hours', untilMs: (Math.floor(nowMs / quietStepMs) + 1) * quietStepMs }
   }
+}
+
+/** Marks the alerts that earlier messages have announced, going by the group as it was before this message. */
+function withKnownMarked(alerts: Notification['alerts'], { members }: GroupDocument): Notification['alerts'] {
+  const byId = new Map(members.map((member) => [member.alert.id, member]))
+  return alerts.map((alert) => {
+    const member = byId.get(alert.id)
+    if (member?.told?.state !== 'firing' && member?.told?.state !== 'acknowledged') return alert
+    const isFurtherChange = alert.firing && unsentChangesOf(member).some(({ id }) => id === alert.change?.id)
+    return isFurtherChange ? alert : { ...alert, isKnown: true }
+  })
 }
 
 /** Notes each summary as it was sent. One that can quote a value is left out, because the channel may stop quoting. */

@@ -8,7 +8,7 @@ export type SendOutcome =
       readonly ok: false
       readonly status: number | null
       readonly detail: string
-      /** True if the receiver rejected the message permanently. False if a retry may succeed. */
+      /** True if the receiver rejected the message, so that a retry needs a repair first. False if it is only unavailable. */
       readonly refused: boolean
       /** The delay that the receiver requested before the next attempt. */
       readonly retryAfterMs: number | null

@@ -80,19 +80,20 @@ export function startNotifier(options: NotifierOptions): Notifier {
   }
 
   const syncWorkers = (kicked: ReadonlySet<string>): void => {
-    const channels = planner.channels
+    const { routes, silencing } = planner
     for (const [id, worker] of workers) {
-      if (channels.some((channel) => channel.id === id)) continue
+      if (routes.some(({ channel }) => channel.id === id)) continue
       workers.delete(id)
       // The stop is not awaited, because the worker's last attempt may be slow and must not delay other channels.
       void worker.stop()
     }
-    for (const channel of channels) {
-      const worker = workers.get(channel.id)
-      if (worker === undefined) {
-        const isCoordinator = () => ownership() !== null
-        workers.set(channel.id, new ChannelWorker(channel, { ...options, isCoordinator }))
-      } else if (kicked.has(channel.id) || worker.channel !== channel) worker.kick(channel)
+    for (const route of routes) {
+      const { id } = route.channel
+      const isCoordinator = () => ownership() !== null
+      const worker = workers.get(id) ?? new ChannelWorker({ route, silencing }, { ...options, isCoordinator })
+      if (workers.has(id) && kicked.has(id)) worker.kick()
+      worker.configure({ route, silencing })
+      workers.set(id, worker)
     }
   }
 
@@ -106,7 +107,7 @@ export function startNotifier(options: NotifierOptions): Notifier {
         const expected = error instanceof AppError && error.code === 'NOT_OWNER'
         if (!expected) failureLog.failed(failureMessage, error)
         // The cycle can have committed messages before it failed.
-        for (const worker of workers.values()) worker.kick(worker.channel)
+        for (const worker of workers.values()) worker.kick()
         waitMs = retryAfterMs
       }
       // Sleep even if `waitMs` is 0. Database calls block this thread, so other work needs a chance to run.

@@ -6,7 +6,7 @@ import type { Ownership } from './identity'
  * NotifyWriter for the outbox, channel health, alert groups and the cursor (the last alert transition that it read).
  *
  * The cursor, groups and outbox commit together, so each alert transition is processed exactly once. A notification
- * stays in the outbox until it is sent or abandoned. No column contains a secret in plain text.
+ * stays in the outbox until it is sent, replaced or abandoned. No column contains a secret in plain text.
  */
 
 export interface SilenceRow {
@@ -52,7 +52,8 @@ export interface NotifyGroupRow {
   readonly document: unknown
 }
 
-export type NotificationState = 'waiting' | 'sent' | 'failed'
+/** Messages that are `held` or `rejected` are set aside. They are still owed, but later ones do not wait for them. */
+export type NotificationState = 'waiting' | 'held' | 'rejected' | 'sent' | 'failed'
 
 export interface NotificationInput {
   readonly channelId: string
@@ -64,14 +65,24 @@ export interface NotificationInput {
   readonly alertIds: readonly string[]
 }
 
-export interface NotificationRow {
+export interface NotificationHead {
   readonly id: number
   readonly channelId: string
   readonly groupKey: string
   readonly key: string
+  readonly state: NotificationState
   readonly attempts: number
   readonly createdMs: number
+}
+
+export interface NotificationRow extends NotificationHead {
   readonly document: unknown
+}
+
+/** Replaces a notification with its parts. The first keeps the ID. Without parts, the notification is deleted. */
+export interface NotificationEdit {
+  readonly id: number
+  readonly parts: readonly (Pick<NotificationInput, 'key' | 'document' | 'alertIds'> & { state: NotificationState })[]
 }
 
 export interface NotifyReader {
@@ -81,12 +92,12 @@ export interface NotifyReader {
   channels(): Promise<ChannelRow[]>
   channel(id: string): Promise<ChannelRow | null>
   channelHealth(): Promise<ChannelHealthRow[]>
-  /** Counts each channel's waiting notifications, and its abandoned ones that are still retained. */
-  outboxCounts(): Promise<{ channelId: string; waiting: number; failed: number }[]>
-  /** For each of these alerts, the newest notification on each channel. */
+  /** Counts each channel's unsent notifications, the rejected ones among them, and the retained abandoned ones. */
+  outboxCounts(): Promise<{ channelId: string; waiting: number; rejected: number; failed: number }[]>
+  /** For each of these alerts and each channel, the newest unsent notification, or else the newest one. */
   notifiedOf(
     alertIds: readonly string[],
-  ): Promise<{ alertId: string; channelId: string; atMs: number; state: NotificationState }[]>
+  ): Promise<{ alertId: string; channelId: string; atMs: number; state: 'waiting' | 'sent' | 'failed' }[]>
   notifyGroups(): Promise<NotifyGroupRow[]>
   /** `cursor` is the last processed alert transition. `revision` increases when a silence or channel changes. */
   notifyState(): Promise<{ cursor: number; revision: number }>
@@ -117,18 +128,27 @@ export interface NotifyWriter {
   /** Returns up to two waiting notifications per alert group: the oldest and the least attempted. Oldest first. */
   waiting(channelId: string, limit: number): Promise<NotificationRow[]>
   waitingGroups(channelId: string): Promise<{ groups: ReadonlySet<string>; notifications: number }>
-  /** Records a successful delivery, and abandons older notifications of the same group. */
-  recordSent(notification: NotificationRow, atMs: number): Promise<void>
-  /** Records a failed delivery. `giveUp` abandons the notification. The channel is paused until `nextTryMs`. */
+  /** Lists the notifications that are held or rejected, oldest first. */
+  setAside(channelId: string): Promise<NotificationHead[]>
+  message(id: number): Promise<NotificationRow | null>
+  /** The others of a notification's group that are set aside, and those that wait ahead of it if it is waiting. */
+  earlier(notification: NotificationHead): Promise<NotificationRow[]>
+  /** When the channel last accepted a notification about each of these alerts. It has not heard of the others. */
+  acceptedOf(channelId: string, alertIds: readonly string[]): Promise<Map<string, number>>
+  /** Applies the edits atomically. Returns false and does nothing if the revision has changed, as by a purge. */
+  rewrite(change: { fromRevision: number; atMs: number; edits: readonly NotificationEdit[] }): Promise<boolean>
+  recordSent(notification: NotificationHead, atMs: number): Promise<void>
+  /** Records a failed delivery, which leaves the notification in `state`. The channel is paused until `nextTryMs`. */
   recordFailure(
-    notification: NotificationRow,
-    failure: { atMs: number; error: string; giveUp: boolean; failures: number; nextTryMs: number | null },
+    notification: NotificationHead,
+    failure: { atMs: number; error: string; state: NotificationState; failures: number; nextTryMs: number | null },
   ): Promise<void>
   /** Deletes the notification state of all channels except these. */
   dropOtherChannels(channelIds: readonly string[]): Promise<void>
   /**
    * Deletes silences and a batch of notifications that ended before these times, and returns the count.
-   * `repeatsMs` is an additional cutoff for delivered reminders (notifications with the reason `repeat`).
+   * `repeatsMs` is an additional cutoff for delivered reminders (notifications with the reason `repeat`). The last one
+   * that a channel accepted about an alert is kept while the alert is open or its end is unsent.
    */
   dropEnded(before: { notificationsMs: number; repeatsMs: number; silencesMs: number }): Promise<number>
   close(): Promise<void>

@@ -248,7 +248,7 @@ describe('stored rules', () => {
 })
 
 describe('the outbox', () => {
-  it("returns each group's oldest and least attempted messages, and fails those older than a sent one", async () => {
+  it("returns each group's oldest and least attempted messages, and keeps those older than a sent one", async () => {
     const { clock, record, store } = await fixture()
     const outbox = await openNotifyStore({ databaseUrl: record.databaseUrl, clock })
     onTestFinished(() => outbox.close())
@@ -261,7 +261,7 @@ describe('the outbox', () => {
     const waiting = async () => (await outbox.waiting('hook', 10)).map(({ key }) => key)
     const fail = async (key: string) => {
       const row = (await outbox.waiting('hook', 10)).find((one) => one.key === key)
-      const failure = { atMs: startMs, error: 'x', giveUp: false, failures: 1, nextTryMs: null }
+      const failure = { atMs: startMs, error: 'x', state: 'waiting', failures: 1, nextTryMs: null }
       if (row !== undefined) await outbox.recordFailure(row, failure)
     }
     expect(await waiting()).toEqual(['a1', 'b1'])
@@ -271,7 +271,7 @@ describe('the outbox', () => {
     expect(await waiting()).toEqual(['a1', 'a3', 'b1'])
     const [, third] = await outbox.waiting('hook', 10)
     if (third !== undefined) await outbox.recordSent(third, startMs)
-    expect(await waiting()).toEqual(['b1'])
-    expect(await record.reader.outboxCounts()).toEqual([{ channelId: 'hook', waiting: 2, failed: 2 }])
+    expect(await waiting()).toEqual(['a1', 'b1'])
+    expect(await record.reader.outboxCounts()).toEqual([{ channelId: 'hook', waiting: 4, rejected: 0, failed: 0 }])
   })
 })

@@ -31,8 +31,8 @@ export interface PostRequest {
 const maxResponseBytes = 64 * 1024
 const quotedCharacters = 200
 
-/** Statuses that reject the message itself, so a retry cannot succeed. Other errors may be fixed at the receiver. */
-const permanentFailureStatuses = new Set([400, 413, 414, 422])
+/** Statuses that reject the request, because of its content or the channel's settings. Others say nothing about it. */
+const rejectionStatuses = new Set([400, 413, 414, 422])
 
 /**
  * Sends one request to a target that the address rules allow. Redirects are not followed, and the time and the response
@@ -113,7 +113,7 @@ function outcomeOf(response: IncomingMessage, text: string, host: string, networ
     status === 429 && seconds !== undefined ? Math.min(Math.max(0, seconds * 1_000), maxRetryDelayMs) : null
   const outcome = notSent(`${host} returned HTTP ${status}${quoted === '' ? '' : `: ${quoted}`}.`, {
     status,
-    refused: permanentFailureStatuses.has(status),
+    refused: rejectionStatuses.has(status),
     retryAfterMs: retryAfterMs(response.headers['retry-after'], network.nowMs()) ?? delayMs,
   })
   return { ...outcome, ...(parameters.migrate_to_chat_id && { newChat: String(parameters.migrate_to_chat_id) }) }

@@ -149,7 +149,7 @@ function failureOf(error: unknown, channel: ChannelOf<'email'>, network: Network
   const reason =
     (connectionCause(error) === null ? reasonByCode[code] : undefined) ??
     (status === null ? describeConnectionError(error, caAdviceFor(channel)) : 'the SMTP session was aborted')
-  // A 5xx response to the email itself is not retried. Other 5xx responses, such as a failed login, wait for the
+  // A 5xx response to the email itself is a rejection. Other 5xx responses, such as a failed login, wait for the
   // maximum delay, because repeated failures can lock the account. Saving the channel retries at once.
   const isFinal = status !== null && status >= 500
   const refused = isFinal && (code === 'EENVELOPE' || code === 'EMESSAGE')

@@ -21,13 +21,15 @@ const severities = ['critical', 'warning', 'info'] as const
 
 /** Lists the requests in sending order. A new incident opens before the old one is resolved, to leave no gap. */
 export function incidentSteps(notification: Notification): IncidentStep[] {
-  const { reason, groupKey, relapses = 0 } = notification
+  const { reason, groupKey, relapses = 0, skippedRelapses = [] } = notification
   const step = (action: IncidentStep['action'], severity: Severity, relapse = relapses) => ({
     action,
     severity,
     key: keyOf(groupKey, severity, relapse),
   })
-  const beforeRelapse = relapses > 0 ? [step('resolve', 'critical', relapses - 1)] : []
+  const beforeRelapse = [...new Set([relapses - 1, ...skippedRelapses])]
+    .filter((relapse) => relapse >= 0 && relapse !== relapses)
+    .map((relapse) => step('resolve', 'critical', relapse))
   const highest = highestFiringSeverity(notification)
   if (highest === null) return [...severities.map((severity) => step('resolve', severity)), ...beforeRelapse]
   if (reason === 'acknowledged') return [step('acknowledge', highest)]

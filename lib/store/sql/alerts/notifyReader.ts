@@ -7,15 +7,21 @@ export function createNotifyReader(statements: Statements): Omit<NotifyReader, k
   return {
     outboxCounts: async () =>
       statements
-        .select({ channelId: text, waiting: inState('waiting'), failed: inState('failed') })
-        .from("notification WHERE state IN ('waiting', 'failed') GROUP BY channel_id")
+        .select({
+          channelId: text,
+          waiting: countOf('ended_ms IS NULL'),
+          rejected: countOf("state = 'rejected'"),
+          failed: countOf("state = 'failed'"),
+        })
+        .from("notification WHERE state <> 'sent' GROUP BY channel_id")
         .all(),
     async notifiedOf(alertIds) {
       const newest = statements
-        .select({ channelId: text, atMs: int('coalesce(ended_ms, created_ms)'), state: mapped(text, stateOf) })
+        .select({ channelId: text, atMs: int('coalesce(ended_ms, created_ms)'), state: mapped(text, shownStateOf) })
         .from(
           `notification WHERE id IN
-           (SELECT max(sent.id) FROM notification_alert AS about JOIN notification AS sent ON sent.id = about.notification_id
+           (SELECT coalesce(max(CASE WHEN sent.ended_ms IS NULL THEN sent.id END), max(sent.id))
+            FROM notification_alert AS about JOIN notification AS sent ON sent.id = about.notification_id
             WHERE about.alert_id = ? GROUP BY sent.channel_id) ORDER BY channel_id`,
         )
       const rows = statements.each(alertIds, (alertId) => [newest, alertId])
@@ -31,9 +37,13 @@ export function createNotifyReader(statements: Statements): Omit<NotifyReader, k
   }
 }
 
-const inState = (state: NotificationState) => int(`count(CASE WHEN state = '${state}' THEN 1 END)`)
+const countOf = (condition: string) => int(`count(CASE WHEN ${condition} THEN 1 END)`)
 
-function stateOf(value: string): NotificationState {
-  if (value === 'waiting' || value === 'sent' || value === 'failed') return value
+const shownStates = { waiting: 'waiting', held: 'waiting', sent: 'sent', rejected: 'failed', failed: 'failed' } as const
+const shownStateOf = (value: string) => shownStates[stateOf(value)]
+
+export function stateOf(value: string): NotificationState {
+  if (value === 'waiting' || value === 'held' || value === 'rejected' || value === 'sent' || value === 'failed')
+    return value
   throw new TypeError(`unknown notification state: ${value}`)
 }

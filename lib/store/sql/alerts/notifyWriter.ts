@@ -1,12 +1,32 @@
 import { AppError } from '@/lib/core/errors'
-import type { NotifyWriter } from '../../interfaces/notify'
+import type { NotificationEdit, NotificationState, NotifyWriter } from '../../interfaces/notify'
 import type { OperatorParts } from '../access/operatorParts'
-import { int, json, text } from '../engine/columns'
+import { int, json, mapped, text } from '../engine/columns'
 import { METADATA_SCOPE } from '../engine/database'
+import { stateOf } from './notifyReader'
 
 /** Limits the rows deleted per transaction, so that other writers do not wait long. */
 const deleteBatchSize = 500
 const maxDueGroups = 500
+
+const head = {
+  id: int,
+  channelId: text,
+  groupKey: text,
+  key: text,
+  state: mapped(text, stateOf),
+  attempts: int,
+  createdMs: int,
+}
+const endOf = (state: NotificationState, atMs: number) => (state === 'sent' || state === 'failed' ? atMs : null)
+
+const othersAbout = `SELECT 1 FROM notification_alert AS also JOIN notification AS other ON other.id = also.notification_id
+  WHERE also.alert_id = about.alert_id AND other.channel_id = notification.channel_id`
+/** Selects the alerts whose end still depends on the evidence that the channel has accepted this notification. */
+const lastWordOnOpenAlert = `SELECT 1 FROM notification_alert AS about JOIN alert ON alert.id = about.alert_id
+  WHERE about.notification_id = notification.id
+    AND (alert.ends_ms IS NULL OR alert.ends_ms >= ? OR EXISTS (${othersAbout} AND other.ended_ms IS NULL))
+    AND NOT EXISTS (${othersAbout} AND other.state = 'sent' AND other.id > notification.id)`
 
 export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'close'> {
   const { statements, counters } = parts
@@ -18,10 +38,31 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
   /** Creates the health row if it is missing, so that each outcome can update only its own columns. */
   const ensureHealthRow = (channelId: string) =>
     statements.insert('channel_health', 'channel_id, failures', 'ON CONFLICT DO NOTHING').run(channelId, 0)
-  const finishNotification = (id: number, state: string, atMs: number, error: string | null) =>
+  const recordAttempt = (id: number, state: NotificationState, atMs: number, error: string | null) =>
     statements
       .run('UPDATE notification SET state = ?, attempts = attempts + 1, ended_ms = ?, error = ? WHERE id = ?')
-      .run(state, atMs, error, id)
+      .run(state, endOf(state, atMs), error, id)
+  const messages = statements.select({ ...head, document: json })
+  const insertColumns = 'channel_id, group_key, key, state, attempts, created_ms, ended_ms, document'
+
+  function linkAlerts(id: number | bigint, alertIds: readonly string[]): void {
+    const about = statements.run('INSERT INTO notification_alert VALUES (?, ?) ON CONFLICT DO NOTHING')
+    for (const alertId of alertIds) about.run(alertId, id)
+  }
+
+  function applyEdit({ id, parts }: NotificationEdit, atMs: number): void {
+    const stored = statements.select(head).from('notification WHERE id = ?').get(id)
+    if (stored === undefined) return
+    statements.run('DELETE FROM notification_alert WHERE notification_id = ?').run(id)
+    if (parts.length === 0) statements.run('DELETE FROM notification WHERE id = ?').run(id)
+    const update = statements.run('UPDATE notification SET key = ?, state = ?, ended_ms = ?, document = ? WHERE id = ?')
+    const insert = statements.insert('notification', insertColumns)
+    for (const [at, { key, state, alertIds, ...part }] of parts.entries()) {
+      const [endedMs, document] = [endOf(state, atMs), JSON.stringify(part.document)]
+      if (at === 0) update.run(key, state, endedMs, document, id)
+      linkAlerts(at === 0 ? id : insert.save({ ...stored, key, state, endedMs, document }).lastInsertRowid, alertIds)
+    }
+  }
 
   return {
     dueGroups: async (channelIds, nowMs) =>
@@ -55,19 +96,16 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
         }
         const upsert = statements.upsert('notify_group', 'channel_id, group_key', 'due_ms, document')
         for (const group of groups) upsert.save({ ...group, document: JSON.stringify(group.document) })
-        const insert = statements.insert(
-          'notification',
-          'channel_id, group_key, key, state, attempts, created_ms, document',
-        )
+        const insert = statements.insert('notification', insertColumns)
         for (const { document, alertIds, ...fields } of notifications) {
           const { lastInsertRowid } = insert.save({
             ...fields,
             state: 'waiting',
             attempts: 0,
+            endedMs: null,
             document: JSON.stringify(document),
           })
-          const about = statements.run('INSERT INTO notification_alert VALUES (?, ?) ON CONFLICT DO NOTHING')
-          for (const alertId of alertIds) about.run(alertId, lastInsertRowid)
+          linkAlerts(lastInsertRowid, alertIds)
         }
         if (notifications.length > 0) announce()
       }),
@@ -75,8 +113,7 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
     // Returns each group's least attempted notification as well as its oldest. If only the oldest were retried, one
     // undeliverable message would make the whole channel look broken.
     waiting: async (channelId, limit) =>
-      statements
-        .select({ id: int, channelId: text, groupKey: text, key: text, attempts: int, createdMs: int, document: json })
+      messages
         .from(
           `notification WHERE id IN
              (SELECT id FROM
@@ -98,26 +135,52 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
       }
     },
 
-    recordSent: async ({ id, channelId, groupKey }, atMs) =>
+    setAside: async (channelId) =>
+      statements
+        .select(head)
+        .from(`notification WHERE ended_ms IS NULL AND state <> 'waiting' AND channel_id = ? ORDER BY created_ms, id`)
+        .all(channelId),
+    message: async (id) => messages.from('notification WHERE id = ?').get(id) ?? null,
+    earlier: async ({ id, channelId, groupKey, state }) =>
+      messages
+        .from(
+          `notification WHERE ended_ms IS NULL AND channel_id = ? AND group_key = ? AND id <> ?
+             AND (state <> 'waiting' OR id < ?) ORDER BY created_ms, id`,
+        )
+        .all(channelId, groupKey, id, state === 'waiting' ? id : 0),
+    async acceptedOf(channelId, alertIds) {
+      if (alertIds.length === 0) return new Map()
+      const rows = statements
+        .select({ alertId: text('about.alert_id'), atMs: int('max(sent.ended_ms)') })
+        .from(
+          `notification_alert AS about JOIN notification AS sent ON sent.id = about.notification_id
+           WHERE about.alert_id ${inTexts} AND sent.channel_id = ? AND sent.state = 'sent' GROUP BY about.alert_id`,
+        )
+        .all(JSON.stringify(alertIds), channelId)
+      return new Map(rows.map(({ alertId, atMs }) => [alertId, atMs]))
+    },
+    rewrite: async ({ fromRevision, atMs, edits }) =>
       write(() => {
-        finishNotification(id, 'sent', atMs, null)
-        // Older notifications of the group are abandoned, because they must not be delivered after this one.
-        statements
-          .run(
-            `UPDATE notification SET state = 'failed', ended_ms = ?
-             WHERE channel_id = ? AND group_key = ? AND state = 'waiting' AND id < ?`,
-          )
-          .run(atMs, channelId, groupKey, id)
+        // The update locks the row, which a purge changes too.
+        const lock = statements.run('UPDATE notify_state SET revision = revision WHERE revision = ?')
+        if (lock.run(fromRevision).changes !== 1) return false
+        for (const edit of edits) applyEdit(edit, atMs)
+        announce()
+        return true
+      }),
+
+    recordSent: async ({ id, channelId }, atMs) =>
+      write(() => {
+        recordAttempt(id, 'sent', atMs, null)
         ensureHealthRow(channelId)
         statements
           .run('UPDATE channel_health SET failures = 0, last_sent_ms = ?, next_try_ms = NULL WHERE channel_id = ?')
           .run(atMs, channelId)
         announce()
       }),
-    recordFailure: async ({ id, channelId }, { atMs, error, giveUp, failures, nextTryMs }) =>
+    recordFailure: async ({ id, channelId }, { atMs, error, state, failures, nextTryMs }) =>
       write(() => {
-        if (giveUp) finishNotification(id, 'failed', atMs, error)
-        else statements.run('UPDATE notification SET attempts = attempts + 1, error = ? WHERE id = ?').run(error, id)
+        recordAttempt(id, state, atMs, error)
         ensureHealthRow(channelId)
         statements
           .run(
@@ -144,11 +207,12 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
         const ids = statements
           .select(int('id'))
           .from(
-            `notification WHERE ended_ms < ?
-               OR ended_ms < ? AND state = 'sent' AND ${jsonField('document', 'reason')} = 'repeat'
+            `notification WHERE (ended_ms < ?
+               OR ended_ms < ? AND state = 'sent' AND ${jsonField('document', 'reason')} = 'repeat')
+               AND NOT (state = 'sent' AND EXISTS (${lastWordOnOpenAlert}))
              LIMIT ${deleteBatchSize}`,
           )
-          .all(notificationsMs, repeatsMs)
+          .all(notificationsMs, repeatsMs, notificationsMs)
         for (const id of ids) {
           statements.run('DELETE FROM notification_alert WHERE notification_id = ?').run(id)
           statements.run('DELETE FROM notification WHERE id = ?').run(id)

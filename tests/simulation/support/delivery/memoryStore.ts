@@ -8,6 +8,8 @@ export function memoryStore() {
   let cursor = 0
   const keyOf = ({ channelId, groupKey }) => `${channelId}\n${groupKey}`
   const waitingFor = (id: string) => outbox.filter(({ channelId, state }) => channelId === id && state === 'waiting')
+  const about = (alertId: string) => outbox.filter(({ alertIds }) => alertIds.includes(alertId))
+  const isUnsent = ({ state }) => ['waiting', 'held', 'rejected'].includes(state)
   const scheduled = () => [...groups.values()].filter(({ dueMs }) => dueMs !== null).sort((a, b) => a.dueMs - b.dueMs)
 
   const reader = {
@@ -22,7 +24,9 @@ export function memoryStore() {
       [...alerts.values()].filter((one) => phases.includes(one.phase) && one.rule === (rule ?? one.rule)).reverse(),
     notifiedOf: async (ids: string[]) =>
       ids.flatMap((alertId) =>
-        outbox.flatMap((row) => (row.alertIds.includes(alertId) ? { ...row, alertId } : [])).reverse(),
+        about(alertId)
+          .toSorted((a, b) => Number(isUnsent(b)) - Number(isUnsent(a)) || b.id - a.id)
+          .map((row) => ({ ...row, alertId, state: { held: 'waiting', rejected: 'failed' }[row.state] ?? row.state })),
       ),
     channelHealth: async () => [...health.values()],
   }
@@ -42,13 +46,38 @@ export function memoryStore() {
       groups: new Set(waitingFor(id).map(({ groupKey }) => groupKey)),
       notifications: waitingFor(id).length,
     }),
-    async recordSent({ id, channelId, groupKey }) {
-      outbox[id].state = 'sent'
-      for (const row of waitingFor(channelId)) if (row.groupKey === groupKey && row.id < id) row.state = 'failed'
+    setAside: async (id: string) =>
+      outbox
+        .filter((row) => row.channelId === id && isUnsent(row) && row.state !== 'waiting')
+        .map((row) => ({ ...row })),
+    message: async (id: number) => ({ ...outbox[id] }),
+    earlier: async (own) =>
+      outbox
+        .filter((row) => keyOf(row) === keyOf(own) && isUnsent(row) && row.id !== own.id)
+        .filter((row) => row.state !== 'waiting' || (own.state === 'waiting' && row.id < own.id))
+        .map((row) => ({ ...row })),
+    acceptedOf: async (id: string, alertIds: string[]) =>
+      new Map(
+        alertIds.flatMap((alertId) =>
+          about(alertId)
+            .filter(({ channelId, state }) => channelId === id && state === 'sent')
+            .map(({ endedMs }) => [alertId, endedMs]),
+        ),
+      ),
+    async rewrite({ edits }) {
+      for (const { id, parts } of edits) {
+        const [first = { state: 'deleted', alertIds: [] }, ...others] = parts
+        for (const part of others) outbox.push({ ...outbox[id], ...part, id: outbox.length })
+        Object.assign(outbox[id], first)
+      }
+      return true
+    },
+    async recordSent({ id, channelId }, atMs: number) {
+      Object.assign(outbox[id], { state: 'sent', endedMs: atMs })
       health.delete(channelId)
     },
-    async recordFailure({ id, channelId }, { failures, nextTryMs }) {
-      outbox[id].attempts++
+    async recordFailure({ id, channelId }, { state, failures, nextTryMs }) {
+      Object.assign(outbox[id], { state, attempts: outbox[id].attempts + 1 })
       health.set(channelId, { channelId, failures, nextTryMs })
     },
     dropOtherChannels: async () => {},

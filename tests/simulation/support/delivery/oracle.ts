@@ -66,7 +66,13 @@ export function brokenPromises(scenario: Scenario, { messages, sightings }: Run)
       /** The same alert has returned, or is a further member. */
       const isFamiliar = (one) =>
         one.rule === alert.rule && (incident ? one.labels.incident === incident : one.at >= at - groupInterval)
-      require(`${alert.rule} ${incident ?? ''} (${alert.severity})`, at, promised, (one) =>
+      // If it returns while the receiver is down, the message about its last end is withheld and cannot count.
+      const hasReturned =
+        name === 'all' &&
+        isWithin(scenario.receiverDown, at) &&
+        sightings.some((one) => one.at < at && one.alert.fingerprint === alert.fingerprint)
+      const delay = hasReturned ? groupInterval + tick : promised
+      require(`${alert.rule} ${incident ?? ''} (${alert.severity})`, at, delay, (one) =>
         isAsSevere(one) && (isFamiliar(one) || (!isUsers(alert.rule) && covers(one))))
       // An alert that is over and has returned is sent only as its return, which its end would close.
       const isItsReturn = (one) => one.firing && one.fingerprint === alert.fingerprint && one.startsMs > alert.startsMs

@@ -120,7 +120,7 @@ export async function runDelivery(scenario: Scenario) {
     loadChannels: async () => channels,
     ownership: () => ({}),
     random: seededRandom(1),
-    newKey: () => 'key',
+    newKey: () => crypto.randomUUID(),
     log: (line: string) => errors.push(line),
   }
   const used = ['etcdIncident', churn, 'Own churn', ...scenario.conditions.map(({ rule }) => rule)]

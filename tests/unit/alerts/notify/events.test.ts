@@ -230,10 +230,10 @@ it.each([
 it.each([
   [{ kind: 'pagerduty', routingKey: 'k' }, []],
   [{ kind: 'opsgenie', apiKey: 'k' }, []],
-  [{ kind: 'webhook', url }, ['resolved']],
+  [{ kind: 'webhook', url }, ['changed']],
 ])('after a change has overtaken a resolution, %j gets %j', async (target, late) => {
   const { change, end, until, responders, received } = await running({ target })
-  responders.set('one', ({ notification }) => (notification.reason === 'resolved' ? { ...down(), status: 500 } : null))
+  responders.set('one', ({ notification }) => (notification.reason !== 'firing' ? { ...down(), status: 500 } : null))
   await change(0, 'a')
   await end(400, 'a')
   await change(430, 'b')

@@ -1,7 +1,9 @@
 import { onTestFinished } from 'vitest'
 import type { DecryptedChannel, Delivery } from '@/lib/alerts/notify/channels/decryptedChannel'
 import type { Context } from '@/lib/alerts/notify/notification'
+import { routesOf } from '@/lib/alerts/notify/routes'
 import { notSent, type SendOutcome, sent } from '@/lib/alerts/notify/sendOutcome'
+import { compileSilences } from '@/lib/alerts/notify/silencing'
 import { type Notifier, type NotifierOptions, startNotifier } from '@/lib/alerts/notify/startNotifier'
 import { channelInput } from '@/lib/contract'
 import type { AlertInput, NotifyWriter, Ownership, StoredPhase } from '@/lib/store'
@@ -45,6 +47,14 @@ export function fakeChannel(name: string, overrides: Record<string, unknown> = {
   const target = { kind: 'webhook', url: 'http://receiver.test/' }
   return { ...channelInput.parse({ name, target, groupIntervalMs: 0, ...overrides }), id: name, fault: null }
 }
+
+/** The settings of a worker that runs without a planner. */
+export const workerSettings = (channel: DecryptedChannel) => ({
+  route: routesOf([channel])[0],
+  silencing: compileSilences([]),
+})
+
+export const rejected = (): SendOutcome => notSent('receiver.test returned HTTP 400.', { status: 400, refused: true })
 
 export function down(): SendOutcome {
   return notSent('receiver.test refuses the connection.')

@@ -64,7 +64,7 @@ describe('the outbox', () => {
     expect(delays.length).toBeGreaterThan(20)
   })
 
-  it('marks a message as failed after a day and continues with the next', async () => {
+  it('sets a message aside after a day, continues with the next, and sends it once that is possible', async () => {
     const fixture = await notifyFixture([fakeChannel('hook', { repeatIntervalMs: 30 * 24 * 60 * minuteMs })])
     fixture.responders.set('hook', ({ notification }) => (notification.groupKey === 'old' ? down() : notSent('later')))
     const before = fixture.start()
@@ -74,15 +74,15 @@ describe('the outbox', () => {
     await fixture.clock.advance(24 * 60 * minuteMs)
     fixture.start()
     await fixture.clock.advance(2 * minuteMs)
-    expect(await fixture.reader.outboxCounts()).toEqual([{ channelId: 'hook', waiting: 0, failed: 1 }])
+    expect(await fixture.reader.outboxCounts()).toEqual([{ channelId: 'hook', waiting: 1, rejected: 1, failed: 0 }])
     expect(await fixture.reader.notifiedOf(['old'])).toMatchObject([{ channelId: 'hook', state: 'failed' }])
     fixture.responders.delete('hook')
     await fixture.alert('new', 'firing')
     await fixture.clock.advance(2 * minuteMs)
-    expect(fixture.received.map(({ notification }) => notification.groupKey)).toEqual(['new'])
+    expect(fixture.received.map(({ notification }) => notification.groupKey).sort()).toEqual(['new', 'old'])
   })
 
-  it('does not retry a rejected message, and sends the next one immediately', async () => {
+  it('retries a rejected message rarely, and sends the next one immediately', async () => {
     const fixture = await notifyFixture()
     let attempts = 0
     fixture.responders.set('hook', ({ notification }) => {
@@ -93,8 +93,8 @@ describe('the outbox', () => {
     fixture.start()
     await fixture.alert('bad', 'firing')
     await fixture.alert('good', 'firing')
-    await fixture.clock.advance(minuteMs)
-    expect(attempts).toBe(1)
+    await fixture.clock.advance(5 * minuteMs)
+    expect(attempts).toBeLessThanOrEqual(3)
     expect(fixture.received.map(({ notification }) => notification.groupKey)).toEqual(['good'])
   })
 
@@ -146,8 +146,8 @@ describe('the outbox', () => {
     expect(delivered.map(({ notification }) => notification.alerts.map(({ id }) => id).sort())).toEqual([
       ['m1', 'm2', 'm3'],
     ])
-    // The two older messages count as failed. The delivered one replaced them, so they must not be sent later.
-    expect(await fixture.reader.outboxCounts()).toEqual([{ channelId: 'hook', waiting: 0, failed: 2 }])
+    // The delivered message has replaced the two older ones, so they must not be sent later.
+    expect(await fixture.reader.outboxCounts()).toEqual([])
     await fixture.alert('m1', 'resolved')
     await fixture.alert('m2', 'resolved')
     await fixture.alert('m3', 'resolved')

@@ -9,7 +9,7 @@ import { currentMaskers } from '@/lib/query/redaction/currentMaskers'
 import { farFutureMs, prune } from '@/tests/support/history/prunedHistory'
 import { until } from '@/tests/support/until'
 import { countedChanges, fingerprintKey, modeRule, secret, textOf } from '../countedChanges'
-import { fakeChannel } from './notifyFixture'
+import { fakeChannel, workerSettings } from './notifyFixture'
 
 type Fixture = Awaited<ReturnType<typeof countedChanges>>
 
@@ -20,7 +20,8 @@ const redactorFor = ({ history: { reader }, clustersWith }: Fixture, redact: obj
 async function delivered(fixture: Fixture, redact: object) {
   const { history, writer } = fixture
   const messages: object[] = []
-  const worker = new ChannelWorker(fakeChannel('hook', { quoteValues: true }), {
+  const worker = new ChannelWorker(workerSettings(fakeChannel('hook', { quoteValues: true })), {
+    newKey: () => crypto.randomUUID(),
     reader: history.reader,
     writer,
     clock: history.clock,

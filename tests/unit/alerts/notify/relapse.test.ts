@@ -64,14 +64,19 @@ it('sends the end if the alert that fires has other labels', async () => {
   expect(states()).toEqual(['a firing', 'b firing', 'a ended'])
 })
 
-it('sends the end if the channel never hears of the relapse, whose end it would not get either', async () => {
-  const { step, states, responders, silence } = await running('webhook')
+it.each([
+  ['ends within the silence', 'resolved', ['a firing', 'a ended']],
+  ['outlasts the silence', 'firing', ['a firing', 'b firing']],
+] as const)('holds the end during a silenced relapse that %s', async (_, phase, expected) => {
+  const { step, states, responders, silence, clock } = await running('webhook')
   await step('a', 'firing', 20_000)
   responders.set('hook', down)
   await step('a', 'resolved', 20_000)
-  await silence({ forMs: 60 * minuteMs })
+  await silence({ forMs: 5 * minuteMs })
   await step('b', 'firing', 20_000, { groupKey: 'two' })
   responders.clear()
-  await step('c', 'firing', minuteMs, { fingerprint: 'g', labels: { member: 'm2' } })
-  expect(states()).toEqual(['a firing', 'a ended'])
+  await clock.advance(minuteMs)
+  expect(states()).toEqual(['a firing'])
+  await step('b', phase, 6 * minuteMs, { groupKey: 'two' })
+  expect(states()).toEqual(expected)
 })

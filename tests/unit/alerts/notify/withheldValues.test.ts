@@ -21,7 +21,7 @@ import { replayedCluster } from '@/tests/support/history/replayedCluster'
 import { scriptedWrites } from '@/tests/support/history/scriptedWrites'
 import { until } from '@/tests/support/until'
 import { alertOf, deliver, deliveryOf, externalUrl } from './messageFixture'
-import { fakeChannel } from './notifyFixture'
+import { fakeChannel, workerSettings } from './notifyFixture'
 
 const each = eachChangeRule('Each', {})
 const annotations = {
@@ -73,7 +73,8 @@ async function queued({ reader, databaseUrl, nowMs }, channels, stored = (docume
   for (const afterMs of [0, 30_000]) await planner.plan(nowMs + afterMs, ownership)
   return async (channel) => {
     const options = { reader, writer, deliver, clock, externalUrl, random: Math.random, log: expect.fail }
-    const worker = new ChannelWorker(channel, {
+    const worker = new ChannelWorker(workerSettings(channel), {
+      newKey: () => crypto.randomUUID(),
       ...options,
       redactQueued: async (queued) => queued,
       isCoordinator: () => true,
