@@ -82,7 +82,7 @@ export async function judgeOfEnds(
     if (isChangeEvent(end)) {
       const isAhead = owedChanges.has(identityOf(end))
       // Alertmanager never announces an alert that ends as it arrives. A late change is left to expire there.
-      if (keepAlive && (isAhead || (end.isKnown && (acceptedMs ?? 0) > (end.endsMs ?? nowMs)))) return drop
+      if (keepAlive && (isAhead || (acceptedMs ?? 0) > (end.endsMs ?? nowMs))) return drop
       if (isAhead) return { action: 'hold', untilMs: nowMs + afterChangeMs }
       // The page is about a newer change by now, whose end will close it.
       if (isPager && row.state !== 'waiting' && row.document.stillFiring) return drop
