@@ -42,11 +42,17 @@ export function deliveryText(alert: Alert, nowMs: number): string {
   return nowMs - Date.parse(alert.startsAt) > 7 * dayMs ? 'Not sent in the last 7 days' : 'Not sent'
 }
 
+/** An alert is sent once every channel that is meant to get it has accepted it. */
+const isSent = ({ notified, unsent = [] }: Alert) =>
+  notified.length > 0 &&
+  notified.every(({ state }) => state === 'sent') &&
+  !unsent.some(({ reason }) => reason === 'scheduled' || reason === 'quiet-hours')
+
 /** Returns the delivery status that all alerts share, or else "1 of 3 sent, next notification at 07:00:00". */
 export function groupDeliveryText(alerts: readonly Alert[], nowMs: number): string {
   const [first = '', ...others] = new Set(alerts.map((alert) => deliveryText(alert, nowMs)))
   if (others.length === 0) return first
-  const sent = alerts.filter(({ notified }) => notified.some(({ state }) => state === 'sent'))
+  const sent = alerts.filter(isSent)
   const [next] = alerts
     .flatMap(({ unsent = [] }) => unsent.flatMap(({ reason, at }) => (at === null || reason === 'silence' ? [] : [at])))
     .sort()

@@ -38,7 +38,8 @@ export function alertsSummary(input: {
   if (input.channels !== undefined && input.channels.filter(({ enabled }) => enabled).length === 0)
     notes.push('No notification channel is enabled')
   const failing = (input.channels ?? []).filter(({ enabled, health }) => enabled && health.state === 'failing')
-  if (failing.length > 0) notes.push(`${failing.map(({ name }) => name).join(', ')} cannot be reached`)
+  if (failing.length > 0)
+    notes.push(`${failing.map(({ name }) => name).join(', ')} ${failing.length === 1 ? 'is' : 'are'} failing`)
   const worst = highestSeverity(active)
   return {
     tone: worst !== null ? severityTone[worst] : pending > 0 ? 'info' : 'ok',

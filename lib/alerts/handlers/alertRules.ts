@@ -19,7 +19,7 @@ import { printMeasure } from '../rules/promql'
 import { windowMsOf } from '../rules/ruleWindow'
 import { topicOf } from '../rules/topicOf'
 import { unitOf } from '../rules/unitOf'
-import { renamedChannels } from './renamedChannels'
+import { renamedChannels, renamedSilences } from './ruleSelectors'
 
 /** More rules than this are probably a mistake, and would slow down every response. */
 const rulesLimit = 2_000
@@ -62,6 +62,9 @@ export async function changeAlertRule(scope: WriteScope, input: InputOf<'changeA
   // If another rule has the old name too, that one took precedence and keeps its channels.
   const isNameKept = from === to || rules.some((other) => other.id !== rule.id && other.rule.name === from)
   const channels = isNameKept ? [] : await renamedChannels(scope, from, to)
+  const silences = isNameKept ? [] : await renamedSilences(scope, from, to)
+  // Silences come first, so that the rule is never evaluated under a name that they do not match.
+  for (const silence of silences) await scope.operator.saveSilence(silence)
   await saveRule(scope, rule.id, input.body)
   for (const channel of channels) await scope.operator.saveChannel(channel)
   return itemOf(scope, await ruleOf(scope, rule.id))

@@ -21,6 +21,7 @@ import { policyOf } from '../notify/network/addressRules'
 import { blockedTarget } from '../notify/network/blockedTarget'
 import { systemResolve } from '../notify/network/checkedTarget'
 import { unknownPlaceholder } from '../rules/template'
+import { missingRuleCheck } from './ruleSelectors'
 
 /** API handlers for notification channels. Secrets are write-only and never appear in a response. */
 
@@ -158,6 +159,7 @@ async function itemOf(scope: WriteScope, one: DecryptedChannel): Promise<Channel
 async function itemsOf(scope: WriteScope, open: readonly DecryptedChannel[]): Promise<Channel[]> {
   const { reader } = scope
   const [rows, health, counts] = await Promise.all([reader.channels(), reader.channelHealth(), reader.outboxCounts()])
+  const missingRuleOf = await missingRuleCheck(scope)
   const items = open.map(async ({ fault, ...one }): Promise<Channel> => {
     const row = rows.find(({ id }) => id === one.id)
     const { shown, secrets } = splitTarget(one.target)
@@ -177,7 +179,7 @@ async function itemsOf(scope: WriteScope, open: readonly DecryptedChannel[]): Pr
       source: row === undefined ? 'settings' : 'database',
       readOnly: row === undefined,
       ...secretStatus(one.target.kind, secrets),
-      health: healthOf(attempts, fault ?? blocked, count?.waiting ?? 0, count?.failed ?? 0),
+      health: healthOf(attempts, fault ?? blocked ?? missingRuleOf(one), count),
       createdAt: row === undefined ? null : timeOf(row.createdMs),
       updatedAt: row === undefined ? null : timeOf(row.updatedMs),
     }
@@ -188,8 +190,7 @@ async function itemsOf(scope: WriteScope, open: readonly DecryptedChannel[]): Pr
 function healthOf(
   row: ChannelHealthRow | undefined,
   fault: string | null,
-  waiting: number,
-  failed: number,
+  { waiting, rejected, failed } = { waiting: 0, rejected: 0, failed: 0 },
 ): Channel['health'] {
   const tried = row !== undefined && (row.lastSentMs !== null || row.lastErrorMs !== null)
   return {
@@ -198,6 +199,7 @@ function healthOf(
     lastErrorAt: timeOrNull(row?.lastErrorMs ?? null),
     lastError: fault ?? row?.lastError ?? null,
     waiting,
+    rejected,
     failed,
     nextTryAt: waiting > 0 ? timeOrNull(row?.nextTryMs ?? null) : null,
   }

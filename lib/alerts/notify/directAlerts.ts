@@ -7,8 +7,10 @@ import type { Deliver } from './deliver'
 import type { Notification } from './notification'
 import { resendMs } from './senders/alertmanager'
 
+export const directRules = ['etcdscopeStorageFailing', 'etcdscopeDiskSpaceLow'] as const
+
 export interface DirectAlert {
-  readonly rule: string
+  readonly rule: (typeof directRules)[number]
   readonly severity: Severity
   readonly summary: string
   readonly description: string

@@ -221,11 +221,12 @@ export const channel = z.object({
   secretSet: z.boolean(),
   storedSecrets: z.array(z.string()).describe('Names of the secret fields that have a value.'),
   health: z.object({
-    state: z.enum(['unknown', 'ok', 'failing']),
+    state: z.enum(['unknown', 'ok', 'failing']).describe('A channel that selects no existing rule is failing too.'),
     lastSentAt: time.nullable(),
     lastErrorAt: time.nullable(),
     lastError: z.string().nullable(),
     waiting: z.number().int().describe('Number of notifications in the outbox.'),
+    rejected: z.number().int().describe('How many of those were rejected, or could not be sent for a day.'),
     failed: z.number().int().describe('Number of notifications that permanently failed in the last week.'),
     nextTryAt: time.nullable(),
   }),

@@ -1,7 +1,9 @@
 // @module-tag slow
 
 import { expect, it, onTestFinished } from 'vitest'
-import { channelInput } from '@/lib/contract'
+import { changeAlertRule } from '@/lib/alerts/handlers/alertRules'
+import { compileMatchers } from '@/lib/alerts/rules/labelMatch'
+import { alertRuleInput, channelInput } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import { provideServerContext } from '@/lib/query/service/serverContext'
 import { openOperatorWriter } from '@/lib/store'
@@ -17,6 +19,8 @@ const rule = {
   thresholds: [{ severity: 'warning', value: 0 }],
 }
 const named = (op: string, value: string) => [{ name: 'alertname', op, value }]
+const silenceOf = (matchers: object[]) => ({ body: { matchers, author: 'ada', reason: 'Migration', endsAt: '+1h' } })
+const limitedEditor = { role: 'editor', name: 'bob', clusters: ['prod'], namespaces: null }
 
 async function serving(configured: readonly object[] = []) {
   const record = await openTemporaryStore()
@@ -38,7 +42,17 @@ async function serving(configured: readonly object[] = []) {
   })
   const call = async (name, options) => (await callRoute(name, {}, options)).json()
   const { id } = await call('createAlertRule', { body: rule })
-  return { call, id, rename: (name: string) => call('changeAlertRule', { params: { id }, body: { ...rule, name } }) }
+  const renameAsLimited = () =>
+    changeAlertRule(
+      { reader: record.reader, operator, nowMs: Date.now(), notify: noChannels, caller: limitedEditor },
+      { id, body: alertRuleInput.parse({ ...rule, name: 'Database' }) },
+    )
+  return {
+    call,
+    id,
+    renameAsLimited,
+    rename: (name: string) => call('changeAlertRule', { params: { id }, body: { ...rule, name } }),
+  }
 }
 
 it.each([
@@ -69,4 +83,45 @@ it('refuses a rename that a channel in the configuration file cannot follow', as
 it('renames a rule once the configured channel selects both names', async () => {
   const { rename } = await serving([named('=~', 'DB config|Database')])
   expect(await rename('Database')).toMatchObject({ name: 'Database' })
+})
+
+it.each([
+  ['=', 'DB config', ['DB config', 'DB (prod)']],
+  ['=~', 'etcdNoLeader|.* config', ['DB config', 'DB (prod)', 'etcdNoLeader']],
+  ['!=', 'DB config', ['etcdNoLeader']],
+  ['=', 'etcdNoLeader', ['etcdNoLeader']],
+])('a silence with alertname %s %s mutes %j after a rename', async (op, value, muted) => {
+  const { call, rename } = await serving()
+  const { id } = await call('createSilence', silenceOf([...named(op, value), { name: 'cluster', op: '=', value: 'a' }]))
+  await rename('DB (prod)')
+  const matches = compileMatchers((await call('silence', { params: { id } })).matchers)
+  const names = ['DB config', 'DB (prod)', 'etcdNoLeader']
+  expect(names.filter((alertname) => matches({ alertname, cluster: 'a' }))).toEqual(muted)
+})
+
+it.each([
+  ['channel', 'createChannel', { body: { name: 'db', target, matchers: named('=', 'DB config') } }],
+  ['silence', 'createSilence', silenceOf(named('=', 'DB config'))],
+])('refuses a limited editor a rename that a %s would have to follow', async (what, route, request) => {
+  const { call, id, renameAsLimited } = await serving()
+  const created = await call(route, request)
+  await expect(renameAsLimited()).rejects.toThrow(`A ${what} selects this rule by name. Ask an editor of all clusters`)
+  expect(await call('alertRule', { params: { id } })).toMatchObject({ name: 'DB config' })
+  expect(await call(what, { params: { id: created.id } })).toMatchObject({ matchers: named('=', 'DB config') })
+})
+
+it('lets a limited editor rename a rule that nothing selects', async () => {
+  expect(await (await serving()).renameAsLimited()).toMatchObject({ name: 'Database' })
+})
+
+it.each([
+  ['=', 'Old name', 'failing'],
+  ['=~', 'Old.*', 'failing'],
+  ['=', 'DB config', 'unknown'],
+  ['=', 'etcdscopeStorageFailing', 'unknown'],
+  ['!=', 'Old name', 'unknown'],
+])('a channel with alertname %s %s is %s', async (op, value, state) => {
+  const { call } = await serving([named(op, value)])
+  const lastError = state === 'failing' ? expect.stringContaining(`No rule matches alertname${op}"${value}"`) : null
+  expect((await call('channels', {})).items).toMatchObject([{ health: { state, lastError } }])
 })

@@ -42,6 +42,7 @@ function channel(overrides: Partial<Channel> = {}, health: Partial<Channel['heal
       lastErrorAt: null,
       lastError: null,
       waiting: 0,
+      rejected: 0,
       failed: 0,
       nextTryAt: null,
       ...health,
@@ -130,6 +131,12 @@ describe('a channel in the list', () => {
       'Failing',
       'a.example refuses, 2 messages queued, retry in 9 s, 1 message dropped',
     ],
+    [
+      'working, but has rejected a message',
+      channel({}, { state: 'ok', lastError: 'a.example returned HTTP 413.', waiting: 3, rejected: 1 }),
+      'Reached',
+      'a.example returned HTTP 413, 1 message not accepted yet, 2 messages queued',
+    ],
   ])('shows the state when it is %s', (_what, one, label, problemText) => {
     expect(channelState(one).label).toBe(label)
     if (one.enabled) expect(deliveryProblemText(one, nowMs)).toBe(problemText)
@@ -151,7 +158,7 @@ describe('a channel in the list', () => {
     const failing = channel({}, { state: 'failing', lastError: 'a.example refuses.', waiting: 1 })
     expect(channelsSummary([channel(), failing])).toMatchObject({
       tone: 'critical',
-      sentence: '1 channel cannot be reached',
+      sentence: '1 channel is failing',
       reasons: 'Open ops to see the error. 1 message queued. ',
     })
   })

@@ -109,6 +109,13 @@ describe('the texts of an alert', () => {
     expect(acknowledgementText(group, nowMs)).toMatch(/^1 of 3 acknowledged by ana at /)
   })
 
+  it.each(['waiting', 'failed'] as const)('do not count an alert as sent while it is %s for a channel', (state) => {
+    const at = '2026-11-28T12:11:00.000Z'
+    const partly = alertOf({ notified: [sent('a', at), { channel: 'b', at, state }] })
+    const whole = alertOf({ notified: [sent('a', at), sent('b', at)] })
+    expect(groupDeliveryText([partly, whole], nowMs)).toBe('1 of 2 sent')
+  })
+
   it('give the firing duration', () => {
     expect(alertDurationText(alertOf(), nowMs)).toBe('10 min')
     expect(alertDurationText(alertOf({ endsAt: '2026-11-28T12:12:30.000Z' }), nowMs)).toBe('2 min 30 s')

@@ -15,7 +15,7 @@ export function channelsSummary(channels: readonly Channel[] | undefined) {
     tone: failing.length > 0 ? ('critical' as const) : ('ok' as const),
     sentence:
       failing.length > 0
-        ? `${plural(failing.length, 'channel')} cannot be reached`
+        ? `${plural(failing.length, 'channel')} ${failing.length === 1 ? 'is' : 'are'} failing`
         : `${plural(used.length, 'channel')} ${used.length === 1 ? 'is' : 'are'} enabled`,
     reasons: reasons.map((reason) => `${reason.replace(/\.$/, '')}. `).join(''),
   }
