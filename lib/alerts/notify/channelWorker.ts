@@ -222,14 +222,14 @@ export class ChannelWorker {
 
   async #recordFailure(
     row: QueuedMessage,
-    { refused, detail: error, retryAfterMs }: Extract<SendOutcome, { ok: false }>,
+    { refused, status, detail: error, retryAfterMs }: Extract<SendOutcome, { ok: false }>,
     { failures, fromRevision, overtakes }: { failures: number; fromRevision: number; overtakes: boolean },
   ): Promise<void> {
     const { writer, clock, newKey } = this.#options
     const atMs = clock.nowMs()
     const isSpecific = this.#retries.fail(row, refused, atMs)
     const isStuck = !overtakes && isOverdue(row, atMs)
-    const isAtFault = isSpecific && (refused || (row.state === 'rejected' && row.attempts >= maxAttemptsInOrder))
+    const isAtFault = isSpecific && (refused || (row.state === 'rejected' && messageSpecificStatuses.has(status)))
     const canSplit = row.document.alerts.length > 1
     const state = isAtFault && isStuck && !canSplit ? 'failed' : refused || isStuck ? 'rejected' : row.state
     const pausesChannel = !isSpecific && !refused

@@ -248,6 +248,34 @@ describe('stored rules', () => {
 })
 
 describe('the outbox', () => {
+  it('divides a message, and remembers what was accepted for as long as its alert is open', async () => {
+    const { clock, record, store } = await fixture()
+    const outbox = await openNotifyStore({ databaseUrl: record.databaseUrl, clock })
+    onTestFinished(() => outbox.close())
+    const ownership = await acquireLease(store)
+    await store.writeEvaluation(ownership, outcome([alertOf(record, { id: 'a' })]))
+    const notifications = [
+      { channelId: 'hook', groupKey: 'g', key: 'k', createdMs: 1, document: {}, alertIds: ['a', 'b'] },
+    ]
+    const plan = { fromCursor: 0, fromRevision: 0, cursor: 0, groups: [], removedGroups: [], notifications }
+    await outbox.commitPlan({ ...plan, ownership })
+    const [row] = await outbox.waiting('hook', 1)
+    const part = (id: string, state: string) => ({ key: id, state, document: { id }, alertIds: [id] })
+    const edits = [{ id: row.id, parts: [part('a', 'waiting'), part('b', 'held')] }]
+    expect(await outbox.rewrite({ fromRevision: 1, atMs: 2, edits })).toBe(false)
+    expect(await outbox.rewrite({ fromRevision: 0, atMs: 2, edits })).toBe(true)
+    expect(await outbox.message(row.id)).toMatchObject({ key: 'a', document: { id: 'a' } })
+    expect(await outbox.earlier(row)).toMatchObject([{ key: 'b', state: 'held', createdMs: 1 }])
+    await outbox.recordSent(row, 3)
+    // What is set aside must neither fill the outbox nor block its group.
+    expect(await outbox.waitingGroups('hook')).toEqual({ groups: new Set(), notifications: 0 })
+    const [held] = await outbox.setAside('hook')
+    expect(await record.reader.notifiedOf(['a', 'b'])).toMatchObject([{ state: 'sent' }, { state: 'waiting' }])
+    await outbox.recordSent(held, 4)
+    await outbox.dropEnded({ notificationsMs: 5, repeatsMs: 5, silencesMs: 0 })
+    expect([...(await outbox.acceptedOf('hook', ['a', 'b']))]).toEqual([['a', 3]])
+  })
+
   it("returns each group's oldest and least attempted messages, and keeps those older than a sent one", async () => {
     const { clock, record, store } = await fixture()
     const outbox = await openNotifyStore({ databaseUrl: record.databaseUrl, clock })

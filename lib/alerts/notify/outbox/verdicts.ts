@@ -5,6 +5,7 @@ import { firingAlerts } from '../../handlers/firingAlerts'
 import { labelsOfChange } from '../events/memberChanges'
 import type { IncidentAlerts } from '../incidents/incidentAlerts'
 import type { NotifiedAlert } from '../notification'
+import { isQuiet, quietStepMs } from '../quietHours'
 import type { ChannelRoute } from '../routes'
 import type { Silencing } from '../silencing'
 import { announcesChange, identityOf, type QueuedMessage } from './queuedMessage'
@@ -45,7 +46,7 @@ export const isOverdue = ({ createdMs, document }: QueuedMessage, nowMs: number)
 
 export async function judgeFiring(alert: NotifiedAlert, row: QueuedMessage, present: Present): Promise<Verdict> {
   const { reader, route, silencing } = present
-  const untilMs = await silencedUntil(alert, present)
+  const untilMs = await mutedUntil(alert, row, present)
   if (announcesChange(alert)) {
     if (changesOf(alert).every(({ labels, atMs }) => silencing.covers(labels, atMs))) return drop
     if (untilMs !== null) return { action: 'hold', untilMs }
@@ -96,7 +97,7 @@ export async function judgeOfEnds(
     if (acceptedMs !== undefined || keepAlive) return send
     // This end is the first that the channel hears. A program needs it even so, in case a response was lost.
     if (!tracksAlerts && silencing.covers(end.labels, end.endsMs ?? nowMs)) return drop
-    const untilMs = await silencedUntil(end, present)
+    const untilMs = await mutedUntil(end, row, present)
     if (untilMs !== null) return { action: 'hold', untilMs }
     return row.state === 'rejected' && isOverdue(row, nowMs) ? expire : send
   }
@@ -108,10 +109,13 @@ function changesOf(alert: NotifiedAlert) {
   )
 }
 
-/** Returns when to check a silenced alert again, or null if it is not silenced. */
-async function silencedUntil(alert: NotifiedAlert, { silencing, incidents, nowMs }: Present): Promise<number | null> {
+/** Returns when to check a muted alert again, or null if it is not muted. */
+async function mutedUntil(alert: NotifiedAlert, { state }: QueuedMessage, present: Present): Promise<number | null> {
+  const { route, silencing, incidents, nowMs } = present
   const subjects = isChangeEvent(alert) ? changesOf(alert) : [alert]
   const untilMs = Math.min(...subjects.map(({ labels }) => silencing.of(labels, nowMs)?.endsMs ?? nowMs))
   if (untilMs > nowMs) return untilMs
-  return (await incidents.silenceOf(alert)) === null ? null : nowMs + recheckMs
+  if ((await incidents.silenceOf(alert)) !== null) return nowMs + recheckMs
+  // A silence can end at night.
+  return state === 'held' && isQuiet(route.channel.quietHours, alert.severity, nowMs) ? nowMs + quietStepMs : null
 }

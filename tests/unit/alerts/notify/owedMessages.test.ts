@@ -1,7 +1,6 @@
 // @module-tag slow
 
 import { describe, expect, it } from 'vitest'
-import { outboxLimit } from '@/lib/alerts/notify/planner'
 import { incidentSteps } from '@/lib/alerts/notify/senders/incident'
 import { down, fakeChannel, minuteMs, notifyFixture, rejected } from './notifyFixture'
 
@@ -12,8 +11,8 @@ const [webhook, alertmanager] = ['webhook', 'alertmanager'].map((kind) => ({ kin
 const chat = { ...webhook, body: { text: '{{ text }}' } }
 const pager = { kind: 'pagerduty', routingKey: 'k' }
 
-async function running(target: object = chat) {
-  const channels = [fakeChannel('hook', { target, repeatIntervalMs: 30 * 24 * hourMs })]
+async function running(target: object = chat, settings = {}) {
+  const channels = [fakeChannel('hook', { target, repeatIntervalMs: 30 * 24 * hourMs, ...settings })]
   const fixture = await notifyFixture(channels)
   const { clock, received, responders } = fixture
   const notifier = fixture.start()
@@ -97,18 +96,6 @@ describe('after rejections', () => {
     expect(await reader.outboxCounts()).toMatchObject([{ waiting: 0, failed: 1 }])
   })
 
-  it('the rejected messages do not fill the outbox', async () => {
-    const { alerts, fire, respond, wait, heard } = await running()
-    respond(({ notification }) => (notification.groupKey === 'good' ? null : rejected()))
-    await alerts(
-      Array.from({ length: outboxLimit }, (_, at) => `bad${at}`),
-      'firing',
-    )
-    await wait(5_000)
-    await fire('good')
-    expect(heard()).toEqual(['+good'])
-  })
-
   it('Alertmanager gets a change as firing, although its window has passed', async () => {
     const { change, end, respond, repair, wait, heard } = await running(alertmanager)
     respond(rejected)
@@ -141,6 +128,20 @@ describe('a silence', () => {
     await wait(73 * hourMs)
     await repair()
     expect(heard()).toEqual(['+known', '-known', '+a', '+b'])
+  })
+
+  it('that ends in quiet hours releases its messages after them', async () => {
+    const { fire, respond, silence, repair, wait, heard } = await running(chat, {
+      quietHours: [{ from: '01:00', to: '03:00' }],
+    })
+    respond(down)
+    await fire('a')
+    await silence({ forMs: hourMs })
+    await repair('nothing')
+    await wait(2 * hourMs)
+    expect(heard()).toEqual([])
+    await wait(hourMs)
+    expect(heard()).toEqual(['+a'])
   })
 
   it('delays nothing that it does not match', async () => {
