@@ -14,8 +14,12 @@ export class ApiProblem extends Error {
   readonly parameter: string | null
   /** For NOT_COVERED, the nearest range that history covers. */
   readonly nearest: Problem['nearest'] | null
+  /** For a time among changes that were not observed, the revisions to choose from. */
+  readonly choice: NonNullable<Problem['choice']> | null
 
-  constructor(fields: Pick<Problem, 'status' | 'code' | 'detail'> & Partial<Pick<Problem, 'parameter' | 'nearest'>>) {
+  constructor(
+    fields: Pick<Problem, 'status' | 'code' | 'detail'> & Partial<Pick<Problem, 'parameter' | 'nearest' | 'choice'>>,
+  ) {
     super(fields.detail)
     this.name = 'ApiProblem'
     this.status = fields.status
@@ -23,6 +27,7 @@ export class ApiProblem extends Error {
     this.detail = fields.detail
     this.parameter = fields.parameter ?? null
     this.nearest = fields.nearest ?? null
+    this.choice = fields.choice ?? null
   }
 }
 
@@ -65,7 +70,7 @@ export function problemMessage(error: unknown): string {
 
 /** Whether the request failed because the history does not cover the requested time or revision. */
 export const isNotCovered = (error: unknown): error is ApiProblem =>
-  error instanceof ApiProblem && error.code === 'NOT_COVERED'
+  error instanceof ApiProblem && error.code === 'NOT_COVERED' && error.choice === null
 
 /** Connection failures, rate limits and server errors are retried. An invalid request would fail again. */
 export function isRetryable(error: unknown): boolean {

@@ -4,6 +4,7 @@ import type { UseQueryResult } from '@tanstack/react-query'
 import type { ReactNode } from 'react'
 import { ApiProblem, isNotCovered, problemMessage } from '../_client/apiProblem'
 import { Button } from './Button'
+import { RevisionChoice } from './RevisionChoice'
 import { StatusMark } from './StatusMark'
 
 /**
@@ -68,6 +69,7 @@ export interface FailedStateProps extends PlaceholderProps {
 }
 
 export function FailedState({ title, error, onRetry, plot = false }: FailedStateProps) {
+  if (error instanceof ApiProblem && error.choice !== null) return <RevisionChoice problem={error} />
   return (
     <div className="state" data-plot={plot} role="alert">
       <p>

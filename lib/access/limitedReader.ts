@@ -107,6 +107,7 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
 
     revisionAt: requireCluster(reader.revisionAt),
     timeOf: requireCluster(reader.timeOf),
+    unobserved: requireCluster(reader.unobserved),
     commitMark: requireCluster(reader.commitMark),
     chainHead: requireCluster(reader.chainHead),
     metricNames: requireCluster(reader.metricNames),

@@ -1,3 +1,6 @@
+import type { Change } from '../contract'
+import { formatUtc } from './units'
+
 /** Marks a time that was not observed, in the same way on pages and in the terminal. */
 
 export const estimatedMark = '≈'
@@ -5,14 +8,11 @@ export const estimatedMark = '≈'
 export const estimatedTimeMeaning =
   'Estimated time. etcd stores no timestamps, and this change was not observed live. Its real time can be far from this one.'
 
-/** An estimated time is a lower bound. What a resync has found, however, existed as soon as the state is recorded. */
-export const mayBeLater = (
-  change: { readonly atSource: string; readonly origin: string } | null | undefined,
-): boolean => change?.atSource === 'bound' && change.origin === 'watch'
+export const uncertainKeyMeaning = 'It changed around this time, while etcdscope was not watching.'
 
-/** For the state at a time whose last change was not observed. */
-export const estimatedPointNote =
-  'This may be a later state, because the last changes before this time have only estimated times.'
-
-export const estimatedComparisonNote =
-  'Differences can be missing or lie outside this range, because changes near its start or end have only estimated times.'
+/** Explains the estimated time of a change, with the interval if the change has one. */
+export function estimatedTimeText({ writtenBetween }: Pick<Change, 'writtenBetween'>): string {
+  if (writtenBetween === undefined) return estimatedTimeMeaning
+  const [from, to] = [writtenBetween.from, writtenBetween.to].map((time) => formatUtc(Date.parse(time)))
+  return `This change was not observed. It was made between ${from} and ${to}.`
+}

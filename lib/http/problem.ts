@@ -24,7 +24,7 @@ export function problemOf(error: unknown): Problem {
   if (!(error instanceof AppError)) return internalProblem()
   if (error.code === 'INTERNAL') return internalProblem()
   const { status, title } = responses[error.code]
-  const nearest = error.detail?.nearest
+  const { nearest, choice } = error.detail ?? {}
   return {
     type: typeOf(error.code),
     title,
@@ -33,6 +33,7 @@ export function problemOf(error: unknown): Problem {
     code: error.code,
     ...(error.subject === undefined ? {} : { parameter: error.subject }),
     ...(nearest === undefined ? {} : { nearest: nearest as Problem['nearest'] }),
+    ...(choice === undefined ? {} : { choice: choice as Problem['choice'] }),
   }
 }
 

@@ -7,7 +7,7 @@ import type { CommitTopic } from './commits'
 import type { AlertReader } from './interfaces/alerts'
 import type { ApiResourceReader, ApiResourceWriter } from './interfaces/apiResources'
 import type { AuditReader, ExcludedCount } from './interfaces/audit'
-import type { ChangeInput, EpochCause, GapInput } from './interfaces/change'
+import type { ChangeInput, EpochCause, ResyncEnd } from './interfaces/change'
 import type { ClusterLifecycleWriter } from './interfaces/clusterLifecycle'
 import type { ClusterRef, Ownership } from './interfaces/identity'
 import type { IncidentReader } from './interfaces/incidents'
@@ -33,6 +33,7 @@ import type {
   LastChange,
   RevisionAt,
   SeriesPoints,
+  UnobservedRow,
   ValueRow,
 } from './interfaces/rows'
 import type { EncodedScrape, SampleInput, SampleReader, SeriesIds } from './interfaces/samples'
@@ -202,12 +203,7 @@ export interface StoreWriter
    * Ends a resync. Fills in and adjusts the times of its changes, so that they never decrease as the revision
    * increases. One transaction then stores those times, records the gap and moves the cursor to `through`.
    */
-  finishResync(
-    cluster: ClusterRef,
-    epoch: number,
-    ownership: Ownership,
-    end: { through: bigint; gap: GapInput | null },
-  ): Promise<void>
+  finishResync(cluster: ClusterRef, epoch: number, ownership: Ownership, end: ResyncEnd): Promise<void>
 
   /**
    * The live (not deleted) keys of each span, in key order. A resync compares them with the keys that it reads from
@@ -303,6 +299,8 @@ export interface StoreReader
   revisionAt(cluster: ClusterRef, epoch: number, atMs: number, of?: 'workloads'): Promise<bigint | null>
   /** The time of the newest change at or below the revision. */
   timeOf(cluster: ClusterRef, epoch: number, revision: bigint): Promise<number | null>
+  /** The unobserved revisions that can have been written within a span, oldest first, up to `limit` of each epoch. */
+  unobserved(cluster: ClusterRef, span: TimeSpan, limit: number): Promise<UnobservedRow[]>
 
   /**
    * With `withoutSummaries`, every summary is null. They are most of the cost of changes that lie far apart. A filter
@@ -355,14 +353,18 @@ export interface StoreReader
   /**
    * The keys in [from, to) whose existence or content differs between two revisions, in key order. A key that changed
    * and then changed back is left out. If retention has pruned a key's state at either revision, its row is marked
-   * `unknown`.
+   * `unknown`. A key that changed within one of the `uncertain` ranges is always returned, and marked `isUncertain`.
    *
    * Pass the returned `nextKey` as `fromKey` to read the next page. Any page can have fewer than `limit` rows, so
    * continue until `nextKey` is null.
    */
   differences(
     cluster: ClusterRef,
-    between: { from: RevisionAt; to: RevisionAt },
+    between: {
+      from: RevisionAt
+      to: RevisionAt
+      uncertain?: readonly Pick<UnobservedRow, 'epoch' | 'fromRevision' | 'toRevision'>[]
+    },
     range: { from: Uint8Array; to: Uint8Array },
     page: { limit: number; fromKey: Uint8Array | null },
   ): Promise<{ rows: DifferenceRow[]; nextKey: Uint8Array | null }>

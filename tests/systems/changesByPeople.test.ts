@@ -1,7 +1,7 @@
 // @module-tag etcd
 // @module-tag kubernetes
 
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { Agent, request } from 'node:https'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
@@ -209,36 +209,40 @@ it("lists a person's deletion of an owned object, which is a status update", asy
   }
 })
 
-it('runs the scheduled job from the manual, which fails if the saved head is not in the chain', async () => {
-  const [, script] = /```sh\n(.*?)```/s.exec(manual('scheduled-exports'))
-  // The test cannot wait for five minutes.
-  writeFileSync(file('job.sh'), script.replace('5 minutes ago', '1 second'))
-  mkdirSync(file('exports'))
-  const env = { DATABASE_URL: product.databaseUrl }
-  const run = () => followAdvice(`\`sh ${file('job.sh')} direct ${file('exports')}\``, [], env)[0]
-  const exportsOf = () =>
-    readdirSync(file('exports'))
-      .filter((name) => name.endsWith('.ndjson'))
-      .sort()
-      .map((name) => jsonLines(readFileSync(file(`exports/${name}`), 'utf8')))
-  const marker = async (name: string) => {
-    await as(ada, 'create', 'configmap', name)
-    await until('the marker', async () => (await get(`clusters/direct/changes?name=${name}`)).items[0]?.by)
-  }
-  await marker('first')
-  expect(run()).toMatchObject({ status: 0, stderr: '' })
-  await until(
-    'the position to pass',
-    () => Date.now() > Date.parse(readFileSync(file('exports/position'), 'utf8').trim()),
-  )
-  await marker('second')
-  expect(run()).toMatchObject({ status: 0, stderr: '' })
-  const [first, second] = exportsOf()
-  const markersIn = (lines) => lines.map(({ name }) => name).filter((name) => name === 'first' || name === 'second')
-  expect([markersIn(first), markersIn(second)]).toEqual([['first'], ['second']])
-  expect(readFileSync(file('exports/head'), 'utf8').trim()).toBe(second[0].chainHead)
+// The test cannot wait for five minutes.
+it.each([
+  ['new', () => /```sh\n(.*?)```/s.exec(manual('scheduled-exports'))[1].replace('--after', '--to now --after')],
+  ['old', () => readFileSync('tests/fixtures/scheduledExport-1.6.sh', 'utf8').replace('5 minutes ago', '1 second')],
+])(
+  'runs the %s scheduled job from the manual, which fails if the saved head is not in the chain',
+  async (job, script) => {
+    writeFileSync(file('job.sh'), script())
+    rmSync(file('exports'), { recursive: true, force: true })
+    mkdirSync(file('exports'))
+    const env = { DATABASE_URL: product.databaseUrl }
+    const run = () => followAdvice(`\`sh ${file('job.sh')} direct ${file('exports')}\``, [], env)[0]
+    const exportsOf = () =>
+      readdirSync(file('exports'))
+        .filter((name) => name.endsWith('.ndjson'))
+        .sort()
+        .map((name) => jsonLines(readFileSync(file(`exports/${name}`), 'utf8')))
+    const marker = async (name: string) => {
+      await as(ada, 'create', 'configmap', name)
+      await until('the marker', async () => (await get(`clusters/direct/changes?name=${name}`)).items[0]?.by)
+    }
+    await marker(`${job}-first`)
+    expect(run()).toMatchObject({ status: 0, stderr: '' })
+    // The name of a file has whole seconds.
+    await until('the next second', () => Date.now() > Date.parse(exportsOf()[0][0].to) + 1_000)
+    await marker(`${job}-second`)
+    expect(run()).toMatchObject({ status: 0, stderr: '' })
+    const [first, second] = exportsOf()
+    const markersIn = (lines) => lines.map(({ name }) => name).filter((name) => name?.startsWith(`${job}-`))
+    expect([markersIn(first), markersIn(second)]).toEqual([[`${job}-first`], [`${job}-second`]])
+    expect(readFileSync(file('exports/head'), 'utf8').trim()).toBe(second[0].chainHead)
 
-  writeFileSync(file('exports/head'), 'a'.repeat(64))
-  expect(run().status).toBe(1)
-  expect(exportsOf()).toHaveLength(2)
-})
+    writeFileSync(file('exports/head'), 'a'.repeat(64))
+    expect(run().status).toBe(1)
+    expect(exportsOf()).toHaveLength(2)
+  },
+)

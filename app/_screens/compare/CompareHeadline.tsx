@@ -4,7 +4,6 @@ import { isNotCovered } from '@/app/_client/apiProblem'
 import { useHasNoKeys } from '@/app/_client/useContents'
 import { Revision, Time } from '@/app/_ui/Figures'
 import { Headline } from '@/app/_ui/Headline'
-import { estimatedComparisonNote } from '@/lib/format/estimatedTime'
 import { approximateDiffNote, expiredEditsNote, hasExpiredEdits } from '../../../lib/format/pruned'
 import { clusterOpLabels, formatCounts } from './prepareCompare'
 import type { KeyComparison } from './useComparison'
@@ -14,17 +13,10 @@ interface CompareHeadlineProps {
   /** The second cluster, which `to` refers to. Null when comparing within one cluster. */
   readonly other: string | null
   readonly comparison: KeyComparison
-  /** One of the two points is a time among changes with estimated times. */
-  readonly isEstimated: boolean
 }
 
 /** Shows how many keys differ, and the exact revisions that were compared. */
-export function CompareHeadline({
-  cluster,
-  other,
-  isEstimated,
-  comparison: { query, shown, more },
-}: CompareHeadlineProps) {
+export function CompareHeadline({ cluster, other, comparison: { query, shown, more } }: CompareHeadlineProps) {
   const first = query.data?.pages[0]
   const isEmpty = useHasNoKeys(cluster)
   if (query.isError && !isEmpty) {
@@ -47,7 +39,6 @@ export function CompareHeadline({
           from {other !== null && `${cluster}, `}
           <State state={first.from} /> to {other !== null && `${other}, `}
           <State state={first.to} />.{shown.some(({ approximate }) => approximate) && ` ${approximateDiffNote}`}
-          {isEstimated && ` ${estimatedComparisonNote}`}
           {isIncomplete && ` ${expiredEditsNote}`}
           {other === null &&
             first.from.epoch !== first.to.epoch &&

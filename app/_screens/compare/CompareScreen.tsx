@@ -50,12 +50,7 @@ export function CompareScreen({ cluster }: { cluster: string }) {
   return (
     <div className="stack history">
       {clusterQuery.data?.unreadable !== undefined && <RecordingNotes cluster={clusterQuery.data} />}
-      <CompareHeadline
-        cluster={cluster}
-        other={other}
-        comparison={comparison}
-        isEstimated={from.isEstimated || to.isEstimated}
-      />
+      <CompareHeadline cluster={cluster} other={other} comparison={comparison} />
       {!hasFrom ? (
         <LoadingState />
       ) : (

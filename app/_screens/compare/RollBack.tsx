@@ -3,6 +3,7 @@
 import dynamic from 'next/dynamic'
 import { type KeyboardEvent, useRef, useState } from 'react'
 import { Button, IconButton } from '@/app/_ui/Button'
+import { ChooseRevision } from '@/app/_ui/RevisionChoice'
 import type { RollBackTarget } from './RollBackSteps'
 import './rollBack.css'
 
@@ -16,7 +17,10 @@ export function RollBack({
 }: RollBackTarget & { readonly when?: string; readonly isPrimary?: boolean }) {
   const dialog = useRef<HTMLDialogElement>(null)
   const [isOpen, setOpen] = useState(false)
+  // A time among changes that were not observed needs the choice of a revision.
+  const [revision, setRevision] = useState<string | null>(null)
   const open = () => {
+    setRevision(null)
     setOpen(true)
     dialog.current?.showModal()
   }
@@ -40,13 +44,20 @@ export function RollBack({
       >
         <div className="panel-head">
           <h2>
-            {when === undefined ? 'Undo this change' : `Roll back to ${when}`} in {target.cluster}
+            {when === undefined
+              ? 'Undo this change'
+              : `Roll back to ${revision === null ? when : `revision ${revision}`}`}{' '}
+            in {target.cluster}
           </h2>
           <div className="panel-actions">
             <IconButton icon="x" label="Close" onClick={() => dialog.current?.close()} />
           </div>
         </div>
-        {isOpen && <RollBackSteps {...target} />}
+        {isOpen && (
+          <ChooseRevision value={setRevision}>
+            <RollBackSteps {...target} at={revision ?? target.at} />
+          </ChooseRevision>
+        )}
       </dialog>
     </>
   )

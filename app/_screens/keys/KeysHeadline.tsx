@@ -11,7 +11,6 @@ import { LinkButton } from '@/app/_ui/Button'
 import { Revision, Time } from '@/app/_ui/Figures'
 import { Headline } from '@/app/_ui/Headline'
 import { compareHref } from '@/lib/contract/plain'
-import { estimatedPointNote } from '@/lib/format/estimatedTime'
 import { keysHeadlineText } from './keysHeadlineText'
 import type { Level } from './keysQueries'
 import { PointInTimeControl } from './PointInTimeControl'
@@ -44,7 +43,6 @@ export function KeysHeadline({ cluster, shown, root, prefix }: KeysHeadlineProps
       reasons={
         <>
           <AsOf cluster={cluster} shown={shown} />
-          {shown.isEstimated && !uncovered && ` ${estimatedPointNote}`}
           {gap !== null && ` ${gapNote(gap)}`}
         </>
       }
@@ -84,7 +82,7 @@ function AsOf({ cluster, shown }: { cluster: string; shown: SelectedPoint }) {
   return (
     <>
       as it was
-      {revision !== null && (
+      {revision !== null && !shown.isUncertain && (
         <>
           {' '}
           at revision <Revision value={revision} />

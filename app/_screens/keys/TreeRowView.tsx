@@ -5,6 +5,7 @@ import { type EscapedText, leaseHex } from '@/app/_client/keyName'
 import { Bytes, Count, Revision } from '@/app/_ui/Figures'
 import { Icon } from '@/app/_ui/Icon'
 import { ShareBar } from '@/app/_ui/QuotaBar'
+import { uncertainKeyMeaning } from '@/lib/format/estimatedTime'
 import type { TreeRow } from './prepareTree'
 
 interface TreeRowViewProps {
@@ -62,6 +63,11 @@ function NodeCells({ row, indent }: { row: TreeRow & { kind: 'branch' | 'key' };
             lease
           </span>
         )}
+        {node.isUncertain && (
+          <span className="key-lease" title={uncertainKeyMeaning}>
+            uncertain
+          </span>
+        )}
       </span>
       <span data-column="keys">{node.kind === 'branch' && <Count value={node.count} />}</span>
       <span data-column="bytes">
@@ -70,7 +76,9 @@ function NodeCells({ row, indent }: { row: TreeRow & { kind: 'branch' | 'key' };
       <span data-column="share" title={share}>
         <ShareBar share={node.share} />
       </span>
-      <span data-column="revision">{node.kind === 'key' && <Revision value={node.modRevision} />}</span>
+      <span data-column="revision">
+        {node.kind === 'key' && !node.isUncertain && <Revision value={node.modRevision} />}
+      </span>
     </>
   )
 }

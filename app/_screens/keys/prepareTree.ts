@@ -11,6 +11,7 @@ interface Node {
   readonly valueBytes: number
   /** The node's value bytes as a fraction of the total for all loaded nodes in its level. */
   readonly share: number
+  readonly isUncertain?: true
 }
 export interface BranchNode extends Node {
   readonly kind: 'branch'
@@ -61,7 +62,10 @@ const sortValues: Readonly<Record<string, (node: TreeNode) => SortValue>> = {
 /** Labels and sorts the children of one branch. The API returns them in key order. */
 export function prepareLevel(level: Level, sort: Sort): readonly TreeNode[] {
   const total = level.items.reduce((sum, item) => sum + item.valueBytes, 0)
-  const nodes = level.items.map((item) => nodeOf(item, total))
+  const nodes = level.items.map((item) => ({
+    ...nodeOf(item, total),
+    ...(item.uncertain && { isUncertain: true as const }),
+  }))
   const sortValueOf = sortValues[sort.column]
   if (sortValueOf !== undefined)
     return nodes.sort((a, b) => compareValues(sortValueOf(a), sortValueOf(b), sort.descending))

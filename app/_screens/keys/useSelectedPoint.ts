@@ -4,7 +4,6 @@ import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { useCluster } from '@/app/_client/queries'
 import { useUrlParam } from '@/app/_client/useUrlState'
-import { mayBeLater } from '@/lib/format/estimatedTime'
 import { changeBefore, changeFrom } from './keysQueries'
 import { now, type PointInTime, parsePointInTime, pointInTimeParam } from './pointInTime'
 
@@ -15,8 +14,8 @@ export interface SelectedPoint {
   /** The newest recorded revision at this point, or null while it is unknown. `writtenAt` is that revision's time. */
   readonly revision: string | null
   readonly writtenAt: string | null
-  /** The point is a time, and its last change has only an estimated time. */
-  readonly isEstimated: boolean
+  /** The point is a time among changes that were not observed, and `revision` is the last of them. */
+  readonly isUncertain: boolean
   readonly set: (point: PointInTime) => void
 }
 
@@ -45,7 +44,7 @@ export function useSelectedPoint(cluster: string, name = 'at', fallback: string 
     at,
     revision,
     writtenAt: change?.at ?? null,
-    isEstimated: point.kind === 'time' && mayBeLater(change),
+    isUncertain: point.kind === 'time' && point.ms < Date.parse(change?.writtenBetween?.to ?? ''),
     set: (next) => setParam(next.kind === 'now' && name === 'at' ? null : pointInTimeParam(next)),
   }
 }

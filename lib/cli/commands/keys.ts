@@ -1,4 +1,5 @@
 import type { KeyItem } from '../../contract'
+import { uncertainKeyMeaning } from '../../format/estimatedTime'
 import { prunedText } from '../../format/pruned'
 import { exactNumber, formatBytes } from '../../format/units'
 import { clusterOption } from '../chosenCluster'
@@ -49,6 +50,11 @@ export const keys = queryCommand(
 const columns: readonly TerminalColumn<KeyItem>[] = [
   { head: 'KEYS', text: (item) => exactNumber('count' in item ? item.count : 1), align: 'end' },
   { head: 'SIZE', text: ({ valueBytes }) => formatBytes(valueBytes), align: 'end' },
-  { head: 'REVISION', text: (item) => ('modRevision' in item ? item.modRevision : ''), align: 'end' },
+  {
+    head: 'REVISION',
+    text: (item) => (item.uncertain ? 'uncertain' : 'modRevision' in item ? item.modRevision : ''),
+    note: ({ uncertain }) => (uncertain ? `uncertain: ${uncertainKeyMeaning}` : null),
+    align: 'end',
+  },
   { head: 'KEY', text: formatKeyItem, tone: (item) => ('prefix' in item ? 'name' : null), minWidth: 30, cut: 'start' },
 ]

@@ -1,7 +1,7 @@
 import type { Describer } from '../../applications'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import type { KeyEvent } from '../../etcd'
-import type { ClusterRef, GapInput, Ownership, StoreWriter } from '../../store'
+import type { ClusterRef, Ownership, ResyncEnd, StoreWriter } from '../../store'
 import type { Deriver } from '../../workloads/deriver'
 import { describeEvents, type EventTiming } from '../recording/describeEvents'
 import { createdKeys, createRecall } from './recall'
@@ -34,7 +34,7 @@ export interface ChangeWriter {
   /** Stages a page's differences from the recorded state. Returns the reason if the page contradicts that state. */
   appendPage(target: WriteTarget, page: PageToStore): Promise<string | null>
   /** Makes the staged pages part of the history, records the gap and moves the cursor. */
-  finishResync(target: WriteTarget, end: { readonly through: bigint; readonly gap: GapInput | null }): Promise<void>
+  finishResync(target: WriteTarget, end: ResyncEnd): Promise<void>
 }
 
 export function createChangeWriter(

@@ -5,7 +5,8 @@ import type { KeyEvent } from '../../etcd'
 import type { Described } from '../../kubernetes'
 import type { ChangeInput, ClusterRef, StoreWriter } from '../../store'
 import { mapInSlices, nextTurn } from '../ingest/slices'
-import { type Bounds, estimateWriteTimes, observedTime } from './writeTimes'
+import { backfillTimes, receivedLate } from './unobservedTimes'
+import { type Bounds, observedTime } from './writeTimes'
 
 /** Converts etcd events to redacted, classified and timestamped changes. Secret values never get past this step. */
 
@@ -18,6 +19,10 @@ interface Previous {
 export interface EventTiming extends Bounds {
   /** True for backfilled events. Their times are estimated, because the writes were not seen live. */
   readonly catchingUp: boolean
+  /** Every write up to this time was stored before these events. */
+  readonly knownUntilMs?: number | undefined
+  /** True if live events can have waited since `knownUntilMs`, as in the socket of a sleeping machine. */
+  readonly mayHaveWaited?: boolean | undefined
   /** The system clock has just jumped, so the current time may be wrong. */
   readonly hasPendingJump?: boolean
   /** Overrides `receivedAtMs` for the revisions that it contains. */
@@ -46,8 +51,12 @@ export async function describeEvents(
   }
 
   const times = catchingUp
-    ? estimateWriteTimes(
-        read.map((event, i) => ({ revision: event.modRevision, written: described[i]?.written ?? null })),
+    ? backfillTimes(
+        described.map(({ written, significance }, i) => ({
+          revision: read[i]?.modRevision ?? 0n,
+          written,
+          significance,
+        })),
         { ...timing, hasTimestamps: timing.hasTimestamps === true || described.some(isKubernetesObject) },
       )
     : null
@@ -61,12 +70,8 @@ export async function describeEvents(
     const observed = observedTime(receivedAt(event), lastAtMs, timing.hasPendingJump)
     lastAtMs = observed.atMs
     const d = described[i] as Described
-    return changeOf(event, d, {
-      ordinal,
-      atMs: times?.[i] ?? observed.atMs,
-      atSource: times === null ? observed.atSource : 'bound',
-      origin: 'watch',
-    })
+    const time = times?.[i] ?? (timing.mayHaveWaited ? receivedLate(observed.atMs, timing.knownUntilMs) : observed)
+    return changeOf(event, d, { ordinal, origin: 'watch', ...time })
   })
 }
 
@@ -96,13 +101,14 @@ function lastEventPerKey(events: readonly KeyEvent[]): readonly KeyEvent[] {
 export function changeOf(
   event: KeyEvent,
   described: Described,
-  position: Pick<ChangeInput, 'ordinal' | 'atMs' | 'atSource' | 'origin'>,
+  position: Pick<ChangeInput, 'ordinal' | 'atMs' | 'atSource' | 'writtenBetween' | 'origin'>,
 ): ChangeInput {
   return {
     revision: event.modRevision,
     ordinal: position.ordinal,
     atMs: position.atMs,
     atSource: position.atSource,
+    ...(position.writtenBetween && { writtenBetween: position.writtenBetween }),
     origin: position.origin,
     op: described.op,
     key: event.key,

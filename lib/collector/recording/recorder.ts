@@ -8,6 +8,7 @@ import type { KeyEvent, WatchHold, WatchItem } from '../../etcd'
 import { decodedEventBytes } from '../../etcd/limits'
 import type { ClusterRef, Cursor, GapInput, Ownership } from '../../store'
 import type { ChangeWriter, TimestampState, WriteTarget } from '../ingest/changeWriter'
+import type { EventTiming } from './describeEvents'
 import { batchLimits, catchUpGatherMs, mergeDeliveries, transactionsOf, type WatchDelivery } from './eventBatch'
 import { createInbox } from './inbox'
 import { type RenewalTracker, renewalCommitMs } from './renewalTracker'
@@ -51,6 +52,8 @@ export interface RecorderContext {
   readonly notAfterMs?: number | undefined
   /** The head revision and time before the last full keyspace read. Later revisions are dated at or after that time. */
   readonly earlierHead?: HeadAt | undefined
+  /** Until when every write is known to be stored, and whether that is longer ago than in a working recording. */
+  readonly knownUntil?: (() => { readonly atMs: number | undefined; readonly isOverdue: boolean }) | undefined
 }
 
 /** Items that only the API server source produces: late changes, gaps and callbacks. */
@@ -67,6 +70,9 @@ export type SessionEnd = Extract<WatchItem, { kind: 'missing' | 'compacted' | 'r
 
 /** The capacity for events that arrive during one transaction. The stream is paused when it is full. */
 const inboxLimitBytes = 16 * 1024 * 1024
+
+/** A watch that has just opened is live before a poll has confirmed the recording. */
+const maxLiveDelayMs = 15_000
 
 /** After a smaller transaction, too few events are expected for a hold to save time. */
 const minChangesToHold = 10
@@ -123,6 +129,14 @@ export async function recordSession(
   let timestamps: TimestampState = { lastAtMs: cursor.lastAtMs, hasTimestamps: false }
   let through = cursor.revision
   const target = (): WriteTarget => ({ cluster: context.cluster, epoch: cursor.epoch, ownership: context.ownership() })
+  let openedMs = context.nowMs()
+  function evidenceFor({ catchingUp, receivedAtMs }: WatchDelivery) {
+    const { atMs, isOverdue = false } = context.knownUntil?.() ?? {}
+    if (catchingUp) return { knownUntilMs: atMs }
+    // A live event is newer than its watch.
+    const knownUntilMs = Math.max(atMs ?? 0, openedMs)
+    return isOverdue && receivedAtMs - knownUntilMs > maxLiveDelayMs ? { knownUntilMs, mayHaveWaited: true } : {}
+  }
   try {
     for (;;) {
       const items = await inbox.take()
@@ -141,13 +155,22 @@ export async function recordSession(
       }
       for (const item of deliveriesOf(items.map((one) => withCorrectedTime(one, context)))) {
         if ('kind' in item) {
+          if (item.kind === 'connection' && item.state === 'open') openedMs = context.nowMs()
           if (item.kind === 'connection') context.onConnection(item)
           else if (item.kind === 'missing' || item.kind === 'compacted' || item.kind === 'restored') end = item
           else await storeOutOfBand(item, through, timestamps, target(), context)
         } else {
           for (const transaction of transactionsOf(item)) {
             if (transaction.through <= through) continue
-            timestamps = await write(transaction, through, timestamps, target(), context, waited)
+            timestamps = await write(
+              transaction,
+              through,
+              timestamps,
+              target(),
+              context,
+              evidenceFor(transaction),
+              waited,
+            )
             through = transaction.through
             written += transaction.events.length
             catchingUp = transaction.catchingUp
@@ -233,13 +256,14 @@ function write(
   timestamps: TimestampState,
   target: WriteTarget,
   context: RecorderContext,
+  evidence: Pick<EventTiming, 'knownUntilMs' | 'mayHaveWaited'>,
   waited?: { readonly untilMs: number; readonly renewals: DurableProgress['renewals'] },
 ): Promise<TimestampState> {
   const attributes = { 'etcdscope.cluster': target.cluster.name, 'etcdscope.events': events.length }
   return traced('record batch', { attributes }, async () => {
     const hasPendingJump = (context.clock?.jumps?.pendingMs() ?? 0) !== 0
     const { notAfterMs, earlierHead } = context
-    const timing = { ...delivery, ...timestamps, notAfterMs, earlierHead, hasPendingJump }
+    const timing = { ...delivery, ...timestamps, notAfterMs, earlierHead, hasPendingJump, ...evidence }
     const { changes, ...next } = await context.changeWriter.append(target, {
       events,
       timing,

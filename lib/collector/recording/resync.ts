@@ -45,6 +45,6 @@ export async function resync(
   // If only one revision was missed, the keyspace difference is exactly that revision's changes. There is no gap.
   const isComplete = pinned === cursor.revision + 1n
   const gap = { fromRevision: cursor.revision + 1n, toRevision: pinned, ...cause, atMs: context.nowMs() }
-  await changeWriter.finishResync(target, { through: pinned, gap: isComplete ? null : gap })
+  await changeWriter.finishResync(target, { through: pinned, gap: isComplete ? null : gap, atMs: gap.atMs })
   return null
 }

@@ -37,6 +37,7 @@ export interface RecordingContext {
   readonly commitIntervalMs?: number | undefined
   readonly renewals?: RecorderContext['renewals']
   readonly hold?: RecorderContext['hold']
+  readonly knownUntil?: RecorderContext['knownUntil']
   /** If omitted, a backfill is never throttled. */
   readonly members?: Pick<MemberWatch, 'readLatency' | 'headRevision'> | undefined
   /** If set, recording returns when the source has ended at this revision. Otherwise it continues until the signal aborts. */

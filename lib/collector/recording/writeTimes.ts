@@ -56,6 +56,10 @@ export function plausibleTimeMs(written: Described['written'], latestMs: number)
   return Math.min(written.ms, latestMs)
 }
 
+/** Whether the estimates follow the timestamps of objects, which makes them lower bounds. */
+export const usesTimestamps = (changes: readonly TimedChange[], bounds: Bounds): boolean =>
+  bounds.hasTimestamps === true || changes.some(({ written }) => plausibleTimeMs(written, bounds.receivedAtMs) !== null)
+
 /** Returns one time per backfilled event. Without timestamps, it is the receive time, which is an upper bound. */
 export function estimateWriteTimes(changes: readonly TimedChange[], bounds: Bounds): number[] {
   const latestMs = latest(changes, bounds)
@@ -73,8 +77,7 @@ export function estimateWriteTimes(changes: readonly TimedChange[], bounds: Boun
       claims[claims.length - 1] = { ms, weight }
     }
   }
-  const canUseTimestamps = bounds.hasTimestamps === true || claims.some((claim) => claim !== null)
-  const times = canUseTimestamps ? timesInOrder(claims, bounds.lastAtMs) : null
+  const times = usesTimestamps(changes, bounds) ? timesInOrder(claims, bounds.lastAtMs) : null
   let revisionIndex = -1
   revision = null
   return changes.map((change) => {

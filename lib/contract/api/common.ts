@@ -106,5 +106,17 @@ export const problem = z.object({
     .nullable()
     .optional()
     .describe('For NOT_COVERED errors, the nearest recorded range.'),
+  choice: z
+    .object({
+      from: time,
+      to: time,
+      epoch: z.number().int().optional().describe('Set if the revisions are not those of the newest epoch.'),
+      candidates: z.array(z.object({ revision: int64, summary: z.string() })),
+    })
+    .optional()
+    .describe(
+      'For NOT_COVERED errors about a time among changes that were not observed: their interval, and the revisions ' +
+        'to request instead. A list of over 50 changes ends with the last one.',
+    ),
 })
 export type Problem = z.infer<typeof problem>

@@ -34,7 +34,13 @@ export const change = z.object({
     .enum(['observed', 'bound'])
     .describe(
       'observed: the change was seen live. bound: the change was backfilled or a clock was wrong, so the time ' +
-        'is the latest one known up to this revision.',
+        'is an estimate.',
+    ),
+  writtenBetween: z
+    .object({ from: time, to: time })
+    .optional()
+    .describe(
+      'In lists, the nearest known times around a change that was not observed and has no timestamp of its own.',
     ),
   origin: z
     .enum(['watch', 'resync'])
@@ -173,6 +179,11 @@ export const keysQuery = z.object({
 })
 
 /** A key that exists at the requested time or, if a delimiter is set, a branch of the key tree. */
+export const uncertain = z
+  .boolean()
+  .optional()
+  .describe('True if it changed around the requested time, and nothing shows on which side. It may not have existed.')
+
 export const keyItem = z.union([
   z.object({
     ...keyFields,
@@ -185,6 +196,7 @@ export const keyItem = z.union([
       .boolean()
       .optional()
       .describe('True if retention removed the version at this time. The other fields describe an earlier version.'),
+    uncertain,
     sha256: z.string().optional().describe('The hash of the value in hex, unless it is redacted.'),
     fingerprint: z.string().optional().describe('The keyed hash of a redacted value in hex.'),
     fingerprintKey: z.string().optional().describe('Identifies the key of that hash.'),
@@ -194,6 +206,7 @@ export const keyItem = z.union([
     prefixBase64: z.string().optional().describe('The exact bytes of a prefix that is not valid UTF-8.'),
     count: z.number().int(),
     valueBytes: z.number(),
+    uncertain,
   }),
 ])
 export type KeyItem = z.infer<typeof keyItem>
@@ -388,5 +401,13 @@ export const authorsResponse = z.object({
 
 export const exportChangesQuery = changesQuery.omit({ order: true, limit: true, cursor: true }).extend({
   format: z.enum(['csv', 'ndjson']).default('csv'),
+  after: z
+    .string()
+    .max(500)
+    .optional()
+    .describe(
+      'Continues an earlier export, so that each change is in exactly one. It is the `position` of that export, or ' +
+        '`start` for the first. `to` then defaults to five minutes ago, because authors arrive late.',
+    ),
   preset: list(z.enum(presetNames)).describe('Comma-separated groups of resources: rbac, secrets or admission.'),
 })

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { atParam, clusterName, int64, keyFields, meant, pageParams, time } from '../api/common'
-import { changeOp, significance } from './change'
+import { changeOp, significance, uncertain } from './change'
 import { approximate, thinned } from './retention'
 
 /** Schemas for comparing the keyspace at two points in time, and for exporting it at one. */
@@ -38,7 +38,9 @@ export const compareItem = z.object({
   ...keyFields,
   op: z
     .enum([...changeOp.options, 'unknown'])
-    .describe('The operation that leads from `from` to `to`. It is "unknown" if retention removed either version.'),
+    .describe(
+      'The operation that leads from `from` to `to`. It is "unknown" if the key is `uncertain`, or if retention removed either version.',
+    ),
   fromRevision: int64
     .nullable()
     .describe('Revision of the version at `from`. Null if the key did not exist, or if retention left none.'),
@@ -50,6 +52,7 @@ export const compareItem = z.object({
   name: z.string().nullable(),
   significance,
   approximate,
+  uncertain,
   redacted: z.boolean(),
   summary: z.string(),
 })

@@ -76,7 +76,7 @@ function filterOf(input: FilterParams, nowMs: number): MutableFilter {
   if (key && input.prefix !== undefined) {
     throw badRequest('prefix', 'Specify either key or prefix, not both.')
   }
-  const filter: MutableFilter = {}
+  const filter: MutableFilter = { orUnobserved: true }
   if (key) filter.key = key
   const prefix = prefixOf(input)
   if (prefix.length > 0) filter.keyRange = prefixRange(prefix)

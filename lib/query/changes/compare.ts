@@ -6,20 +6,22 @@ import { keyFieldsOf, prefixOf, prefixRange, textOfBytes } from '../../core/text
 import { timeOrNull } from '../../core/time/instant'
 import { derivedResources } from '../../explain/operation'
 import type { NetSide } from '../../kubernetes/describe/netSummary'
-import type { ChangeRow, ClusterRow, DifferenceRow, RevisionAt } from '../../store/store'
+import type { ChangeRow, ClusterRow, DifferenceRow } from '../../store/store'
 import { profilesOf } from '../applications/profilesOf'
 import { mapInBatches } from '../common/mapInBatches'
 import { digits, readCursor, writeCursor } from '../common/pageCursor'
 import { prunedAt } from '../common/pruned'
 import { recordedIn } from '../common/recordedScope'
-import { resolveCoveredPoint } from '../common/resolvePoint'
+import { type ResolvedPoint, resolveCoveredPoint } from '../common/resolvePoint'
 import { clusterOf, type Scope } from '../common/scope'
 import { isOfApp } from '../restore/recordedObject'
 import { compareClusters, unknownDifference } from './compareClusters'
 
 /** The cursor pins both revisions, so that the pages of a comparison with `now` stay consistent during writes. */
 const epochShape = z.number().int().min(0)
-const cursorShape = z.tuple([epochShape, digits, epochShape, digits, z.string().regex(/^[A-Za-z0-9_-]*$/)])
+const keyShape = z.string().regex(/^[A-Za-z0-9_-]*$/)
+const uncertainShape = z.array(z.tuple([epochShape, digits, digits])).max(2)
+const cursorShape = z.tuple([epochShape, digits, epochShape, digits, keyShape, uncertainShape])
 
 /**
  * Lists the keys under a prefix that differ between two points in history. Rejects with NOT_COVERED if the complete
@@ -30,7 +32,15 @@ export async function compare(scope: Scope, input: InputOf<'compare'>): Promise<
   const cluster = await clusterOf(scope, input.cluster)
   const cursor = readCursor(input.cursor, 'compare', cursorShape)
   const between = cursor
-    ? { from: { epoch: cursor[0], revision: BigInt(cursor[1]) }, to: { epoch: cursor[2], revision: BigInt(cursor[3]) } }
+    ? {
+        from: { epoch: cursor[0], revision: BigInt(cursor[1]) },
+        to: { epoch: cursor[2], revision: BigInt(cursor[3]) },
+        uncertain: cursor[5].map(([epoch, from, to]) => ({
+          epoch,
+          fromRevision: BigInt(from),
+          toRevision: BigInt(to),
+        })),
+      }
     : await resolveEnds(scope, cluster, input)
   const { rows, nextKey } = await scope.reader.differences(cluster, between, prefixRange(prefixOf(input)), {
     limit: input.limit,
@@ -58,6 +68,11 @@ export async function compare(scope: Scope, input: InputOf<'compare'>): Promise<
         to.epoch,
         String(to.revision),
         Buffer.from(nextKey).toString('base64url'),
+        between.uncertain.map(({ epoch, fromRevision, toRevision }) => [
+          epoch,
+          String(fromRevision),
+          String(toRevision),
+        ]),
       ]),
   }
 }
@@ -84,16 +99,26 @@ async function matchesSelection(
   return version !== null && isOfApp(version, app)
 }
 
-async function resolveEnds(
-  scope: Scope,
-  cluster: ClusterRow,
-  input: InputOf<'compare'>,
-): Promise<{ from: RevisionAt; to: RevisionAt }> {
+/** Ends among unobserved changes move outwards, so that every key that can differ is examined. */
+async function resolveEnds(scope: Scope, cluster: ClusterRow, input: InputOf<'compare'>) {
   const { epoch } = input
   const range = prefixRange(prefixOf(input))
   const from = await resolveCoveredPoint(scope, cluster, input.from, { parameter: 'from', epoch, range })
   const to = await resolveCoveredPoint(scope, cluster, input.to, { parameter: 'to', epoch, range })
-  return { from, to }
+  const earliest = ({ epoch, revision, uncertain }: ResolvedPoint) => ({
+    epoch,
+    revision: uncertain ? uncertain.fromRevision - 1n : revision,
+  })
+  const latest = ({ epoch, revision, uncertain }: ResolvedPoint) => ({
+    epoch,
+    revision: uncertain?.toRevision ?? revision,
+  })
+  const isForward = earliest(from).revision <= earliest(to).revision && latest(from).revision <= latest(to).revision
+  return {
+    from: isForward ? earliest(from) : latest(from),
+    to: isForward ? latest(to) : earliest(to),
+    uncertain: [from, to].flatMap(({ uncertain }) => uncertain ?? []),
+  }
 }
 
 async function itemOf(scope: Scope, cluster: ClusterRow, row: DifferenceRow): Promise<CompareItem> {
@@ -103,6 +128,7 @@ async function itemOf(scope: Scope, cluster: ClusterRow, row: DifferenceRow): Pr
     ...keyFieldsOf(key),
     op: opOf(row),
     ...(row.known && { approximate: true }),
+    ...(row.isUncertain && { uncertain: true }),
     fromRevision: before && String(before.revision),
     toRevision: row.after && String(row.after.revision),
     resource,
@@ -113,7 +139,8 @@ async function itemOf(scope: Scope, cluster: ClusterRow, row: DifferenceRow): Pr
   }
 }
 
-function opOf({ before, after, unknown, known }: DifferenceRow): CompareItem['op'] {
+function opOf({ before, after, unknown, known, isUncertain }: DifferenceRow): CompareItem['op'] {
+  if (isUncertain) return 'unknown'
   if (known === 'routine') return 'update'
   if (unknown && known === undefined) return 'unknown'
   return alive(before) === null ? 'create' : alive(after) === null ? 'delete' : 'update'
@@ -129,6 +156,7 @@ async function describe(
   cluster: ClusterRow,
   row: DifferenceRow,
 ): Promise<Pick<CompareItem, 'summary' | 'significance'>> {
+  if (row.isUncertain) return uncertainDifference(scope, cluster, row)
   if (row.known === 'routine') return routineDifference(row)
   if (row.unknown && row.known === undefined) return unknownDifference
   if (row.single && row.after !== null && row.after.summary !== null) {
@@ -141,6 +169,20 @@ async function describe(
   const described = describeDifference(profilesOf(cluster), subject, before, after)
   const isEdit = described.significance === 'spec' || described.significance === 'metadata'
   return row.unknown && !isEdit && opOf(row) === 'update' ? routineDifference(row) : described
+}
+
+/** It counts as an edit if any change of the key between the two versions is one. */
+async function uncertainDifference(scope: Scope, cluster: ClusterRow, row: DifferenceRow) {
+  const ends = [row.before, row.after].map((side) => side?.revision ?? 0n).sort((a, b) => Number(a - b))
+  const [fromRevision = 0n, toRevision = 0n] = ends
+  const filter = { key: subjectOf(row).key, fromRevision: fromRevision + 1n, toRevision, routine: 'all' } as const
+  const page = { order: 'asc', limit: 1, after: null, withoutSummaries: true } as const
+  const [edit] = await scope.reader.changes(cluster, { ...filter, significances: ['spec', 'metadata'] }, page)
+  const change = edit ?? row.after ?? row.before
+  return {
+    summary: 'changed at a time that was not observed, around one of the compared times',
+    significance: change === null ? 'spec' : typeAsEdit(change),
+  } as const
 }
 
 function routineDifference({ before, after }: DifferenceRow): Pick<CompareItem, 'summary' | 'significance'> {

@@ -12,6 +12,7 @@ import { prunedAt } from '../common/pruned'
 import { recordedIn } from '../common/recordedScope'
 import { resolveCoveredPoint } from '../common/resolvePoint'
 import { clusterOf, type Scope } from '../common/scope'
+import { requireCertain } from '../common/uncertainty'
 import { readRow } from '../restore/exportTarget'
 import { isOfApp, recordedObject } from '../restore/recordedObject'
 import { userSpecifiedFields } from '../restore/withoutServerFields'
@@ -41,16 +42,19 @@ export async function compareClusters(
   const [here, there] = [await clusterOf(scope, input.cluster), await clusterOf(scope, other)]
   const range = prefixRange(prefixOf(input))
   const cursor = readCursor(input.cursor, 'compare-clusters', cursorShape)
+  const only = input.namespace === undefined ? {} : { namespaces: [input.namespace] }
   const resolveSide = async (cluster: ClusterRow, parameter: 'from' | 'to', at: number): Promise<Side> => {
     const pinned = cursor && { epoch: Number(cursor[at]), revision: BigInt(cursor[at + 1] ?? 0) }
     const epoch = parameter === 'from' ? input.epoch : undefined
-    const point = pinned ?? (await resolveCoveredPoint(scope, cluster, input[parameter], { parameter, epoch, range }))
+    if (pinned) return { cluster, point: pinned }
+    const point = await resolveCoveredPoint(scope, cluster, input[parameter], { parameter, epoch, range })
+    const edits = { keyRange: range, significances: ['spec', 'metadata'] as const, ...only }
+    await requireCertain(scope, cluster, point, edits, parameter)
     return { cluster, point }
   }
   const [from, to] = [await resolveSide(here, 'from', 0), await resolveSide(there, 'to', 2)]
   const inScope = [from, to].map(({ cluster, point }) => recordedIn(scope, cluster, [point.epoch]))
   const items: CompareItem[] = []
-  const only = input.namespace === undefined ? {} : { namespaces: [input.namespace] }
   let afterKey: Uint8Array | null = cursor === null ? null : Buffer.from(cursor[4], 'base64url')
   let examined = 0
   let ended = false

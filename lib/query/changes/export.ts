@@ -1,5 +1,6 @@
 import type { InputOf } from '../../contract'
 import { AppError, badRequest } from '../../core/errors'
+import { byteText } from '../../core/text/byteText'
 import { keyIfGiven, keyRange, prefixOf, prefixRange, textOfBytes } from '../../core/text/keyBytes'
 import type { ClusterRow } from '../../store/store'
 import { prunedAt } from '../common/pruned'
@@ -7,6 +8,7 @@ import { scopeNotice } from '../common/recordedScope'
 import { resolveCoveredPoint } from '../common/resolvePoint'
 import { clusterOf, type Scope } from '../common/scope'
 import { withStoredKey } from '../common/storedKey'
+import { requireCertain, type Uncertainty } from '../common/uncertainty'
 import { exportLost } from '../recovery/exportLost'
 import { type AppMembers, appMembersOf, isSelected } from '../restore/appMembers'
 import {
@@ -21,8 +23,10 @@ import { restoreFile } from '../restore/restoreFile'
 import { discardedEdits, editsAfter } from '../restore/singleChange'
 import { txnFile, txnScript } from '../restore/txnFile'
 import { unsealedIfAsked } from '../restore/unsealing'
+import { uncertainKeys } from '../values/uncertainKeys'
 import { versionAt } from '../values/value'
-import { ndjsonLine, thinnedLine, unknownLine } from './exportLines'
+import { ndjsonLine, thinnedLine, uncertainLine, unknownLine } from './exportLines'
+import { withNamespaceObjects } from './findChanges'
 
 export interface Export {
   readonly fileName: string
@@ -33,7 +37,13 @@ export interface Export {
 
 type Selection = Omit<InputOf<'export'>, 'format' | 'owned' | 'pinned' | 'lost'>
 
+/** A rollback leaves heartbeats alone, and a manifest has no status. */
+const restored = { significances: ['spec', 'metadata', 'status'] } as const
+const edits = { significances: ['spec', 'metadata'], routine: 'all' } as const
+
 interface Source extends ExportTarget {
+  /** Set for a list of keys at a time among unobserved changes. */
+  readonly uncertain?: Uncertainty | undefined
   /** A label for the file name. */
   readonly what: string
 }
@@ -48,8 +58,8 @@ export async function exportKeys(given: Scope, typed: InputOf<'export'>): Promis
   const scope = await unsealedIfAsked(given, cluster, 'Export', input)
   if (input.lost === 'true') return exportLost(scope, cluster, input)
   if (input.format === 'txn' || input.format === 'txn-script') return exportTransaction(scope, cluster, input)
-  const source = await exportSourceOf(scope, cluster, input)
   const isYaml = input.format === 'yaml'
+  const source = await exportSourceOf(scope, cluster, input, isYaml)
   return {
     fileName: `${fileStem(cluster.name, source)}.${input.format}`,
     mediaType: isYaml ? 'application/yaml; charset=utf-8' : 'application/x-ndjson; charset=utf-8',
@@ -66,6 +76,7 @@ export async function planTransaction(scope: Scope, cluster: ClusterRow, input: 
   const key = onlyKey(input)
   const range = key === null ? prefixRange(prefixOf(input)) : keyRange(key)
   const point = await resolveCoveredPoint(scope, cluster, input.at, { epoch: input.epoch, range })
+  await requireCertain(scope, cluster, point, key === null ? { keyRange: range, ...restored } : { key })
   // The current state must be fully recorded too. Otherwise, keys that are not recorded yet would count as absent.
   await resolveCoveredPoint(scope, cluster, 'now', { range })
   const plan = await planRollback(scope, cluster, { range, to: point, isOneKey: key !== null })
@@ -99,7 +110,13 @@ function onlyKey(input: Selection): Uint8Array | null {
   return key
 }
 
-export async function exportSourceOf(scope: Scope, cluster: ClusterRow, input: Selection): Promise<Source> {
+/** What is applied to a cluster needs a certain point. A list marks its uncertain keys instead. */
+export async function exportSourceOf(
+  scope: Scope,
+  cluster: ClusterRow,
+  input: Selection,
+  isApplied = true,
+): Promise<Source> {
   const key = onlyKey(input)
   if (input.namespace !== undefined && (key !== null || hasPrefixIn(input))) {
     throw badRequest('namespace', 'namespace cannot be combined with key or prefix.')
@@ -113,12 +130,23 @@ export async function exportSourceOf(scope: Scope, cluster: ClusterRow, input: S
     const range = prefixRange(prefix)
     const point = await resolveCoveredPoint(scope, cluster, input.at, { epoch: input.epoch, range })
     if (input.namespace === undefined) {
-      return { cluster, point, selections: [range], row: null, app: null, what: nameOf(prefix) }
+      if (isApplied) await requireCertain(scope, cluster, point, { keyRange: range, ...edits })
+      return {
+        cluster,
+        point,
+        uncertain: point.uncertain,
+        selections: [range],
+        row: null,
+        app: null,
+        what: nameOf(prefix),
+      }
     }
     const { namespace, app = null } = input
+    const ofNamespace = withNamespaceObjects({ namespaces: [namespace], ...edits })
+    if (isApplied) for (const filter of ofNamespace) await requireCertain(scope, cluster, point, filter)
     const selections = await namespaceSelections(scope, cluster, point, namespace)
     const what = [namespace, app].filter((one) => one !== null).join('-')
-    return { cluster, point, selections, row: null, app, what }
+    return { cluster, point, uncertain: point.uncertain, selections, row: null, app, what }
   }
   const { row, epoch, revision } = await versionAt(scope, cluster, key, input.at, { epoch: input.epoch })
   if (!row || row.op === 'delete') {
@@ -142,7 +170,15 @@ async function* linesOf(
   selection: ExportSelection,
   members: AppMembers,
 ): AsyncGenerator<string> {
+  const { uncertain, cluster } = source
+  const listed = new Set<string>()
+  for await (const { key, namespace } of uncertain ? uncertainKeys(scope, cluster, uncertain, selection) : []) {
+    if (selection.namespace !== undefined && namespace !== selection.namespace) continue
+    listed.add(byteText(key))
+    yield uncertainLine(key)
+  }
   for await (const key of listKeysIn(scope, source, selection)) {
+    if (listed.has(byteText(key.key))) continue
     const row = await readRow(scope, source, key)
     if (row === null) yield unknownLine(key.key)
     else if (isSelected(row, selection, members)) yield ndjsonLine(row)

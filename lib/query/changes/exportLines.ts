@@ -138,6 +138,10 @@ export function unknownLine(key: Uint8Array): string {
   return `${JSON.stringify({ ...keyFieldsOf(key), unknown: 'removed by retention' })}\n`
 }
 
+export function uncertainLine(key: Uint8Array): string {
+  return `${JSON.stringify({ ...keyFieldsOf(key), unknown: 'changed around this time, and not observed' })}\n`
+}
+
 /** Stands for the keys under a prefix whose whole history has expired. It has the fields of `unknownLine`. */
 export function thinnedLine(prefix: Uint8Array, thinned: readonly RetentionHorizon[]): string {
   return `${JSON.stringify({ ...keyFieldsOf(prefix), unknown: 'keys may be missing because retention removed changes', thinned })}\n`

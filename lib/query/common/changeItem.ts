@@ -7,12 +7,14 @@ import type { ChangeRow } from '../../store/store'
 export function changeItem(row: ChangeRow, kinds?: ReadonlyMap<string, string>, by?: Change['by']): Change {
   const kind = kinds?.get(row.resource ?? '')
   const marks = marksOf(row)
+  const { writtenBetween } = row
   return {
     revision: String(row.revision),
     ordinal: row.ordinal,
     epoch: row.epoch,
     at: timeOf(row.atMs),
     atSource: row.atSource,
+    ...(writtenBetween && { writtenBetween: { from: timeOf(writtenBetween.fromMs), to: timeOf(writtenBetween.toMs) } }),
     origin: row.origin,
     op: row.op,
     ...keyFieldsOf(row.key),

@@ -9,6 +9,7 @@ import { type CoveredStateRange, stateCoverage, withGapsOf } from './coverage'
 import { outOfScope } from './recordedScope'
 import { snapshotOf } from './recordedSnapshot'
 import type { Scope } from './scope'
+import { type Uncertainty, uncertaintyAt } from './uncertainty'
 
 /** A resolved point in history: the state after this revision of this epoch. */
 export interface ResolvedPoint {
@@ -16,6 +17,8 @@ export interface ResolvedPoint {
   readonly revision: bigint
   /** The error to throw if the caller needs all keys but this point is not fully recorded. Otherwise null. */
   readonly uncovered: AppError | null
+  /** For a time, the revisions that can lie on either side of it. `revision` is then right only for the other keys. */
+  readonly uncertain?: Uncertainty | undefined
 }
 
 export interface PointOptions {
@@ -28,9 +31,6 @@ export interface PointOptions {
 }
 
 const isRevision = (at: string) => /^\d{1,19}$/.test(at)
-
-/** Whether `at` is resolved by the times of changes. */
-export const isTime = (at: string): boolean => at !== 'now' && !isRevision(at)
 
 /** A time up to this far in the future counts as now, because a browser's clock can be ahead. */
 const clockSlackMs = 5_000
@@ -71,7 +71,9 @@ async function locate(scope: Scope, cluster: ClusterRow, at: string, options: Po
       throw notCovered('No history has been recorded for this cluster yet.', parameter, null)
     return { epoch: epoch.epoch, revision: epoch.storedRevision, uncovered: null }
   }
-  return pointAtTime(scope, row, parseInstant(at, scope.nowMs, parameter), options)
+  const atMs = parseInstant(at, scope.nowMs, parameter)
+  const point = await pointAtTime(scope, row, atMs, options)
+  return { ...point, uncertain: await uncertaintyAt(scope, row, point, atMs) }
 }
 
 /** Like `resolvePoint`, but rejects with NOT_COVERED unless the complete state is known. */

@@ -21,6 +21,7 @@ import { kindNames } from '../common/kinds'
 import { clusterOf, type Scope } from '../common/scope'
 import { startProgress } from '../record/progress'
 import { changedFields } from './changedFields'
+import { authorDelayMs, continuationOf } from './exportPosition'
 import { type Format, formats, type Header } from './formats'
 import { limitationsOf } from './limitations'
 
@@ -32,13 +33,20 @@ const firstReadAuthor = 'unknown, because the first read found the object'
 
 /** Every matching change, oldest first. Changes that are recorded during the export are not included. */
 export async function exportChanges(scope: Scope, input: InputOf<'exportChanges'>): Promise<Export> {
-  const { cluster: name, format, from, to, ...filters } = input
+  const { cluster: name, format, from, to, after, ...filters } = input
   if (filters.preset?.length && filters.resource?.length) {
     throw badRequest('preset', 'Specify either preset or resource, not both.')
   }
+  if (after !== undefined && (from ?? filters.fromRevision ?? filters.toRevision ?? filters.epoch) !== undefined)
+    throw badRequest('after', 'after cannot be combined with from, an epoch or a range of revisions.')
+  const head = await scope.reader.commitMark(await clusterOf(scope, name))
   const cluster = await clusterOf(scope, name)
   const resource = filters.preset?.length ? filters.preset.flatMap((one) => presets[one].resources) : filters.resource
-  const filter = await changeFilter(scope, cluster, { ...input, resource })
+  const asked = await changeFilter(scope, cluster, { ...input, resource })
+  const { toMs = scope.nowMs - authorDelayMs, ...atAnyTime } = asked
+  const next = after === undefined ? null : await continuationOf(scope, cluster, head, { after, toMs })
+  const filter = next === null ? asked : { ...atAnyTime, committed: next.committed }
+  const period = next === null ? asked : { ...asked, ...(next.fromMs !== null && { fromMs: next.fromMs }), toMs }
   const header: Header = {
     cluster: name,
     exportedAt: timeOf(scope.nowMs),
@@ -51,11 +59,12 @@ export async function exportChanges(scope: Scope, input: InputOf<'exportChanges'
         ...(filter.by.automation ?? []),
       ],
     }),
-    from: filter.fromMs === undefined ? null : timeOf(filter.fromMs),
-    to: timeOf(filter.toMs ?? scope.nowMs),
+    from: period.fromMs === undefined ? null : timeOf(period.fromMs),
+    to: timeOf(period.toMs ?? scope.nowMs),
+    ...(next && { position: next.position }),
     // The hash chain's head is read after the stored revision, so that the hash covers every exported change.
     chainHead: await scope.reader.chainHead(cluster),
-    ...(await limitationsOf(scope, cluster, filter)),
+    ...(await limitationsOf(scope, cluster, period)),
   }
   return {
     fileName: `${name}-${filters.preset?.join('-') || 'changes'}-${header.exportedAt.replace(/[-:]|\.\d+/g, '')}.${format}`,

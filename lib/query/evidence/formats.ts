@@ -1,6 +1,7 @@
 import type { Change } from '../../contract'
 import { stringifyExactJson } from '../../core/json/exactJson'
 import { csvLine } from '../../core/text/csv'
+import { estimatedTimeText } from '../../format/estimatedTime'
 import type { ChangedFields } from './changedFields'
 import type { limitationsOf } from './limitations'
 
@@ -15,6 +16,8 @@ export interface Header extends Awaited<ReturnType<typeof limitationsOf>> {
   readonly automation?: readonly string[]
   readonly from: string | null
   readonly to: string
+  /** Continues this export. */
+  readonly position?: string
   readonly chainHead: string | null
 }
 
@@ -53,7 +56,19 @@ const row = (cells: Partial<Record<(typeof columns)[number], string | null | und
 
 const csv: Format = {
   mediaType: 'text/csv; charset=utf-8',
-  header: ({ cluster, exportedAt, etcdscopeVersion, filters, automation, from, to, chainHead, gaps, warnings }) =>
+  header: ({
+    cluster,
+    exportedAt,
+    etcdscopeVersion,
+    filters,
+    automation,
+    from,
+    to,
+    position,
+    chainHead,
+    gaps,
+    warnings,
+  }) =>
     [
       // Excel needs the byte order mark to read UTF-8.
       `\ufeff${csvLine(columns)}\r\n`,
@@ -61,7 +76,7 @@ const csv: Format = {
         type: 'export',
         time: exportedAt,
         summary: `Changes in cluster ${cluster} from ${from ?? 'the start of the history'} to ${to}.`,
-        note: `Filters: ${JSON.stringify(filters)}. ${automation ? `Automation: ${JSON.stringify(automation)}. ` : ''}Gaps: ${gaps.length}. Chain head: ${chainHead ?? 'none'}. etcdscope ${etcdscopeVersion}.`,
+        note: `Filters: ${JSON.stringify(filters)}. ${automation ? `Automation: ${JSON.stringify(automation)}. ` : ''}Gaps: ${gaps.length}. Chain head: ${chainHead ?? 'none'}. ${position ? `Position: ${position}. ` : ''}etcdscope ${etcdscopeVersion}.`,
       }),
       ...gaps.map(({ epoch, fromRevision, toRevision, reason, keyPrefixes }) =>
         row({
@@ -97,7 +112,7 @@ const csv: Format = {
       field_manager: change.manager,
       key: change.key ?? `base64:${change.keyBase64}`,
       fields: stringifyExactJson(change.fields),
-      note: change.note,
+      note: [change.writtenBetween && estimatedTimeText(change), change.note].filter(Boolean).join(' '),
     })
   },
   footer: ({ changes, estimatedTimes, withoutAuthor, excluded = [] }) =>

@@ -48,6 +48,7 @@ export async function limitationsOf(scope: Scope, cluster: ClusterRow, filter: C
       ? `The period has not ended. Changes after ${timeOf(scope.nowMs)} are missing.`
       : null,
     snapshot?.document.error ? `The collector reports: ${snapshot.document.error}` : null,
+    ...(await unobservedWarnings(scope, cluster, { fromMs: Math.max(0, fromMs), toMs })),
     ...cluster.epochs
       .slice(1)
       .filter(({ startedMs }) => startedMs >= fromMs && startedMs <= toMs)
@@ -77,6 +78,20 @@ export async function limitationsOf(scope: Scope, cluster: ClusterRow, filter: C
       : null,
   ]
   return { gaps, warnings: warnings.filter((warning) => warning !== null) }
+}
+
+/** An interval that crosses an end of the range can hold changes from outside it. */
+async function unobservedWarnings({ reader }: Scope, cluster: ClusterRow, range: TimeSpan) {
+  const atEnds = [range.fromMs, range.toMs].map((ms) =>
+    reader.unobserved(cluster, { fromMs: ms + 1, toMs: ms - 1 }, 10),
+  )
+  const texts = (await Promise.all(atEnds))
+    .flat()
+    .map(
+      ({ fromMs, toMs }) =>
+        `Changes between ${timeOf(fromMs)} and ${timeOf(toMs)} were not observed, so some of them can lie outside the period.`,
+    )
+  return [...new Set(texts)]
 }
 
 /** Names the times in which the audit log has no events, if a change without an author could belong in the export. */

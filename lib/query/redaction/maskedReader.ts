@@ -195,9 +195,9 @@ function withShownName<Row extends NamedKey>(masker: Masker, row: Row): Row | Pr
  * Whether both versions have the same fingerprint after masking. The database reports them as different if one was
  * stored redacted and the other in clear text.
  */
-function isSameOnceMasked({ before, after, unknown }: DifferenceRow): boolean {
+function isSameOnceMasked({ before, after, unknown, isUncertain }: DifferenceRow): boolean {
   const [old, now] = [before, after].map((side) => (side?.op === 'delete' ? null : side?.fingerprint))
-  return !unknown && old != null && now != null && compareFingerprints(old, now) === 'same'
+  return !unknown && !isUncertain && old != null && now != null && compareFingerprints(old, now) === 'same'
 }
 
 function withTexts(alert: AcknowledgeableAlert, mask: (text: string) => string): AcknowledgeableAlert {

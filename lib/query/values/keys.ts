@@ -5,21 +5,19 @@ import { badRequest } from '../../core/errors'
 import { keyFieldsOf, keyOf, prefixOf, prefixRange, textOfBytes } from '../../core/text/keyBytes'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
 import { tagOfCheck } from '../../kubernetes/redact/fingerprintKey'
-import type { KeyAtRow } from '../../store/store'
 import { withoutGapsBelow } from '../common/coverage'
 import { digits, pageFrom, readCursor, writeCursor } from '../common/pageCursor'
 import { prunedAt } from '../common/pruned'
 import { readInBatches } from '../common/readInBatches'
-import { resolveCoveredPoint } from '../common/resolvePoint'
+import { type ResolvedPoint, resolveCoveredPoint } from '../common/resolvePoint'
 import { clusterOf, type Scope } from '../common/scope'
-
-type Branch = { prefix: Uint8Array; count: number; valueBytes: number }
+import { type ListedRow, withUncertainRows } from './uncertainRows'
 
 /** The maximum number of single-child levels, such as `/` and `/registry/`, that are skipped. */
 const maxDescent = 6
 
 /** The cursor pins the revision, so that the pages of `at=now` stay consistent during writes. */
-const cursorShape = z.tuple([z.number().int().min(0), digits, z.string().regex(/^[A-Za-z0-9_-]*$/)])
+const cursorShape = z.tuple([z.number().int().min(0), digits, z.string().regex(/^[A-Za-z0-9_-]*$/), digits.nullable()])
 
 /** Lists the keys under a prefix at a point in history, in key order. A delimiter groups them into branches. */
 export async function keys(scope: Scope, input: InputOf<'keys'>): Promise<ResponseOf<'keys'>> {
@@ -35,7 +33,11 @@ async function onlyBranchOf(scope: Scope, input: InputOf<'keys'>): Promise<strin
   const prefix = prefixOf(input)
   const range = prefixRange(prefix)
   const known = withoutGapsBelow(cluster, prefix)
-  const { epoch, revision } = await resolveCoveredPoint(scope, known, input.at, { epoch: input.epoch, range })
+  const { epoch, revision, uncertain } = await resolveCoveredPoint(scope, known, input.at, {
+    epoch: input.epoch,
+    range,
+  })
+  if (uncertain) return null
   const firstFrom = async (from: Uint8Array) =>
     (await scope.reader.keysAt(cluster, epoch, revision, { ...range, from }, { limit: 1, afterKey: null }))[0]?.key
   const first = await firstFrom(range.from)
@@ -57,16 +59,33 @@ async function keysBelow(scope: Scope, input: InputOf<'keys'>): Promise<Response
   const prefix = prefixOf(input)
   const known = kind === 'tree' ? withoutGapsBelow(cluster, prefix) : cluster
   const point = cursor
-    ? { epoch: cursor[0], revision: BigInt(cursor[1]) }
-    : await resolveCoveredPoint(scope, known, input.at, { epoch: input.epoch, range: prefixRange(prefix) })
+    ? { epoch: cursor[0], revision: BigInt(cursor[1]), uncertainFrom: cursor[3] === null ? null : BigInt(cursor[3]) }
+    : latestOf(await resolveCoveredPoint(scope, known, input.at, { epoch: input.epoch, range: prefixRange(prefix) }))
   const page = { limit: input.limit + 1, afterKey: cursor ? new Uint8Array(Buffer.from(cursor[2], 'base64url')) : null }
-  const rows: (Branch | KeyAtRow)[] =
-    input.delimiter === undefined
+  const delimiter = input.delimiter === undefined ? null : delimiterByte(input.delimiter)
+  const stored: ListedRow[] =
+    delimiter === null
       ? await scope.reader.keysAt(cluster, point.epoch, point.revision, prefixRange(prefix), page)
-      : await scope.reader.treeAt(cluster, point.epoch, point.revision, prefix, delimiterByte(input.delimiter), page)
+      : await scope.reader.treeAt(cluster, point.epoch, point.revision, prefix, delimiter, page)
+  const { epoch, revision: toRevision, uncertainFrom: fromRevision } = point
+  const rows =
+    fromRevision === null
+      ? stored
+      : await withUncertainRows(
+          scope,
+          cluster,
+          { epoch, fromRevision, toRevision },
+          { prefix, delimiter, ...page },
+          stored,
+        )
   const found = pageFrom(rows, input.limit, keyItemOf, (row) => {
     const last = 'prefix' in row ? row.prefix : row.key
-    return writeCursor(kind, [point.epoch, String(point.revision), Buffer.from(last).toString('base64url')])
+    return writeCursor(kind, [
+      epoch,
+      String(toRevision),
+      Buffer.from(last).toString('base64url'),
+      fromRevision?.toString() ?? null,
+    ])
   })
   let firstKey: Promise<number | null> | undefined
   async function firstKeyTag() {
@@ -75,7 +94,7 @@ async function keysBelow(scope: Scope, input: InputOf<'keys'>): Promise<Response
     return check === null ? undefined : tagOfCheck(check)
   }
   async function addDigest(item: KeyItem): Promise<void> {
-    if ('prefix' in item || item.unknown) return
+    if ('prefix' in item || item.unknown || item.uncertain) return
     const row = await scope.reader.valueAt(cluster, point.epoch, keyOf(item), point.revision)
     // These 8 bytes of a fingerprint cover the entire value.
     if (row?.fingerprint) {
@@ -89,13 +108,22 @@ async function keysBelow(scope: Scope, input: InputOf<'keys'>): Promise<Response
   return { ...found, thinned: await prunedAt(scope, cluster, [point]) }
 }
 
+/** Among unobserved changes, the list has the keys after the last of them. */
+const latestOf = ({ epoch, revision, uncertain }: ResolvedPoint) => ({
+  epoch,
+  revision: uncertain?.toRevision ?? revision,
+  uncertainFrom: uncertain?.fromRevision ?? null,
+})
+
 function delimiterByte(delimiter: string): number {
   const code = delimiter.charCodeAt(0)
   if (code > 0x7f) throw badRequest('delimiter', 'delimiter must be one ASCII character.')
   return code
 }
 
-function keyItemOf(row: Branch | KeyAtRow): KeyItem {
+const keyItemOf = (row: ListedRow): KeyItem => ({ ...fieldsOf(row), ...(row.isUncertain && { uncertain: true }) })
+
+function fieldsOf(row: ListedRow): KeyItem {
   if ('prefix' in row) {
     const text = textOfBytes(row.prefix)
     const { count, valueBytes } = row

@@ -2,7 +2,6 @@ import type { InputOf, ResponseOf } from '../../contract'
 import { AppError } from '../../core/errors'
 import { keyFieldsOf, keyOf, keyRange } from '../../core/text/keyBytes'
 import { timeOf } from '../../core/time/instant'
-import { estimatedPointNote, mayBeLater } from '../../format/estimatedTime'
 import { approximateValueNote } from '../../format/pruned'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
@@ -10,8 +9,9 @@ import { alwaysReady } from '../../kubernetes/kinds/objectStatus'
 import { statusOf } from '../../kubernetes/kinds/statusOf'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
 import type { ClusterRow, ValueRow } from '../../store/store'
-import { isTime, resolvePoint } from '../common/resolvePoint'
+import { resolvePoint } from '../common/resolvePoint'
 import { clusterOf, type Scope } from '../common/scope'
+import { requireCertain } from '../common/uncertainty'
 import { sealedFieldsOf, unsealField } from './sealedFields'
 
 /** Values are truncated at this size, because larger ones are unreadable and slow down the browser. */
@@ -21,20 +21,12 @@ export const maxDisplayBytes = 2 * 1024 * 1024
 export async function value(scope: Scope, input: InputOf<'value'>): Promise<ResponseOf<'value'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const key = keyOf(input)
-  const { row, revision, epoch } = await versionAt(scope, cluster, key, input.at, { epoch: input.epoch })
+  const { row, revision } = await versionAt(scope, cluster, key, input.at, { epoch: input.epoch })
   if (!row) throw new AppError('NOT_FOUND', `The key does not exist at revision ${revision}.`, { subject: 'key' })
-  // Only a later change that was observed proves that this one had happened.
-  const [last] =
-    isTime(input.at) && mayBeLater(row)
-      ? await scope.reader.changes(cluster, { epoch, toRevision: revision }, { order: 'desc', limit: 1, after: null })
-      : []
-  const doubt = mayBeLater(last) ? estimatedPointNote : null
-  if (row.op === 'delete') {
-    const message = `The key was deleted at revision ${row.revision}. ${doubt ?? ''}`.trim()
-    throw new AppError('NOT_FOUND', message, { subject: 'key' })
-  }
+  if (row.op === 'delete')
+    throw new AppError('NOT_FOUND', `The key was deleted at revision ${row.revision}.`, { subject: 'key' })
   const content = contentOf(row, input.raw === 'true')
-  const notes = [doubt, row.isApproximate && approximateValueNote, content.note]
+  const notes = [row.isApproximate && approximateValueNote, content.note]
   return {
     ...keyFieldsOf(row.key),
     modRevision: String(row.revision),
@@ -53,7 +45,7 @@ export async function value(scope: Scope, input: InputOf<'value'>): Promise<Resp
 
 /**
  * Returns the newest change of a key at `at`. Inside a gap, it rejects with NOT_COVERED unless the key has a change
- * recorded at exactly that revision.
+ * recorded at exactly that revision. It also rejects if the key changed at an unknown time around `at`.
  */
 export async function versionAt(
   scope: Scope,
@@ -64,7 +56,8 @@ export async function versionAt(
 ): Promise<{ row: ValueRow | null; revision: bigint; epoch: number }> {
   const point = await resolvePoint(scope, cluster, at, { ...options, range: keyRange(key) })
   const row = await scope.reader.valueAt(cluster, point.epoch, key, point.revision, { orLastKept: true })
-  if (point.uncovered && row?.revision !== point.revision) throw point.uncovered
+  if (point.uncovered && (point.uncertain || row?.revision !== point.revision)) throw point.uncovered
+  await requireCertain(scope, cluster, point, { key }, options.parameter)
   return { row, revision: point.revision, epoch: point.epoch }
 }
 

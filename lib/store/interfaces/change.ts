@@ -1,5 +1,6 @@
 import type { ChangeOp, Significance } from '../../contract'
 import type { ChangeMark, EpochKind, GapKind, Holders } from '../../contract/history/kindIds'
+import type { TimeSpan } from '../../core/time/timeSpan'
 
 /** The input types for writing history. int64 values are bigint. */
 
@@ -23,6 +24,8 @@ export interface ChangeInput {
   readonly leaseId: bigint
   readonly atMs: number
   readonly atSource: 'observed' | 'bound'
+  /** Set if the write was not observed and has no timestamp. The store narrows it to the known times before it. */
+  readonly writtenBetween?: TimeSpan | undefined
   readonly origin: 'watch' | 'resync'
   readonly resource: string | null
   readonly namespace: string | null
@@ -53,4 +56,11 @@ export interface GapInput {
   readonly atMs: number
   /** The prefixes of the keys whose changes are missing. If absent, the gap covers all keys. */
   readonly keyPrefixes?: readonly string[] | undefined
+}
+
+export interface ResyncEnd {
+  readonly through: bigint
+  readonly gap: GapInput | null
+  /** When all keys had been read. */
+  readonly atMs?: number | undefined
 }

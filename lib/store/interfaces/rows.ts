@@ -99,6 +99,17 @@ export interface ChangeRow extends Omit<ChangeInput, 'value' | 'marks' | 'seal'>
   readonly epoch: number
 }
 
+/** Consecutive revisions that were written at unknown times within one interval. */
+export interface UnobservedRow {
+  readonly epoch: number
+  readonly fromRevision: bigint
+  readonly toRevision: bigint
+  readonly fromMs: number
+  readonly toMs: number
+  /** True if their stored times are those of their receipt, at the end of the interval. Otherwise, they are at its start. */
+  readonly isReceipt: boolean
+}
+
 /** A point in the order of commits. A revision alone is not one, because a change can be stored below the cursor. */
 export interface CommitMark {
   readonly epoch: number
@@ -146,6 +157,8 @@ export interface ChangeFilter {
   readonly text?: string
   readonly fromMs?: number
   readonly toMs?: number
+  /** Also matches the changes that were not observed, and can have been written between `fromMs` and `toMs`. It adds `writtenBetween` to the rows. */
+  readonly orUnobserved?: boolean
   readonly fromRevision?: bigint
   readonly toRevision?: bigint
 }
@@ -204,6 +217,8 @@ export interface DifferenceRow {
    * With `routine`, the key existed at both revisions, and was not edited between them.
    */
   readonly known?: 'approximate' | 'routine'
+  /** Set if the key changed among unobserved writes, around one of the compared times. */
+  readonly isUncertain?: true
   /** Names the key of an `unknown` row that has no change left at or before either revision. */
   readonly subject?: Pick<ChangeRow, 'key' | 'resource' | 'namespace' | 'name'>
 }

@@ -17,6 +17,7 @@ import { createCompareReader } from './changes/read/compareReader'
 import { createKeysReader } from './changes/read/keysReader'
 import { createRedactionReader } from './changes/read/redactionReader'
 import { createSealReader } from './changes/seals'
+import { runsWithin } from './changes/unobserved'
 import { readAcrossClusters } from './citus/acrossClusters'
 import { perCluster } from './citus/perCluster'
 import { outdatedSchemas } from './citus/schemas'
@@ -142,6 +143,10 @@ function createQueries(db: Database): Queries {
       const bounds = epochs.find(cluster.id, epoch)
       return bounds === null ? null : epochs.timeOf(bounds, revision)
     },
+    unobserved: async (cluster, span, limit) =>
+      epochs
+        .all(cluster.id)
+        .flatMap(({ id, epoch }) => runsWithin(statements, id, span, limit).map((run) => ({ epoch, ...run }))),
     commitMark: async (cluster) => readCommitMark(statements, cluster.id),
     chainHead: async (cluster) => readNewestLink(statements, cluster.id).hash?.toString('hex') ?? null,
     changes,

@@ -57,7 +57,7 @@ export const methodTable =
 export const readerMethods = methodTable<AsyncReader>('reader')({
   prisma: metadataReads,
   general: [
-    'sizeBytes', 'usage', 'clusters', 'cluster', 'leaderChanges', 'revisionAt', 'timeOf', 'chainHead', 'changes',
+    'sizeBytes', 'usage', 'clusters', 'cluster', 'leaderChanges', 'revisionAt', 'timeOf', 'unobserved', 'chainHead', 'changes',
     'keysAt', 'findKeys', 'namedKeys', 'growth', 'treeAt', 'valueAt', 'differences', 'valueWritten', 'history',
     'activity', 'topWriters', 'resourcesOf', 'storedNames', 'storedValues', 'horizons', 'prunedRanges', 'retentionCost', 'storedSizes',
     'uiPolicy', 'retentionState', 'metricNames', 'series', 'samples', 'alerts', 'alert', 'alertCounts', 'alertHistory',

@@ -121,6 +121,7 @@ export function fakeReader(record: FakeRecord): StoreReader {
     cluster: (name) => read(() => record.clusters.find((row) => row.name === name) ?? null),
     revisionAt: (_c, epoch, atMs) =>
       read(() => record.rows.findLast((r) => r.epoch === epoch && r.atMs <= atMs)?.revision ?? null),
+    unobserved: () => read(() => []),
     timeOf: (_c, epoch, revision) =>
       read(() => record.rows.findLast((r) => r.epoch === epoch && r.revision <= revision)?.atMs ?? null),
     changes: (_c, filter, page) =>

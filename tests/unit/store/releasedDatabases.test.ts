@@ -88,6 +88,7 @@ const known = {
   15: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
   16: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
   17: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
+  18: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
 }
 
 /** A new installation enables only the first. An upgrade must not disable the others. */
@@ -397,6 +398,14 @@ describe('databases written by released versions', () => {
       incomparable: true,
       changes: [{ path: 'port' }],
     })
+  })
+
+  it('keeps the intervals of format 18', async () => {
+    const { databaseUrl } = unpackDatabase('18', temporaryFolder())
+    const valueAt = (at: string) =>
+      runCli(['get', '/app/route', '--at', at, '--cluster', 'with-a-stop'], { env: { DATABASE_URL: databaseUrl } })
+    expect((await valueAt('2027-01-04T09:30:00Z')).out).toContain('monday')
+    expect((await valueAt('2027-01-04T10:03:00Z')).err).toContain('Choose a revision instead of the time: 2, 3, 4.')
   })
 
   it('purges a database of format 5', async () => {

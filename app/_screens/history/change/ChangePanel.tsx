@@ -157,6 +157,11 @@ function ChangeDetails({ cluster, change, newestEpoch, onClose }: ChangeDetailsP
           <ChangeTime change={change} />
           {change.origin === 'resync' ? (
             <span title={foundLater.meaning}>, {foundLater.label}</span>
+          ) : change.writtenBetween !== undefined ? (
+            <>
+              , not observed: between <Time value={change.writtenBetween.from} /> and{' '}
+              <Time value={change.writtenBetween.to} />
+            </>
           ) : change.atSource === 'bound' ? (
             ', not observed'
           ) : (

@@ -5,7 +5,7 @@ import type { Change } from '@/lib/contract'
 import { isKubernetesObject } from '@/lib/core/cluster/resourceLabel'
 import { printKeyName } from '@/lib/core/text/printedKey'
 import { authorOf, certaintyText, writerOf } from '@/lib/format/author'
-import { estimatedMark, estimatedTimeMeaning } from '@/lib/format/estimatedTime'
+import { estimatedMark, estimatedTimeText } from '@/lib/format/estimatedTime'
 import { objectNameParts } from '../objectNames'
 
 const opMarks = {
@@ -44,7 +44,7 @@ export function ObjectName({
 /** Shows the time of a change, marked with ≈ if it is an estimate because the change was not observed live. */
 export function ChangeTime({ change }: { change: Change }) {
   if (change.atSource === 'observed') return <Time value={change.at} />
-  const tooltip = `${estimatedTimeMeaning} ${exactTimestamp(Date.parse(change.at))}`
+  const tooltip = `${estimatedTimeText(change)} Estimate: ${exactTimestamp(Date.parse(change.at))}`
   return (
     <span className="bound-time" title={tooltip}>
       <span role="img" aria-label="about">

@@ -13,6 +13,7 @@ export const tableLifetimes: Readonly<Record<SpaceUse, Readonly<Record<string, r
       'summary_filter',
     ],
     'As long as its changes, or the Degraded states of its workload': ['key', 'key_before'],
+    'Forever, with at most one row per second that was not observed': ['unobserved'],
     'Until the cleanup after its last change has expired': ['value'],
   },
   chain: { 'Forever, but the links of expired changes are merged': ['chain_link', 'replaced_heads'] },

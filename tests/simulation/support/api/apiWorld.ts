@@ -31,9 +31,9 @@ export interface ApiWorld {
 }
 
 /** What the simulations of one test file share. */
-export async function openApiWorlds() {
+export async function openApiWorlds(databaseUrl?: string) {
   const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-api-worlds-'))
-  const database = await openSharedDatabase()
+  const database = await openSharedDatabase(databaseUrl)
   const { serverCertFile, serverKeyFile, caFile } = await makeCertificates(folder)
   const tls = { cert: await readFile(serverCertFile), key: await readFile(serverKeyFile), rejectUnauthorized: false }
 
@@ -88,6 +88,7 @@ export async function openApiWorlds() {
 
   return {
     run,
+    database,
     async close() {
       await database.close()
       await rm(folder, { recursive: true, force: true })

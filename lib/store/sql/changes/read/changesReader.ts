@@ -9,6 +9,7 @@ import type { ReadParts } from '../changeColumns'
 import { changeColumns, changeOfRow, type StoredChange, withSummaries } from '../changeColumns'
 import { type KeyRangeSql, keyBatches, NO_END } from '../keyRange'
 import { selectWithResources } from '../keys'
+import { revisionsPossiblyWithin, withIntervals } from '../unobserved'
 import { type FilterSql, filterSql, hasText, withMark, withSignificances } from './changeFilters'
 import { committedRanges, type RevisionRange } from './commitOrder'
 import { countExcluded } from './countExcluded'
@@ -41,6 +42,16 @@ interface Span extends RevisionRange {
 export function createChangesReader(parts: ReadParts): ChangesReader {
   const { statements, epochs } = parts
 
+  function revisionsWithin(
+    epoch: EpochBounds,
+    { fromMs = 0, toMs = Number.MAX_SAFE_INTEGER, ...filter }: ChangeFilter,
+  ) {
+    const stored = epochs.revisionsWithin(epoch, fromMs, toMs)
+    const possible = filter.orUnobserved ? revisionsPossiblyWithin(statements, epoch.id, { fromMs, toMs }) : null
+    if (stored === null || possible === null) return stored ?? possible
+    return { from: minBigInt(stored.from, possible.from), to: maxBigInt(stored.to, possible.to) }
+  }
+
   function spansOf(cluster: ClusterRef, filter: ChangeFilter, order: Order, after: ChangePosition | null): Span[] {
     const spans: Span[] = []
     for (const epoch of epochs.all(cluster.id)) {
@@ -49,7 +60,7 @@ export function createChangesReader(parts: ReadParts): ChangesReader {
       let from = filter.fromRevision ?? 0n
       let to = filter.toRevision === undefined || filter.toRevision > epoch.cursor ? epoch.cursor : filter.toRevision
       if (filter.fromMs !== undefined || filter.toMs !== undefined) {
-        const within = epochs.revisionsWithin(epoch, filter.fromMs ?? 0, filter.toMs ?? Number.MAX_SAFE_INTEGER)
+        const within = revisionsWithin(epoch, filter)
         if (within === null) continue
         if (within.from > from) from = within.from
         if (within.to < to) to = within.to
@@ -121,7 +132,13 @@ export function createChangesReader(parts: ReadParts): ChangesReader {
     return searchChanges(statements, { epochId: epoch.id, from, to }, { ...sql, text }, conditions, order)
   }
 
-  async function read(sql: FilterSql, keyIds: number[] | null, spans: readonly Span[], page: Page) {
+  async function read(
+    sql: FilterSql,
+    keyIds: number[] | null,
+    spans: readonly Span[],
+    page: Page,
+    hasIntervals: boolean,
+  ) {
     const { order, limit } = page
     const found: ChangeRow[] = []
     const markBits = keyIds === null && sql.text === null && sql.requiredMatch === null ? sql.markBits : null
@@ -134,7 +151,8 @@ export function createChangesReader(parts: ReadParts): ChangesReader {
           : [markedChanges(statements, span, sql, markBits, order, left)]
       for await (const batch of batches) {
         const rows = page.withoutSummaries ? batch.map((row) => ({ ...row, summaryId: null })) : batch
-        for (const change of withSummaries(rows, parts).map((row) => changeOfRow(row, span.epoch.epoch, parts))) {
+        const changes = withSummaries(rows, parts).map((row) => changeOfRow(row, span.epoch.epoch, parts))
+        for (const change of hasIntervals ? withIntervals(statements, span.epoch.id, changes) : changes) {
           if (sql.text === null || hasText(change, sql.text)) found.push(change)
           if (found.length >= limit) return found
         }
@@ -152,7 +170,7 @@ export function createChangesReader(parts: ReadParts): ChangesReader {
     if (keyIds?.length === 0) return []
     const spans = spansOf(cluster, filter, page.order, page.after)
     const readPart = (part: 'stored' | 'routine' | 'both', of = sql, within = spans) =>
-      read(withSignificances(of, statements.dialect, filter, part), keyIds, within, page)
+      read(withSignificances(of, statements.dialect, filter, part), keyIds, within, page, filter.orUnobserved === true)
     const { routine, significances = [] } = filter
     const hasEdits = significances.includes('spec') || significances.includes('metadata')
     if (routine === undefined || !hasEdits || significances.includes('status')) return readPart('stored')

@@ -43,6 +43,8 @@ interface KeyState {
 /** A key at one of the compared revisions. */
 type End = Side & KeyState & { readonly isUnknown: boolean }
 
+type Uncertain = NonNullable<Parameters<StoreReader['differences']>[1]['uncertain']>
+
 const absent: KeyState = { change: null, valueId: null, hash: null, exists: false, isOnlyOne: false }
 
 export function createCompareReader(
@@ -60,6 +62,9 @@ export function createCompareReader(
     })
     .from(`key AS k ${dialect.lookupJoin('change', 'c', changeOfKeyAt(dialect), 'change_key')}
      WHERE k.id ${dialect.inIntegers}`)
+  const changedWithin = statements.select(int('k.id')).from(`key AS k WHERE k.id ${dialect.inIntegers}
+    AND EXISTS (SELECT 1 FROM change ${dialect.indexedBy('change_key')}
+      WHERE key_id = k.id AND epoch_id = ? AND revision >= ? AND revision <= ?)`)
   const valueIds = new WeakMap<ChangeRow, number | null>()
 
   const sideOf = (cluster: ClusterRef, at: RevisionAt): Side | null => {
@@ -140,13 +145,24 @@ export function createCompareReader(
     return isApproximate ? 'approximate' : undefined
   }
 
-  function differencesOf(candidates: readonly Candidate[], from: Side, to: Side): (DifferenceRow | null)[] {
+  function differencesOf(
+    candidates: readonly Candidate[],
+    [from, to]: readonly [Side, Side],
+    uncertain: Uncertain,
+  ): (DifferenceRow | null)[] {
     const keyIds = JSON.stringify(candidates.map(({ keyId }) => keyId))
     const [before, after] = [findAll(keyIds, from, from.revision), findAll(keyIds, to, from.revision)]
     values.fetch([...before.values(), ...after.values()].flatMap(({ valueId }) => valueId ?? []))
-    return candidates.map(({ keyId }) =>
-      differenceOf(keyId, [before.get(keyId) ?? absent, after.get(keyId) ?? absent], from, to),
+    const changed = new Set(
+      uncertain.flatMap(({ epoch, fromRevision, toRevision }) =>
+        changedWithin.all(keyIds, (epoch === from.epoch ? from : to).epochId, fromRevision, toRevision),
+      ),
     )
+    return candidates.map(({ keyId }) => {
+      const ends = [before.get(keyId) ?? absent, after.get(keyId) ?? absent] as const
+      if (!changed.has(keyId)) return differenceOf(keyId, ends, from, to)
+      return { before: ends[0].change, after: ends[1].change, single: false, isUncertain: true }
+    })
   }
 
   /** Finds candidates from the changes, in key order. Returns null if scanning the keys is cheaper or required. */
@@ -190,7 +206,7 @@ export function createCompareReader(
 
   const differences: StoreReader['differences'] = async (
     cluster,
-    { from: fromAt, to: toAt },
+    { from: fromAt, to: toAt, uncertain = [] },
     keys,
     { limit, fromKey },
   ) => {
@@ -202,7 +218,7 @@ export function createCompareReader(
       for (let at = 0; at < candidates.length; ) {
         // Reads one extra candidate, which starts the next page.
         const some = candidates.slice(at, at + Math.min(candidatesPerBatch, limit - rows.length + 1))
-        for (const [index, found] of differencesOf(some, from, to).entries()) {
+        for (const [index, found] of differencesOf(some, [from, to], uncertain).entries()) {
           if (rows.length >= limit) return some[index]?.key ?? null
           if (found !== null) rows.push(found)
         }
@@ -215,7 +231,12 @@ export function createCompareReader(
     const gathered = candidatesByChange(range, from, to)
     if (gathered !== null) return { rows, nextKey: await takeAll(gathered) }
     let steps = 0
-    const existing = existingKeys(statements, cluster.id, [from, to])
+    const windows = uncertain.map(({ epoch, fromRevision, toRevision }) => ({
+      epochId: (epoch === from.epoch ? from : to).epochId,
+      revision: fromRevision - 1n,
+      through: toRevision,
+    }))
+    const existing = existingKeys(statements, cluster.id, [from, to, ...windows])
     for await (const step of existing.batches(range.from, range.to)) {
       const nextKey = await takeAll(candidatesByKey(existing, step, from, to))
       if (nextKey !== null) return { rows, nextKey }

@@ -9,6 +9,7 @@ import { int } from '../../engine/columns'
 import type { Statements } from '../../engine/statements'
 import type { SummaryWriter } from '../../summaries/summaryWriter'
 import { forgetSumsOfOverlap } from '../sums/periodSums'
+import { recordUnobserved } from '../unobserved'
 import type { ActivityTally } from './activityWriter'
 import type { ChangeRowWriter } from './changeRowWriter'
 
@@ -57,6 +58,7 @@ export function appendInTransaction(parts: WriteParts, batch: AppendBatch): Appe
   if (advances) chain.close(batch.through)
   summaries.advance(state.id, batch.through, batch.changes.length)
   tally.write(clusterId)
+  recordUnobserved(statements, state, batch.changes)
   forgetSumsOfOverlap(statements, clusterId, state, first?.ms ?? null)
   epochs.moveCursor(state.id, batch.through, first, first === null ? null : lastMs)
   if (batch.changes.length > 0) counters.bump(clusterId, 'changes', `${batch.epoch}:${batch.through}`)

@@ -1,11 +1,12 @@
 import { AppError } from '@/lib/core/errors'
-import type { ClusterRef, GapInput, Ownership } from '../../../store'
+import type { ClusterRef, Ownership, ResyncEnd } from '../../../store'
 import { endOfRevision } from '../../chain/chainRows'
 import type { BuiltLinks, ChainWriter } from '../../chain/chainWriter'
 import type { EpochState } from '../../clusters/epochs'
 import { createYielder, type Yielder } from '../../engine/yielder'
 import { changesPerSummaryPage } from '../../summaries/summaryWriter'
 import { forgetSumsOfOverlap } from '../sums/periodSums'
+import { recordUnobserved } from '../unobserved'
 import type { WriteParts } from './append'
 import { recordGap } from './recordGap'
 import { readStagedRows } from './stagedRows'
@@ -15,11 +16,6 @@ import { readStagedRows } from './stagedRows'
  * One transaction stores their times, records the gap and advances the cursor. The rows can total gigabytes, so they
  * are first hashed in small batches, which lets member polling continue. An interruption leaves the rows unchanged.
  */
-
-export interface ResyncEnd {
-  readonly through: bigint
-  readonly gap: GapInput | null
-}
 
 type Transact = <T>(work: (parts: WriteParts) => T) => T
 
@@ -56,6 +52,16 @@ export async function finishResync(
       staged.storeTimes()
       if (end.gap !== null && end.gap.toRevision >= end.gap.fromRevision) {
         recordGap(parts, cluster.id, state, end.gap)
+      }
+      // A first read shows what exists, and no writes.
+      if (staged.first !== null && state.cursor > 0n && end.atMs !== undefined) {
+        const found = {
+          atMs: staged.first.ms,
+          atSource: 'bound',
+          writtenBetween: { fromMs: 0, toMs: end.atMs },
+        } as const
+        const ends = [staged.first.revision, end.through].map((revision) => ({ ...found, revision }))
+        recordUnobserved(statements, state, ends)
       }
       summaries.begin(state.id, state.cursor)
       // Pack only the first summaries into pages here. Later appends pack the rest.

@@ -3,6 +3,7 @@ import type { AppendBatch, ChangeInput } from '../../../store'
 import { reopenPages } from '../../audit/reopenPages'
 import { int, int64 } from '../../engine/columns'
 import type { KeyRow, KeyWriter } from '../keys'
+import { saveLateRun } from '../unobserved'
 import type { WriteParts } from './append'
 import { newestRows } from './liveKeys'
 
@@ -27,7 +28,7 @@ export function appendResyncInTransaction(
     const ordinal = (lastOrdinals.get(change.revision) ?? -1) + 1
     lastOrdinals.set(change.revision, ordinal)
     // A newly found key can have a revision below the cursor. Its time must fit between the adjacent changes.
-    const atMs = change.revision > state.cursor ? change.atMs : timeWithin(parts, state.id, change)
+    const atMs = change.revision > state.cursor ? change.atMs : placeInTime(parts, state.id, change)
     rows.insert({ clusterId, epochId: state.id, atMs, ordinal }, prepared)
     if (change.revision <= state.cursor) {
       chain.markLate(clusterId, state, { revision: change.revision, ordinal })
@@ -89,7 +90,8 @@ function lastOrdinalsOf({ statements }: WriteParts, epochId: number, changes: re
   return new Map(rows.map(({ revision, ordinal }) => [revision, ordinal]))
 }
 
-function timeWithin({ statements }: WriteParts, epochId: number, change: ChangeInput): number {
+/** Returns the time of a late change. Without a timestamp, it lies anywhere between its neighbours. */
+function placeInTime({ statements }: WriteParts, epochId: number, change: ChangeInput): number {
   const before = statements
     .select(int('at_ms'))
     .from('change WHERE epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1')
@@ -98,6 +100,11 @@ function timeWithin({ statements }: WriteParts, epochId: number, change: ChangeI
     .select(int('at_ms'))
     .from('change WHERE epoch_id = ? AND revision > ? ORDER BY revision LIMIT 1')
     .get(epochId, change.revision)
+  const { revision, writtenBetween } = change
+  if (writtenBetween !== undefined && before !== undefined) {
+    const interval = { fromMs: before, toMs: after ?? writtenBetween.toMs }
+    saveLateRun(statements, epochId, { fromRevision: revision, toRevision: revision, ...interval, isReceipt: false })
+  }
   if (change.atMs === 0 && before === undefined && after !== undefined) return after
   return Math.min(after ?? Number.POSITIVE_INFINITY, Math.max(before ?? Number.NEGATIVE_INFINITY, change.atMs))
 }
