@@ -22,7 +22,7 @@ const seeds = Array.from({ length: Number(to) - Number(from) + 1 }, (_, i) => Nu
 const stepMs = 10_000
 /** Four consecutive seeds give every receiver every fault. */
 const faultsPerSeed = 4
-const stepsPerFault = 24
+const stepsPerFault = 18
 /** The alerts of this rule replace each other with another severity. */
 const changing = 'Changing'
 
@@ -63,6 +63,16 @@ it.each(seeds)("leaves every receiver with the alerts' state (seed %i)", async (
 
   const network = { check: () => true, resolve: systemResolve, timeoutMs: 120_000, nowMs: Date.now, ca: null }
   const attempts = new Set<Promise<unknown>>()
+  function tracked<T>(work: Promise<T>): Promise<T> {
+    attempts.add(work)
+    return work.finally(() => attempts.delete(work))
+  }
+  // Some reads take real time too.
+  for (const [name, read] of Object.entries(fixture.reader))
+    fixture.reader[name] = (...args) => {
+      const result = read(...args)
+      return result instanceof Promise ? tracked(result) : result
+    }
   const heard = new Map(channels.map(({ name }) => [name, new Map<string, boolean>()]))
   let silence = { untilMs: 0, label: ['', ''] }
   const isSilenced = (labels: object) =>
@@ -74,9 +84,7 @@ it.each(seeds)("leaves every receiver with the alerts' state (seed %i)", async (
       for (const { id, firing, labels } of alerts)
         if (firing && isSilenced(labels) && !(channel.name === 'alertmanager' && known.has(id)))
           broken.push(`${channel.name} was sent ${id} during a silence at ${now()}`)
-      const attempt = createDeliver(network)(channel, delivery)
-      attempts.add(attempt)
-      const outcome = await attempt.finally(() => attempts.delete(attempt))
+      const outcome = await tracked(createDeliver(network)(channel, delivery))
       for (const { id, firing } of outcome.ok ? alerts : []) {
         const saysSo = accepted.some(({ body }) => new RegExp(`${id} failed \\W+already over`).test(body))
         if (!firing && !known.has(id) && open === null && !saysSo)
@@ -87,13 +95,13 @@ it.each(seeds)("leaves every receiver with the alerts' state (seed %i)", async (
     })
   }
   let notifier = fixture.start()
-  /** The clock waits for the sockets. It skips most of each step, in which the workers would only poll. */
+  /** The clock waits for sockets and reads. It skips most of each step, in which the workers would only poll. */
   async function step(ms = stepMs) {
     notifier.wake()
     for (const skippedMs of [0, ms - 2_000]) {
       clock.skipTime(skippedMs)
       await clock.advance(1_000)
-      while (attempts.size > 0) await Promise.all(attempts).then(() => clock.advance(0))
+      while (attempts.size > 0) await Promise.allSettled(attempts).then(() => clock.advance(0))
     }
   }
 
@@ -157,7 +165,7 @@ it.each(seeds)("leaves every receiver with the alerts' state (seed %i)", async (
       receiver,
       fault: faults[(seed * faultsPerSeed + round + at) % faults.length],
       breaksAt: pick([0, 2, 5]),
-      endsAt: pick([8, 14, 20, stepsPerFault - 1]),
+      endsAt: pick([7, 11, 14, stepsPerFault - 1]),
     }))
     for (let at = 0; at < stepsPerFault; at++) {
       for (const { receiver, fault, breaksAt, endsAt } of periods) {

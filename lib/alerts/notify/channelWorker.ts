@@ -16,7 +16,7 @@ import { editsOf, halvesOf, type Revision, reviseMessage } from './outbox/revise
 import { isOverdue, type Present } from './outbox/verdicts'
 import { type ChannelRoute, documentOf, emptyGroup } from './routes'
 import { maxRetryDelayMs, notSent, type SendOutcome } from './sendOutcome'
-import type { Silencing } from './silencing'
+import { compileSilences, endedSilencesMs, type Silencing } from './silencing'
 
 /**
  * Sends the outbox messages of one channel. Each channel has its own worker, so a failing channel delays no other.
@@ -40,10 +40,11 @@ export interface WorkerOptions {
   readonly log: Log
 }
 
-/** Both are new objects after a channel or a silence has changed. */
+/** The route is a new object after a channel or a silence has changed. */
 export interface WorkerSettings {
   readonly route: ChannelRoute
   readonly silencing: Silencing
+  readonly revision: number | null
 }
 
 const maxConcurrentSends = 4
@@ -194,7 +195,7 @@ export class ChannelWorker {
       await writer.recordFailure(stored, { ...failure, state: 'failed' })
       return null
     }
-    const present = this.#presentFor(row)
+    const present = await this.#presentFor(row, fromRevision)
     const revision = await reviseMessage(row, present, newKey)
     const { ready, edits, held } = revision
     const commit = async () => {
@@ -241,10 +242,15 @@ export class ChannelWorker {
     await writer.rewrite({ fromRevision, atMs, edits: editsOf(row, halves) })
   }
 
-  #presentFor(row: QueuedMessage): Present {
+  async #presentFor(row: QueuedMessage, revision: number): Promise<Present> {
     const { reader, writer, clock, readIncidents } = this.#options
-    const { route, silencing } = this.#settings
+    const { route, ...known } = this.#settings
     const nowMs = clock.nowMs()
+    // The planner may not have seen the newest silence yet.
+    const silencing =
+      revision === known.revision
+        ? known.silencing
+        : compileSilences(await reader.silences(nowMs - endedSilencesMs), nowMs)
     let others: Promise<QueuedMessage[]> | undefined
     return {
       reader,

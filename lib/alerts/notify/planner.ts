@@ -88,8 +88,9 @@ export class Planner {
     return this.#routes
   }
 
-  get silencing(): Silencing {
-    return this.#silencing
+  /** The silences, and the revision of silences and channels that they were read at. */
+  get silences() {
+    return { silencing: this.#silencing, revision: this.#revision }
   }
 
   /** Rejects with NOT_OWNER if another process has taken over sending notifications, or if the plan became outdated. */

@@ -80,7 +80,7 @@ export function startNotifier(options: NotifierOptions): Notifier {
   }
 
   const syncWorkers = (kicked: ReadonlySet<string>): void => {
-    const { routes, silencing } = planner
+    const { routes, silences } = planner
     for (const [id, worker] of workers) {
       if (routes.some(({ channel }) => channel.id === id)) continue
       workers.delete(id)
@@ -90,9 +90,9 @@ export function startNotifier(options: NotifierOptions): Notifier {
     for (const route of routes) {
       const { id } = route.channel
       const isCoordinator = () => ownership() !== null
-      const worker = workers.get(id) ?? new ChannelWorker({ route, silencing }, { ...options, isCoordinator })
+      const worker = workers.get(id) ?? new ChannelWorker({ route, ...silences }, { ...options, isCoordinator })
       if (workers.has(id) && kicked.has(id)) worker.kick()
-      worker.configure({ route, silencing })
+      worker.configure({ route, ...silences })
       workers.set(id, worker)
     }
   }

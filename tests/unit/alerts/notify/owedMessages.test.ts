@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { incidentSteps } from '@/lib/alerts/notify/senders/incident'
+import { until } from '@/tests/support/until'
 import { down, fakeChannel, minuteMs, notifyFixture, rejected } from './notifyFixture'
 
 const url = 'http://receiver.test/'
@@ -128,6 +129,27 @@ describe('a silence', () => {
     await wait(73 * hourMs)
     await repair()
     expect(heard()).toEqual(['+known', '-known', '+a', '+b'])
+  })
+
+  it('applies although the planner has not read it', async () => {
+    const fixture = await notifyFixture()
+    let isStuck = false
+    let rewrites = 0
+    fixture.start((writer) => ({
+      dropOtherChannels: (ids) => (isStuck ? Promise.reject(new Error('busy')) : writer.dropOtherChannels(ids)),
+      rewrite: (change) => writer.rewrite(change).finally(() => rewrites++),
+    }))
+    fixture.responders.set('hook', down)
+    await fixture.alert('a', 'firing')
+    await fixture.clock.advance(5_000)
+    isStuck = true
+    await fixture.silence({ forMs: hourMs })
+    fixture.responders.clear()
+    await until('the message to be held', async () => {
+      await fixture.clock.advance(1_000)
+      return fixture.received.length > 0 || rewrites > 0
+    })
+    expect(fixture.received).toEqual([])
   })
 
   it('that ends in quiet hours releases its messages after them', async () => {
