@@ -56,7 +56,8 @@ export function faultsOf(
         members.includes(name) && (runningKinds.includes(kind) || stepKind === 'client port'),
     )
   const absent = lastingFaults(known).filter(({ kind }) => kind === 'down' || kind === 'no-leader')
-  const absences = [...new Set([...ofMembers, ...absent].flatMap(({ members }) => members))]
+  const unexplained = incident.symptoms.filter(({ kind, opens }) => causes.length === 0 && opens && kind !== 'quorum')
+  const absences = [...new Set([...ofMembers, ...unexplained, ...absent].flatMap(({ members }) => members))]
     .filter((name) => !mayRun(name))
     .flatMap((name) => lastAbsenceOf(name, incident, observation) ?? [])
   const standsFor = (absence: Fault, cause: DetectorFinding) =>

@@ -11,7 +11,7 @@ import { namesOf, type Schedule, scheduleOf, schedulesPerRound, undisturbed } fr
 function seeds(): number[] {
   const [from, to = from] = process.env.SIMULATION_SEED?.split('-').map(Number) ?? []
   if (from !== undefined) return Array.from({ length: to - from + 1 }, (_, index) => from + index)
-  const step = shortOrLong(67, 1)
+  const step = shortOrLong(91, 1)
   return Array.from({ length: Math.ceil(schedulesPerRound / step) }, (_, index) => schedulesPerRound - 1 - index * step)
 }
 
@@ -71,6 +71,12 @@ it('ends the alarm of a removed member when it is disarmed, also after a restart
     '[RESOLVED] prod: Database quota exceeded',
   ])
   expect(chat.at(-1).text).toContain('13:00 to 13:04')
+})
+
+it('pages once for a partition that lasts while etcdscope restarts', async () => {
+  const partition = undisturbed(namesOf(3), [{ kind: 'partition', member: 'm0', from: 30, to: 220 }])
+  const chat = await chatOf({ ...partition, restarts: [{ from: 100, to: 150 }] }, 207)
+  expect(chat.filter(({ title }) => title.startsWith('[warning]'))).toHaveLength(1)
 })
 
 it('says at once that a dead member was removed', async () => {

@@ -109,7 +109,16 @@ export function followHeldFaults(
       ...sighting.causes.filter(({ opens }) => opens !== null).flatMap(faultIdsOf),
       ...sighting.symptoms.flatMap(({ kind }) => (kind === 'quorum' ? 'quorum-lost' : [])),
     ]
-    const record = records.find((one) => heldFaultsOf(one).some(({ id }) => ids.includes(id)))
+    // A symptom on further members can be another problem.
+    const symptoms = sighting.symptoms.filter(({ opens, members }) => opens !== null && members.length > 0)
+    const holds = (record: IncidentRecord) => {
+      const held = heldFaultsOf(record).map(({ id }) => id)
+      return (
+        ids.some((id) => held.includes(id)) ||
+        (ids.length === 0 && symptoms.length > 0 && symptoms.flatMap(faultIdsOf).every((id) => held.includes(id)))
+      )
+    }
+    const record = records.find(holds)
     if (record === undefined) continue
     const [other] = [...matches].find(([, one]) => one === record) ?? []
     const joined = other ? { ...sighting, ...joinedGroups(other, sighting), hasStart: other.hasStart } : sighting

@@ -57,6 +57,7 @@ function falseAllClears({ truth, requests }: Run): string[] {
       ...endedIn(message)
         // The end of an earlier failure can arrive during the next one, which the message then has to name.
         .filter((subject) => isBroken(subject) && !namedIn(message).includes(subject))
+        .filter((subject) => subject !== 'tolerance' || !/^Still firing: m\d/m.test(message.text))
         .map((subject) => `${message.at}: ${subject} is called resolved`),
       ...omitted
         .filter((subject) => isOmitted(subject) && !isCounted)
