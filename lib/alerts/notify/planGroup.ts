@@ -41,7 +41,9 @@ export function planGroup(stored: GroupDocument, rules: GroupRules, context: Gro
   const unsent: GroupMember[] = []
   const members = kept.map((before) => {
     const mute = mutes.get(before)
-    const isCovered = mute?.by === 'covered' || (!rules.keepAlive && isKnownProblem(before, covering))
+    // A held alert has no new data, so it is no news when the incident that has stood in for it ends.
+    const staysCovered = before.wasCovered && !before.told && before.alert.firing && before.alert.asOfMs !== undefined
+    const isCovered = mute?.by === 'covered' || staysCovered || (!rules.keepAlive && isKnownProblem(before, covering))
     const one = isCovered ? { ...before, wasCovered: true } : before
     if (mute !== undefined) muted.set(one, mute)
     else if (!isCovered && isUnsent(one)) unsent.push(one)

@@ -16,7 +16,7 @@ import { keptLogLines } from './keptLogLines'
 import { presentCaution } from './presentCaution'
 import { developed, isWorse, logEvidenceOf, newRecord, reassessed } from './revisions'
 import {
-  followHeldFaults,
+  followFaults,
   hasSameCause,
   isDeletion,
   isUnexplained,
@@ -68,7 +68,7 @@ export async function reconcile(pass: Pass) {
   const separate = sighted.all.map(withoutFinished)
   const wanted = separate.filter((_, at) => sighted.wanted.some((one) => one === sighted.all[at]))
   const matches = matchRecords(separate, records, fits)
-  const all = followHeldFaults(separate, records, matches)
+  const all = followFaults(separate, records, matches)
   const hasOpen = [...all, ...records].some(({ isOpen }) => isOpen)
   const present = isLive && hasOpen ? presentOf(await reader.cluster(cluster.name), nowMs) : null
   const incidents: IncidentUpdate[] = []

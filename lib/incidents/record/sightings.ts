@@ -1,12 +1,12 @@
-import type { CauseKind } from '../../contract'
+import type { CauseKind, IncidentFault } from '../../contract'
 import { contains, hullOf, overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
 import { faultIdsOf } from '../../format/incidentFaults'
 import type { IncidentRecord } from '../../store'
 import { chunkMs } from '../../store/interfaces/incidents'
 import type { Analyzer } from '../analyzer'
+import { hasSubject } from '../faultEnds'
 import { groupIncidents, type IncidentGroup, joinedGroups, recurrenceMs, unobservedMs } from '../groupIncidents'
 import { isExplainedBy } from '../rankCauses'
-import { heldFaultsOf } from './heldOpen'
 
 /** A sighting is an incident as one run of the detectors sees it. It may be only a part of a long incident. */
 export type Sighting = IncidentGroup & Pick<IncidentRecord, 'isOpen' | 'hasStart' | 'hasEnd'>
@@ -94,34 +94,46 @@ export function matchRecords(
   return matches
 }
 
+/** A symptom or a finding can end this long after the fault that it shows. */
+const fadeMs = 30_000
+
+/** Whether a sighting shows a fault that an incident has reported, while that fault lasted. */
+function showsFaultOf({ diagnosis: { severity, faults = [] }, isOpen }: IncidentRecord, sighting: Sighting): boolean {
+  const covers = ({ from, to }: IncidentFault) =>
+    sighting.toMs >= Date.parse(from) &&
+    (to === null ? isOpen : sighting.fromMs < Date.parse(to) && sighting.toMs <= Date.parse(to) + fadeMs)
+  const ids = severity === 'info' ? [] : faults.filter((one) => hasSubject(one) && covers(one)).map(({ id }) => id)
+  const causes = sighting.causes.filter(({ opens }) => opens !== null)
+  const symptoms = sighting.symptoms.filter(({ opens }) => opens !== null)
+  // A member that is absent has its part in a lost quorum.
+  if (symptoms.some(({ kind }) => kind === 'quorum')) return ids.some((id) => id !== 'quota-exceeded')
+  if (causes.length > 0) return causes.flatMap(faultIdsOf).some((id) => ids.includes(id))
+  // A symptom on further members can be another problem.
+  return symptoms.length > 0 && symptoms.flatMap(faultIdsOf).every((id) => ids.includes(id))
+}
+
 /**
- * A fault stays with the incident that has reported it, however the analysis groups it now. Adds each open sighting
- * without a record to the one that holds its fault, and returns the sightings that are left.
+ * A fault stays with the incident that has reported it, however the analysis groups it now. Adds each sighting without
+ * a record to the one that has its fault, and returns the sightings that are left.
  */
-export function followHeldFaults(
+export function followFaults(
   sightings: readonly Sighting[],
   records: readonly IncidentRecord[],
   matches: Map<Sighting, IncidentRecord>,
 ): Sighting[] {
   const left = new Set(sightings)
-  for (const sighting of sightings.filter((one) => one.isOpen && !matches.has(one) && !isDeletion(one))) {
-    const ids = [
-      ...sighting.causes.filter(({ opens }) => opens !== null).flatMap(faultIdsOf),
-      ...sighting.symptoms.flatMap(({ kind }) => (kind === 'quorum' ? 'quorum-lost' : [])),
-    ]
-    // A symptom on further members can be another problem.
-    const symptoms = sighting.symptoms.filter(({ opens, members }) => opens !== null && members.length > 0)
-    const holds = (record: IncidentRecord) => {
-      const held = heldFaultsOf(record).map(({ id }) => id)
-      return (
-        ids.some((id) => held.includes(id)) ||
-        (ids.length === 0 && symptoms.length > 0 && symptoms.flatMap(faultIdsOf).every((id) => held.includes(id)))
-      )
-    }
-    const record = records.find(holds)
+  for (const sighting of sightings.filter((one) => !matches.has(one) && !isDeletion(one))) {
+    const record = records.find((one) => showsFaultOf(one, sighting))
     if (record === undefined) continue
     const [other] = [...matches].find(([, one]) => one === record) ?? []
-    const joined = other ? { ...sighting, ...joinedGroups(other, sighting), hasStart: other.hasStart } : sighting
+    const joined = other
+      ? {
+          ...sighting,
+          ...joinedGroups(other, sighting),
+          hasStart: other.hasStart,
+          isOpen: other.isOpen || sighting.isOpen,
+        }
+      : sighting
     for (const replaced of other ? [other, sighting] : []) {
       left.delete(replaced)
       matches.delete(replaced)

@@ -57,7 +57,8 @@ function falseAllClears({ truth, requests }: Run): string[] {
       ...endedIn(message)
         // The end of an earlier failure can arrive during the next one, which the message then has to name.
         .filter((subject) => isBroken(subject) && !namedIn(message).includes(subject))
-        .filter((subject) => subject !== 'tolerance' || !/^Still firing: m\d/m.test(message.text))
+        // The tolerance can be lost again without a fault. `earlyResolutions` checks its alert.
+        .filter((subject) => subject !== 'tolerance')
         .map((subject) => `${message.at}: ${subject} is called resolved`),
       ...omitted
         .filter((subject) => isOmitted(subject) && !isCounted)
