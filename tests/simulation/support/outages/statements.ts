@@ -48,9 +48,9 @@ const saysBroken = (sentence: string) =>
   !/^\[CLOSED\]|^Closed: |This (adds to|corrects)|removed/.test(sentence) &&
   /down|crash|no leader|not respond|without a leader|cannot elect|quota exceeded|NOSPACE/.test(sentence)
 
-/** A resolution also names a member that has only just failed. That is no alert, so no end is owed for it. */
+/** A message also states the cluster's health and what else is wrong. That is no alert, so no end is owed for it. */
 export const reportedIn = ({ text }: Pick<ChatMessage, 'text'>) =>
-  namedIn({ text: text.replace(/^Still firing: .*/m, '') })
+  namedIn({ text: text.replace(/^Still firing: .*|At \d\d:\d\d: .*/gm, '') })
 
 export const endedIn = ({ text }: Pick<ChatMessage, 'text'>) => sentencesOf(text).filter(saysOver).flatMap(subjectsIn)
 export const namedIn = ({ text }: Pick<ChatMessage, 'text'>) => sentencesOf(text).filter(saysBroken).flatMap(subjectsIn)
