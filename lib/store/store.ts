@@ -19,12 +19,13 @@ import type { RedactionReader } from './interfaces/redaction'
 import type { ResourceCursorWriter } from './interfaces/resourceCursors'
 import type { RetentionReader, RetentionWriter } from './interfaces/retention'
 import type {
-  ActivityBy,
+  ChangeCount,
   ChangeFilter,
   ChangePosition,
   ChangeRow,
   ClusterRow,
   CommitMark,
+  CountQuery,
   DifferenceRow,
   FoundKey,
   KeyAtRow,
@@ -315,6 +316,8 @@ export interface StoreReader
   changeKinds(cluster: ClusterRef, committed: { after: CommitMark; through: CommitMark }): Promise<ChangeKind[] | null>
   /** Counts the changes that fail only the filter's `by`. It ignores `text`, `routine` and `committed`. */
   excludedCounts(cluster: ClusterRef, filter: ChangeFilter): Promise<ExcludedCount[]>
+  /** Counts the matching changes per time step. The filter cannot have `text`, `mark` or `committed`. */
+  countChanges(cluster: ClusterRef, filter: ChangeFilter, stepMs: number): Promise<ChangeCount[]>
   /** The keys in [from, to) that exist at the revision, in key order, starting after `afterKey`. */
   keysAt(
     cluster: ClusterRef,
@@ -381,16 +384,15 @@ export interface StoreReader
    */
   activity(
     cluster: ClusterRef,
-    query: { metric: 'changes' | 'bytes'; by: ActivityBy; fromMs: number; toMs: number; stepMs: number; top: number },
+    query: CountQuery & { metric: 'changes' | 'bytes'; stepMs: number; top: number },
   ): Promise<{ series: { label: string | null; points: [number, number][]; isPruned?: true }[]; labels: number }>
   /**
    * Groups the changes in the time range by `by`, and returns the groups with the most written bytes. `label` is the
-   * group's name. `meaningless` counts the group's changes whose significance is `heartbeat` or `none`. With
-   * `keptOnly`, it counts the changes that retention has kept, instead of reading the totals that outlive them.
+   * group's name. `meaningless` counts the group's changes whose significance is `heartbeat` or `none`.
    */
   topWriters(
     cluster: ClusterRef,
-    query: { by: ActivityBy; fromMs: number; toMs: number; limit: number; keptOnly?: boolean },
+    query: CountQuery & { limit: number },
   ): Promise<{ label: string; changes: number; bytes: number; meaningless: number }[]>
 
   /**

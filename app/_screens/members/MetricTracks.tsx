@@ -8,7 +8,6 @@ import { type ChartSeries, stepForSpan } from '@/app/_charts/prepareSeries'
 import { formatDuration } from '@/app/_client/format'
 import { useActivity, useSeries } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
-import { toServerMs } from '@/app/_client/serverClock'
 import { queryState } from '@/app/_ui/States'
 import type { SeriesResponse } from '@/lib/contract'
 import { memberMetrics, ROUND_TRIP_EVERY_MS, ROUND_TRIP_MAX_GAP_MS, warnThresholdSeconds } from './memberMetrics'
@@ -152,11 +151,9 @@ export function ActivityTrack({ cluster, bands }: Bands & { cluster: string }) {
     ...params,
     stepMs: stepForSpan(span.toMs - span.fromMs),
   })
-  // The last bucket is partial. Compute its rate up to the time of the fetch, not up to the current time.
-  const fetchedAtMs = toServerMs(query.dataUpdatedAt)
   const series = useMemo(
-    () => [{ id: 'cluster', name: 'cluster', color: 'var(--text-2)', points: ratePerSecond(query.data, fetchedAtMs) }],
-    [query.data, fetchedAtMs],
+    () => [{ id: 'cluster', name: 'cluster', color: 'var(--text-2)', points: ratePerSecond(query.data) }],
+    [query.data],
   )
   return (
     <Chart

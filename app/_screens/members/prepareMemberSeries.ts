@@ -1,5 +1,6 @@
 import { type ChartSeries, seriesAppearance } from '@/app/_charts/prepareSeries'
 import type { SeriesResponse } from '@/lib/contract'
+import { ratesOfCounts } from '@/lib/format/countRates'
 import { memberName, type NamedMember, shortNames } from './memberNames'
 
 /** Converts API series to chart lines, one per member. Missing values are never interpolated. */
@@ -87,17 +88,9 @@ export function maxSeries(response: SeriesResponse | undefined, id: string, name
   return { id, name, color, points: maxPoints(response?.series.map(({ points }) => points) ?? []) }
 }
 
-/** Converts change counts per bucket to rates. The last bucket is partial, so its rate uses the elapsed time. */
-export function ratePerSecond(response: SeriesResponse | undefined, fetchedAtMs: number): readonly Point[] {
-  if (response === undefined) return []
-  return sumPoints(response.series.map(({ points }) => points)).flatMap(([ms, value]): Point[] => {
-    // `fetchedAtMs` is 0 while the query shows its previous data and loads another range. All buckets then count as
-    // complete.
-    const elapsedMs = Math.min(response.stepMs, (fetchedAtMs || Number.POSITIVE_INFINITY) - ms)
-    if (elapsedMs < response.stepMs / 2) return []
-    return [[ms, value === null ? null : (value * 1000) / elapsedMs]]
-  })
-}
+/** Converts the change counts of all series to one rate. */
+export const ratePerSecond = (response: SeriesResponse | undefined): readonly Point[] =>
+  response === undefined ? [] : ratesOfCounts(response, sumPoints(response.series.map(({ points }) => points)))
 
 export const isUnmeasured = (series: readonly ChartSeries[]) =>
   series.every(({ points }) => points.every(([, value]) => value === null))

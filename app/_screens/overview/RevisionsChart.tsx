@@ -14,7 +14,7 @@ import { queryState } from '@/app/_ui/States'
 import { bridgeShortGaps, isUnmeasured, medianPoints } from '../members/prepareMemberSeries'
 import { prepareActivity } from '../revisions/prepareActivity'
 import { overviewQueries, revisionsStepMs } from './overviewQueries'
-import { centred, withRunningInterval } from './prepareRates'
+import { centred } from './prepareRates'
 import { withShares } from './prepareSummaries'
 import { TrackHead } from './TrackHead'
 import { useOpen } from './useOpen'
@@ -55,9 +55,9 @@ export function RevisionsChart({ cluster, otherTracks }: { cluster: string; othe
   const { stack, summary } = useMemo(() => {
     const countedStepMs = counted.data?.stepMs ?? 0
     return withShares(
-      prepareActivity(counted.data, 'resource', Number.POSITIVE_INFINITY).map((part) => ({
+      prepareActivity(counted.data, 'resource').map((part) => ({
         ...part,
-        points: centred(withRunningInterval(part.points, countedStepMs, untilMs), countedStepMs, untilMs),
+        points: centred(part.points, countedStepMs, untilMs),
       })),
       counted.data?.removedBefore !== undefined,
     )

@@ -17,7 +17,7 @@ export function withShares(parts: readonly ActivitySeries[], isPruned = false) {
   }))
   const [largest] = stack
   if (total === 0 || largest === undefined) return { stack: [], summary: undefined }
-  const summary = `Most written in ${isPruned ? 'the retained part of ' : ''}this range: ${largest.name}, ${largest.note} of about ${plural(total, 'recorded change')}`
+  const summary = `Most written in ${isPruned ? 'the retained part of ' : ''}this range: ${largest.name}, ${largest.note} of ${plural(total, 'recorded change')}`
   return { stack, summary }
 }
 

@@ -3,8 +3,10 @@
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import { Chart } from '@/app/_charts/Chart'
+import { showKeyLabel } from '@/app/_client/keyName'
 import { useRange } from '@/app/_client/range'
 import { useHasKubernetes } from '@/app/_client/useContents'
+import { Button } from '@/app/_ui/Button'
 import { Segmented } from '@/app/_ui/Segmented'
 import { Select } from '@/app/_ui/Select'
 import { queryState } from '@/app/_ui/States'
@@ -17,10 +19,9 @@ import { byOptions, metricOptions, topOptions, useActivityChoice } from './useAc
 export function ActivityPanel({ cluster }: { cluster: string }) {
   const hasKubernetes = useHasKubernetes(cluster)
   const range = useRange()
-  const { nowMs } = range
-  const { by, metric, top, setBy, setMetric, setTop } = useActivityChoice()
-  const query = useQuery(revisionsQueries(cluster, range, { by, metric, top }).chart)
-  const series = useMemo(() => prepareActivity(query.data, by, nowMs), [query.data, by, nowMs])
+  const { by, prefix, metric, top, setBy, split, setMetric, setTop } = useActivityChoice()
+  const query = useQuery(revisionsQueries(cluster, range, { by, prefix, metric, top }).chart)
+  const series = useMemo(() => prepareActivity(query.data, by), [query.data, by])
   const unit = metric === 'bytes' ? 'bytes/s' : '1/s'
   return (
     <section className="panel" aria-label="Writes over time">
@@ -34,6 +35,11 @@ export function ActivityPanel({ cluster }: { cluster: string }) {
           )}
           onChange={setBy}
         />
+        {prefix !== undefined && (
+          <Button title="Go up one segment" onClick={() => split(prefix.replace(/^\/?[^/]*\/?$|[^/]*\/?$/, ''))}>
+            ↑ <code>{showKeyLabel(prefix)}</code>
+          </Button>
+        )}
         <span className="activity-shown">
           {formatShownCount(series, query.data)}
           <Select label="Number of series" value={top} options={topOptions} onChange={setTop} />

@@ -3,28 +3,49 @@
 import { useMemo } from 'react'
 import { exactBytes, formatShare } from '@/app/_client/format'
 import { showKeyLabel } from '@/app/_client/keyName'
+import { spanMsOf } from '@/app/_client/pageRange'
 import { useRange } from '@/app/_client/range'
 import { useApi } from '@/app/_client/useApi'
+import { useSharedSearch } from '@/app/_client/useUrlState'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
 import { Bytes, Count } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { ShareBar } from '@/app/_ui/QuotaBar'
 import { queryState } from '@/app/_ui/States'
 import type { LedgerRow } from '@/lib/contract'
+import { screenHref } from '@/lib/contract/plain'
+import { widenedRange } from '@/lib/format/countRates'
+import { periodText } from './revisionsSummary'
 import { useActivityChoice } from './useActivityChoice'
 
-const columnTitles = { resource: 'Resource', namespace: 'Namespace', manager: 'Manager', key: 'Key' } as const
+const columnTitles = {
+  resource: 'Resource',
+  namespace: 'Namespace',
+  manager: 'Manager',
+  prefix: 'Prefix',
+  key: 'Key',
+} as const
 
 /** Lists the top writers and their bytes per day, grouped by the same dimension as the activity chart. */
 export function WritersPanel({ cluster }: { cluster: string }) {
-  const { params } = useRange()
+  const range = useRange()
+  const { params } = range
+  const shared = useSharedSearch()
   const choice = useActivityChoice()
   // Grouping by operation does not identify a writer, so fall back to the field manager.
   const by = choice.by === 'op' ? 'manager' : choice.by
-  const query = useApi('ledger', { cluster, by, limit: 100, ...params })
+  const query = useApi('ledger', { cluster, by, prefix: choice.prefix, limit: 100, ...params })
   const isThinned = query.data?.thinned !== undefined
-  const columns = useMemo(() => columnsBy(by, isThinned), [by, isThinned])
-  const note = isThinned ? 'without the changes that retention removed' : 'bytes per day at the rate of this range'
+  const columns = useMemo(
+    () => columnsBy(by, isThinned, (prefix) => screenHref(cluster, 'revisions', { by: 'prefix', prefix }, shared)),
+    [by, isThinned, cluster, shared],
+  )
+  const widened = query.data ? widenedRange(query.data, spanMsOf(range)) : null
+  const note = isThinned
+    ? 'without the changes that retention removed'
+    : widened === null
+      ? 'bytes per day at the rate of this range'
+      : `in ${periodText(widened)}, because retention left no finer counts`
   return (
     <Panel title={`Writes by ${by}`} note={note} flush>
       {queryState(query, {
@@ -46,10 +67,21 @@ export function WritersPanel({ cluster }: { cluster: string }) {
   )
 }
 
+/** The resource of a plain key is its first segment, such as `/app`. */
+function prefixOf(by: keyof typeof columnTitles, label: string): string | null {
+  if (by === 'resource') return /^\/[^/]+$/.test(label) ? `${label}/` : null
+  return by === 'prefix' && label.endsWith('/') && !label.startsWith('base64:') ? label : null
+}
+
 const meaningfulShare = (row: LedgerRow) => (row.changes === 0 ? 0 : 1 - row.meaningless / row.changes)
 
 /** If retention has thinned the changes, the counts are lower bounds. */
-function columnsBy(by: keyof typeof columnTitles, isThinned: boolean): readonly Column<LedgerRow>[] {
+function columnsBy(
+  by: keyof typeof columnTitles,
+  isThinned: boolean,
+  splitHref: (prefix: string) => string,
+): readonly Column<LedgerRow>[] {
+  const isKey = by === 'key' || by === 'prefix'
   const atLeast = isThinned && <span className="dim">≥ </span>
   return [
     {
@@ -60,9 +92,17 @@ function columnsBy(by: keyof typeof columnTitles, isThinned: boolean): readonly 
       cell: (row) =>
         row.label === '' ? (
           <span className="dim">{by === 'manager' ? 'unknown' : `no ${by}`}</span>
+        ) : prefixOf(by, row.label) !== null ? (
+          <a
+            className="mono"
+            href={splitHref(prefixOf(by, row.label) ?? '')}
+            title={`Split ${row.label} by its next segment`}
+          >
+            {showKeyLabel(row.label)}
+          </a>
         ) : (
-          <span className={by === 'key' ? 'mono' : ''} title={row.label}>
-            {by === 'key' ? showKeyLabel(row.label) : row.label}
+          <span className={isKey ? 'mono' : ''} title={row.label}>
+            {isKey ? showKeyLabel(row.label) : row.label}
           </span>
         ),
       width: 'minmax(140px, 2fr)',

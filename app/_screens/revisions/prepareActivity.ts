@@ -1,6 +1,7 @@
 import { type ChartSeries, seriesColors } from '@/app/_charts/prepareSeries'
 import { formatCount, formatDuration, formatTimestampShort } from '@/app/_client/format'
 import type { SeriesResponse } from '@/lib/contract'
+import { ratesOfCounts } from '@/lib/format/countRates'
 
 /** A series of the stacked activity chart. The largest series is at the bottom of the stack. */
 export interface ActivitySeries extends ChartSeries {
@@ -16,14 +17,9 @@ const unnamed: Readonly<Record<string, string>> = {
   manager: 'author unknown',
 }
 
-/** Converts counts per bucket to rates per second. The newest bucket is incomplete, so it has no rate yet. */
-export function prepareActivity(
-  response: SeriesResponse | undefined,
-  by: string,
-  nowMs: number,
-): readonly ActivitySeries[] {
+/** Converts counts per bucket to rates per second. */
+export function prepareActivity(response: SeriesResponse | undefined, by: string): readonly ActivitySeries[] {
   if (response === undefined) return []
-  const { stepMs } = response
   const rows = response.series.map((one): ActivitySeries => {
     const isOther = one.labels.other === 'true'
     const label = one.labels[by] ?? ''
@@ -34,10 +30,7 @@ export function prepareActivity(
       total: one.points.reduce((sum, [, value]) => sum + (value ?? 0), 0),
       color: '',
       style: 'solid',
-      points: one.points.map(([t, value]): readonly [number, number | null] => [
-        t,
-        value === null || t + stepMs > nowMs ? null : (value * 1000) / stepMs,
-      ]),
+      points: ratesOfCounts(response, one.points),
     }
   })
   const named = rows.filter((row) => !row.isOther).sort((a, b) => b.total - a.total)

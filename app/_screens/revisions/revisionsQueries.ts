@@ -6,13 +6,14 @@ import type { ActivityChoice } from './useActivityChoice'
 
 export const chartStepMs = (range: QueriedRange) => stepForSpan(spanMsOf(range), 240)
 
-export function revisionsQueries(cluster: string, range: QueriedRange, { by, metric, top }: ActivityChoice) {
+export function revisionsQueries(cluster: string, range: QueriedRange, { by, prefix, metric, top }: ActivityChoice) {
   const { params } = range
   const totals = { by: 'significance', top: 5, stepMs: stepForSpan(spanMsOf(range), 60), ...params } as const
   return {
     chart: activityQuery(cluster, {
       metric,
       by,
+      prefix,
       top: Number(top),
       stepMs: chartStepMs(range),
       ...params,

@@ -1,5 +1,16 @@
-import { formatMetric, formatRate, formatRoundedDuration, formatShare, formatSpan, plural } from '@/app/_client/format'
+import {
+  formatMetric,
+  formatRate,
+  formatRoundedDuration,
+  formatShare,
+  formatSpan,
+  formatTimestampShort,
+  plural,
+} from '@/app/_client/format'
+import { serverNowMs } from '@/app/_client/serverClock'
 import type { LedgerRow, SeriesResponse } from '@/lib/contract'
+import type { TimeSpan } from '@/lib/core/time/timeSpan'
+import { widenedRange } from '@/lib/format/countRates'
 
 /** A key that is rewritten repeatedly, almost always without a meaningful change. */
 export interface HotLoop {
@@ -38,7 +49,9 @@ const completeShare = 0.95
 /** The first writes of a recording would give an absurd rate. */
 export const minCountedMs = 10_000
 
-const estimatedNote = 'Writes made while etcdscope was not watching have estimated times, and can appear at its return.'
+/** Names the range that was counted, because retention left no finer counts. */
+export const periodText = ({ fromMs, toMs }: TimeSpan): string =>
+  `the ${formatSpan(toMs - fromMs)} from ${formatTimestampShort(fromMs, serverNowMs())}`
 
 /** Summarizes the write rate, the share of configuration changes and the hot loops. */
 export function revisionsSummary(input: {
@@ -59,9 +72,12 @@ export function revisionsSummary(input: {
   const recordedMs = changes.recordedMs ?? spanMs
   const isPartial = recordedMs < spanMs * completeShare
   if (total === 0 && recordedMs === 0) return { sentence: 'This range was not recorded', reasons: '' }
-  const period = isPartial ? `the recorded ${formatRoundedDuration(recordedMs)}` : 'this range'
-  if (total === 0 && changes.hasEstimatedPause)
-    return { sentence: `No write is dated in ${period}`, reasons: estimatedNote }
+  const widened = widenedRange(changes, spanMs)
+  const period = widened
+    ? periodText(widened)
+    : isPartial
+      ? `the recorded ${formatRoundedDuration(recordedMs)}`
+      : 'this range'
   if (total === 0) return { sentence: `Nothing was written in ${period}`, reasons: '' }
   const countedMs = Math.max(minCountedMs, recordedMs)
   const seconds = countedMs / 1000
@@ -74,9 +90,8 @@ export function revisionsSummary(input: {
       ? 'No loop rewrites an object without changing it.'
       : `${plural(loops.length, 'hot loop')} ${loops.length === 1 ? 'rewrites an object' : 'rewrite objects'} without a meaningful change, ${formatShare(loopShare)} of all bytes.`
   const limit = keptMs < spanMs ? ` Loops are known only for the last ${formatSpan(keptMs)} of the range.` : ''
-  const caveat = changes.hasEstimatedPause ? `${estimatedNote} ` : ''
   return {
     sentence: `${formatRate(total / seconds, 'changes')}, ${formatMetric(totalBytes / seconds, 'bytes/s')} on average in ${period}`,
-    reasons: `${caveat}${formatShare(configuration / total)} change configuration.${input.loops && keptMs > 0 ? ` ${loopText}${limit}` : ''}`,
+    reasons: `${formatShare(configuration / total)} change configuration.${input.loops && keptMs > 0 ? ` ${loopText}${limit}` : ''}`,
   }
 }

@@ -2,13 +2,14 @@
 
 import { useSearchParams } from 'next/navigation'
 import type { ActivityBy } from '@/app/_client/queries'
-import { useUrlParam } from '@/app/_client/useUrlState'
+import { useUrlParam, writeParams } from '@/app/_client/useUrlState'
 
 export const byOptions = [
   { value: 'resource', label: 'Resource' },
   { value: 'namespace', label: 'Namespace' },
   { value: 'manager', label: 'Manager' },
   { value: 'op', label: 'Operation' },
+  { value: 'prefix', label: 'Prefix' },
   { value: 'key', label: 'Key' },
 ] as const satisfies readonly { value: ActivityBy; label: string }[]
 
@@ -23,6 +24,8 @@ export const topOptions = ['5', '8', '12', '25'].map((n) => ({ value: n, label: 
 export function activityChoiceOf(search: Pick<URLSearchParams, 'get'>) {
   return {
     by: byOptions.find(({ value }) => value === search.get('by'))?.value ?? 'resource',
+    /** With `by=prefix`, the keys below it are split by their next segment. */
+    prefix: (search.get('by') === 'prefix' && search.get('prefix')) || undefined,
     metric: metricOptions.find(({ value }) => value === search.get('metric'))?.value ?? 'changes',
     top: topOptions.find(({ value }) => value === search.get('top'))?.value ?? '8',
   }
@@ -31,12 +34,12 @@ export type ActivityChoice = ReturnType<typeof activityChoiceOf>
 
 /** Keeps the options of the activity chart in the URL. */
 export function useActivityChoice() {
-  const [, setBy] = useUrlParam('by')
   const [, setMetric] = useUrlParam('metric')
   const [, setTop] = useUrlParam('top')
   return {
     ...activityChoiceOf(useSearchParams()),
-    setBy: (value: string) => setBy(value === 'resource' ? null : value),
+    setBy: (value: string) => writeParams({ by: value === 'resource' ? null : value, prefix: null }, 'push'),
+    split: (prefix: string) => writeParams({ by: 'prefix', prefix: prefix || null }, 'push'),
     setMetric: (value: string) => setMetric(value === 'changes' ? null : value),
     setTop: (value: string) => setTop(value === '8' ? null : value),
   }

@@ -148,7 +148,7 @@ import {
   workloadsResponse,
 } from '../kubernetes/workload'
 import { workloadLanesQuery, workloadLanesResponse } from '../kubernetes/workloadLanes'
-import { clusterName, instantParam, pageOf } from './common'
+import { clusterName, durationParam, instantParam, pageOf } from './common'
 import { type Route, routes } from './routes'
 import { streamQuery } from './stream'
 
@@ -476,8 +476,8 @@ export const endpoints = {
   ),
   changeTimes: clusterEndpoint(
     routes.changeTimes,
-    'List the times and types of the newest 1,000 matching changes',
-    changesQuery.omit({ order: true, limit: true, cursor: true }),
+    'Count the matching changes by time and type',
+    changesQuery.omit({ order: true, limit: true, cursor: true }).extend({ step: durationParam.default('1m') }),
     changeTimesResponse,
   ),
   keys: clusterEndpoint(routes.keys, 'List the keys under a prefix at a point in time', keysQuery, keysResponse),

@@ -15,6 +15,13 @@ export type Metric = z.infer<typeof metric>
 /** `[epoch ms, value]`. The value is null if nothing was measured. */
 export const point = z.tuple([z.number(), z.number().nullable()])
 
+const counted = z
+  .object({ from: time, to: time })
+  .describe(
+    'The range whose writes were counted. It is wider than the requested one if retention left only coarser counts. ' +
+      'Writes that were not observed are spread evenly over their interval.',
+  )
+
 export const seriesResponse = z.object({
   metric: z.string(),
   unit: z.string(),
@@ -22,25 +29,22 @@ export const seriesResponse = z.object({
   series: z.array(z.object({ labels: z.record(z.string(), z.string()), points: z.array(point) })),
   total: z.number().int().optional().describe('Total number of labels, if only the top ones are listed.'),
   removedBefore: time.optional().describe('Set if retention removed the counts of the range before this time.'),
-  widenedToMs: z
-    .number()
-    .optional()
-    .describe('Set if retention left only coarser counts. They cover this much time, which can exceed the range.'),
+  counted: counted.optional(),
   recordedMs: z
     .number()
     .optional()
-    .describe('Only for counts of writes: how much of the buckets was recorded. Divide by it to get a mean rate.'),
-  hasEstimatedPause: z
-    .boolean()
+    .describe('Only for counts of writes: how much of `counted` was recorded. Divide by it to get a mean rate.'),
+  partialBuckets: z
+    .array(z.tuple([z.number(), z.number()]))
     .optional()
     .describe(
-      'Only for counts of writes: set if one of the three longest pauses ends with a change whose time is estimated. ' +
-        'Writes that were made in that pause may be counted at another time.',
+      'Only for counts of writes: `[epoch ms, ms]` for each bucket of which only a part was counted and recorded. ' +
+        'Divide its count by that time to get a rate.',
     ),
   thinned: thinned
     .optional()
     .describe(
-      'Only with by=key. A count that retention made unknown is null, and its writes are in the series `other`. ' +
+      'Only with by=key or by=prefix, whose counts lack the pruned changes. With by=key, a count that retention made unknown is null, and its writes are in the series `other`. ' +
         'Keys are ranked by their kept changes.',
     ),
 })
@@ -73,8 +77,14 @@ export const seriesQuery = z.object({
     ),
 })
 
-export const activityBy = z.enum(['resource', 'namespace', 'manager', 'op', 'key', 'significance'])
+export const activityBy = z.enum(['resource', 'namespace', 'manager', 'op', 'key', 'significance', 'prefix'])
+const prefix = z
+  .string()
+  .max(2000)
+  .optional()
+  .describe('With by=prefix, groups the keys below it by their next segment.')
 export const activityQuery = z.object({
+  prefix,
   metric: z.enum(['changes', 'bytes']).default('changes'),
   by: activityBy.default('resource'),
   ...rangeParams,
@@ -83,7 +93,8 @@ export const activityQuery = z.object({
 })
 
 export const topWritersQuery = z.object({
-  by: z.enum(['resource', 'namespace', 'manager', 'key']).default('resource'),
+  by: z.enum(['resource', 'namespace', 'manager', 'key', 'prefix']).default('resource'),
+  prefix,
   ...rangeParams,
   limit: z.coerce.number().int().min(1).max(1000).default(100),
 })
@@ -99,9 +110,10 @@ export const ledgerRow = z.object({
 export type LedgerRow = z.infer<typeof ledgerRow>
 
 export const topWritersResponse = pageOf(ledgerRow).extend({
+  counted,
   thinned: thinned
     .optional()
-    .describe('Only with by=key. The counts and shares lack the pruned changes of these classes.'),
+    .describe('Only with by=key or by=prefix. The counts and shares lack the pruned changes of these classes.'),
 })
 
 export const growthQuery = z.object({

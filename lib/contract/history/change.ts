@@ -112,8 +112,18 @@ export const changesResponse = pageOf(change).extend({
   search: stoppedSearch,
 })
 export const changeTimesResponse = z.object({
-  items: z.array(change.pick({ at: true, op: true, significance: true })).describe('Newest first.'),
-  truncated: z.boolean().describe('True if older changes match too, or if their values were not searched.'),
+  items: z
+    .array(
+      change.pick({ at: true, writtenBetween: true, op: true, significance: true }).extend({
+        changes: z
+          .number()
+          .int()
+          .optional()
+          .describe('Set if over 1,000 changes match. It counts those of one step from `at`.'),
+      }),
+    )
+    .describe('Newest first.'),
+  truncated: z.boolean().describe('True if a search has older matches too, or did not search their values.'),
 })
 export const historyResponse = pageOf(change).extend({
   meant,

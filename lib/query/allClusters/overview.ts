@@ -1,6 +1,7 @@
 import type { InputOf, OverviewItem, ResponseOf, SeriesResponse } from '../../contract'
 import { AppError } from '../../core/errors'
 import { dayMs } from '../../core/time/lengths'
+import { ratesOfCounts } from '../../format/countRates'
 import { leaderChangeItem } from '../../incidents/elections/leaderChangeItem'
 import { openIncidents } from '../../incidents/findIncidents'
 import type { ClusterRow } from '../../store/store'
@@ -70,18 +71,18 @@ async function writeActivityOf(scope: Scope, cluster: ClusterRow, { from, to, st
 }
 
 /** Sums all series into one rate per second. A point is null if no series has a value there. */
-export function ratesOf({ series, stepMs }: SeriesResponse): [number, number | null][] {
+export function ratesOf(response: SeriesResponse): [number, number | null][] {
   const total = new Map<number, number | null>()
-  for (const { points } of series) {
+  for (const { points } of response.series) {
     for (const [t, value] of points) {
       const before = total.get(t) ?? null
       total.set(t, value === null ? before : (before ?? 0) + value)
     }
   }
-  return [...total]
-    .sort(([a], [b]) => a - b)
-    .map(([t, value]) => [t, value === null ? null : value / (stepMs / 1000)] as const)
-    .map(([t, value]) => [t, value])
+  return ratesOfCounts(
+    response,
+    [...total].sort(([a], [b]) => a - b),
+  )
 }
 
 export function countNoise({ series }: SeriesResponse): number {

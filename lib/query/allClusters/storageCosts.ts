@@ -3,7 +3,7 @@ import { parseRange } from '../../core/time/instant'
 import { dayMs } from '../../core/time/lengths'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { ClusterRow } from '../../store/store'
-import { countedRange } from '../changes/activity'
+import { countedRange } from '../changes/countedRange'
 import { writesRecordedFromMs } from '../common/coverage'
 import type { Scope } from '../common/scope'
 import { selectReadableClusters } from './selectClusters'
@@ -19,7 +19,7 @@ export async function storageCosts(scope: Scope, input: InputOf<'recordCosts'>):
   const items: StorageCost[] = []
   for (const cluster of await selectReadableClusters(scope, input)) {
     scope.signal?.throwIfAborted()
-    items.push(await costOf(scope, cluster, countedRange(cluster, range), input.limit))
+    items.push(await costOf(scope, cluster, await countedRange(scope, cluster, range), input.limit))
   }
   return { items: items.sort((a, b) => b.bytesPerDay - a.bytesPerDay), nextCursor: null }
 }

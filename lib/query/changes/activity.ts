@@ -1,49 +1,30 @@
 import type { InputOf, ResponseOf } from '../../contract'
+import { prefixOf } from '../../core/text/keyBytes'
 import { parseRange, timeOf } from '../../core/time/instant'
-import type { TimeSpan } from '../../core/time/timeSpan'
+import { intersect, type TimeSpan } from '../../core/time/timeSpan'
 import type { ClusterRow } from '../../store/store'
-import { recordedMsWithin, writesRecordedFromMs } from '../common/coverage'
 import { derivedFromMs, prunedSince } from '../common/pruned'
 import { snapshotOf } from '../common/recordedSnapshot'
 import { clusterOf, type Scope } from '../common/scope'
 import { bucketsOf, type TimeGrid, timeGrid } from '../common/timeGrid'
-import { hasEstimatedPause } from './estimatedPause'
+import { activityGrainMs, coarseGrainMs, countedItem, countedRange, createRecordedMs, isCoarseAt } from './countedRange'
 import { withPrunedKeys } from './withPrunedKeys'
 
 const defaultBucketCount = 120
-/**
- * The database stores totals per ten seconds. Finer buckets require reading every change, which is affordable for at
- * most one minute of a busy cluster.
- */
-export const activityGrainMs = 10_000
+/** Buckets below ten seconds require reading every change, which is affordable for at most one minute of a busy cluster. */
 const maxFineSpanMs = 60_000
-export const coarseGrainMs = 600_000
-
-/** Whether retention has left only the totals per ten minutes at this time. */
-export const isCoarseAt = ({ epochs }: ClusterRow, atMs: number) =>
-  epochs.some(({ fineFromMs }) => fineFromMs !== undefined && atMs < fineFromMs)
 
 /** A grid whose step the stored totals can fill. Keys are counted from their changes instead. */
 function activityGrid(
   cluster: ClusterRow,
   range: TimeSpan,
-  wanted: { step?: string | undefined; points: number; grainMs: number; by?: string; isPruned: boolean },
-): TimeGrid & { readonly isWidened: boolean } {
+  wanted: { step?: string | undefined; points: number; grainMs: number; ofKeys: boolean; isPruned: boolean },
+): TimeGrid {
   const gridOf = (grainMs: number) =>
     timeGrid(range, wanted.step, { points: wanted.points, minStepMs: grainMs, grainMs })
   const fine = gridOf(wanted.grainMs)
-  const isCoarse = wanted.by !== 'key' && isCoarseAt(cluster, fine.fromMs)
-  const grid = isCoarse ? gridOf(coarseGrainMs) : wanted.isPruned ? gridOf(activityGrainMs) : fine
-  return { ...grid, isWidened: grid.stepMs > fine.stepMs }
-}
-
-/** Widens a range that has only coarse totals to whole buckets, so that a rate divides them by the right duration. */
-export function countedRange(cluster: ClusterRow, { fromMs, toMs }: TimeSpan): TimeSpan {
-  if (!isCoarseAt(cluster, fromMs)) return { fromMs, toMs }
-  return {
-    fromMs: Math.floor(fromMs / coarseGrainMs) * coarseGrainMs,
-    toMs: Math.ceil(toMs / coarseGrainMs) * coarseGrainMs,
-  }
+  const isCoarse = !wanted.ofKeys && isCoarseAt(cluster, fine.fromMs)
+  return isCoarse ? gridOf(coarseGrainMs) : wanted.isPruned ? gridOf(activityGrainMs) : fine
 }
 
 /**
@@ -51,10 +32,7 @@ export function countedRange(cluster: ClusterRow, { fromMs, toMs }: TimeSpan): T
  * changes is 0 if it was recorded and null if it was not.
  */
 export async function activity(scope: Scope, input: InputOf<'activity'>): Promise<ResponseOf<'activity'>> {
-  const cluster = await clusterOf(scope, input.cluster)
-  const counts = await activityOf(scope, cluster, input)
-  const isEstimated = await hasEstimatedPause(scope.reader, cluster, counts, parseRange(input, scope.nowMs).fromMs)
-  return { ...counts, ...(isEstimated && { hasEstimatedPause: true }) }
+  return activityOf(scope, await clusterOf(scope, input.cluster), input)
 }
 
 export async function activityOf(
@@ -65,35 +43,49 @@ export async function activityOf(
   const range = parseRange(input, scope.nowMs)
   const grainMs = range.toMs - range.fromMs > maxFineSpanMs ? activityGrainMs : 1_000
   const { metric, by, top, step } = input
+  const ofKeys = by === 'key' || by === 'prefix'
   // Keys and the finest steps are counted from the changes, which retention removes.
-  const thinned = by === 'key' || grainMs < activityGrainMs ? await prunedSince(scope, cluster, range) : []
+  const thinned = ofKeys || grainMs < activityGrainMs ? await prunedSince(scope, cluster, range) : []
   const isPruned = thinned.length > 0
-  const { isWidened, ...grid } = activityGrid(cluster, range, {
+  const grid = activityGrid(cluster, range, {
     step,
-    by,
+    ofKeys,
     points: defaultBucketCount,
     grainMs,
     isPruned,
   })
-  const { series: stored, labels } = await scope.reader.activity(cluster, { metric, by, top, ...grid })
-  const lacksChanges = isPruned && by === 'key'
-  const hasTotals = grid.stepMs % coarseGrainMs === 0 || !isCoarseAt(cluster, grid.fromMs)
-  const totals =
-    lacksChanges && hasTotals
-      ? (await scope.reader.activity(cluster, { metric, by: 'op', top: 3, ...grid })).series
-      : null
-  const series = lacksChanges ? withPrunedKeys(stored, totals, grid, thinned) : stored
+  const { stepMs } = grid
+  const lacksChanges = isPruned && ofKeys
+  const hasTotals = stepMs % coarseGrainMs === 0 || !isCoarseAt(cluster, grid.fromMs)
+  const needsTotals = lacksChanges && hasTotals && by === 'key'
+  const counted = await countedRange(scope, cluster, range, { fromChanges: ofKeys && !needsTotals, stepMs })
+  // Nothing follows the present, so the last bucket can be read from whole totals.
+  const query = { metric, stepMs, ...counted, ...(range.toMs >= scope.nowMs && { toMs: grid.toMs }) }
+  const { series: stored, labels } = await scope.reader.activity(cluster, {
+    ...query,
+    by,
+    prefix: prefixOf(input),
+    top,
+  })
+  const totals = needsTotals ? (await scope.reader.activity(cluster, { ...query, by: 'op', top: 3 })).series : null
+  const series = lacksChanges && by === 'key' ? withPrunedKeys(stored, totals, grid, thinned) : stored
+  const recordedMs = createRecordedMs(scope, cluster)
+  const partialBuckets = [...bucketsOf(grid)]
+    .map((ms): [number, number] => [ms, recordedMs(intersect({ fromMs: ms, toMs: ms + stepMs }, counted))])
+    .filter(([, ms]) => ms < stepMs)
   const busy = new Set(series.flatMap((line) => line.points.flatMap(([t, value]) => (value ? [t] : []))))
   const unknown = uncoveredBuckets(cluster, grid, scope.nowMs)
   const countedFromMs = derivedFromMs(cluster)
   return {
     metric,
     unit: metric === 'bytes' ? 'bytes' : 'count',
-    stepMs: grid.stepMs,
+    stepMs,
     total: labels,
-    recordedMs: countedRecordedMs(scope, cluster, grid),
+    counted: countedItem(counted),
+    recordedMs: recordedMs(counted),
+    // A bucket without recorded time is null anyway, unless a change has an estimated time in it.
+    partialBuckets: partialBuckets.filter(([ms, partMs]) => partMs > 0 || busy.has(ms) || !unknown.has(ms)),
     ...(lacksChanges && { thinned }),
-    ...(isWidened && { widenedToMs: countedMs(cluster, grid) }),
     ...(range.fromMs < countedFromMs && { removedBefore: timeOf(countedFromMs) }),
     series: series.map((one) => {
       const values = new Map<number, number | null>(one.points)
@@ -108,18 +100,6 @@ export async function activityOf(
       }
     }),
   }
-}
-
-/** How much of a span was recorded and still has its counts. Rates divide by it, so that no gap counts as idle time. */
-export function countedRecordedMs({ nowMs }: Scope, cluster: ClusterRow, { fromMs, toMs }: TimeSpan): number {
-  const counted = { fromMs: Math.max(fromMs, derivedFromMs(cluster)), toMs: Math.min(toMs, nowMs) }
-  return recordedMsWithin(cluster, snapshotOf(cluster, nowMs), counted)
-}
-
-/** The length of all buckets, without the time before the recording began. */
-function countedMs(cluster: ClusterRow, { fromMs, toMs }: TimeGrid): number {
-  const startMs = Math.max(fromMs, writesRecordedFromMs(cluster) ?? fromMs)
-  return Math.max(activityGrainMs, toMs - startMs)
 }
 
 /** Returns the buckets that are in the future or overlap no recorded interval. */

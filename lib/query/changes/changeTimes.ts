@@ -1,12 +1,15 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import { timeOf } from '../../core/time/instant'
+import { changeItem } from '../common/changeItem'
+import { mapInBatches } from '../common/mapInBatches'
 import { clusterOf, type Scope } from '../common/scope'
+import { timeGrid } from '../common/timeGrid'
 import { changeFilter } from './changes'
-import { findChanges } from './findChanges'
+import { findChanges, withNamespaceObjects } from './findChanges'
 
 const maxChanges = 1_000
 
-/** Lists the newest matches of a filter with only what a histogram needs, which is an eighth of their size. */
+/** Lists the matches of a filter with only what a histogram needs. If there are many, it counts them per step. */
 export async function changeTimes(scope: Scope, input: InputOf<'changeTimes'>): Promise<ResponseOf<'changeTimes'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const filter = await changeFilter(scope, cluster, input)
@@ -15,8 +18,19 @@ export async function changeTimes(scope: Scope, input: InputOf<'changeTimes'>): 
     limit: maxChanges + 1,
     after: null,
   })
-  return {
-    items: rows.slice(0, maxChanges).map(({ atMs, op, significance }) => ({ at: timeOf(atMs), op, significance })),
-    truncated: rows.length > maxChanges || unsearched !== undefined,
+  // A search reads summaries and values, which the database cannot count.
+  if (rows.length <= maxChanges || filter.text !== undefined) {
+    const items = rows.slice(0, maxChanges).map((row) => {
+      const { at, writtenBetween, op, significance } = changeItem(row)
+      return { at, ...(writtenBetween && { writtenBetween }), op, significance }
+    })
+    return { items, truncated: rows.length > maxChanges || unsearched !== undefined }
   }
+  const fromMs = filter.fromMs ?? cluster.epochs[0]?.firstMs ?? scope.nowMs
+  const { stepMs } = timeGrid({ fromMs, toMs: filter.toMs ?? scope.nowMs }, input.step, { points: 1, minStepMs: 1_000 })
+  const counts = await mapInBatches(withNamespaceObjects(filter), (part) =>
+    scope.reader.countChanges(cluster, part, stepMs),
+  )
+  const newestFirst = counts.flat().sort((a, b) => b.atMs - a.atMs)
+  return { items: newestFirst.map(({ atMs, ...count }) => ({ at: timeOf(atMs), ...count })), truncated: false }
 }

@@ -3,7 +3,7 @@ import type { ClusterRow } from '../../store/store'
 import { derivedFromMs } from '../common/pruned'
 import { cacheFor } from '../common/readerCache'
 import type { Scope } from '../common/scope'
-import { coarseGrainMs } from './activity'
+import { coarseGrainMs } from './countedRange'
 
 const allLabels = Number.MAX_SAFE_INTEGER
 /** It counts every kept change of the span, and an open tab asks twice a minute. */

@@ -1,7 +1,9 @@
 import type { InputOf, ResponseOf } from '../../contract'
+import { prefixOf } from '../../core/text/keyBytes'
 import { parseRange } from '../../core/time/instant'
 import { dayMs } from '../../core/time/lengths'
-import { countedRange, countedRecordedMs } from '../changes/activity'
+import { lengthOf } from '../../core/time/timeSpan'
+import { countedItem, countedRange, createRecordedMs } from '../changes/countedRange'
 import { prunedSince } from '../common/pruned'
 import { clusterOf, type Scope } from '../common/scope'
 
@@ -12,23 +14,29 @@ const minSpanMs = 60_000
 export async function topWriters(scope: Scope, input: InputOf<'ledger'>): Promise<ResponseOf<'ledger'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const range = parseRange(input, scope.nowMs)
-  const counted = countedRange(cluster, range)
-  const { fromMs, toMs } = input.by === 'key' ? range : counted
+  const { by, limit } = input
+  const fromChanges = by === 'key' || by === 'prefix'
+  const [counted, ofTotals] = await Promise.all([
+    countedRange(scope, cluster, range, { fromChanges }),
+    countedRange(scope, cluster, range),
+  ])
   const [rows, byOperation] = await Promise.all([
-    scope.reader.topWriters(cluster, { by: input.by, fromMs, toMs, limit: input.limit }),
-    scope.reader.topWriters(cluster, { by: 'op', ...counted, limit: 3 }),
+    scope.reader.topWriters(cluster, { by, prefix: prefixOf(input), limit, ...counted }),
+    scope.reader.topWriters(cluster, { by: 'op', limit: 3, ...ofTotals }),
   ])
   // Keys are counted from their changes, so their range can be a part of the one that has totals.
-  const part = (toMs - fromMs) / Math.max(1, counted.toMs - counted.fromMs)
-  const totalBytes = Math.max(bytesOf(rows), part * bytesOf(byOperation))
-  const spanMs = Math.max(minSpanMs, countedRecordedMs(scope, cluster, { fromMs, toMs }))
+  const totalBytes = Math.max(
+    bytesOf(rows),
+    (lengthOf(counted) / Math.max(1, lengthOf(ofTotals))) * bytesOf(byOperation),
+  )
+  const spanMs = Math.max(minSpanMs, createRecordedMs(scope, cluster)(counted))
   const items = rows.map((row) => ({
     ...row,
     bytesPerDay: Math.round((row.bytes * dayMs) / spanMs),
     share: totalBytes > 0 ? row.bytes / totalBytes : 0,
   }))
-  const thinned = input.by === 'key' ? await prunedSince(scope, cluster, range) : []
-  return { items, nextCursor: null, ...(thinned.length > 0 && { thinned }) }
+  const thinned = fromChanges ? await prunedSince(scope, cluster, range) : []
+  return { items, nextCursor: null, counted: countedItem(counted), ...(thinned.length > 0 && { thinned }) }
 }
 
 const bytesOf = (rows: readonly { bytes: number }[]) => rows.reduce((sum, { bytes }) => sum + bytes, 0)

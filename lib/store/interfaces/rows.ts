@@ -225,6 +225,25 @@ export interface DifferenceRow {
 
 export type ActivityBy = 'resource' | 'namespace' | 'manager' | 'op' | 'key' | 'significance'
 
+/** Counts the writes from `fromMs` until before `toMs`. An edge within a stored total needs the changes of that time. */
+export interface CountQuery {
+  /** `prefix` groups the keys below `prefix` by their next segment. */
+  readonly by: ActivityBy | 'prefix'
+  readonly prefix?: Uint8Array | undefined
+  readonly fromMs: number
+  readonly toMs: number
+  /** The writes of each of these intervals are divided evenly over it. They are disjoint and in order. */
+  readonly spread?: readonly { readonly fromMs: number; readonly toMs: number }[] | undefined
+  /** Counts the changes that retention has kept, instead of reading the totals that outlive them. */
+  readonly keptOnly?: boolean
+}
+
+export interface ChangeCount extends Pick<ChangeRow, 'op' | 'significance'> {
+  /** The start of the time step. */
+  readonly atMs: number
+  readonly changes: number
+}
+
 export interface SeriesPoints {
   readonly labels: Readonly<Record<string, string>>
   /** Pairs of bucket start time and value. Empty buckets are omitted, and `lib/query` fills them with null. */

@@ -128,7 +128,7 @@ function createQueries(db: Database): Queries {
   const parts = { ...strings, statements, epochs, values, pruned: createPrunedState(statements) }
   const valueAt = createValueAt(parts)
   const { differences, valueIdOf } = createCompareReader(parts)
-  const { changes, excludedCounts } = createChangesReader(parts)
+  const { changes, excludedCounts, countChanges } = createChangesReader(parts)
 
   return {
     engine: db.engine,
@@ -152,6 +152,7 @@ function createQueries(db: Database): Queries {
     changes,
     changeKinds: async (cluster, committed) => readChangeKinds(parts, cluster.id, committed),
     excludedCounts,
+    countChanges,
     ...createKeysReader(parts),
     valueAt,
     differences,

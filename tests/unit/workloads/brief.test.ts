@@ -126,14 +126,24 @@ describe('in a busy history', () => {
     )
   })
 
-  it.each([{}, { resource: 'deployments', significance: 'spec' }])(
-    'lists the times of the changes of %j',
+  it.each([{}, { resource: 'deployments', significance: 'spec' }, { significance: 'spec,metadata,heartbeat' }])(
+    'counts the changes of %j as their list does',
     async (filter) => {
-      const { items, nextCursor } = await ask('changes', { ...filter, limit: '1000' })
-      expect(await ask('changeTimes', filter)).toEqual({
-        items: items.map(({ at, op, significance }) => ({ at, op, significance })),
-        truncated: nextCursor !== null,
-      })
+      const listed = []
+      for (let cursor: string | undefined; ; ) {
+        const { items, nextCursor } = await ask('changes', { ...filter, limit: '1000', ...(cursor && { cursor }) })
+        listed.push(...items)
+        if (nextCursor === null) break
+        cursor = nextCursor
+      }
+      const minutes = (items) =>
+        items
+          .flatMap(({ at, op, significance, changes = 1 }) =>
+            Array(changes).fill(`${at.slice(0, 16)} ${op} ${significance}`),
+          )
+          .sort()
+      const { items, truncated } = await ask('changeTimes', filter)
+      expect([minutes(items), truncated]).toEqual([minutes(listed), false])
     },
   )
 

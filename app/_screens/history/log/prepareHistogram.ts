@@ -1,7 +1,9 @@
 import type { ChartSeries } from '@/app/_charts/prepareSeries'
 import { formatCount, plural } from '@/app/_client/format'
-import type { Change, SeriesResponse } from '@/lib/contract'
+import type { Change, ResponseOf, SeriesResponse } from '@/lib/contract'
+import { groupBy } from '@/lib/core/groupBy'
 import { typeLabel } from '@/lib/format/changeLabels'
+import { widenedRange } from '@/lib/format/countRates'
 
 /** Counts the changes in a time range by category, in total and per time bucket. */
 
@@ -27,7 +29,7 @@ export interface ChangeHistogram {
   readonly series: readonly ChartSeries[]
   /** False if only the newest changes, back to `fromMs`, were counted. */
   readonly complete: boolean
-  /** True if whole buckets were counted, which can reach beyond the range. */
+  /** True if it counts writes, and not the rows of the list. Those also have the keys that a resync found. */
   readonly isRounded?: boolean
   readonly fromMs: number
 }
@@ -44,26 +46,42 @@ const noCounts = (): Record<ChangeCategory, number> => ({
 export interface Buckets {
   readonly stepMs: number
   readonly fromMs: number
+  readonly toMs: number
+}
+
+type Counted = ResponseOf<'changeTimes'>['items'][number]
+
+/** Changes that were not observed are spread over their interval, so that they draw no spike at a restart. */
+function timesOf(changes: readonly Counted[], range: Buckets): number[] {
+  const intervals = groupBy(changes, ({ writtenBetween }) => writtenBetween?.from)
+  const placed = new Map<string, number>()
+  const within = (time: string) => Math.max(range.fromMs, Math.min(range.toMs, Date.parse(time)))
+  return changes.map(({ at, writtenBetween: interval, changes: count }) => {
+    if (interval === undefined) return count === undefined ? Date.parse(at) : within(at)
+    const newer = placed.get(interval.from) ?? 0
+    placed.set(interval.from, newer + 1)
+    const share = (newer + 0.5) / (intervals.get(interval.from)?.length ?? 1)
+    return within(interval.to) - share * (within(interval.to) - within(interval.from))
+  })
 }
 
 /** Counts individual changes. Pass false for `complete` if there are older changes that are not loaded. */
-export function histogramOfChanges(
-  changes: readonly Pick<Change, 'at' | 'op' | 'significance'>[],
-  { stepMs, fromMs }: Buckets,
-  complete: boolean,
-): ChangeHistogram {
+export function histogramOfChanges(changes: readonly Counted[], range: Buckets, complete: boolean): ChangeHistogram {
+  const { stepMs, fromMs } = range
+  const times = timesOf(changes, range)
   const counts = noCounts()
   const buckets = new Map<number, Record<ChangeCategory, number>>()
   let total = 0
-  for (const change of changes) {
-    const ms = Date.parse(change.at)
+  for (const [at, change] of changes.entries()) {
+    const ms = times[at] ?? 0
+    const count = change.changes ?? 1
     if (ms < fromMs) continue
     const start = Math.floor(ms / stepMs) * stepMs
     const bucket = buckets.get(start) ?? noCounts()
     buckets.set(start, bucket)
-    bucket[categoryOf(change)] += 1
-    counts[categoryOf(change)] += 1
-    total += 1
+    bucket[categoryOf(change)] += count
+    counts[categoryOf(change)] += count
+    total += count
   }
   const starts = [...buckets.keys()].sort((a, b) => a - b)
   const last = changes[changes.length - 1]
@@ -121,12 +139,12 @@ const sumOf = (points: readonly (readonly [number, number | null])[]) =>
 const noise: ReadonlySet<string> = new Set(['status', 'heartbeat', 'none'])
 
 /** Whether the server's totals count the requested range. Retention can remove them, or leave only wider buckets. */
-export const countsRange = (activity: SeriesResponse | undefined): activity is SeriesResponse =>
-  activity !== undefined && activity.removedBefore === undefined && activity.widenedToMs === undefined
+export const countsRange = (activity: SeriesResponse | undefined, spanMs: number): activity is SeriesResponse =>
+  activity !== undefined && activity.removedBefore === undefined && widenedRange(activity, spanMs) === null
 
 /** Counts the writes that the default view hides. */
-export function countHiddenNoise(activity: SeriesResponse | undefined): number | null {
-  if (!countsRange(activity)) return null
+export function countHiddenNoise(activity: SeriesResponse | undefined, spanMs: number): number | null {
+  if (!countsRange(activity, spanMs)) return null
   return activity.series
     .filter(({ labels }) => noise.has(labels.significance ?? ''))
     .reduce((sum, { points }) => sum + sumOf(points), 0)

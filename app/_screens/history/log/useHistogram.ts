@@ -3,6 +3,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import type { QueryParams } from '@/app/_client/api'
+import { spanMsOf } from '@/app/_client/pageRange'
 import { useRange } from '@/app/_client/range'
 import { useApi } from '@/app/_client/useApi'
 import { type HistoryFilters, isClusterWide, shownSignificances } from '../filters/historyFilters'
@@ -16,7 +17,7 @@ import {
   histogramOfChanges,
 } from './prepareHistogram'
 
-/** The most changes that the API lists the times of. */
+/** Beyond this many changes, the totals of the whole cluster are cheaper than a count. */
 const MAX_COUNTED = 1000
 
 export interface HistogramResult {
@@ -27,8 +28,8 @@ export interface HistogramResult {
 }
 
 /**
- * Counts the matching changes by category and time. If the log is not fully loaded, a rate-limited query fetches up to
- * MAX_COUNTED changes to count. If even more match and `isClusterWide` is true, the server's totals are used.
+ * Counts the matching changes by category and time. If the log is not fully loaded, a rate-limited query counts
+ * them. The rows do not wait for it.
  */
 export function useHistogram(
   cluster: string,
@@ -37,26 +38,27 @@ export function useHistogram(
   log: ChangeLog | undefined,
 ): HistogramResult {
   const range = useRange()
-  const { fromMs } = range.span
+  const { fromMs, toMs } = range.span
+  const spanMs = spanMsOf(range)
   const stepMs = histogramStepMs(range)
   const activity = useQuery(logTotalsQuery(cluster, range))
   const totals = useMemo(
     () =>
-      isClusterWide(filters) && countsRange(activity.data)
+      isClusterWide(filters) && countsRange(activity.data, spanMs)
         ? histogramOfActivity(activity.data, shownSignificances(filters), fromMs)
         : null,
-    [activity.data, filters, fromMs],
+    [activity.data, filters, fromMs, spanMs],
   )
   const hasTotals = isClusterWide(filters) && (activity.isLoading || (totals?.total ?? 0) > MAX_COUNTED)
   const needsTimes = log !== undefined && log.nextCursor !== null && !log.isPreview && !hasTotals
-  const counted = useApi('changeTimes', { cluster, ...params }, { enabled: needsTimes }).data
+  const counted = useApi('changeTimes', { cluster, ...params, step: `${stepMs}ms` }, { enabled: needsTimes }).data
   const histogram = useMemo(() => {
-    const buckets = { stepMs, fromMs }
+    const buckets = { stepMs, fromMs, toMs }
     if (log === undefined) return null
     if (log.nextCursor === null) return histogramOfChanges(log.items, buckets, true)
     const times = needsTimes ? counted : undefined
     if (times?.truncated === false) return histogramOfChanges(times.items, buckets, true)
     return totals ?? histogramOfChanges(times?.items ?? log.items, buckets, false)
-  }, [log, needsTimes, counted, totals, stepMs, fromMs])
-  return { histogram, hiddenNoise: isClusterWide(filters) ? countHiddenNoise(activity.data) : null, stepMs }
+  }, [log, needsTimes, counted, totals, stepMs, fromMs, toMs])
+  return { histogram, hiddenNoise: isClusterWide(filters) ? countHiddenNoise(activity.data, spanMs) : null, stepMs }
 }

@@ -5,7 +5,8 @@ import { formatClockShort, formatMetric } from '@/app/_client/format'
 import { useActivity, useSeries } from '@/app/_client/queries'
 import type { LeaderChange } from '@/lib/contract'
 import { memberMetrics } from '../memberMetrics'
-import { changesPerSecond, comparisonWindows, memberPoints, prepareComparison } from './prepareComparison'
+import { ratePerSecond } from '../prepareMemberSeries'
+import { comparisonWindows, memberPoints, prepareComparison } from './prepareComparison'
 
 /** Query steps. Metrics are scraped every 5 seconds, and change counts are stored in 10-second buckets. */
 const STEP_MS = 5_000
@@ -30,7 +31,7 @@ export function ComparisonSection({ cluster, change }: { cluster: string; change
           roundTrip: memberPoints(roundTrip.data, leader),
           pending: memberPoints(pending.data, null),
           cpu: memberPoints(cpu.data, leader),
-          changes: changesPerSecond(changes.data),
+          changes: ratePerSecond(changes.data),
         },
         windows,
       ),

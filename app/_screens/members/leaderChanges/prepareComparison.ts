@@ -1,6 +1,6 @@
 import type { LeaderChange, SeriesResponse } from '@/lib/contract'
 import type { TimeSpan } from '@/lib/core/time/timeSpan'
-import { maxPoints, sumPoints } from '../prepareMemberSeries'
+import { maxPoints } from '../prepareMemberSeries'
 
 /** Compares metrics in the two minutes around a leader change with their baseline. */
 
@@ -99,13 +99,4 @@ function median(values: readonly number[]): number | null {
 export function memberPoints(response: SeriesResponse | undefined, memberId: string | null): readonly Point[] {
   const own = response?.series.filter(({ labels }) => memberId === null || labels.member_id === memberId) ?? []
   return maxPoints(own.map(({ points }) => points))
-}
-
-/** Converts change counts in complete buckets to changes per second. */
-export function changesPerSecond(response: SeriesResponse | undefined): readonly Point[] {
-  if (response === undefined) return []
-  return sumPoints(response.series.map(({ points }) => points)).map(([ms, value]) => [
-    ms,
-    value === null ? null : (value * 1000) / response.stepMs,
-  ])
 }

@@ -2,7 +2,7 @@ import { gapsWithin } from '@/lib/contract/history/gaps'
 import { epochKindOf, gapKindOf } from '@/lib/contract/history/kinds'
 import { prefixRange } from '@/lib/core/text/keyBytes'
 import { forMessage } from '@/lib/kubernetes/redact/forMessage'
-import { activityGrainMs, coarseGrainMs, isCoarseAt } from '@/lib/query/changes/activity'
+import { activityGrainMs, coarseGrainMs, isCoarseAt } from '@/lib/query/changes/countedRange'
 import type { ClusterRef, GapRow, StoreReader } from '@/lib/store'
 import { firstIndex } from '../../../core/firstIndex'
 import type { RecordedState, StateRange } from './state'
@@ -29,7 +29,8 @@ export const writerShare: RecordedState = {
 }
 
 async function readShares(reader: StoreReader, cluster: ClusterRef, range: StateRange, stepMs: number) {
-  const query = { metric: 'bytes' as const, fromMs: range.fromMs - range.windowMs, toMs: range.toMs, stepMs }
+  const fromMs = Math.floor((range.fromMs - range.windowMs) / stepMs) * stepMs
+  const query = { metric: 'bytes' as const, fromMs, toMs: Math.ceil(range.toMs / stepMs) * stepMs, stepMs }
   const [byManager, all] = await Promise.all([
     reader.activity(cluster, { ...query, by: 'manager', top: maxManagers }),
     reader.activity(cluster, { ...query, by: 'op', top: 3 }),

@@ -45,3 +45,5 @@ export function edited(source: Buffer, edits: Edit[], start = 0, end = source.le
   }
   return Buffer.concat([...parts, source.subarray(at, end)])
 }
+
+export type Span = readonly [start: number, end: number]

@@ -1,4 +1,5 @@
 import { looksLikeToken } from '../credentials'
+import type { Span } from './field'
 import { isCollection, isCredential, kindOfName, nameHints } from './names'
 import { passwordsInFile } from './passwordFiles'
 
@@ -6,8 +7,6 @@ import { passwordsInFile } from './passwordFiles'
  * Finds credentials in files, command lines and connection strings: well-known token formats, and the value after a
  * credential's name. The text is untrusted, so every step is bounded or moves forward.
  */
-
-export type Span = readonly [start: number, end: number]
 
 const maxValue = 8192
 

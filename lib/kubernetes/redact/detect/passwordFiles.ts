@@ -1,4 +1,4 @@
-import type { Span } from './inText'
+import type { Span } from './field'
 import { isCredential } from './names'
 
 /** Finds the passwords of files in which only their position marks them, also in a script that writes such a file. */

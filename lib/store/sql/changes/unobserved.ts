@@ -42,12 +42,12 @@ export function recordUnobserved(statements: Statements, epoch: EpochState, chan
     .get(epoch.id)
   // The newest stored time is no evidence if it is an estimate itself.
   let open = newest !== undefined && newest.toMs >= (epoch.lastMs ?? 0) ? newest : undefined
-  const knownMs = open?.fromMs ?? epoch.lastMs
+  const knownMs = open?.fromMs ?? epoch.lastMs ?? changes[0]?.atMs ?? 0
   const changed = new Map<bigint, Run>()
   for (const { revision, atMs, writtenBetween } of changes) {
     if (writtenBetween !== undefined) {
       const { toMs } = writtenBetween
-      const fromMs = Math.min(toMs, Math.max(writtenBetween.fromMs, knownMs ?? Math.min(atMs, toMs)))
+      const fromMs = Math.min(toMs, Math.max(writtenBetween.fromMs, knownMs))
       const end = { toRevision: revision, toMs, isReceipt: atMs >= toMs }
       open =
         open !== undefined && fromMs - open.fromMs < resolutionMs

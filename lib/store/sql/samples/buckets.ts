@@ -37,6 +37,25 @@ export function addRow(buckets: Map<number, Bucket>, row: SampleRow, stepMs: num
   if (histogram !== null) bucket.histogram = addHistograms(bucket.histogram, histogram)
 }
 
+/** A longer span crosses a gap in the scrapes, which a chart must not fill. */
+const maxScrapeMs = 60_000
+
+/**
+ * Splits a counter's increase over the steps in which it happened, which end with the scrape. Otherwise, a burst would
+ * often appear one step after the changes that it made.
+ */
+export function splitIncrease(row: SampleRow, stepMs: number): SampleRow[] {
+  const { tMs, spanMs, sum } = row
+  if (spanMs <= 0 || spanMs > maxScrapeMs) return [row]
+  const parts: SampleRow[] = []
+  for (let fromMs = tMs - spanMs; fromMs < tMs; ) {
+    const toMs = Math.min(tMs, (Math.floor(fromMs / stepMs) + 1) * stepMs)
+    parts.push({ ...row, tMs: fromMs, spanMs: toMs - fromMs, sum: (sum * (toMs - fromMs)) / spanMs })
+    fromMs = toMs
+  }
+  return parts
+}
+
 /** Returns null instead of zero if the bucket has nothing to divide by. */
 export function aggregated(bucket: Bucket, kind: SampleKind, agg: Agg, bounds: readonly number[]): number | null {
   const quantile = quantiles[agg]

@@ -7,7 +7,7 @@ import type { SeriesPoints, StoreReader } from '../../store'
 import { code, int, type RowOf, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { createYielder } from '../engine/yielder'
-import { type Agg, addRow, addSeries, aggregated, type Bucket, type SampleKind } from './buckets'
+import { type Agg, addRow, addSeries, aggregated, type Bucket, type SampleKind, splitIncrease } from './buckets'
 import { keptRawMark, type SampleLevel, sampleLevels } from './rollups'
 import { createSamplePages, type SampleRange, type SampleRow } from './samplePages'
 import { boundsOf } from './sampleWriter'
@@ -186,6 +186,8 @@ export function createSeriesReader(statements: Statements): SeriesReader {
           Object.entries(wanted).every(([name, value]) => labels[name] === value)
         )
       }
+      // A step that rollups can serve keeps their boundaries, so that its values do not change with their age.
+      const isFineRate = agg === 'rate' && sampleLevels.every(({ widthMs }) => widthMs === 0 || stepMs % widthMs !== 0)
       const read = all.filter((row) => isMatch(row) || (byMember && row.kind === 'counter'))
       const groups = new Map<
         string,
@@ -194,7 +196,11 @@ export function createSeriesReader(statements: Statements): SeriesReader {
       for await (const { row, parts } of withRows(cluster.id, read, () => segments)) {
         checkAggregation(metric, row.kind, agg)
         const buckets = new Map<number, Bucket>()
-        for (const { rows } of parts) for (const cells of rows) addRow(buckets, cells, stepMs)
+        for (const { level, rows } of parts) {
+          const isSplit = isFineRate && row.kind === 'counter' && level.widthMs === 0
+          for (const cells of isSplit ? rows.flatMap((one) => splitIncrease(one, stepMs)) : rows)
+            if (!isSplit || cells.tMs >= start) addRow(buckets, cells, stepMs)
+        }
         // Count series that do not match the filter as 0, so that a scraped member's chart shows 0 and not a gap.
         if (!isMatch(row)) for (const bucket of buckets.values()) bucket.sum = 0
         const { member, member_id } = knownLabels(row.labels)

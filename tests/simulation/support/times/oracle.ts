@@ -148,6 +148,25 @@ export async function violationsOf(
     }
   }
 
+  /** Each count is exact if the range ends outside the stops. */
+  async function checkCounts(range: { fromMs: number; toMs: number }) {
+    const what = `The count from ${iso(range.fromMs)} to ${iso(range.toMs)}`
+    const query = { cluster, from: iso(range.fromMs), to: iso(range.toMs) }
+    const parent = prefix.replace(/[^/]+\/$/, '')
+    const { series } = await ask(scope, 'activity', { ...query, by: 'op', step: '10s' })
+    const counts = [series.flatMap(({ points }) => points).reduce((sum, [, count]) => sum + count, 0)]
+    for (const by of ['resource', 'key', 'prefix']) {
+      const { items } = await ask(scope, 'ledger', { ...query, by, prefix: parent })
+      counts.push(items.reduce((sum, { changes }) => sum + changes, 0))
+    }
+    const mayBeMoved = (write: Write) =>
+      [range.fromMs, range.toMs].some((ms) => !isObserved(write) && mayDoubt(write.key, ms))
+    const certain = writes.filter((write) => isWithin(write.atMs, range) && !mayBeMoved(write) && !isLost(write)).length
+    const possible = writes.filter((write) => isWithin(write.atMs, range) || mayBeMoved(write) || isLost(write)).length
+    if (counts.some((count) => count < certain || count > possible))
+      violations.push(`${what} is ${counts}, not ${certain} to ${possible}`)
+  }
+
   for (let round = 0; round < 25; round++) {
     const ms = someTime()
     const other = someTime()
@@ -155,7 +174,9 @@ export async function violationsOf(
     await checkKeys(ms)
     await checkRollback(ms)
     await checkComparison(ms, other)
-    await checkRange({ fromMs: Math.min(ms, other), toMs: Math.max(ms, other) })
+    const range = { fromMs: Math.min(ms, other), toMs: Math.max(ms, other) }
+    await checkRange(range)
+    await checkCounts(range)
   }
 
   const recorded = (await askAll(scope, 'changes', { cluster, prefix, order: 'asc' })).items.map(

@@ -89,11 +89,9 @@ function counted(
   fromMs: number,
   toMs: number,
 ) {
-  const start = Math.floor(fromMs / stepMs) * stepMs
-  const end = Math.ceil(toMs / stepMs) * stepMs
   const all = new Map<string, Map<number, number>>()
   for (const one of changes) {
-    if (one.atMs < start || one.atMs >= end) continue
+    if (one.atMs < fromMs || one.atMs >= toMs) continue
     const label = labelOf[by](one)
     const bucket = Math.floor(one.atMs / stepMs) * stepMs
     const points = all.get(label) ?? new Map<number, number>()

@@ -121,13 +121,13 @@ it('states the true rate of a range that has only ten-minute counts', async () =
     const changes = await ask('activity', { ...twoMinutes, by: 'significance' })
     return [
       revisionsSummary({ changes, bytes: changes, loops: [], spanMs: 120_000 }).sentence,
-      countHiddenNoise(changes),
+      countHiddenNoise(changes, 120_000),
     ]
   }
   const [sentence, noise] = await shown()
   expect([Number.parseFloat(sentence), noise]).toEqual([1, 0])
   await cleanUp(100)
-  expect(await shown()).toEqual([sentence, null])
+  expect(await shown()).toEqual([expect.stringMatching(/^1 changes.* on average in the 20 min from /), null])
 })
 
 it('lists only the keys of such a range', async () => {

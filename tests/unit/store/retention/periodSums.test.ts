@@ -138,7 +138,7 @@ async function expectExactCounts(history: Summed, countedFromMs = 0) {
         [...groupBy(items, ({ atMs }) => startOf(atMs))]
           .map(([ms, some]) => [ms, amountOf(some)])
           .sort(([a], [b]) => a - b)
-      const all = groups(by === 'key' ? kept : totals, by, startOf(fromMs), startOf(toMs - 1) + stepMs)
+      const all = groups(by === 'key' ? kept : totals, by, fromMs, toMs)
       const { series, labels } = await reader.activity(cluster, { metric, by, fromMs, toMs, stepMs, top: 3 })
       const named = series.flatMap(({ label }) => label ?? [])
       const others = [...all].flatMap(([label, items]) => (named.includes(label) ? [] : items))

@@ -74,10 +74,28 @@ describe('series', () => {
     await record.writer.writeSamples(record.cluster, start, [counter(0, 0)])
     await record.writer.writeSamples(record.cluster, start + 10_000, [counter(50, 5000)])
     await record.writer.writeSamples(record.cluster, start + 15_000, [counter(100, 10_000)])
-    expect(await read(record, 'ops', 'rate', 10_000)).toEqual([[start + 10_000, 10]])
+    expect(await read(record, 'ops', 'rate', 10_000)).toEqual([
+      [start, 10],
+      [start + 10_000, 10],
+    ])
     expect(await read(record, 'ops', 'sum', 10_000)).toEqual([
       [start, 0],
       [start + 10_000, 150],
+    ])
+  })
+
+  it('puts a burst into the step in which it happened, and not that of its scrape', async () => {
+    const record = await testDatabase()
+    for (const [second, increase] of [
+      [5, 0],
+      [10, 500],
+      [15, 0],
+      [20, 0],
+    ])
+      await record.writer.writeSamples(record.cluster, start + second * 1000, [counter(increase, 5000)])
+    expect(await read(record, 'ops', 'rate', 10_000)).toEqual([
+      [start, 50],
+      [start + 10_000, 0],
     ])
   })
 

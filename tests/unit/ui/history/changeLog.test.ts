@@ -236,7 +236,7 @@ describe('change histogram', () => {
     }
     expect(histogramOfActivity(activity, ['spec', 'metadata'], 0).total).toBe(6)
     expect(formatTotal(histogramOfActivity(activity, null, 0))).toBe('About 537 changes')
-    expect(countHiddenNoise(activity)).toBe(531)
+    expect(countHiddenNoise(activity, 60_000)).toBe(531)
     expect(countHiddenNoise(undefined)).toBeNull()
   })
 })

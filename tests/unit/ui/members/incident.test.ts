@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import {
   type ComparedMetric,
-  changesPerSecond,
   comparisonWindows,
   memberPoints,
   prepareComparison,
 } from '@/app/_screens/members/leaderChanges/prepareComparison'
 import { prepareNearby } from '@/app/_screens/members/leaderChanges/prepareNearby'
+import { ratePerSecond } from '@/app/_screens/members/prepareMemberSeries'
 import type { Change } from '@/lib/contract'
 import { leaderChange, memberLabels, memberState, NOW_MS, seriesResponse } from '../membersFixtures'
 
@@ -67,9 +67,7 @@ describe('comparison with the baseline', () => {
     ])
     expect(memberPoints(both, '1a')).toEqual([[0, 1]])
     expect(memberPoints(both, null)).toEqual([[0, 2]])
-    expect(changesPerSecond(seriesResponse([{ labels: { op: 'update' }, points: [[0, 50]] }], 10_000))).toEqual([
-      [0, 5],
-    ])
+    expect(ratePerSecond(seriesResponse([{ labels: { op: 'update' }, points: [[0, 50]] }], 10_000))).toEqual([[0, 5]])
   })
 })
 

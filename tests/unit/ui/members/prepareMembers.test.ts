@@ -123,32 +123,19 @@ describe('member chart lines', () => {
 describe('changes per second', () => {
   const counts = (points: [number, number | null][]) => seriesResponse([{ labels: { op: 'update' }, points }], 10_000)
 
-  it('divides the last bucket by its elapsed time, once half of it has passed', () => {
-    expect(
-      ratePerSecond(
-        counts([
-          [0, 100],
-          [10_000, 60],
-        ]),
-        16_000,
-      ),
-    ).toEqual([
+  it('divides the last bucket by its recorded time, once a quarter of it has passed', () => {
+    const response = counts([
+      [0, 100],
+      [10_000, 60],
+    ])
+    expect(ratePerSecond({ ...response, partialBuckets: [[10_000, 6_000]] })).toEqual([
       [0, 10],
       [10_000, 10],
     ])
-    expect(
-      ratePerSecond(
-        counts([
-          [0, 100],
-          [10_000, 5],
-        ]),
-        11_000,
-      ),
-    ).toEqual([[0, 10]])
-  })
-
-  it('keeps the previous rates while another range loads', () => {
-    expect(ratePerSecond(counts([[0, 100]]), 0)).toEqual([[0, 10]])
+    expect(ratePerSecond({ ...response, partialBuckets: [[10_000, 1_000]] })).toEqual([
+      [0, 10],
+      [10_000, null],
+    ])
   })
 
   it('leaves unrecorded buckets empty', () => {

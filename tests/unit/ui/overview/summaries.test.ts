@@ -1,8 +1,9 @@
 import { expect, it } from 'vitest'
 import { prepareLines } from '@/app/_charts/prepareLines'
 import { timeScale } from '@/app/_charts/xScale'
-import { centred, withRunningInterval } from '@/app/_screens/overview/prepareRates'
+import { centred } from '@/app/_screens/overview/prepareRates'
 import { leaderSummary, withShares } from '@/app/_screens/overview/prepareSummaries'
+import { ratesOfCounts } from '@/lib/format/countRates'
 
 const span = { fromMs: 100_000, toMs: 200_000 }
 const iso = (ms: number) => new Date(ms).toISOString()
@@ -12,7 +13,7 @@ it('names the largest writer with its share of all changes, and none without cha
     { name: 'leases', total: 1200 },
     { name: 'other, 7', total: 2800, isOther: true },
   ]
-  expect(withShares(parts).summary).toBe('Most written in this range: leases, 30% of about 4,000 recorded changes')
+  expect(withShares(parts).summary).toBe('Most written in this range: leases, 30% of 4,000 recorded changes')
   expect(withShares([{ name: 'leases', total: 0 }])).toEqual({ stack: [], summary: undefined })
 })
 
@@ -30,9 +31,13 @@ it("draws etcd's rate over the stack without adding it to the stack", () => {
 })
 
 it('draws a steady rate as steady up to the last record, and nothing after it', () => {
-  // Two changes per second for 15 seconds, as rates over whole intervals of ten seconds.
-  const points = [0, 1, 2].map((step) => [step * 10_000, 2 - step])
-  expect(centred(withRunningInterval(points, 10_000, 15_000), 10_000, 15_000)).toEqual([
+  // Two changes per second for 15 seconds, as counts per ten seconds.
+  const counts = [0, 1, 2].map((step) => [step * 10_000, 20 - 10 * step])
+  const partialBuckets = [
+    [10_000, 5_000],
+    [20_000, 0],
+  ]
+  expect(centred(ratesOfCounts({ stepMs: 10_000, partialBuckets }, counts), 10_000, 15_000)).toEqual([
     [5_000, 2],
     [12_500, 2],
     [20_000, null],

@@ -57,14 +57,14 @@ describe('prepareActivity', () => {
   )
 
   it('stacks the largest series first, and "other" last in grey', () => {
-    const series = prepareActivity(counted, 'resource', 60_000)
+    const series = prepareActivity(counted, 'resource')
     expect(series.map(({ name }) => name)).toEqual(['leases', 'pods', 'no resource', 'other, 6'])
     expect(series.at(-1)?.color).toBe('var(--chart-other)')
   })
 
   it('gives each series its own colour, regardless of its rank', () => {
     const colorsOf = (response: typeof counted) =>
-      Object.fromEntries(prepareActivity(response, 'resource', 60_000).map(({ id, color }) => [id, color]))
+      Object.fromEntries(prepareActivity(response, 'resource').map(({ id, color }) => [id, color]))
     const series = counted.series.map((one) =>
       one.labels.resource === 'pods' ? { ...one, points: [[0, 1e6] as [number, number]] } : one,
     )
@@ -73,7 +73,9 @@ describe('prepareActivity', () => {
   })
 
   it('converts counts to rates, and leaves missing and incomplete buckets null', () => {
-    const pods = prepareActivity(counted, 'resource', 25_000).find((one) => one.id === 'pods')
+    const pods = prepareActivity({ ...counted, partialBuckets: [[20_000, 1_000]] }, 'resource').find(
+      (one) => one.id === 'pods',
+    )
     expect(pods?.points).toEqual([
       [0, 1],
       [10_000, null],
@@ -82,15 +84,13 @@ describe('prepareActivity', () => {
   })
 
   it('reports how many series are shown', () => {
-    expect(formatShownCount(prepareActivity(counted, 'resource', 60_000), counted)).toBe(
-      '3 of 9 shown, the rest as other',
-    )
+    expect(formatShownCount(prepareActivity(counted, 'resource'), counted)).toBe('3 of 9 shown, the rest as other')
     expect(formatShownCount([], undefined)).toBe('all 0 shown')
     expect(formatShownCount([], { ...counted, total: 50_311 })).toContain(' of 50,311 shown')
   })
 
   it('names the period of the rates in the table', () => {
-    const series = prepareActivity(counted, 'resource', 25_000)
+    const series = prepareActivity({ ...counted, partialBuckets: [[20_000, 1_000]] }, 'resource')
     expect([null, 4_000, 16_000].map((cursorMs) => shownBucketMs(series, cursorMs))).toEqual([0, 0, 20_000])
     setTimeZone('utc')
     onTestFinished(() => setTimeZone('local'))

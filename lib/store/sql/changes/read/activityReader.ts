@@ -1,24 +1,23 @@
 import { isUtf8 } from 'node:buffer'
 import { hourMs } from '../../../../core/time/lengths'
+import type { TimeSpan } from '../../../../core/time/timeSpan'
 import { fromCode, opCodes, significanceCodes } from '../../../codes'
-import type { ActivityBy, StoreReader } from '../../../store'
+import type { ActivityBy, ClusterRef, CountQuery, StoreReader } from '../../../store'
 import { blob, int } from '../../engine/columns'
 import type { ReadParts } from '../changeColumns'
 import { addTallies, type Tally } from '../sums/periodSums'
-import { activityWidths, NO_LABEL } from '../write/activityWriter'
+import { NO_LABEL } from '../write/activityWriter'
+import { createKeySegments } from './keySegments'
+import { spreadTallies } from './spreadTallies'
 import { createTallyReader, labelSql, singleBucketMs } from './tallyReader'
 
 /**
- * Reads write activity from precomputed sums if the chart's step is a multiple of their bucket width, and otherwise
- * from the changes. The sums of hours and days replace both where they exist. Ranges are widened to whole steps, so
- * that all methods give the same result. Rows from a resync are not counted, because they record missed state and not a
- * write at that time.
+ * Counts the writes of exactly the given range, from precomputed sums where they fit, and otherwise from the changes.
+ * Rows from a resync are not counted, because they record missed state and not a write at that time.
  */
 export type ActivityReader = Pick<StoreReader, 'activity' | 'topWriters'>
 
 const maxKeptRows = 100_000
-/** For ranges longer than this, the top writers are summed from the 10-minute buckets. */
-const maxFineRangeMs = 6 * 60 * 60 * 1000
 
 type Series = Awaited<ReturnType<StoreReader['activity']>>['series'][number]
 
@@ -26,7 +25,25 @@ export function createActivityReader({ statements, epochs, labels }: ReadParts):
   const { dialect } = statements
   const read = createTallyReader({ statements, epochs })
 
-  function namesOf(by: ActivityBy, ids: readonly number[]): string[] {
+  /** `label` may merge the keys that the caller does not need. */
+  function counter(cluster: ClusterRef, query: CountQuery) {
+    const { by, keptOnly, prefix = new Uint8Array() } = query
+    const { segments, grouped } = createKeySegments(statements, prefix)
+    const count = (part: TimeSpan, bucketMs: number, label?: string) =>
+      by === 'prefix'
+        ? grouped(read.kept(cluster, 'key', part, bucketMs))
+        : by === 'key' || keptOnly
+          ? read.kept(cluster, by, part, bucketMs, label)
+          : read.written(cluster, by, part, bucketMs)
+    return {
+      tallies: (bucketMs: number, label?: string) =>
+        spreadTallies((part, widthMs) => count(part, widthMs, label), query, bucketMs),
+      namesOf: (ids: readonly number[]) =>
+        by === 'prefix' ? ids.map((id) => keyText(segments[id] ?? Buffer.alloc(0))) : labelsOf(by, ids),
+    }
+  }
+
+  function labelsOf(by: ActivityBy, ids: readonly number[]): string[] {
     if (by === 'op') return ids.map((id) => fromCode(opCodes, id))
     if (by === 'significance') return ids.map((id) => fromCode(significanceCodes, id))
     if (by !== 'key') return ids.map((id) => (id === NO_LABEL ? '' : (labels.textOf(id) ?? '')))
@@ -40,18 +57,15 @@ export function createActivityReader({ statements, epochs, labels }: ReadParts):
   }
 
   return {
-    async activity(cluster, { metric, by, fromMs, toMs, stepMs, top }) {
-      const range = { fromMs: Math.floor(fromMs / stepMs) * stepMs, toMs: Math.ceil(toMs / stepMs) * stepMs }
-      const width = activityWidths.findLast((seconds) => stepMs % (seconds * 1000) === 0)
-      const tallies = (bucketMs: number, label?: string) =>
-        by === 'key' || width === undefined
-          ? read.kept(cluster, by, range, bucketMs, label)
-          : read.written(cluster, by, width, range, bucketMs)
+    async activity(cluster, query) {
+      const { metric, by, stepMs, top } = query
+      const { tallies, namesOf } = counter(cluster, query)
+      const firstMs = Math.floor(query.fromMs / stepMs) * stepMs
 
       // The first pass ranks the labels. The second fills buckets only for the top labels, which bounds memory use.
       const totals = new Map<number, number>()
       // With few labels, or a step that is longer than most keys live, the rows of the first pass can serve both.
-      const isSparse = by === 'key' ? stepMs >= hourMs : by !== 'namespace'
+      const isSparse = by === 'key' || by === 'prefix' ? stepMs >= hourMs : by !== 'namespace'
       let kept: Tally[][] | null = isSparse ? [] : null
       let rowCount = 0
       for await (const rows of tallies(isSparse ? stepMs : singleBucketMs)) {
@@ -65,14 +79,16 @@ export function createActivityReader({ statements, epochs, labels }: ReadParts):
       const points = new Map(ranked.map(([label]) => [label, new Map<number, number>()]))
       // Buckets are numbered, because a Map finds a small integer much faster than a time.
       const other = new Map<number, number>()
-      const label = `CASE WHEN ${labelSql[by]} ${dialect.inLiterals([...points.keys()])} THEN ${labelSql[by]} ELSE ${OTHER_LABEL} END`
+      const label =
+        by === 'key'
+          ? `CASE WHEN ${labelSql.key} ${dialect.inLiterals([...points.keys()])} THEN ${labelSql.key} ELSE ${OTHER_LABEL} END`
+          : undefined
       for await (const rows of kept ?? tallies(stepMs, label)) {
-        for (const row of rows)
-          addTo(points.get(row.label) ?? other, (row.startMs - range.fromMs) / stepMs, row[metric])
+        for (const row of rows) addTo(points.get(row.label) ?? other, (row.startMs - firstMs) / stepMs, row[metric])
       }
       const sorted = (buckets: Map<number, number>) =>
-        [...buckets].sort(([a], [b]) => a - b).map(([at, sum]): [number, number] => [range.fromMs + at * stepMs, sum])
-      const names = namesOf(by, [...points.keys()])
+        [...buckets].sort(([a], [b]) => a - b).map(([at, sum]): [number, number] => [firstMs + at * stepMs, sum])
+      const names = namesOf([...points.keys()])
       const pruned = by === 'key' ? prunedKeys([...points.keys()]) : []
       const series: Series[] = [...points.values()].map((buckets, at) => ({
         label: names[at] ?? '',
@@ -83,26 +99,18 @@ export function createActivityReader({ statements, epochs, labels }: ReadParts):
       return { series, labels: totals.size }
     },
 
-    async topWriters(cluster, { by, fromMs, toMs, limit, keptOnly }) {
-      const range = { fromMs, toMs }
-      const isAligned = fromMs % 600_000 === 0 && toMs % 600_000 === 0
-      const width = isAligned || toMs - fromMs > maxFineRangeMs ? 600 : 10
+    async topWriters(cluster, query) {
+      const { limit } = query
+      const { tallies, namesOf } = counter(cluster, query)
       const sums = new Map<number, Tally>()
       // Only the totals are needed, so a single bucket covers the range.
-      const tallies =
-        by === 'key' || keptOnly
-          ? read.kept(cluster, by, range, singleBucketMs)
-          : read.written(cluster, by, width, range, singleBucketMs)
-      for await (const rows of tallies) addTallies(sums, rows)
+      for await (const rows of tallies(singleBucketMs)) addTallies(sums, rows)
       const top = firstOf(
         sums.values(),
         limit,
         (a, b) => b.bytes - a.bytes || b.changes - a.changes || a.label - b.label,
       )
-      const names = namesOf(
-        by,
-        top.map(({ label }) => label),
-      )
+      const names = namesOf(top.map(({ label }) => label))
       return top.map(({ changes, bytes, meaningless }, at) => ({ label: names[at] ?? '', changes, bytes, meaningless }))
     },
   }

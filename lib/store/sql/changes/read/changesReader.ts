@@ -12,6 +12,7 @@ import { selectWithResources } from '../keys'
 import { revisionsPossiblyWithin, withIntervals } from '../unobserved'
 import { type FilterSql, filterSql, hasText, withMark, withSignificances } from './changeFilters'
 import { committedRanges, type RevisionRange } from './commitOrder'
+import { countChanges } from './countChanges'
 import { countExcluded } from './countExcluded'
 import { searchChanges } from './textSearch'
 import { firstPageOf, withLegacyMarks } from './withLegacyMarks'
@@ -23,7 +24,7 @@ type Page = Parameters<StoreReader['changes']>[2]
  * Reads filtered changes. It first finds the revision range, converting times by binary search. It then merges the
  * histories of a few keys, or scans the range in short batches that do not block the event loop.
  */
-export type ChangesReader = Pick<StoreReader, 'changes' | 'excludedCounts'>
+export type ChangesReader = Pick<StoreReader, 'changes' | 'excludedCounts' | 'countChanges'>
 
 /** If a filter matches at most this many keys, their histories are merged. With more, scanning revisions is faster. */
 const maxMergedKeys = 200
@@ -192,6 +193,8 @@ export function createChangesReader(parts: ReadParts): ChangesReader {
 
   return {
     changes: withLegacyMarks(changes, epochs),
+    countChanges: (cluster, filter, stepMs) =>
+      countChanges(parts, cluster.id, filter, spansOf(cluster, filter, 'asc', null), stepMs),
     excludedCounts: (cluster, filter) =>
       countExcluded(parts, cluster.id, filter, spansOf(cluster, filter, 'desc', null)),
   }

@@ -6,7 +6,7 @@ import { blob, int, optional } from '../../engine/columns'
 import { nextTurn } from '../../engine/readTurns'
 import type { ReadParts } from '../changeColumns'
 import { decodeCounts, periodWidthsMs, type SumDimension, type Tally } from '../sums/periodSums'
-import { coarseWidth, NO_LABEL } from '../write/activityWriter'
+import { activityWidths, coarseWidth, NO_LABEL } from '../write/activityWriter'
 
 /** Reads counts by label and bucket, in batches. A label can have several rows for one bucket. */
 
@@ -15,7 +15,7 @@ const bucketsPerBatch = 500
 const revisionsPerBatch = 5_000n
 const periodsPerBatch = { keys: 24, others: 1_200 }
 
-type Tallies = AsyncIterable<Tally[]>
+export type Tallies = AsyncIterable<Tally[]>
 
 /** A bucket width that is larger than any range. */
 export const singleBucketMs = 10_000_000_000_000
@@ -142,6 +142,33 @@ export function createTallyReader({ statements, epochs }: Pick<ReadParts, 'state
     yield* between(doneMs, range.toMs)
   }
 
+  /** Reads the widest totals that fit into the buckets, and finer data at the edges. Totals outlive the changes. */
+  async function* written(
+    cluster: ClusterRef,
+    by: Exclude<ActivityBy, 'key'>,
+    range: TimeSpan,
+    bucketMs: number,
+    widths = activityWidths.filter((seconds) => bucketMs === singleBucketMs || bucketMs % (seconds * 1000) === 0),
+  ): Tallies {
+    if (range.fromMs >= range.toMs) return
+    const width = widths.at(-1)
+    if (width === undefined) return yield* counted(cluster, by, range, bucketMs)
+    const finer = (fromMs: number, toMs: number) =>
+      written(cluster, by, { fromMs, toMs }, bucketMs, widths.slice(0, -1))
+    const widthMs = width * 1000
+    const whole = {
+      fromMs: Math.ceil(range.fromMs / widthMs) * widthMs,
+      toMs: Math.floor(range.toMs / widthMs) * widthMs,
+    }
+    if (whole.fromMs >= whole.toMs) return yield* finer(range.fromMs, range.toMs)
+    const read = (part: TimeSpan) => rolledUp(cluster, by, width, part, bucketMs)
+    // A shorter range takes one statement, which all clusters can share.
+    const isLong = width === coarseWidth && whole.toMs - whole.fromMs > bucketsPerBatch * widthMs
+    yield* finer(range.fromMs, whole.fromMs)
+    yield* isLong ? summed(cluster, by, whole, bucketMs, read) : read(whole)
+    yield* finer(whole.toMs, range.toMs)
+  }
+
   return {
     counted,
     /** Counts the changes that retention has kept. `label` may merge the labels that the caller does not need. */
@@ -150,12 +177,6 @@ export function createTallyReader({ statements, epochs }: Pick<ReadParts, 'state
       const dimension = sumCodes.find((name) => name === `kept ${by}`)
       return dimension === undefined ? count(range) : summed(cluster, dimension, range, bucketMs, count)
     },
-    /** Reads the totals that outlive the changes, from the rollup whose buckets have `width` seconds. */
-    written(cluster: ClusterRef, by: Exclude<ActivityBy, 'key'>, width: number, range: TimeSpan, bucketMs: number) {
-      const read = (part: TimeSpan) => rolledUp(cluster, by, width, part, bucketMs)
-      // A shorter range takes one statement, which all clusters can share.
-      const isLong = width === coarseWidth && range.toMs - range.fromMs > bucketsPerBatch * width * 1000
-      return isLong ? summed(cluster, by, range, bucketMs, read) : read(range)
-    },
+    written,
   }
 }

@@ -1,0 +1,78 @@
+// @module-tag slow
+
+import { expect, it } from 'vitest'
+import { ratesOfCounts } from '@/lib/format/countRates'
+import { ask, scopeOf } from '../../simulation/support/times/ask'
+import { seededRandom } from '../../support/generators/seededRandom'
+import { change, testDatabase } from '../store/testDatabase'
+
+const startMs = Date.UTC(2026, 0, 5, 9)
+const iso = (ms: number) => new Date(ms).toISOString()
+const totalOf = ({ series }) => series.flatMap(({ points }) => points).reduce((sum, [, count]) => sum + count, 0)
+
+async function recorded(writes: readonly { key: string; atMs: number }[]) {
+  const { append, reader } = await testDatabase()
+  await append(
+    writes.map(({ key, ...time }, at) =>
+      change({ revision: BigInt(at + 1), key: Buffer.from(key), resource: '/app', ...time }),
+    ),
+  )
+  const scope = scopeOf(reader, writes.at(-1).atMs + 1)
+  return (name: string, fromMs: number, toMs: number, query = {}) =>
+    ask(scope, name, { cluster: 'prod', from: iso(fromMs), to: iso(toMs), ...query })
+}
+
+it('counts the writes of exactly the range, by every grouping and step', async () => {
+  const random = seededRandom(1)
+  const pick = (...options: string[]) => options[Math.floor(random() * options.length)]
+  const writes = Array.from({ length: 3_000 }, (_, at) => ({
+    key: `/app/${pick('orders/', 'orders/old/', 'users/', '')}${at % 7}`,
+    atMs: startMs + at * 2_500 + Math.floor(random() * 2_000),
+  }))
+  const count = await recorded(writes)
+  for (let round = 0; round < 40; round++) {
+    const fromMs = startMs + Math.floor(random() * 3_600_000)
+    const toMs = fromMs + 1 + Math.floor(random() ** 4 * 3_600_000)
+    const within = writes.filter(({ atMs }) => fromMs <= atMs && atMs < toMs)
+    const by = pick('resource', 'op', 'key', 'prefix')
+    const activity = await count('activity', fromMs, toMs, { by, step: pick('1s', '10s', '1m', '10m', '1h') })
+    expect([totalOf(activity), activity.counted], by).toEqual([within.length, { from: iso(fromMs), to: iso(toMs) }])
+    const { items } = await count('ledger', fromMs, toMs, { by: 'prefix', prefix: '/app/orders/' })
+    const segments = within.flatMap(({ key }) => /^\/app\/orders\/[^/]+\/?/.exec(key) ?? [])
+    expect(items.flatMap(({ label, changes }) => Array(changes).fill(label)).sort()).toEqual(segments.sort())
+  }
+})
+
+it('counts a prefix with more changes than a list has', async () => {
+  const writes = Array.from({ length: 2_500 }, (_, at) => ({
+    key: `/app/${at % 2 ? 'orders' : 'users'}/${at}`,
+    atMs: startMs + at,
+  }))
+  const count = await recorded(writes)
+  const { items, truncated } = await count('changeTimes', startMs + 18, startMs + 3_000, {
+    prefix: '/app/orders/',
+    step: '2s',
+  })
+  expect([items.map(({ changes }) => changes), truncated]).toEqual([[250, 991], false])
+})
+
+it('divides a young recording by the time that was recorded', async () => {
+  const count = await recorded(Array.from({ length: 3_001 }, (_, at) => ({ key: '/app/a', atMs: startMs + at * 500 })))
+  const nowMs = startMs + 1_500_001
+  const activity = await count('activity', nowMs - 30 * 86_400_000, nowMs, { step: '6h' })
+  const rates = ratesOfCounts(activity, activity.series[0].points).flatMap(([, rate]) => rate ?? [])
+  expect(rates).toEqual([expect.closeTo(2)])
+})
+
+it('spreads the writes of a stop over it, and leaves the observed ones in place', async () => {
+  const at = (seconds: number) => startMs + seconds * 1_000
+  const received = { atMs: at(125), atSource: 'bound', writtenBetween: { fromMs: at(25), toMs: at(125) } }
+  const count = await recorded([
+    { key: '/app/a', atMs: at(1) },
+    ...Array.from({ length: 200 }, (_, index) => ({ key: `/app/${index}`, ...received })),
+    ...[141, 142, 143].map((seconds) => ({ key: '/app/a', atMs: at(seconds) })),
+  ])
+  const { series } = await count('activity', at(0), at(150), { step: '10s' })
+  expect(series[0].points.map(([, changes]) => changes)).toEqual([1, 0, 10, ...Array(9).fill(20), 10, 0, 3])
+  expect(totalOf(await count('activity', at(50), at(60)))).toBe(20)
+})
