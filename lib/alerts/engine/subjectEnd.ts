@@ -38,11 +38,12 @@ export async function subjectEndOf(
     case 'etcdAlarm':
       return verdictOf([{ kind: 'alarm', type }])
     case 'etcdQuorumAtRisk':
+      // The removal of any member can leave too few for the rule, even of one that was never seen to fail.
       return verdictOf([{ kind: 'spare voter' }]) === null
         ? null
-        : verdictOf(await absentVoters(scope, row, alert, present))
+        : verdictOf(await votersOf(scope, row, alert, present))
     case 'etcdMembersDown':
-      return verdictOf(await absentVoters(scope, row, alert, present))
+      return verdictOf(await votersOf(scope, row, alert, present, ['down', 'no-leader']))
     case 'etcdNoLeader':
     case 'etcdMemberLagging':
       return verdictOf(member)
@@ -77,10 +78,16 @@ async function incidentEnd(
   return verdict ?? (isTakenOver ? 'end-unseen' : null)
 }
 
-/** Returns the voters that were down or had no leader at some time of the alert. */
-async function absentVoters({ reader, nowMs }: Scope, row: ClusterRow, alert: EndingAlert, present: Present | null) {
+/** Returns the voters at any time of the alert, or only those that were in one of these states. */
+async function votersOf(
+  { reader, nowMs }: Scope,
+  row: ClusterRow,
+  alert: EndingAlert,
+  present: Present | null,
+  states?: readonly string[],
+) {
   const isLearner = (id: string) => present?.members.some((one) => one.id === id && one.isLearner)
   return (await reader.memberStates(row, alert.activeMs, nowMs))
-    .filter(({ state, memberId }) => (state === 'down' || state === 'no-leader') && !isLearner(memberId))
+    .filter(({ state, memberId }) => (states?.includes(state) ?? state !== 'learner') && !isLearner(memberId))
     .map(({ memberId, name }): Subject => ({ kind: 'member', id: memberId, name: name || memberId }))
 }

@@ -58,8 +58,10 @@ export function messageText(
   const title = titleText(lead, context, isIncident && !channel.template.title ? incidentTitleLength : titleLength)
   const isChurn = ({ alert }: Entry) => alert.rule !== rule && churnRules.includes(alert.rule)
   const hasJoined = (entry: Entry) => entry !== lead && isIncident && channel.template.body === undefined
+  const repeatsLead = ({ summary, alert }: Entry) =>
+    summary === lead.summary && alert.annotations.removed_members === lead.alert.annotations.removed_members
   // Churn that joins an incident has no message of its own, so it is never left out.
-  const ranked = ordered.filter((entry) => !isChurn(entry) && !(hasJoined(entry) && entry.summary === lead.summary))
+  const ranked = ordered.filter((entry) => !isChurn(entry) && !(hasJoined(entry) && repeatsLead(entry)))
   const churn = ordered.filter(isChurn).map((entry) => headingOf(entry, channel, 'Also'))
   const also = [churn.some(({ label }) => label === 'Also') ? undefined : brief?.churn, ...(brief?.also ?? [])]
   const { late } = delivery
