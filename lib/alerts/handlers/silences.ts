@@ -7,6 +7,7 @@ import { parseInstant, timeOf } from '../../core/time/instant'
 import { dayMs } from '../../core/time/lengths'
 import type { Scope, WriteScope } from '../../query/common/scope'
 import type { SilenceRow } from '../../store'
+import { builtInRules } from '../builtin'
 import { incidentAlertsAt } from '../notify/incidents/incidentAlerts'
 import { notifiedAlertOf } from '../notify/notification'
 import { compileSilences, windowOf } from '../notify/silencing'
@@ -18,12 +19,23 @@ const silencesLimit = 1_000
 const maxDurationMs = 366 * dayMs
 
 export async function silences(scope: WriteScope, input: InputOf<'silences'>): Promise<ResponseOf<'silences'>> {
-  const shown = (await scope.reader.silences(0)).filter((row) => isSilenceShown(scope.caller, row))
+  const keepsRulesHidden = await hiddenRuleCheck(scope)
+  const shown = (await scope.reader.silences(0)).filter(
+    (row) => isSilenceShown(scope.caller, row) && keepsRulesHidden(row),
+  )
   const items = await itemsOf(scope, shown)
   return { items: items.filter((item) => input.state === undefined || item.state === input.state), nextCursor: null }
 }
 
-export async function silence(scope: Scope, input: InputOf<'silence'>): Promise<Silence> {
+/** A viewer of some namespaces must not read the name of a hidden rule in someone else's silence. */
+async function hiddenRuleCheck({ reader, caller }: WriteScope): Promise<(row: SilenceRow) => boolean> {
+  if (caller.namespaces === null) return () => true
+  const names = new Set([...builtInRules, ...(await reader.alertRules())].map(({ name }) => name))
+  return ({ author, matchers }) =>
+    author === caller.name || matchers.every(({ name, value }) => name !== 'alertname' || names.has(value))
+}
+
+export async function silence(scope: WriteScope, input: InputOf<'silence'>): Promise<Silence> {
   return itemOf(scope, await rowOf(scope, input.id))
 }
 
@@ -101,9 +113,10 @@ function parseEnd(text: string, fromMs: number, nowMs: number): number {
   return 'value' in span ? fromMs + Math.round(span.value) : parseInstant(text, nowMs, 'endsAt')
 }
 
-async function rowOf(scope: Scope, id: string): Promise<SilenceRow> {
+async function rowOf(scope: WriteScope, id: string): Promise<SilenceRow> {
   const row = await scope.reader.silence(id)
-  if (row === null) throw new AppError('NOT_FOUND', 'Silence not found.', { subject: 'id' })
+  if (row === null || !(await hiddenRuleCheck(scope))(row))
+    throw new AppError('NOT_FOUND', 'Silence not found.', { subject: 'id' })
   return row
 }
 

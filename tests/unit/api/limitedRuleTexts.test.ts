@@ -3,6 +3,7 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { limitedReader } from '@/lib/access/limitedReader'
 import { alertHistory, alerts } from '@/lib/alerts/handlers/alerts'
+import { silence, silences } from '@/lib/alerts/handlers/silences'
 import { openOperatorWriter } from '@/lib/store'
 import { eachChangeRule, feedHistory } from '@/tests/support/history/feedHistory'
 
@@ -160,6 +161,24 @@ it('applies a silence for a hidden rule, but neither shows nor confirms its name
   expect(await read(['shop'], { rule: 'payroll' })).toEqual([])
   expect(await read(null, { rule: 'payroll' })).toHaveLength(shown.length)
 })
+
+it.each([
+  ['payroll', 'ada', false],
+  ['payroll', 'ben', true],
+  ['WorkloadNotConverged', 'ada', true],
+])(
+  'shows a silence for the rule %s by %s to ben, a viewer of its namespace: %s',
+  async (alertname, author, isShown) => {
+    const { history, operator } = await firedAndStored('payroll', 'database')
+    const matchers = Object.entries({ alertname, namespace: 'shop' }).map(([name, value]) => ({ name, op: '=', value }))
+    const times = { startsMs: 0, endsMs: history.nowMs + 60_000, createdMs: 0, updatedMs: 0 }
+    await operator.saveSilence({ id: 'silence-1', matchers, author, reason: 'known', ...times })
+    const caller = { name: 'ben', role: 'viewer', clusters: null, namespaces: ['shop'] }
+    const scope = { nowMs: history.nowMs, caller, reader: limitedReader(history.reader, caller) }
+    const byId = await silence(scope, { id: 'silence-1' }).then(Boolean, () => false)
+    expect([(await silences(scope, {})).items.length > 0, byId]).toEqual([isShown, isShown])
+  },
+)
 
 it.each([
   [{ key: '/registry/secrets/bank/payroll' }, false],
