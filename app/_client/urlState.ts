@@ -30,7 +30,7 @@ export interface UrlState {
 
 /** The shortest zoom. The collector does not record at a finer resolution. */
 export const MIN_SPAN_MS = 1000
-const MAX_SPAN_MS = 5 * 366 * 24 * 3600 * 1000
+export const MAX_SPAN_MS = 5 * 366 * 24 * 3600 * 1000
 
 /** Parses `90s`, `15m`, `6h`, `2d` or `1w` to milliseconds. Returns null if it is invalid or out of bounds. */
 export function durationMs(text: string): number | null {
@@ -120,6 +120,13 @@ export function parseUrlState(params: URLSearchParams): UrlState {
     axis: params.get('axis') === 'revision' ? 'revision' : 'time',
     pausedAtMs: readTime(params.get('paused') ?? ''),
   }
+}
+
+/** Whether the URL asks for a range or a zoom that the page cannot show. */
+export function hasRefusedRange(params: Pick<URLSearchParams, 'get'>): boolean {
+  const range = params.get('range')
+  const zoom = params.get('zoom')
+  return Boolean((range && readRange(range) === null) || (zoom && readSpan(zoom) === null))
 }
 
 /** Encodes a state as URL parameters. Null removes a parameter. */

@@ -110,6 +110,31 @@ it('lets the user pick a revision for the value and for the rollback', async () 
   await page.getByText('etcdctl', { exact: false }).first().waitFor()
 })
 
+it('keeps a range in a redirect, and says so if it cannot show one', async () => {
+  const page = await browser.newPage()
+  await page.goto(`${product.address}/c/default?range=30d`)
+  await page.getByRole('button', { name: /Last 30 days/ }).waitFor()
+  const refusal = page.getByText('The time range of this link cannot be shown.')
+  expect(await refusal.count()).toBe(0)
+  await page.goto(`${product.address}/c/default/history?range=2020-01-01T00:00:00Z..${during}`)
+  await refusal.waitFor()
+})
+
+it('counts a burst by its prefix, and splits the prefix on a click', async () => {
+  for (let batch = 0; batch < 11; batch++) {
+    const puts = Array.from({ length: 100 }, (_, at) => ({ request_put: { key: btoa(`/app/orders/${batch}-${at}`) } }))
+    await fetch(`${etcd.endpoints[0]}/v3/kv/txn`, { method: 'POST', body: JSON.stringify({ success: puts }) })
+  }
+  await put('/app/last', 'burst')
+  await recorded('burst')
+  const page = await browser.newPage()
+  await page.goto(`${product.address}/c/default/history?prefix=/app/orders/&range=15m`)
+  await page.getByText('1,100 changes').first().waitFor()
+  await page.goto(`${product.address}/c/default/revisions?range=15m`)
+  await page.getByTitle('Split /app by its next segment').click()
+  await page.getByRole('row', { name: /\/app\/orders\/ 1,100/ }).waitFor()
+})
+
 it('does not take the time at which it wakes up for that of a write', { timeout: 180_000 }, async () => {
   const group = -product.serverPid()
   process.kill(group, 'SIGSTOP')

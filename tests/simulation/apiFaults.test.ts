@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { limitedReader } from '@/lib/access/limitedReader'
 import { systemClock } from '@/lib/core/clock'
 import { cluster as clusterQuery } from '@/lib/query/service/clusters'
+import { blame } from '@/lib/query/values/blame'
 import { keys } from '@/lib/query/values/keys'
 import { breakages } from '../support/apiserver/breakages'
 import { allChanges, recordedCluster } from '../support/history/readHistory'
@@ -62,6 +63,28 @@ function helpersOf(world: ApiWorld) {
 
 const simulate = (scenario: (world: ReturnType<typeof helpersOf>) => Promise<void>) =>
   worlds.run(seed++, (world) => scenario(helpersOf(world)))
+
+it('blames the edits of an object that is older than the recording exactly, until one is lost', () =>
+  simulate(async ({ server, objects, reader, cluster, start, run, write, stopRecording }) => {
+    const key = '/registry/configmaps/shop/old'
+    const blamed = async () => {
+      const { items } = await blame({ reader, nowMs: Date.now() }, { cluster, key, at: 'now' })
+      return items.find(({ path }) => path === 'spec.value')
+    }
+    objects.put(configMaps, 'old')
+    await start()
+    for (const _ of [1, 2]) {
+      const revision = write(configMaps, 'old')
+      await run(20)
+      expect(await blamed()).toMatchObject({ revision: String(revision), afterGap: false })
+    }
+    await stopRecording()
+    write(configMaps, 'old')
+    server.expireBelow(write(configMaps, 'old'), 'event')
+    await start()
+    await run(60)
+    expect(await blamed()).toMatchObject({ afterGap: true })
+  }))
 
 describe.each(Object.entries(breakages))('a resource that is %s', (_name, { reason, interceptor }) => {
   it.each(['at the start', 'later'])('fails alone %s, is named, and has its own gap', (when) =>

@@ -94,7 +94,7 @@ function columnsBy(
           <span className="dim">{by === 'manager' ? 'unknown' : `no ${by}`}</span>
         ) : prefixOf(by, row.label) !== null ? (
           <a
-            className="mono"
+            className="link mono"
             href={splitHref(prefixOf(by, row.label) ?? '')}
             title={`Split ${row.label} by its next segment`}
           >

@@ -28,6 +28,7 @@ import { IdleCodeLoader } from './IdleCodeLoader'
 import { adaptTitle, hasRange, type NavSection, sectionOfScreen } from './navSections'
 import { OfflineBanner } from './OfflineBanner'
 import { ProgressNote } from './ProgressNote'
+import { RefusedRangeNote } from './RefusedRangeNote'
 import { SectionTabs } from './SectionTabs'
 import { Sidebar } from './Sidebar'
 import { Tour } from './Tour'
@@ -110,6 +111,7 @@ export function Frame() {
               <OfflineBanner />
               <UpgradeNote />
               <ConfigurationNote />
+              <RefusedRangeNote />
               {cluster !== null && asOfMs === null && <FreshnessNote cluster={cluster} />}
               {cluster !== null && <ProgressNote cluster={cluster} />}
               <main id="main" tabIndex={-1}>

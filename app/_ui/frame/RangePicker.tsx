@@ -9,6 +9,7 @@ import {
   calendarLabel,
   calendarRanges,
   durationLabel,
+  MAX_SPAN_MS,
   MIN_SPAN_MS,
   type Range,
   type RangeState,
@@ -122,7 +123,7 @@ function AbsoluteRange({ span, onChoose }: AbsoluteProps) {
   const [from, setFrom] = useState(() => timeFieldOf(span.fromMs))
   const [to, setTo] = useState(() => timeFieldOf(span.toMs))
   const lengthMs = to.ms - from.ms
-  const valid = lengthMs >= MIN_SPAN_MS
+  const valid = lengthMs >= MIN_SPAN_MS && lengthMs <= MAX_SPAN_MS
   const submit = (event: FormEvent) => {
     event.preventDefault()
     if (valid) onChoose(from.ms, to.ms)
@@ -142,7 +143,11 @@ function AbsoluteRange({ span, onChoose }: AbsoluteProps) {
       </Button>
       {!valid && (
         <p className="dim">
-          {Number.isNaN(lengthMs) ? 'Enter both dates and times.' : 'The end must be after the start.'}
+          {Number.isNaN(lengthMs)
+            ? 'Enter both dates and times.'
+            : lengthMs > MAX_SPAN_MS
+              ? 'A range can cover at most five years.'
+              : 'The end must be after the start.'}
         </p>
       )}
     </form>

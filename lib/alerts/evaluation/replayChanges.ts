@@ -17,7 +17,7 @@ export async function replayChanges(
   const cluster = await reader.cluster(options.cluster.name)
   if (cluster === null) return []
   const waitsFrom = selection.params.people || selection.params.author !== undefined ? ('change' as const) : null
-  const subscription = { ...selection, filter: { ...selection.filter, toMs }, waitsFrom, isReplay: true }
+  const subscription = { ...selection, filter: { ...selection.filter, toMs }, waitsFrom }
   const changes: FedChange[] = []
   let cursor = startFeed(fromMs)
   do {

@@ -74,7 +74,7 @@ export async function skipperOf(
 async function fill(scope: FeedScope, feed: Feed, isBacktest: boolean): Promise<void> {
   const { nowMs } = scope
   const { tally, counted } = feed
-  const subscription = isBacktest ? { ...counted, waitsFrom: null, isReplay: true } : counted
+  const subscription = isBacktest ? { ...counted, waitsFrom: null } : counted
   const maxPages = isBacktest || feed.cursor === null ? Infinity : maxPagesPerRead
   for (let page = 0; page < maxPages && feed.newestMs <= nowMs; page++) {
     scope.signal?.throwIfAborted()

@@ -10,7 +10,7 @@ import {
   roleOf,
 } from '../../contract'
 import { allInputs, etcdInputs } from '../../contract/clusters/outdated'
-import { isMissing } from '../../contract/history/gaps'
+import { gapsWithin } from '../../contract/history/gaps'
 import { beganWithRestore } from '../../contract/history/kinds'
 import { scopeText } from '../../core/cluster/recordingScope'
 import { AppError } from '../../core/errors'
@@ -246,7 +246,7 @@ function formatDatabase(cluster: Cluster, nowMs: number): string {
 function formatHistory(cluster: Cluster): string {
   const { storedRevision } = cluster
   const firstTime = recordedSince(cluster)
-  const gaps = cluster.gaps.filter(isMissing)
+  const gaps = gapsWithin(cluster)
   // If recording is interrupted, show only the state. The headline or a problem line already gives the reason.
   const isInterrupted = cluster.state === 'reconnecting' || cluster.state === 'stopped'
   const text = isInterrupted ? cluster.state : formatRecordingStatus(cluster, gaps)

@@ -1,11 +1,12 @@
 import type { Change, InputOf, ResponseOf } from '../../contract'
 import { AppError } from '../../core/errors'
-import { keyFieldsOf, keyOf } from '../../core/text/keyBytes'
+import { keyFieldsOf, keyOf, keyRange } from '../../core/text/keyBytes'
 import { timeOf } from '../../core/time/instant'
 import { approximateValueNote } from '../../format/pruned'
 import { formatUtc } from '../../format/units'
 import type { ClusterRow, ValueRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
+import { withGapsOf } from '../common/coverage'
 import { clusterOf, type Scope } from '../common/scope'
 import { plainLines, printedLines } from './blamePrinted'
 import { firstLines, lineLimit } from './blameText'
@@ -84,6 +85,7 @@ async function walkBack(
   root: BlameNode<Origin>,
 ): Promise<{ versions: number; note: string | null }> {
   let newer: Omit<typeof newest, 'text'> = newest
+  const missing = await missingRevisions(scope, cluster, newest.row.key)
   let versions = 1
   let readBytes = newest.row.valueBytes
   while (root.open) {
@@ -95,7 +97,7 @@ async function walkBack(
     if (page.length === 0) attributeRemaining(root, { row, afterGap: !isCreation(row) })
     for (const change of page) {
       scope.signal?.throwIfAborted()
-      const relation = relationOf(change, newer.row)
+      const relation = relationOf(change, newer.row, missing)
       const origin = { row: newer.row, afterGap: relation !== 'before' && !isCreation(newer.row) }
       if (relation === 'other' || change.op === 'delete') {
         attributeRemaining(root, origin)
@@ -118,6 +120,19 @@ async function walkBack(
     }
   }
   return { versions, note: null }
+}
+
+async function missingRevisions({ reader }: Scope, cluster: ClusterRow, key: Uint8Array) {
+  const { gaps } = withGapsOf({ ...cluster, gaps: [...cluster.gaps, ...(cluster.minorGaps ?? [])] }, keyRange(key))
+  const pruned = await reader.prunedRanges(cluster, key, versionLimit + 1)
+  return [
+    ...gaps,
+    ...pruned.map(({ epoch, firstRevision, lastRevision }) => ({
+      epoch,
+      fromRevision: firstRevision,
+      toRevision: lastRevision,
+    })),
+  ]
 }
 
 function noteOf(oldest: ValueRow, versions: number): string {

@@ -42,9 +42,24 @@ export function blamedVersion(row: ValueRow): BlamedVersion & { readonly text: (
  * - `before`: it is the direct predecessor.
  * - `lost`: versions between the two were not recorded.
  * - `other`: they are unrelated, because the key was re-created or the epoch changed.
+ *
+ * `missing` has the key's gaps, and the revisions that retention removed.
  */
-export function relationOf(older: ChangeRow, newer: ChangeRow): 'before' | 'lost' | 'other' {
-  if (isCreation(newer) || older.epoch !== newer.epoch || older.createRevision !== newer.createRevision) return 'other'
+export function relationOf(
+  older: ChangeRow,
+  newer: ChangeRow,
+  missing: readonly { readonly epoch: number; readonly fromRevision: bigint; readonly toRevision: bigint }[],
+): 'before' | 'lost' | 'other' {
+  if (isCreation(newer) || older.epoch !== newer.epoch) return 'other'
+  // An API server does not number the versions of an object that is older than the recording.
+  if (older.version === 0n || newer.version === 0n) {
+    const isBetween = ({ epoch, fromRevision, toRevision }: (typeof missing)[number]) =>
+      epoch === newer.epoch && toRevision > older.revision && fromRevision < newer.revision
+    // The first read finds the newest version, so its gap hides no later one.
+    const isLost = newer.origin !== 'watch' || missing.some((range) => range.fromRevision > 1n && isBetween(range))
+    return isLost ? 'lost' : 'before'
+  }
+  if (older.createRevision !== newer.createRevision) return 'other'
   return older.version + 1n === newer.version ? 'before' : 'lost'
 }
 

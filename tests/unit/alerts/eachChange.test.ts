@@ -55,6 +55,15 @@ it('sends neither a first read nor a backfill whose time is unknown', async () =
   expect(await names()).toEqual(['new'])
 })
 
+it('leaves the first read out of a preview too', async () => {
+  const { history, edit } = await watching()
+  await history.writer.beginFirstRead(history.cluster, history.ownership, 1n)
+  await edit('backfilled', { atSource: 'bound' })
+  await edit('new')
+  const found = await replayChanges({ ...history, fromMs: 0, toMs: history.nowMs + 1 }, { params: {} })
+  expect(found.map(({ name }) => name)).toEqual(['new'])
+})
+
 it('reports the changes of a long pause in one evaluation, with their own times', async () => {
   const { history, edit } = await watching()
   await history.evaluate()

@@ -39,8 +39,6 @@ export interface Subscription {
   readonly explain?: (change: ChangeRow) => Promise<Readonly<Record<string, string>>>
   /** When the wait for an author starts. After a pause, the audit log is as late as the commit. Null never waits. */
   readonly waitsFrom: 'commit' | 'change' | null
-  /** If true, the writes from before the recording began are included, as on History. */
-  readonly isReplay?: boolean
 }
 
 export interface FedChange extends ChangeRow {
@@ -91,7 +89,7 @@ export async function readFeed(scope: FeedScope, subscription: Subscription, cur
   const keepsRoutine = typeof routine === 'object' ? compileAuthorFilter(routine).keeps : null
   const mayWait = keepsRoutine !== null && subscription.waitsFrom !== null
   const candidates: ChangeFilter = { ...(isDeferred ? byAnyone : filter), ...(mayWait && { routine: 'all' }) }
-  const { rows: committed, ...position } = await readCommitted(scope, subscription, candidates, cursor)
+  const { rows: committed, ...position } = await readCommitted(scope, candidates, cursor)
   const rows: ChangeRow[] = []
   // A waiting change is tested again, because its rule can have been edited.
   for (const row of [...(await matchingAmong(scope, candidates, again)), ...committed])
@@ -156,7 +154,6 @@ function isUncertain({ by, manager, atMs }: Omit<FedChange, 'isUncertain'>, filt
 
 async function readCommitted(
   scope: FeedScope,
-  { isReplay }: Subscription,
   filter: ChangeFilter,
   cursor: FeedCursor,
 ): Promise<Omit<FeedCursor, 'waiting'> & { rows: ChangeRow[] }> {
@@ -170,7 +167,7 @@ async function readCommitted(
   const part = { order: 'asc', limit: pageLimit, after: page ? parsed(page) : null } as const
   const found = await findChanges(scope, scope.cluster, { ...filter, ...range }, part, Infinity)
   const firstReads = firstReadsOf(scope.cluster)
-  const rows = found.rows.filter((row) => !isInFirstRead(firstReads, row) || (isReplay && row.origin === 'watch'))
+  const rows = found.rows.filter((row) => !isInFirstRead(firstReads, row))
   const last = found.rows[pageLimit - 1]
   return last === undefined ? { rows, after: through } : { rows, after, page: { through, ...stored(last) } }
 }
