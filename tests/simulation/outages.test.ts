@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest'
 import { shortOrLong } from '../support/longRun'
-import { chatMessages, transcriptOf } from './support/outages/messages'
+import { acceptedBy, chatMessages, transcriptOf } from './support/outages/messages'
 import { violationsOf } from './support/outages/oracle'
 import { runOutages } from './support/outages/runOutages'
 import { namesOf, type Schedule, scheduleOf, schedulesPerRound, undisturbed } from './support/outages/schedule'
@@ -77,6 +77,20 @@ it('pages once for a partition that lasts while etcdscope restarts', async () =>
   const partition = undisturbed(namesOf(3), [{ kind: 'partition', member: 'm0', from: 30, to: 220 }])
   const chat = await chatOf({ ...partition, restarts: [{ from: 100, to: 150 }] }, 207)
   expect(chat.filter(({ title }) => title.startsWith('[warning]'))).toHaveLength(1)
+})
+
+it("holds the alert of a user's own rule while its member is dead", async () => {
+  const faults = undisturbed(namesOf(3), [
+    { kind: 'partition', member: 'm1', from: 30, to: 400 },
+    { kind: 'crash', member: 'm1', from: 150, to: 400 },
+  ])
+  const measure = { kind: 'promql', expr: 'etcd_server_has_leader == 0' }
+  const rule = { name: 'Own', measure, comparison: '==', thresholds: [{ severity: 'critical', value: 0 }] }
+  const { requests } = await runOutages(faults, 0, [rule])
+  const ends = acceptedBy('webhook', requests).filter(({ alerts }) =>
+    alerts.some(({ labels, status }) => labels.alertname === 'Own' && status === 'resolved'),
+  )
+  expect(ends.map(({ at }) => at > 400)).toEqual([true])
 })
 
 it('says at once that a dead member was removed', async () => {

@@ -246,3 +246,26 @@ it.each([
     expect(exportsOf()).toHaveLength(2)
   },
 )
+
+it('exports a binding from an outage once, although a scheduled export ran after its timestamp', async () => {
+  const positions = new Map(clusters.map((cluster) => [cluster, 'start']))
+  const exported: string[] = []
+  async function exportAll() {
+    for (const [cluster, after] of positions) {
+      const args = ['export-changes', '--cluster', cluster, '--format', 'ndjson', '--to', 'now', '--after', after]
+      const [header, ...rows] = jsonLines((await runCli(args, { env: { DATABASE_URL: product.databaseUrl } })).out)
+      positions.set(cluster, header.position)
+      exported.push(...rows.filter(({ name }) => name === 'backdoor').map(({ op }) => `${cluster} ${op}`))
+    }
+  }
+  await exportAll()
+  await product.stop()
+  await as(ada, 'create', 'clusterrolebinding', 'backdoor', '--clusterrole=cluster-admin', '--user=eve')
+  await exportAll()
+  await product.start()
+  for (const cluster of clusters)
+    await until('the binding', async () => (await get(`clusters/${cluster}/changes?name=backdoor`)).items[0])
+  await exportAll()
+  await exportAll()
+  expect(exported).toEqual(['direct create', 'kubeconfig create'])
+})

@@ -52,7 +52,8 @@ export async function subjectEndOf(
       return verdictOf(member) ?? undefined
     default:
       // A rule can use the label `member` for something else, but only the series of etcd's members have their ID.
-      return id !== undefined && endOfAll(member, present) === 'removed' ? verdictOf(member) : undefined
+      // A member that works leaves the decision to the rule's data.
+      return id === undefined ? undefined : (verdictOf(member) ?? undefined)
   }
 }
 

@@ -13,7 +13,7 @@ import { asHeard } from './outbox/asHeard'
 import { type QueuedMessage, queuedMessageOf } from './outbox/queuedMessage'
 import { RetrySchedule } from './outbox/retrySchedule'
 import { editsOf, halvesOf, type Revision, reviseMessage } from './outbox/reviseMessage'
-import { isOverdue, type Present } from './outbox/verdicts'
+import { giveUpAfterMs, isOverdue, type Present } from './outbox/verdicts'
 import { type ChannelRoute, documentOf, emptyGroup } from './routes'
 import { maxRetryDelayMs, notSent, type SendOutcome } from './sendOutcome'
 import { compileSilences, endedSilencesMs, type Silencing } from './silencing'
@@ -232,7 +232,9 @@ export class ChannelWorker {
     const isStuck = !overtakes && isOverdue(row, atMs)
     const isAtFault = isSpecific && (refused || (row.state === 'rejected' && messageSpecificStatuses.has(status)))
     const canSplit = row.document.alerts.length > 1
-    const state = isAtFault && isStuck && !canSplit ? 'failed' : refused || isStuck ? 'rejected' : row.state
+    // Its age may come from an outage, after which one failure proves nothing about the message.
+    const isHopeless = isAtFault && !canSplit && this.#retries.refusedForMs(row, atMs) >= giveUpAfterMs
+    const state = isHopeless ? 'failed' : refused || isStuck ? 'rejected' : row.state
     const pausesChannel = !isSpecific && !refused
     const nextTryMs = pausesChannel ? atMs + (retryAfterMs ?? this.#backoffMs(failures)) : null
     await writer.recordFailure(row, { atMs, error, state, failures: isSpecific ? 0 : failures, nextTryMs })

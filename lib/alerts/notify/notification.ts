@@ -108,6 +108,8 @@ export const notifiedAlert = z.object({
   needsSpace: z.boolean().optional(),
   /** In a message, true if an earlier one was queued that has the alert, and its change, as firing. */
   isKnown: z.boolean().optional(),
+  /** In a message, true if it says that the incident is over, so that no resolution follows. */
+  isLastWord: z.boolean().optional(),
   acknowledged: z.object({ by: z.string(), note: z.string(), atMs: z.number() }).nullable(),
 })
 export type NotifiedAlert = z.infer<typeof notifiedAlert>

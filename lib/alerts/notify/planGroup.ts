@@ -199,9 +199,11 @@ function planMessage(
     })
   const { toldFaults, faultNews } = tellFaults(group, included, causes, nowMs)
   const seenOf = (one: GroupMember) => (rules.keepAlive ? asAlertPerChange(one, muted.has(one)) : [asSeen(one)])
+  const withLastWord = (one: GroupMember, alert: GroupMember['alert']) =>
+    stateOf(one) === 'over' ? { ...alert, isLastWord: true } : alert
   // Firing alerts come first, then an incident, then higher severities.
   const alerts = included
-    .flatMap((one) => seenOf(one).map((alert) => asSent({ ...one, alert }, rules)))
+    .flatMap((one) => seenOf(one).map((alert) => asSent({ ...one, alert: withLastWord(one, alert) }, rules)))
     .map((alert) => (faultNews && alert.firing && alert.rule === incidentRule ? { ...alert, faultNews } : alert))
     .sort((a, b) => rank(a) - rank(b) || a.startsMs - b.startsMs)
   const wasCritical = openSeveritiesOf(group).includes('critical')

@@ -14,6 +14,8 @@ interface Entry {
   readonly failedAfter?: number
   /** True if the message has failed although the channel worked. */
   readonly isSpecific?: boolean
+  /** When that first happened. */
+  readonly specificSinceMs?: number | undefined
 }
 
 type Message = { readonly key: string; readonly groupKey: string }
@@ -35,6 +37,11 @@ export class RetrySchedule {
     return this.#entries.get(key)?.isSpecific === true
   }
 
+  /** For how long the receiver has been known to refuse this message while it accepts others. */
+  refusedForMs({ key }: Message, nowMs: number): number {
+    return nowMs - (this.#entries.get(key)?.specificSinceMs ?? nowMs)
+  }
+
   hold({ key, groupKey }: Message, untilMs: number): void {
     this.#entries.set(key, { groupKey, nextMs: untilMs, tries: 0 })
   }
@@ -46,7 +53,8 @@ export class RetrySchedule {
     const firstMs = isRejected ? firstRejectionRetryMs : isSpecific ? firstRetryMs : 0
     const nextMs = nowMs + Math.min(maxBackoffMs, firstMs * 2 ** Math.min(attempts, 20))
     const tries = (before?.tries ?? 0) + 1
-    this.#entries.set(key, { groupKey, nextMs, tries, failedAfter: this.#successes, isSpecific })
+    const specificSinceMs = before?.specificSinceMs ?? (isSpecific ? nowMs : undefined)
+    this.#entries.set(key, { groupKey, nextMs, tries, failedAfter: this.#successes, isSpecific, specificSinceMs })
     return isSpecific
   }
 

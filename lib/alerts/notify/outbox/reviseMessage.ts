@@ -24,7 +24,11 @@ export interface Revision {
 
 export async function reviseMessage(stored: QueuedMessage, outer: Present, newKey: () => string): Promise<Revision> {
   const earlier = stored.state === 'waiting' ? await outer.others() : []
-  const { message, rests } = takeOver(stored.document, earlier, outer.route.rules)
+  const { message, rests: left } = takeOver(stored.document, earlier, outer.route.rules)
+  // A receiver that deduplicates by the key must not take other content for a retry.
+  const rests = left.map((rest, at) =>
+    isDeepStrictEqual(rest.document, earlier[at]?.document) ? rest : { ...rest, key: newKey() },
+  )
   const present = stored.state === 'waiting' ? { ...outer, others: async () => rests } : outer
   const row = { ...stored, document: message }
   const { verdicts, keptOpen } = await judge(row, present)
@@ -53,7 +57,6 @@ export async function reviseMessage(stored: QueuedMessage, outer: Present, newKe
     },
     { state: 'failed' as const, document: { ...message, alerts: expired } },
   ].filter(({ document }) => document.alerts.length > 0)
-  // A receiver that deduplicates by the key must not take other content for a retry.
   const isSame = ({ reason, alerts }: Notification) =>
     reason === stored.document.reason && isDeepStrictEqual(alerts, stored.document.alerts)
   const rows = parts.map((part, at) => ({

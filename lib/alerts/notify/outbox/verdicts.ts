@@ -54,9 +54,13 @@ export async function judgeFiring(alert: NotifiedAlert, row: QueuedMessage, pres
   }
   const stored = await reader.alert(alert.id)
   const endsMs = stored === null ? row.createdMs : stored.endsMs
-  // A receiver that was only down gets the history in order. Otherwise the end says what had happened.
+  // A receiver that was only down gets the history in order. Otherwise the end says what had happened, if one follows.
   const isHistory = row.state === 'waiting' || (row.state === 'held' && !alert.isKnown)
-  if (endsMs !== null && (!isHistory || untilMs !== null || silencing.covers(alert.labels, endsMs))) return drop
+  const hasNoEnd = alert.isLastWord || (!route.rules.sendResolved && !alert.isKnown)
+  if (endsMs !== null) {
+    if (!(isHistory || hasNoEnd) || untilMs !== null || silencing.covers(alert.labels, endsMs)) return drop
+    if (row.state === 'rejected' && !alert.isKnown && isOverdue(row, present.nowMs)) return expire
+  }
   // Alertmanager resolves an alert that is not refreshed.
   return untilMs === null || (route.rules.keepAlive && alert.isKnown) ? send : { action: 'hold', untilMs }
 }

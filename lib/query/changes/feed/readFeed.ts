@@ -80,6 +80,8 @@ export async function readFeed(scope: FeedScope, subscription: Subscription, cur
 
   const { by: authorFilter, ...filter } = {
     ...(await changeFilter(scope, cluster, subscription.params)),
+    // The cursor decides what is new, so a time only says where to begin.
+    orUnobserved: false,
     ...subscription.filter,
   }
   // These two conditions can become true when the author arrives, so they are applied last.

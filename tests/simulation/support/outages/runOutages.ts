@@ -32,7 +32,7 @@ const periodSeconds = 600
 
 let emptyDatabase: Buffer | undefined
 
-export async function runOutages(schedule: Schedule, seed = 0): Promise<Run> {
+export async function runOutages(schedule: Schedule, seed = 0, rules: readonly object[] = []): Promise<Run> {
   const folder = mkdtempSync(path.join(tmpdir(), 'etcdscope-outages-'))
   const random = seededRandom(seed + 1)
   const startMs = Date.UTC(2026, 10, 22, 13, 0, (seed * 137) % periodSeconds)
@@ -45,7 +45,7 @@ export async function runOutages(schedule: Schedule, seed = 0): Promise<Run> {
     const receiver = await startReceiver(now, schedule.receiverOutages)
     const result = { truth: schedule, startMs, requests: receiver.requests, failures: [] }
     try {
-      await play(result, scripted, await settingsOf(scripted, receiver.url, folder), now)
+      await play(result, scripted, await settingsOf(scripted, receiver.url, folder, rules), now)
       return result
     } finally {
       await receiver.close()
@@ -59,7 +59,7 @@ export async function runOutages(schedule: Schedule, seed = 0): Promise<Run> {
   }
 }
 
-async function settingsOf({ members }: ScriptedMembers, url: string, folder: string) {
+async function settingsOf({ members }: ScriptedMembers, url: string, folder: string, rules: readonly object[]) {
   const channels = [
     { name: 'chat', target: { kind: 'slack', url: `${url}/chat` } },
     { name: 'webhook', target: { kind: 'webhook', url: `${url}/webhook` } },
@@ -70,7 +70,7 @@ async function settingsOf({ members }: ScriptedMembers, url: string, folder: str
   const variables = { ETCDSCOPE_CONFIG: path.join(folder, 'etcdscope.yaml') }
   writeFileSync(
     variables.ETCDSCOPE_CONFIG,
-    JSON.stringify({ clusters, alerts: { channels, allowTargets: ['127.0.0.1'] } }),
+    JSON.stringify({ clusters, alerts: { channels, rules, allowTargets: ['127.0.0.1'] } }),
   )
   const defaultDatabase = path.join(folder, 'etcdscope.db')
   const settings = loadSettings(variables, { cwd: folder, defaultDatabase })

@@ -41,7 +41,11 @@ export async function startScripted(settings: Settings, scripted: ScriptedMember
   const shared = { reader, clock, log, signal: abort.signal }
   const cluster = await stores.writer.ensureCluster('prod', 'etcd')
   const collecting = collect({ ...shared, cluster, writer: stores.writer, settings: settings.clusters[0] }, scripted)
-  const configured = { clusters: ['prod'], rules: [], intervalMs: settings.alerts.intervalMs }
+  const configured = {
+    clusters: ['prod'],
+    rules: settings.alerts.rules.map(({ rule }) => rule),
+    intervalMs: settings.alerts.intervalMs,
+  }
   const redactQueued = async (notification) => notification
   const engine = runAlertEngine({
     ...shared,

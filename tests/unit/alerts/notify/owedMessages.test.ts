@@ -1,7 +1,11 @@
 // @module-tag slow
 
+import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
+import { judgeFiring } from '@/lib/alerts/notify/outbox/verdicts'
 import { incidentSteps } from '@/lib/alerts/notify/senders/incident'
+import { compileSilences } from '@/lib/alerts/notify/silencing'
+import { openTables } from '@/tests/support/history/databaseTables'
 import { until } from '@/tests/support/until'
 import { down, fakeChannel, minuteMs, notifyFixture, rejected } from './notifyFixture'
 
@@ -72,6 +76,46 @@ describe('after rejections', () => {
     expect(await reader.outboxCounts()).toMatchObject([{ waiting: 0, failed: 1 }])
   })
 
+  it('an end that has waited for a day survives one more failure', async () => {
+    const { fire, end, respond, repair, wait, heard, operator, clock } = await running(pager)
+    await fire('a')
+    respond(down)
+    await end('a')
+    await wait(25 * hourMs)
+    respond(() => ({ ...down(), status: 500 }))
+    await operator.recordChannelTest('hook', { atMs: clock.nowMs(), error: null })
+    await wait()
+    await repair()
+    expect(heard()).toEqual(['+a', '-a'])
+  })
+
+  it.each([
+    [hourMs, ['+a']],
+    [25 * hourMs, []],
+  ])('a channel without resolutions hears of an alert that ended %i ms before its repair', async (ms, expected) => {
+    const { fire, end, respond, repair, wait, heard } = await running(chat, { sendResolved: false })
+    respond(rejected)
+    await fire('a')
+    await end('a')
+    await wait(ms)
+    await repair()
+    expect(heard()).toEqual(expected)
+  })
+
+  it('a chat gets the message which said that its incident was over, because no resolution follows it', async () => {
+    const alert = { id: 'a', firing: true, isKnown: true, labels: {} }
+    const present = {
+      reader: { alert: async () => ({ endsMs: 1 }) },
+      route: { rules: { sendResolved: true } },
+      silencing: compileSilences([]),
+      incidents: { silenceOf: async () => null },
+      nowMs: 2,
+    }
+    const row = { state: 'rejected', createdMs: 0, document: {} }
+    const verdicts = [true, false].map((isLastWord) => judgeFiring({ ...alert, isLastWord }, row, present))
+    expect(await Promise.all(verdicts)).toEqual([{ action: 'send' }, { action: 'drop' }])
+  })
+
   it('the end of another alert pages for the alert that was rejected', async () => {
     const { fire, end, respond, responders, received } = await running()
     await fire('a', { groupKey: 'one' })
@@ -105,6 +149,40 @@ describe('after rejections', () => {
     await repair()
     await wait(2 * minuteMs)
     expect(heard()).toEqual(['+a'])
+  })
+})
+
+describe('after an upgrade', () => {
+  function migrate(databaseUrl: string, asStoredBefore: string) {
+    const tables = openTables(databaseUrl)
+    const engine = databaseUrl.startsWith('file:') ? 'sqlite' : 'postgresql'
+    tables.exec(asStoredBefore)
+    tables.exec(readFileSync(`prisma/${engine}/migrations/20270114120000_owed_messages/migration.sql`, 'utf8'))
+    tables.close()
+  }
+
+  it('a repair sends what the earlier release had given up, unless a later message followed it', async () => {
+    const { fire, end, respond, repair, heard, databaseUrl } = await running(pager)
+    await fire('a')
+    await fire('b')
+    await end('b')
+    respond(rejected)
+    await end('a')
+    await fire('c')
+    const givenUp = "UPDATE notification SET state = 'failed', ended_ms = created_ms"
+    migrate(databaseUrl, `${givenUp} WHERE state = 'rejected' OR id = 2`)
+    await repair()
+    expect(heard().sort()).toEqual(['+a', '+b', '+c', '-a', '-b'])
+  })
+
+  it('the page of an alert that is older than its messages stays open', async () => {
+    const { fire, end, silence, received, databaseUrl } = await running(pager)
+    await fire('a', { groupKey: 'one', severity: 'critical', summary: 'a \0 and \\u0000' })
+    migrate(databaseUrl, 'DELETE FROM notification_alert; DELETE FROM notification')
+    await silence({ forMs: hourMs, label: ['member', 'a'] })
+    await fire('b', { groupKey: 'one' })
+    await end('b')
+    expect(received.at(-1).notification).toMatchObject({ stillFiring: true, firingSeverities: ['critical'] })
   })
 })
 
