@@ -43,7 +43,7 @@ export async function exportChanges(scope: Scope, input: InputOf<'exportChanges'
   const cluster = await clusterOf(scope, name)
   const resource = filters.preset?.length ? filters.preset.flatMap((one) => presets[one].resources) : filters.resource
   const asked = await changeFilter(scope, cluster, { ...input, resource })
-  const { toMs = scope.nowMs - authorDelayMs, ...atAnyTime } = asked
+  const { toMs = scope.nowMs - (to === undefined ? authorDelayMs : 0), ...atAnyTime } = asked
   const next = after === undefined ? null : await continuationOf(scope, cluster, head, { after, toMs })
   const filter = next === null ? asked : { ...atAnyTime, committed: next.committed }
   const period = next === null ? asked : { ...asked, ...(next.fromMs !== null && { fromMs: next.fromMs }), toMs }
