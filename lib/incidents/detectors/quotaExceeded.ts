@@ -12,9 +12,13 @@ import { highest, lowest, type Timeline } from '../timeline/timeline'
 /** Describes an alarm that is still active although every member has room again. It uses the limit of `status`. */
 function withFreeSpace(timeline: Timeline, alarm: TimeSpan) {
   if (alarm.toMs < timeline.span.toMs - timeline.scrapeMs - 2 * stepMs) return null
-  const newest = (signal: 'dbSize' | 'quota') =>
-    timeline.members.flatMap((member) => timeline.within(signal, member, alarm).slice(-1))
-  const [size, quota] = [highest(newest('dbSize')), lowest(newest('quota'))]
+  const newest = (signal: 'dbSize' | 'quota', member: string) => timeline.within(signal, member, alarm).slice(-1)
+  const smallest = lowest(timeline.members.flatMap((member) => newest('quota', member)))
+  const [{ size, quota } = { size: Number.NaN, quota: Number.NaN }] = timeline.members
+    .flatMap((member) =>
+      newest('dbSize', member).map((size) => ({ size, quota: newest('quota', member)[0] ?? smallest })),
+    )
+    .sort((a, b) => b.size / b.quota - a.size / a.quota)
   if (!(size < quota * limits.quotaShare.disarm)) return null
   return {
     title: 'The NOSPACE alarm is still active',

@@ -1,4 +1,4 @@
-import type { Cluster } from '../../contract'
+import type { Cluster, Member } from '../../contract'
 import { limits } from '../../core/cluster/limits'
 import { timeOrNull } from '../../core/time/instant'
 import { dayMs, hourMs } from '../../core/time/lengths'
@@ -43,15 +43,24 @@ export function liveBytesOf(reader: StoreReader, row: ClusterRow, nowMs: number)
   })
 }
 
+type MemberQuota = Pick<Member, 'name' | 'quotaBytes' | 'noQuota'>
+
+/** Each file is compared with the quota of its own member. `quotaBytes` applies where that is unknown. */
 export function quotaForecast(
   reader: StoreReader,
   row: ClusterRow,
   quotaBytes: number | null,
   nowMs: number,
+  members: readonly MemberQuota[] = [],
 ): Promise<Forecast> {
-  return cachedForecast(reader, row, String(quotaBytes), nowMs, async () => {
-    const { points, bytesPerMs, fullAtMs } = await firstToFill(reader, row, quotaBytes, nowMs)
-    const share = quotaBytes ? (points.at(-1)?.[1] ?? 0) / quotaBytes : 0
+  const quotaOf = (name: string | undefined) => {
+    const member = members.find((one) => one.name === name)
+    return member?.noQuota ? null : (member?.quotaBytes ?? quotaBytes)
+  }
+  const key = String([quotaBytes, ...members.map(({ name }) => quotaOf(name))])
+  return cachedForecast(reader, row, key, nowMs, async () => {
+    const { points, quota, bytesPerMs, fullAtMs } = await firstToFill(reader, row, quotaOf, nowMs)
+    const share = quota ? (points.at(-1)?.[1] ?? 0) / quota : 0
     const isNear = share >= 0.5 || (fullAtMs !== null && fullAtMs - nowMs < prefixWithinMs)
     // The cache key changes with every 5% of the quota used, because another prefix may have caused the new growth.
     const prefix = () =>
@@ -75,21 +84,30 @@ async function recentFiles(reader: StoreReader, row: ClusterRow, nowMs: number) 
   const newestMs = Math.max(...series.map(({ points }) => points.at(-1)?.[0] ?? 0))
   return series
     .filter(({ points }) => (points.at(-1)?.[0] ?? 0) >= newestMs - 2 * fitStepMs)
-    .map(({ labels, points }) => ({ series: JSON.stringify(labels), points: sinceLastShrink(points) }))
+    .map(({ labels, points }) => ({
+      series: JSON.stringify(labels),
+      member: labels.member,
+      points: sinceLastShrink(points),
+    }))
     .sort((a, b) => (b.points.at(-1)?.[1] ?? 0) - (a.points.at(-1)?.[1] ?? 0))
 }
 
 /** Returns the forecast of the member that reaches the quota first, or else that of the largest one. */
-async function firstToFill(reader: StoreReader, row: ClusterRow, quotaBytes: number | null, nowMs: number) {
+async function firstToFill(
+  reader: StoreReader,
+  row: ClusterRow,
+  quotaOf: (member: string | undefined) => number | null,
+  nowMs: number,
+) {
   const files = await recentFiles(reader, row, nowMs)
-  const grows = files.some(({ points }) => forecastOf(points, quotaBytes, nowMs).bytesPerMs)
+  const grows = files.some(({ member, points }) => forecastOf(points, quotaOf(member), nowMs).bytesPerMs)
   const used = grows ? await recentSeries(reader, row, inUseMetric, freeWindowMs, nowMs) : []
-  const forecasts = files.map(({ series, points }) => {
+  const forecasts = files.map(({ series, member, points }) => {
     const inUse = used.find(({ labels }) => JSON.stringify(labels) === series)?.points
-    return { points, ...forecastOf(points, quotaBytes, nowMs, inUse) }
+    return { points, quota: quotaOf(member), ...forecastOf(points, quotaOf(member), nowMs, inUse) }
   })
   const [first] = forecasts.toSorted((a, b) => (a.fullAtMs ?? Number.MAX_VALUE) - (b.fullAtMs ?? Number.MAX_VALUE))
-  return first ?? { points: [], bytesPerMs: null, fullAtMs: null }
+  return first ?? { points: [], quota: null, bytesPerMs: null, fullAtMs: null }
 }
 
 /** Returns the prefix that grew the most in the period of the forecast. It must explain a tenth of the file's growth. */

@@ -62,7 +62,9 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
   const sizes = { ...sizesOf(members), ...lastSnapshot?.storage }
   // If the cluster's history cannot be read, the list must still show the other clusters.
   const isReadable = row.storageError === undefined
-  const forecast = isReadable ? await ifAllowed(quotaForecast(scope.reader, row, sizes.quotaBytes, scope.nowMs)) : null
+  const forecast = isReadable
+    ? await ifAllowed(quotaForecast(scope.reader, row, sizes.quotaBytes, scope.nowMs, members))
+    : null
   const isFull = isReadable && lastSnapshot?.alarms.some(({ type }) => type === 'NOSPACE')
   const liveBytes = isFull ? await ifAllowed(liveBytesOf(scope.reader, row, scope.nowMs)) : null
   const logSources = isReadable && lastSnapshot?.readsLog ? await ifAllowed(scope.reader.logSources(row)) : null
@@ -176,25 +178,34 @@ function collectorState(snapshot: RecordedSnapshot | null, staleness: string | n
   return { state: 'stopped' as const, error: staleness, since: timeOf(snapshot?.atMs ?? epoch?.startedMs ?? 0) }
 }
 
-/** Reports the size of the largest member and the smallest quota. */
-function sizesOf(
+/** Reports the size and the quota of the fullest member. */
+export function sizesOf(
   members: readonly Member[],
 ): Pick<Cluster, 'dbSizeBytes' | 'dbSizeInUseBytes' | 'quotaBytes' | 'noQuota'> {
   const fullest = fullestOf(members)
-  const quotas = members.flatMap((member) => (member.quotaBytes === null ? [] : [member.quotaBytes]))
+  const quotaBytes = fullest?.quotaBytes ?? smallestQuotaOf(members)
   return {
     dbSizeBytes: fullest?.dbSizeBytes ?? null,
     dbSizeInUseBytes: fullest?.dbSizeInUseBytes ?? null,
-    quotaBytes: quotas.length === 0 ? null : Math.min(...quotas),
-    noQuota: quotas.length === 0 && members.some((member) => member.noQuota),
+    quotaBytes,
+    noQuota: quotaBytes === null && members.some((member) => member.noQuota),
   }
 }
 
-function fullestOf(members: readonly Member[]): Member | undefined {
-  return [...members].sort((a, b) => (b.dbSizeBytes ?? -1) - (a.dbSizeBytes ?? -1))[0]
+function smallestQuotaOf(members: readonly Member[]): number | null {
+  const quotas = members.flatMap(({ quotaBytes }) => quotaBytes ?? [])
+  return quotas.length === 0 ? null : Math.min(...quotas)
 }
 
-/** The space that defragmentation would free on the largest member. */
+/** Returns the member that uses the largest share of its own quota. The smallest quota stands in for an unknown one. */
+function fullestOf(members: readonly Member[]): Member | undefined {
+  const smallest = smallestQuotaOf(members) ?? Number.POSITIVE_INFINITY
+  const shareOf = ({ dbSizeBytes, quotaBytes, noQuota }: Member) =>
+    dbSizeBytes === null ? -1 : noQuota ? 0 : dbSizeBytes / (quotaBytes ?? smallest)
+  return members.toSorted((a, b) => shareOf(b) - shareOf(a) || (b.dbSizeBytes ?? -1) - (a.dbSizeBytes ?? -1))[0]
+}
+
+/** The space that defragmentation would free on the fullest member. */
 function reclaimable(members: readonly Member[]): number | null {
   const { dbSizeBytes = null, dbSizeInUseBytes = null } = fullestOf(members) ?? {}
   return dbSizeBytes === null || dbSizeInUseBytes === null ? null : Math.max(0, dbSizeBytes - dbSizeInUseBytes)
