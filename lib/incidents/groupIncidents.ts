@@ -70,6 +70,7 @@ export function groupIncidents({ findings, symptoms, logSurges, pauses = [] }: A
   const openers = [...causes, ...new Set(symptoms)].filter(({ opens }) => opens !== null)
   for (const opener of openers.sort((a, b) => a.fromMs - b.fromMs)) {
     const group =
+      groups.findLast((one) => one.some((other) => isRejectedBy(opener, other))) ??
       groups.findLast((one) => one.findLast((other) => continues(opener, other))) ??
       groups.findLast((one) => accompanies(opener, one))
     if (group === undefined) groups.push([opener])
@@ -131,6 +132,10 @@ function separateIncident(findings: readonly DetectorFinding[]): IncidentGroup {
     symptoms: [],
   }
 }
+
+/** Writes fail for as long as the quota is exceeded. They must not keep the incident of a second fault open. */
+const isRejectedBy = (next: Opener, earlier: Opener) =>
+  next.kind === 'errors' && earlier.kind === 'quota-exceeded' && next.fromMs < earlier.toMs
 
 function continues(next: Opener, earlier: Opener): boolean {
   const kindOf = (one: Opener) => (isFinding(one) ? one.detector.kind : one.kind)

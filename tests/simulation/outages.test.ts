@@ -152,3 +152,45 @@ it('pages once for a partition, and sends no update just before the page about a
     '[RESOLVED] prod: Database quota exceeded',
   ])
 })
+
+it('pages once and in time for a crash that follows the paged outage of another member', async () => {
+  const faults = undisturbed(namesOf(3), [
+    { kind: 'crash', member: 'm1', from: 40, to: 126 },
+    { kind: 'crash', member: 'm2', from: 145, to: 330 },
+  ])
+  const chat = await chatOf({ ...faults, restarts: [{ from: 125, to: 170 }] })
+  expect(chat[1].title).toMatch(/^\[warning\] prod: m2 down/)
+  expect(chat[1].at).toBeLessThan(170 + 70)
+})
+
+it('pages once for a member that does not return from its turn in a rolling restart', async () => {
+  const faults = undisturbed(namesOf(3), [
+    { kind: 'crash', member: 'm1', from: 40, to: 71 },
+    { kind: 'crash', member: 'm2', from: 135, to: 330 },
+  ])
+  const chat = await chatOf({ ...faults, restarts: [{ from: 70, to: 140 }] })
+  expect(chat.map(({ title }) => title).filter((title) => title.startsWith('[warning]'))).toEqual([
+    expect.stringContaining('m2 down'),
+  ])
+})
+
+it('resolves a lost quorum while the quota still rejects the writes of clients', async () => {
+  const chat = await chatOf(
+    undisturbed(namesOf(3), [
+      { kind: 'quota', member: null, from: 40, to: 330, hasWriters: true },
+      { kind: 'freeze', member: 'm1', from: 120, to: 220 },
+      { kind: 'freeze', member: 'm2', from: 120, to: 220 },
+    ]),
+  )
+  expect(chat.find(({ at }) => at > 220).text).toMatch(/^\[RESOLVED\] prod: Quorum lost\n.* 13:02 to 13:03 UTC/)
+})
+
+it('dates a member that froze during a partition by its own fault', async () => {
+  const chat = await chatOf(
+    undisturbed(namesOf(3), [
+      { kind: 'partition', member: 'm0', from: 40, to: 220 },
+      { kind: 'freeze', member: 'm1', from: 130, to: 340 },
+    ]),
+  )
+  expect(chat.at(-1).text).toMatch(/^\[RESOLVED\] prod: m1 down.*\n.* 13:02 to 13:05 UTC/)
+})

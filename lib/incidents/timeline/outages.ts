@@ -123,17 +123,25 @@ const maintenanceMs = 2 * 60_000
 /** In a rolling restart, a member stops within this time after the previous one is back. */
 const nextTurnMs = 5 * 60_000
 
-export function severityOfOutage(timeline: Timeline, outage: MemberOutage) {
+/** Whether an outage is too long for a restart. One that follows such an outage is no turn in a rolling restart. */
+function isOverdue(timeline: Timeline, outage: MemberOutage, all?: readonly MemberOutage[]): boolean {
+  if (lengthOf(outage) >= maintenanceMs) return true
+  if (lengthOf(outage) < notifiedAfterMs || outage.isClean) return false
+  const outages = all ?? outagesOf(timeline)
   // An outage that overlapped the other one is no part of a rolling restart.
   const before = { fromMs: outage.fromMs - nextTurnMs, toMs: outage.fromMs + timeline.intervalMs }
-  const followsAnother = timeline.histories.some(
-    ({ name, outages }) =>
-      name !== outage.member && outages.some(({ end, toMs }) => end === 'restarted' && contains(before, toMs)),
-  )
-  const limitMs = outage.isClean || followsAnother ? maintenanceMs : notifiedAfterMs
+  const previous = outages
+    .filter(({ member, end, toMs }) => member !== outage.member && end === 'restarted' && contains(before, toMs))
+    .filter(({ toMs }) => toMs < outage.toMs)
+    .sort((a, b) => a.toMs - b.toMs)
+    .at(-1)
+  return previous === undefined || isOverdue(timeline, previous, outages)
+}
+
+export function severityOfOutage(timeline: Timeline, outage: MemberOutage) {
   // The allowance is for the time until etcd runs again, and not for a process that runs and serves nobody.
   const running = [unservedAfterStart(timeline, outage), replicatingIn(timeline, outage)]
-  if (lengthOf(outage) >= limitMs || running.some((one) => one && lengthOf(one) >= notifiedAfterMs)) return 'warning'
+  if (isOverdue(timeline, outage) || running.some((one) => one && lengthOf(one) >= notifiedAfterMs)) return 'warning'
   return lengthOf(outage) >= listedAfterMs ? 'info' : null
 }
 

@@ -1,5 +1,7 @@
 import type { AlertRuleInput, Incident } from '../../../contract'
+import { faultIdsOf } from '../../../format/incidentFaults'
 import { incidentOf } from '../../../incidents/findIncidents'
+import { asOfNow } from '../../../incidents/present'
 import type { ClusterRef, StoreReader } from '../../../store'
 import { windowMsOf } from '../../rules/ruleWindow'
 import { countsLeaderChanges } from '../incidents/explains'
@@ -18,7 +20,7 @@ export async function eventTimes(
     const found = await reader.incident(cluster, labels.incident)
     if (found === null) return {}
     const incident = incidentOf(found.record)
-    const from = startOfAlert(incident, { firing, severity })
+    const from = startOfAlert(asOfNow(incident), { firing, severity })
     const end = incident.to ?? incident.quietSince
     return { event: { fromMs: Date.parse(from), toMs: end === undefined ? null : Date.parse(end) } }
   }
@@ -34,11 +36,16 @@ export async function eventTimes(
   return times.length === 0 ? {} : { event: { fromMs: Math.min(...times), toMs: firing ? null : Math.max(...times) } }
 }
 
-/** A critical page says that writes fail, which can have begun long after the incident's first fault. */
+/** A message is dated by the fault that its title names, which can have begun long after the incident's first one. */
 export function startOfAlert(
-  { from, faults = [] }: Pick<Incident, 'from' | 'faults'>,
+  { from, faults = [], causes = [] }: Pick<Incident, 'from' | 'faults'> & Partial<Pick<Incident, 'causes'>>,
   { firing, severity }: Pick<NotifiedAlert, 'firing' | 'severity'>,
 ): string {
-  if (!firing || severity !== 'critical') return from
-  return faults.find(({ kind, to }) => to === null && (kind === 'quorum' || kind === 'nospace'))?.from ?? from
+  if (severity === 'critical') {
+    const blocking = faults.find(({ kind, to }) => to === null && (kind === 'quorum' || kind === 'nospace'))
+    return (firing && blocking?.from) || from
+  }
+  const ids = causes.slice(0, 1).flatMap(faultIdsOf)
+  const named = faults.find(({ id }) => ids.includes(id))
+  return named && faults.some((other) => other.from < named.from) ? named.from : from
 }

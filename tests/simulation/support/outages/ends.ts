@@ -67,8 +67,17 @@ export function earlyResolutions({ truth, requests }: Run): string[] {
     // Of two alerts with the same labels in one request, the later one counts.
     if (fires || from === undefined || events.slice(index + 1).some((one) => one.key === key && one.at === at))
       return []
+    // A quota that has an incident of its own stays with that one.
+    const hasOwnAlert = openAfter(events.slice(0, index)).some(
+      (one) =>
+        one.key !== key &&
+        one.receiver === events[index].receiver &&
+        one.labels.alertname === 'etcdIncident' &&
+        one.labels.incident !== labels.incident &&
+        /quota exceeded/.test(one.annotations.summary),
+    )
     const subjects = {
-      etcdIncident: labels.severity === 'critical' ? ['quorum', 'quota'] : [],
+      etcdIncident: labels.severity === 'critical' ? ['quorum', ...(hasOwnAlert ? [] : ['quota'])] : [],
       etcdInsufficientMembers: ['quorum'],
       etcdAlarm: ['quota'],
       etcdNoLeader: [labels.member],

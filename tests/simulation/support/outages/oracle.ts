@@ -30,6 +30,8 @@ const requirements = {
   falseStates,
   unnamedFaults,
   unsentEnds,
+  unsentQuorums,
+  wrongStarts,
   unsafeSteps,
   extraPages,
   hastyUpdates,
@@ -116,6 +118,31 @@ function unsentEnds({ truth, requests }: Run): string[] {
     const tells = (one: ChatMessage) => endedIn(one).includes(subject) || (fault.member && allHealthy.test(one.text))
     const isSent = messages.some((one) => one.at >= fault.to && one.at <= due && tells(one))
     return isSent ? [] : `the end of ${subject} is not sent by ${due}`
+  })
+}
+
+/** The page about a lost quorum advises a recovery that can lose data, so its end does not wait for other faults. */
+function unsentQuorums({ truth, requests }: Run): string[] {
+  const messages = chatMessages(requests)
+  const { isEverBroken } = truthOf(truth)
+  return [...new Set(truth.faults.map(({ to }) => to))].flatMap((end) => {
+    const due = deadline(truth, end, detection + 45)
+    const isLoss = (at: number) => isEverBroken('quorum', { from: at, to: at })
+    if (!isLoss(end - 1) || isEverBroken('quorum', { from: end, to: due })) return []
+    if (!messages.some(({ at, title }) => at < end && isLoss(at) && /^\[critical\].*uorum lost/.test(title))) return []
+    const isSent = messages.some((one) => one.at >= end && one.at <= due && endedIn(one).includes('quorum'))
+    return isSent ? [] : `the return of the quorum is not sent by ${due}`
+  })
+}
+
+/** The time below "m1 down" is that of m1's own fault, whatever else the incident began with. */
+function wrongStarts({ truth, requests, startMs }: Run): string[] {
+  return chatMessages(requests).flatMap(({ at, text }) => {
+    const [, member, hour, minute] = /\b(m\d) down.*\nSince \S+ (\d\d):(\d\d) UTC\./.exec(text) ?? []
+    if (member === undefined) return []
+    const from = (new Date(startMs).setUTCHours(+hour, +minute) - startMs) / 1_000
+    const hasBegun = truth.faults.some((one) => one.member === member && one.from <= from + 60 + 15)
+    return hasBegun ? [] : `${at}: ${member} was not down at ${hour}:${minute}`
   })
 }
 

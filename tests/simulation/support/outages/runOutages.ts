@@ -116,9 +116,9 @@ async function play(run: Run & { failures: string[] }, scripted: ScriptedMembers
 async function inject(schedule: Schedule, scripted: ScriptedMembers, until: (second: number) => Promise<void>) {
   const { conditionAt } = truthOf(schedule)
   const events = schedule.faults.flatMap((fault) => [fault.from, fault.to].map((at) => ({ at, ...fault })))
-  for (const { at, kind, member, from } of events.sort((a, b) => a.at - b.at)) {
+  for (const { at, kind, member, from, hasWriters } of events.sort((a, b) => a.at - b.at)) {
     await until(at)
-    if (kind === 'quota') scripted.setFull(at === from)
+    if (kind === 'quota') scripted.setFull(at === from, hasWriters)
     else scripted.set(member, conditionAt(member, at), kind === 'stop' ? 'with a handover' : 'abruptly')
   }
 }

@@ -15,6 +15,8 @@ export interface Fault extends Period {
   readonly member: string | null
   /** True if the fault ends with the removal of its member. */
   readonly isRemoved?: boolean
+  /** True if clients keep writing to every member while the quota is full. */
+  readonly hasWriters?: boolean
 }
 
 export interface Schedule {

@@ -35,6 +35,8 @@ export class ScriptedMembers implements MemberTransport {
   #index = 100
   #indexedMs = clock.nowMs()
   #alarmOf: string | null = null
+  #rejectionsPerSecond = 0
+  #rejections = 0
   readonly #changes = new EventTarget()
 
   /** The first member leads. */
@@ -81,8 +83,9 @@ export class ScriptedMembers implements MemberTransport {
   }
 
   /** The alarm stays with the member that raised it, even after its removal. */
-  setFull(isFull: boolean): void {
+  setFull(isFull: boolean, hasWriters = false): void {
     this.#replicate()
+    this.#rejectionsPerSecond = isFull && hasWriters ? 1.7 : 0
     this.#alarmOf = isFull ? this.#leader.id : null
     this.#index += 2
     this.#replicate()
@@ -150,6 +153,7 @@ export class ScriptedMembers implements MemberTransport {
     const nowMs = clock.nowMs()
     if (this.#leader !== null && this.#alarmOf === null)
       this.#index += ((nowMs - this.#indexedMs) / 1_000) * writesPerSecond
+    if (this.#leader !== null) this.#rejections += ((nowMs - this.#indexedMs) / 1_000) * this.#rejectionsPerSecond
     this.#indexedMs = nowMs
     if (this.#leader === null) return
     const listed = this.members.filter(({ condition }) => condition !== 'removed')
@@ -205,7 +209,10 @@ export class ScriptedMembers implements MemberTransport {
       etcd_mvcc_db_total_size_in_use_in_bytes: dbSizeBytes,
       process_start_time_seconds: member.startedMs / 1_000,
     }
+    const put = { grpc_type: 'unary', grpc_service: 'etcdserverpb.KV', grpc_method: 'Put' }
+    const rejected = { labels: { ...put, grpc_code: 'ResourceExhausted' }, value: Math.floor(this.#rejections) }
     return [
+      ...(rejected.value > 0 ? [{ name: 'grpc_server_handled_total', series: [rejected] }] : []),
       { name: 'etcd_server_id', series: [{ labels: { server_id: member.id }, value: 1 }] },
       ...Object.entries(values).map(([name, value]) => ({ name, series: [{ labels: {}, value }] })),
     ]
