@@ -165,10 +165,10 @@ it('pages once and in time for a crash that follows the paged outage of another 
 
 it('pages once for a member that does not return from its turn in a rolling restart', async () => {
   const faults = undisturbed(namesOf(3), [
-    { kind: 'crash', member: 'm1', from: 40, to: 71 },
-    { kind: 'crash', member: 'm2', from: 135, to: 330 },
+    { kind: 'stop', member: 'm0', from: 40, to: 141 },
+    { kind: 'crash', member: 'm2', from: 150, to: 400 },
   ])
-  const chat = await chatOf({ ...faults, restarts: [{ from: 70, to: 140 }] })
+  const chat = await chatOf({ ...faults, restarts: [{ from: 140, to: 170 }] })
   expect(chat.map(({ title }) => title).filter((title) => title.startsWith('[warning]'))).toEqual([
     expect.stringContaining('m2 down'),
   ])

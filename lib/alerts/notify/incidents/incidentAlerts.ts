@@ -29,6 +29,9 @@ const detectionMs = 25_000
 /** The longest time that an alert waits for a more severe one of its series that is pending. */
 const maxRiseMs = 20_000
 
+/** An incident allows a member two minutes for a restart, and then needs some seconds to raise its alert. */
+const maxRestartMs = 150_000
+
 /** Returns the incidents whose alerts can still be open. An alert resolves only after `recurrenceMs`. */
 export async function recentIncidents(
   reader: StoreReader,
@@ -118,6 +121,19 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
       leaderChanges.some(({ at }) => Date.parse(at) === change.atMs),
     )
     return incident === undefined || severityRank[incident.severity] >= severityRank[alert.severity]
+  }
+
+  /** Whether the alert shows a member that may only be restarting. Its incident pages if the member stays down. */
+  async function awaitsRestart(alert: NotifiedAlert): Promise<boolean> {
+    const rule = alert.severity === 'warning' && alert.firing ? await ruleNamed(alert.rule) : undefined
+    const cluster = rule && alert.rule !== incidentRule ? await reader.cluster(alert.cluster) : null
+    if (rule === undefined || cluster === null) return false
+    return (await incidentsOf(cluster)).some(
+      (incident) =>
+        incident.severity === 'info' &&
+        lastingFaults(incident.faults).some(({ kind }) => kind === 'down') &&
+        explains(incident, rule.measure, alert.labels),
+    )
   }
 
   /** Returns the open alerts of the incidents that explain an alert and are at least as severe. */
@@ -279,9 +295,9 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
       if (candidates.length > 0) return ageMs < maxWaitMs || isRising ? 'wait' : null
       const { cluster, severity } = alert
       const isEarly =
-        ageMs < detectionMs &&
         reaches(severity, { alertname: incidentRule, cluster, severity }) &&
-        (earlyRules.includes(alert.rule) || (await precedesIncident(alert)))
+        ((ageMs < detectionMs && (earlyRules.includes(alert.rule) || (await precedesIncident(alert)))) ||
+          (ageMs < maxRestartMs && (await awaitsRestart(alert))))
       return isEarly && (await ruleNamed(incidentRule))?.enabled ? 'wait' : null
     },
   }

@@ -12,7 +12,7 @@ export const endedWithin = detection + 300 + 60
 /** A member that fails within five minutes after another has restarted may be part of a rolling restart. */
 export function namedWithin({ faults }: Schedule, { member, from }: Fault): number {
   const followsRestart = faults.some(
-    (one) => one.kind === 'crash' && one.member !== member && one.to <= from && from - one.to < 330,
+    (one) => ['crash', 'stop'].includes(one.kind) && one.member !== member && one.to <= from && from - one.to < 330,
   )
   return detection + 75 + (followsRestart ? 60 : 0)
 }
