@@ -126,7 +126,9 @@ function unsentQuorums({ truth, requests }: Run): string[] {
   const messages = chatMessages(requests)
   const { isEverBroken } = truthOf(truth)
   return [...new Set(truth.faults.map(({ to }) => to))].flatMap((end) => {
-    const due = deadline(truth, end, detection + 45)
+    // One message reports repairs that follow each other within a minute.
+    const last = Math.max(...truth.faults.flatMap(({ to }) => (to <= end + detection ? to : [])))
+    const due = deadline(truth, last, detection + 45)
     const isLoss = (at: number) => isEverBroken('quorum', { from: at, to: at })
     if (!isLoss(end - 1) || isEverBroken('quorum', { from: end, to: due })) return []
     if (!messages.some(({ at, title }) => at < end && isLoss(at) && /^\[critical\].*uorum lost/.test(title))) return []
