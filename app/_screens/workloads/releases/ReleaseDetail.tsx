@@ -1,47 +1,29 @@
 'use client'
 
-import { formatDuration, plural } from '@/app/_client/format'
+import { formatDuration } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { useApi } from '@/app/_client/useApi'
 import { Time } from '@/app/_ui/Figures'
 import { Headline } from '@/app/_ui/Headline'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
-import { StatusMark, type StatusTone } from '@/app/_ui/StatusMark'
-import type { ReleaseResponse, ReleaseRevision } from '@/lib/contract'
+import { StatusMark } from '@/app/_ui/StatusMark'
+import type { ReleaseRevision } from '@/lib/contract'
 import { objectHref, workloadHref } from '@/lib/contract/plain'
 import { mostImportantFirst, versionsOfOperation } from '@/lib/format/operationOrder'
 import { objectTitle } from '../../history/objectNames'
-import { authorOf, healthTone, isUnhealthy, namespacedName, outcomeLabels } from '../workloadLabels'
+import { authorOf, healthTone, outcomeLabels } from '../workloadLabels'
+import { releaseHeadline } from './releaseHeadline'
 import '../workload/workload.css'
 
-export function releaseTone(status: string | null): StatusTone {
-  if (status === null) return 'unknown'
-  return status === 'failed'
-    ? 'critical'
-    : status === 'deployed'
-      ? 'ok'
-      : status.startsWith('pending')
-        ? 'progress'
-        : 'info'
-}
-
-function explanation({ complete, outcome, workloads, changes, convergedMs }: ReleaseResponse): string {
-  if (!complete) return 'This operation happened before it could be recorded, so its changes are unknown.'
-  const broken = workloads.find(({ item }) => isUnhealthy(item))?.item
-  if (broken) return `${broken.kind} ${broken.name} is ${broken.health}: ${broken.healthMessage ?? broken.healthReason}`
-  const changeCount = `It made ${plural(changes.length, 'change')}.`
-  const job = workloads.find(({ item }) => item.kind === 'Job' && (item.available ?? 0) < (item.desired ?? 0))?.item
-  if (outcome === 'failed' && job) return `${changeCount} Job ${job.name} has not completed.`
-  if (outcome === 'failed')
-    return `${changeCount} No workload explains the failure. Helm's history of the release has its own error.`
-  return convergedMs === null
-    ? changeCount
-    : `${changeCount} Its workloads converged after ${formatDuration(convergedMs)}.`
+interface ReleaseDetailProps {
+  readonly cluster: string
+  readonly revision: ReleaseRevision
+  readonly isLatest: boolean
 }
 
 /** Shows what one Helm install, upgrade or rollback changed, and the health of its workloads. */
-export function ReleaseDetail({ cluster, revision }: { cluster: string; revision: ReleaseRevision }) {
+export function ReleaseDetail({ cluster, revision, isLatest }: ReleaseDetailProps) {
   const { nowMs } = useRange()
   const { namespace, name, version, fromRevision } = revision
   const params = { namespace, name, version, revision: fromRevision }
@@ -49,17 +31,11 @@ export function ReleaseDetail({ cluster, revision }: { cluster: string; revision
   const { data } = query
   if (data === undefined)
     return <div className="panel">{queryState(query, { failed: 'The release could not be loaded' })}</div>
-  const status = data.outcome ?? data.status
-  const isBroken = data.workloads.some(({ item }) => isUnhealthy(item))
   return (
     <>
-      <Headline
-        tone={status === 'deployed' && isBroken ? 'warn' : releaseTone(status)}
-        sentence={`${namespacedName(data)}, revision ${version}: ${status ?? 'status unknown'}`}
-        reasons={explanation(data)}
-      />
+      <Headline {...releaseHeadline(data, isLatest)} />
       {data.workloads.length > 0 && (
-        <Panel title="Workloads" note="before the next operation, or now" flush>
+        <Panel title="Workloads" note={isLatest ? 'now' : 'before the next operation'} flush>
           <ul className="note-list">
             {data.workloads.map(({ item, rollout }) => (
               <li key={item.key}>

@@ -11,7 +11,8 @@ import { queryState } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
 import type { ReleaseRevision } from '@/lib/contract'
 import { authorOf, namespacedName } from '../workloadLabels'
-import { ReleaseDetail, releaseTone } from './ReleaseDetail'
+import { ReleaseDetail } from './ReleaseDetail'
+import { releaseTone } from './releaseHeadline'
 
 const idOf = (one: ReleaseRevision) => `${namespacedName(one)}/${one.version}/${one.fromRevision}`
 const statusOf = ({ status, outcome, deleted }: ReleaseRevision) =>
@@ -68,9 +69,12 @@ export function ReleasesScreen({ cluster }: { cluster: string }) {
     [all, search],
   )
   const shown = rows.find((one) => idOf(one) === selected) ?? rows[0]
+  const latest = shown && rows.find((one) => namespacedName(one) === namespacedName(shown))
   return (
     <div className="stack">
-      {shown !== undefined && <ReleaseDetail key={idOf(shown)} cluster={cluster} revision={shown} />}
+      {shown !== undefined && (
+        <ReleaseDetail key={idOf(shown)} cluster={cluster} revision={shown} isLatest={shown === latest} />
+      )}
       <Panel
         title="Helm releases"
         note={query.data?.truncated ? 'only the newest revisions' : undefined}
