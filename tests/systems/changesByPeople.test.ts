@@ -209,6 +209,14 @@ it("lists a person's deletion of an owned object, which is a status update", asy
   }
 })
 
+it("does not blame the previous writer for the removal of a Secret's key", async () => {
+  await as(gitops, 'create', 'secret', 'generic', 'pair', '--from-literal=a=1', '--from-literal=b=2')
+  await as(ada, 'patch', 'secret', 'pair', '-p', '{"data":{"a":null}}')
+  await as(ada, 'patch', 'secret', 'pair', '-p', '{"data":{"b":null,"c":"eA=="}}')
+  const managers = async () => (await get('clusters/direct/changes?name=pair')).items.map(({ manager }) => manager)
+  await expect.poll(managers).toEqual(['kubectl-patch', null, 'kubectl-create'])
+})
+
 // The test cannot wait for five minutes.
 it.each([
   ['new', () => /```sh\n(.*?)```/s.exec(manual('scheduled-exports'))[1].replace('--after', '--to now --after')],

@@ -5,6 +5,7 @@
  */
 import type { ChangeOp, Significance } from '../../contract/history/change'
 import { decodeStored } from '../decode/decodedObjectCache'
+import type { JsonObject } from '../decode/decodeObject'
 import { describeReencryption, type Reencryption, reencryption, storedFormOf } from '../decode/encryptionAtRest'
 import {
   type Comparison,
@@ -58,10 +59,7 @@ export function describeRedacted(
   return {
     op,
     ...common,
-    manager:
-      object === null || compared === 'same'
-        ? null
-        : latestManager(object, setPaths(change.previousFingerprint, fingerprint)),
+    manager: object === null || compared === 'same' ? null : managerOf(object, change.previousFingerprint, fingerprint),
     significance,
     summary: hasDeletionTimestamp(object) ? `${summary}, ${deletionRequested}` : summary,
     marks: hasDeletionTimestamp(object) ? ['deletion-requested'] : undefined,
@@ -111,10 +109,18 @@ function helmSummary(before: ParsedFingerprint, after: ParsedFingerprint): strin
   return shown === null ? null : `Helm release status ${shown}`
 }
 
-/** The labels and entries of a Secret that this write added or replaced. */
-function setPaths(previous: Uint8Array | null, current: Uint8Array): string[][] {
-  if (previous === null) return []
+/** A write that only removes leaves no entry in managedFields, so the newest entry is that of an earlier writer. */
+function managerOf(object: JsonObject, previous: Uint8Array | null, current: Uint8Array): string | null {
+  if (previous === null) return latestManager(object, [])
   const [before, after] = [readFingerprint(previous), readFingerprint(current)]
+  const paths = setPaths(before, after)
+  const sizeOf = ({ entries, secret }: ParsedFingerprint) =>
+    (entries?.length ?? 0) + Object.keys(secret?.metadata.labels ?? {}).length
+  return paths.length === 0 && sizeOf(after) < sizeOf(before) ? null : latestManager(object, paths)
+}
+
+/** The labels and entries of a Secret that this write added or replaced. */
+function setPaths(before: ParsedFingerprint, after: ParsedFingerprint): string[][] {
   const labels = Object.entries((before.secret && after.secret?.metadata.labels) ?? {}).filter(
     ([name, value]) => before.secret?.metadata.labels?.[name] !== value,
   )

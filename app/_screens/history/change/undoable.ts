@@ -5,7 +5,11 @@ import { isKubernetesObject } from '@/lib/core/cluster/resourceLabel'
 /** Whether a change has something to undo. A key that was first seen in a listing has no known earlier state. */
 export function isUndoable(change: Change): boolean {
   if (change.op === 'create' && change.origin !== 'watch') return false
-  if (change.redacted && !change.sealed && !isKubernetesObject(change)) return false
+  if (change.redacted && !change.sealed) {
+    // The earlier value is not stored, so only Helm can undo an update.
+    const isLost = change.op === 'update' && !change.grouping?.operation
+    if (isLost || !isKubernetesObject(change)) return false
+  }
   return isEditOrRoutine(change)
 }
 
