@@ -193,12 +193,10 @@ it("reports each cluster's write rate and noise count in the overview", async ()
   expect(items).toMatchObject(
     names.map((cluster) => ({ cluster, leaderChanges: [], workloads: null, written: { noise: 1 } })),
   )
-  const [first] = items
-  const sum = first.written.points.reduce(
-    (all: number, [, rate]: [number, number | null]) => all + (rate ?? 0) * 600,
-    0,
-  )
-  expect(Math.round(sum)).toBe(shopOf('eu-1').length)
+  // A rate divides by recorded time, so only the intervals after the start of the recording have their full length.
+  const [first] = (await responseOf('overview', { from: new Date(startMs + 8_000).toISOString(), step: '10s' })).items
+  const sum = first.written.points.reduce((all: number, [, rate]: [number, number | null]) => all + (rate ?? 0) * 10, 0)
+  expect(Math.round(sum)).toBe(40)
 })
 
 it("estimates each cluster's daily storage growth by resource", async () => {
