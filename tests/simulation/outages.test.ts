@@ -185,6 +185,16 @@ it('resolves a lost quorum while the quota still rejects the writes of clients',
   expect(chat.find(({ at }) => at > 220).text).toMatch(/^\[RESOLVED\] prod: Quorum lost\n.* 13:02 to 13:03 UTC/)
 })
 
+it('does not page for the writes that a repaired quota rejected, while a member is still down', async () => {
+  const chat = await chatOf(
+    undisturbed(namesOf(3), [
+      { kind: 'crash', member: 'm1', from: 40, to: 560 },
+      { kind: 'quota', member: null, from: 95, to: 290, hasWriters: true },
+    ]),
+  )
+  expect(chat.filter(({ at, title }) => at > 290 && title.startsWith('[critical]'))).toEqual([])
+})
+
 it('dates a member that froze during a partition by its own fault', async () => {
   const chat = await chatOf(
     undisturbed(namesOf(3), [

@@ -40,8 +40,8 @@ export interface CurrentCause extends StatedCause {
 /** The first cause of each incident that could be read, by the ID of its alert. */
 export type Causes = ReadonlyMap<string, CurrentCause> | undefined
 
-/** An incident as of now. If only a remainder of it lasts, `allCauses` has the causes of the whole. */
-export type RecentIncident = Incident & { readonly allCauses?: Incident['causes'] }
+/** An incident as of now. If only a remainder of it lasts, `whole` also has the parts that have ended. */
+export type RecentIncident = Incident & { readonly whole?: Incident }
 
 export const unknownCause: StatedCause = { kind: 'unknown', members: [], title: '', elections: 0 }
 
@@ -54,7 +54,8 @@ export function hasCauseEnded({ causes: [cause], to, quietSince, faults = [] }: 
 }
 
 export function currentCauseOf(incident: RecentIncident, nowMs: number): CurrentCause {
-  const { causes, allCauses = causes, leaderChanges, to, quietSince, faults } = incident
+  const { causes, leaderChanges, to, quietSince, faults } = incident
+  const allCauses = incident.whole?.causes ?? causes
   const { kind, members, title, stepKind = '' } = causes[0] ?? unknownCause
   const isAmong = (one: Fault, others: readonly Fault[] = []) => others.some((other) => isSameCause(one, other))
   const separate = [

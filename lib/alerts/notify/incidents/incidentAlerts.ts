@@ -46,7 +46,7 @@ export async function recentIncidents(
     .map((one) =>
       one.faults && one.to === null ? { ...one, faults: withPresentEnds(one.faults, present, nowMs) } : one,
     )
-    .map((incident) => ({ ...asOfNow(incident), allCauses: incident.causes }))
+    .map((incident) => ({ ...asOfNow(incident), whole: incident }))
 }
 
 type Labels = NotifiedAlert['labels']
@@ -217,8 +217,8 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
   }
 
   /**
-   * If the alert only shows an incident that has ended and that the channel was told of, returns when that incident
-   * has left the rule's window. An alert that is still firing then has a reason of its own.
+   * If the alert only shows an incident, or its worst part, that has ended and that the channel was told of, returns
+   * when that has left the rule's window. An alert that is still firing then has a reason of its own.
    */
   async function aftermathEndOf(alert: NotifiedAlert, route: ChannelRoute): Promise<number | null> {
     const rule = await builtInNamed(alert.rule)
@@ -231,7 +231,8 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
       if (cluster.name !== alert.cluster || severityRank[severity] < severityRank[alert.severity]) continue
       if (!mayShareGroup(route, labelsOf(one), alert.labels)) continue
       const incident = (await incidentsOf(cluster, endsMs)).find(({ id }) => id === labels.incident)
-      if (!incident?.to || !explains(incident, rule.measure, alert.labels)) continue
+      if (incident === undefined || (incident.to === null && !incident.remainder)) continue
+      if (!explains(incident.whole ?? incident, rule.measure, alert.labels)) continue
       const delivery = await deliveryOf(one, route)
       if (delivery === 'sent' || delivery === 'waiting') return endsMs + windowMs
     }

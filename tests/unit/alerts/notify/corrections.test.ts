@@ -201,7 +201,7 @@ describe('a new first cause', () => {
   it.each([
     ['is a second fault', { causes: [second, crash] }, adds],
     ['has spread to another member', { causes: [causeOf('member-crash', ['m2', 'm1'])] }, adds],
-    ['follows one that has ended', { causes: [paused], allCauses: [crash, paused] }, adds],
+    ['follows one that has ended', { causes: [paused], whole: { causes: [crash, paused] } }, adds],
     ['explains the same symptoms better', { causes: [disk, crash] }, corrects],
     ['is left alone', { causes: [paused] }, corrects],
     ['names another member instead', { causes: [causeOf('member-crash', ['m2'])] }, corrects],

@@ -73,6 +73,27 @@ describe('an alert that an incident explains', () => {
     expect(new Set(received.map(({ notification }) => notification.groupKey)).size).toBe(1)
   })
 
+  it.each([
+    ['waits until the worst part has left its window', { severity: 'warning' }, 0],
+    ['does not wait if no part has ended', undefined, 1],
+  ])('%s', async (_, remainder, early) => {
+    const whole = { ...incidentOf('quota-exceeded'), impact: { level: 'unavailable', members: [] } }
+    const incident = { ...incidentOf('member-crash'), to: null, remainder, whole }
+    const { set, alert, wait, sent } = await running(undefined, async () => [incident])
+    await set('incident', 'firing', { severity: 'critical' })
+    await set('incident', 'resolved', { severity: 'critical' })
+    await alert('puts', 'firing', {
+      rule: 'etcdHighNumberOfFailedGRPCRequests',
+      labels: { member: 'm0' },
+      severity: 'critical',
+    })
+    const pages = () => sent().filter((line) => line.startsWith('firing [puts]'))
+    await wait(240)
+    expect(pages()).toHaveLength(early)
+    await wait(90)
+    expect(pages()).toHaveLength(1)
+  })
+
   it('is sent after the incident even by a channel that omits resolutions', async () => {
     const { set, sent } = await running([fakeChannel('hook', { sendResolved: false })])
     await set('incident')
