@@ -45,11 +45,11 @@ export type RecentIncident = Incident & { readonly whole?: Incident }
 
 export const unknownCause: StatedCause = { kind: 'unknown', members: [], title: '', elections: 0 }
 
-/** Whether the first cause has ended. A lost quorum stays first for a while after that, if a member is still down. */
+/** Whether the first cause has ended. A lost quorum or an exceeded quota can stay first for a while after that. */
 export function hasCauseEnded({ causes: [cause], to, quietSince, faults = [] }: Incident): boolean {
   return (
     Boolean(to ?? quietSince) ||
-    faults.some((fault) => fault.id === 'quorum-lost' && fault.id === cause?.kind && fault.to !== null)
+    faults.some(({ id, kind, to }) => id === cause?.kind && (id === 'quorum-lost' || kind === 'nospace') && to !== null)
   )
 }
 

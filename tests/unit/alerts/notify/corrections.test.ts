@@ -146,6 +146,17 @@ describe('the cause in a message', () => {
     expect(sent()).toEqual([page, update])
   })
 
+  it.each([
+    [null, [page, update]],
+    ['2027-01-01T00:00:00Z', [page]],
+  ])('gets another step only while its alarm lasts (end: %s)', async (to, expected) => {
+    const quota = causeOf('quota-exceeded')
+    const { becomes, sent, incident } = await paged(quota)
+    incident.faults = [{ id: 'quota-exceeded', kind: 'nospace', members: [], from: '2026-01-01T00:00:00Z', to }]
+    await becomes({ ...quota, stepKind: 'compact' }, 60)
+    expect(sent()).toEqual(expected)
+  })
+
   it('is not corrected after the alert has resolved', async () => {
     const { becomes, set, sent } = await paged(unknown, { groupIntervalMs: 0 })
     await set('warning', 'resolved')
