@@ -197,7 +197,7 @@ function smallestQuotaOf(members: readonly Member[]): number | null {
   return quotas.length === 0 ? null : Math.min(...quotas)
 }
 
-/** Returns the member that uses the largest share of its own quota. The smallest quota stands in for an unknown one. */
+/** Returns the member that uses the largest share of its own quota. An unknown quota counts as the smallest one. */
 function fullestOf(members: readonly Member[]): Member | undefined {
   const smallest = smallestQuotaOf(members) ?? Number.POSITIVE_INFINITY
   const shareOf = ({ dbSizeBytes, quotaBytes, noQuota }: Member) =>

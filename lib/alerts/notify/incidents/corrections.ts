@@ -63,7 +63,8 @@ export function currentCauseOf(incident: RecentIncident, nowMs: number): Current
     ...allCauses.filter((one) => one.kind !== 'unknown' && !isAmong(one, causes)),
   ]
   const elections = leaderChanges.filter(({ planned, at }) => !planned && Date.parse(at) <= nowMs).length
-  const [isOver, hasEnded] = [hasCauseEnded(incident), Boolean(to ?? quietSince)]
+  const isOver = hasCauseEnded(incident)
+  const hasEnded = Boolean(to ?? quietSince)
   return { kind, members: members.toSorted(), title, stepKind, isOver, hasEnded, elections, separate, faults }
 }
 

@@ -33,7 +33,8 @@ export async function reviseMessage(stored: QueuedMessage, outer: Present, newKe
   const row = { ...stored, document: message }
   const { verdicts, keptOpen } = await judge(row, present)
   const withAction = (action: Verdict['action']) => message.alerts.filter((one) => verdicts.get(one)?.action === action)
-  const [held, expired] = [withAction('hold'), withAction('expire')]
+  const held = withAction('hold')
+  const expired = withAction('expire')
   const sendable = withAction('send')
   // Alerts that the channel knows only accompany news, unless the message is a reminder or an update.
   const isPointless =

@@ -38,7 +38,9 @@ const recheckMs = 5_000
 /** The acceptance of a change releases its end at once. This delay applies if the change is given up instead. */
 const afterChangeMs = 10 * minuteMs
 
-const [send, drop, expire] = [{ action: 'send' }, { action: 'drop' }, { action: 'expire' }] as const
+const send = { action: 'send' } as const
+const drop = { action: 'drop' } as const
+const expire = { action: 'expire' } as const
 
 /** The time for which a silence held a message does not count. */
 export const isOverdue = ({ createdMs, document }: QueuedMessage, nowMs: number) =>

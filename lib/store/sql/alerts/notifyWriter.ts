@@ -58,7 +58,8 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
     const update = statements.run('UPDATE notification SET key = ?, state = ?, ended_ms = ?, document = ? WHERE id = ?')
     const insert = statements.insert('notification', insertColumns)
     for (const [at, { key, state, alertIds, ...part }] of parts.entries()) {
-      const [endedMs, document] = [endOf(state, atMs), JSON.stringify(part.document)]
+      const endedMs = endOf(state, atMs)
+      const document = JSON.stringify(part.document)
       if (at === 0) update.run(key, state, endedMs, document, id)
       linkAlerts(at === 0 ? id : insert.save({ ...stored, key, state, endedMs, document }).lastInsertRowid, alertIds)
     }
