@@ -179,7 +179,10 @@ export const cluster = z.object({
     .array(unreadableResource)
     .optional()
     .describe('Kubernetes resources that the API server serves, but that are not recorded. Absent if there are none.'),
-  dbSizeBytes: z.number().nullable(),
+  dbSizeBytes: z
+    .number()
+    .nullable()
+    .describe('This, dbSizeInUseBytes and quotaBytes describe the member that uses the largest share of its quota.'),
   dbSizeInUseBytes: z.number().nullable(),
   quotaBytes: z.number().nullable(),
   quotaAssumed: z
