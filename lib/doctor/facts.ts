@@ -77,6 +77,13 @@ export type Facts = {
   alarms: readonly Cluster['alarms'][number]['type'][]
   /** True if the etcd user may not read the alarms. Absent without a direct connection. */
   areAlarmsDenied: boolean
+  /** The incidents about etcd that are open. Only the history has them. */
+  incidents: readonly {
+    readonly id: string
+    readonly title: string
+    readonly isCritical: boolean
+    readonly nextStep: string
+  }[]
   /** Endpoints at which another cluster responds. */
   foreign: readonly string[]
   /** The IDs of members that the leader fails to reach, and that no source describes. */

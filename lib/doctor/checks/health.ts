@@ -10,9 +10,9 @@ export const health: Check = {
   title: 'Health of the members',
   why: 'Each voter that is missing brings the cluster closer to losing its quorum. With an alarm, it rejects writes.',
   source: `${etcdDocs}/op-guide/failures/`,
-  worksWithoutMembers: ({ problems }) => problems.length > 0,
+  worksWithoutMembers: ({ problems, incidents = [] }) => problems.length + incidents.length > 0,
   run(facts) {
-    const { members, problems, alarms = [], unreachable = [], origin, isComplete } = facts
+    const { members, problems, alarms = [], unreachable = [], incidents = [], origin, isComplete } = facts
     // The check of the learners reports those that never started.
     const expected = members.filter(({ isLearner, isUnstarted }) => !(isLearner && isUnstarted))
     const faulty = expected.filter(({ problem }) => problem)
@@ -22,8 +22,14 @@ export const health: Check = {
       ...faulty.map(({ name, problem, isLearner }) => `${isLearner ? 'The learner ' : ''}${name} ${problem}.`),
       ...unreachable.map((id) => `The leader cannot reach the member ${id}. It may be a learner that never started.`),
     ]
-    const isFailing = alarms.length > 0 || problems.length > 0 || faulty.some(({ isLearner }) => !isLearner)
-    if (details.length > 0) return (isFailing ? failed : warning)(details, ...repairs(facts))
+    const isFailing =
+      alarms.length + problems.length > 0 ||
+      faulty.some(({ isLearner }) => !isLearner) ||
+      incidents.some(({ isCritical }) => isCritical)
+    // Members can respond and have a leader while a link between them is cut, or between two stalls.
+    const open = incidents.map(({ id, title }) => `The incident ${id} is open. ${title}.`)
+    const fix = details.length > 0 ? repairs(facts) : incidents.map(({ nextStep }) => nextStep)
+    if (details.length + open.length > 0) return (isFailing ? failed : warning)([...details, ...open], ...fix)
     if (origin === 'files') return unknown('Files do not show whether the cluster is healthy now.')
     const hasUnreadAlarms = origin === 'apiserver' || (facts.areAlarmsDenied ?? true)
     const full = members.filter(

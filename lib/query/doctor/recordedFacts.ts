@@ -20,6 +20,7 @@ import type { Scope } from '../../history/common/scope'
 import { outdatedSinceMs } from '../../history/members/backupAge'
 import { clusterItem } from '../../history/members/clusterItem'
 import { membersOf } from '../../history/members/membersOf'
+import { openIncidents } from '../../incidents/findIncidents'
 import { storagePrefix } from '../../kubernetes'
 import { keyPrefixes } from '../../kubernetes/decode/parseKey'
 import { isTemporaryData } from '../../logs/parse/temporaryEtcd'
@@ -77,6 +78,7 @@ export async function recordedFacts(scope: Scope, row: ClusterRow): Promise<Fact
       ...cluster.diverged.map(({ name }) => `The data of ${name} differs from the others.`),
       ...(cluster.disputed ? ['The members have different data, and no majority shows which is right.'] : []),
     ],
+    incidents: isCurrent ? await incidentFacts(scope, row) : undefined,
     areAlarmsDenied: cluster.source === 'etcd' && !cluster.alarmsKnown,
     alarms: isCurrent ? cluster.alarms.map(({ type }) => type) : undefined,
     notes: [],
@@ -108,6 +110,15 @@ export async function recordedFacts(scope: Scope, row: ClusterRow): Promise<Fact
     load: await recordedLoad(read),
     unreadable: cluster.unreadable ?? (row.source === 'apiserver' && cluster.state === 'live' ? [] : undefined),
   }
+}
+
+/** A deletion says nothing about the members, and neither does an event that was harmless and is over. */
+async function incidentFacts(scope: Scope, row: ClusterRow): Promise<Facts['incidents']> {
+  return (await openIncidents(scope, row)).flatMap(({ id, title, severity, quietSince, causes: [cause] }) =>
+    cause === undefined || cause.kind === 'mass-deletion' || (severity === 'info' && quietSince !== undefined)
+      ? []
+      : { id, title, isCritical: severity === 'critical', nextStep: cause.nextStep },
+  )
 }
 
 const objectReader =
