@@ -111,7 +111,7 @@ export function createChangeMasker(
       fingerprint: change.fingerprint,
       summary: maskText(change.summary),
       marks: change.marks,
-      holders: holders && { from: maskText(holders.from), to: maskText(holders.to) },
+      holders: holders && { ...holders, from: maskText(holders.from), to: maskText(holders.to) },
     }
   }
 

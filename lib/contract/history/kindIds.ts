@@ -64,4 +64,6 @@ export type IndexedMark = (typeof indexedMarks)[number]
 export interface Holders {
   readonly from: RecordedText | null
   readonly to: RecordedText | null
+  /** Set if the holder released the Lease after it had missed its renewals. */
+  readonly isOverdue?: true
 }

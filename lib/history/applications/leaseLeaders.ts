@@ -1,4 +1,4 @@
-import type { Takeover } from '../../applications/profile'
+import type { Takeover, TakeoverExplanation } from '../../applications/profile'
 import type { HolderChange } from '../../contract'
 import { textOfBytes } from '../../core/text/keyBytes'
 import type { TimeSpan } from '../../core/time/timeSpan'
@@ -14,6 +14,19 @@ export interface LeaseHistory {
 }
 
 const rowsLimit = 2_000
+
+const handover: TakeoverExplanation = {
+  classification: 'switchover',
+  detail: 'The previous holder released the Lease.',
+  unavailableAtMostMs: null,
+}
+
+/** A program that releases its Lease when it exits does so after failed renewals too. */
+const lostLease = ({ from, to }: Takeover): TakeoverExplanation => ({
+  classification: from === to ? 'reacquired' : 'unknown',
+  detail: 'The previous holder missed its renewals, and then released the Lease.',
+  unavailableAtMostMs: null,
+})
 
 /** Removes the random ID that a controller appends to its host name in a Lease's holder identity. */
 export const shortHolder = (holder: string | null): string | null =>
@@ -56,12 +69,8 @@ export async function readLeaseChanges(
       to,
       released: release ? timingOf(release.row) : null,
     }
-    const handover = {
-      classification: 'switchover',
-      detail: 'The previous holder released the Lease.',
-      unavailableAtMostMs: null,
-    } as const
-    lease.changes.unshift(describeTakeover(row.epoch, takeover, from === null ? handover : undefined))
+    const explained = release?.row.holders?.isOverdue ? lostLease(takeover) : handover
+    lease.changes.unshift(describeTakeover(row.epoch, takeover, from === null ? explained : undefined))
   }
   return { leases, truncated: rows.length === rowsLimit }
 }

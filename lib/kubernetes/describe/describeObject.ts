@@ -157,7 +157,7 @@ function updateDetails(
   const manager = writer?.manager ?? null
   const significance = significanceOfUpdate(resource, name, difference, after, manager)
   const summary = updateSummary(kindOf(after), difference, after, before) ?? rewrittenSummary
-  const { marks, holders } = updateMarks(kindOf(after), difference)
+  const { marks, holders } = updateMarks(kindOf(after), difference, before, after)
   const evidence = evidenceOfOutsideWrite(before, after, difference, writeTiming)
   if (evidence === null) {
     // A backfilled write can be older than the setting, and bytes that were not decoded can hide another field.
