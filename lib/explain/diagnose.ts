@@ -10,6 +10,7 @@ import { denialFinding } from './rules/permissions'
 import { podFinding } from './rules/pod'
 import { releaseFinding } from './rules/release'
 import { serviceFinding } from './rules/service'
+import { stoppedComponentFinding } from './rules/stoppedComponent'
 import { claimFinding, volumeFinding } from './rules/storage'
 import { terminatingFinding } from './rules/terminating'
 import { webhookFinding } from './rules/webhookFailure'
@@ -51,6 +52,7 @@ export async function diagnose(history: ObjectHistory, key: string): Promise<Obj
   if (check !== undefined) return check(history, version, at)
   const isTracked = async () => (await healthStepsOf(history, version, at)).length > 0
   return (
+    (await stoppedComponentFinding(history, version, at)) ??
     (await dependencyFinding(history, version, at)) ??
     ((await isTracked()) ? workloadFinding(history, version, at) : null)
   )

@@ -124,6 +124,7 @@ export const insightCodes = [
   'CronJobBlocked',
   'CertificateExpired',
   'RenewalOverdue',
+  'ComponentStopped',
 ] as const satisfies readonly InsightKind[]
 export const certaintyCodes = ['exact', 'likely', 'oneOf'] as const satisfies readonly AuditCertainty[]
 /** The retention classes, from least to most important. */

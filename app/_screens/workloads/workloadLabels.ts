@@ -58,6 +58,7 @@ export const insightLabels: Readonly<Record<InsightKind, string>> = {
   PodsImage: 'Image pull failed',
   PodsCrashing: 'Pods crashing',
   PodsUnschedulable: 'Pods not scheduled',
+  ComponentStopped: 'Control plane component stopped',
   PodsRefused: 'Pod creation denied',
   PodsGated: 'Pods scheduling-gated',
   PodsNotReady: 'Pods not ready',

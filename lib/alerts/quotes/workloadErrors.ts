@@ -2,8 +2,8 @@ import type { SourceOfType } from '../../contract'
 import { groupBy } from '../../core/groupBy'
 import { shortenError } from '../../core/text/shortenError'
 import { mapInBatches } from '../../history/common/mapInBatches'
+import { withAddedInsights } from '../../history/workloads/addedInsights'
 import { insightMessage } from '../../history/workloads/insightItems'
-import { withPodRejections } from '../../history/workloads/podRejections'
 import { forMessage } from '../../kubernetes/redact/forMessage'
 import type { RolloutRow, StoredInsight } from '../../store'
 import { insightsAt } from '../../store/interfaces/workloads'
@@ -24,6 +24,7 @@ const kindsWithoutErrors: readonly StoredInsight['kind'][] = [
   'CronJobMissed',
   'JobLong',
   'JobOverdue',
+  'ComponentStopped',
 ]
 
 const kindsWithoutCause: readonly StoredInsight['kind'][] = ['Flapping', 'StaleConfig', 'RenewalOverdue']
@@ -51,7 +52,7 @@ async function errorsAt({ reader, cluster, withValues }: QuoteContext, sources: 
   const { epoch, revision, atMs } = point
   const keyIds = sources.map(({ keyId }) => keyId)
   const rows = await reader.trackedAt(cluster, epoch, revision, 'workload', { keyIds })
-  const explained = await withPodRejections(reader, cluster, point, rows)
+  const explained = await withAddedInsights(reader, cluster, point, rows)
   const causes = new Map(explained.map(({ keyId, step }) => [keyId, rootCauseOf(step.insights, atMs, withValues)]))
   // The error of the Pods is preferred, because a missed deadline is only its consequence.
   const unexplained = sources.flatMap(({ keyId, rollout }) => (rollout && !causes.get(keyId) ? keyId : []))

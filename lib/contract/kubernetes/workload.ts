@@ -59,6 +59,7 @@ export const insightKind = z.enum([
   'CronJobBlocked',
   'CertificateExpired',
   'RenewalOverdue',
+  'ComponentStopped',
 ])
 export type InsightKind = z.infer<typeof insightKind>
 

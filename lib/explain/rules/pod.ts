@@ -26,6 +26,7 @@ import { podEventsOf } from './podEvents'
 import { unmetReference } from './references'
 import { imageCause, programCause } from './runtime'
 import { schedulingCause } from './scheduling'
+import { stoppedComponentFinding } from './stoppedComponent'
 import { sharedClaimCause, volumeSuspects } from './storage'
 
 /** Reads the symptom of a Pod from its status, and selects the rule that explains it. */
@@ -67,6 +68,8 @@ export async function podFinding(
 }
 
 async function ownFinding(history: ObjectHistory, pod: ObjectVersion, at: bigint): Promise<ObjectFinding> {
+  const waiting = await stoppedComponentFinding(history, pod, at)
+  if (waiting !== null) return waiting
   const { object } = pod
   const { phase, reason, problem: found } = stateIn(object)
   const detail = found?.detail ?? ''

@@ -8,8 +8,6 @@ import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import type { Scope } from '../common/scope'
 
 const leasesLimit = 200
-/** The recording of a renewal can be this late. */
-export const expirySlackMs = 15_000
 /** Each node renews its own Lease in this namespace. These Leases never change their holder. */
 const nodeLeaseNamespace = 'kube-node-lease'
 
@@ -25,7 +23,7 @@ export async function electedLeases(scope: Scope, cluster: ClusterRow, at: Revis
   return leasesIn(scope, cluster, at, ranges)
 }
 
-export async function leasesIn(
+async function leasesIn(
   scope: Scope,
   cluster: ClusterRow,
   { epoch, revision }: RevisionAt,

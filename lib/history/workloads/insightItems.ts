@@ -40,6 +40,8 @@ export function insightMessage({ kind, count, detail, fromMs }: StoredInsight): 
       return `${pods} cannot be scheduled${because}`
     case 'PodsRefused':
       return `Its pods cannot be created${because}`
+    case 'ComponentStopped':
+      return `It waits for ${detail}, which does not renew its Lease`
     case 'PodsGated':
       return `${pods} held by scheduling gate ${detail}`
     case 'PodsNotReady':

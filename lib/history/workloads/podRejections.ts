@@ -17,16 +17,6 @@ const eventOnlyKinds = ['DaemonSet', 'Job', 'StatefulSet']
 const maxWorkloads = 50
 const maxEvents = 20
 
-/** Adds a `PodsRefused` insight to the workloads whose Pods are rejected. */
-export async function withPodRejections(
-  reader: Pick<StoreReader, 'lastVersions'>,
-  cluster: ClusterRow,
-  point: ExplainPoint,
-  rows: readonly TrackedRow[],
-): Promise<TrackedRow[]> {
-  return addInsights(rows, await podRejections(reader, cluster, point, rows))
-}
-
 /** The `PodsRefused` insights of the whole cluster, by key ID. */
 export async function allPodRejections(reader: StoreReader, cluster: ClusterRow, point: ExplainPoint) {
   // Read extra rows, because the store's `lackPods` filter is broader than `lacksPods` and matches running Jobs.
@@ -35,7 +25,7 @@ export async function allPodRejections(reader: StoreReader, cluster: ClusterRow,
   return podRejections(reader, cluster, point, rows)
 }
 
-async function podRejections(
+export async function podRejections(
   reader: Pick<StoreReader, 'lastVersions'>,
   cluster: ClusterRow,
   { epoch, revision, atMs }: ExplainPoint,
@@ -55,15 +45,6 @@ async function podRejections(
     found.set(row.keyId, { kind: 'PodsRefused', detail: newest.message, ...about })
   })
   return found
-}
-
-export function addInsights(rows: readonly TrackedRow[], found: ReadonlyMap<number, StoredInsight>): TrackedRow[] {
-  return rows.map((row) => {
-    const rejection = found.get(row.keyId)
-    return rejection === undefined
-      ? row
-      : { ...row, step: { ...row.step, insights: [rejection, ...row.step.insights] } }
-  })
 }
 
 function lacksPods({ resource, step }: TrackedRow): boolean {

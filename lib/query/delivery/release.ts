@@ -4,7 +4,7 @@ import { authorsOf } from '../../history/audit/auditItem'
 import { withGrouping } from '../../history/changes/grouping'
 import { changeItem } from '../../history/common/changeItem'
 import { clusterOf, type Scope } from '../../history/common/scope'
-import { withPodRejections } from '../../history/workloads/podRejections'
+import { withAddedInsights } from '../../history/workloads/addedInsights'
 import { readsState } from '../caveats/reads'
 import { workloadKeys } from '../caveats/readsWorkloads'
 import { workloadItems } from '../workloads/items'
@@ -54,7 +54,7 @@ export async function release(scope: Scope, input: InputOf<'release'>): Promise<
 
   const tracked = await reader.trackedAt(cluster, epoch, to, 'workload', { keys: changes.map(({ key }) => key) })
   const point = { epoch, revision: to, atMs: toMs, uncovered: null }
-  const withRejections = await withPodRejections(reader, cluster, point, tracked)
+  const withRejections = await withAddedInsights(reader, cluster, point, tracked)
   const states = await workloadItems(scope, cluster, point, withRejections, null)
   const span = { epoch, from, to, fromMs: Date.parse(found.startedAt), toMs }
   const workloads: AnswerOf<'release'>['workloads'] = []

@@ -3,9 +3,9 @@ import { AppError } from '../../core/errors'
 import { durationSince } from '../../core/time/fittedRange'
 import { timeOf } from '../../core/time/instant'
 import { clusterOf, type Scope } from '../../history/common/scope'
+import { withAddedInsights } from '../../history/workloads/addedInsights'
 import { knownUntil, withDeadlineSteps } from '../../history/workloads/deadlines'
 import { eventsAbout } from '../../history/workloads/events'
-import { withPodRejections } from '../../history/workloads/podRejections'
 import { type EpochSpan, spanOf, startingAt } from '../../history/workloads/span'
 import type { StoredKeyName, TrackedRow, WorkloadStepRow } from '../../store/interfaces/workloads'
 import type { ClusterRow } from '../../store/store'
@@ -129,7 +129,7 @@ async function findWorkload(
 
 async function stateAt(scope: Scope, cluster: ClusterRow, span: EpochSpan, row: TrackedRow) {
   const point = { epoch: span.epoch, revision: span.to, atMs: span.toMs, uncovered: null }
-  const rows = await withPodRejections(scope.reader, cluster, point, [row])
+  const rows = await withAddedInsights(scope.reader, cluster, point, [row])
   const [item] = await workloadItems(scope, cluster, point, rows, null)
   return item ?? null
 }

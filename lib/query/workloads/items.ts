@@ -191,7 +191,7 @@ function healthMessageOf(
   const { health, healthReason } = step
   if (health === 'Healthy') return null
   const causes = [
-    ...(health === 'Suspended' ? [] : [...degradingInsights, 'CronJobFailing', healthReason]),
+    ...(health === 'Suspended' ? [] : [...degradingInsights, 'ComponentStopped', 'CronJobFailing', healthReason]),
     'HealthCheck',
     ...(health === 'Progressing' ? ['PodsNotReady'] : []),
   ]

@@ -12,8 +12,8 @@ import { addCaveat } from '../../history/common/caveats'
 import { digits, readCursor, writeCursor } from '../../history/common/pageCursor'
 import { cacheFor } from '../../history/common/readerCache'
 import { clusterOf, type Scope } from '../../history/common/scope'
+import { addInsights, allAddedInsights } from '../../history/workloads/addedInsights'
 import { knownUntil } from '../../history/workloads/deadlines'
-import { addInsights, allPodRejections } from '../../history/workloads/podRejections'
 import { failedRunsUntil, rememberedAt } from '../../history/workloads/seriesFailures'
 import { resolveTimedPoint } from '../../history/workloads/span'
 import type { FailedRun, TrackedQuery } from '../../store/interfaces/workloads'
@@ -103,7 +103,7 @@ async function derivedList(scope: Scope, cluster: ClusterRow, { at, role, query,
   // The derivation can commit between two batches of the scan, but it does not change the rows up to its cursor.
   const derivedThrough = (await scope.reader.derivedThrough(cluster, epoch)) ?? 0n
   const scanned = derivedThrough === 0n ? revision : minBigInt(revision, derivedThrough)
-  const addedInsights = role === 'node' ? new Map() : await allPodRejections(scope.reader, cluster, point)
+  const addedInsights = role === 'node' ? new Map() : await allAddedInsights(scope.reader, cluster, point)
   const knownUntilMs = await knownUntil(scope.reader, cluster, point)
   const isGrouped = query.groupsRuns && query.keys === undefined && role === 'workload'
   const failures = isGrouped ? await failedRunsUntil(scope.reader, cluster, { ...point, revision: scanned }) : []

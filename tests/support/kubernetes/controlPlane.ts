@@ -68,6 +68,8 @@ export interface ControlPlaneOptions {
   readonly withScheduler?: boolean
   /** The controller manager and the scheduler hold Leases. It needs `withScheduler`, and slows their restart. */
   readonly electsLeaders?: boolean
+  /** Starts the controller manager and the scheduler again when they exit by themselves, as a kubelet does. */
+  readonly restartsComponents?: boolean
 }
 
 const components = ['system:kube-controller-manager', 'system:kube-scheduler']
@@ -231,10 +233,13 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
       `--service-account-private-key-file=${certificates.serverKeyFile}`,
       `--root-ca-file=${certificates.caFile}`,
     ]
-    start(binaries.controllerManager, managerFlags, 'controller-manager')
+    const supervise = (...given: Parameters<typeof start>) => {
+      start(...given).once('exit', (_, signal) => options.restartsComponents && signal === null && supervise(...given))
+    }
+    supervise(binaries.controllerManager, managerFlags, 'controller-manager')
     if (withScheduler) {
       const flags = [`--kubeconfig=${await kubeconfigFor('kube-scheduler')}`, '--secure-port=0', election]
-      start(program('kube-scheduler'), flags, 'scheduler')
+      supervise(program('kube-scheduler'), flags, 'scheduler')
     }
     await until('the controllers to run', () => responds('/api/v1/namespaces/default/serviceaccounts/default'))
   }

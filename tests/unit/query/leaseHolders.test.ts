@@ -13,7 +13,9 @@ const leaseRow = (namespace: string, name: string, revision: number, spec: objec
     namespace,
     name,
     summary,
-    value: encoder.encode(JSON.stringify({ apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', spec })),
+    value: encoder.encode(
+      JSON.stringify({ apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { namespace, name }, spec }),
+    ),
   })
 
 function scopeOf(rows: ReturnType<typeof changeRow>[]) {

@@ -1,6 +1,6 @@
 import { AppError } from '@/lib/core/errors'
 import { dayMs } from '@/lib/core/time/lengths'
-import { expirySlackMs } from '@/lib/history/changes/leasesIn'
+import { expirySlackMs } from '@/lib/explain/rules/stoppedComponent'
 import { kubernetesPrefixesOf } from '@/lib/history/common/kubernetesPrefixes'
 import { recordedObject } from '@/lib/history/common/recordedObject'
 import { controllerEffects } from '@/lib/history/problems/stoppedControllers'
