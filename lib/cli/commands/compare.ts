@@ -1,10 +1,10 @@
 import type { CompareItem } from '../../contract'
-import { hasCaveat } from '../../contract/plain'
 import { badRequest } from '../../core/errors'
 import { alwaysDiffers, isNoise } from '../../format/compareNoise'
 import { approximateDiffNote } from '../../format/pruned'
 import { plural } from '../../format/units'
 import { chosenCluster, clusterOption } from '../chosenCluster'
+import { comparisonCodes, mayHideDifference } from '../comparisonCode'
 import { formatObject } from '../objectKey'
 import { allPages } from '../pages'
 import { queryCommand } from '../queryCommand'
@@ -49,7 +49,7 @@ export const compare = queryCommand(
         description: 'list what differs between two namespaces',
       },
     ],
-    exitCodes: { 0: 'no differences', 1: 'differences found or unknown', 4: 'configuration, database or server error' },
+    exitCodes: comparisonCodes,
     failureCode: 4,
   },
   async ({ prefix, from, to, epoch, cluster, with: other, namespace, all, ...more }, { source, terminal, asJson }) => {
@@ -75,7 +75,7 @@ export const compare = queryCommand(
     let hiddenCount = 0
     const pages = allPages(async (page) => {
       const response = await source.request('compare', { ...parameters, ...page })
-      isIncomplete ||= hasCaveat(response, 'expired')
+      isIncomplete ||= mayHideDifference(response)
       return response
     })
     for await (const items of pages) {

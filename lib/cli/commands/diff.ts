@@ -4,6 +4,7 @@ import { AppError } from '../../core/errors'
 import { simplifiedDiffNote } from '../../format/diffNotes'
 import type { UnifiedDiff } from '../../query/values/unifiedDiff'
 import { clusterOption } from '../chosenCluster'
+import { comparisonCodes, mayHideDifference } from '../comparisonCode'
 import { managedFieldsOption, printedWithoutLastApplied, printedWithoutManagedFields } from '../managedFields'
 import { chosenKey, type KeyArgument, keyArgument, namespaceOption } from '../objectKey'
 import { queryCommand } from '../queryCommand'
@@ -41,7 +42,7 @@ export const diff = queryCommand(
         description: 'compare a Deployment in two namespaces',
       },
     ],
-    exitCodes: { 0: 'no differences', 1: 'differences found', 4: 'configuration, database or server error' },
+    exitCodes: comparisonCodes,
     failureCode: 4,
   },
   async ({ key, from, to, epoch, namespace, cluster, ...more }, { source, terminal, asJson, printJson }) => {
@@ -53,10 +54,10 @@ export const diff = queryCommand(
       ? await latestChangeRange(source, { ...keyName, cluster: name, epoch }, until)
       : { from: parseRevisionOrTime(from ?? 'now', 'from'), to: until, epoch, ...second }
     const response = await source.request('diff', { ...keyName, ...range, cluster: name })
-    const isSame = response.unified === '' && response.changes.length === 0
+    const codeOf = (isSame: boolean) => (isSame && !mayHideDifference(response) ? 0 : 1)
     if (asJson) {
       await printJson(response)
-      return isSame ? 0 : 1
+      return codeOf(response.unified === '' && response.changes.length === 0)
     }
     const { unified, simplified }: UnifiedDiff = more['show-managed-fields']
       ? response
@@ -72,7 +73,7 @@ export const diff = queryCommand(
     }
     if (simplified && !hasCaveat(response, 'limit')) terminal.note(simplifiedDiffNote)
     if (response.truncated) terminal.note('The values are too large to compare completely. Use get to read each one.')
-    return isSame || unified === '' ? 0 : 1
+    return codeOf(unified === '')
   },
 )
 

@@ -133,6 +133,25 @@ it.each([
   }
 })
 
+it.each(['compare --from 10780', `diff ${key}`])(
+  '%s exits with 0 only if it knows that nothing differs',
+  async (line) => {
+    const same = { items: [], nextCursor: null, unified: '', changes: [], language: 'text' }
+    const codeWith = async (typed: string, fields: object) =>
+      (await textOf(typed, line.split(' ')[0], () => ({ ...same, caveats: [], ...fields }))).code
+    const having = (kind: string) => ({ caveats: [{ kind, from: at, to: null, text: 'Something is missing.' }] })
+    for (const typed of [line, `${line} --json`]) {
+      expect(await codeWith(typed, {})).toBe(0)
+      // Every edit outlives the routine writes.
+      expect(await codeWith(typed, having('retention'))).toBe(0)
+      for (const kind of ['outdated', 'gap', 'scope', 'expired', 'unobserved', 'unfinished', 'limit'])
+        expect(await codeWith(typed, having(kind)), kind).toBe(1)
+      if (line.startsWith('compare')) continue
+      for (const field of ['truncated', 'incomparable']) expect(await codeWith(typed, { [field]: true }), field).toBe(1)
+    }
+  },
+)
+
 it("does not print the caveats of the search for an object's key", async () => {
   expect((await textOf(`get ${key}`, 'changes', lacking)).text).not.toContain('Lost at')
 })

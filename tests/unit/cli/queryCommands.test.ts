@@ -159,7 +159,8 @@ describe('get, diff and blame', () => {
       '-          image: media/thumb:1',
       '+          image: media/thumb:2',
     ])
-    expect(await run('diff deploy/media/thumbnailer --from 10900')).toMatchObject({ code: 0, out: '' })
+    expect(await run('diff deploy/media/thumbnailer --from 10900 --to 10920')).toMatchObject({ code: 0, out: '' })
+    expect(await run('diff deploy/media/thumbnailer --from 10900')).toEqual({ code: 1, out: '', err: outdated })
     expect((await run('diff deploy/media/none')).code).toBe(3)
   })
 
@@ -193,7 +194,9 @@ it('compare shows the differences under a prefix with the exit codes of diff', a
   const { code, out } = await run('compare /registry/configmaps/iot-edge/ --from 10700')
   expect(code).toBe(1)
   expect(out).toMatch(/^changed +cm\/iot-edge\/looks-like /m)
-  expect(await run('compare /registry/configmaps/iot-edge/ --from 10800')).toEqual({ code: 0, out: '', err: outdated })
+  const unchanged = 'compare /registry/configmaps/iot-edge/ --from 10800'
+  expect(await run(`${unchanged} --to 10920`)).toEqual({ code: 0, out: '', err: '' })
+  expect(await run(unchanged)).toEqual({ code: 1, out: '', err: outdated })
 })
 
 it('gives the creation of a workload that never became ready as its suspected cause', async () => {
