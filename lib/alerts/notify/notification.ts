@@ -121,6 +121,8 @@ export type NotificationReason = z.infer<typeof notificationReason>
 export const notification = z.object({
   reason: notificationReason,
   groupKey: z.string(),
+  /** A pager's key for each severity, if it cannot be derived from a `groupKey` that was redacted. */
+  pagerKeys: z.record(z.string(), z.string()).optional(),
   groupLabels: labels,
   /** True if an alert that was sent to the channel is still firing, even if it is currently muted. */
   stillFiring: z.boolean(),

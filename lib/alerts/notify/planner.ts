@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto'
 import { type ChangeRecord, isAboutObject, isChangeEvent } from '../../contract'
 import { dayMs, minuteMs } from '../../core/time/lengths'
 import { Pauses } from '../../core/time/pauses'
@@ -12,11 +11,12 @@ import { labelsOfChange, unsentChangesOf, withChanges, withoutChanges } from './
 import { eventRuleOf, planEvents } from './events/planEvents'
 import { firingAlerts } from './firingAlerts'
 import type { GroupDocument, GroupMember, Mute } from './groupDocument'
+import { boundedKey, groupKeyOf, groupLabelsOf } from './groupKey'
 import type { CurrentCause } from './incidents/corrections'
 import { type IncidentAlerts, incidentAlertsAt, type recentIncidents } from './incidents/incidentAlerts'
 import { countsChanges } from './message/entries'
 import type { WithContext } from './message/withContext'
-import { commonLabels, labelsOf, type Notification, notifiedAlertOf } from './notification'
+import { labelsOf, type Notification, notifiedAlertOf } from './notification'
 import { planGroup } from './planGroup'
 import { isQuiet, quietStepMs } from './quietHours'
 import { type ChannelRoute, documentOf, emptyGroup, routesOf } from './routes'
@@ -530,39 +530,4 @@ function merge(group: TouchedGroup, alert: GroupMember['alert'], supersededBy: s
     ...group.document,
     members: known === undefined ? [...members, next] : members.map((one) => (one === known ? next : one)),
   }
-}
-
-function groupKeyOf(
-  alert: AcknowledgeableAlert,
-  labels: Readonly<Record<string, string>>,
-  { groupBy }: DecryptedChannel,
-): string {
-  const values = groupBy.toSorted().map((name) => [name, labels[name] ?? ''])
-  return boundedKey(values.length === 0 ? alert.groupKey : JSON.stringify([alert.groupKey, ...values]))
-}
-
-/** A long group key is hashed, because labels have any length and PostgreSQL limits an index entry to 2,704 bytes. */
-const boundedKey = (key: string) =>
-  Buffer.byteLength(key) <= 2_000 ? key : createHash('sha256').update(key).digest('hex')
-
-/** Lists the label names in a group key, which is JSON with `[name, value]` pairs. A hashed key gives an empty list. */
-function labelNamesIn(groupKey: string): string[] {
-  try {
-    const [inner, ...parts] = JSON.parse(groupKey)
-    return [...labelNamesIn(inner), ...parts.filter(Array.isArray).map(([name]: string[]) => name)]
-  } catch {
-    return []
-  }
-}
-
-function groupLabelsOf(
-  alerts: Notification['alerts'],
-  groupKey: string,
-  { groupBy }: DecryptedChannel,
-): Record<string, string> {
-  // An incident's group keeps its labels when other alerts join it.
-  const own = alerts.filter(({ rule }) => rule === incidentRule)
-  const common = commonLabels((own.length > 0 ? own : alerts).map((alert) => alert.labels))
-  const names = ['alertname', 'cluster', ...groupBy, ...labelNamesIn(groupKey)]
-  return Object.fromEntries(Object.entries(common).filter(([name]) => names.includes(name)))
 }

@@ -14,6 +14,7 @@ import { bestEffort } from './bestEffort'
 import { type DescribedChanges, describedChanges } from './describedChanges'
 import { problemContext, workloadContext } from './objectContext'
 import { ruleFinder, withRuleTexts } from './ruleTexts'
+import { shownGroupKey } from './shownGroupKey'
 
 export type RenderMessage = (
   message: Pick<QueuedMessage, 'key' | 'createdMs' | 'document'>,
@@ -51,7 +52,9 @@ export function messageRenderer(
     const options = { reader, nowMs: clock.nowMs(), createdMs, quoteValues, failureLog }
     const alerts = attempts.get(id) ?? (await renderAlerts(options, found?.cluster ?? null, document.alerts))
     attempts.set(id, alerts, 2_000 * alerts.length)
-    return { ...document, alerts }
+    const texts = bestEffort<readonly unknown[]>(failureLog, 'cannot check the group key of a notification')
+    const readTexts = async (ids: number[]) => found && texts('', () => reader.earlierTexts(found.cluster, { ids }))
+    return { ...document, ...(await shownGroupKey(document, readTexts)), alerts }
   }
 }
 

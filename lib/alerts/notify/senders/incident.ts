@@ -21,11 +21,11 @@ const severities = ['critical', 'warning', 'info'] as const
 
 /** Lists the requests in sending order. A new incident opens before the old one is resolved, to leave no gap. */
 export function incidentSteps(notification: Notification): IncidentStep[] {
-  const { reason, groupKey, relapses = 0, skippedRelapses = [] } = notification
+  const { reason, groupKey, pagerKeys, relapses = 0, skippedRelapses = [] } = notification
   const step = (action: IncidentStep['action'], severity: Severity, relapse = relapses) => ({
     action,
     severity,
-    key: keyOf(groupKey, severity, relapse),
+    key: pagerKeys?.[severity] ?? keyOf(groupKey, severity, relapse),
   })
   const beforeRelapse = [...new Set([relapses - 1, ...skippedRelapses])]
     .filter((relapse) => relapse >= 0 && relapse !== relapses)
@@ -47,6 +47,9 @@ function highestFiringSeverity({ stillFiring, firingSeverities, alerts }: Notifi
   const known = [...firingSeverities, ...included]
   return severities.find((severity) => known.includes(severity)) ?? 'info'
 }
+
+export const pagerKeysOf = (groupKey: string) =>
+  Object.fromEntries(severities.map((severity) => [severity, keyOf(groupKey, severity, 0)]))
 
 function keyOf(groupKey: string, severity: Severity, relapse: number): string {
   // The critical key has no severity suffix, for compatibility with incidents that earlier versions opened.

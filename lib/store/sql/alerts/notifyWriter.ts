@@ -38,10 +38,17 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
   /** Creates the health row if it is missing, so that each outcome can update only its own columns. */
   const ensureHealthRow = (channelId: string) =>
     statements.insert('channel_health', 'channel_id, failures', 'ON CONFLICT DO NOTHING').run(channelId, 0)
-  const recordAttempt = (id: number, state: NotificationState, atMs: number, error: string | null) =>
+  function recordAttempt(id: number, state: NotificationState, atMs: number, error: string | null): void {
     statements
       .run('UPDATE notification SET state = ?, attempts = attempts + 1, ended_ms = ?, error = ? WHERE id = ?')
       .run(state, endOf(state, atMs), error, id)
+    if (state !== 'sent') return
+    // Only the reason of a sent message is read again.
+    const reason = statements.select(text.orNull(jsonField('document', 'reason'))).from('notification WHERE id = ?')
+    statements
+      .run("UPDATE notification SET group_key = '', document = ? WHERE id = ?")
+      .run(JSON.stringify({ reason: reason.get(id) }), id)
+  }
   const messages = statements.select({ ...head, document: json })
   const insertColumns = 'channel_id, group_key, key, state, attempts, created_ms, ended_ms, document'
 

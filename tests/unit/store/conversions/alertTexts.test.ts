@@ -4,6 +4,8 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { expect, it, onTestFinished } from 'vitest'
+import { notification } from '@/lib/alerts/notify/notification'
+import { incidentSteps } from '@/lib/alerts/notify/senders/incident'
 import { redactOf } from '@/lib/config/clusters/redactSettings'
 import { systemClock } from '@/lib/core/clock'
 import { maskedReader } from '@/lib/redaction/maskedReader'
@@ -45,6 +47,7 @@ async function upgraded(upgrade = (options) => upgradeDatabase(options), prepare
     tables,
     before,
     reader,
+    outbox,
     alerts: (redact = {}) => quoting(masked(redact)).alerts({}, all),
     history: async (redact = {}) => (await quoting(masked(redact)).alertHistory({}, all)).map(({ summary }) => summary),
     async messages(redact = {}) {
@@ -78,6 +81,13 @@ async function upgraded(upgrade = (options) => upgradeDatabase(options), prepare
 const withoutNames = (text: string) => text.replace(/kiwi(aa|ab|bd)o/g, '')
 const routeWords = /kiwib[r-y]o/
 
+/** Gives the messages about one route the key that a rule with `groupBy: [name]` had. */
+function groupByName(tables) {
+  const groupKey = JSON.stringify(['RoutesByName', 'prod', ['name', 'kiwibro']])
+  tables.run(`UPDATE notification SET group_key = '${groupKey}', document = json_set(document, '$.groupKey', '${groupKey}')
+    WHERE group_key LIKE '%RoutesByName%'`)
+}
+
 it('keeps the texts of alerts and their transitions', async () => {
   const { alerts, history } = await upgraded()
   const shown = (await alerts()).map(({ id, rule, summary, annotations }) => ({ id, rule, summary, annotations }))
@@ -108,8 +118,7 @@ it('sends each waiting message to its group, with values only if its channel get
 it('hides a text as a whole if a rule covers its object, and keeps those of other objects', async () => {
   const { alerts, history, messages } = await upgraded()
   const redact = { keyPrefixes: ['/apisix/'] }
-  const withoutKeys = (await messages(redact)).map(({ groupKey, ...message }) => message)
-  const shown = textOf([await alerts(redact), await history(redact), withoutKeys])
+  const shown = textOf([await alerts(redact), await history(redact), await messages(redact)])
   expect(shown).not.toMatch(routeWords)
   expect(shown).toContain('"prod: EachRoute: /apisix/routes/1"')
   const summariesOf = (list) =>
@@ -117,6 +126,27 @@ it('hides a text as a whole if a rule covers its object, and keeps those of othe
   expect(summariesOf(await alerts(redact))).toEqual(summariesOf(expected.alerts))
   const everything = { keyPrefixes: ['/'] }
   expect(withoutNames(textOf([await alerts(everything), await history(everything)])).match(/.{80}kiwi..o/g)).toBeNull()
+})
+
+it('sends the name in a group key only while no rule hides it, and still ends the incident of a pager', async () => {
+  const { messages, before } = await upgraded(undefined, groupByName)
+  const queued = before.map(({ document }) => notification.parse(JSON.parse(document)))
+  const keysOf = (all) => all.map(({ groupKey }) => groupKey)
+  expect(keysOf(await messages({ resources: ['configmaps'] }))).toEqual(keysOf(queued))
+  const sent = await messages({ keyPrefixes: ['/'] })
+  expect(textOf(sent)).not.toMatch(routeWords)
+  expect(sent.map(incidentSteps)).toEqual(queued.map(incidentSteps))
+  const others = (all) => all.filter((_, at) => !routeWords.test(queued[at].groupKey))
+  expect(keysOf(others(sent))).toEqual(keysOf(others(queued)))
+})
+
+it('keeps no group key of a message that has been sent', async () => {
+  const { tables, outbox, before } = await upgraded(undefined, groupByName)
+  const reasons = () => tables.rows('SELECT document FROM notification').map((row) => JSON.parse(row.document).reason)
+  const queued = reasons()
+  for (const { id } of before) await outbox.recordSent(await outbox.message(Number(id)), 1)
+  expect(textOf(tables.rows('SELECT * FROM notification'))).not.toMatch(routeWords)
+  expect(reasons()).toEqual(queued)
 })
 
 it('purges such a text only with the flags that the purge prints', async () => {
