@@ -80,7 +80,7 @@ afterAll(async () => {
 it('lists every form', () => {
   const sources = globSync('app/**/*.tsx').map((file) => [file, readFileSync(file, 'utf8')])
   const labels = sources.flatMap(([, text]) => [...text.matchAll(/<Form\s+form=\{form\}\s+label="(.+?)"/g)])
-  const own = ['First sign-in', 'Sign in', 'Retention']
+  const own = ['First sign-in', 'Sign in', 'Retention', 'Connection']
   expect(labels.map(([, label]) => label).sort()).toEqual([...Object.keys(savingForms), ...own].sort())
   // Any other form only changes what the page shows.
   const writing = sources.filter(([, text]) => /<form\b/.test(text) && /\b(write|useAction|useMutation)\(/.test(text))
@@ -268,6 +268,17 @@ it('saves an earlier value again after its response was lost, and keeps what is 
   expect([await stored(), await field.inputValue(), await saved.count()]).toEqual([['c'], 'd', 0])
 })
 
+it('notices that someone else has changed only the secret of a channel', async () => {
+  const { edit } = savingForms.Channel
+  const [item] = (await api('channels')).items
+  await open(edit.path(item.id))
+  await fieldIn(formOf('Channel'), 'URL').fill('http://127.0.0.1:1/mine')
+  const target = { kind: 'webhook', url: 'http://127.0.0.1:1/theirs' }
+  await api(`channels/${item.id}`, 'PUT', { name: item.name, target })
+  await submitOf('Save').click()
+  await page.getByText('Someone else has saved this').waitFor()
+})
+
 it('asks before it deletes, also after a double click or a held Enter key', async () => {
   for (const [list, name] of [
     ['channels', 'Channel'],
@@ -351,6 +362,23 @@ it('edits, disconnects and deletes a cluster that was connected in the browser',
     await page.waitForURL(/overview/)
     expect((await api(`clusters/${name}/connection`)).editable.include).toBe(include)
   }
+  const include = async () => (await api(`clusters/${name}/connection`)).editable.include
+  for (const theirs of ['/a/', '/b/']) {
+    if (theirs === '/a/') await open(`settings/connect?edit=${name}`)
+    await fieldIn(formOf('Connection test'), 'Key prefixes').fill('/mine/')
+    await api('connections', 'POST', { name, endpoints: etcd.endpoints[0], include: theirs, replace: true })
+    await submitOf('Test connection').click()
+    await submitOf('Save connection').click()
+    await page.getByText('Someone else has saved this').waitFor()
+    expect(await include()).toBe(theirs)
+    if (theirs === '/b/') break
+    await Promise.all([page.waitForEvent('load'), page.getByRole('button', { name: 'Discard' }).click()])
+    await expect.poll(() => fieldIn(formOf('Connection test'), 'Key prefixes').inputValue()).toBe(theirs)
+  }
+  await page.getByRole('button', { name: 'Replace', exact: true }).click()
+  await confirm('Replace')
+  await page.waitForURL(/overview/)
+  expect(await include()).toBe('/mine/')
   await open('settings/general')
   await page.getByRole('button', { name: 'Disconnect' }).click()
   await confirm('Disconnect')

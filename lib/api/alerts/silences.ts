@@ -41,12 +41,14 @@ export async function silence(scope: WriteScope, input: InputOf<'silence'>): Pro
 }
 
 export async function createSilence(scope: WriteScope, { body }: InputOf<'createSilence'>): Promise<Silence> {
+  const id = `silence-${scope.writeId ?? randomUUID()}`
+  const created = await scope.reader.silence(id)
+  if (created !== null) return itemOf(scope, created)
   const existing = await scope.reader.silences(scope.nowMs)
   if (existing.length >= silencesLimit) {
     throw badRequest('body', `The limit of ${existing.length} silences has been reached. End one first.`)
   }
   const author = scope.caller.name ?? body.author
-  const id = `silence-${randomUUID()}`
   const row = { ...validateSilence(body, scope.nowMs, null), author, id, createdMs: scope.nowMs }
   await scope.operator.saveSilence(row)
   return itemOf(scope, row)

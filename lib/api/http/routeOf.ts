@@ -59,7 +59,7 @@ function jsonHandler<N extends JsonName>(name: N): Handler {
     const attempt = request.method === 'GET' ? null : request.headers.get(idempotencyHeader)
     if (attempt !== null) {
       // It continues if the client is gone, because its retry waits for this answer.
-      const write = async () => stringifyExactJson(await run(new AbortController().signal))
+      const write = async (writeId: string) => stringifyExactJson(await query({ ...scopeOf(services), writeId }, input))
       return jsonTextResponse(await writeOnce([attempt, caller, name, stringifyExactJson(input)], write))
     }
     if (request.method !== 'GET' || cancellable === undefined) return jsonResponse(await run(request.signal))

@@ -11,6 +11,8 @@ export interface WriteScope extends Scope {
   readonly access: Access
   readonly operator: OperatorWriter
   readonly notify: NotifyAccess
+  /** The same for each retry of a write with an `Idempotency-Key`. An item without a unique name takes it as its ID. */
+  readonly writeId?: string
   /** Absent if this process accepts no data from other programs. */
   readonly reports?: BackupCheckWriter | undefined
   /** The cluster names and group grants in this instance's configuration. */

@@ -10,6 +10,8 @@ export function createIncidentOperator({ clock, change }: LoggedChanges): Incide
       let added: Logged | null = null
       return change({ kind: 'incident note', describe: async () => added }, async (db, announce) => {
         const seq = await db.incidentNote.count({ where: { clusterId, incidentId } })
+        // A retry that reaches another instance repeats the last note, which would add nothing.
+        if (await db.incidentNote.count({ where: { clusterId, incidentId, seq: seq - 1, author: by, ...note } })) return
         if (seq >= maxNotes) throw badRequest('text', `An incident can have at most ${maxNotes} notes.`)
         await db.incidentNote.create({ data: { clusterId, incidentId, seq, atMs: clock.nowMs(), author: by, ...note } })
         // The text is left out, because a purge cannot change the operator log.

@@ -2,6 +2,7 @@
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { LRUCache } from 'lru-cache'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { type Channel, channelInput, type EndpointName, endpoints, type Problem, type Silence } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
@@ -300,6 +301,19 @@ describe('the silence endpoints', () => {
     reason: 'repair',
     endsAt: '+2h',
   }
+
+  it('create one silence if the retry reaches an instance that did not get the first attempt', async () => {
+    const create = (key: string) => requestOk<Silence>('createSilence', { body, headers: { 'idempotency-key': key } })
+    const first = await create('first')
+    // This instance forgets its answers, as another one never had them.
+    const forgetting = vi.spyOn(LRUCache.prototype, 'get').mockReturnValue(undefined)
+    const retried = await create('first').finally(() => forgetting.mockRestore())
+    const second = await create('second')
+    expect(retried).toEqual(first)
+    const { items } = await requestOk<{ items: Silence[] }>('silences')
+    expect(items.map(({ id }) => id).sort()).toEqual([first.id, second.id].sort())
+    for (const { id } of [...items, ...items]) await requestOk('deleteSilence', { params: { id } })
+  })
 
   it('mute and count matching alerts, and keep a deleted silence as expired', async () => {
     const created = await requestOk<Silence>('createSilence', { body })

@@ -192,6 +192,7 @@ it('notes and verdicts appear in the list, the report and the operator log', asy
   expect((await add({ verdict: 'confirmed' })).review).toMatchObject({ by: 'ada', cause: title })
   await add({ verdict: 'corrected', cause: 'A RAID rebuild on m2' })
   await add({ text: '<b>Replaced</b>' })
+  expect((await add({ text: '<b>Replaced</b>' })).notes).toHaveLength(3)
   await operator.close()
 
   const query = { cluster: cluster.name, ...allTime }

@@ -26,6 +26,8 @@ export interface ChannelDraft {
   readonly timeZone: string
   readonly title: string
   readonly body: string
+  /** Secrets are never returned, so only this shows that someone else has changed one. */
+  readonly updatedAt: string | null
 }
 
 export const channelKindLabel = (kind: ChannelKind): string => channelKinds[kind].label
@@ -48,6 +50,7 @@ export const newChannel: ChannelDraft = {
   timeZone: '',
   title: '',
   body: '',
+  updatedAt: null,
 }
 
 type ChannelFilter = Pick<ChannelDraft, 'minSeverity' | 'matchers'>
@@ -89,6 +92,7 @@ export function draftOf(channel: Channel): ChannelDraft {
     timeZone: channel.timeZone ?? '',
     title: channel.template.title ?? '',
     body: channel.template.body ?? '',
+    updatedAt: channel.updatedAt,
   }
 }
 

@@ -1,6 +1,7 @@
 'use client'
 
 import { useMutation } from '@tanstack/react-query'
+import { useState } from 'react'
 import { request } from '@/app/_client/api'
 import { problemMessage } from '@/app/_client/apiProblem'
 import { useClusters } from '@/app/_client/queries'
@@ -18,6 +19,7 @@ import { queryState, UnknownState } from '@/app/_ui/States'
 import { TextField } from '@/app/_ui/TextField'
 import type { ConnectionInput } from '@/lib/contract'
 import { ConnectionOutcome } from './ConnectionOutcome'
+import type { EditedConnection } from './RecordForm'
 import './connect.css'
 
 const fields = [
@@ -38,14 +40,16 @@ export function ConnectScreen() {
   const saved = useApi('clusterConnection', edited === null ? null : { cluster: edited })
   const editable = edited === null ? null : saved.data?.editable
   if (editable === undefined) return queryState(saved, { failed: 'The connection could not be loaded' })
-  return <ConnectForm key={edited} edited={editable && edited} initial={{ ...empty, ...editable }} />
+  return <ConnectForm key={edited} opened={edited !== null && editable ? { name: edited, saved: editable } : null} />
 }
 
-function ConnectForm({ edited, initial }: { edited: string | null; initial: Draft }) {
+function ConnectForm({ opened }: { opened: EditedConnection | null }) {
+  // A later read must not hide that someone else has saved the connection.
+  const [edited] = useState(opened)
   const refusal = useDenialReason('checkConnection')
   const check = useMutation({ mutationFn: (body: ConnectionInput) => request('checkConnection', { body }) })
   const form = useDraftForm({
-    initial,
+    initial: { ...empty, ...edited?.saved },
     send: check.mutateAsync as (draft: Draft) => Promise<unknown>,
     isRepeatable: true,
   })
@@ -61,7 +65,7 @@ function ConnectForm({ edited, initial }: { edited: string | null; initial: Draf
   return (
     <div className="stack">
       <Headline
-        sentence={edited === null ? 'Connect your own cluster' : `Edit the connection of ${edited}`}
+        sentence={edited === null ? 'Connect your own cluster' : `Edit the connection of ${edited.name}`}
         reasons="The test runs on the etcdscope server. Nothing is written to the cluster."
       />
       {edited === null && (

@@ -1,13 +1,11 @@
 import { useState } from 'react'
 import { Button } from '@/app/_ui/Button'
-import { CopyButton } from '@/app/_ui/CopyButton'
-import { useConnect } from '@/app/_ui/frame/ContextPicker'
 import { StatusMark, type StatusTone } from '@/app/_ui/StatusMark'
-import { TextField } from '@/app/_ui/TextField'
 import { WithCode } from '@/app/_ui/WithCode'
 import type { ConnectionInput, ConnectionResponse } from '@/lib/contract'
 import { connectionStepLabels } from '@/lib/format/connectionStepLabels'
-import { connectCommand, summarizeConnectionTest } from './prepareConnection'
+import { summarizeConnectionTest } from './prepareConnection'
+import { type EditedConnection, RecordForm } from './RecordForm'
 
 const tones: Readonly<Record<ConnectionResponse['endpoints'][number]['steps'][number]['outcome'], StatusTone>> = {
   passed: 'ok',
@@ -20,8 +18,7 @@ interface OutcomeProps {
   readonly result: ConnectionResponse
   /** What was tested. Null for a cluster that is already configured. */
   readonly draft?: ConnectionInput | null
-  /** The saved cluster whose connection is replaced. */
-  readonly edited?: string | null
+  readonly edited?: EditedConnection | null
   readonly onAdd?: (endpoints: readonly string[]) => void
   readonly onLimit?: (prefixes: readonly string[]) => void
 }
@@ -93,39 +90,5 @@ export function ConnectionOutcome({ result, draft = null, edited = null, onAdd, 
         ))}
       {works && draft !== null && <RecordForm draft={draft} edited={edited} />}
     </div>
-  )
-}
-
-function RecordForm({ draft, edited }: { draft: ConnectionInput; edited: string | null }) {
-  const [name, setName] = useState(edited ?? 'etcd')
-  const { connect, isPending, outcome } = useConnect()
-  const { endpoints, user, password, caFile, certFile, keyFile, include } = draft
-  return (
-    <section aria-label="Settings" className="form">
-      {include?.trim() && (
-        <p>
-          Only the keys under <span className="mono">{include}</span> will be recorded.
-        </p>
-      )}
-      {edited === null && <TextField label="Cluster name" value={name} onText={setName} />}
-      {caFile || certFile || keyFile ? (
-        <div>
-          <h3>Only the command line can save certificate paths. Run this on the machine of etcdscope.</h3>
-          <pre>{connectCommand(name, draft)}</pre>
-          <CopyButton label="Copy" text={() => connectCommand(name, draft)} />
-        </div>
-      ) : (
-        <div className="form-bar">
-          <Button
-            tone="ink"
-            disabled={isPending}
-            onClick={() => connect({ name: name.trim(), endpoints, user, password, include, replace: edited !== null })}
-          >
-            {edited === null ? 'Record this cluster' : 'Save connection'}
-          </Button>
-        </div>
-      )}
-      {outcome}
-    </section>
   )
 }
