@@ -214,6 +214,8 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     samples: requireAllNamespaces(reader.samples),
     memberStates: requireAllNamespaces(reader.memberStates),
     leaderChanges: requireAllNamespaces(reader.leaderChanges),
+    authChanges: requireAllNamespaces(reader.authChanges),
+    authState: requireAllNamespaces(reader.authState),
     clientLoads: requireAllNamespaces(reader.clientLoads),
     activity: requireAllNamespaces(reader.activity),
     topWriters: requireAllNamespaces(reader.topWriters),

@@ -18,6 +18,8 @@ export const unmaskedReads = [
   // Members, metrics, etcd's log and incidents, which are scrubbed before they are stored.
   'metricNames', 'series', 'samples', 'memberStates', 'leaderChanges', 'logEntries', 'logCounts', 'logSources',
   'incidents', 'incident', 'incidentNotes', 'analysisResults', 'analysisProgress',
+  // etcd's users and roles consist of names and keys.
+  'authChanges', 'authState',
   // Audit events are stored without their bodies.
   'auditSpan', 'lastAuditMs', 'auditPeriods', 'auditCoverage', 'authorsOf', 'authorNames', 'notableRequests',
   'clientLoads', 'verifyAudit',

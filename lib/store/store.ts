@@ -7,6 +7,7 @@ import type { CommitTopic } from './commits'
 import type { AlertReader } from './interfaces/alerts'
 import type { ApiResourceReader, ApiResourceWriter } from './interfaces/apiResources'
 import type { AuditReader, ExcludedCount } from './interfaces/audit'
+import type { AuthHistoryReader, AuthHistoryWriter } from './interfaces/authHistory'
 import type { ChangeInput, EpochCause, ResyncEnd } from './interfaces/change'
 import type { ClusterLifecycleWriter } from './interfaces/clusterLifecycle'
 import type { ClusterRef, Ownership } from './interfaces/identity'
@@ -132,6 +133,7 @@ export interface StoreWriter
   extends MetricImporter,
     ResourceCursorWriter,
     ApiResourceWriter,
+    AuthHistoryWriter,
     ClusterLifecycleWriter,
     RetentionWriter,
     WorkloadWriter {
@@ -270,6 +272,7 @@ export interface StoreReader
   extends AlertReader,
     ApiResourceReader,
     AuditReader,
+    AuthHistoryReader,
     IncidentReader,
     LogReader,
     NotifyReader,

@@ -7,6 +7,7 @@ usePostgresql()
 
 // These unit tests run on SQLite by default. Importing them runs them again on PostgreSQL.
 describe('members', async () => void (await import('../unit/store/members.test')))
+describe('authHistory', async () => void (await import('../unit/store/authHistory.test')))
 describe('alerts', async () => void (await import('../unit/store/alerts.test')))
 describe('concurrentClusters', async () => void (await import('../unit/store/concurrency/concurrentClusters.test')))
 describe('logs', async () => void (await import('../unit/store/logs.test')))

@@ -28,21 +28,22 @@ export const etcdLeasesResponse = z.object({
 })
 export type EtcdLeasesResponse = z.infer<typeof etcdLeasesResponse>
 
-const permission = z.object({
+export const etcdPermission = z.object({
   type: z.enum(['read', 'write', 'readwrite']),
   from: z.object(keyFields).describe('The key, or the start of the range.'),
   to: z.object(keyFields).nullable().describe('Exclusive end of the range. Null for a single key.'),
   prefix: z.boolean().describe('True if the range covers all keys that begin with `from`.'),
 })
-export type EtcdPermission = z.infer<typeof permission>
+export type EtcdPermission = z.infer<typeof etcdPermission>
 
 export const etcdUsersResponse = z.object({
   ...liveReadFields,
   enabled: z.boolean().nullable().describe('Whether etcd authentication is enabled. Null if unknown.'),
   users: z.array(z.object({ name: z.string(), roles: z.array(z.string()) })),
-  roles: z.array(z.object({ name: z.string(), permissions: z.array(permission) })),
+  roles: z.array(z.object({ name: z.string(), permissions: z.array(etcdPermission) })),
 })
 export type EtcdUsersResponse = z.infer<typeof etcdUsersResponse>
+export type EtcdAccess = Pick<EtcdUsersResponse, 'users' | 'roles'>
 
 /** The fields correspond to etcdctl's settings, so that tested values can be copied to the configuration unchanged. */
 export const connectionInput = z.object({

@@ -22,6 +22,7 @@ import { readAcrossClusters } from './citus/acrossClusters'
 import { perCluster } from './citus/perCluster'
 import { outdatedSchemas } from './citus/schemas'
 import { readApiResources } from './clusters/apiResources'
+import { readAuthChanges, readAuthState } from './clusters/authHistory'
 import { createClusterReader } from './clusters/clusterReader'
 import { createEpochReader } from './clusters/epochReader'
 import { createLabelReader } from './clusters/labels'
@@ -175,6 +176,8 @@ function createQueries(db: Database): Queries {
     ...createNotifyReader(statements),
     ...createWorkloadReader(parts),
     apiResources: async (cluster) => readApiResources(statements, cluster.id),
+    authChanges: (cluster, query) => readAuthChanges(statements, cluster.id, query),
+    authState: async (cluster) => readAuthState(statements, cluster.id),
     async changeCounters() {
       const rows = statements
         .select(counterColumns)

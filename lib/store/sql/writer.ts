@@ -20,6 +20,7 @@ import { appendResyncInTransaction } from './changes/write/resync'
 import { writeAcrossClusters } from './citus/acrossClusters'
 import { perCluster } from './citus/perCluster'
 import { putApiResources } from './clusters/apiResources'
+import { putAuth, readAuthState } from './clusters/authHistory'
 import { createChangeCounterWriter } from './clusters/changeCounters'
 import { applyClusterList } from './clusters/clusterList'
 import { createEpochTable, cursorOf } from './clusters/epochs'
@@ -327,6 +328,14 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
       write(() => {
         owners.check(cluster.id, ownership)
         putApiResources(statements, cluster.id, rows)
+      }, cluster),
+
+    authState: async (cluster) => readAuthState(statements, cluster.id),
+    recordAuth: async (cluster, ownership, state, changes) =>
+      write(() => {
+        owners.check(cluster.id, ownership)
+        putAuth(statements, cluster.id, state, changes)
+        counters.bump(cluster.id, 'members')
       }, cluster),
 
     observeMembers: sharingStatements(writeStatus, members.observe),

@@ -69,6 +69,7 @@ export const readerMethods = methodTable<AsyncReader>('reader')({
     'trackedPage', 'provisionalPage', 'workloadDeltas', 'terminatingPods', 'usedSpace', 'latestRollouts',
     'sealOf', 'sealKeyIds', 'lastSealKey', 'sealingSinceMs', 'firstFingerprintKey', 'trackedVersions', 'topicCounters', 'changeKinds', 'failedRuns', 'lastSuccessMs',
     'rollouts', 'ownedBy', 'lastVersions', 'podSteps', 'keyNames', 'apiResources', 'changeCounters', 'writeError', 'verify',
+    'authChanges', 'authState',
   ],
 })
 
@@ -90,7 +91,7 @@ export const writerMethods = methodTable<RemoteWriter>('writer')({
     'retentionState', 'takeCensus',
     'writeRetentionState', 'keepRawSamples', 'importSamples', 'importMemberStates', 'finishMetricImport',
     'firstSampleMs', 'derivation', 'derivationResumeState', 'objectChanges', 'writeDerived', 'rewindDerived',
-    'checkpointPage', 'addProvisional', 'beginFirstRead', 'renewSeals', 'noteDefaults',
+    'checkpointPage', 'addProvisional', 'beginFirstRead', 'renewSeals', 'noteDefaults', 'authState', 'recordAuth',
   ],
   general: [
     'ensureCluster', 'applyClusterList', 'eraseDeletedClusters', 'noteFingerprintKey', 'noteLostFingerprintKey', 'noteSealKey', 'sweepValues', 'uiPolicies',

@@ -22,6 +22,8 @@ export function undoWordings(tables: DatabaseTables): void {
   tables.run('ALTER TABLE alert_transition DROP COLUMN wording')
   tables.run('DROP TABLE earlier_text')
   tables.run('DROP TABLE change_count')
+  tables.run('DROP TABLE auth_change')
+  tables.run('DROP TABLE auth_state')
   tables.run("DELETE FROM _prisma_migrations WHERE migration_name >= '20270116'")
 }
 

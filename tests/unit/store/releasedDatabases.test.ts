@@ -92,6 +92,7 @@ const known = {
   19: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
   20: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
   21: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
+  22: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
 }
 
 /** A new installation enables only the first. An upgrade must not disable the others. */
@@ -408,6 +409,21 @@ describe('databases written by released versions', () => {
       runCli(['get', '/app/route', '--at', at, '--cluster', 'with-a-stop'], { env: { DATABASE_URL: databaseUrl } })
     expect((await valueAt('2027-01-04T09:30:00Z')).out).toContain('monday')
     expect((await valueAt('2027-01-04T10:03:00Z')).err).toContain('Choose a revision instead of the time: 2, 3, 4.')
+  })
+
+  it("keeps the history of etcd's users of format 22", async () => {
+    const { databaseUrl } = unpackDatabase('22', temporaryFolder())
+    await upgradeDatabase({ databaseUrl, clock: systemClock })
+    const reader = await openReader({ databaseUrl, waitMs: 0 })
+    onTestFinished(() => reader.close())
+    const cluster = await reader.cluster('with-users')
+    expect(await reader.authChanges(cluster, { fromMs: 0, toMs: 4e12, limit: 9 })).toMatchObject([
+      { widens: true, edit: { kind: 'role-granted', user: 'shop', role: 'root' } },
+    ])
+    expect(await reader.authState(cluster)).toMatchObject({
+      enabled: true,
+      access: { users: [{ name: 'root' }, { name: 'shop', roles: ['root'] }] },
+    })
   })
 
   it('purges a database of format 5', async () => {

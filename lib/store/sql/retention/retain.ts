@@ -5,6 +5,7 @@ import type { ClusterRef } from '../../store'
 import { type ChainPosition, createChainRows } from '../chain/chainRows'
 import type { ChainWriter, LinkEpoch } from '../chain/chainWriter'
 import type { KeyWriter } from '../changes/keys'
+import { dropAuthChanges } from '../clusters/authHistory'
 import type { ChangeCounterWriter } from '../clusters/changeCounters'
 import { createEpochReader, type EpochBounds } from '../clusters/epochReader'
 import type { OwnershipTable } from '../clusters/ownership'
@@ -54,7 +55,11 @@ export async function retain(parts: PassParts, cluster: ClusterRef, options: Ret
   const epochs = createEpochReader(parts.statements)
   const { step } = options.cutoffs
   const configuration = step?.kind === 'configuration' ? step.atMs : options.cutoffs.configuration
-  if (configuration !== null) parts.write(() => dropIncidents(parts.statements, cluster, Math.floor(configuration)))
+  if (configuration !== null)
+    parts.write(() => {
+      dropIncidents(parts.statements, cluster, Math.floor(configuration))
+      dropAuthChanges(parts.statements, cluster.id, Math.floor(configuration))
+    })
   try {
     for (const epoch of epochs.all(cluster.id)) {
       if (options.signal.aborted) return result('The run was stopped.')

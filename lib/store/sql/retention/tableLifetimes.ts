@@ -65,9 +65,11 @@ export const tableLifetimes: Readonly<Record<SpaceUse, Readonly<Record<string, r
   },
   other: {
     Forever: ['epoch', 'gap', 'operator_log', 'label'],
+    'As long as configuration': ['auth_change'],
     'Until it ends, or a user deletes it': ['cluster', 'user', 'api_token', 'session', 'sign_in_link'],
     'Until it is replaced': [
       'api_resource',
+      'auth_state',
       'census',
       'horizon',
       'lease',
