@@ -19,6 +19,11 @@ const routineKinds: readonly CauseKind[] = [
   'snapshot-transfer',
 ]
 
+/** With these causes, a member is out of service. */
+const failureKinds: readonly CauseKind[] = ['member-down', 'member-crash', 'member-stopped', 'failed-start']
+/** With these, it can be back after a few seconds. */
+const pauseKinds: readonly CauseKind[] = ['member-down', 'cpu-starvation']
+
 const sharedMs = (a: TimeSpan, b: TimeSpan) => Math.min(a.toMs, b.toMs) - Math.max(a.fromMs, b.fromMs)
 
 export function isEffect(finding: DetectorFinding, all: readonly DetectorFinding[]): boolean {
@@ -58,10 +63,23 @@ export function rankCauses(separate: readonly DetectorFinding[], incident: TimeS
     const mayLast = !routineKinds.includes(finding.kind) && hullOf(same).toMs >= incident.toMs - effectLagMs
     return !mayLast && coverageOf(same) < 0.5
   }
+  // However certain a pause is, it does not explain why another member stays down.
+  const isOutlasted = (pause: DetectorFinding) =>
+    pauseKinds.includes(pause.kind) &&
+    findings.some(
+      (other) =>
+        failureKinds.includes(other.kind) &&
+        other.opens !== null &&
+        other.score >= convincingScore &&
+        other.members.every((name) => !pause.members.includes(name)) &&
+        other.toMs > hullOf(sameAs(pause)).toMs + effectLagMs / 2 &&
+        lengthOf(other) > 2 * lengthOf(hullOf(sameAs(pause))),
+    )
   const rankOf = (finding: DetectorFinding) => {
     const same = sameAs(finding)
     if (finding.score < convincingScore) return finding.score - 1
     if (isIncidental(finding)) return 0
+    if (isOutlasted(finding)) return finding.score / 4
     if (finding.score >= decisiveScore) return finding.score + 1
     const coverage = coverageOf(same)
     const isLate = same.every(({ fromMs }) => fromMs > incident.fromMs + effectLagMs / 2)

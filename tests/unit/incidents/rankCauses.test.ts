@@ -13,3 +13,13 @@ it.each([
   const findings = [finding('member-stopped', 0.99, opens, toMs), finding('client-tls', 0.9, 'critical', 90_000)]
   expect(rankCauses(findings, { fromMs: 0, toMs: 90_000 })[0].kind).toBe(first)
 })
+
+it.each([
+  ['cpu-starvation', 'stays down', 60_000, 'm1'],
+  ['member-down', 'stays down', 60_000, 'm1'],
+  ['member-down', 'is back as soon', 20_000, 'm0'],
+])('after a brief pause (%s), another member that %s decides the first cause', (kind, _, toMs, first) => {
+  const failure = { ...finding('member-down', 0.65, 'warning', toMs), members: ['m1'], fromMs: 11_000 }
+  const causes = rankCauses([finding(kind, 0.99, 'info', 8_000), failure], { fromMs: 0, toMs })
+  expect(causes.map(({ members }) => members[0])).toEqual([first, first === 'm0' ? 'm1' : 'm0'])
+})
