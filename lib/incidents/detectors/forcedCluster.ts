@@ -15,14 +15,14 @@ export const forcedCluster: Finder = {
   isClusterWide: true,
   // If writes were lost, the finding of the lost history names this cause.
   effectOf: ['restore'],
-  detect: forcedClustersOf,
+  detect: (timeline) => forcedClustersOf(timeline),
 }
 
 /**
  * Finds a member that restarted and dropped all other voters while they were running. A removal needs no restart, and
- * a recovery drops only members that are already down, so neither is reported.
+ * a recovery drops only members that are already down, so neither is reported. If `hasLostWrites`, a recovery is too.
  */
-export function forcedClustersOf(timeline: Timeline): Suspicion[] {
+export function forcedClustersOf(timeline: Timeline, hasLostWrites = false): Suspicion[] {
   const removals = membershipOf(timeline).flatMap(({ member, atMs, from, to }) =>
     from === 'voter' && to === null ? { member, fromMs: atMs, toMs: atMs } : [],
   )
@@ -35,11 +35,10 @@ export function forcedClustersOf(timeline: Timeline): Suspicion[] {
     const restart = timeline
       .historyOf(member)
       ?.outages.find(({ end, toMs }) => end !== 'resumed' && contains(around, toMs))
-    if (
-      restart === undefined ||
-      !dropped.every((one) => timeline.wasRunning(one, { fromMs: restart.fromMs - stepMs, toMs: restart.fromMs }))
-    )
-      return []
+    if (restart === undefined) return []
+    const before = { fromMs: restart.fromMs - stepMs, toMs: restart.fromMs }
+    const wereRunning = dropped.every((one) => timeline.wasRunning(one, before))
+    if (!wereRunning && !hasLostWrites) return []
     const flag = settingsOf(timeline, member)
       .get('force-new-cluster')
       ?.findLast(({ atMs }) => atMs <= around.toMs)
@@ -55,7 +54,7 @@ export function forcedClustersOf(timeline: Timeline): Suspicion[] {
       rivals: ['a deliberate removal', `Check whether ${member} was started with \`--force-new-cluster\`.`],
       holdMs: replacedWithinMs,
       title: `${member} formed a cluster of its own`,
-      summary: `${member} restarted${hasFlag ? ' with `--force-new-cluster`' : ''}, and ${names} left the member list while running. ${member} is the only voter.`,
+      summary: `${member} restarted${hasFlag ? ' with `--force-new-cluster`' : ''}, and ${names} left the member list${wereRunning ? ' while running' : ''}. ${member} is the only voter.`,
       nextStep: [
         `Remove \`--force-new-cluster\` from ${member} first, or its next start drops all members again. Keep the data of ${names}, which can hold writes that ${member} lacks.`,
         `Then add one member at a time with an empty data directory.`,

@@ -68,7 +68,7 @@ export const restore: Detector = {
         : how === 'replaced' &&
           'If the cluster was re-created empty on purpose, nothing needs to be done. If nobody restored or replaced etcd, check that its clients did not move to another one, and stop here.'
       const nextStep: Step = check ? [check, `${restart} ${recover}`] : [restart, recover]
-      const forced = forcedClustersOf(timeline).find(
+      const forced = forcedClustersOf(timeline, true).find(
         (one) => how === 'restored' && overlaps(one, widened({ fromMs: atMs, toMs: atMs }, verifiedWithinMs)),
       )
       return {

@@ -116,6 +116,33 @@ it.each([
   expect(titles.includes('Suspected: m0 formed a cluster of its own')).toBe(isReported)
 })
 
+it('suspects --force-new-cluster if writes were lost while the dropped members were down', async () => {
+  const dropped = [
+    [0, 'follower'],
+    [30, 'down'],
+    [100, 'removed'],
+  ]
+  const m0 = [
+    [0, 'leader'],
+    [32, 'no-leader'],
+    [92, 'down'],
+    [98, 'leader', 3],
+  ]
+  const cluster = await db.addModel(
+    (signal, member, seconds) => {
+      if (member === 'm0') return signal === 'processStart' && seconds > 95 ? at(96) / 1000 : undefined
+      return seconds > (signal === 'voting' ? 100 : 30) ? null : undefined
+    },
+    { lanes: { m0, m1: dropped, m2: dropped } },
+  )
+  const lease = await db.writer.acquire(cluster, 'test', 60_000, Date.now())
+  await db.writer.setEpochClusterId(cluster, lease, 'a')
+  await db.writer.openEpoch(cluster, lease, { etcdClusterId: 'a', kind: 'restored', reason: 'test', atMs: at(102) })
+  const cause = (await incidentsOf(cluster)).flatMap(({ causes }) => causes).find(({ kind }) => kind === 'restore')
+  expect(cause.title).toBe('Writes were lost, possibly because m0 formed a cluster of its own')
+  expect(cause.summary).not.toContain('while running')
+})
+
 it('opens an incident for a learner that refuses its clients from its start', async () => {
   const { incidents } = await replay('clients-use-learner')
   const found = incidents.find(({ causes }) => causes[0].kind === 'rejected-requests')
