@@ -18,12 +18,12 @@ const alarmFaultIds = ({ causes }: IncidentRecord['diagnosis']): string[] =>
 
 /**
  * Whether an alarm may have outlasted its incident. If alarms cannot be read, the incident ends once the file is below
- * its quota or the log is silent. Only a later put shows that the alarm was disarmed too.
+ * its quota or the log is silent. Only a later put or reading shows that the alarm was disarmed too.
  */
 export async function mayHaveUnseenAlarm(
   { reader, nowMs }: Scope,
   row: ClusterRow,
-  { diagnosis, toMs, isOpen }: IncidentRecord,
+  { diagnosis, toMs, isOpen, ...record }: IncidentRecord,
 ): Promise<boolean> {
   const faultIds = alarmFaultIds(diagnosis)
   if (faultIds.length === 0) return false
@@ -34,10 +34,18 @@ export async function mayHaveUnseenAlarm(
   const page = { order: 'desc', limit: 1, after: null } as const
   const [newest] = await reader.changes(row, { fromMs, ops: ['create', 'update'] }, page)
   if (newest !== undefined && newest.atSource !== 'bound') return false
+  if (await wasCleared(reader, row, { fromMs: record.fromMs, toMs: Math.min(nowMs, fromMs + hourMs) })) return false
   // The first hour usually has a put, which saves reading all samples since an old incident.
   for (const untilMs of new Set([Math.min(nowMs, fromMs + hourMs), nowMs]))
     if (await hasPuts(reader, row, { fromMs, toMs: untilMs })) return false
   return true
+}
+
+/** Whether the stored readings show the end of each alarm that they show. The members may have gone down since. */
+async function wasCleared(reader: Scope['reader'], row: ClusterRow, { fromMs, toMs }: TimeSpan): Promise<boolean> {
+  const series = await reader.samples(row, { metrics: ['etcdscope_alarm'], afterMs: fromMs, toMs })
+  const raised = series.map(({ samples }) => samples).filter((samples) => samples.some(({ value }) => value > 0))
+  return raised.length > 0 && raised.every((samples) => samples.at(-1)?.value === 0)
 }
 
 async function hasPuts(reader: Scope['reader'], row: ClusterRow, { fromMs, toMs }: TimeSpan): Promise<boolean> {

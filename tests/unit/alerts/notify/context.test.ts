@@ -179,9 +179,21 @@ describe('a notification', () => {
     ['a write has an estimated time', { changes: [{ atSource: 'bound' }] }, 'undecided'],
     ['a write is recorded', { changes: [{}] }, null],
     ['the alarms can be read', { alarmsKnown: true }, null],
+    [
+      'its end was read before the members went down',
+      {
+        alarms: [
+          [1, 0],
+          [0, 0],
+        ],
+      },
+      null,
+    ],
+    ['the end of only one alarm was read', { alarms: [[1, 0], [1]] }, 'undecided'],
+    ['no reading showed it', { alarms: [[0]] }, 'undecided'],
     ['it had another cause', { kind: 'slow-disk' }, null],
   ])('says whether an alarm can outlast its incident if %s', async (_, given, reason) => {
-    const { puts = 0, idleMembers = 0, changes = [], alarmsKnown = false, kind = 'quota-exceeded' } = given
+    const { alarms = [], puts = 0, idleMembers = 0, changes = [], alarmsKnown = false, kind = 'quota-exceeded' } = given
     const record = recordOf({ alarmsKnown })
     const diagnosis = {
       causes: [{ kind, members: [], evidence: [] }],
@@ -195,10 +207,10 @@ describe('a notification', () => {
     const reader = {
       ...fakeReader(record),
       incident: async () => ({ record: { id: 'i', fromMs: 0, toMs, isOpen: false, diagnosis } }),
-      samples: async () => [
-        { metric: 'etcd_mvcc_put_total', samples },
-        ...Array(idleMembers).fill({ samples: [{ ...samples[1], value: 0 }] }),
-      ],
+      samples: async (_cluster, { metrics }) =>
+        metrics.includes('etcd_mvcc_put_total')
+          ? [{ samples }, ...Array(idleMembers).fill({ samples: [{ ...samples[1], value: 0 }] })]
+          : alarms.map((values) => ({ samples: values.map((value) => ({ value })) })),
       changes: async () => changes,
       incidentNotes: async () => [],
       incidents: async () => [(await reader.incident()).record],
