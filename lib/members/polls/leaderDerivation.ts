@@ -10,8 +10,8 @@ import { leadershipOf, type MemberLeaderView, newestReportedLeader, reportsLeade
  *
  * A change is reported once two consecutive polls agree on the new leader (the successor) and the old leader's state is
  * known, or after `settledAfterMs`. The change is dated at the first poll that saw the successor. Elections between two
- * polls appear as skipped terms. The time without a leader is an upper bound. It starts when the old leader was last
- * confirmed, and excludes collector stalls (periods in which this process did not run).
+ * polls appear as skipped terms. The time without a leader is an upper bound. It starts when the old leader last
+ * served a read, and excludes collector stalls (periods in which this process did not run).
  */
 
 /** The result of polling all members at the same time. */
@@ -40,6 +40,8 @@ export interface LeaderState {
   readonly polledMs: number
   /** The start time of the last poll, if its linearizable read succeeded promptly. Otherwise it is null. */
   readonly readMs: number | null
+  /** The last time at which a prompt linearizable read confirmed this leader. */
+  readonly servedMs: number | null
   /** How long the collector was stalled since `lastLedMs`. */
   readonly unobservedMs: number
   /** True if the leader was loaded from the database, and this process has not yet confirmed that it leads. */
@@ -88,6 +90,7 @@ export function resumeLeader(newest: { term: bigint; memberId: string; lastSeenM
     sinceMs: null,
     lastLedMs: newest.lastSeenMs,
     polledMs: newest.lastSeenMs,
+    servedMs: null,
     readMs: null,
     unobservedMs: 0,
     isResumed: true,
@@ -214,6 +217,7 @@ function newLeaderState(leader: TermLeader, poll: LeaderPoll, sinceMs: number | 
     lastLedMs: poll.startedMs,
     polledMs: poll.atMs,
     readMs: null,
+    servedMs: null,
     unobservedMs: 0,
     isResumed: false,
     symptoms: noSymptoms,
@@ -247,6 +251,7 @@ function observe(state: LeaderState, poll: LeaderPoll): LeaderState {
     polledMs: poll.atMs,
     lastLedMs: Math.max(state.lastLedMs, ledMs),
     readMs: poll.readPrompt === true ? poll.startedMs : null,
+    servedMs: leadership !== 'confirmed' || poll.readPrompt === true ? (provenMs ?? state.servedMs) : state.servedMs,
     isLeading,
     symptoms: {
       sinceMs: before.symptoms.sinceMs ?? (stalled || isLeaderless ? poll.startedMs : null),
@@ -265,8 +270,6 @@ const hasSteppedDown = (itself: MemberLeaderView, { term }: TermLeader) =>
 function changeOf(previous: LeaderState, next: Successor, poll: LeaderPoll): LeaderChangeInput {
   const { leader, atMs, revision, afterPause } = next
   const elections = Number(leader.term - previous.leader.term)
-  const boundMs = Math.max(0, atMs - previous.lastLedMs)
-  const observedMs = Math.max(0, boundMs - previous.unobservedMs)
   const old = poll.members.find((m) => m.memberId === previous.leader.memberId)
   // A leadership transfer can also stall one read. Count the stall as a hang only if the old leader stopped responding.
   const hung = next.stalled && old?.reachable !== true && poll.disconnect === null
@@ -284,6 +287,12 @@ function changeOf(previous: LeaderState, next: Successor, poll: LeaderPoll): Lea
     disconnect: poll.disconnect,
     old,
   })
+  const planned = classificationOf({ transition }) === 'planned'
+  // A leader that was removed or cut off is named by everyone until the election timeout, but it serves no reads.
+  const { lastLedMs, servedMs } = previous
+  const workedMs =
+    planned || servedMs === null ? lastLedMs : Math.min(lastLedMs, Math.max(servedMs, atMs - maxElectionTimeoutMs))
+  const observedMs = Math.max(0, atMs - workedMs - previous.unobservedMs)
   return {
     atMs,
     term: leader.term,
@@ -292,7 +301,7 @@ function changeOf(previous: LeaderState, next: Successor, poll: LeaderPoll): Lea
     toMemberId: leader.memberId,
     toName: nameOf(leader.memberId, poll.members),
     leaderlessMs: afterPause ? Math.min(observedMs, unobservedLeaderlessMs) : observedMs,
-    planned: classificationOf({ transition }) === 'planned',
+    planned,
     transition,
     elections,
     revision,

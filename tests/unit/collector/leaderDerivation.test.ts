@@ -98,6 +98,11 @@ const sequences: { name: string; polls: string[]; changes: string[] }[] = [
     changes: ['a>b t6 2105ms 1e stopped'],
   },
   {
+    name: 'a removed leader has not led since its last read, although all members still name it',
+    polls: ['0 a:5>a b:5>a c:5>a', '1000 a:5>a b:5>a c:5>a !read', '2200 a:x b:6>b c:6>b abrupt@1400'],
+    changes: ['a>b t6 2205ms 1e crash'],
+  },
+  {
     name: 'an unannounced disconnect is a crash',
     polls: ['0 a:5>a b:5>a c:5>a', '1600 a:x b:6>b c:6>b abrupt@400'],
     changes: ['a>b t6 1605ms 1e crash'],
@@ -220,7 +225,7 @@ const sequences: { name: string; polls: string[]; changes: string[] }[] = [
   {
     name: 'a stalled read shows a timeout, even if the old leader follows immediately',
     polls: ['0 a:5>a b:5>a c:5>a', '1000 a:5>a b:5>a c:5>a !read', '2000 a:6>b b:6>b c:6>b'],
-    changes: ['a>b t6 1005ms 1e timeout'],
+    changes: ['a>b t6 2005ms 1e timeout'],
   },
   {
     name: 'a read that failed long before the transfer does not count',
