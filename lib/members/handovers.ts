@@ -10,9 +10,11 @@ export interface Handover extends TimeSpan {
 }
 
 export function handoversOf(member: ObservedMember): Handover[] {
-  return responsesOf(member).flatMap(({ atMs, handovers, processStart }, index, all) => {
+  return responsesOf(member).flatMap(({ atMs, handovers, processStart, state, changesSeen }, index, all) => {
     const before = all[index - 1]
     if (before?.processStart !== processStart || handovers <= before.handovers) return []
+    // etcd also counts a call that names the current leader, and so moves nothing.
+    if (state === 'leader' && changesSeen === before.changesSeen) return []
     return { memberId: idOf(member), fromMs: before.atMs, toMs: atMs, count: handovers - before.handovers }
   })
 }
@@ -44,23 +46,26 @@ export function wasHandover(
 }
 
 /**
- * Whether a change that looked like a failure was a transfer. The log decides if it has the term. Otherwise the old
+ * Corrects a change that looked like a failure, if it was a transfer or may have been one. The log decides if it has the term. Otherwise the old
  * leader must have counted a call for each of its changes in `recent`, so that one call never excuses two changes.
  */
-export function wasSlowTransfer(
+export function asSlowTransfer(
   change: LeaderChangeInput,
   recent: readonly LeaderChangeInput[],
   handovers: readonly Handover[],
   logged: readonly LeaderChangeInput[],
-): boolean {
-  if (!mayBeSlowTransfer(change)) return false
+): LeaderChangeInput | null {
+  if (!mayBeSlowTransfer(change)) return null
+  const transfer = { ...change, planned: true, transition: 'transfer' } as const
   const inLog = logged.find(({ term }) => term === change.term)
-  if (inLog !== undefined && classificationOf(inLog) !== 'unknown') return inLog.planned
+  if (inLog !== undefined && classificationOf(inLog) !== 'unknown') return inLog.planned ? transfer : null
   const calls = handovers.filter((one) => one.memberId === change.fromMemberId && overlaps(one, spanOf(change)))
   const candidates = recent.filter(
     (other) => other.fromMemberId === change.fromMemberId && calls.some((one) => overlaps(one, spanOf(other))),
   )
-  return calls.length > 0 && countOf(calls) >= candidates.length
+  if (calls.length === 0 || countOf(calls) < candidates.length) return null
+  // A leader that missed polls or its successor may have failed just after a call that moved nothing.
+  return change.transition === 'timeout' ? transfer : { ...change, transition: 'possible-transfer' }
 }
 
 const spanOf = ({ atMs, leaderlessMs }: LeaderChangeInput): TimeSpan => ({ fromMs: atMs - leaderlessMs, toMs: atMs })

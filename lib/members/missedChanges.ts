@@ -34,7 +34,8 @@ export function missedChanges(
     const isDuplicate = last.term !== row.term && terms.has(last.term)
     const isVague = followsGap(row) && (own.length > 1 || row.atMs - last.atMs > sameTimeMs)
     // The log of the old leader can arrive last, and only it may show the handover.
-    const isHandover = row.transition === 'inconclusive' && !row.planned && last.planned
+    const isHandover =
+      (row.transition === 'inconclusive' || row.transition === 'possible-transfer') && !row.planned && last.planned
     if (isDuplicate || isVague)
       corrections.push({ change: { ...last, planned: last.planned || row.planned }, replacedMs: row.atMs })
     else if (isHandover && own.length === 1) corrections.push({ change: { ...row, planned: true } })

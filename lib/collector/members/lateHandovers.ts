@@ -1,5 +1,5 @@
 import { classificationOf } from '../../contract/clusters/leaderTransition'
-import { type Handover, mayBeSlowTransfer, wasHandover, wasSlowTransfer } from '../../members/handovers'
+import { asSlowTransfer, type Handover, mayBeSlowTransfer, wasHandover } from '../../members/handovers'
 import { loggedChanges } from '../../members/loggedChanges'
 import { countsHandovers } from '../../members/readScrape'
 import type { AsyncReader, ClusterRef, LeaderChangeInput, SampleInput } from '../../store'
@@ -15,6 +15,7 @@ export class LateHandovers {
   #recent: LeaderChangeInput[] = []
   /** The recent changes that may still turn out to be planned. */
   #open: LeaderChangeInput[] = []
+  readonly #doubted = new WeakSet<LeaderChangeInput>()
   #handovers: Handover[] = []
 
   constructor(
@@ -27,9 +28,9 @@ export class LateHandovers {
     this.#open.push(...changes.filter((one) => classificationOf(one) === 'unknown' || mayBeSlowTransfer(one)))
   }
 
-  /** Takes the samples of a scrape, and returns the changes that are now known to be planned. */
+  /** Takes the samples of a scrape, and returns the changes whose type it corrects. */
   async take(samples: readonly SampleInput[], members: readonly { id: string; name: string }[], nowMs: number) {
-    const counted = samples.filter((one) => countsHandovers(one) && one.value > 0)
+    const counted = samples.filter((one) => countsHandovers(one) && one.value > 0 && !hasKeptLeading(one, samples))
     this.#handovers = this.#handovers.filter(({ toMs }) => toMs > nowMs - awaitedMs)
     for (const { labels, value, spanMs } of counted)
       this.#handovers.push({
@@ -46,12 +47,21 @@ export class LateHandovers {
     const listed = members.map(({ id, name }) => ({ name, ids: [id], scrapes: [] }))
     const read = await (this.reader && withLines(listed, this.reader, this.cluster, span).catch(() => null))
     const logged = loggedChanges(read?.members ?? [])
-    const planned = this.#open.flatMap((one): LeaderChangeInput[] => {
+    const corrected = this.#open.flatMap((one): LeaderChangeInput[] => {
       if (wasHandover(one, this.#handovers, logged)) return [{ ...one, planned: true }]
-      const isTransfer = wasSlowTransfer(one, this.#recent, this.#handovers, logged)
-      return isTransfer ? [{ ...one, planned: true, transition: 'transfer' }] : []
+      // The log can still settle a doubt that the counter has raised.
+      const transfer = asSlowTransfer(one, this.#recent, this.#doubted.has(one) ? [] : this.#handovers, logged)
+      if (transfer?.planned === false) this.#doubted.add(one)
+      return transfer ? [transfer] : []
     })
-    this.#open = this.#open.filter(({ atMs }) => !planned.some((one) => one.atMs === atMs))
-    return planned
+    this.#open = this.#open.filter(({ atMs }) => !corrected.some((one) => one.planned && one.atMs === atMs))
+    return corrected
   }
+}
+
+/** etcd also counts a call that names the current leader. That member still leads, and has seen no other leader. */
+function hasKeptLeading(call: SampleInput, samples: readonly SampleInput[]): boolean {
+  const sampleOf = (name: string) =>
+    samples.find(({ metric, labels }) => metric === name && labels.member_id === call.labels.member_id)?.value
+  return sampleOf('etcd_server_is_leader') === 1 && sampleOf('etcd_server_leader_changes_seen_total') === 0
 }

@@ -21,6 +21,8 @@ const transitions = {
   unobserved: 'unknown',
   /** The observations fit both a handover and a failure. */
   inconclusive: 'unknown',
+  /** The old leader seemed to fail, but counted a `MoveLeader` call. It also counts a call that names itself. */
+  'possible-transfer': 'unknown',
   /** The change was derived from the samples in Prometheus, which do not show how it happened. */
   prometheus: 'unknown',
   /** Like `prometheus`, for members whose metrics etcdscope scrapes without a connection to etcd. */

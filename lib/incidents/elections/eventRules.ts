@@ -77,6 +77,10 @@ export const eventRules: readonly EventRule[] = [
     check: readHandover,
     planned: false,
     find: (election) => {
+      if (election.change.transition === 'possible-transfer') {
+        const evidence = `${nameOf(election)} counted a MoveLeader call, but also seemed to fail. The call may have named ${nameOf(election)} itself`
+        return { score: 0.5, evidence }
+      }
       const evidence = `etcd's log shows that ${nameOf(election)} transferred leadership to ${election.change.toName}`
       // Earlier releases did not mark a change from metrics as planned, even if the log showed a handover.
       return election.transfer && election.change.term === 0n ? { score: 1, evidence } : null

@@ -48,7 +48,12 @@ const fromA = { ...timeout, fromMemberId: 'a', toMemberId: 'b' }
 
 it.each([
   ['a timeout with a call on the old leader', [fromA], 'a', ['transfer']],
-  ['an unresponsive leader that counted a call', [{ ...fromA, transition: 'unresponsive' }], 'a', ['transfer']],
+  [
+    'an unresponsive leader that counted a call',
+    [{ ...fromA, transition: 'unresponsive' }],
+    'a',
+    ['possible-transfer'],
+  ],
   ['a timeout with a call on another member', [fromA], 'b', []],
   ['a timeout long before the call', [{ ...fromA, atMs: 30_000 }], 'a', []],
   ['a crash', [{ ...fromA, transition: 'crash' }], 'a', []],
@@ -65,5 +70,27 @@ it.each([
   late.noteChanges(changes)
   const labels = { grpc_method: 'MoveLeader', grpc_code: 'OK', member_id: id }
   const found = await late.take([{ metric: 'grpc_server_handled_total', labels, value: 1, spanMs: 5_000 }], [], 53_000)
-  expect(found).toMatchObject(corrected.map((transition) => ({ planned: true, transition })))
+  expect(found).toMatchObject(corrected.map((transition) => ({ planned: transition === 'transfer', transition })))
+})
+
+it.each([
+  ['still leads', 1, 0, []],
+  ['has lost the leadership', 0, 1, [true]],
+  ['has got it back', 1, 2, [true]],
+])('counts the call of a member only if it moved the leadership: it %s', async (_case, isLeader, seen, planned) => {
+  const late = new LateHandovers({ id: 1, name: 'prod' }, undefined)
+  const sample = (metric: string, value: number, labels = {}) => ({
+    metric,
+    labels: { member_id: 'a', ...labels },
+    value,
+    spanMs: 5_000,
+  })
+  const call = sample('grpc_server_handled_total', 1, { grpc_method: 'MoveLeader', grpc_code: 'OK' })
+  await late.take(
+    [call, sample('etcd_server_is_leader', isLeader), sample('etcd_server_leader_changes_seen_total', seen)],
+    [],
+    49_000,
+  )
+  late.noteChanges([fromA])
+  expect((await late.take([], [], 54_000)).map((one) => one.planned)).toEqual(planned)
 })

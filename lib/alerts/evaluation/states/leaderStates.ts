@@ -146,7 +146,7 @@ function repeatedLosses(changes: readonly LeaderChangeInput[], view: StateView):
 
 /** Whether a change is planned, or of unknown type for a harmless reason. */
 function isExcused(change: LeaderChangeInput, view: StateView, repeatsMs: readonly number[]): boolean {
-  if (change.planned) return true
+  if (change.planned || change.transition === 'possible-transfer') return true
   if (failures.has(change.transition)) return awaitsCounter(change, view)
   if (wasMissed(change, view)) return true
   const memberId = change.fromMemberId

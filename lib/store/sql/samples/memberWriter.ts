@@ -26,10 +26,11 @@ export function createMemberWriter(statements: Statements, counters: ChangeCount
   const insertChange = statements.insert(
     'leader_change',
     'cluster_id, at_ms, term, from_member_id, from_name, to_member_id, to_name, leaderless_ms, planned, elections, revision, transition',
-    // Later evidence can show that a change was a handover.
+    // Later evidence can show that a change was a handover, or may have been one.
     `ON CONFLICT (cluster_id, term, to_member_id) DO UPDATE
      SET planned = excluded.planned, transition = excluded.transition
-     WHERE leader_change.planned < excluded.planned AND leader_change.at_ms = excluded.at_ms`,
+     WHERE leader_change.at_ms = excluded.at_ms AND (leader_change.planned < excluded.planned
+       OR (leader_change.planned = excluded.planned AND excluded.transition = 'possible-transfer'))`,
   )
   const removeChange = statements.run(
     'DELETE FROM leader_change WHERE cluster_id = ? AND at_ms = ? AND to_member_id = ?',
