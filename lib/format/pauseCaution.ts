@@ -1,7 +1,7 @@
 import { type Member, quorumSize } from '../contract/plain'
 import { listText } from '../core/text/listText'
 
-export type Voter = Pick<Member, 'name' | 'isLearner' | 'healthy' | 'observed'>
+export type Voter = Pick<Member, 'name' | 'displayName' | 'isLearner' | 'healthy' | 'observed'>
 
 export interface PauseCaution {
   /** `restore` if a member has to be repaired first, and `warn` if the cluster has no member to spare anyway. */
@@ -16,7 +16,7 @@ export function pauseCaution(members: readonly Voter[]): PauseCaution | null {
   const needed = quorumSize(voters.length)
   if (voters.length === 0 || voters.length - missing.length > needed) return null
   if (missing.length === 0) return { kind: 'warn', text: 'The cluster serves nothing while a member pauses.' }
-  const names = listText(missing.map(({ name }) => name || 'the new member'))
+  const names = listText(missing.map(({ name, displayName = name }) => displayName || 'the new member'))
   if (missing.every(({ observed }) => !observed))
     return { kind: 'restore', text: `First check that ${names} ${missing.length === 1 ? 'is' : 'are'} healthy.` }
   if (voters.length - missing.length < needed) return { kind: 'restore', text: 'First restore the quorum.' }

@@ -1,6 +1,7 @@
 import { isLocalUrl } from '../core/system/loopback'
 import { listText } from '../core/text/listText'
 import type { Addressed } from './etcdctl'
+import { nameWithId } from './memberName'
 
 /**
  * Finds members that a name or a client URL does not tell apart. etcd lists what each process publishes, so this happens
@@ -8,9 +9,6 @@ import type { Addressed } from './etcdctl'
  */
 
 export type Identified = Addressed & { readonly id: string | null; readonly isLearner: boolean }
-
-/** It is also a valid `--name` and file name. */
-export const nameWithId = (name: string, id: string) => `${name}-${id}`
 
 const sharesName = (a: Identified, b: Identified) => a.name !== '' && a.name === b.name
 

@@ -12,7 +12,7 @@ import { snapshotsOf } from './detectors/snapshotTransfer'
 import { storageObservedMs } from './detectors/storageFailure'
 import { withDifferences } from './differences'
 import { type Fact, factsOf } from './facts/factsOf'
-import { type DetectorFinding, findingOf } from './finding'
+import { type DetectorFinding, findingOf, type Suspicion } from './finding'
 import { type Symptom, symptomsOf } from './symptoms'
 import { datedChangesOf } from './timeline/datedChanges'
 import { outagesOf } from './timeline/outages'
@@ -60,8 +60,13 @@ export function analyze(timeline: Timeline, { logSurges = [], deletions = [] }: 
     ...timeline.blindness.map(({ toMs }) => toMs),
   )
   const isProbed = members.some((member) => timeline.values('readProbes', member).some((rate) => rate > 0))
+  // Equally likely causes keep this order, which must not depend on the names of their members.
+  const idsOf = (one: Suspicion) => `${timeline.idsAt(one.members, span.fromMs).sort()}`
   const findings = detectors.flatMap((detector) =>
-    detector.detect(timeline, deletions).map((one) => withDifferences(timeline, findingOf(detector, one))),
+    detector
+      .detect(timeline, deletions)
+      .toSorted((a, b) => idsOf(a).localeCompare(idsOf(b), 'en'))
+      .map((one) => withDifferences(timeline, findingOf(detector, one))),
   )
   return {
     facts: factsOf(timeline, deletions),

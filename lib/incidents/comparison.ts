@@ -2,6 +2,7 @@ import type { SeriesResponse } from '../contract'
 import { timeOf } from '../core/time/instant'
 import { hullOf, intersect, type TimeSpan } from '../core/time/timeSpan'
 import { incidentChartSpan } from '../format/incident'
+import { listedName } from '../format/memberName'
 import type { ClusterRef, IncidentMetrics } from '../store'
 import type { AnalysisScope } from './analyzer'
 import { changedSeries } from './evidence/changedSeries'
@@ -98,7 +99,7 @@ function chartOf(timeline: Timeline, signal: Signal, { fromMs, toMs }: TimeSpan)
       ? highest(timeline.othersThan(member).map((peer) => timeline.at(signal, peer, step, member)))
       : timeline.at(signal, member, step)
   const series = timeline.histories.map(({ name, memberId }) => ({
-    labels: { member: name, member_id: memberId },
+    labels: { member: listedName(name, memberId), member_id: memberId },
     points: steps.map((step): [number, number | null] => [
       timeline.timeOf(step + 1),
       orNull(Number(valueAt(name, step).toPrecision(5))),

@@ -45,7 +45,9 @@ export function fillQuietSeries(grid: SampleGrid, rollups: readonly StoredSeries
     .filter((series) => {
       const extremes = extremesOf(series)
       const minOf = (signal: Signal) => {
-        const other = found.find((one) => one.labels.member === series.labels.member && signalsOf(one).includes(signal))
+        const other = found.find(
+          (one) => one.labels.member_id === series.labels.member_id && signalsOf(one).includes(signal),
+        )
         return other === undefined ? Number.NaN : extremesOf(other).min
       }
       const isConstant = extremes.max === (series.kind === 'gauge' ? extremes.min : 0)

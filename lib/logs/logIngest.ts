@@ -3,6 +3,7 @@ import { scopeFilter } from '../kubernetes'
 import { keyPrefixes, parseKeyText } from '../kubernetes/decode/parseKey'
 import type { ClusterRef, LogEntry, LogSourceId, LogWriter } from '../store'
 import { createLogParser } from './parse/logParser'
+import { trackSourceMemberId } from './sourceMemberId'
 
 /** Parses and stores raw log lines. Every log source goes through this module. */
 
@@ -34,6 +35,7 @@ export function createLogIngest(target: LogTarget, source: LogSourceId, timeZone
   const restrict = keyRestriction(target)
   const totals = { lines: 0, unrecognized: 0, stored: 0, duplicates: 0, dropped: 0 }
   let lastLineMs: number | null = null
+  const identified = trackSourceMemberId(source)
   return {
     totals,
     advice: parser.advice,
@@ -42,7 +44,7 @@ export function createLogIngest(target: LogTarget, source: LogSourceId, timeZone
       for (let from = 0; from < lines.length; from += linesPerTurn) {
         if (from > 0) await new Promise(setImmediate)
         const parsed = parser.parse(lines.slice(from, from + linesPerTurn), nowMs, isLive)
-        entries.push(...parsed.entries.filter(({ atMs }) => isLive || atMs >= sinceMs))
+        entries.push(...identified(parsed.entries).filter(({ atMs }) => isLive || atMs >= sinceMs))
         totals.lines += parsed.lines
         totals.unrecognized += parsed.unrecognized
       }

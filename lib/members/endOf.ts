@@ -1,4 +1,5 @@
 import type { ClusterSnapshot, Member } from '../contract'
+import { memberName } from '../format/memberName'
 
 /** The one decision whether the trouble of a member, the quorum or an alarm is over (ADR 0140). */
 
@@ -34,9 +35,12 @@ export function endOf(subject: Subject, present: Present | null): End {
       return present.alarmsKnown ? 'works' : 'unknowable'
     case 'member': {
       // A member that was replaced under its name has a successor with another ID.
-      const member =
-        present.members.find(({ id }) => id === subject.id) ?? present.members.find(({ name }) => name === subject.name)
+      const named = present.members.filter((one) => memberName(one) === subject.name)
+      const member = present.members.find(({ id }) => id === subject.id) ?? (named.length === 1 ? named[0] : undefined)
       if (member !== undefined) return member.healthy ? 'works' : 'lasts'
+      // Without an ID, it can be any of the members that have its name.
+      const namesakes = present.members.filter(({ name }) => subject.id === undefined && name === subject.name)
+      if (namesakes.length > 0) return namesakes.every(({ healthy }) => healthy) ? 'works' : 'lasts'
       return present.isListComplete ? 'removed' : 'lasts'
     }
   }

@@ -1,4 +1,5 @@
 import { intersect, lengthOf, type TimeSpan } from '../core/time/timeSpan'
+import { withDisplayNames } from '../format/memberName'
 
 /** Decides which sources describe the same member. An ambiguous match is no match. */
 
@@ -68,6 +69,13 @@ const areConcurrent: Rule = (a, b) =>
 const isPeerOf: Rule = (a, b) => all(a, ({ stream }) => stream?.peers).some((id) => idsOf(b).includes(id))
 const sameId = share(idsOf)
 const sameName: Rule = (a, b) => nameOf(a) !== undefined && nameOf(a) === nameOf(b)
+const listedUrlsOf = (group: Group) => all(group, (one) => (one.stream || one.isHearsay ? undefined : one.peerUrls))
+/** Members with one name are different if they existed at the same time. Otherwise, one has replaced the other. */
+const areNamesakes: Rule = (a, b) =>
+  [a, b].every((group) => idsOf(group).length > 0) &&
+  (areConcurrent(a, b) ||
+    (isPeerOf(a, b) && isPeerOf(b, a)) ||
+    ([a, b].every((group) => listedUrlsOf(group).length > 0) && !share(listedUrlsOf)(a, b)))
 const samePath = share((group) => all(group, ({ stream }) => stream?.path))
 const exactRules: readonly Rule[] = [
   share(roundedIdsOf),
@@ -98,9 +106,22 @@ const isKnown = (group: Group) => idsOf(group).length > 0 || nameOf(group) !== u
 /** Whether two groups that no rule has joined must be different members. */
 const areDistinct: Rule = (a, b) =>
   isPeerOf(a, b) ||
-  (nameOf(a) !== undefined && nameOf(b) !== undefined) ||
+  (nameOf(a) !== undefined && nameOf(b) !== undefined && !sameName(a, b)) ||
   [roundedIdsOf, podsOf].some((keysOf) => keysOf(a).length > 0 && keysOf(b).length > 0) ||
   (!isKnown(b) && (areConcurrent(a, b) || (targetsOf(a).length > 0 && targetsOf(b).length > 0)))
+
+/** Adds an address or the ID to a name that repeats. Sources that may belong to any of the namesakes keep the name. */
+function shownNames(groups: readonly Group[]): Map<Group, string | undefined> {
+  const members = withDisplayNames(
+    groups.map((group, at) => ({
+      id: idsOf(group).at(-1) ?? `${at}`,
+      name: (idsOf(group).length > 0 && nameOf(group)) || '',
+      clientUrls: all(group, ({ clientUrls }) => clientUrls),
+      peerUrls: all(group, ({ peerUrls }) => peerUrls),
+    })),
+  )
+  return new Map(groups.map((group, at) => [group, members[at]?.displayName ?? nameOf(group)]))
+}
 
 export interface Joined<T> {
   /** It is unique, and never a file's path. */
@@ -122,9 +143,15 @@ export function joinSources<T extends Identity>(sources: readonly T[]): Joined<T
       group.sort((a, b) => (order.get(a) ?? 0) - (order.get(b) ?? 0))
     }
   }
-  for (const rule of [sameId, sameName]) join((group, others) => others.filter((other) => rule(group, other)))
+  join((group, others) => others.filter((other) => sameId(group, other)))
   join((group, others) => {
-    const mayBeSame = (other: Group) => !isPeerOf(group, other) && !(nameOf(group) && nameOf(other))
+    const same = [group, ...others.filter((other) => sameName(group, other))]
+    // A name that several members have identifies none of them.
+    return same.some((a) => same.some((b) => a !== b && areNamesakes(a, b))) ? [] : same.slice(1)
+  })
+  join((group, others) => {
+    const mayBeSame = (other: Group) =>
+      !isPeerOf(group, other) && (sameName(group, other) || !(nameOf(group) && nameOf(other)))
     const known = idsOf(group).length > 0 ? [] : others.filter((other) => isKnown(other) && mayBeSame(other))
     const found = onlyMatch(group, known, [...exactRules, ...hostRules])
     return found ? [found] : []
@@ -139,6 +166,7 @@ export function joinSources<T extends Identity>(sources: readonly T[]): Joined<T
   const rank = (group: Group) => (idsOf(group).length > 0 ? 0 : isKnown(group) ? 1 : 2)
   const members: Group[] = []
   const names = new Set([...groups].map(nameOf))
+  const shown = shownNames([...groups])
   let unnamed = 0
   return [...groups]
     .sort((a, b) => rank(a) - rank(b))
@@ -149,7 +177,7 @@ export function joinSources<T extends Identity>(sources: readonly T[]): Joined<T
       const isMember = group.some((one) => !one.isHearsay) && members.every((other) => areDistinct(group, other))
       if (isMember) members.push(group)
       const labels = [...podsOf(group), ...targetsOf(group), ...all(group, (one) => one.clientUrls), ...ids]
-      const name = nameOf(group) ?? labels.find((label) => !names.has(label)) ?? `unidentified-${++unnamed}`
+      const name = shown.get(group) ?? labels.find((label) => !names.has(label)) ?? `unidentified-${++unnamed}`
       names.add(name)
       return { name, ids, sources: group, isMember }
     })

@@ -27,7 +27,10 @@ export function AlertActions({ alerts, onAcknowledge, children }: AlertActionsPr
   const open = alerts.filter(({ endsAt }) => endsAt === null)
   const unacknowledged = open.filter(({ acknowledged }) => acknowledged === null)
   const rule = first.rule === hiddenRuleName ? {} : { alertname: first.rule }
-  const labels = { ...rule, cluster: first.cluster, ...(alerts.length === 1 ? first.labels : {}) }
+  // A silence outlasts the replacement of its member, unless only the ID tells that member from another.
+  const { member_id: _, ...withoutId } = first.labels
+  const own = first.annotations.member_display_name === undefined ? withoutId : first.labels
+  const labels = { ...rule, cluster: first.cluster, ...(alerts.length === 1 ? own : {}) }
   // A few alerts say nothing about the delivery of the others.
   const isPartial = alerts.some(({ similar }) => similar !== undefined)
   const acknowledgement = isPartial ? null : acknowledgementText(alerts, nowMs)

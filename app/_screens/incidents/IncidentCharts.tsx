@@ -17,7 +17,7 @@ import type { IncidentDetail, SeriesResponse } from '@/lib/contract'
 import { contains, widened } from '@/lib/core/time/timeSpan'
 import { chartedRows, incidentChartSpan } from '@/lib/format/incident'
 import { ROUND_TRIP_MAX_GAP_MS } from '../members/memberMetrics'
-import { type NamedMember, sortMembers } from '../members/memberNames'
+import { type NamedMember, namedMember, sortMembers } from '../members/memberNames'
 import { isUnmeasured, memberSeries } from '../members/prepareMemberSeries'
 import { unobservedStates } from '../members/prepareStates'
 import { useUnobservedGaps } from '../members/useUnobservedGaps'
@@ -31,7 +31,7 @@ export function IncidentCharts({ cluster, incident }: { cluster: string; inciden
   const current = useMembers(cluster).data
   // The current member list lacks members that have since been removed, so add them from the recorded states.
   const known = [...(states.data ?? []).map(({ memberId, name }) => ({ id: memberId, name })), ...(current ?? [])]
-  const members = useStableValue(sortMembers([...new Map(known.map(({ id, name }) => [id, { id, name }])).values()]))
+  const members = useStableValue(sortMembers([...new Map(known.map((one) => [one.id, namedMember(one)])).values()]))
   const order = useMemo(() => members.map(({ id }) => id), [members])
   const shown = useMemo(
     () => [...(states.data ?? []), ...unobservedStates(states.data ?? [], current?.map(({ id }) => id) ?? [])],

@@ -18,7 +18,7 @@ import { LeaderChangesList } from './leaderChanges/LeaderChangesList'
 import { useSelectedChange } from './leaderChanges/useSelectedChange'
 import { MembersHeadline } from './MembersHeadline'
 import { MembersTable } from './MembersTable'
-import { sortMembers } from './memberNames'
+import { namedMember, sortMembers } from './memberNames'
 import { RecoveryPanel } from './RecoveryPanel'
 import { RoundTripPanel } from './RoundTripPanel'
 import { useLeaderSince } from './useLeaderSince'
@@ -35,7 +35,7 @@ export function MembersScreen({ cluster: name }: { cluster: string }) {
   const [term, setTerm] = useUrlParam('change')
   const selected = useSelectedChange(name, term)
   const ordered = useMemo(() => sortMembers(members.data ?? []), [members.data])
-  const named = useStableValue(ordered.map(({ id, name: own }) => ({ id, name: own })))
+  const named = useStableValue(ordered.map(namedMember))
   const silent = useStableValue(ordered.flatMap(({ id, latencyMs }) => (latencyMs === null ? id : [])))
   const fallback = queryState(members, { failed: 'The members could not be loaded' })
   if (fallback !== null || cluster === undefined) return <div className="panel">{fallback}</div>

@@ -11,10 +11,10 @@ import { Panel } from '@/app/_ui/Panel'
 import { StaleNote } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
 import { type Member, screenHref } from '@/lib/contract/plain'
+import { memberName } from '@/lib/format/memberName'
 import { factsOfSilent, lastKnownText } from '@/lib/format/recovery/lastKnown'
 import { linksColumn, memberColumns } from './memberColumns'
 import { memberMetrics, recentRange } from './memberMetrics'
-import { memberName } from './memberNames'
 import { prepareMembers } from './prepareMembers'
 
 const NOW_STEP_MS = 15_000

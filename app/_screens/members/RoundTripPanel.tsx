@@ -5,8 +5,9 @@ import { exactNumber, formatDuration } from '@/app/_client/format'
 import { useSeries } from '@/app/_client/queries'
 import { Panel } from '@/app/_ui/Panel'
 import { EmptyState, queryState } from '@/app/_ui/States'
+import { memberName } from '@/lib/format/memberName'
 import { memberMetrics, recentRange } from './memberMetrics'
-import { memberName, type NamedMember, shortNames } from './memberNames'
+import { type NamedMember, shortNames } from './memberNames'
 import { type MatrixCell, prepareMatrix } from './prepareMatrix'
 
 const STEP_MS = 60_000

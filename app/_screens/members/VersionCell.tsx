@@ -7,7 +7,7 @@ import type { Member } from '@/lib/contract'
 import { knownBugsDate } from '@/lib/core/cluster/knownBugsDate'
 import { needsPatch } from '@/lib/core/cluster/serverVersion'
 import { isSimulated } from '@/lib/core/cluster/simulatedEtcd'
-import { memberName } from './memberNames'
+import { memberName } from '@/lib/format/memberName'
 
 /** Shows a member's version, with a popover that lists its known bugs. Data loss bugs come first. */
 export function VersionCell({ member }: { member: Member }) {

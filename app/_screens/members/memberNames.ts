@@ -1,12 +1,10 @@
 import type { Member } from '@/lib/contract'
+import { memberName } from '@/lib/format/memberName'
 
 /** The member fields that charts need. They stay stable while the member's status changes every second. */
-export type NamedMember = Pick<Member, 'id' | 'name'>
+export type NamedMember = Pick<Member, 'id' | 'name' | 'displayName'>
 
-/** Returns the member's name, or its ID if it was added but never started and so has no name yet. */
-export function memberName(member: NamedMember): string {
-  return member.name === '' ? member.id : member.name
-}
+export const namedMember = ({ id, name, displayName }: NamedMember): NamedMember => ({ id, name, displayName })
 
 /** Sorts by name in natural order. The order determines the colours, so it must not depend on the leader. */
 export function sortMembers<T extends NamedMember>(members: readonly T[]): readonly T[] {
@@ -24,7 +22,8 @@ export function shortNames(names: readonly string[]): readonly string[] {
   if (rest.length === 0 || names.every((name) => name.length <= LEGEND_CHARS)) return names
   let shared = 0
   while (shared < first.length && rest.every((name) => name[shared] === first[shared])) shared++
-  const prefixLength = Math.max(...['-', '.', '_'].map((separator) => first.lastIndexOf(separator, shared - 1))) + 1
+  const prefixLength =
+    Math.max(...['-', '.', '_', '@', ':'].map((separator) => first.lastIndexOf(separator, shared - 1))) + 1
   const cut = names.map((name) => name.slice(prefixLength))
   return prefixLength > 0 && cut.every((name) => name.length >= 2) ? cut : names
 }

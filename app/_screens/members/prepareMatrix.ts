@@ -1,7 +1,8 @@
 import type { SeriesResponse } from '@/lib/contract'
 import { limits } from '@/lib/core/cluster/limits'
+import { peerLabelOf } from '@/lib/format/memberName'
 import { warnThresholdSeconds } from './memberMetrics'
-import { memberName, type NamedMember } from './memberNames'
+import type { NamedMember } from './memberNames'
 import { maxPoints } from './prepareMemberSeries'
 
 /** A cell of the peer round trip matrix, measured from the row's member to the column's member. */
@@ -47,10 +48,10 @@ function cellOf(response: SeriesResponse | undefined, from: NamedMember, to: Nam
   }
 }
 
-/** Returns the highest round trip time. A series' `to` label is the peer's name, or its ID if the name is unknown. */
+/** Returns the highest round trip time. A series' `to` label is the peer's name, or its ID if the name is unknown or repeats. */
 function maxRoundTrip(response: SeriesResponse | undefined, from: NamedMember, to: NamedMember): number | null {
   const lists = (response?.series ?? [])
-    .filter(({ labels }) => labels.member_id === from.id && (labels.to === memberName(to) || labels.to === to.id))
+    .filter(({ labels }) => labels.member_id === from.id && (labels.to === peerLabelOf(to) || labels.to === to.id))
     .map(({ points }) => points)
   return maxPoints(lists).reduce<number | null>(
     (high, [, value]) => (value === null ? high : Math.max(high ?? 0, value)),

@@ -1,7 +1,8 @@
 import { type ChartSeries, seriesAppearance } from '@/app/_charts/prepareSeries'
 import type { SeriesResponse } from '@/lib/contract'
 import { ratesOfCounts } from '@/lib/format/countRates'
-import { memberName, type NamedMember, shortNames } from './memberNames'
+import { memberName } from '@/lib/format/memberName'
+import { type NamedMember, shortNames } from './memberNames'
 
 /** Converts API series to chart lines, one per member. Missing values are never interpolated. */
 

@@ -4,7 +4,7 @@ import type { SteadyCluster } from '@/app/_client/queries'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import { type Cluster, clusterWideMemberId, type LeaderChange, type Member } from '@/lib/contract/plain'
 import { clusterHealth, clusterProblems, formatHealth, memberCountMissingFrom } from '@/lib/format/clusterHealth'
-import { memberName } from './memberNames'
+import { asShown, memberName } from '@/lib/format/memberName'
 
 /** The headline of the members screen. `sentence` states the most severe problem, and `notes` has the rest. */
 export interface MembersSummary {
@@ -54,7 +54,7 @@ export function alarmMessages({ alarms }: SteadyCluster, members: readonly Membe
     const raised = alarms.filter((alarm) => alarm.type === type).map(({ memberId }) => memberId)
     if (raised.length === 0) return []
     const by = raised.filter((id) => id !== clusterWideMemberId)
-    const names = by.map((id) => members.find((member) => member.id === id)?.name || id).join(' and ')
+    const names = by.map((id) => asShown(members).find((member) => member.id === id)?.name || id).join(' and ')
     return [`${type === 'UNKNOWN' ? 'Unknown alarm' : `Alarm ${type}`}${names === '' ? '' : ` on ${names}`}${meaning}`]
   }
   return [

@@ -13,8 +13,9 @@ import { Button } from '@/app/_ui/Button'
 import { Panel } from '@/app/_ui/Panel'
 import { Select } from '@/app/_ui/Select'
 import { queryState } from '@/app/_ui/States'
+import { memberName } from '@/lib/format/memberName'
 import { LoadCards } from '../managed/StorageCards'
-import { memberName, type NamedMember, sortMembers } from '../members/memberNames'
+import { type NamedMember, namedMember, sortMembers } from '../members/memberNames'
 import { useUnobservedGaps } from '../members/useUnobservedGaps'
 import { AlertLink } from './AlertLink'
 import { ExplorePanel } from './ExplorePanel'
@@ -31,7 +32,7 @@ export function MetricsScreen({ cluster }: { cluster: string }) {
   const { marks } = useChartScope()
   const query = useMembers(cluster)
   const source = useSteadyCluster(cluster)?.source
-  const members = useStableValue(sortMembers(query.data ?? []).map(({ id, name }) => ({ id, name })))
+  const members = useStableValue(sortMembers(query.data ?? []).map(namedMember))
   const gaps = useUnobservedGaps(cluster, useMemberStates(cluster, params, stepForSpan(span.toMs - span.fromMs)))
   const [only, setOnly] = useUrlList('only')
   const [changed, setChanged] = useUrlParam('changed')

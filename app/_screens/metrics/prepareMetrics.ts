@@ -1,7 +1,8 @@
 import { type ChartSeries, type StepPoint, seriesAppearance } from '@/app/_charts/prepareSeries'
 import type { SeriesResponse } from '@/lib/contract'
 import type { TimeSpan } from '@/lib/core/time/timeSpan'
-import { memberName, type NamedMember, shortNames } from '../members/memberNames'
+import { memberName } from '@/lib/format/memberName'
+import { type NamedMember, shortNames } from '../members/memberNames'
 import { bridgeShortGaps } from '../members/prepareMemberSeries'
 
 export const DAY_MS = 86_400_000

@@ -47,6 +47,7 @@ export function openAlert(
   if (problem !== undefined) annotations.problem = problem
   for (const name of ['run', 'reminders'] as const)
     if (state.details[name] !== undefined) annotations[name] = state.details[name]
+  if (state.details.shownMember !== undefined) annotations.member_display_name = state.details.shownMember
   if (state.details.changeId !== undefined) annotations.change_id = state.details.changeId
   if (state.changes !== undefined)
     Object.assign(annotations, changeAnnotations(state.changes.recent, state.changes.counts !== undefined))

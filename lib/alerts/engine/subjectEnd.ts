@@ -31,7 +31,7 @@ export async function subjectEndOf(
   }
   const { incident, member: name, member_id: id, type = '' } = alert.labels
   if (incident !== undefined) return incidentEnd(scope, row, incident, alert, present, verdictOf)
-  const member: Subject[] = name === undefined ? [] : [{ kind: 'member', id, name }]
+  const member: Subject[] = name === undefined ? [] : [await memberOf(scope, row, alert, { id, name }, present)]
   switch (rule.name) {
     case 'etcdInsufficientMembers':
       return verdictOf([{ kind: 'quorum' }])
@@ -81,6 +81,19 @@ async function incidentEnd(
   // A finding that another incident has taken over can last. One that was withdrawn leaves nothing.
   const isTakenOver = found.record.mergedInto !== null && unseen.some((fault) => subjectsOf(fault).length === 0)
   return verdict ?? (isTakenOver ? 'end-unseen' : null)
+}
+
+/** A member that has left the list is known by the name in its states, so that a namesake is not taken for its successor. */
+async function memberOf(
+  { reader, nowMs }: Scope,
+  row: ClusterRow,
+  alert: EndingAlert,
+  { id, name }: { id: string | undefined; name: string },
+  present: Present | null,
+): Promise<Subject> {
+  const hasLeft = id !== undefined && present?.members.every((one) => one.id !== id)
+  const states = hasLeft ? await reader.memberStates(row, alert.activeMs, nowMs) : []
+  return { kind: 'member', id, name: states.findLast(({ memberId }) => memberId === id)?.name || name }
 }
 
 /** Returns the voters at any time of the alert, or only those that were in one of these states. */

@@ -4,7 +4,7 @@ import { contentsOf } from '../../history/applications/contents'
 import type { ClusterRef, StoreReader } from '../../store'
 import { type ChangeSource, changeSourceOf } from './changeSource'
 import { ChangeTally } from './changeTally'
-import { membershipMetrics } from './currentMembers'
+import { membershipMetrics, repeatedNames } from './currentMembers'
 import { type Dependencies, lookbackMs } from './dependencies'
 import type { Measured } from './measured'
 import { pauseMetrics, RecordingPauses } from './recordingPauses'
@@ -62,6 +62,8 @@ export function openClusterView(
   const samples = new SampleStore(reader, cluster, aheadMs)
   const targets = new TargetReader(reader, cluster, aheadMs === 0)
   let readsTarget = false
+  /** The texts of alerts have the address of a member whose name repeats. */
+  let readsAddresses = false
   let needs = collect([])
   let feeds = new TallyFeeds(reader, cluster, [])
   let tallies = new Map<string, ChangeTally>()
@@ -147,7 +149,8 @@ export function openClusterView(
       await samples.readThrough(nowMs, signal)
       await feeds.readThrough(nowMs, aheadMs > 0 ? { stepMs: stepMs ?? 1, aheadMs } : null, signal, counters?.changes)
       await readStates(nowMs, counters)
-      if (readsTarget) await targets.refresh(nowMs)
+      readsAddresses ||= repeatedNames({ nowMs, series: (metric) => samples.of(metric) }).length > 0
+      if (readsTarget || readsAddresses) await targets.refresh(nowMs)
       const view: MetricView = {
         nowMs,
         target: targets.current,

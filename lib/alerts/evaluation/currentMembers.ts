@@ -32,12 +32,19 @@ export function fromLatestPoll(view: StateView, metric: string) {
 
 const membersByView = new WeakMap<StateView, ReturnType<typeof fromLatestPoll>>()
 
+const listedIn = (view: StateView) => membersByView.getOrInsertComputed(view, () => fromLatestPoll(view, votingMetric))
+
+/** Returns the names that several of the current members have. */
+export function repeatedNames(view: StateView): string[] {
+  const names = listedIn(view).flatMap(({ labels }) => labels.member ?? [])
+  return names.filter((name, at) => names.indexOf(name) !== at)
+}
+
 export function membershipOf(
   view: StateView,
   memberId: string | undefined,
 ): 'voter' | 'learner' | 'removed' | 'unknown' {
-  const members = membersByView.get(view) ?? fromLatestPoll(view, votingMetric)
-  membersByView.set(view, members)
+  const members = listedIn(view)
   if (memberId === undefined || members.length === 0) return 'unknown'
   const member = members.find(({ labels }) => labels.member_id === memberId)
   if (member === undefined) return 'removed'

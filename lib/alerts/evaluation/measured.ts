@@ -7,7 +7,19 @@ export type Labels = Readonly<Record<string, OwnText>>
 
 /** These details are also read by the engine, so they are never quotes. */
 type PlainDetail =
-  'key' | 'resource' | 'namespace' | 'op' | 'manager' | 'author' | 'changeId' | 'problem' | 'run' | 'reminders' | 'term'
+  | 'shownMember'
+  | 'shownTo'
+  | 'key'
+  | 'resource'
+  | 'namespace'
+  | 'op'
+  | 'manager'
+  | 'author'
+  | 'changeId'
+  | 'problem'
+  | 'run'
+  | 'reminders'
+  | 'term'
 
 /** Extra labels for templates, such as the newest term. They can change without changing the series' identity. */
 export type Details = Readonly<Record<string, OwnText | Quote> & Partial<Record<PlainDetail, OwnText>>>

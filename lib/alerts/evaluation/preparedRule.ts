@@ -11,6 +11,7 @@ import { holdsOf } from './holds'
 import { labelsKey, type Measured } from './measured'
 import { type RuleInputs, ruleInputsOf } from './ruleInputs'
 import type { RuleState, RuleUpdate } from './ruleState'
+import { withShownNames } from './shownNames'
 import { advanceRuleState, type TransitionOptions } from './stateMachine'
 import { stateInputs } from './states/stateInputs'
 import type { MetricView, SampleSeries } from './view'
@@ -106,7 +107,8 @@ export function evaluateRule(
   previous: RuleState | null,
   options: TransitionOptions,
 ): Evaluated {
-  const measured = withContinuedAges(prepared, evaluate(prepared.expression, view), previous, view, options)
+  const values = evaluate(prepared.expression, view).map((one) => withShownNames(one, view.target))
+  const measured = withContinuedAges(prepared, values, previous, view, options)
   const stepOptions = { ...options, ...stepOptionsAt(prepared, view, options) }
   return {
     measured,

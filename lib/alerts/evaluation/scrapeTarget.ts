@@ -1,4 +1,5 @@
 import type { LabelMatcher } from '../../contract'
+import { memberName, peerLabelOf } from '../../format/memberName'
 import { etcdLabels, scrapedMetrics } from '../../promql/exposedMetrics'
 import type { NamedMember } from '../rules/instances'
 import { compileMatchers, type LabelMatch } from '../rules/labelMatch'
@@ -55,7 +56,7 @@ export class TargetLabels {
     const labels = Object.entries({
       ...others,
       job: this.clusterLabels.job,
-      instance: this.#instanceOf(id) ?? member ?? id,
+      instance: this.#instanceOf(id) ?? this.displayNameOf(id) ?? member ?? id,
       [isConnection ? 'Remote' : 'To']: this.#peerId(to),
       From: this.#peerId(from),
       Local: isConnection ? id : undefined,
@@ -68,8 +69,13 @@ export class TargetLabels {
   /** Adds etcdscope's member labels to a result that has an instance, so that its alert refers to the member. */
   withMember(labels: Labels): Labels {
     const { instance } = labels
-    const member = instance && this.#members.find(({ id, name }) => (this.#instanceOf(id) ?? name) === instance)
+    const member = instance && this.#members.find((one) => (this.#instanceOf(one.id) ?? memberName(one)) === instance)
     return member ? { member: member.name, member_id: member.id, ...labels } : labels
+  }
+
+  /** Returns the name and address of a member whose name repeats. */
+  displayNameOf(id: string | undefined): string | undefined {
+    return this.#members.find((one) => one.id === id)?.displayName
   }
 
   /**
@@ -112,7 +118,7 @@ export class TargetLabels {
   }
 
   #peerId(name: string | undefined): string | undefined {
-    return this.#members.find((one) => one.name === name)?.id ?? name
+    return this.#members.find((one) => peerLabelOf(one) === name)?.id ?? name
   }
 }
 

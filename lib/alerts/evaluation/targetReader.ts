@@ -27,7 +27,8 @@ export class TargetReader {
     const row = await this.#reader.cluster(this.#name)
     const { members = [], labels = {} } = (row && snapshotOf(row, nowMs)?.document) ?? {}
     // If the member list is empty, keep the previous addresses, so that alerts keep their `instance` label.
-    if (members.length > 0) this.#members = members.map(({ id, name, clientUrls }) => ({ id, name, clientUrls }))
+    if (members.length > 0)
+      this.#members = members.map(({ id, name, displayName, clientUrls }) => ({ id, name, displayName, clientUrls }))
     if (members.length > 0 || !this.#isLive) this.#readMs = nowMs
     const text = JSON.stringify([labels, this.#members])
     if (text !== this.#text) this.current = new TargetLabels({ name: this.#name, labels }, this.#members)

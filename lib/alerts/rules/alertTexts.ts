@@ -3,6 +3,7 @@ import { compileTemplate } from '../../promql/goTemplate'
 import { withSummaryQuote } from '../evaluation/changeLabels'
 import type { Details, Labels } from '../evaluation/measured'
 import type { AlertState } from '../evaluation/ruleState'
+import { shownLabels } from '../evaluation/shownNames'
 import { annotationPlaceholders } from './checkRule'
 import { defaultSummary } from './defaultSummary'
 import { windowText } from './ruleWindow'
@@ -14,7 +15,9 @@ export function alertTexts(rule: AlertRuleInput, cluster: string, state: AlertSt
   const { labels, texts } = filledTexts(rule, state, plainValues({ ...state, cluster, unit, rule: rule.name }, rule))
   // A custom summary describes one change, and would hide that others are left out.
   const isOverflow = state.changes !== undefined && state.labels.omitted !== undefined
-  const summary = (isOverflow ? undefined : texts.summary) ?? defaultSummary(rule, cluster, state, unit)
+  const summary =
+    (isOverflow ? undefined : texts.summary) ??
+    defaultSummary(rule, cluster, { ...state, labels: shownLabels(state) }, unit)
   const quoting = Object.entries({ ...texts, summary }).filter(([, text]) => hasQuotes(text))
   return {
     labels,
@@ -49,21 +52,22 @@ function filledTexts(
   { labels, details, value }: AlertState,
   plain: Labels,
 ): { labels: Labels; texts: Record<string, Wording> } {
+  const shown = shownLabels({ labels, details })
   if (rule.measure.kind !== 'promql') {
     // The label `name` stands in for a name that is taken from a value.
     const name: Details = typeof details.name === 'object' ? { name: details.name } : {}
-    const values = { plain, labels: { ...withSummaryQuote(details), ...labels, ...name, ...rule.labels } }
+    const values = { plain, labels: { ...withSummaryQuote(details), ...shown, ...name, ...rule.labels } }
     return { labels: { ...labels, ...rule.labels }, texts: mapped(rule.annotations, (text) => wordingOf(text, values)) }
   }
   const data = {
     value: value ?? Number.NaN,
-    labels,
     externalLabels: mapped(details, (detail) => textOf([detail])),
     placeholder: (name: string) => plain[name] ?? '',
   }
-  const fill = (text: string) => truncated(compileTemplate(text, annotationPlaceholders)(data))
+  const fill = (text: string, own: Labels) =>
+    truncated(compileTemplate(text, annotationPlaceholders)({ ...data, labels: own }))
   return {
-    labels: { ...labels, ...mapped(rule.labels, fill) },
-    texts: mapped(rule.annotations, (text) => [fill(text)]),
+    labels: { ...labels, ...mapped(rule.labels, (text) => fill(text, labels)) },
+    texts: mapped(rule.annotations, (text) => [fill(text, shown)]),
   }
 }

@@ -1,4 +1,5 @@
 import type { AlertExpression, LabelMatcher } from '../../contract'
+import { peerLabelOf } from '../../format/memberName'
 import { compileMatchers } from './labelMatch'
 
 /**
@@ -8,6 +9,7 @@ import { compileMatchers } from './labelMatch'
 export interface NamedMember {
   readonly id: string
   readonly name: string
+  readonly displayName?: string | undefined
   readonly clientUrls: readonly string[]
 }
 
@@ -33,8 +35,8 @@ function toInstanceMatcher(matcher: LabelMatcher, members: readonly NamedMember[
   if (matcher.value === '') return matcher
   const isNegative = matcher.op.startsWith('!')
   const matches = compileMatchers([matcher])
-  const labelsOf = ({ id, name }: NamedMember) =>
-    isPeer ? { [matcher.name]: name === '' ? id : name } : { member: name, member_id: id }
+  const labelsOf = (one: NamedMember) =>
+    isPeer ? { [matcher.name]: peerLabelOf(one) } : { member: one.name, member_id: one.id }
   // For `!=` and `!~`, list the members to exclude. The exported rule then also covers members that join later.
   const selected = members.filter((one) => matches(labelsOf(one)) !== isNegative)
   const patterns = isPeer ? selected.map(({ id }) => id) : instancePatterns(selected, members)

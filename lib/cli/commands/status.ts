@@ -25,6 +25,7 @@ import { formatBackupStatus, formatRecordingStatus, quotaStatus, recordedSince }
 import { asRoot, clientUrl, etcdctlSetup } from '../../format/etcdctl'
 import { withAsOf } from '../../format/heldAlert'
 import { maintenanceProcedures } from '../../format/maintenance'
+import { memberName } from '../../format/memberName'
 import { outdatedWarnings } from '../../format/outdated'
 import { attentionReasons, incidentProblems } from '../../format/overviewSummary'
 import type { Procedure } from '../../format/procedures'
@@ -186,9 +187,7 @@ function formatClusterStatus(
     members.length === 0 ? '' : `\n${indented(new Table(memberColumns(cluster, members), terminal).lines(members), 2)}`,
     ...members.flatMap((member) => {
       const facts = factsOfSilent(member)
-      return facts
-        ? `  ${visibleText(`${member.name || member.id} last reported: ${lastKnownText(facts, nowMs)}`)}\n`
-        : []
+      return facts ? `  ${visibleText(`${memberName(member)} last reported: ${lastKnownText(facts, nowMs)}`)}\n` : []
     }),
     cluster.quorum.state === 'lost'
       ? '\n  Run `etcdscope recover` for a plan. Do not restart a member that still runs.\n'
@@ -279,7 +278,7 @@ function memberColumns({ state, leader }: Cluster, members: readonly Member[]): 
   const problemOf = (member: Member) =>
     state === 'stopped' ? '' : (member.degraded ?? member.error ?? member.difference ?? '')
   return [
-    { head: 'MEMBER', text: ({ name, id }) => name || id, minWidth: 10 },
+    { head: 'MEMBER', text: memberName, minWidth: 10 },
     { head: 'ROLE', text: (member) => roleOf(member, leader !== null) },
     { head: 'HEALTH', text: healthOf, tone: (member) => healthTones[healthOf(member)] },
     { head: 'VERSION', text: (member) => member.version ?? lastKnown(factsOfSilent(member)?.version) },

@@ -52,7 +52,7 @@ export async function findPods(
     const count = items.length === 0 ? 'No Pod' : `More than ${maxPods} Pods`
     throw new AppError('NOT_FOUND', `${count} in ${namespace} matched ${pod ?? podSelector}.`)
   }
-  return items.map(({ metadata: { name }, spec: { nodeName, containers } }) => {
+  const pods = items.map(({ metadata: { name }, spec: { nodeName, containers } }) => {
     const etcd = containers.find((one) => one.name === (wanted.container ?? 'etcd')) ?? containers[0]
     const line = [...(etcd?.command ?? []), ...(etcd?.args ?? [])].join(' ')
     const port = /--listen-metrics-urls[= ](?:\S*,)?http:[^\s,]*:(\d+)/.exec(line)?.[1]
@@ -71,6 +71,10 @@ export async function findPods(
       ...(port && { metricsPort: Number(port) }),
     }
   })
+  // A Pod's name is unique, so it stands in for a `--name` that is not.
+  const isRepeated = (member: string) =>
+    pods.filter((one) => one.member === member).length > 1 || memberNames.filter((one) => one === member).length > 1
+  return pods.map((one) => (isRepeated(one.member) ? { ...one, member: one.pod } : one))
 }
 
 /** Parses the timestamp that the kubelet prepends to a log line, in epoch microseconds. */

@@ -1,5 +1,6 @@
 import type { LogKind } from '../../contract/clusters/logKinds'
 import type { TimeSpan } from '../../core/time/timeSpan'
+import { underMemberNames } from '../../members/logOwners'
 import type { ObservedMember } from '../../members/observations'
 import { readLine, stateKinds } from '../../members/readLine'
 import type { AsyncReader, ClusterRef } from '../../store'
@@ -18,12 +19,11 @@ export async function withLines<Member extends Omit<ObservedMember, 'lines'>>(
   const entries = (await reader.logEntries(cluster, { ...range, kinds, limit: maxLines, order: 'desc' }))
     // The read may be shared with other callers, so it is not reversed in place.
     .toReversed()
-  // A log source can have another name than the metrics target of the same member.
-  const idsByName = new Map(
-    entries.flatMap(({ member, fields }) => (fields.memberId ? [[member, fields.memberId]] : [])),
+  const named = underMemberNames(
+    entries,
+    members.flatMap(({ name, ids }) => ids.map((id) => ({ id, name }))),
   )
-  const linesOf = ({ name, ids }: Member) =>
-    entries.filter(({ member }) => member === name || ids.includes(idsByName.get(member) ?? '')).map(readLine)
+  const linesOf = ({ name }: Member) => named.filter(({ member }) => member === name).map(readLine)
   const fromMs = entries.length < maxLines ? span.fromMs : (entries[0]?.atMs ?? 0)
   return {
     members: members.map((member) => ({ ...member, lines: linesOf(member) })),

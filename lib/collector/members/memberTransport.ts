@@ -1,6 +1,7 @@
 import type { ClusterMember, MetricFamily, MetricSeries } from '../../etcd'
 import type { ConnectionEnd } from '../../etcd/connection/connectionEnd'
 import type { ResponseHeader } from '../../etcd/wire/header'
+import type { NamedMember } from '../../format/memberName'
 
 /** The etcd operations that the member watch needs, implemented in `etcdTransport.ts`. IDs are lower-case hex. */
 
@@ -25,7 +26,7 @@ export interface MemberStatus extends ResponseHeader {
 }
 
 /** The name is empty until the member has started once. */
-export type ListedMember = ClusterMember
+export type ListedMember = ClusterMember & NamedMember
 
 export interface HashResult {
   readonly hash: number

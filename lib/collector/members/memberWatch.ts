@@ -8,6 +8,7 @@ import type { Log } from '../../core/log'
 import { untilSlotMs } from '../../core/time/scheduler'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import { grantRootCommand } from '../../format/etcdctl'
+import { asShown, memberName } from '../../format/memberName'
 import { type LeaderState, resumeLeader } from '../../members/polls/leaderDerivation'
 import type { AsyncReader, ClusterRef, SampleInput, StoreWriter } from '../../store'
 import type { Membership } from '../etcd/membership'
@@ -361,7 +362,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
       store([...samplesOf(latest ?? result), ...readProbes.takeSamples(members), ...scraped])
       // The log is read in the background, so that a slow database does not delay the scrapes.
       void lateHandovers
-        .take(scraped, members, clock.nowMs())
+        .take(scraped, asShown(members), clock.nowMs())
         .then((planned) => planned.length > 0 && recorder.enqueue([], planned))
     })
   }
@@ -484,7 +485,7 @@ function restrictionsOf(
   if (observed.members.some(({ id }) => vitals.of(id)?.hasV2Writes)) found.push({ what: v2InUseMessage, remedy: null })
   const hidden = observed.members.filter(({ liveness, isLockedOut }) => liveness === 'unobserved' && !isLockedOut)
   if (hidden.length > 0) {
-    const names = hidden.map(({ id, name }) => name || id).join(', ')
+    const names = hidden.map(memberName).join(', ')
     const what = `Cannot poll these members directly: ${names}. Add an endpoint for each of them`
     found.push({ what, remedy: null })
   }

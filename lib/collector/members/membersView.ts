@@ -9,6 +9,7 @@ import type {
 import { maxBigInt } from '../../core/int64'
 import { knownBugs } from '../../doctor/knownBugs'
 import { compareVersions } from '../../etcd'
+import { asShown } from '../../format/memberName'
 import { currentLeader, type LeaderState } from '../../members/polls/leaderDerivation'
 import type { ClusterAlarms } from './alarms'
 import { type Agreement, agreementOf, type ComparisonResults } from './consistency/agreement'
@@ -66,13 +67,14 @@ export function membersView(input: ViewInput): MembersView {
   const { observed, leader, healthy } = input
   const statuses = observed.members.flatMap((m) => (m.status === null ? [] : [m.status]))
   const leading = statuses.length > 0 ? currentLeader(leader) : null
+  const shown = asShown(observed.members)
   const terms = statuses.map((s) => s.raftTerm)
   return {
     clusterId: observed.clusterId,
     version: lowestVersion(statuses.flatMap((s) => s.version ?? [])),
     leader: leading && {
       memberId: leading.leader.memberId,
-      name: observed.members.find((m) => m.id === leading.leader.memberId)?.name ?? '',
+      name: shown.find((m) => m.id === leading.leader.memberId)?.name ?? '',
       sinceMs: leading.sinceMs,
     },
     // The leader's term is preferred, because a partitioned member increments its term on its own.
@@ -83,7 +85,7 @@ export function membersView(input: ViewInput): MembersView {
     healthy: healthy === true && statuses.length === 0 ? (isAwaited(observed) ? null : false) : healthy,
     members: observed.members.map((member) => ({
       ...memberOf(member, leading, input.extras),
-      ...agreementOf(member.id, observed.members, input.extras.compared),
+      ...agreementOf(member.id, shown, input.extras.compared),
     })),
     foreign: observed.foreign,
     ...input.alarms,
@@ -103,6 +105,7 @@ function memberOf(
   return {
     id: member.id,
     name: member.name,
+    ...(member.displayName && { displayName: member.displayName }),
     clientUrls: [...member.clientUrls],
     peerUrls: [...member.peerUrls],
     isLeader: leading?.leader.memberId === member.id,

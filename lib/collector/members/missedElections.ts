@@ -2,6 +2,7 @@ import type { Clock } from '../../core/clock'
 import type { FailureLog } from '../../core/failureLog'
 import { dayMs, minuteMs } from '../../core/time/lengths'
 import { every } from '../../core/time/scheduler'
+import { asShown } from '../../format/memberName'
 import { electionKinds, loggedChanges } from '../../members/loggedChanges'
 import { missedChanges } from '../../members/missedChanges'
 import type { AsyncReader, ClusterRef, StoreWriter } from '../../store'
@@ -33,7 +34,7 @@ export function followMissedElections(context: Context): Promise<void> {
   let foundTerms: ReadonlySet<bigint> = new Set()
 
   async function findMissed() {
-    const listed = members.view()?.members.map(({ id, name }) => ({ name, ids: [id], scrapes: [] })) ?? []
+    const listed = asShown(members.view()?.members ?? []).map(({ id, name }) => ({ name, ids: [id], scrapes: [] }))
     if (listed.length === 0) return []
     const toMs = Math.round(clock.nowMs())
     const readsWholeDay = foundTerms.size > 0 || Math.abs(toMs - wholeDayMs) >= wholeDayEveryMs

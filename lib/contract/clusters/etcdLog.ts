@@ -33,6 +33,7 @@ export const logFields = z
     version: z.string(),
     name: z.string().describe('The name under which the member starts.'),
     memberId: z.string().describe('The ID of the member that wrote the line, in hex.'),
+    sourceMemberId: z.string().describe('For a line without `memberId`, that of the other lines of its file or Pod.'),
     error: z.string(),
     stack: z.string().describe('The innermost functions of a panic, one per line.'),
     isTimeEstimated: z.boolean().describe('The line has no timestamp of its own.'),

@@ -10,6 +10,10 @@ export const memberUrls = z.array(z.string().overwrite(withoutUserInfo))
 export const member = z.object({
   id: hexId,
   name: z.string(),
+  displayName: z
+    .string()
+    .optional()
+    .describe('Present if another member has the same name. It is the name and an address, as NAME@HOST:PORT.'),
   clientUrls: memberUrls,
   peerUrls: memberUrls,
   isLeader: z.boolean(),

@@ -1,6 +1,7 @@
 import { type Cluster, commandTargetOf, hasPartialMemberList, type Member, quorumOf } from '../../contract'
 import { compareVersions } from '../../core/cluster/serverVersion'
 import { timeOf, timeOrNull } from '../../core/time/instant'
+import { asShown } from '../../format/memberName'
 import type { ClusterRow, EpochRow, GapRow } from '../../store/store'
 import { contentsOf } from '../applications/contents'
 import { changeCoverage, epochRecordedFromMs, rangeItem } from '../common/coverage'
@@ -29,8 +30,8 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
   const epoch = row.epochs.at(-1)
   const recordedFromMs = epoch === undefined ? null : epochRecordedFromMs(row, epoch)
   const isPartial = lastSnapshot !== null && hasPartialMemberList(lastSnapshot)
-  const disputed = members.flatMap(({ id, name, isDisputed }) => (isDisputed ? [{ memberId: id, name }] : []))
-  const degraded = members.flatMap(({ id, name, isLearner, degraded: reason }) =>
+  const disputed = asShown(members).flatMap(({ id, name, isDisputed }) => (isDisputed ? [{ memberId: id, name }] : []))
+  const degraded = asShown(members).flatMap(({ id, name, isLearner, degraded: reason }) =>
     reason === null || isLearner ? [] : [{ memberId: id, name, reason }],
   )
   const unreadable = lastSnapshot?.unreadable ?? []
@@ -106,7 +107,7 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
     backup: members.length === 0 || !isReadable ? null : await ifAllowed(backupOf(scope.reader, row, scope.nowMs)),
     ...(!isReadable && { historyUnavailable: true }),
     ...(degraded.length > 0 && { degraded }),
-    diverged: members.flatMap(({ id, name, agrees }) => (agrees === false ? [{ memberId: id, name }] : [])),
+    diverged: asShown(members).flatMap(({ id, name, agrees }) => (agrees === false ? [{ memberId: id, name }] : [])),
     ...(disputed.length > 0 && { disputed }),
   }
 }

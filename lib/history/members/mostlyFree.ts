@@ -1,12 +1,13 @@
 import type { Cluster, Member } from '../../contract'
 import { isWorthDefragmenting, limits } from '../../core/cluster/limits'
+import { asShown } from '../../format/memberName'
 import { pauseCaution } from '../../format/pauseCaution'
 
 /** Returns the healthy member with the largest file that is mostly free. A defragmentation would pause it. */
 export function mostlyFreeOf(members: readonly Member[]): Cluster['quota']['mostlyFree'] {
   // The files of members that disagree are evidence.
   if (members.some(({ agrees, isDisputed }) => agrees === false || isDisputed)) return undefined
-  const [largest] = members
+  const [largest] = asShown(members)
     .flatMap(({ name, healthy, dbSizeBytes: size, dbSizeInUseBytes: inUse, quotaBytes }) =>
       healthy && size !== null && inUse !== null && isWorthDefragmenting(size, quotaBytes)
         ? { name, size, share: 1 - inUse / size }

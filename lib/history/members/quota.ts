@@ -43,7 +43,7 @@ export function liveBytesOf(reader: StoreReader, row: ClusterRow, nowMs: number)
   })
 }
 
-type MemberQuota = Pick<Member, 'name' | 'quotaBytes' | 'noQuota'>
+type MemberQuota = Pick<Member, 'id' | 'quotaBytes' | 'noQuota'>
 
 /** Each file is compared with the quota of its own member. `quotaBytes` applies where that is unknown. */
 export function quotaForecast(
@@ -53,11 +53,11 @@ export function quotaForecast(
   nowMs: number,
   members: readonly MemberQuota[] = [],
 ): Promise<Forecast> {
-  const quotaOf = (name: string | undefined) => {
-    const member = members.find((one) => one.name === name)
+  const quotaOf = (id: string | undefined) => {
+    const member = members.find((one) => one.id === id)
     return member?.noQuota ? null : (member?.quotaBytes ?? quotaBytes)
   }
-  const key = String([quotaBytes, ...members.map(({ name }) => quotaOf(name))])
+  const key = String([quotaBytes, ...members.map(({ id }) => quotaOf(id))])
   return cachedForecast(reader, row, key, nowMs, async () => {
     const { points, quota, bytesPerMs, fullAtMs } = await firstToFill(reader, row, quotaOf, nowMs)
     const share = quota ? (points.at(-1)?.[1] ?? 0) / quota : 0
@@ -86,7 +86,7 @@ async function recentFiles(reader: StoreReader, row: ClusterRow, nowMs: number) 
     .filter(({ points }) => (points.at(-1)?.[0] ?? 0) >= newestMs - 2 * fitStepMs)
     .map(({ labels, points }) => ({
       series: JSON.stringify(labels),
-      member: labels.member,
+      member: labels.member_id,
       points: sinceLastShrink(points),
     }))
     .sort((a, b) => (b.points.at(-1)?.[1] ?? 0) - (a.points.at(-1)?.[1] ?? 0))

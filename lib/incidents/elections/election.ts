@@ -47,14 +47,15 @@ export function leaderOf({ members, change }: Election): Voter | null {
 export async function readElection(
   scope: AnalysisScope,
   cluster: ClusterRef,
-  change: LeaderChangeInput,
+  stored: LeaderChangeInput,
   analyzer: Analyzer,
 ): Promise<Election> {
-  const lastLedMs = change.atMs - change.leaderlessMs
-  const leaderless = { fromMs: Math.max(lastLedMs, change.atMs - rollingRestartWindowMs), toMs: change.atMs }
-  const around = widened({ fromMs: change.atMs, toMs: change.atMs }, rollingRestartWindowMs + 5 * 60_000)
+  const lastLedMs = stored.atMs - stored.leaderlessMs
+  const leaderless = { fromMs: Math.max(lastLedMs, stored.atMs - rollingRestartWindowMs), toMs: stored.atMs }
+  const around = widened({ fromMs: stored.atMs, toMs: stored.atMs }, rollingRestartWindowMs + 5 * 60_000)
   const grid = new SampleGrid(around, ['processStart', 'clockOffset', 'voting', 'cpu'])
   const timeline = await readTimeline(scope.reader, cluster, grid, scope.nowMs)
+  const change = timeline.withNames(stored)
   const onset = widened(leaderless, scrapeLagMs, stepMs)
   const { findings, facts } = await analyzer.analysisOf(onset, scope.nowMs)
   return {

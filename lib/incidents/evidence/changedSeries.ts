@@ -4,6 +4,7 @@ import { dayMs } from '../../core/time/lengths'
 import { lengthOf, type TimeSpan } from '../../core/time/timeSpan'
 import type { StoredSample, StoredSeries } from '../../store/interfaces/samples'
 import type { ClusterRef, StoreReader } from '../../store/store'
+import { distinctNames } from '../timeline/distinctNames'
 import { stepMs } from '../timeline/sampleGrid'
 import { signals, signalsOf } from '../timeline/signals'
 import { baselineMs, middle } from '../timeline/timeline'
@@ -55,7 +56,11 @@ export async function changedSeries(
   span: TimeSpan,
   signal?: AbortSignal,
 ): Promise<{ items: ChangedSeries[]; compared: number }> {
-  const readings = await readTotals(reader, cluster, span, signal)
+  const { ofMember } = distinctNames(await reader.memberStates(cluster, baselineOf(span).fromMs, span.toMs))
+  const readings = (await readTotals(reader, cluster, span, signal)).map((one): Reading => {
+    const { member, member_id: id } = one.labels
+    return member === undefined ? one : { ...one, labels: { ...one.labels, member: ofMember(member, id) } }
+  })
   const byMember = groupBy(readings, ({ labels }) => labels.member ?? '')
   const members = [...byMember.keys()].sort()
   // A counter is stored only once it has counted something. Until then it is 0 for as long as its member was scraped.

@@ -4,8 +4,10 @@ import { shortenError } from '../../core/text/shortenError'
 import { timeOf } from '../../core/time/instant'
 import { lengthOf, type TimeSpan } from '../../core/time/timeSpan'
 import { logFacts } from '../../format/logLine'
+import { ownersOf, underMemberNames } from '../../members/logOwners'
 import { type LogEntry, minFloodLimit } from '../../store/interfaces/logs'
 import type { ClusterRef, StoreReader } from '../../store/store'
+import { withDistinctNames } from '../timeline/distinctNames'
 import { textOf } from '../timeline/logLines'
 import { baselineMs } from '../timeline/timeline'
 import { isLarge, patternOf, readWarnings, rootErrorOf, type Warnings } from './warnings'
@@ -27,18 +29,21 @@ const maxQuoteLength = 400
 const maxPeers = 5
 
 export async function newLogGroups(reader: StoreReader, cluster: ClusterRef, span: TimeSpan): Promise<LogGroup[]> {
-  const during = await readWarnings(reader, cluster, span)
-  if (during.lines.length === 0) return []
+  const logged = await readWarnings(reader, cluster, span)
+  if (logged.lines.length === 0) return []
   const earlier = { fromMs: span.fromMs - Math.max(baselineMs, lengthOf(span)), toMs: span.fromMs - 1 }
-  const [before, states, restarts, [first]] = await Promise.all([
+  const [loggedBefore, states, restarts, [first]] = await Promise.all([
     readWarnings(reader, cluster, earlier, { order: 'desc' }),
     reader.memberStates(cluster, earlier.fromMs, span.toMs),
     reader.logEntries(cluster, { ...span, kinds: ['starting', 'signal'], limit: 200 }),
     reader.logEntries(cluster, { fromMs: 0, toMs: span.toMs, limit: 1 }),
   ])
+  const members = ownersOf(withDistinctNames(states))
+  const during = { ...logged, lines: underMemberNames(logged.lines, members) }
+  const before = { ...loggedBefore, lines: underMemberNames(loggedBefore.lines, members) }
   const names = new Map([
     ...during.lines.flatMap(({ member, fields }) => (fields.memberId ? [[fields.memberId, member] as const] : [])),
-    ...states.filter(({ name }) => name !== '').map(({ memberId, name }) => [memberId, name] as const),
+    ...members.map(({ id, name }) => [id, name] as const),
   ])
   const isRoutine = (line: LogEntry) =>
     line.level !== 'fatal' && restarts.some(({ atMs }) => Math.abs(atMs - line.atMs) <= restartMs)

@@ -1,5 +1,6 @@
 import { type Incident, type IncidentFault, roleOf } from '../../contract'
 import { lastingFaults } from '../../format/incidentFaults'
+import { asShown } from '../../format/memberName'
 import { endOfAll, type Present } from '../../members/endOf'
 import type { IncidentRecord } from '../../store'
 import { unknownCause } from '../diagnose'
@@ -60,7 +61,7 @@ function leftBehind(
 ): IncidentFault[] {
   const loss = faults.find(isAboutQuorum)
   if (loss === undefined || !present.hasQuorum || known.some(({ id, to }) => id === loss.id && to !== null)) return []
-  return present.members.flatMap((member) => {
+  return asShown(present.members).flatMap((member) => {
     const { id, name, isLearner } = member
     const role = roleOf(member, true)
     const isListed = faults.some((fault) => fault.id.split(',').includes(`member ${name}`))

@@ -10,6 +10,7 @@ import { faultsOf } from '../faults'
 import { recurrenceMs } from '../groupIncidents'
 import { idAt } from '../incidentIds'
 import { milderPartOf, overAfterMs, quietSince, remainderOf } from '../present'
+import { withDistinctNames } from '../timeline/distinctNames'
 import { signals } from '../timeline/signals'
 import { heldFaultsOf, heldOpen } from './heldOpen'
 import { keptLogLines } from './keptLogLines'
@@ -94,7 +95,7 @@ export async function reconcile(pass: Pass) {
     if (record === undefined ? records.some(repeats) : isLive && !record.isOpen && !isRecent(record) && record.hasEnd)
       return record
     const around = widened(seen, chunkMs)
-    const states = await reader.memberStates(cluster, around.fromMs, around.toMs)
+    const states = withDistinctNames(await reader.memberStates(cluster, around.fromMs, around.toMs))
     const sighting = withObservedEnds(seen, states)
     const faults = faultsOf(sighting, { states, observedMs }, record?.isOpen ? record.diagnosis.faults : [])
     const found = { ...(await diagnose(reader, cluster, sighting, analysis)), faults }

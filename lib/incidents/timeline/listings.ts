@@ -1,6 +1,3 @@
-import { nameWithId } from '../../format/sharedIdentity'
-import { stepMs } from './sampleGrid'
-
 /** The stored member list by ID. A name does not identify a member: it can change, and two members can have the same. */
 
 /** The steps in which one ID was listed under one name. */
@@ -16,24 +13,6 @@ export interface Rename {
   readonly to: string
   /** The first step with the new name. */
   readonly step: number
-}
-
-/** A member and its replacement can both be listed in the steps around the change. */
-const minSharedSteps = 15_000 / stepMs
-
-const firstOf = ({ steps }: Listing) => steps[0] ?? Number.POSITIVE_INFINITY
-
-/** Returns a function that adds the ID to a name which an earlier member has at the same time. */
-export function distinctNames(listings: readonly Listing[]): (name: string, id: string | undefined) => string {
-  const ordered = listings.toSorted((a, b) => firstOf(a) - firstOf(b) || a.id.localeCompare(b.id))
-  const later = ordered.filter((one, index) =>
-    ordered.slice(0, index).some(({ id, name, steps }) => {
-      if (name !== one.name || id === one.id) return false
-      const taken = new Set(steps)
-      return one.steps.filter((step) => taken.has(step)).length >= minSharedSteps
-    }),
-  )
-  return (name, id) => (later.some((one) => one.name === name && one.id === id) ? nameWithId(name, id ?? '') : name)
 }
 
 /** A member that is listed under its ID has not started yet, so its first name is no change. */

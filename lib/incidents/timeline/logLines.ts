@@ -61,20 +61,6 @@ export async function readLogLines(
   return [...earlier, ...errors, ...lines].sort((a, b) => a.atMs - b.atMs)
 }
 
-/** A log has its member's `--name`, but a member that is known only from its metrics is named after their address. */
-export function underMemberNames(
-  lines: readonly TimelineLogLine[],
-  members: readonly { readonly name: string; readonly memberId: string }[],
-): readonly TimelineLogLine[] {
-  const known = new Set(members.map(({ name }) => name))
-  const names = new Map<string, string>()
-  for (const { member, fields } of lines) {
-    const name = known.has(member) ? undefined : members.find(({ memberId }) => memberId === fields.memberId)?.name
-    if (name) names.set(member, name)
-  }
-  return names.size === 0 ? lines : lines.map((line) => ({ ...line, member: names.get(line.member) ?? line.member }))
-}
-
 /** Selects the lines of some kinds in a period. If the period has members, only their lines are selected. */
 export function linesIn(
   { logLines }: { readonly logLines: readonly TimelineLogLine[] },

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import type { TimeSpan } from '../../core/time/timeSpan'
+import { addressesOf, listedName } from '../../format/memberName'
 import { decodeStored } from '../../kubernetes/decode/decodedObjectCache'
 import { findMember } from '../../members/identity'
 import type { ClusterRef, StoreReader } from '../../store/store'
@@ -43,7 +44,7 @@ export async function readPodExits(
       const etcd = spec?.containers.find((one, _, all) => one.name === 'etcd' || all.length === 1)
       const flags = [...(etcd?.command ?? []), ...(etcd?.args ?? [])]
       const member =
-        members.find((one) => flags.includes(`--name=${one.name}`)) ?? findMember({ ids: [], pod: name ?? '' }, members)
+        members.find((one) => isStartedAs(one.name, flags)) ?? findMember({ ids: [], pod: name ?? '' }, members)
       const { state, lastState } = status?.containerStatuses.find((one) => one.name === etcd?.name) ?? {}
       return [state?.terminated, lastState?.terminated].flatMap((end) =>
         member && end
@@ -58,6 +59,14 @@ export async function readPodExits(
     }),
   )
   return exits.flat()
+}
+
+/** A name that repeats is followed by an address, which the member must advertise. */
+function isStartedAs(shown: string, flags: readonly string[]): boolean {
+  const name = listedName(shown)
+  const urls = flags.flatMap((flag) => /^--(?:initial-)?advertise-\w+-urls=(.*)/.exec(flag)?.[1]?.split(',') ?? [])
+  const names = [name, ...addressesOf({ clientUrls: urls, peerUrls: [] }).map((address) => `${name}@${address}`)]
+  return flags.includes(`--name=${name}`) && names.includes(shown)
 }
 
 /** etcd ends with 0 or with the signal SIGTERM after it has shut down. */

@@ -2,6 +2,7 @@ import { median } from '../../core/median'
 import { lengthOf, type TimeSpan } from '../../core/time/timeSpan'
 import type { StoredSample, StoredSeries } from '../../store/interfaces/samples'
 import type { ClusterRef, StoreReader } from '../../store/store'
+import type { DistinctNames } from './distinctNames'
 import { type Signal, type SignalSource, signals, signalsOf } from './signals'
 
 /**
@@ -69,11 +70,12 @@ export class SampleGrid {
     member: string,
     peer: string | undefined,
     length: number,
-    nameOf: (name: string, id: string | undefined) => string = (name) => name,
+    names?: DistinctNames,
   ): Float64Array {
     const values = new Float64Array(length).fill(Number.NaN)
     for (const track of this.#tracks.get(signal)?.values() ?? []) {
-      if (nameOf(track.member, track.memberId) !== member || (peer !== undefined && track.peer !== peer)) continue
+      if (nameOf(track, 'member', names) !== member) continue
+      if (peer !== undefined && nameOf(track, 'peer', names) !== peer) continue
       for (let step = 0; step < length; step++) {
         const weight = track.weights[step] ?? 0
         if (weight > 0) values[step] = (values[step] || 0) + (track.amounts[step] ?? 0) / weight
@@ -86,8 +88,9 @@ export class SampleGrid {
     return this.#seenMs.get(signal)?.[step] || undefined
   }
 
-  namesOf(signal: Signal, label: 'member' | 'peer'): string[] {
-    return [...new Set([...(this.#tracks.get(signal)?.values() ?? [])].flatMap((track) => track[label] ?? []))].sort()
+  namesOf(signal: Signal, label: 'member' | 'peer', names?: DistinctNames): string[] {
+    const tracks = [...(this.#tracks.get(signal)?.values() ?? [])]
+    return [...new Set(tracks.flatMap((track) => nameOf(track, label, names) ?? []))].sort()
   }
 
   /** Returns the steps in which the member list had each ID under each name. */
@@ -168,6 +171,11 @@ export class SampleGrid {
     if (track.isGauge && !this.#seenMs.has(signal)) this.#seenMs.set(signal, new Float64Array(length))
     return track
   }
+}
+
+function nameOf({ member, memberId, peer }: Track, label: 'member' | 'peer', names: DistinctNames | undefined) {
+  if (label === 'member') return names?.ofMember(member, memberId) ?? member
+  return names && peer !== undefined ? names.ofPeer(peer) : peer
 }
 
 function fractionOf(source: SignalSource, { kind, bounds }: StoredSeries, sample: StoredSample): [number, number] {

@@ -1,14 +1,16 @@
 import { groupBy } from '../../core/groupBy'
 import { median } from '../../core/median'
 import { contains, lengthOf, overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
+import { ownersOf, underMemberNames } from '../../members/logOwners'
 import { withoutOutages } from '../../members/lostContact'
 import { type SeatChange, seatChanges } from '../../members/membership'
 import { membershipKinds, readLine } from '../../members/readLine'
 import type { MemberStateInterval } from '../../store/interfaces/metricImport'
 import type { ClusterRef, LeaderChangeInput, StoreReader } from '../../store/store'
 import { type Blindness, blindnessOf } from './blindness'
-import { distinctNames, type Listing, type Rename, renamesIn } from './listings'
-import { readLogLines, type TimelineLogLine, underMemberNames } from './logLines'
+import { type DistinctNames, distinctNames, withDistinctNames } from './distinctNames'
+import { type Listing, type Rename, renamesIn } from './listings'
+import { readLogLines, type TimelineLogLine } from './logLines'
 import { type MemberHistory, memberHistory, sameStartMs } from './memberHistory'
 import { type PodExit, readPodExits } from './podExits'
 import { type Restore, readRestores } from './restores'
@@ -78,13 +80,13 @@ export class Timeline {
   /** The changes of name that came with a new process. Any other is only a change in what etcdscope knows. */
   readonly renames: readonly (Rename & { readonly startSeconds: number })[]
   /** Returns the name that this timeline uses for a listed member. */
-  readonly distinctName: ReturnType<typeof distinctNames>
+  readonly distinctName: DistinctNames['ofMember']
+  readonly #names: DistinctNames
   readonly #grid: SampleGrid
   readonly #values = new Map<Signal, { member: string; peer: string | undefined; values: Float64Array }[]>()
 
   constructor(grid: SampleGrid, toMs: number, recorded: Recorded) {
     const { states, leaderChanges, restores } = recorded
-    const logLines = underMemberNames(recorded.logLines, states)
     const { fromMs } = grid.span
     this.#grid = grid
     this.span = { fromMs, toMs }
@@ -92,16 +94,18 @@ export class Timeline {
     this.scrapeMs = grid.scrapeMs()
     this.intervalMs = grid.intervalMs()
     this.listings = grid.listings(this.length)
-    this.distinctName = distinctNames(this.listings)
+    this.#names = distinctNames(states, this.listings)
+    this.distinctName = this.#names.ofMember
     this.renames = renamesIn(this.listings).flatMap((one) => {
       const span = { fromMs: this.timeOf(one.step), toMs: this.timeOf(one.step) + publishMs }
       const [startSeconds = Number.NaN] = this.within('processStart', this.distinctName(one.to, one.id), span)
       return Math.abs(span.fromMs - startSeconds * 1000) <= publishMs ? { ...one, startSeconds } : []
     })
-    const named = states
+    const named = withDistinctNames(states, this.#names)
       .filter((one) => one.name !== '' && one.fromMs <= toMs)
-      .map((one) => ({ ...one, name: this.distinctName(one.name, one.memberId), toMs: Math.min(one.toMs, toMs) }))
+      .map((one) => ({ ...one, toMs: Math.min(one.toMs, toMs) }))
     this.members = [...new Set(named.map(({ name }) => name))].sort()
+    const logLines = underMemberNames(recorded.logLines, ownersOf(named))
     this.logLines = logLines
     this.blindness = blindnessOf(this, named)
     const observed = withoutOutages(named, this.blindness)
@@ -113,7 +117,7 @@ export class Timeline {
         logLines.flatMap((line) => (line.kind === 'starting' && line.member === member ? line.atMs : [])),
       ),
     )
-    this.leaderChanges = leaderChanges
+    this.leaderChanges = leaderChanges.map((one) => this.withNames(one))
     this.restores = restores
     this.podExits = recorded.podExits ?? []
     const seatLines = logLines.filter(({ kind }) => membershipKinds.includes(kind) || /^(starting|ready)$/.test(kind))
@@ -137,7 +141,7 @@ export class Timeline {
     const known = this.#values.get(signal) ?? []
     // Detectors call this for every time step, so a cache hit must not allocate.
     for (const one of known) if (one.member === member && one.peer === peer) return one.values
-    const values = this.#grid.values(signal, member, peer, this.length, this.distinctName)
+    const values = this.#grid.values(signal, member, peer, this.length, this.#names)
     this.#values.set(signal, [...known, { member, peer, values }])
     return values
   }
@@ -148,7 +152,7 @@ export class Timeline {
 
   /** Lists the members that have a signal, or its peers or parts. */
   namesOf(signal: Signal, label: 'member' | 'peer'): string[] {
-    return this.#grid.namesOf(signal, label)
+    return this.#grid.namesOf(signal, label, this.#names)
   }
 
   /** Whether a signal is ever this high on any member. It lets a detector skip a costly condition. */
@@ -207,6 +211,16 @@ export class Timeline {
 
   othersThan(...members: readonly string[]): string[] {
     return this.members.filter((name) => !members.includes(name))
+  }
+
+  /** Returns a stored leader change with the names that this timeline uses. */
+  withNames(change: LeaderChangeInput): LeaderChangeInput {
+    const { fromName, fromMemberId, toName, toMemberId } = change
+    return {
+      ...change,
+      fromName: fromName && this.distinctName(fromName, fromMemberId ?? undefined),
+      toName: this.distinctName(toName, toMemberId),
+    }
   }
 
   /** Also finds a member by an ID that it had before it was replaced. */

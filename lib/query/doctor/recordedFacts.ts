@@ -13,6 +13,7 @@ import {
 import { loadOf } from '../../doctor/load'
 import { settingsOfStartLine } from '../../doctor/settings'
 import { hasFailingStorage } from '../../format/clusterHealth'
+import { memberName } from '../../format/memberName'
 import { kubernetesPrefixesOf } from '../../history/common/kubernetesPrefixes'
 import { recordedObject } from '../../history/common/recordedObject'
 import { snapshotOf, stalenessMessage } from '../../history/common/recordedSnapshot'
@@ -24,6 +25,7 @@ import { openIncidents } from '../../incidents/findIncidents'
 import { storagePrefix } from '../../kubernetes'
 import { keyPrefixes } from '../../kubernetes/decode/parseKey'
 import { isTemporaryData } from '../../logs/parse/temporaryEtcd'
+import { underMemberNames } from '../../members/logOwners'
 import type { ClusterRef, ClusterRow, StoreReader } from '../../store/store'
 import { backups } from '../members/backupChecks'
 import { installationOf } from '../recovery/installation'
@@ -142,7 +144,7 @@ function memberFacts(member: Member): MemberFacts {
   const problem = name === '' ? 'was added but has not started' : latencyMs === null ? 'is down' : 'has no leader'
   return {
     id,
-    name: name || id,
+    name: memberName(member),
     clientUrls,
     peerUrls,
     isLeader,
@@ -174,9 +176,15 @@ export async function withMeasurements(
     read('process_start_time_seconds', 'last'),
     reader.logEntries(row, { fromMs: 0, toMs, kinds: ['starting'], order: 'desc', limit: maxStartLines }),
   ])
+  const named = underMemberNames(
+    lines,
+    members.map(({ name, id = name }) => ({ id, name })),
+  )
   return members.map((member) => {
     const pointsOf = (all: typeof starts) =>
-      all.filter(({ labels }) => labels.member === member.name).map(({ points }) => points)
+      all
+        .filter(({ labels }) => (member.id ? labels.member_id === member.id : labels.member === member.name))
+        .map(({ points }) => points)
     const valuesOf = (all: typeof starts) => pointsOf(all).flatMap((points) => points.map(([, value]) => value))
     // The median of the steps describes the disk as it usually is. A single stall is an incident.
     const latencyOf = (p99: typeof fsync): Latency | undefined => {
@@ -188,7 +196,7 @@ export async function withMeasurements(
     const usual = pointsOf(roundTrips).flatMap((points) => median(points.map(([, value]) => value)) ?? [])
     const startedMs = Math.max(0, ...pointsOf(starts).map((points) => (points.at(-1)?.[1] ?? 0) * 1000)) || undefined
     // Earlier releases stored the start of a temporary etcd too.
-    const line = lines.find((one) => one.member === member.name && !isTemporaryData(one.fields.details?.['data-dir']))
+    const line = named.find((one) => one.member === member.name && !isTemporaryData(one.fields.details?.['data-dir']))
     const details = line !== undefined && line.atMs >= (startedMs ?? 0) - minuteMs ? line.fields.details : undefined
     return {
       ...member,

@@ -3,8 +3,10 @@ import type { LogStop } from '../../contract/clusters/etcdLog'
 import type { LogKind } from '../../contract/clusters/logKinds'
 import { parseRange, timeOf } from '../../core/time/instant'
 import { dayMs } from '../../core/time/lengths'
+import { listedName } from '../../format/memberName'
 import { ifAllowed } from '../../history/common/ifAllowed'
 import { clusterOf, type Scope } from '../../history/common/scope'
+import { isCalled } from '../../members/logOwners'
 import type { LogPosition, StoredLogEntry } from '../../store'
 import { readsInputs } from '../caveats/readsMembers'
 import { logLineOf } from './logLines'
@@ -50,9 +52,14 @@ export async function logStops(scope: Scope, input: InputOf<'logStops'>): Promis
     ifAllowed(reader.memberStates(cluster, fromMs, toMs)),
     reader.logSources(cluster),
   ])
-  const outages = (states ?? [])
-    .filter(({ state, name }) => state === 'down' && (input.member ?? name) === name)
-    .filter(({ name }) => sources.some(({ member }) => member === name))
+  const outages = (states ?? []).flatMap(({ state, memberId: id, name, ...span }) => {
+    const [source] = state === 'down' ? sources.filter(({ member }) => isCalled({ id, name }, member)) : []
+    // The last lines of a source that several members share can be those of another member.
+    const isShared = source?.member === listedName(name, id) && source.member !== name
+    return source && !isShared && (input.member ?? source.member) === source.member
+      ? { ...span, name: source.member }
+      : []
+  })
   const logged = loggedStops(events.toReversed())
   const isDuring = (stop: Stop, { name, fromMs, toMs }: (typeof outages)[number]) =>
     stop.member === name && stop.atMs >= fromMs - shutdownMs && stop.atMs <= toMs + shutdownMs

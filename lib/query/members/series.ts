@@ -9,6 +9,7 @@ import {
 } from '../../contract'
 import { badRequest } from '../../core/errors'
 import { parseRange } from '../../core/time/instant'
+import { listedName } from '../../format/memberName'
 import { clusterOf, type Scope } from '../../history/common/scope'
 import type { ClusterRef, SeriesPoints } from '../../store/store'
 import { readsInputs } from '../caveats/readsMembers'
@@ -71,8 +72,9 @@ async function byDestination(scope: Scope, cluster: ClusterRef, links: readonly 
     highest.set(labels.to, values)
     for (const [t, value] of points) values.set(t, Math.max(value, values.get(t) ?? value))
   }
-  return [...highest].map(([member, values]): SeriesPoints => {
-    const memberId = members.findLast(({ name }) => name === member)?.memberId
+  return [...highest].map(([to, values]): SeriesPoints => {
+    const { name, memberId } = members.findLast((one) => one.name === to || one.memberId === to) ?? {}
+    const member = name && memberId ? listedName(name, memberId) : to
     return {
       labels: { member, ...(memberId && { member_id: memberId }) },
       points: [...values].sort(([a], [b]) => a - b),

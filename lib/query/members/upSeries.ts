@@ -1,6 +1,7 @@
 import type { SeriesResponse } from '../../contract'
 import { groupBy } from '../../core/groupBy'
 import type { TimeSpan } from '../../core/time/timeSpan'
+import { listedName } from '../../format/memberName'
 import type { MemberStateInput } from '../../store/store'
 import { bucketsOf, type TimeGrid } from '../common/timeGrid'
 
@@ -13,7 +14,7 @@ type StateInterval = MemberStateInput & TimeSpan
 export function upSeries(intervals: readonly StateInterval[], grid: TimeGrid, agg: string): SeriesResponse['series'] {
   return [...groupBy(intervals, ({ memberId }) => memberId)]
     .map(([memberId, own]) => ({
-      labels: { member: own.at(-1)?.name ?? memberId, member_id: memberId },
+      labels: { member: listedName(own.at(-1)?.name ?? memberId, memberId), member_id: memberId },
       points: pointsOf(own, grid, agg),
     }))
     .sort((a, b) => (a.labels.member < b.labels.member ? -1 : 1))

@@ -1,7 +1,8 @@
 import type { Member } from '../../contract'
+import { asShown } from '../../format/memberName'
 import type { Scope } from '../../history/common/scope'
 import { type ExitReason, exitReasonOf } from '../../incidents/timeline/dataFaults'
-import { underMemberNames } from '../../incidents/timeline/logLines'
+import { underMemberNames } from '../../members/logOwners'
 import type { ClusterRow } from '../../store/store'
 
 const kinds = ['starting', 'ready', 'panic', 'fatal', 'corruption'] as const
@@ -10,13 +11,15 @@ const linesPerMember = 100
 /** Returns what the log of each silent member says about its data since it last served, by member ID. */
 export async function loggedExits({ reader, nowMs }: Scope, row: ClusterRow, members: readonly Member[]) {
   const query = { fromMs: 0, toMs: nowMs, kinds, limit: linesPerMember, order: 'desc' } as const
-  const names = members.map(({ id, name }) => ({ memberId: id, name }))
-  async function linesOf({ name, peerUrls }: Member) {
-    const own = await reader.logEntries(row, { ...query, member: name })
-    if (own.length > 0 || peerUrls.length > 0) return own
-    // A member that is known only from its metrics has another name in its log.
+  const names = asShown(members).filter(({ name }) => name !== '')
+  async function linesOf({ name, displayName, peerUrls }: Member) {
+    if (displayName === undefined) {
+      const own = await reader.logEntries(row, { ...query, member: name })
+      if (own.length > 0 || peerUrls.length > 0) return own
+    }
+    // The name of its log is not unique, or the member is known only from its metrics and has another name there.
     const all = await reader.logEntries(row, { ...query, limit: linesPerMember * members.length })
-    return underMemberNames(all, names).filter(({ member }) => member === name)
+    return underMemberNames(all, names).filter(({ member }) => member === (displayName ?? name))
   }
   const silent = members.filter(({ latencyMs, name }) => latencyMs === null && name !== '')
   const exits = silent.map(async (one) => [one.id, exitReasonOf((await linesOf(one)).toReversed())] as const)

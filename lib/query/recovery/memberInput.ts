@@ -1,12 +1,20 @@
 import { badRequest } from '../../core/errors'
 import { isNamedByAddress } from '../../format/etcdctl'
+import { withDisplayNames } from '../../format/memberName'
 import type { Named } from '../../format/recovery/step'
 
 /** Reads what the operator says about the members. Unless `isStrict` is set, an unknown member is ignored. */
 
-function find<One extends Named>(members: readonly One[], word: string): One | undefined {
+function find<One extends Named & { readonly listedName?: string }>(
+  members: readonly One[],
+  word: string,
+): One | undefined {
   const onHost = members.filter((one) => isNamedByAddress(one) && one.name.replace(/:\d+$/, '') === word)
-  return members.find(({ name, id }) => name === word || id === word) ?? (onHost.length === 1 ? onHost[0] : undefined)
+  const shown = withDisplayNames(members.map((one) => ({ ...one, id: one.id ?? '', name: one.listedName ?? one.name })))
+  return (
+    members.find(({ name, id }, at) => [name, id, shown[at]?.displayName].includes(word)) ??
+    (onHost.length === 1 ? onHost[0] : undefined)
+  )
 }
 
 function unknownMember(members: readonly Named[], word: string, parameter: string) {

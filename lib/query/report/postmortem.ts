@@ -104,7 +104,7 @@ async function alertMoments({ reader, nowMs }: Scope, cluster: ClusterRow, incid
   return [
     ...alerts.flatMap((alert): Moment[] => {
       const { rule, labels, severity, startsMs, activeMs, endsMs, acknowledged } = alert
-      const name = `The ${severity} alert "${ruleTitle(rule)}"${labels.member ? ` for ${labels.member}` : ''}`
+      const name = `The ${severity} alert "${ruleTitle(rule)}"${labels.member ? ` for ${alert.annotations.member_display_name ?? labels.member}` : ''}`
       const unseen = endExplanationOf(alert)
       return [
         { atMs: startsMs ?? activeMs, text: `${name} fired` },

@@ -1,3 +1,4 @@
+import { listedName } from '../../format/memberName'
 import { messageSummaryOf } from '../../history/changes/messageSummaryOf'
 import { ifAllowed } from '../../history/common/ifAllowed'
 import { mapInBatches } from '../../history/common/mapInBatches'
@@ -43,7 +44,12 @@ export async function eventFamilies(scope: Scope): Promise<Family[]> {
 async function recentLeaderChanges({ reader, nowMs }: Scope, cluster: ClusterRow): Promise<ExportedSample[]> {
   const changes = (await ifAllowed(reader.leaderChanges(cluster, nowMs - windowMs, nowMs))) ?? []
   const samples = changes.map(({ term, toName, toMemberId, planned, atMs }) => ({
-    labels: { cluster: cluster.name, term: String(term), leader: toName || toMemberId, planned: String(planned) },
+    labels: {
+      cluster: cluster.name,
+      term: String(term),
+      leader: listedName(toName, toMemberId) || toMemberId,
+      planned: String(planned),
+    },
     value: atMs / 1000,
   }))
   // Remove duplicate series. A Raft term can repeat after a restore, and imported leader changes have no term.

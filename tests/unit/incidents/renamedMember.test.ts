@@ -40,7 +40,7 @@ it.each(['m2', 'other'])('reports no removal or restart if the ID of m1 returns 
   )
   expect(summariesOf(timeline)).toEqual([`Member a1 changed its name from m1 to ${name}.`])
   expect(timeline.historyOf('m1')?.outages).toEqual([])
-  expect(votersAt(timeline, at(100))).toEqual(['m0', 'm2', name === 'm2' ? 'm2-a1' : name])
+  expect(votersAt(timeline, at(100))).toEqual(name === 'm2' ? ['m0', 'm2-a1', 'm2-a2'] : ['m0', 'm2', name])
 })
 
 it('reports a removal if the ID leaves the list', () => {

@@ -24,6 +24,24 @@ it.each([
     ['a 2'],
   ],
   [
+    'no two members with one name whose logs are from the same time',
+    [
+      { ids: ['1'], name: 'a', clientUrls: ['http://h1:1'], stream: stream('x', 0) },
+      { ids: ['2'], name: 'a', clientUrls: ['http://h2:1'], stream: stream('y', 0) },
+      { name: 'a', clientUrls: ['http://h2:1'] },
+      { name: 'a' },
+    ],
+    ['a 1 unmatched', 'a@h1:1 1', 'a@h2:1 2'],
+  ],
+  [
+    'no two listed members with one name',
+    [
+      { ids: ['1'], name: 'a', clientUrls: ['http://localhost:1'], peerUrls: ['http://h1:2'] },
+      { ids: ['2'], name: 'a', clientUrls: ['http://localhost:1'], peerUrls: ['http://h2:2'] },
+    ],
+    ['a@h1:2 1', 'a@h2:2 1'],
+  ],
+  [
     'no two IDs by their address',
     [
       { ids: ['1'], target: 'localhost:1' },

@@ -22,7 +22,7 @@ it.each([256, 64])(
   async (quota) => {
     const members = [sized('a', 1, 16), sized('b', 30, quota)]
     const points = Array.from({ length: 31 }, (_, at) => [at * minute, at * mib] as const)
-    const series = async () => [{ labels: { member: members[1].name }, points }]
+    const series = async () => [{ labels: { member: members[1].name, member_id: members[1].id }, points }]
     const reader = { ...fakeReader(emptyRecord()), series }
     const { fullAt } = await quotaForecast(reader, clusterRow(), 16 * mib, 30 * minute, members)
     expect(Date.parse(fullAt)).toBe(quota * minute)

@@ -220,8 +220,8 @@ describe('a silence', () => {
     expect(Object.fromEntries(scopes.map(({ label, matchers }) => [label, matchersText(matchers)]))).toEqual(expected)
   })
 
-  it('matches the labels of an alert, except for empty ones and member_id', () => {
-    const draft = newSilence({ alertname: 'etcdNoLeader', member: 'etcd-1', member_id: 'abc', zone: '' })
+  it('matches the labels of an alert, except for empty ones', () => {
+    const draft = newSilence({ alertname: 'etcdNoLeader', member: 'etcd-1', zone: '' })
     expect(matchersText(draft.matchers)).toBe('alertname="etcdNoLeader" member="etcd-1"')
     expect(bodyOfSilence(draft)).toMatchObject({ endsAt: '+1h' })
     expect(bodyOfSilence(draft)).not.toHaveProperty('startsAt')

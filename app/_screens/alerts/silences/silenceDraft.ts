@@ -17,9 +17,9 @@ export interface SilenceDraft {
   readonly schedule?: readonly WeeklyPeriod[] | undefined
 }
 
-/** Creates a draft that matches the given labels, except for empty ones and `member_id`. */
+/** Creates a draft that matches the given labels, except for empty ones. */
 export function newSilence(labels: Readonly<Record<string, string>>): SilenceDraft {
-  const named = Object.entries(labels).filter(([name, value]) => value !== '' && name !== 'member_id')
+  const named = Object.entries(labels).filter(([, value]) => value !== '')
   return {
     matchers: named.map(([name, value]) => ({ name, op: '=', value })),
     author: '',

@@ -15,7 +15,7 @@ import { WithCode } from '@/app/_ui/WithCode'
 import type { LeaderChange } from '@/lib/contract'
 import { leaderChangeHref, leaderChangeId, screenHref } from '@/lib/contract/plain'
 import { LeaderPanel } from '../LeaderPanel'
-import { sortMembers } from '../memberNames'
+import { namedMember, sortMembers } from '../memberNames'
 import { BusiestSections } from './BusiestSections'
 import { Causes, labelledCause } from './Causes'
 import { ComparisonSection } from './ComparisonSection'
@@ -63,9 +63,7 @@ function LeaderChangeDetails({ cluster, change }: { cluster: string; change: Lea
   const members = useMembers(cluster)
   const incident = useIncidentOf(cluster, change)
   const changes = useLeaderChanges(cluster, params).data ?? noChanges
-  const named = useStableValue(
-    useMemo(() => sortMembers(members.data ?? []).map(({ id, name }) => ({ id, name })), [members.data]),
-  )
+  const named = useStableValue(useMemo(() => sortMembers(members.data ?? []).map(namedMember), [members.data]))
   const { around, atMs } = comparisonWindows(change)
   const range = `${new Date(around.fromMs).toISOString()}..${new Date(around.toMs).toISOString()}`
   const cause = change.causes.find(({ score }) => score > 0)

@@ -2,11 +2,11 @@ import { clusterWideMemberId } from '@/lib/contract'
 import { dayMs } from '@/lib/core/time/lengths'
 import { formatSpan } from '@/lib/format/units'
 import { overloadedStaleAfterMs } from '@/lib/history/common/recordedSnapshot'
-import { fromLatestPoll, membershipOf } from '../currentMembers'
+import { fromLatestPoll, membershipOf, repeatedNames } from '../currentMembers'
 import { lookbackMs } from '../dependencies'
 import { labelsKey, type Measured } from '../measured'
 import type { SampleSeries } from '../view'
-import type { SampledState } from './state'
+import type { SampledState, StateView } from './state'
 
 /** Rule inputs ("states") that the collector stores as samples, so that they are also available for past times. */
 
@@ -21,11 +21,16 @@ function newestOf(
     metrics: () => ({ [metric]: lookbackMs }),
     at(view) {
       const found = new Map<string, Measured>()
+      const repeated = labels.includes('member') ? repeatedNames(view) : []
       for (const series of view.series(metric)) {
         const newest = newestWithin(series, view.nowMs)
         const mapped = newest === null ? null : value(newest, view.nowMs)
         if (mapped === null) continue
-        const selected = labelsOf(series, labels)
+        const { member = '', member_id = '' } = series.labels
+        // The label is added only where it is needed, because it is part of the identity of every alert that has it.
+        const selected = repeated.includes(member)
+          ? { ...labelsOf(series, labels), member_id }
+          : labelsOf(series, labels)
         const known = found.get(labelsKey(selected))
         // Several series can have the same labels, for example one endpoint in several scrapes. The lowest value wins.
         if (known === undefined || mapped < known.value) {
@@ -51,6 +56,8 @@ function labelsOf(series: SampleSeries, names: readonly string[]): Readonly<Reco
   labelCache.set(series, labels)
   return labels
 }
+
+const nameIn = ({ target }: StateView, { labels }: Measured) => target?.displayNameOf(labels.member_id) ?? labels.member
 
 const asIs = (value: number) => value
 
@@ -80,9 +87,10 @@ export const alarm: SampledState = {
     const newestMs = (series: SampleSeries) => series.rows[series.firstAfter(view.nowMs) - 1]?.atMs ?? 0
     const ofCluster = view.series('etcdscope_alarm').filter(({ labels }) => labels.member_id === clusterWideMemberId)
     const readMs = Math.max(0, ...ofCluster.map(newestMs))
-    const series = (metric: string) => view.series(metric).filter((one) => newestMs(one) >= readMs)
+    const series = (metric: string) =>
+      view.series(metric).filter((one) => metric !== 'etcdscope_alarm' || newestMs(one) >= readMs)
     return raised.at({ nowMs: view.nowMs, series }, windowMs).map((one) => {
-      return { ...one, details: { ...one.details, raisedBy: one.labels.member ?? 'etcd' } }
+      return { ...one, details: { ...one.details, raisedBy: nameIn(view, one) ?? 'etcd' } }
     })
   },
 }
@@ -98,7 +106,7 @@ export const hashDivergence: SampledState = {
       .map((one) => {
         const finding = isDisputed
           ? 'the members have different data, and no majority shows which is right'
-          : `the data on ${one.labels.member} differs from the other members`
+          : `the data on ${nameIn(view, one)} differs from the other members`
         return { ...one, details: { ...one.details, finding } }
       })
   },

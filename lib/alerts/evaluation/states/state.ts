@@ -13,6 +13,7 @@ import type { SampleSeries } from '../view'
 export interface StateView {
   readonly nowMs: number
   series(metric: string): readonly SampleSeries[]
+  readonly target?: { displayNameOf(id: string | undefined): string | undefined }
 }
 
 /** A state that is computed only from samples. */

@@ -10,6 +10,7 @@ import { presentOf } from '../../../members/presentOf'
 import type { AcknowledgeableAlert, ClusterRef, SilenceRow, StoreReader } from '../../../store'
 import { builtInRules } from '../../builtin'
 import { incidentRule } from '../../builtin/memberRules'
+import { labelsAsShown } from '../../evaluation/shownNames'
 import { effectiveRules, isUsersRule } from '../../rules/effectiveRules'
 import type { GroupDocument } from '../groupDocument'
 import { labelsOf, type NotifiedAlert, notifiedAlertOf } from '../notification'
@@ -132,7 +133,7 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
       (incident) =>
         incident.severity === 'info' &&
         lastingFaults(incident.faults).some(({ kind }) => kind === 'down') &&
-        explains(incident, rule.measure, alert.labels),
+        explains(incident, rule.measure, labelsAsShown(alert)),
     )
   }
 
@@ -148,7 +149,9 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
     const cluster = candidates[0]?.cluster
     const rule = cluster && (await ruleNamed(alert.rule))
     if (cluster === undefined || rule === undefined) return []
-    const found = (await incidentsOf(cluster)).filter((incident) => explains(incident, rule.measure, alert.labels))
+    const found = (await incidentsOf(cluster)).filter((incident) =>
+      explains(incident, rule.measure, labelsAsShown(alert)),
+    )
     return candidates.filter(({ labels }) => found.some(({ id }) => id === labels.incident))
   }
 
@@ -164,7 +167,7 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
     if (rule === undefined || incident === undefined) return false
     if (countsLeaderChanges(rule.measure)) return alert.threshold <= 1 || (stated?.elections ?? 0) >= alert.threshold
     if (stated === undefined || mayCorrect(corrections)) return true
-    return explainsAsStated(incident, stated, rule.measure, alert.labels)
+    return explainsAsStated(incident, stated, rule.measure, labelsAsShown(alert))
   }
 
   /** If the alert is about a member without a leader, returns the open incidents' alerts that have it as a fault. */
@@ -232,7 +235,7 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
       if (!mayShareGroup(route, labelsOf(one), alert.labels)) continue
       const incident = (await incidentsOf(cluster, endsMs)).find(({ id }) => id === labels.incident)
       if (incident === undefined || (incident.to === null && !incident.remainder)) continue
-      if (!explains(incident.whole ?? incident, rule.measure, alert.labels)) continue
+      if (!explains(incident.whole ?? incident, rule.measure, labelsAsShown(alert))) continue
       const delivery = await deliveryOf(one, route)
       if (delivery === 'sent' || delivery === 'waiting') return endsMs + windowMs
     }

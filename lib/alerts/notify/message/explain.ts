@@ -13,6 +13,7 @@ import { findIncidents } from '../../../incidents/findIncidents'
 import type { ClusterRow, LeaderChangeInput, StoreReader } from '../../../store'
 import { builtInNamed } from '../../builtin'
 import { freeSpaceStep } from '../../builtin/databaseRules'
+import { labelsAsShown } from '../../evaluation/shownNames'
 import { windowMsOf } from '../../rules/ruleWindow'
 import { topicOf } from '../../rules/topicOf'
 import type { Context, NotifiedAlert } from '../notification'
@@ -135,7 +136,7 @@ async function memberEvents(input: ExplainInput): Promise<Context | null> {
 /** The rules about the quota advise deleting data, which a file that is mostly free does not need. */
 function withDefragmentStep(context: Context | null, { cluster, alert }: ExplainInput): Context | null {
   const advice = defragmentAdvice(cluster)
-  const isAboutMember = [undefined, cluster.quota.mostlyFree?.member].includes(alert.labels.member)
+  const isAboutMember = [undefined, cluster.quota.mostlyFree?.member].includes(labelsAsShown(alert).member)
   // An alarm has the steps of its incident, and a user's rule has its own.
   const isAboutQuota = builtInNamed(alert.rule)?.nextStep === freeSpaceStep
   if (context === null || advice === null || !isAboutMember || !isAboutQuota) return context

@@ -7,6 +7,7 @@ import { hasSubject } from '../../../incidents/faultEnds'
 import { findIncidents } from '../../../incidents/findIncidents'
 import type { AcknowledgeableAlert, ClusterRef } from '../../../store'
 import { builtInRules } from '../../builtin'
+import { labelsAsShown } from '../../evaluation/shownNames'
 import { effectiveRules } from '../../rules/effectiveRules'
 import { topicOf } from '../../rules/topicOf'
 import { aftermathMsOf } from '../incidents/aftermath'
@@ -73,7 +74,7 @@ async function unexplainedEtcdAlerts(
     if (measure === undefined || ['keys', 'recording'].includes(topicOf(measure))) continue
     if (alert.supersededBy !== null || alert.labels.incident !== undefined || isChangeEvent(alert)) continue
     const incidents = [...open, ...(await endedWithin(scope, cluster, aftermathMsOf(measure), alert))]
-    if (!incidents.some((incident) => explains(incident, measure, alert.labels))) unexplained.push(alert)
+    if (!incidents.some((incident) => explains(incident, measure, labelsAsShown(alert)))) unexplained.push(alert)
   }
   return unexplained.sort(bySeverity)
 }

@@ -20,6 +20,7 @@ import type { StoreReader } from '../../../store'
 import { builtInNamed } from '../../builtin'
 import { quotaFullSummary } from '../../builtin/databaseRules'
 import { incidentDescription, incidentSummary } from '../../builtin/memberRules'
+import { labelsAsShown } from '../../evaluation/shownNames'
 import { topicOf } from '../../rules/topicOf'
 import { hasCauseEnded } from '../incidents/corrections'
 import { countsLeaderChanges, explains } from '../incidents/explains'
@@ -93,7 +94,7 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
           one.to === null &&
           severityRank[one.severity] < severityRank[alert.severity] &&
           !countsLeaderChanges(rule.measure) &&
-          explains(one, rule.measure, alert.labels),
+          explains(one, rule.measure, labelsAsShown(alert)),
       )
       const own = await explain({ reader, row, cluster, rule, alert, nowMs, clock })
       const cause = milder && causeLine(milder)

@@ -1,3 +1,4 @@
+import type { NamedMember } from '../../../format/memberName'
 import { alarmGauges } from '../alarms'
 import type { IndexReading } from '../consistency/revisionCheck'
 import type { ScrapedFamily, ScrapedPoint } from '../memberTransport'
@@ -14,10 +15,7 @@ export const seriesPerMemberLimit = 1_000
 
 type Labels = ScrapedSeries['labels']
 
-export interface ScrapedMember {
-  readonly id: string
-  readonly name: string
-}
+export type ScrapedMember = NamedMember
 
 export interface MemberScrape extends Scrape {
   /** The number of series that were dropped because of the limit. */
@@ -138,7 +136,7 @@ function keep(
 
 /**
  * Maps etcd's peer labels to the stored label names. Null drops the label. The values are hex member IDs, which
- * `renamePeerLabels` replaces with member names.
+ * `renamePeerLabels` replaces with member names where those are unique.
  */
 const peerLabels: Readonly<Record<string, string | null>> = { To: 'to', From: 'from', Remote: 'to', Local: null }
 

@@ -1,5 +1,7 @@
 import { AppError, errorMessage } from '../../../core/errors'
 import type { Log } from '../../../core/log'
+import { addressOf, memberName, peerLabelOf } from '../../../format/memberName'
+import { clientUrlStep, clientUrlsAtPeerPort, peerPortText } from '../../../format/wrongClientUrls'
 import type { SampleInput } from '../../../store'
 import { type MemberAlarm, uniqueAlarms } from '../alarms'
 import type { IndexReading } from '../consistency/revisionCheck'
@@ -18,6 +20,8 @@ const readingsPerComparison = 3
 const startJitterSeconds = 2
 
 export interface ScrapeTarget extends ScrapedMember {
+  readonly clientUrls?: readonly string[]
+  readonly peerUrls?: readonly string[]
   /** The base URL at which the member last responded. Null while it does not respond. */
   readonly endpoint: string | null
 }
@@ -111,7 +115,7 @@ export class MetricsScraper {
     signal: AbortSignal,
     named = noNamedMetrics,
   ): Promise<SampleInput[]> {
-    const names = new Map(members.map((m) => [m.id, m.name]))
+    const names = new Map(members.map((m) => [m.id, peerLabelOf(m)]))
     const targets =
       this.#metricsUrls.length > 0
         ? this.#metricsUrls.map((url) => ({ url, member: null }))
@@ -119,7 +123,7 @@ export class MetricsScraper {
     const comparisons: AlarmComparison[] = []
     const results = await Promise.all(
       targets.map(async ({ url, member }) => {
-        const families = await this.#scrape(url, signal)
+        const families = await this.#scrape(url, member, signal)
         if (families === null) return []
         const atMs = this.#nowMs()
         const id = scrapedMemberId(families)
@@ -143,21 +147,27 @@ export class MetricsScraper {
     return results.flat()
   }
 
-  async #scrape(url: string, signal: AbortSignal): Promise<readonly ScrapedFamily[] | null> {
+  async #scrape(
+    url: string,
+    member: ScrapeTarget | null,
+    signal: AbortSignal,
+  ): Promise<readonly ScrapedFamily[] | null> {
     try {
       const families = await this.#transport.scrape(url, signal)
       this.#misconfigured.delete(url)
       return families
     } catch (error) {
-      if (error instanceof AppError && error.subject === 'metricsUrls') this.#misconfigured.set(url, error.message)
-      if (!signal.aborted) this.#logOnce(`${url}/metrics`, `could not be scraped: ${errorMessage(error)}`)
+      const isMisconfigured = error instanceof AppError && error.subject === 'metricsUrls'
+      const message = (isMisconfigured && member && wrongUrlOf(member, url)) || errorMessage(error)
+      if (isMisconfigured) this.#misconfigured.set(url, message)
+      if (!signal.aborted) this.#logOnce(`${url}/metrics`, `could not be scraped: ${message}`)
       return null
     }
   }
 
   #samplesOf(scrape: MemberScrape, member: ScrapedMember): SampleInput[] {
     if (scrape.overLimit > 0)
-      this.#logOnce(member.name, `exceeds the series limit: ${scrape.overLimit} series were dropped`)
+      this.#logOnce(memberName(member), `exceeds the series limit: ${scrape.overLimit} series were dropped`)
     if (scrape.quotaBytes !== null) this.#quotaBytes.set(member.id, scrape.quotaBytes)
     const previous = this.#previous.get(member.id) ?? null
     if (hasRestarted(previous, scrape)) {
@@ -170,7 +180,11 @@ export class MetricsScraper {
     this.#previous.set(member.id, scrape)
     const compacted = scrape.compactRevision
     if (compacted !== null && compacted > (this.#compactRevision ?? -1n)) this.#compactRevision = compacted
-    return samplesBetween(previous, scrape)
+    if (previous === null || previous.relabelled.names === scrape.relabelled.names)
+      return samplesBetween(previous, scrape)
+    // A counter whose labels have changed with a name would look new, and its whole total like an increase.
+    const series = [...scrape.series].filter(([key, { kind }]) => kind === 'gauge' || previous.series.has(key))
+    return samplesBetween(previous, { ...scrape, series: new Map(series) })
   }
 
   #logOnce(subject: string, what: string): void {
@@ -185,6 +199,13 @@ export class MetricsScraper {
       for (const id of map.keys()) if (!present.has(id)) map.delete(id)
     }
   }
+}
+
+/** Setting the metrics URLs would only hide this fault. */
+function wrongUrlOf({ clientUrls = [], peerUrls = [], ...member }: ScrapeTarget, url: string): string | undefined {
+  const wrong = clientUrlsAtPeerPort({ clientUrls, peerUrls }).filter((one) => addressOf(one) === addressOf(url))
+  const name = memberName(member)
+  return wrong.length === 0 ? undefined : `${peerPortText(name, wrong)} ${clientUrlStep(name)}`
 }
 
 const hasRestarted = (previous: MemberScrape | null, scrape: MemberScrape): boolean =>

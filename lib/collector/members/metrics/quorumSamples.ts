@@ -1,5 +1,6 @@
 import { type Member, quorumOf } from '../../../contract'
 import { normalUrl } from '../../../etcd'
+import { peerLabelOf } from '../../../format/memberName'
 import type { SampleInput } from '../../../store'
 import { type ClusterObservation, healthFields } from '../polling/knownMembers'
 import { gauge } from './scrape'
@@ -15,7 +16,7 @@ export function quorumSamples(
   function ownerOf(endpoint: string) {
     const advertising = displaced.find(({ clientUrls }) => clientUrls.some((url) => normalUrl(url) === endpoint))
     const owner = advertising ?? (displaced.length === 1 && foreign.length === 1 ? displaced[0] : undefined)
-    return owner?.name ? { owner: owner.name } : {}
+    return owner?.name ? { owner: peerLabelOf(owner) } : {}
   }
   return [
     ...memberQuorumSamples(health, readOk, isPartial),

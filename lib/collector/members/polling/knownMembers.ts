@@ -1,5 +1,6 @@
 import type { ForeignEndpoint } from '../../../contract'
 import { majorityRevision, normalUrl } from '../../../etcd'
+import { withDisplayNames } from '../../../format/memberName'
 import type { ListedMember, MemberStatus } from '../memberTransport'
 import type { RouteResult } from './statusRound'
 
@@ -90,7 +91,7 @@ export function matchMembers(
   const own = results.map((result) => rejectForeign(result, clusterId))
   const known = new Set(listed.map((m) => m.id))
   const unlisted = own.flatMap((a) => (a.status !== null && !known.has(a.status.memberId) ? [placeholder(a)] : []))
-  const all = [...listed, ...uniqueById(unlisted)]
+  const all = [...withDisplayNames(listed), ...uniqueById(unlisted)]
   const responding = new Set(own.map((a) => a.status?.memberId))
   // `unmatched` lists the configured endpoints that have never responded, so their member IDs are unknown. `silent`
   // lists the unresponsive members that have no known endpoint. If there are at least as many such endpoints as such

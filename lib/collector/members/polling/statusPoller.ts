@@ -1,5 +1,6 @@
 import { AppError } from '../../../core/errors'
 import { normalUrl } from '../../../etcd'
+import { asShown, memberName } from '../../../format/memberName'
 import { deriveLeader, type LeaderState } from '../../../members/polls/leaderDerivation'
 import type { MemberLeaderView } from '../../../members/polls/leaderView'
 import type { LeaderChangeInput, MemberStateInput } from '../../../store'
@@ -100,7 +101,7 @@ export class StatusPoller {
   /** Notes a read between polls that was sent at `startedMs` and proved that the leader is unchanged. */
   confirmLeader(memberId: string, startedMs: number, atMs: number): void {
     this.#liveness.noteRead(memberId)
-    this.#leader &&= { ...this.#leader, lastLedMs: startedMs, polledMs: atMs }
+    this.#leader &&= { ...this.#leader, lastLedMs: startedMs, servedMs: startedMs, polledMs: atMs }
   }
 
   /** Polls once. `withRead` adds a linearizable read, which most of the fast polls during an election omit. */
@@ -158,7 +159,7 @@ export class StatusPoller {
     const leaderPoll = {
       startedMs,
       atMs,
-      members: shown.map(leaderViewOf),
+      members: asShown(shown).map(leaderViewOf),
       readPrompt: read && isPrompt(read, atMs - startedMs),
       disconnect: this.#options.leaderConnection?.disconnect ?? null,
       revision: headOf(members),
@@ -354,6 +355,6 @@ function leaderViewOf({
   }
 }
 
-function downState({ id, name }: KnownMember, sinceMs: number): PollResult['stateUpdates'][number] {
-  return { states: [{ memberId: id, name, state: 'down', term: null }], atMs: sinceMs }
+function downState(member: KnownMember, sinceMs: number): PollResult['stateUpdates'][number] {
+  return { states: [{ memberId: member.id, name: memberName(member), state: 'down', term: null }], atMs: sinceMs }
 }
