@@ -27,6 +27,8 @@ export type MemberFacts = {
 } & IfKnown<
   StartSettings & {
     id: string
+    /** The URLs at which the survey reached it. */
+    respondedAt: readonly string[]
     isLeader: boolean
     isLearner: boolean
     isUnstarted: boolean

@@ -17,6 +17,8 @@ import { health } from './checks/health'
 import { learners } from './checks/learners'
 import { loopbackUrls } from './checks/loopbackUrls'
 import { memberLists } from './checks/memberLists'
+import { memberNames } from './checks/memberNames'
+import { memberUrls } from './checks/memberUrls'
 import { nextUpgrade } from './checks/nextUpgrade'
 import { quota } from './checks/quota'
 import { readableResources } from './checks/readableResources'
@@ -43,6 +45,8 @@ export const checks: readonly Check[] = [
   flowControl,
   exposure,
   loopbackUrls,
+  memberUrls,
+  memberNames,
   equalSettings,
   learners,
   versionBugs,

@@ -100,7 +100,9 @@ async function surveyResources(client: ApiClient, { settings, clock, signal }: S
 
 /** The member list and the command line of the process are more current than the spec of its Pod. */
 function withPod(member: MemberFacts, pods: readonly SurveyedPod[]): MemberFacts {
-  const pod = pods.find((one) => one.member === member.name)?.factsAt(member.version)
+  const atPeerUrl = pods.filter((one) => one.factsAt(undefined).peerUrls.some((url) => member.peerUrls.includes(url)))
+  const own = atPeerUrl.length === 1 ? atPeerUrl[0] : pods.find((one) => one.member === member.name)
+  const pod = own?.factsAt(member.version)
   if (pod === undefined) return member
   return {
     ...pod,

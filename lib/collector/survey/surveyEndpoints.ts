@@ -2,7 +2,9 @@ import { AppError } from '../../core/errors'
 import type { Facts, MemberFacts } from '../../doctor/facts'
 import { settingsOfStart } from '../../doctor/settings'
 import { type MemberConnection, mayContact, normalUrl, probeOf, withMember } from '../../etcd'
+import { memberName, withDisplayNames } from '../../format/memberName'
 import { distributions } from '../../format/recovery/distributions'
+import { clientUrlsAtPeerPort } from '../../format/wrongClientUrls'
 import { alarmsOf } from '../members/alarms'
 import { scrapedMemberId } from '../members/metrics/memberScrape'
 import { hasNotStarted } from '../members/polling/knownMembers'
@@ -41,7 +43,10 @@ export async function surveyEndpoints(context: SurveyContext): Promise<Partial<F
   const reader = visits.find(({ facts }) => !facts.isLearner)
   const keyspace =
     reader && (await orNothing(withMember(reader.url, settings, clock, (one) => surveyKeyspace(one, listed, context))))
-  const pages = await surveyHttp(visits, distributions[keyspace?.distribution ?? 'plain'].httpPort, context)
+  // The check of the URLs reports a peer port that is advertised to clients. It has no metrics.
+  const peerPorts = listed.flatMap(clientUrlsAtPeerPort).map(normalUrl)
+  const served = visits.filter(({ url }) => !peerPorts.includes(normalUrl(url)))
+  const pages = await surveyHttp(served, distributions[keyspace?.distribution ?? 'plain'].httpPort, context)
   const pagesOf = (id: string) => pages.find(({ scrape }) => scrapedMemberId(scrape) === id)
   const scrapeOf = (id: string) => pagesOf(id)?.scrape
   const responding = visits.map(({ memberId: id, url }) => ({
@@ -55,9 +60,9 @@ export async function surveyEndpoints(context: SurveyContext): Promise<Partial<F
   const ownScrapes = known.flatMap(({ id }) => [scrapeOf(id)].filter((one) => one !== undefined))
   const leader = ownScrapes.map((scrape) => vitalsOf(scrape, 0)).find(({ isLeader }) => isLeader)
 
-  const members = known.map((member): MemberFacts => {
+  const members = withDisplayNames(known).map((member): MemberFacts => {
     const { id, name, clientUrls, peerUrls, isLearner } = member
-    const identity = { id, name: name || id, clientUrls, peerUrls, ...(listed.length > 0 && { isLearner }) }
+    const identity = { id, name: memberName(member), clientUrls, peerUrls, ...(listed.length > 0 && { isLearner }) }
     if (hasNotStarted(member))
       return { ...identity, isUnstarted: true, isHealthy: false, problem: 'was added but has not started' }
     const [seen, scrape] = [visits.find(({ memberId }) => memberId === id), scrapeOf(id)]
@@ -70,7 +75,8 @@ export async function surveyEndpoints(context: SurveyContext): Promise<Partial<F
     const args = seen?.args ?? pagesOf(id)?.args
     const isOwnLine = args?.every((word, at) => namedBy(word, args[at + 1], name) === name)
     const start = args && isOwnLine ? settingsOfStart({ args, version: facts.version }) : {}
-    return { ...facts, ...start, listed: list }
+    const respondedAt = visits.flatMap(({ memberId, url }) => (memberId === id ? url : []))
+    return { ...facts, ...start, listed: list, respondedAt }
   })
   const certificates = await surveyCertificates(context, visits, known)
   const alarms = alarmsOf(visits.flatMap(({ errors }) => errors))

@@ -8,6 +8,7 @@ import { type Detector, logClue, quoteOf, type SharedFault, type Step, type Susp
 import { isOwnMismatch, linesIn, type TimelineLogLine, textOf } from '../timeline/logLines'
 import { lacksQuorum, type MemberOutage, outagesOf, severityOfOutage } from '../timeline/outages'
 import type { Timeline } from '../timeline/timeline'
+import { peerUrlStep } from './peerUrlMismatch'
 
 /** Returns the errors with which a member exited while it tried to start. */
 export function failedStartsOf(timeline: Timeline, outage: MemberOutage) {
@@ -35,13 +36,18 @@ function stepFor(names: string, error: string): Step {
       `Correct the flags or the configuration file of ${names}, and start etcd again. The data needs no repair.`,
       `After an upgrade, make the same correction on the other members before you restart them.`,
     ]
-  if (/member count is unequal|unmatched member while checking PeerURLs|PeerURLs: no match found/.test(error))
+  if (/unmatched member while checking PeerURLs|PeerURLs: no match found/.test(error))
+    return [
+      `Compare \`--initial-cluster\` of ${names} with the peer URLs that \`etcdctl member list\` shows. Correct the one that is wrong, and start etcd again.`,
+      '`etcdctl member update` corrects the list.',
+    ]
+  if (/member count is unequal/.test(error))
     return `Set \`--initial-cluster\` of ${names} to exactly the members and peer URLs that \`etcdctl member list\` shows, including its own, and start etcd again.`
   return `Fix the logged error, or undo the last change to the version, flags or files of ${names}. If the data turns out to be damaged, run \`etcdscope recover\`.`
 }
 
 /** Describes the last of the errors with which a member exited while it tried to start. */
-export function describeFailedStart(errors: readonly TimelineLogLine[]) {
+export function describeFailedStart(timeline: Timeline, errors: readonly TimelineLogLine[]) {
   // Go repeats the message of a panic without the fields that hold its reason.
   const repeated = errors.at(-1)?.message.replace(/^panic: /, '')
   const line = errors.findLast(({ message }) => message === repeated) ?? errors.at(-1)
@@ -52,7 +58,7 @@ export function describeFailedStart(errors: readonly TimelineLogLine[]) {
     rivals: null,
     title: `${member} fails to start`,
     summary: `${member} exits with an error while it starts: ${shortenError(textOf(line)).replace(/\.$/, '')}.`,
-    nextStep: stepFor(member, textOf(line)),
+    nextStep: peerUrlStep(timeline, line) ?? stepFor(member, textOf(line)),
   }
 }
 
@@ -82,7 +88,7 @@ export const failedStart: Detector = {
   detect: (timeline) =>
     outagesOf(timeline).flatMap((outage) => {
       const { member } = outage
-      const failure = describeFailedStart(failedStartsOf(timeline, outage))
+      const failure = describeFailedStart(timeline, failedStartsOf(timeline, outage))
       if (failure === undefined) return hangingStart(timeline, outage)
       const { line, ...texts } = failure
       return {

@@ -6,6 +6,7 @@ import { membershipOf } from '../timeline/clusterChanges'
 import { episodesOf } from '../timeline/episodes'
 import { votersAt } from '../timeline/outages'
 import { stepMs } from '../timeline/sampleGrid'
+import { unstartedOf } from '../timeline/unstarted'
 
 /** An operator who replaces a member has normally added the new one within this time. */
 export const replacedWithinMs = 5 * 60_000
@@ -29,6 +30,9 @@ export const lostTolerance: Finder = {
       const [episode] = episodesOf(timeline, member, isExposed)
       if (episode === undefined || episode.fromMs > atMs + 60_000 || episode.activeMs < replacedWithinMs) return []
       const voters = listText(votersAt(timeline, episode.fromMs))
+      const added = [...unstartedOf(timeline, 'voter'), ...unstartedOf(timeline, 'learner')].find(
+        ({ toMs }) => toMs >= episode.toMs - timeline.scrapeMs,
+      )
       return {
         ...episode,
         opens: 'warning' as const,
@@ -36,6 +40,12 @@ export const lostTolerance: Finder = {
         summary: `${member} was removed and has not been replaced. Only ${voters} vote, so one more failure stops all writes.`,
         rivals: null,
         nextStep: `Add a member with \`${etcdctlAtMember} member add NAME --learner --peer-urls=PEER_URL\`, and promote it. Do not restart a member until then.`,
+        // etcd refuses another addition until that member has started or is removed.
+        ...(added && {
+          summary: `${member} was removed, and the added member ${added.id} has not started. Only ${voters} vote, so one more failure stops all writes.`,
+          stepKind: 'start',
+          nextStep: `Start the added member ${added.id}, and promote it if it is a learner. Do not add or restart another member until then.`,
+        }),
         clues: [stateClue(0.9, `${member} left the member list.`)],
       }
     }),

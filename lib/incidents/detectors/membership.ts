@@ -47,7 +47,7 @@ function unstartedVoters(timeline: Timeline): Suspicion[] {
     }
     const added = `Member ${id} was added as a voter but has not joined. It counts towards the quorum like a failed member.`
     const listed = `The member list has the voter ${id}, which has never joined.`
-    const failure = describeFailedStart(failedJoinsOf(timeline, episode))
+    const failure = describeFailedStart(timeline, failedJoinsOf(timeline, episode))
     if (failure !== undefined && !isLost) {
       const { line, summary, ...texts } = failure
       return {
@@ -75,7 +75,7 @@ function unstartedVoters(timeline: Timeline): Suspicion[] {
         start,
         isLost
           ? 'If that is not possible, run `etcdscope recover`.'
-          : `While the cluster has a quorum, \`${etcdctlAtMember} member remove ${id}\` undoes the change.`,
+          : `While the cluster has a quorum, \`${etcdctlAtMember} member remove ${id}\` undoes the change, and \`member update\` corrects a wrong peer URL.`,
       ],
       clues: [stateClue(0.5, listed), isLost && stateClue(0.49, 'The cluster had no quorum.'), logClue(0, refusal)],
     }

@@ -29,7 +29,7 @@ export const unstartedLearner: Finder = {
 }
 
 function failedJoin(timeline: Timeline, span: TimeSpan) {
-  const failure = describeFailedStart(failedJoinsOf(timeline, span))
+  const failure = describeFailedStart(timeline, failedJoinsOf(timeline, span))
   if (failure === undefined) return null
   const { line, ...texts } = failure
   return { ...texts, kind: 'failed-start' as const, members: [line.member], clues: [logClue(0.9, line)] }

@@ -64,3 +64,70 @@ it.each([
     expect(items).toMatchObject([{ severity, causes: [{ kind }] }])
   },
 )
+
+const listed = (value: number, from: number, to: number) =>
+  Array.from({ length: (to - from) / 5 }, (_, step) => ({
+    atMs: at(from + 5 * (step + 1)),
+    samples: [
+      {
+        metric: 'etcdscope_member_voting',
+        labels: { member: added, member_id: added },
+        kind: 'gauge',
+        spanMs: 0,
+        value,
+      },
+    ],
+  }))
+
+async function causesAt(seconds: number, { name }: { name: string }) {
+  const scope = { reader: db.reader, nowMs: at(seconds), version: '' }
+  const { items } = await db.incidents(scope, { cluster: name, from: '-1h', to: 'now' })
+  return items.flatMap(({ causes }) => causes)
+}
+
+it.each([
+  ['a learner has been added', 0, 450, `Start the added member ${added}`],
+  ['a voter has been added', 1, 450, `Start the added member ${added}`],
+  ['the added member was removed again', 1, 300, 'Add a member'],
+])('after a removal that leaves no spare voter, gives the right step if %s', async (_, value, until, step) => {
+  const cluster = await db.addModel((_, member, seconds) => (member === 'm2' && seconds > 100 ? null : undefined), {
+    to: 450,
+    lanes: {
+      m2: [
+        [0, 'follower'],
+        [100, 'removed'],
+      ],
+    },
+  })
+  await db.writer.importSamples(cluster, listed(value, 200, until))
+  const causes = await causesAt(450, cluster)
+  expect(causes.find(({ title }) => title.startsWith('No failure is tolerated')).nextStep).toMatch(
+    new RegExp(`^${step}`),
+  )
+})
+
+it.each([
+  ['the added member', added, `If the member list is wrong, run .* member update ${added} --peer-urls http://h4:2380`],
+  ['a running member', 'a1', 'The member list has http://h9:2380 for a1, but `--initial-cluster` of m3 does not'],
+])('names the side to correct if the peer URL of %s does not match', async (_, id, step) => {
+  const cluster = await db.addModel((signal) => (signal === 'voting' ? null : undefined))
+  await db.writer.importSamples(cluster, listed(1, 55, 115))
+  const error = `error validating peerURLs {}: PeerURLs: no match found for existing member (${id}, [http://h9:2380]), last resolver error`
+  const logs = {
+    other: [{ level: 'info', ts: new Date(at(10)), msg: 'ready to serve client requests', 'local-member-id': 'a1' }],
+    m3: [
+      {
+        level: 'info',
+        ts: new Date(at(70)),
+        msg: 'starting an etcd server',
+        'initial-advertise-peer-urls': ['http://h4:2380'],
+      },
+      { level: 'fatal', ts: new Date(at(71)), msg: 'discovery failed', error },
+    ],
+  }
+  for (const [member, records] of Object.entries(logs)) {
+    const lines = records.map((line) => JSON.stringify({ ...line, caller: 'etcdmain/etcd.go:204' }))
+    await logStore.appendLog(cluster, createLogParser({ member, timeZone: 'UTC' }).parse(lines, at(150)).entries)
+  }
+  expect((await causesAt(150, cluster))[0].nextStep).toMatch(new RegExp(step))
+})
