@@ -45,6 +45,8 @@ export const refreshPolicies: Partial<Record<EndpointName, RefreshPolicy>> = {
   members: { topic: 'members', topics: ['leader', 'state', 'metrics'], everyMs: SCRAPE_INTERVAL_MS },
   memberStates: { topic: 'members', topics: ['leader', 'metrics'] },
   leaderChanges: { topic: 'leader' },
+  // The caveats follow the status document.
+  authChanges: { topic: 'members', topics: ['state'], pollMs: 30_000 },
   backups: { topic: 'members' },
   // Each response can cause a survey of the cluster, so only the user or a change of health asks for another one.
   doctor: once,

@@ -35,6 +35,7 @@ const loaders: Readonly<Record<ScreenId, () => Promise<ScreenComponent>>> = {
   history: async () => (await import('./history/HistoryScreen')).HistoryScreen,
   'history/object': async () => (await import('./history/object/ObjectScreen')).ObjectScreen,
   'history/requests': async () => (await import('./history/requests/RequestsScreen')).RequestsScreen,
+  'history/users': async () => (await import('./history/users/AuthChangesScreen')).AuthChangesScreen,
   keys: async () => (await import('./keys/KeysScreen')).KeysScreen,
   compare: async () => (await import('./compare/CompareScreen')).CompareScreen,
   alerts: async () => (await import('./alerts/AlertsScreen')).AlertsScreen,

@@ -52,6 +52,11 @@ const entries = {
     tab: ['Requests', 'requests'],
     keywords: 'audit log who reads clients refused exec shell secrets apiserver load',
   },
+  'history/users': {
+    tab: ['etcd users', 'authChanges'],
+    title: "Changes of etcd's users and roles",
+    keywords: 'auth authentication grant root permissions access',
+  },
   keys: {},
   alerts: { tab: ['Firing', 'alerts'] },
   'alerts/firing/:id': {},

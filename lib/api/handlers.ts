@@ -55,6 +55,7 @@ export const handlers = {
   leases: async () => (await import('../query/members/liveEtcd')).leases,
   leaseHolders: async () => withCaveats((await import('../query/changes/leaseHolders')).leaseHolders),
   applications: async () => withCaveats((await import('../query/applications/applications')).applications),
+  authChanges: async () => withCaveats((await import('../query/members/authChanges')).authChanges),
   etcdUsers: async () => (await import('../query/members/liveEtcd')).etcdUsers,
   kinds: async () => (await import('../query/common/kinds')).kinds,
   metrics: async () => (await import('../query/members/metrics')).metrics,

@@ -18,6 +18,7 @@ import { ReadEvidence } from './apiserver/readEvidence'
 import { WatchGuard } from './apiserver/watchGuard'
 import { watchKinds } from './apiserver/watchKinds'
 import { pollStorageMetrics } from './apiserver/watchStorage'
+import { AuthRecorder } from './auth/authRecorder'
 import { type CollectorStatus, createCollectorStatus } from './collectorStatus'
 import { Confirmations } from './confirmations'
 import { createCertificateSampler } from './etcd/certificateExpiry'
@@ -126,6 +127,7 @@ async function collectOwned(
       unreadable: true,
       lostSight: true,
       prometheus: true,
+      auth: true,
     })
     .safeParse(lastSnapshot).data
   const isDirect = sourceOf(settings) === 'etcd'
@@ -163,8 +165,10 @@ async function collectOwned(
     evidence,
     () => confirmations.isOverdue('keys'),
   )
+  const auth = new AuthRecorder({ ...context, cluster, ownership, signal, stored: stored?.auth })
   const ownSnapshot = (): ClusterSnapshot => ({
     ...freshness.toStored(),
+    ...auth.toStored(),
     ...snapshotOf(members.view(), status, members.headRevision()),
     membership: membership.toStored(),
     labels: settings.labels ?? {},
@@ -215,6 +219,7 @@ async function collectOwned(
       onView: () => {
         if (snapshot.hasChanged()) periodicWrites.now()
       },
+      onAuthSigns: (signs) => auth.noteScrape(signs),
       slot: cluster.id,
       overload,
     })
@@ -388,6 +393,7 @@ async function collectOwned(
     ownedAbort.abort()
     ingestAbort.abort()
     await Promise.all([writing, ingesting, kinds, storage, probing, elections, prometheus?.stopped, members.stop()])
+    await auth.settle()
     status.stopped()
     await write()
     await writer.release(cluster, ownership)

@@ -83,6 +83,7 @@ const titles: ReadonlyMap<string, string> = new Map(
     WriteOutsideApiserver: 'Write bypassed the API server',
     AuditLogStopped: 'Audit log stopped',
     RBACWidened: 'Permissions widened',
+    etcdAccessWidened: 'Access to etcd widened',
   }),
 )
 

@@ -1,16 +1,17 @@
 import { checkPrometheus } from '../archive/prometheus/checkPrometheus'
 import { Membership } from '../collector/etcd/membership'
 import type { ClusterSettings } from '../config/settings'
-import { type ConnectionInput, clusterSnapshot, type EtcdLeasesResponse, type EtcdUsersResponse } from '../contract'
+import { type ConnectionInput, clusterSnapshot, type EtcdLeasesResponse } from '../contract'
 import type { Clock } from '../core/clock'
-import { AppError, badRequest, type ErrorCode, errorMessage } from '../core/errors'
-import { isPrefixRange, keyFieldsOf } from '../core/text/keyBytes'
+import { AppError, badRequest, errorMessage } from '../core/errors'
+import { keyFieldsOf } from '../core/text/keyBytes'
 import { timeOf } from '../core/time/instant'
 import type { Facts } from '../doctor/facts'
 import {
   checkEndpoints,
   connectMember,
   foreignCluster,
+  isAuthError,
   type MemberConnection,
   otherMembers,
   probeOf,
@@ -34,11 +35,6 @@ const surveyDeadlineMs = 20_000
 const cachedSurvey = cacheFor<Facts>(30_000)
 const surveyedState = clusterSnapshot.pick({ members: true, alarms: true })
 
-/** Every member would reject the same user, so these errors are not retried on other endpoints. */
-const authErrorCodes: ReadonlySet<ErrorCode> = new Set(['PERMISSION_DENIED', 'UNAUTHENTICATED'])
-
-type Access = Awaited<ReturnType<typeof surveyAccess>>
-
 /** Queries etcd directly. `clusters` is a function because reloads and the demo's startup change the list. */
 export function createLiveEtcd(
   clusters: () => readonly ClusterSettings[],
@@ -50,7 +46,7 @@ export function createLiveEtcd(
   /** Returns the result from the first endpoint that succeeds, or the reason why all failed. */
   async function queryAnyEndpoint<T>(
     name: string,
-    work: (connection: MemberConnection) => Promise<T>,
+    work: (connection: MemberConnection, settings: ClusterSettings) => Promise<T>,
   ): Promise<{ readonly found: T; readonly problem: null } | { readonly found: null; readonly problem: string }> {
     const settings = settingsOf(name)
     if (settings === undefined || settings.endpoints.length === 0) {
@@ -66,12 +62,12 @@ export function createLiveEtcd(
       const connection = connectMember(endpoint, settings, clock)
       try {
         if (clusterId !== null) await verifyClusterId(connection, clusterId)
-        return { found: await work(connection), problem: null }
+        return { found: await work(connection, settings), problem: null }
       } catch (error) {
         const code = error instanceof AppError ? error.code : 'INTERNAL'
         // UNSUPPORTED comes from a learner or an old etcd. Keep an earlier member's error, which is more informative.
         if (problem === '' || code !== 'UNSUPPORTED') problem = errorMessage(error).replace(/\.$/, '')
-        if (authErrorCodes.has(code)) break
+        if (isAuthError(error)) break
       } finally {
         connection.close()
       }
@@ -98,8 +94,10 @@ export function createLiveEtcd(
     },
     async users(name, signal) {
       const call = { deadlineMs, ...(signal && { signal }) }
-      const { found, problem } = await queryAnyEndpoint(name, (connection) => surveyAccess(connection, call))
-      return { at: now(), problem, ...accessOf(found) }
+      const { found, problem } = await queryAnyEndpoint(name, (connection, settings) =>
+        surveyAccess(connection, settings, call),
+      )
+      return { at: now(), problem, ...(found ?? { enabled: null, users: [], roles: [] }) }
     },
     async survey(name) {
       const settings = settingsOf(name)
@@ -139,23 +137,6 @@ async function verifyClusterId(connection: MemberConnection, clusterId: string):
   const request = { ...probeOf(connection), serializable: true }
   const { header } = await connection.range(request, { deadlineMs })
   if (header.clusterId !== clusterId) throw foreignCluster(connection.endpoint, header.clusterId, clusterId)
-}
-
-function accessOf(found: Access | null): Pick<EtcdUsersResponse, 'enabled' | 'users' | 'roles'> {
-  if (found === null) return { enabled: null, users: [], roles: [] }
-  return {
-    enabled: found.enabled,
-    users: found.users.map(({ name, roles }) => ({ name, roles: [...roles] })),
-    roles: found.roles.map(({ name, permissions }) => ({
-      name,
-      permissions: permissions.map(({ type, key, rangeEnd }) => ({
-        type,
-        from: keyFieldsOf(key),
-        to: rangeEnd.length === 0 ? null : keyFieldsOf(rangeEnd),
-        prefix: isPrefixRange(key, rangeEnd),
-      })),
-    })),
-  }
 }
 
 function clusterFromInput(input: ConnectionInput): ClusterSettings {

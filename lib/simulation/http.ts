@@ -59,6 +59,7 @@ function metricsText(node: ServiceContext, startedMs: number): string {
   gauge('etcd_debugging_mvcc_keys_total', alive)
   gauge('etcd_debugging_mvcc_current_revision', keyspace.revision)
   gauge('etcd_debugging_mvcc_compact_revision', keyspace.compactRevision)
+  gauge('etcd_debugging_auth_revision', node.auth.revision)
   gauge('etcd_debugging_mvcc_watcher_total', watchers.count)
   gauge('etcd_debugging_mvcc_slow_watcher_total', watchers.slowCount)
   gauge('process_start_time_seconds', startedMs / 1_000)

@@ -88,4 +88,23 @@ export const auditRules: readonly BuiltInRule[] = [
     ],
     mitigation: ["If the change was not approved, revert it and review the subject's requests in the audit log."],
   }),
+  rule(
+    'etcdAccessWidened',
+    { kind: 'state', state: 'etcd-access-widened', windowMs: 10 * minute },
+    '>',
+    [['warning', 0, 0]],
+    {
+      summary: '{{ cluster }}: access to etcd was widened: {{ labels.summary }}',
+      description: 'The alert expires by itself, whether or not the change is undone.',
+      meaning: "One of etcd's own users gained a permission or the root role, or authentication was disabled.",
+      impact: 'A client can read or write more keys than before. Without authentication, every client can do anything.',
+      diagnosis: [
+        'Open History > etcd users to see each change and when it was made.',
+        'etcd does not report who made it. Check who has the credentials of a user with the root role.',
+      ],
+      mitigation: [
+        'If the change was not approved, undo it with etcdctl, and change the passwords of all users with the root role.',
+      ],
+    },
+  ),
 ]

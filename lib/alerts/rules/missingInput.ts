@@ -2,6 +2,7 @@ import { type AlertRuleInput, type AlertStateName, knownUntilMs } from '../../co
 import { AppError } from '../../core/errors'
 import { dayMs } from '../../core/time/lengths'
 import { freshnessOf } from '../../history/common/freshness'
+import { ifAllowed } from '../../history/common/ifAllowed'
 import { snapshotOf } from '../../history/common/recordedSnapshot'
 import type { Scope } from '../../history/common/scope'
 import { backupChecksUntil, lastGoodOf } from '../../history/members/reportedBackups'
@@ -20,7 +21,7 @@ const auditStates: readonly AlertStateName[] = [
   'secrets-read',
   'audit-silent-seconds',
 ]
-const directStates: readonly AlertStateName[] = ['certificate-days-left', 'hash-divergence']
+const directStates: readonly AlertStateName[] = ['certificate-days-left', 'hash-divergence', 'etcd-access-widened']
 
 /** Returns a function that names the input of a rule that a cluster does not record. Such a rule's silence proves nothing. */
 export async function missingInputsOf(scope: Scope, cluster: ClusterRow) {
@@ -54,6 +55,8 @@ export async function missingInputsOf(scope: Scope, cluster: ClusterRow) {
     if (reads(['backup-check-failed']) && backupChecks?.length === 0) return 'No check of a backup has been reported.'
     if (reads(['backup-data-age-hours']) && backupChecks !== null && lastGoodOf(backupChecks) === null)
       return 'No good backup has been reported.'
+    if (reads(['etcd-access-widened']) && (await ifAllowed(reader.authState(cluster)))?.deniedSinceMs != null)
+      return "etcd's users and roles may not be read, so this rule sees only whether authentication is disabled."
     if (detectsAbsence(rule) && isWithoutSource(rule, cluster, recorded, nowMs))
       return 'This rule skips this cluster, which has no source for its metrics.'
     const hasSamples = metrics.some((name) => recorded.has(name))

@@ -3,6 +3,7 @@ import { acceptRole } from './acceptRole'
 import { adminLink } from './adminLink'
 import { alerts } from './alerts'
 import { analyze } from './analyze'
+import { authChanges } from './authChanges'
 import { backup, copy } from './backup'
 import { blame } from './blame'
 import { changes } from './changes'
@@ -50,6 +51,7 @@ export const commands: readonly Command[] = [
   checkConfig,
   status,
   leaderChanges,
+  authChanges,
   incidents,
   recover,
   compareCopies,

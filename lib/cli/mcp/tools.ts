@@ -198,6 +198,14 @@ export const tools: Readonly<Record<string, Tool>> = {
       return page(call, input.limit, (limit) => call.source.request('changes', { ...input, cluster: name, limit }))
     },
   ),
+  auth_changes: tool(
+    "List the changes of etcd's own users, roles and authentication, newest first. Each was made between its from and to, by an unknown author. If readable is false, an empty list does not mean that nothing changed. For Kubernetes RBAC, use changes.",
+    { cluster, from: time('Start (default -24h)'), to: time('End'), ...paging },
+    async (input, call) => {
+      const name = await nameOf(call, input.cluster)
+      return page(call, input.limit, (limit) => call.source.request('authChanges', { ...input, cluster: name, limit }))
+    },
+  ),
   compare: tool(
     'List the keys that differ between two points in time, or between two clusters, namespaces or prefixes. Only differences whose significance is spec or metadata are configuration. Use diff for the fields of one key.',
     {

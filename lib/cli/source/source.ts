@@ -4,6 +4,7 @@ export const queryEndpoints = [
   'clusters',
   'members',
   'leaderChanges',
+  'authChanges',
   'summary',
   'incidents',
   'incident',

@@ -11,6 +11,7 @@ import { grantRootCommand } from '../../format/etcdctl'
 import { asShown, memberName } from '../../format/memberName'
 import { type LeaderState, resumeLeader } from '../../members/polls/leaderDerivation'
 import type { AsyncReader, ClusterRef, SampleInput, StoreWriter } from '../../store'
+import { type AuthSigns, authSigns } from '../auth/authSigns'
 import type { Membership } from '../etcd/membership'
 import type { Overload } from '../overload'
 import type { ReadLatency } from '../recording/backfillThrottle'
@@ -72,6 +73,7 @@ export interface MemberWatchOptions {
   readonly membership?: Membership
   readonly namedMetrics?: () => NamedMetrics
   readonly onView: (view: MembersView) => void
+  readonly onAuthSigns?: (signs: AuthSigns) => void
   /** An integer that offsets this cluster's polls and scrapes from those of other clusters. See `untilSlotMs`. */
   readonly slot?: number
   readonly overload?: Pick<Overload, 'pollSlowdown' | 'intervalFactor'>
@@ -358,8 +360,10 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
   async function scrapeOnce(result: PollResult): Promise<void> {
     await failureLog.run('failed to scrape metrics', async () => {
       const members = result.observed.members.filter((m) => m.name !== '' && !m.isForeign)
+      const startedMs = clock.nowMs()
       const scraped = await scraper.scrapeAll(members, signal, namedMetrics())
       store([...samplesOf(latest ?? result), ...readProbes.takeSamples(members), ...scraped])
+      options.onAuthSigns?.(authSigns(scraped, (latest ?? result).observed, settings.endpoints, startedMs))
       // The log is read in the background, so that a slow database does not delay the scrapes.
       void lateHandovers
         .take(scraped, asShown(members), clock.nowMs())

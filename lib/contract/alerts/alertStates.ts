@@ -223,6 +223,11 @@ export const alertStateCatalogue = {
   'rbac-widened': count('RBAC changes that grant more permissions', 'RBAC changes that grant more permissions', {
     windowMs: 10 * MINUTE_MS,
   }),
+  'etcd-access-widened': count(
+    "Changes of etcd's users and roles that widen access",
+    "changes that give one of etcd's users more access, or disable authentication",
+    { windowMs: 10 * MINUTE_MS },
+  ),
   'requests-refused': count('Denied requests per user', 'API server requests denied per user', {
     value: 10,
     windowMs: 10 * MINUTE_MS,

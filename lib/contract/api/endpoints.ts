@@ -46,6 +46,7 @@ import {
   storageCost,
   storageCostsQuery,
 } from '../clusters/allClusters'
+import { authChangesQuery, authChangesResponse } from '../clusters/authChanges'
 import { backupReport, backupsResponse, restorePreview, restorePreviewQuery } from '../clusters/backup'
 import { cluster, health } from '../clusters/cluster'
 import { demoSteps } from '../clusters/demoSteps'
@@ -497,6 +498,14 @@ export const endpoints = {
     ),
     slotPool: 'costly',
   },
+  authChanges: readsHistory(
+    clusterEndpoint(
+      routes.authChanges,
+      "List the changes of etcd's users and roles, newest first",
+      authChangesQuery,
+      authChangesResponse,
+    ),
+  ),
   kinds: clusterEndpoint(routes.kinds, 'List kinds known from API discovery', none, pageOf(kindItem)),
   metrics: clusterEndpoint(routes.metrics, 'List collected metrics', none, pageOf(metric)),
   series: readsHistory(

@@ -63,6 +63,7 @@ export const routes = {
   leaseHolders: { path: '/api/v1/clusters/{cluster}/lease-holders', ...viewerOfAll },
   applications: { path: '/api/v1/clusters/{cluster}/applications', ...viewerOfAll },
   etcdUsers: { path: '/api/v1/clusters/{cluster}/etcd-users', ...adminOfAll },
+  authChanges: { path: '/api/v1/clusters/{cluster}/auth-changes', ...viewerOfAll },
   kinds: { path: '/api/v1/clusters/{cluster}/kinds', ...viewerOfAll },
   metrics: { path: '/api/v1/clusters/{cluster}/metrics', ...viewerOfAll },
   series: { path: '/api/v1/clusters/{cluster}/series', ...viewerOfAll },

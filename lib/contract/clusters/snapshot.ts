@@ -96,6 +96,8 @@ export const clusterSnapshot = z.object({
     })
     .optional(),
   membership: storedMembership.optional(),
+  /** Until when the recorded users and roles of etcd are confirmed, and why their last read failed. */
+  auth: z.object({ knownUntilMs: z.number().nullable(), problem: z.string().nullable() }).optional(),
   prometheus: prometheusStatus.optional(),
   prometheusCursor: prometheusCursor.optional(),
   /** The configured application profiles. With them, every reader interprets the keys as the collector did. */

@@ -48,10 +48,12 @@ export interface MemberConnection {
   leaseTimeToLive(id: bigint, call?: CallOptions): Promise<LeaseTimeToLive>
   /**
    * Reads users and roles. etcd appends these requests to its Raft log although they change nothing, so they are made
-   * only when a user asks for them, never in the background.
+   * only when a user asks for them, or when the users and roles can have changed (ADR 0230).
    */
   readonly access: {
     isEnabled(call?: CallOptions): Promise<boolean>
+    /** Logs in again. False without credentials, or if authentication is disabled. */
+    acceptsLogin(call?: CallOptions): Promise<boolean>
     users(call?: CallOptions): Promise<readonly string[]>
     rolesOf(user: string, call?: CallOptions): Promise<readonly string[]>
     roles(call?: CallOptions): Promise<readonly string[]>
@@ -218,6 +220,7 @@ export function connectMember(
       ).then(toLease),
     access: {
       isEnabled: async (call) => (await rpc('AuthStatus', call, (etcd, grpc) => etcd.auth.authStatus(grpc))).enabled,
+      acceptsLogin: async (call) => (await authenticate(call?.signal)) !== null,
       users: async (call) => (await rpc('UserList', call, (etcd, grpc) => etcd.auth.userList(grpc))).users,
       rolesOf: async (name, call) =>
         (await rpc('UserGet', call, (etcd, grpc) => etcd.auth.userGet({ name }, grpc))).roles,

@@ -106,6 +106,16 @@ export async function readServerVersion(
   return /"etcdserver"\s*:\s*"([0-9][0-9A-Za-z.+-]{0,40})"/.exec(text)?.[1] ?? null
 }
 
+/** Reads the version that all members support, such as `3.4.0`. Null until they have agreed on one. */
+export async function readClusterVersion(
+  baseUrl: string,
+  tls: TlsSettings | null,
+  signal: AbortSignal,
+): Promise<string | null> {
+  const text = await fetchText(parseEndpoint(baseUrl), '/version', tls, signal)
+  return /"etcdcluster"\s*:\s*"(\d[\d.]{0,20})"/.exec(text)?.[1] ?? null
+}
+
 /** Reads Go's exported variables from a client URL. They include the command line, which can contain secrets. */
 export async function readDebugVariables(
   baseUrl: string,

@@ -43,8 +43,7 @@ describeEachEtcd('etcd %s with users', (version) => {
     const response = await liveQueries(as('root', 'for root')).users('prod')
     expect(response).toMatchObject({
       problem: null,
-      // AuthStatus was added in etcd 3.5.
-      enabled: version === '3.4' ? null : true,
+      enabled: true,
       users: [
         { name: 'ann', roles: ['reader'] },
         { name: 'root', roles: ['root'] },

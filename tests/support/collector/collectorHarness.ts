@@ -44,9 +44,12 @@ export interface CollectorHarness {
   dispose(): Promise<void>
 }
 
-export async function createCollectorHarness(cluster: Pick<EtcdCluster, 'endpoints'>): Promise<CollectorHarness> {
+export async function createCollectorHarness(
+  cluster: Pick<EtcdCluster, 'endpoints'>,
+  ownDatabaseUrl?: string,
+): Promise<CollectorHarness> {
   const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-record-'))
-  const databaseUrl = `file:${path.join(folder, 'etcdscope.db')}`
+  const databaseUrl = ownDatabaseUrl ?? `file:${path.join(folder, 'etcdscope.db')}`
   const log: string[] = []
   keepOutputOf('collector', () => log.join('\n'))
   let running: { collector: Collector; close: () => Promise<void> } | null = null

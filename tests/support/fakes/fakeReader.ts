@@ -20,6 +20,7 @@ export interface FakeRecord {
   metricNames: Awaited<ReturnType<StoreReader['metricNames']>>
   memberStates: Awaited<ReturnType<StoreReader['memberStates']>>
   leaderChanges: Awaited<ReturnType<StoreReader['leaderChanges']>>
+  authChanges: Awaited<ReturnType<StoreReader['authChanges']>>
   activity: Awaited<ReturnType<StoreReader['activity']>>
   topWriters: Awaited<ReturnType<StoreReader['topWriters']>>
   changeCounters: Awaited<ReturnType<StoreReader['changeCounters']>>
@@ -39,6 +40,7 @@ export function emptyRecord(): FakeRecord {
     metricNames: [],
     memberStates: [],
     leaderChanges: [],
+    authChanges: [],
     activity: { series: [], labels: 0 },
     topWriters: [],
     changeCounters: [],
@@ -203,6 +205,9 @@ export function fakeReader(record: FakeRecord): StoreReader {
     series: () => read(() => record.series),
     memberStates: () => read(() => record.memberStates),
     leaderChanges: () => read(() => record.leaderChanges),
+    authChanges: (_, { onlyWidening }) =>
+      read(() => record.authChanges.filter(({ widens }) => widens || !onlyWidening)),
+    authState: () => read(() => null),
     samples: () => read(() => []),
     alerts: () => read(() => []),
     alert: () => read(() => null),

@@ -571,6 +571,22 @@ const cases: Readonly<Record<string, Case>> = {
     at: ['warning 31'],
     silent: (r) => roles(r, ['get']),
   },
+  etcdAccessWidened: {
+    fires: (r) => rootRole(r, 'role-granted'),
+    at: ['warning 31'],
+    silent: (r) => rootRole(r, 'role-revoked'),
+  },
+}
+
+/** The change was made during a stop that was longer than the rule's window. */
+function rootRole({ record }: FakeHistory, kind: string) {
+  const span = { fromMs: atMinute(1), toMs: atMinute(faultMinute + 0.4) }
+  record.authChanges.push({
+    id: 1,
+    ...span,
+    widens: kind === 'role-granted',
+    edit: { kind, user: 'shop', role: 'root' },
+  })
 }
 
 function deletion(r: FakeHistory, goneAt: number | null) {

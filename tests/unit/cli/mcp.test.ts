@@ -52,10 +52,10 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-it('offers ten read-only tools', async () => {
+it('offers only read-only tools', async () => {
   const { tools } = await client.listTools()
   expect(tools.map(({ name }) => name).join(' ')).toBe(
-    'status summary incidents alerts workloads explain changes compare diff value',
+    'status summary incidents alerts workloads explain changes auth_changes compare diff value',
   )
   expect(tools.every(({ annotations }) => annotations?.readOnlyHint)).toBe(true)
 })
@@ -71,6 +71,14 @@ it('answers questions about a cluster', async () => {
   expect((await call('alerts', { state: 'firing' })).items).toContainEqual(failed)
   const { items } = await call('workloads', { namespace: 'media', health: 'Degraded' })
   expect(items.map(({ name }) => name)).toContain('captions')
+})
+
+it("says that etcd's users are unknown if they were never read", async () => {
+  expect(await call('auth_changes')).toMatchObject({
+    items: [],
+    readable: false,
+    caveats: [expect.stringContaining('users and roles')],
+  })
 })
 
 it('tells what happened, and compares two namespaces', async () => {

@@ -62,6 +62,7 @@ describe('the rule editor', () => {
     expect(offered.sort()).toEqual([
       'application-failovers',
       'application-leader-changes',
+      'etcd-access-widened',
       'gap-revisions',
       'leader-changes',
       'outside-writes',

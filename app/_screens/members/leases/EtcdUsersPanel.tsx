@@ -5,18 +5,8 @@ import { useApi } from '@/app/_client/useApi'
 import { Button } from '@/app/_ui/Button'
 import { Panel } from '@/app/_ui/Panel'
 import { LoadingState, queryState, UnknownState } from '@/app/_ui/States'
-import type { EtcdPermission, EtcdUsersResponse } from '@/lib/contract'
-import { printKeyName } from '@/lib/core/text/printedKey'
-
-const verbs = { read: 'reads', write: 'writes', readwrite: 'reads and writes' } as const
-
-function describePermission({ type, from, to, prefix }: EtcdPermission): string {
-  const first = printKeyName(from)
-  const isAll = prefix && (first === '' || from.key === '\0')
-  if (isAll) return `${verbs[type]} every key`
-  if (prefix) return `${verbs[type]} ${first}…`
-  return to === null ? `${verbs[type]} ${first}` : `${verbs[type]} from ${first} to ${printKeyName(to)}`
-}
+import type { EtcdUsersResponse } from '@/lib/contract'
+import { permissionText } from '@/lib/format/authEdit'
 
 /** Shows etcd's users and roles. They load only on demand, because these requests go through the Raft log. */
 export function EtcdUsersPanel({ cluster }: { cluster: string }) {
@@ -31,7 +21,7 @@ export function EtcdUsersPanel({ cluster }: { cluster: string }) {
         <div className="etcd-ask">
           <Button onClick={() => setIsRequested(true)}>Load from etcd</Button>
           <span className="mid">
-            These requests change nothing, but etcd writes them to its Raft log. They are sent only on demand.
+            These requests change nothing, but etcd writes them to its Raft log. This list is loaded only on demand.
           </span>
         </div>
       )}
@@ -42,13 +32,12 @@ export function EtcdUsersPanel({ cluster }: { cluster: string }) {
 function Users({ response }: { response: EtcdUsersResponse }) {
   const { problem, enabled, users, roles } = response
   if (problem !== null) return <UnknownState title="Permission denied or no response">{problem}.</UnknownState>
-  const isAuthDisabled = enabled === false || (enabled === null && users.length === 0)
   return (
     <>
       <p>
-        {isAuthDisabled
-          ? 'Authentication is disabled. Any client that reaches etcd can read and write every key.'
-          : 'Authentication is enabled for these users and roles.'}
+        {enabled === null && 'This cluster does not report whether authentication is enabled.'}
+        {enabled === false && 'Authentication is disabled. Any client that reaches etcd can read and write every key.'}
+        {enabled === true && 'Authentication is enabled for these users and roles.'}
       </p>
       {users.length > 0 && (
         <dl className="kv">
@@ -74,5 +63,5 @@ function Users({ response }: { response: EtcdUsersResponse }) {
 function describeRole(name: string, roles: EtcdUsersResponse['roles']): string {
   if (name === 'root') return 'full access'
   const permissions = roles.find((role) => role.name === name)?.permissions ?? []
-  return permissions.length === 0 ? 'no permissions' : permissions.map(describePermission).join('; ')
+  return permissions.length === 0 ? 'no permissions' : permissions.map(permissionText).join('; ')
 }

@@ -82,6 +82,7 @@ export const stateInputs: Readonly<Record<AlertStateName, RuleInput | null>> = {
   'secret-age-days': objects('secrets'),
   'outside-writes': findingsInput,
   'rbac-widened': findingsInput,
+  'etcd-access-widened': null,
   'requests-refused': null,
   'sessions-opened': null,
   'secrets-read': null,

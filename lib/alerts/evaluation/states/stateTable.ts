@@ -7,6 +7,7 @@ import {
 } from './applicationStates'
 import { auditSilentSeconds } from './auditSilence'
 import { requestsOf } from './auditStates'
+import { etcdAccessWidened } from './authState'
 import { backupAgeHours, backupCheckFailed, backupDataAgeHours } from './backupState'
 import { outsideWrites, rbacWidened } from './changeStates'
 import { controllerStoppedSeconds } from './controllerState'
@@ -86,6 +87,7 @@ export const stateTable: StateTable = {
   'secret-age-days': secretAgeDays,
   'outside-writes': outsideWrites,
   'rbac-widened': rbacWidened,
+  'etcd-access-widened': etcdAccessWidened,
   'requests-refused': requestsOf('refused'),
   'sessions-opened': requestsOf('session'),
   'secrets-read': requestsOf('secret'),

@@ -47,7 +47,8 @@ export function datedSuffix(alert: NotifiedAlert, { timeZone }: DecryptedChannel
   if (closure) return ` (${closure})`
   if (alert.firing || alert.labels.incident) return ''
   // Otherwise, a resolved grant reads as a revoked one.
-  return isChangeEvent(alert) ? ' (only the alert has expired)' : ` (alert of ${periodIn(timeZone, alert.startsMs)})`
+  const isEvent = isChangeEvent(alert) || alert.labels.auth_change !== undefined
+  return isEvent ? ' (only the alert has expired)' : ` (alert of ${periodIn(timeZone, alert.startsMs)})`
 }
 
 export const headingOf = (entry: Entry, channel: DecryptedChannel, label?: string): Line => ({

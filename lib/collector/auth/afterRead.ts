@@ -1,0 +1,62 @@
+import type { AuthEdit } from '../../contract'
+import type { AccessSurvey } from '../../etcd'
+import type { AuthChangeInput, AuthState } from '../../store'
+import { accessEdits } from './accessEdits'
+
+/** Decides what one read of etcd's users and roles adds to their history. It has no I/O. */
+
+export interface AuthRead {
+  /** Null if the read was denied. */
+  readonly survey: AccessSurvey | null
+  /** From the scrape before the read. */
+  readonly revision: number | null
+  readonly startedMs: number
+  readonly endedMs: number
+}
+
+export interface KnownAuth {
+  readonly state: AuthState
+  /** Until when the state is known to have lasted. */
+  readonly untilMs: number
+  /** How many changes the last read found beyond its revision, because they were made after its scrape. */
+  readonly ahead: number
+}
+
+export function afterRead(known: KnownAuth | null, read: AuthRead): { known: KnownAuth; changes: AuthChangeInput[] } {
+  const { survey, revision, startedMs, endedMs } = read
+  const { state: old, untilMs = startedMs, ahead = 0 } = known ?? {}
+  const state: AuthState = {
+    readMs: startedMs,
+    revision,
+    // Only authentication denies a read. An unknown setting has not changed unless etcd counted a change.
+    enabled: survey === null ? true : (survey.enabled ?? (old?.enabled && revision === old.revision ? true : null)),
+    access: survey === null ? (old?.access ?? null) : { users: survey.users, roles: survey.roles },
+    deniedSinceMs: survey === null ? (old?.deniedSinceMs ?? untilMs) : null,
+  }
+  if (old === undefined) return { known: { state, untilMs: startedMs, ahead: 0 }, changes: [] }
+
+  // The clock can have been set back.
+  const since = (fromMs: number, edit: AuthEdit, widens = false): AuthChangeInput => ({
+    fromMs: Math.min(fromMs, startedMs),
+    toMs: endedMs,
+    edit,
+    widens,
+  })
+  const wasDenied = old.deniedSinceMs !== null
+  const accessMs = old.deniedSinceMs ?? untilMs
+  const edits = survey && old.access ? accessEdits(old.access, survey) : []
+  const isDisabled = old.enabled === true && state.enabled === false
+  // etcd counts every change except the enabling of authentication. A restore lowers the count.
+  const counted = revision === null || old.revision === null ? 0 : Math.max(0, revision - old.revision)
+  const unexplained = counted - ahead - edits.length - Number(isDisabled)
+  const isUnread = survey === null || wasDenied
+  const changes = [
+    ...(survey !== null && wasDenied ? [since(accessMs, { kind: 'unreadable' })] : []),
+    ...(unexplained > 0 ? [since(untilMs, { kind: isUnread ? 'unread' : 'unseen', count: unexplained })] : []),
+    ...edits.map(({ edit, widens }) => since(accessMs, edit, widens)),
+    ...(old.enabled === false && state.enabled === true ? [since(untilMs, { kind: 'auth-enabled' })] : []),
+    ...(isDisabled ? [since(untilMs, { kind: 'auth-disabled' }, true)] : []),
+  ]
+  const isCounted = counted > 0 && !isUnread
+  return { known: { state, untilMs: startedMs, ahead: isCounted ? Math.max(0, -unexplained) : 0 }, changes }
+}
