@@ -1,7 +1,7 @@
+import { nameWithId } from '../core/cluster/memberName'
 import { isLocalUrl } from '../core/system/loopback'
 import { listText } from '../core/text/listText'
 import type { Addressed } from './etcdctl'
-import { nameWithId } from './memberName'
 
 /**
  * Finds members that a name or a client URL does not tell apart. etcd lists what each process publishes, so this happens

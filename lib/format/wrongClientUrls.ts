@@ -1,5 +1,5 @@
+import { addressOf } from '../core/cluster/memberName'
 import { listText } from '../core/text/listText'
-import { addressOf } from './memberName'
 
 type Urls = Readonly<Record<'clientUrls' | 'peerUrls', readonly string[]>>
 

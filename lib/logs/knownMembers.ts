@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { NamedMember } from '../format/memberName'
+import type { NamedMember } from '../core/cluster/memberName'
 import type { ClusterRow } from '../store'
 
 const withMembers = z.object({

@@ -1,5 +1,5 @@
 import type { ClusterSnapshot, Member } from '../contract'
-import { memberName } from '../format/memberName'
+import { memberName } from '../core/cluster/memberName'
 
 /** The one decision whether the trouble of a member, the quorum or an alarm is over (ADR 0140). */
 

@@ -1,5 +1,5 @@
+import { withDisplayNames } from '../core/cluster/memberName'
 import { intersect, lengthOf, type TimeSpan } from '../core/time/timeSpan'
-import { withDisplayNames } from '../format/memberName'
 
 /** Decides which sources describe the same member. An ambiguous match is no match. */
 

@@ -1,6 +1,6 @@
 import type { LogFields } from '../contract/clusters/etcdLog'
+import { listedName } from '../core/cluster/memberName'
 import { groupBy } from '../core/groupBy'
-import { listedName } from '../format/memberName'
 
 /** Decides which member wrote a log line. The name of a log's source is what a user typed, and need not be unique. */
 

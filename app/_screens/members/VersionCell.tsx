@@ -5,9 +5,9 @@ import { plural } from '@/app/_client/format'
 import { Status, StatusMark } from '@/app/_ui/StatusMark'
 import type { Member } from '@/lib/contract'
 import { knownBugsDate } from '@/lib/core/cluster/knownBugsDate'
+import { memberName } from '@/lib/core/cluster/memberName'
 import { needsPatch } from '@/lib/core/cluster/serverVersion'
 import { isSimulated } from '@/lib/core/cluster/simulatedEtcd'
-import { memberName } from '@/lib/format/memberName'
 
 /** Shows a member's version, with a popover that lists its known bugs. Data loss bugs come first. */
 export function VersionCell({ member }: { member: Member }) {

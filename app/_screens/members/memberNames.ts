@@ -1,5 +1,5 @@
 import type { Member } from '@/lib/contract'
-import { memberName } from '@/lib/format/memberName'
+import { memberName } from '@/lib/core/cluster/memberName'
 
 /** The member fields that charts need. They stay stable while the member's status changes every second. */
 export type NamedMember = Pick<Member, 'id' | 'name' | 'displayName'>

@@ -1,6 +1,6 @@
 import type { SeriesResponse } from '@/lib/contract'
 import { limits } from '@/lib/core/cluster/limits'
-import { peerLabelOf } from '@/lib/format/memberName'
+import { peerLabelOf } from '@/lib/core/cluster/memberName'
 import { warnThresholdSeconds } from './memberMetrics'
 import type { NamedMember } from './memberNames'
 import { maxPoints } from './prepareMemberSeries'

@@ -1,7 +1,7 @@
 import { type ChartSeries, seriesAppearance } from '@/app/_charts/prepareSeries'
 import type { SeriesResponse } from '@/lib/contract'
+import { memberName } from '@/lib/core/cluster/memberName'
 import { ratesOfCounts } from '@/lib/format/countRates'
-import { memberName } from '@/lib/format/memberName'
 import { type NamedMember, shortNames } from './memberNames'
 
 /** Converts API series to chart lines, one per member. Missing values are never interpolated. */

@@ -3,8 +3,8 @@ import { formatSpan, formatTimestamp } from '@/app/_client/format'
 import type { SteadyCluster } from '@/app/_client/queries'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import { type Cluster, clusterWideMemberId, type LeaderChange, type Member } from '@/lib/contract/plain'
+import { asShown, memberName } from '@/lib/core/cluster/memberName'
 import { clusterHealth, clusterProblems, formatHealth, memberCountMissingFrom } from '@/lib/format/clusterHealth'
-import { asShown, memberName } from '@/lib/format/memberName'
 
 /** The headline of the members screen. `sentence` states the most severe problem, and `notes` has the rest. */
 export interface MembersSummary {

@@ -1,7 +1,7 @@
 import { type ChartSeries, type StepPoint, seriesAppearance } from '@/app/_charts/prepareSeries'
 import type { SeriesResponse } from '@/lib/contract'
+import { memberName } from '@/lib/core/cluster/memberName'
 import type { TimeSpan } from '@/lib/core/time/timeSpan'
-import { memberName } from '@/lib/format/memberName'
 import { type NamedMember, shortNames } from '../members/memberNames'
 import { bridgeShortGaps } from '../members/prepareMemberSeries'
 

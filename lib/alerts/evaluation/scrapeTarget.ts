@@ -1,5 +1,5 @@
 import type { LabelMatcher } from '../../contract'
-import { memberName, peerLabelOf } from '../../format/memberName'
+import { memberName, peerLabelOf } from '../../core/cluster/memberName'
 import { etcdLabels, scrapedMetrics } from '../../promql/exposedMetrics'
 import type { NamedMember } from '../rules/instances'
 import { compileMatchers, type LabelMatch } from '../rules/labelMatch'

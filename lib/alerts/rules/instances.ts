@@ -1,5 +1,5 @@
 import type { AlertExpression, LabelMatcher } from '../../contract'
-import { peerLabelOf } from '../../format/memberName'
+import { peerLabelOf } from '../../core/cluster/memberName'
 import { compileMatchers } from './labelMatch'
 
 /**

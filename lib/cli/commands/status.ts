@@ -12,6 +12,7 @@ import {
 import { allInputs, etcdInputs } from '../../contract/clusters/outdated'
 import { gapsWithin } from '../../contract/history/gaps'
 import { beganWithRestore } from '../../contract/history/kinds'
+import { memberName } from '../../core/cluster/memberName'
 import { scopeText } from '../../core/cluster/recordingScope'
 import { AppError } from '../../core/errors'
 import {
@@ -25,7 +26,6 @@ import { formatBackupStatus, formatRecordingStatus, quotaStatus, recordedSince }
 import { asRoot, clientUrl, etcdctlSetup } from '../../format/etcdctl'
 import { withAsOf } from '../../format/heldAlert'
 import { maintenanceProcedures } from '../../format/maintenance'
-import { memberName } from '../../format/memberName'
 import { outdatedWarnings } from '../../format/outdated'
 import { attentionReasons, incidentProblems } from '../../format/overviewSummary'
 import type { Procedure } from '../../format/procedures'

@@ -1,7 +1,7 @@
+import type { NamedMember } from '../../core/cluster/memberName'
 import type { ClusterMember, MetricFamily, MetricSeries } from '../../etcd'
 import type { ConnectionEnd } from '../../etcd/connection/connectionEnd'
 import type { ResponseHeader } from '../../etcd/wire/header'
-import type { NamedMember } from '../../format/memberName'
 
 /** The etcd operations that the member watch needs, implemented in `etcdTransport.ts`. IDs are lower-case hex. */
 

@@ -6,10 +6,10 @@ import type {
   Restriction,
   UnreadableResource,
 } from '../../contract'
+import { asShown } from '../../core/cluster/memberName'
 import { maxBigInt } from '../../core/int64'
 import { knownBugs } from '../../doctor/knownBugs'
 import { compareVersions } from '../../etcd'
-import { asShown } from '../../format/memberName'
 import { currentLeader, type LeaderState } from '../../members/polls/leaderDerivation'
 import type { ClusterAlarms } from './alarms'
 import { type Agreement, agreementOf, type ComparisonResults } from './consistency/agreement'

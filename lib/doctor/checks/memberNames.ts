@@ -1,4 +1,4 @@
-import { listedName } from '../../format/memberName'
+import { listedName } from '../../core/cluster/memberName'
 import { byValue, type Check, etcdDocs, namesOf, passed, startedOf, warning } from '../check'
 
 export const memberNames: Check = {

@@ -1,7 +1,7 @@
 import { type Cluster, commandTargetOf, hasPartialMemberList, type Member, quorumOf } from '../../contract'
+import { asShown } from '../../core/cluster/memberName'
 import { compareVersions } from '../../core/cluster/serverVersion'
 import { timeOf, timeOrNull } from '../../core/time/instant'
-import { asShown } from '../../format/memberName'
 import type { ClusterRow, EpochRow, GapRow } from '../../store/store'
 import { contentsOf } from '../applications/contents'
 import { changeCoverage, epochRecordedFromMs, rangeItem } from '../common/coverage'

@@ -1,6 +1,6 @@
 import type { Cluster, Member } from '../../contract'
 import { isWorthDefragmenting, limits } from '../../core/cluster/limits'
-import { asShown } from '../../format/memberName'
+import { asShown } from '../../core/cluster/memberName'
 import { pauseCaution } from '../../format/pauseCaution'
 
 /** Returns the healthy member with the largest file that is mostly free. A defragmentation would pause it. */

@@ -1,5 +1,5 @@
+import { addressOf } from '../../core/cluster/memberName'
 import { etcdctlAtMember } from '../../format/clusterCommands'
-import { addressOf } from '../../format/memberName'
 import { option, sh } from '../../format/shellQuote'
 import type { Step } from '../finding'
 import { linesIn, type TimelineLogLine, textOf } from '../timeline/logLines'

@@ -1,6 +1,6 @@
 import { type Incident, type IncidentFault, roleOf } from '../../contract'
+import { asShown } from '../../core/cluster/memberName'
 import { lastingFaults } from '../../format/incidentFaults'
-import { asShown } from '../../format/memberName'
 import { endOfAll, type Present } from '../../members/endOf'
 import type { IncidentRecord } from '../../store'
 import { unknownCause } from '../diagnose'

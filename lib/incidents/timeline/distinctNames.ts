@@ -1,6 +1,6 @@
+import { listedName, nameWithId } from '../../core/cluster/memberName'
 import { groupBy } from '../../core/groupBy'
 import { intersect, lengthOf } from '../../core/time/timeSpan'
-import { listedName, nameWithId } from '../../format/memberName'
 import type { MemberStateInterval } from '../../store/interfaces/metricImport'
 import type { Listing } from './listings'
 

@@ -1,6 +1,6 @@
 import { z } from 'zod'
+import { addressesOf, listedName } from '../../core/cluster/memberName'
 import type { TimeSpan } from '../../core/time/timeSpan'
-import { addressesOf, listedName } from '../../format/memberName'
 import { decodeStored } from '../../kubernetes/decode/decodedObjectCache'
 import { findMember } from '../../members/identity'
 import type { ClusterRef, StoreReader } from '../../store/store'

@@ -1,4 +1,5 @@
 import { type Cluster, healthOf, loadMetrics, type Member } from '../../contract'
+import { memberName } from '../../core/cluster/memberName'
 import { median } from '../../core/median'
 import { prefixRange } from '../../core/text/keyBytes'
 import { minuteMs } from '../../core/time/lengths'
@@ -13,7 +14,6 @@ import {
 import { loadOf } from '../../doctor/load'
 import { settingsOfStartLine } from '../../doctor/settings'
 import { hasFailingStorage } from '../../format/clusterHealth'
-import { memberName } from '../../format/memberName'
 import { kubernetesPrefixesOf } from '../../history/common/kubernetesPrefixes'
 import { recordedObject } from '../../history/common/recordedObject'
 import { snapshotOf, stalenessMessage } from '../../history/common/recordedSnapshot'

@@ -1,6 +1,6 @@
 import type { InputOf, ResponseOf } from '../../contract'
+import { asShown } from '../../core/cluster/memberName'
 import { timeOf, timeOrNull } from '../../core/time/instant'
-import { asShown } from '../../format/memberName'
 import { logSourceState } from '../../history/common/logSourceState'
 import { clusterOf, type Scope } from '../../history/common/scope'
 import { knownMembers } from '../../logs/knownMembers'

@@ -7,9 +7,9 @@ import {
   metricCatalogue,
   type SeriesResponse,
 } from '../../contract'
+import { listedName } from '../../core/cluster/memberName'
 import { badRequest } from '../../core/errors'
 import { parseRange } from '../../core/time/instant'
-import { listedName } from '../../format/memberName'
 import { clusterOf, type Scope } from '../../history/common/scope'
 import type { ClusterRef, SeriesPoints } from '../../store/store'
 import { readsInputs } from '../caveats/readsMembers'

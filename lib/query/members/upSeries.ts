@@ -1,7 +1,7 @@
 import type { SeriesResponse } from '../../contract'
+import { listedName } from '../../core/cluster/memberName'
 import { groupBy } from '../../core/groupBy'
 import type { TimeSpan } from '../../core/time/timeSpan'
-import { listedName } from '../../format/memberName'
 import type { MemberStateInput } from '../../store/store'
 import { bucketsOf, type TimeGrid } from '../common/timeGrid'
 

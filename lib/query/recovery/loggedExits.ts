@@ -1,5 +1,5 @@
 import type { Member } from '../../contract'
-import { asShown } from '../../format/memberName'
+import { asShown } from '../../core/cluster/memberName'
 import type { Scope } from '../../history/common/scope'
 import { type ExitReason, exitReasonOf } from '../../incidents/timeline/dataFaults'
 import { underMemberNames } from '../../members/logOwners'

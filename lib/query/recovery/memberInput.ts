@@ -1,6 +1,6 @@
+import { withDisplayNames } from '../../core/cluster/memberName'
 import { badRequest } from '../../core/errors'
 import { isNamedByAddress } from '../../format/etcdctl'
-import { withDisplayNames } from '../../format/memberName'
 import type { Named } from '../../format/recovery/step'
 
 /** Reads what the operator says about the members. Unless `isStrict` is set, an unknown member is ignored. */

@@ -1,4 +1,4 @@
-import { listedName } from '../../format/memberName'
+import { listedName } from '../../core/cluster/memberName'
 import { messageSummaryOf } from '../../history/changes/messageSummaryOf'
 import { ifAllowed } from '../../history/common/ifAllowed'
 import { mapInBatches } from '../../history/common/mapInBatches'

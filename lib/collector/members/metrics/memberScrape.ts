@@ -1,4 +1,4 @@
-import type { NamedMember } from '../../../format/memberName'
+import type { NamedMember } from '../../../core/cluster/memberName'
 import { alarmGauges } from '../alarms'
 import type { IndexReading } from '../consistency/revisionCheck'
 import type { ScrapedFamily, ScrapedPoint } from '../memberTransport'

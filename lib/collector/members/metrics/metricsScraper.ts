@@ -1,6 +1,6 @@
+import { addressOf, memberName, peerLabelOf } from '../../../core/cluster/memberName'
 import { AppError, errorMessage } from '../../../core/errors'
 import type { Log } from '../../../core/log'
-import { addressOf, memberName, peerLabelOf } from '../../../format/memberName'
 import { clientUrlStep, clientUrlsAtPeerPort, peerPortText } from '../../../format/wrongClientUrls'
 import type { SampleInput } from '../../../store'
 import { type MemberAlarm, uniqueAlarms } from '../alarms'

@@ -1,6 +1,6 @@
 import { type Member, quorumOf } from '../../../contract'
+import { peerLabelOf } from '../../../core/cluster/memberName'
 import { normalUrl } from '../../../etcd'
-import { peerLabelOf } from '../../../format/memberName'
 import type { SampleInput } from '../../../store'
 import { type ClusterObservation, healthFields } from '../polling/knownMembers'
 import { gauge } from './scrape'

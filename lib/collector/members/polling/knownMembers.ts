@@ -1,6 +1,6 @@
 import type { ForeignEndpoint } from '../../../contract'
+import { withDisplayNames } from '../../../core/cluster/memberName'
 import { majorityRevision, normalUrl } from '../../../etcd'
-import { withDisplayNames } from '../../../format/memberName'
 import type { ListedMember, MemberStatus } from '../memberTransport'
 import type { RouteResult } from './statusRound'
 

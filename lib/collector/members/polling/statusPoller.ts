@@ -1,6 +1,6 @@
+import { asShown, memberName } from '../../../core/cluster/memberName'
 import { AppError } from '../../../core/errors'
 import { normalUrl } from '../../../etcd'
-import { asShown, memberName } from '../../../format/memberName'
 import { deriveLeader, type LeaderState } from '../../../members/polls/leaderDerivation'
 import type { MemberLeaderView } from '../../../members/polls/leaderView'
 import type { LeaderChangeInput, MemberStateInput } from '../../../store'
