@@ -5,7 +5,7 @@ import { type Argument, commaList, operands, requiredVariable, type Shell, sh } 
 
 /** Builds etcdctl commands for the operator to run. etcdscope never runs them. */
 
-export type Addressed = Pick<Member, 'name'> & Record<'clientUrls' | 'peerUrls', readonly string[]>
+export type Addressed = Pick<Member, 'name' | 'displayName'> & Record<'clientUrls' | 'peerUrls', readonly string[]>
 
 export const etcdctlSetup = `Run one step at a time and stop if one fails. Unset ETCDCTL_ENDPOINTS first. ${etcdctlCredentials}`
 
@@ -22,6 +22,9 @@ export const clientUrl = ({ clientUrls }: Addressed): string | undefined =>
 /** A member that is known only from its metrics has no URLs, so the operator supplies them in variables. */
 export const unknownSetting = (setting: 'NAME' | 'PEER_URL' | 'CLIENT_URL', { name }: Addressed): Shell =>
   requiredVariable(`${setting}_OF_${name}`)
+
+/** Texts add the address to a name that repeats. Commands keep the name. */
+export const shownName = ({ name, displayName = name }: Addressed) => displayName
 
 /** Such a member is named after the address of its metrics, unless a Pod or a log supplied its name. */
 export const isNamedByAddress = ({ name, peerUrls }: Addressed) => peerUrls.length === 0 && /:\d+$/.test(name)
@@ -58,7 +61,7 @@ export function whereToRun(members: readonly Addressed[]): string {
   return local.length === 0 ? '' : ` Run the command on ${anyOf(local)}.`
 }
 
-export const anyOf = (members: readonly Addressed[]) => members.map(({ name }) => name).join(' or ')
+export const anyOf = (members: readonly Addressed[]) => members.map(shownName).join(' or ')
 
 export const etcdctlStep = (text: string, members: readonly Addressed[], ...args: Argument[]) => ({
   text: `${text}${whereToRun(members)}`,
@@ -76,4 +79,4 @@ export function isReachedLocally(member: Addressed, members: readonly Addressed[
 
 export const sharesUrl = (member: Addressed, members: readonly Addressed[]) =>
   clientUrl(member) !== undefined &&
-  members.some((other) => other.name !== member.name && clientUrl(other) === clientUrl(member))
+  members.some((other) => shownName(other) !== shownName(member) && clientUrl(other) === clientUrl(member))

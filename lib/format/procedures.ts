@@ -1,5 +1,13 @@
 import type { Cluster, RecoveryStep } from '../contract/plain'
-import { type Addressed, etcdctlCommand, etcdctlStep, isReachedLocally, longTimeout, sharesUrl } from './etcdctl'
+import {
+  type Addressed,
+  etcdctlCommand,
+  etcdctlStep,
+  isReachedLocally,
+  longTimeout,
+  sharesUrl,
+  shownName,
+} from './etcdctl'
 import { pauseCaution, type Voter } from './pauseCaution'
 import type { Distribution } from './recovery/distribution'
 import { change, namesOf, type Step, step, timestamp } from './recovery/step'
@@ -27,10 +35,10 @@ export interface Installed {
 export function backUp(source: Addressed, { distribution, members }: Installed): Step {
   if (distribution.backUp) return distribution.backUp(source)
   const page = distribution.insteadOfEtcdctl?.snapshot
-  if (page !== undefined) return step(`Save a snapshot from ${source.name}. See ${page}`)
+  if (page !== undefined) return step(`Save a snapshot from ${shownName(source)}. See ${page}`)
   const text = isReachedLocally(source, members)
-    ? `On ${source.name}, save a snapshot.`
-    : `Save a snapshot from ${source.name}.`
+    ? `On ${shownName(source)}, save a snapshot.`
+    : `Save a snapshot from ${shownName(source)}.`
   return step(text, saveSnapshot(source))
 }
 
@@ -92,7 +100,7 @@ export function defragment(
   return targets
     .toSorted((a, b) => Number(a.isLeader ?? false) - Number(b.isLeader ?? false))
     .map((member) => {
-      const name = member.isLeader && targets.length > 1 ? `the leader, ${member.name}, last` : member.name
+      const name = member.isLeader && targets.length > 1 ? `the leader, ${shownName(member)}, last` : shownName(member)
       const text = `Defragment ${name}. It serves no requests until the command finishes.`
       const page = distribution.insteadOfEtcdctl?.maintenance
       if (page !== undefined) return step(`${text} See ${page}`, undefined, change)

@@ -215,7 +215,7 @@ function addAgain(repair: Repair, member: Member, { isListExact, leading }: { is
 }
 
 /** A member that responds but has no leader is cut off from its peers. Restarting or replacing it does not help. */
-function reconnect({ name, peerUrls }: Member): Procedure {
+function reconnect({ name: listed, displayName: name = listed, peerUrls }: Member): Procedure {
   const steps = [
     {
       text: `Check that the other members can connect to ${peerUrls.join(' and ')}, and that ${name} can connect to their peer URLs.`,
