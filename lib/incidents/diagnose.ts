@@ -17,6 +17,7 @@ import { isExplainedBy } from './rankCauses'
 import type { Symptom } from './symptoms'
 import { stepMs } from './timeline/sampleGrid'
 import { withWriter } from './withWriter'
+import { withLostLeases } from './witnesses/lostLeases'
 
 const precedingMs = 5 * 60_000
 const repeatsSymptom: readonly CauseKind[] = ['member-down', 'traffic-drop', 'rejected-requests']
@@ -60,7 +61,7 @@ function diagnosisOf(incident: IncidentGroup, analysis: Analysis): Diagnosis {
     .filter(({ score }) => score >= minScore)
     .map((one) => causeOf(one, { ...incident, symptoms }, facts))
   const precededBy = changesBefore(incident, analysis)
-  const impact = impactOf(incident, symptoms, analysis)
+  const impact = withLostLeases(impactOf(incident, symptoms, analysis), incident, facts)
   const ranked = isExplainedBy(incident.causes)
     ? causes.filter(({ score }) => score >= convincingScore)
     : [unknownCause(unknownTitle(incident, impact.members), precededBy), ...causes]

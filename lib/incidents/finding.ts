@@ -84,6 +84,8 @@ export interface Finder {
   readonly effectOf?: readonly CauseKind[]
   /** The condition can last for days. Problems that begin later get an incident of their own. */
   readonly isChronic?: true
+  /** The condition comes and goes. Whatever begins while it is expected back belongs to its incident. */
+  readonly isRecurrent?: true
   /** Each finding is an incident of its own. It neither explains nor hides a problem that occurs at the same time. */
   readonly isSeparate?: true
   /** The condition affects every member, whichever members it names. */

@@ -162,5 +162,6 @@ function continues(next: Opener, earlier: Opener): boolean {
 function accompanies(next: Opener, group: readonly Opener[]): boolean {
   const afterMs = next.fromMs - (group[0]?.fromMs ?? 0)
   if (afterMs > developmentMs && isFinding(next) && group.some(isFinding)) return false
-  return group.some((one) => next.fromMs <= one.toMs + quietMs && (!isChronic(one) || afterMs <= onsetMs))
+  const untilMs = (one: Opener) => (isFinding(one) && one.detector.isRecurrent ? quietAfter(one) : one.toMs + quietMs)
+  return group.some((one) => next.fromMs <= untilMs(one) && (!isChronic(one) || afterMs <= onsetMs))
 }

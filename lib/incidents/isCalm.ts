@@ -12,6 +12,7 @@ export function isCalm(timeline: Timeline, grid: SampleGrid): boolean {
   const sinceMs = span.toMs - calmMs
   if ([logLines.at(-1), leaderChanges.at(-1)].some((one) => one !== undefined && one.atMs > sinceMs)) return false
   if (timeline.blindness.some(({ toMs }) => toMs > sinceMs)) return false
+  if (timeline.witnesses.lostLeases.some(({ atMs }) => atMs > sinceMs)) return false
   if (timeline.restores.some(({ atMs }) => atMs > sinceMs)) return false
   const states = histories.flatMap((one) => one.states).filter(({ toMs }) => toMs > sinceMs)
   if (states.some(({ state, fromMs }) => fromMs > sinceMs || state === 'down' || state === 'no-leader')) return false

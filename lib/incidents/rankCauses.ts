@@ -54,8 +54,13 @@ export function rankCauses(separate: readonly DetectorFinding[], incident: TimeS
     return Math.min(1, (coveredMs + 10_000) / (lengthOf(incident) + 10_000))
   }
   const isOpenedByFinding = findings.some(({ opens }) => opens !== null)
+  const hasOtherTrouble = findings.some(
+    ({ kind, opens }) => kind !== 'unreachable' && opens !== null && opens !== 'info',
+  )
   const isIncidental = (finding: DetectorFinding) => {
     const same = sameAs(finding)
+    // A lost link that harmed no client does not explain the trouble around it.
+    if (finding.kind === 'unreachable' && finding.impact?.level === 'none' && hasOtherTrouble) return true
     if (same.some(({ opens }) => opens !== null)) return false
     // A routine stop can last as long as a brief fault, but it is not why the incident was opened.
     if (isOpenedByFinding && finding.kind === 'member-stopped') return true

@@ -13,7 +13,7 @@ export type Track = 'quota' | 'members' | null
 /** The signs of an absence begin and end within this time of it. */
 const marginMs = 10_000
 /** These causes are about the members even if none of them is seen to be absent. */
-const memberKinds: readonly CauseKind[] = ['membership-change', 'unreachable']
+const memberKinds: readonly CauseKind[] = ['membership-change', 'unreachable', 'stall']
 
 export function trackOf(one: DetectorFinding | Symptom, symptoms: readonly Symptom[]): Track {
   if (one.kind === 'quota-exceeded') return 'quota'

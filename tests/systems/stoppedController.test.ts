@@ -65,3 +65,26 @@ it('lists a killed controller manager as a problem and notifies, directly and th
   await plane.stopComponents()
   await until('the problem to be withdrawn', async () => (await problemOf('kube')) === undefined)
 }, 400_000)
+
+it('names a killed scheduler in explain and Workloads', async () => {
+  const plane = await startControlPlane({ withScheduler: true, electsLeaders: true })
+  onTestFinished(() => plane.stop())
+  const config = path.join(plane.etcd.folder, 'etcdscope.yaml')
+  const clusters = [{ name: 'kube', kubernetes: { kubeconfig: await documentedAccount(plane) } }]
+  writeFileSync(config, JSON.stringify({ clusters }))
+  const product = await startProduct({ ETCDSCOPE_CONFIG: config })
+  onTestFinished(() => product.dispose())
+  const get = async (route: string) => (await fetch(`${product.address}/api/v1/clusters/kube${route}`)).json()
+  await until('a live recording', async () => (await get('')).state === 'live')
+  await until('the scheduler to lead', async () => (await plane.kubectl(['get', 'leases', '-A'])).includes('scheduler'))
+
+  await plane.killScheduler()
+  await plane.kubectl(['create', 'deployment', 'web', '--image=web:1'])
+  await expect
+    .poll(async () => (await get('/workloads?insight=true')).items)
+    .toMatchObject([{ name: 'web', healthMessage: expect.stringContaining('kube-scheduler') }])
+  expect(await get('/explain?key=/registry/deployments/default/web')).toMatchObject({
+    state: 'problem',
+    causes: expect.arrayContaining([expect.objectContaining({ kind: 'Lease', name: 'kube-scheduler' })]),
+  })
+}, 300_000)

@@ -15,6 +15,7 @@ export const factKinds = [
   'member-unstarted',
   'no-response',
   'no-leader',
+  'lease-lost',
   'error-line',
   'setting-changed',
   'version-changed',

@@ -49,6 +49,7 @@ export const causeKinds = [
   'auth-required',
   'mass-deletion',
   'storage-failure',
+  'stall',
   'unknown',
 ] as const
 export type CauseKind = (typeof causeKinds)[number]
@@ -148,6 +149,16 @@ const diagnosed = z.object({
     level: z.enum(['unavailable', 'degraded', 'none', 'unknown']),
     members: memberNames.describe('Names of the members whose clients were affected.'),
     summary: z.string(),
+    lostLeases: z
+      .array(
+        z.object({
+          name: z.string().describe('The namespace and name, such as kube-system/kube-scheduler.'),
+          count: z.number().int(),
+          restarts: z.number().int().describe('How often the next holder was a new process on the same host.'),
+        }),
+      )
+      .optional()
+      .describe('The Kubernetes Leases whose holders failed to renew them. Absent if there are none.'),
   }),
   facts: z
     .array(incidentFact)

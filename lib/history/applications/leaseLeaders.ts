@@ -2,6 +2,7 @@ import type { Takeover, TakeoverExplanation } from '../../applications/profile'
 import type { HolderChange } from '../../contract'
 import { textOfBytes } from '../../core/text/keyBytes'
 import type { TimeSpan } from '../../core/time/timeSpan'
+import { isElectionLease, leaseNameOf, shortHolder } from '../../kubernetes/describe/leaseHolders'
 import type { ChangeRow, ClusterRef, StoreReader } from '../../store/store'
 import { describeTakeover } from './leadership'
 
@@ -28,10 +29,6 @@ const lostLease = ({ from, to }: Takeover): TakeoverExplanation => ({
   unavailableAtMostMs: null,
 })
 
-/** Removes the random ID that a controller appends to its host name in a Lease's holder identity. */
-export const shortHolder = (holder: string | null): string | null =>
-  holder?.replace(/_[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/, '') ?? null
-
 /** Reads the holder changes of Kubernetes Leases by key. It filters by mark, so renewals are never loaded. */
 export async function readLeaseChanges(
   reader: StoreReader,
@@ -46,12 +43,10 @@ export async function readLeaseChanges(
   const timingOf = ({ revision, atMs, origin }: ChangeRow) => ({ revision, atMs, isEstimated: origin === 'resync' })
   for (const row of rows.toReversed()) {
     const change = row.resource === 'leases' ? row.holders : undefined
-    // Skip the Leases of kubelets and API servers. They are reacquired after a restart, but are not used for elections.
-    if (change === undefined || row.namespace === 'kube-node-lease' || /^(kube-)?apiserver-/.test(row.name ?? ''))
-      continue
+    if (change === undefined || !isElectionLease(row)) continue
     const key = textOfBytes(row.key) ?? ''
     const lease = leases.get(key) ?? {
-      name: [row.namespace, row.name].filter(Boolean).join('/'),
+      name: leaseNameOf(row),
       steps: [],
       changes: [],
     }

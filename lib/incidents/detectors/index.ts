@@ -38,6 +38,7 @@ import { hungDisk, slowDisk } from './slowDisk'
 import { slowScrapes } from './slowScrapes'
 import { slowWatchers } from './slowWatchers'
 import { snapshotTransfer } from './snapshotTransfer'
+import { stall } from './stall'
 import { storageFailure } from './storageFailure'
 import { clientTls, peerTls, rejectedClients } from './tlsFailures'
 import { trafficDrop } from './trafficDrop'
@@ -92,6 +93,7 @@ export const detectorOf: Readonly<Record<Exclude<CauseKind, 'unknown'>, Detector
   'dropped-connections': droppedConnections,
   'traffic-drop': trafficDrop,
   'storage-failure': storageFailure,
+  stall,
   unreachable,
   'mass-deletion': massDeletion,
 }

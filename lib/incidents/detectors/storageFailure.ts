@@ -5,6 +5,7 @@ import { memberFailure } from '../explainedInputs'
 import { type Detector, metricClue, stateClue } from '../finding'
 import { stepMs } from '../timeline/sampleGrid'
 import type { Timeline } from '../timeline/timeline'
+import { stallsOf } from './stall'
 
 const unobserved = [
   "Check that etcd runs and has a quorum, with `etcdctl endpoint health` on a member's host.",
@@ -67,7 +68,10 @@ function storageFailuresOf(timeline: Timeline): TimeSpan[] {
 
 /** Without members, only the collector's own samples show that a failure has ended. It knows its lag only while it reads. */
 export function storageObservedMs(timeline: Timeline): number | null {
-  const failedMs = storageFailuresOf(timeline).at(-1)?.toMs
-  if (failedMs === undefined) return null
-  return Math.max(failedMs, timeline.timeOf(timeline.values('ownLag', '').findLastIndex((lag) => lag >= 0) + 1))
+  const failures = [...storageFailuresOf(timeline), ...stallsOf(timeline).filter(({ isPolled }) => !isPolled)]
+  if (failures.length === 0) return null
+  return Math.max(
+    hullOf(failures).toMs,
+    timeline.timeOf(timeline.values('ownLag', '').findLastIndex((lag) => lag >= 0) + 1),
+  )
 }

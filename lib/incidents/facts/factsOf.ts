@@ -15,6 +15,7 @@ import { podExitText } from '../timeline/podExits'
 import { stepMs } from '../timeline/sampleGrid'
 import type { Signal } from '../timeline/signals'
 import type { Timeline } from '../timeline/timeline'
+import type { LostLease } from '../witnesses/lostLeases'
 
 /**
  * Everything that etcdscope calls observed is created here, from stored rows and without any finding (ADR 0034). A
@@ -23,13 +24,14 @@ import type { Timeline } from '../timeline/timeline'
 
 export interface Fact extends TimeSpan, Pick<IncidentFact, 'kind' | 'text'> {
   readonly members: readonly string[]
+  readonly lostLease?: LostLease
 }
 
 /** A shorter state is a part of an ordinary election or restart. */
 const minStateMs = 2_000
 
 export function factsOf(timeline: Timeline, deletions: readonly MassDeletion[]): Fact[] {
-  const sources = [logged, states, exits, starts, reported, expiries, changes, rollbacks]
+  const sources = [logged, states, exits, starts, reported, expiries, changes, rollbacks, leases]
   return [...sources.flatMap((source) => source(timeline)), ...deletions.map(deleted)]
 }
 
@@ -228,6 +230,13 @@ function rollbacks({ restores }: Timeline): Fact[] {
         ]
       : []),
   ])
+}
+
+function leases({ witnesses }: Timeline): Fact[] {
+  return witnesses.lostLeases.map((lostLease) => {
+    const how = lostLease.isReleased ? 'released after missed renewals' : 'taken over without a release'
+    return { ...fact('lease-lost', [], at(lostLease.atMs), `The Lease ${lostLease.name} was ${how}.`), lostLease }
+  })
 }
 
 const deleted = (deletion: MassDeletion) =>

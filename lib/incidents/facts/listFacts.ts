@@ -4,6 +4,7 @@ import { timeOf } from '../../core/time/instant'
 import { chained, hullOf, lengthOf, overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
 import { mainFacts } from '../../format/incidentFacts'
 import { logLeadMs } from '../groupIncidents'
+import { takeoverMs } from '../witnesses/lostLeases'
 import type { Fact } from './factsOf'
 
 /** Selects the facts of an incident by their time alone, so that no cause can hide one. */
@@ -20,7 +21,7 @@ const keyOf = ({ kind, members, text }: Pick<Fact, 'kind' | 'members' | 'text'>)
   `${kind} ${members} ${quotations.includes(kind) ? text.replace(/\d+/g, '') : text}`
 
 export const factsAround = (incident: TimeSpan, facts: readonly Fact[]) =>
-  facts.filter((one) => overlaps(one, widened(incident, logLeadMs, lagMs)))
+  facts.filter((one) => overlaps(one, widened(incident, logLeadMs, one.lostLease ? takeoverMs : lagMs)))
 
 /** Lists each fact once, with its first and last time. */
 export function listFacts(facts: readonly Fact[]) {

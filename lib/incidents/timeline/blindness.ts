@@ -1,6 +1,7 @@
-import { contains, lengthOf, type TimeSpan, widened } from '../../core/time/timeSpan'
+import { contains, lengthOf, overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
 import { type LostContact, lostContacts } from '../../members/lostContact'
 import type { MemberStateInterval } from '../../store/interfaces/metricImport'
+import type { WitnessedSilence, Witnesses } from '../witnesses/readWitnesses'
 import { linesIn, type TimelineLogLine } from './logLines'
 import { raftTrafficBytes, stepMs } from './sampleGrid'
 import type { Signal } from './signals'
@@ -12,6 +13,7 @@ interface Measurements {
   readonly members: readonly string[]
   readonly scrapeMs: number
   readonly logLines: readonly TimelineLogLine[]
+  readonly witnesses: Witnesses
   readonly within: Read<number[]>
   readonly mean: Read<number>
   readonly total: Read<number>
@@ -21,7 +23,16 @@ interface Measurements {
 export interface Blindness extends LostContact {
   /** True if the term and the counters show that etcd kept working meanwhile. */
   readonly keptWorking: boolean
+  /** True if steady writers went on meanwhile. */
+  readonly servedOthers: boolean
+  /** Set if they stopped too. */
+  readonly stall: WitnessedSilence | undefined
+  /** True if at least half of the members refused connections at their advertised addresses. */
+  readonly isRefused: boolean
 }
+
+/** A scrape covers more than a shorter silence, so its counters include the traffic around that. */
+const measuredMs = 20_000
 
 /** Returns the members that refused connections at an address that they advertise. A closed tunnel has another one. */
 export function refusing(timeline: Pick<Measurements, 'total'>, members: readonly string[], span: TimeSpan): string[] {
@@ -48,14 +59,20 @@ export function blindnessOf(timeline: Measurements, states: readonly MemberState
     const usual = names.map((name) => timeline.usual('peerBytes', name, lost.fromMs))
     const hasPaused =
       traffic.length > 1 && traffic.every((rate, at) => rate < Math.max(raftTrafficBytes, (usual[at] ?? 0) / 4))
-    // A lone member that refuses connections is as likely to be down as a tunnel to it.
-    const isRefused =
-      timeline.members.length === 1 && timeline.total('connectError', names[0] ?? '', lost, 'refused') > 0
     const hasTlsError = names.some((name) => timeline.total('connectError', name, lost, 'tls') > 0)
-    if (isLogged || isLeaderless || hasRestarted || hasPaused || isRefused || hasTlsError) return []
+    if (isLogged || isLeaderless || hasRestarted || hasPaused || hasTlsError) return []
+    const witnessed = timeline.witnesses.silences.find((one) => one.isPolled && overlaps(one, lost))
+    const servedOthers = witnessed?.verdict === 'served'
+    const hasRefusal = names.some((name) => timeline.total('connectError', name, lost, 'refused') > 0)
+    // A lone member that refuses connections is as likely to be down as a tunnel to it.
+    if (timeline.members.length === 1 && hasRefusal && !servedOthers) return []
     const keptWorking = lost.hasSameTerm === true && traffic.some((rate) => rate >= raftTrafficBytes)
+    const isRefused = 2 * refusing(timeline, names, lost).length >= Math.max(1, names.length)
     // A firewall can refuse connections too, so these signs count only until the members show that they kept working.
-    const isOutage = lost.followsFailure || 2 * refusing(timeline, names, lost).length >= Math.max(1, names.length)
-    return isOutage && !keptWorking ? [] : { ...lost, keptWorking }
+    if ((lost.followsFailure || isRefused) && !keptWorking && !servedOthers) return []
+    // A stalled process refuses nothing. Unlike the control plane, another writer can share the link of etcdscope.
+    const maySharePath = hasRefusal || (!witnessed?.isControlPlane && keptWorking && lengthOf(lost) >= measuredMs)
+    const stall = witnessed?.verdict === 'stopped' && !maySharePath ? witnessed : undefined
+    return { ...lost, keptWorking, servedOthers, stall, isRefused }
   })
 }

@@ -7,6 +7,7 @@ import { type SeatChange, seatChanges } from '../../members/membership'
 import { membershipKinds, readLine } from '../../members/readLine'
 import type { MemberStateInterval } from '../../store/interfaces/metricImport'
 import type { ClusterRef, LeaderChangeInput, StoreReader } from '../../store/store'
+import { readWitnesses, type Witnesses } from '../witnesses/readWitnesses'
 import { type Blindness, blindnessOf } from './blindness'
 import { type DistinctNames, distinctNames, withDistinctNames } from './distinctNames'
 import { type Listing, type Rename, renamesIn } from './listings'
@@ -37,6 +38,7 @@ export interface Recorded {
   readonly logLines: readonly TimelineLogLine[]
   readonly restores: readonly Restore[]
   readonly podExits?: readonly PodExit[]
+  readonly witnesses?: Witnesses
 }
 
 export async function readTimeline(reader: StoreReader, cluster: ClusterRef, grid: SampleGrid, nowMs: number) {
@@ -50,12 +52,12 @@ export async function readTimeline(reader: StoreReader, cluster: ClusterRef, gri
   const hasOutage = states.some(({ state }) => state === 'down')
   const logLines = await readLogLines(reader, cluster, { fromMs, toMs }, hasOutage)
   const restores = await readRestores(reader, cluster, { fromMs, toMs })
-  const timeline = new Timeline(grid, toMs, { states, leaderChanges, logLines, restores })
+  const witnesses = await readWitnesses(reader, cluster, { fromMs, toMs }, states)
+  const recorded = { states, leaderChanges, logLines, restores, witnesses }
+  const timeline = new Timeline(grid, toMs, recorded)
   if (timeline.histories.every(({ outages }) => outages.length === 0)) return timeline
   const podExits = await readPodExits(reader, cluster, { fromMs, toMs }, timeline.members)
-  return podExits.length === 0
-    ? timeline
-    : new Timeline(grid, toMs, { states, leaderChanges, logLines, restores, podExits })
+  return podExits.length === 0 ? timeline : new Timeline(grid, toMs, { ...recorded, podExits })
 }
 
 export class Timeline {
@@ -72,6 +74,7 @@ export class Timeline {
   readonly logLines: readonly TimelineLogLine[]
   readonly restores: readonly Restore[]
   readonly podExits: readonly PodExit[]
+  readonly witnesses: Witnesses
   /** The changes of the member list that the logs show. */
   readonly seatChanges: readonly SeatChange[]
   /** The periods in which etcdscope may have been cut off. The members' states in them are unknown. */
@@ -107,6 +110,7 @@ export class Timeline {
     this.members = [...new Set(named.map(({ name }) => name))].sort()
     const logLines = underMemberNames(recorded.logLines, ownersOf(named))
     this.logLines = logLines
+    this.witnesses = recorded.witnesses ?? { silences: [], lostLeases: [] }
     this.blindness = blindnessOf(this, named)
     const observed = withoutOutages(named, this.blindness)
     this.histories = this.members.map((member) =>

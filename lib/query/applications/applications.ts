@@ -14,12 +14,13 @@ import {
   readLeadership,
   termsOf,
 } from '../../history/applications/leadership'
-import { readLeaseChanges, shortHolder } from '../../history/applications/leaseLeaders'
+import { readLeaseChanges } from '../../history/applications/leaseLeaders'
 import { profilesOf } from '../../history/applications/profilesOf'
 import { readGroup } from '../../history/applications/readGroup'
 import { spansWithin } from '../../history/applications/spans'
 import { electedLeases } from '../../history/changes/leasesIn'
 import { clusterOf, type Scope } from '../../history/common/scope'
+import { shortHolder } from '../../kubernetes/describe/leaseHolders'
 import type { ClusterRow } from '../../store/store'
 import { readsRange } from '../caveats/reads'
 import { forChart } from './forChart'

@@ -28,6 +28,7 @@ export interface ControlPlane {
   /** Kills the API servers and the controllers, and leaves etcd as it is. */
   stopComponents(): Promise<void>
   killControllerManager(): Promise<void>
+  killScheduler(): Promise<void>
   startComponents(): Promise<void>
   stop(): Promise<void>
 }
@@ -206,6 +207,7 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
     stopComponents: async () => void (await Promise.all([...running].map((child) => end(child)))),
     killControllerManager: () =>
       end([...running].find(({ spawnfile }) => spawnfile === binaries.controllerManager) ?? null),
+    killScheduler: () => end([...running].find(({ spawnfile }) => spawnfile === program('kube-scheduler')) ?? null),
     startComponents,
     async stop() {
       await plane.stopComponents()

@@ -14,6 +14,11 @@ const leaderChangeInputs = /^(unplanned-|recent-|etcd_server_)?leader.changes/
 /** Each row has the names of rule inputs that an incident accounts for by its effects, whatever its cause is. */
 const effects: readonly (readonly [RegExp, Test])[] = [
   [leaderChangeInputs, ({ leaderChanges }) => leaderChanges.some(({ planned }) => !planned)],
+  [
+    /^(unplanned-)?application-leader-changes$/,
+    ({ impact }, { application }) =>
+      impact.level === 'unavailable' && (impact.lostLeases ?? []).some(({ name }) => name === application),
+  ],
   // A message names a lost quorum as a fault, even if the failure of a member is the first cause.
   [
     /^(quorum-lost|etcd_server_(has_leader|is_learner))$/,

@@ -3,6 +3,7 @@ import { listText } from '../../../core/text/listText'
 import { unhedgedTitle } from '../../../format/incident'
 import { faultIdsOf, faultLine, lastingFaults } from '../../../format/incidentFaults'
 import { logGroupText } from '../../../format/logGroup'
+import { lostLeasesText } from '../../../format/lostLeases'
 import { severeKinds } from '../incidents/corrections'
 import type { Brief } from '../notification'
 import { fitEvidence, wordsOf } from './fitEvidence'
@@ -57,7 +58,14 @@ const harms: Partial<Record<IncidentCause['kind'], string>> = {
   'cluster-mismatch': 'Clients can reach the wrong data.',
 }
 
-function impactOf({ impact: { level, members, summary }, causes: [cause], facts = [] }: Incident): string {
+/** Lost Leases are how many operators first notice etcd, so they stay when the summary is too long. */
+function impactOf(incident: Incident): string {
+  const { summary, lostLeases } = incident.impact
+  const text = clientImpactOf(incident)
+  return text === summary ? text : `${text} ${lostLeasesText(lostLeases)}`.trim()
+}
+
+function clientImpactOf({ impact: { level, members, summary }, causes: [cause], facts = [] }: Incident): string {
   const harm = cause && harms[cause.kind]
   if (harm) return harm
   if (level !== 'unavailable' && facts.some(({ kind }) => kind === 'data-differs'))
