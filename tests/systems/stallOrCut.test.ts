@@ -104,15 +104,6 @@ it.each([1, 3] as const)(
       const { changes } = items.find((one) => one.name === 'kube-system/kube-scheduler').leadership
       expect(changes.slice(0, 2).map(({ classification }) => classification)).toEqual(['reacquired', 'reacquired'])
     }
-    if (process.env.WDUMP)
-      writeFileSync(
-        `/tmp/witness/sent${members}.json`,
-        JSON.stringify(
-          [receiver.requests.map((r) => JSON.parse(r.body)), await incidents('direct'), await incidents('kube')],
-          null,
-          1,
-        ),
-      )
   },
   600_000,
 )

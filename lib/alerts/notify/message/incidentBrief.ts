@@ -33,8 +33,7 @@ export function incidentBrief(incident: Incident, health: string | undefined, he
       ? []
       : evidenceOf(incident, cause).filter((text) => text !== impact && !text.startsWith(cause.title))
   // The evidence says more than the names of the members whose requests suffered.
-  const spared =
-    impact === requestsImpact(incident.impact.members) ? wordsOf(impact).length - wordsOf(requestsImpact([])).length : 0
+  const spared = impact === requestsImpact(incident) ? wordsOf(impact).length - wordsOf(anyRequestsImpact).length : 0
   const isImpactShortened =
     first !== undefined && wordsOf(first).length > room && wordsOf(first).length <= room + spared
   if (isImpactShortened) room += spared
@@ -42,7 +41,7 @@ export function incidentBrief(incident: Incident, health: string | undefined, he
   const main = first && take(fitEvidence(first, room, isQuotation))
   const evidence = [main, take(others[0])].filter(Boolean).join(' ')
   return {
-    impact: isImpactShortened ? requestsImpact([]) : impact,
+    impact: isImpactShortened ? anyRequestsImpact : impact,
     health,
     cause: stated,
     evidence,
@@ -65,7 +64,12 @@ function impactOf(incident: Incident): string {
   return text === summary ? text : `${text} ${lostLeasesText(lostLeases)}`.trim()
 }
 
-function clientImpactOf({ impact: { level, members, summary }, causes: [cause], facts = [] }: Incident): string {
+function clientImpactOf(incident: Incident): string {
+  const {
+    impact: { level, summary },
+    causes: [cause],
+    facts = [],
+  } = incident
   const harm = cause && harms[cause.kind]
   if (harm) return harm
   if (level !== 'unavailable' && facts.some(({ kind }) => kind === 'data-differs'))
@@ -74,11 +78,17 @@ function clientImpactOf({ impact: { level, members, summary }, causes: [cause], 
   if (wordsOf(summary).length <= maxImpactWords) return summary
   if (level === 'unknown') return 'The effect on clients was not measured.'
   if (level === 'unavailable') return 'The cluster failed to serve requests.'
-  return requestsImpact(members)
+  return requestsImpact(incident)
 }
 
-const requestsImpact = (members: readonly string[]) =>
-  `Requests ${members.length === 0 ? '' : `to ${listText(members)} `}were slow or failed.`
+const anyRequestsImpact = 'Requests were slow or failed.'
+
+function requestsImpact({ impact: { members }, leaderChanges }: Incident): string {
+  if (members.length === 0) return anyRequestsImpact
+  const [first, last] = [leaderChanges.at(0), leaderChanges.at(-1)]
+  const hasLed = first?.planned === false && `${members}` === first.fromName && last?.toName !== first.fromName
+  return `Requests to ${hasLed ? 'the former leader ' : ''}${listText(members)} were slow or failed.`
+}
 
 /** A line of the log or the history names the error, the client or the keys, so it follows the main evidence. */
 function evidenceOf({ logGroups = [], observations, precededBy }: Incident, cause: IncidentCause): string[] {
