@@ -27,7 +27,7 @@ export function maskedReader(
     const replacement = await masker.mask(row)
     return withShownName(
       masker,
-      replacement ? { ...withFields(masker, row, row.value, replacement.fields), isMasked: true } : row,
+      replacement ? { ...withFields(masker, row, row.value, replacement.fields), isMasked: true as const } : row,
     )
   }
 

@@ -345,7 +345,7 @@ export interface StoreReader
     epoch: number,
     key: Uint8Array,
     revision: bigint,
-    options?: { orLastKept: boolean },
+    options?: { orLastKept?: boolean; withoutSummary?: boolean },
   ): Promise<ValueRow | null>
   /** The newest commit of changes. */
   commitMark(cluster: ClusterRef): Promise<CommitMark>

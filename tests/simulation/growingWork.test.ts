@@ -22,9 +22,8 @@ const mayGrow = {
     /^(\/activity by=(key|prefix).* whole|\/clients whole|backtest of (all|writes)|\/retention\/preview)/,
   'Counts by user or key need each match':
     /^\/change-times (name=node-0|key=\S+node-0|user=system|author=kubelet|op=delete) whole/,
-  'An export by author counts the changes of all others': /^\/changes\/export author=/,
   'Both filters match much, and no index shows that they never match together':
-    /^\/changes (\S+ user=system|user=system \S+|(people=true|op=delete|significance=spec,metadata) q=renew)$/,
+    /^\/changes (\S+ user=system|user=system (q|significance|op)=\S+|(people=true|op=delete|significance=spec,metadata) q=renew)$/,
 }
 
 it('reads no more rows for a small answer when the history is three times as long', async () => {

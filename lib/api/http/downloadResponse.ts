@@ -1,9 +1,12 @@
+import { setTimeout } from 'node:timers/promises'
 import { type Caveat, caveatsHeader } from '../../contract'
 import { AppError } from '../../core/errors'
 import type { Export } from '../../query/restore/exportSource'
 
 /** Small pieces are joined into chunks of about this size, to reduce the number of writes. */
 const chunkBytes = 64 * 1024
+/** A smaller chunk is sent after this time, so that a download starts even if its filter matches little. */
+const chunkMs = 200
 
 /**
  * Streams the pieces with backpressure. An error aborts the transfer, so that a client cannot mistake a partial
@@ -11,6 +14,7 @@ const chunkBytes = 64 * 1024
  */
 function pieceStream(pieces: AsyncGenerator<string>, isAuthorized: () => Promise<boolean>): ReadableStream<Uint8Array> {
   const encoder = new TextEncoder()
+  let pending: Promise<IteratorResult<string>> | undefined
   return new ReadableStream<Uint8Array>({
     async pull(controller) {
       // Database reads may not yield to the event loop, so let other requests run between chunks.
@@ -20,8 +24,12 @@ function pieceStream(pieces: AsyncGenerator<string>, isAuthorized: () => Promise
         throw new AppError('UNAUTHENTICATED', 'A download was aborted, because its token or session has ended.')
       }
       const parts: Uint8Array[] = []
+      const due = setTimeout(chunkMs, null, { ref: false })
       for (let size = 0; size < chunkBytes;) {
-        const next = await pieces.next()
+        pending ??= pieces.next()
+        const next = await (size === 0 ? pending : Promise.race([pending, due]))
+        if (next === null) break
+        pending = undefined
         if (next.done === true) {
           if (parts.length > 0) controller.enqueue(Buffer.concat(parts))
           controller.close()

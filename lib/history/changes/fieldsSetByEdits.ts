@@ -10,7 +10,7 @@ import { isHook } from '../../kubernetes/dependencies/syncs'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
 import { entryPlaceholders } from '../../kubernetes/redact/placeholder'
 import type { ChangeRow, ClusterRef, StoreReader, ValueRow } from '../../store/store'
-import { keptValueAt } from '../common/keptValue'
+import { keptContentAt } from '../common/keptValue'
 import { perReader } from '../common/readerCache'
 import { structuralDiff } from '../values/structuralDiff'
 import { existence } from './intendedReversions'
@@ -38,7 +38,8 @@ export async function fieldsSetByEdits(
     [cluster.id, purges, epoch, revision, ordinal, atMs].join()
   const found = new Map(changes.map((change) => [change, cache.get(idOf(change))]))
   const missing = changes.filter((change) => found.get(change) === undefined)
-  const versionAt = ({ epoch, key }: ChangeRow, revision: bigint) => keptValueAt(reader, cluster, epoch, key, revision)
+  const versionAt = ({ epoch, key }: ChangeRow, revision: bigint) =>
+    keptContentAt(reader, cluster, epoch, key, revision)
   const written = missing.map((change) => versionAt(change, change.revision))
   const replaced = missing.map((change, at) =>
     isNextVersion(missing[at + 1], change) ? written[at + 1] : versionAt(change, change.revision - 1n),

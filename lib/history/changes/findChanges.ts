@@ -1,4 +1,3 @@
-import type { Significance } from '../../contract'
 import { parsePrintedKey } from '../../core/text/printedKey'
 import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
 import type { ChangeFilter, ChangePosition, ChangeRow, ClusterRow, StoreReader } from '../../store/store'
@@ -31,9 +30,7 @@ export async function findChanges(
   maxValues = valuesPerRequest,
 ): Promise<FoundChanges> {
   const read = async (wanted: ChangeFilter, part = page) => {
-    const lists = await mapInBatches(withNamespaceObjects(wanted).flatMap(byIndex), (one) =>
-      scope.reader.changes(cluster, one, part),
-    )
+    const lists = await mapInBatches(withNamespaceObjects(wanted), (one) => scope.reader.changes(cluster, one, part))
     return merge(lists.flat(), part)
   }
   const { text, ...others } = filter
@@ -102,33 +99,6 @@ function configurationOnly(filter: ChangeFilter): ChangeFilter {
   const notResources = [...(filter.notResources ?? []), ...generated]
   const routine = isSelected && filter.significances === undefined ? 'all' : undefined
   return { significances: ['spec', 'metadata'], routine, ...filter, notResources }
-}
-
-/** The configuration changes of people and their other writes are found through different indexes. */
-function byIndex(filter: ChangeFilter): ChangeFilter[] {
-  const audited = filter.by?.people ? filter.by.audited : []
-  const [first, last] = [audited[0], audited.at(-1)]
-  if (first === undefined || last === undefined) return [filter]
-  const limitedTo = (...group: Significance[]) => ({
-    ...filter,
-    significances: group.filter((one) => filter.significances?.includes(one) ?? true),
-  })
-  const routine = limitedTo('status', 'heartbeat', 'none')
-  // A routine write without a user can match only where field managers decide.
-  const unaudited = [
-    { fromMs: 0, toMs: first.fromMs },
-    { fromMs: first.toMs, toMs: last.fromMs },
-    { fromMs: last.toMs, toMs: Number.MAX_SAFE_INTEGER },
-  ]
-    .map(({ fromMs, toMs }) => ({
-      ...routine,
-      fromMs: Math.max(fromMs, filter.fromMs ?? 0),
-      toMs: Math.min(toMs, filter.toMs ?? toMs),
-    }))
-    .filter(({ fromMs, toMs }) => fromMs <= toMs)
-  return [limitedTo('spec', 'metadata'), { ...routine, hasUser: true }, ...unaudited].filter(
-    ({ significances }) => significances.length > 0,
-  )
 }
 
 export function withNamespaceObjects(filter: ChangeFilter): ChangeFilter[] {

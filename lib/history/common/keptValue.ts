@@ -17,6 +17,10 @@ function unknownIfPruned(error: unknown): undefined {
 export const keptValueAt = (reader: Reader, ...at: KeyAt): Promise<ValueRow | null | undefined> =>
   reader.valueAt(...at, { orLastKept: true }).catch(unknownIfPruned)
 
+/** The same without the summary, which takes longer to unpack than the value. */
+export const keptContentAt = (reader: Reader, ...at: KeyAt): Promise<ValueRow | null | undefined> =>
+  reader.valueAt(...at, { orLastKept: true, withoutSummary: true }).catch(unknownIfPruned)
+
 /** For callers that need the status. */
 export const exactValueAt = (reader: Reader, ...at: KeyAt): Promise<ValueRow | null | undefined> =>
   reader.valueAt(...at).catch(unknownIfPruned)

@@ -5,7 +5,7 @@ import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
 import { withoutField } from '../../kubernetes/restore/boundFields'
 import type { ChangeRow, ClusterRef, StoreReader, ValueRow } from '../../store/store'
-import { keptValueAt, withoutStatus } from '../common/keptValue'
+import { keptContentAt, withoutStatus } from '../common/keptValue'
 import { comparableVersions } from './comparableVersions'
 import { secretMetadataOf } from './entriesOf'
 import { redactedEntries, redactedText } from './redactedText'
@@ -26,7 +26,7 @@ export async function changedFields(
   isFirstRead = false,
 ): Promise<ChangedFields> {
   const { epoch, key, revision, op, origin } = change
-  const read = async (at: bigint) => (await keptValueAt(reader, cluster, epoch, key, at)) ?? null
+  const read = async (at: bigint) => (await keptContentAt(reader, cluster, epoch, key, at)) ?? null
   const [previous, current] = await Promise.all([
     op === 'create' ? null : read(revision - 1n),
     op === 'delete' ? null : read(revision),

@@ -115,7 +115,9 @@ async function* pieces(scope: Scope, cluster: ClusterRow, filter: ChangeFilter, 
       for (const { candidates, manager, changes } of await scope.reader.excludedCounts(cluster, part))
         exclude(identityOf(candidates, manager), changes)
   }
-  const counts = [...excluded].map(([author, changes]) => ({ author, changes })).sort((a, b) => b.changes - a.changes)
+  const counts = [...excluded]
+    .map(([author, changes]) => ({ author, changes }))
+    .sort((a, b) => b.changes - a.changes || a.author.localeCompare(b.author))
   yield format.footer({ ...totals, ...(authorFilter && { excluded: counts }) })
 }
 

@@ -148,7 +148,9 @@ export class ConfigVersions {
   }
 
   async #read({ key, revision }: ChangeRow, keys: readonly string[] | null): Promise<string> {
-    const row = await this.#scope.reader.valueAt(this.#cluster, this.#point.epoch, key, revision)
+    const row = await this.#scope.reader.valueAt(this.#cluster, this.#point.epoch, key, revision, {
+      withoutSummary: true,
+    })
     if (row?.fingerprint && row.value === null) return contentOfSecret(row.fingerprint, keys)
     const object = row?.value ? decodeStored(row.value).object : null
     if (object === null) return Buffer.from(row?.value ?? []).toString('latin1')

@@ -1,50 +1,62 @@
 import { minBigInt } from '@/lib/core/int64'
 import { int } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import { keyBatches } from './keyRange'
+import { keyBatches, keysWithin, NO_END } from './keyRange'
 
 /** Narrows the table `key` to the keys that can exist at some revisions, by the marks of the census (ADR 0099). */
 
-/** Each batch skims the index entries of the keys that were deleted since. Beyond this number, a plain scan is faster. */
+/** Each batch skims the index entries of the keys that were deleted since. Beyond this number, a scan is faster. */
 const maxEndedSince = 100_000
+/** So is the scan of a range with at most this many keys. */
+const maxScannedKeys = 1_000
 const columns = 'id, cluster_id, key, resource_id, namespace_id'
 
 export type ExistingKeys = ReturnType<typeof existingKeys>
 
 /**
- * `table` has every key that exists at one of the points, and can have others. It binds `values`, and needs an alias.
- * `through` extends a point to a range.
+ * `table` has every key of the range that exists at one of the points, and can have others. It binds `values`, and
+ * needs an alias. `through` extends a point to a range.
  */
 export function existingKeys(
   statements: Statements,
   clusterId: number,
   points: readonly { readonly epochId: number; readonly revision: bigint; readonly through?: bigint }[],
+  { from, to }: { readonly from: Uint8Array; readonly to: Uint8Array } = { from: NO_END, to: NO_END },
 ) {
   const { indexedBy } = statements.dialect
   const epochId = points[0]?.epochId
   const earliest = points.map(({ revision }) => revision).reduce(minBigInt)
   const endedSince = `key ${indexedBy('key_ended')} WHERE ended_epoch_id = ? AND ended_revision > ?`
+  const range = keysWithin(statements, clusterId, from, to)
   const found = statements
     .selectExpressions({
       newestEpochId: int.orNull('(SELECT id FROM epoch WHERE cluster_id = ? ORDER BY epoch DESC LIMIT 1)'),
       marked: int.orNull(`(SELECT 1 FROM ${endedSince} LIMIT 1)`),
-      excess: int.orNull(`(SELECT 1 FROM ${endedSince} LIMIT 1 OFFSET ${maxEndedSince})`),
+      scans:
+        int.orNull(`CASE WHEN (SELECT 1 FROM key WHERE ${range.sql} LIMIT 1 OFFSET ${maxScannedKeys}) IS NULL THEN 1
+        ELSE (SELECT 1 FROM ${endedSince} LIMIT 1 OFFSET ${maxEndedSince}) END`),
     })
-    .get(clusterId, epochId, 0, epochId, earliest)
+    .get(clusterId, epochId, 0, ...range.values, epochId, earliest)
+  const allKeys = { isIndexed: false, batches: () => keyBatches(statements, clusterId, from, to) }
   // A mark says nothing about the epochs before its own.
-  const isNarrowed =
-    found?.marked === 1 && found.excess === null && points.every((one) => one.epochId === found.newestEpochId)
-  const live = `SELECT ${columns} FROM key ${indexedBy('key_live')} WHERE ended_epoch_id IS NULL`
+  if (found?.marked !== 1 || points.some((one) => one.epochId !== found.newestEpochId))
+    return { ...allKeys, table: 'key', values: [] }
+
   const existed = points.map(() => 'began_revision <= ? AND ended_revision > ?').join(' OR ')
+  const bounds = points.flatMap(({ revision, through }) => [through ?? revision, revision])
+  if (found.scans !== null) {
+    // CASE keeps the planner from using the indexes of the marks.
+    const mayExist = `CASE WHEN ended_epoch_id IS NULL THEN true ELSE ended_epoch_id = ? AND (${existed}) END`
+    return { ...allKeys, table: `(SELECT ${columns} FROM key WHERE ${mayExist})`, values: [epochId, ...bounds] }
+  }
+  const live = `SELECT ${columns} FROM key ${indexedBy('key_live')} WHERE ended_epoch_id IS NULL`
   // One statement reads both parts, because the census can move a key between them. The limit keeps a range of keys
   // from choosing the index of the second part.
   const ended = `SELECT * FROM (SELECT ${columns} FROM ${endedSince} AND (${existed}) LIMIT 2147483647) AS ended`
   return {
-    table: isNarrowed ? `(${live} UNION ALL ${ended})` : 'key',
-    values: isNarrowed
-      ? [epochId, earliest, ...points.flatMap(({ revision, through }) => [through ?? revision, revision])]
-      : [],
-    batches: (from: Uint8Array, to: Uint8Array) =>
-      keyBatches(statements, clusterId, from, to, isNarrowed ? `(${live}) AS live` : 'key'),
+    isIndexed: true,
+    table: `(${live} UNION ALL ${ended})`,
+    values: [epochId, earliest, ...bounds],
+    batches: () => keyBatches(statements, clusterId, from, to, `(${live}) AS live`),
   }
 }

@@ -4,6 +4,8 @@ import { foldedParts } from '../../../core/text/foldCase'
 export interface Dialect {
   /** Follows a table name, and makes SQLite use that index. */
   indexedBy(index: string): string
+  /** Likewise, for an integer primary key. */
+  readonly byPrimaryKey: string
   /** Follows an expression, and tests it against a JSON array of integers. Binds the array. */
   readonly inIntegers: string
   /** Like {@link inIntegers}, for a JSON array of strings. */
@@ -57,6 +59,7 @@ const indexedBy = (index?: string) => (index === undefined ? '' : `INDEXED BY ${
 
 export const sqliteDialect: Dialect = {
   indexedBy,
+  byPrimaryKey: 'NOT INDEXED',
   inIntegers: 'IN (SELECT CAST(value AS BIGINT) FROM json_each(?))',
   inTexts: 'IN (SELECT value FROM json_each(?))',
   inLiterals: (integers) => `IN (${integers.join(', ')})`,
@@ -91,6 +94,7 @@ const likeLiteral = ['\\', '%', '_'].reduce(
 /** Functions that PostgreSQL lacks, such as `json_items` and `key_head`, are created by the migrations. */
 export const postgresDialect: Dialect = {
   indexedBy: () => '',
+  byPrimaryKey: '',
   // With an array, each item is looked up in the index, however few rows the planner expects.
   inIntegers: '= ANY (ARRAY(SELECT CAST(value AS BIGINT) FROM json_items(?)))',
   inTexts: '= ANY (ARRAY(SELECT value FROM json_items(?)))',

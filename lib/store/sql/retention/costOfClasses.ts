@@ -12,7 +12,6 @@ import type { ClassCost, Cutoffs } from '../../interfaces/retention'
 import type { ClusterRef } from '../../store'
 import { changeOfKeyAt } from '../changes/changeColumns'
 import { existingKeys } from '../changes/existingKeys'
-import { NO_END } from '../changes/keyRange'
 import { createEpochReader, type EpochBounds } from '../clusters/epochReader'
 import { flag, int, int64 } from '../engine/columns'
 import { nextTurn } from '../engine/readTurns'
@@ -139,7 +138,7 @@ async function subtractCurrent({ statements, cluster, epoch, events, limits, tal
   for (const bound of bounds) {
     // A key that ends in a deletion is not subtracted, because retention prunes that together with the key.
     const existing = existingKeys(statements, cluster.id, [{ epochId: epoch.id, revision: bound }])
-    for await (const step of existing.batches(NO_END, NO_END)) {
+    for await (const step of existing.batches()) {
       signal?.throwIfAborted()
       const groups = statements
         .select({ isEvent: flag('k.resource_id = ?'), significance: int('c.significance'), keys: int('count(*)') })

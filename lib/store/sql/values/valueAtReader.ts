@@ -29,11 +29,12 @@ export function createValueAt(parts: ReadParts): StoreReader['valueAt'] {
     const epochs = new Map(calls.map(([{ id }, epoch]) => [`${id} ${epoch}`, [bounds, id, epoch] as const]))
     const [found, epochRows] = statements.batchPair(changes, [...epochs.values()])
     const boundsOf = new Map([...epochs.keys()].map((name, at) => [name, epochRows[at]?.[0]]))
-    const rows = found.flat()
+    const shown = found.map(([row], at) => (row && calls[at]?.[4]?.withoutSummary ? { ...row, summaryId: null } : row))
+    const rows = shown.filter((row) => row !== undefined)
     if (epochs.size === 1) withSummaries(rows, parts)
     values.fetch(rows.flatMap(({ valueId }) => valueId ?? []))
     return (at, cluster, epoch, key, revision, options) => {
-      const [row, own] = [found[at]?.[0], boundsOf.get(`${cluster.id} ${epoch}`)]
+      const [row, own] = [shown[at], boundsOf.get(`${cluster.id} ${epoch}`)]
       if (own === undefined) return null
       const change = row === undefined ? null : changeOfRow(row, epoch, parts)
       const wanted = { key, revision: minBigInt(revision, own.cursor), orLastKept: options?.orLastKept ?? false }

@@ -170,8 +170,8 @@ export function createWorkloadReader(parts: ReadParts): WorkloadReader {
          WHERE key_id = ? AND epoch_id = ? AND revision >= ? AND revision <= ? AND op <> ${OP_DELETE}
          ORDER BY revision DESC LIMIT 1`)
       const found: RowOf<typeof versionColumns>[] = []
-      const existing = existingKeys(statements, cluster.id, [{ epochId, revision: from, through: to }])
-      for await (const { sql, values } of existing.batches(keys.from, keys.to)) {
+      const existing = existingKeys(statements, cluster.id, [{ epochId, revision: from, through: to }], keys)
+      for await (const { sql, values } of existing.batches()) {
         const ids = statements
           .select(int('id'))
           .from(`${existing.table} AS k WHERE ${sql}`)
@@ -205,7 +205,7 @@ export function createWorkloadReader(parts: ReadParts): WorkloadReader {
       const since = `(SELECT min(revision) FROM pod_step WHERE ${ofPod} AND revision > coalesce(
         (SELECT max(revision) FROM pod_step WHERE ${ofPod} AND status <> ${terminating}), 0))`
       // `+ 0` keeps the planner from choosing the index of resources, which includes deleted keys.
-      const resource = keys.table === 'key' ? 'k.resource_id' : 'k.resource_id + 0'
+      const resource = keys.isIndexed ? 'k.resource_id + 0' : 'k.resource_id'
       // CASE fixes the order of the two lookups, so that only terminating Pods need the second one.
       return statements
         .select({ key: blob('k.key'), namespace: labels.column('k.namespace_id'), sinceRevision: int64(since) })

@@ -132,10 +132,29 @@ function randomFilter(random: () => number, rows, usersOf) {
     [{ toRevision: other.revision }, (row) => row.revision <= other.revision],
   ]
   const chosen = [pick(conditions), pick(conditions), pick(conditions)].slice(pick([0, 1, 2]))
+  const [ofAuthors, isKept] = random() < 0.4 ? randomAuthors(pick, one.atMs, usersOf) : [{}, () => true]
+  const matchesAnyone = (row) => chosen.every(([, test]) => test(row))
   return {
-    filter: Object.assign({}, ...chosen.map(([part]) => part)),
-    matches: (row) => chosen.every(([, test]) => test(row)),
+    filter: Object.assign({}, ...chosen.map(([part]) => part), ofAuthors),
+    matches: (row) => matchesAnyone(row) && isKept(row),
+    isExcluded: (row) => matchesAnyone(row) && !isKept(row),
   }
+}
+
+/** The audit log covers the time from `fromMs` on. Ben is automation, and Helm is the only client of people. */
+function randomAuthors(pick, fromMs: number, usersOf) {
+  const [name, people] = [pick([null, 'ada', 'kubelet', 'helm', '-kubelet', '-ben', 'zoe']), pick([false, true])]
+  const isNamed = (author) => name === null || (name.startsWith('-') ? author !== name.slice(1) : author === name)
+  const mayBePerson = ({ manager, significance, resource, atMs }) =>
+    ['spec', 'metadata'].includes(significance)
+      ? manager !== 'kubelet' || (atMs >= fromMs && resource !== 'leases')
+      : manager === 'helm' && atMs < fromMs
+  const isKept = (row) =>
+    usersOf(row).length > 0
+      ? usersOf(row).some((user) => isNamed(user) && !(people && user === 'ben'))
+      : isNamed(row.manager) && (!people || mayBePerson(row))
+  const audited = [{ fromMs, toMs: Number.MAX_SAFE_INTEGER }]
+  return [{ by: { names: name ? [name] : [], people, automation: ['ben'], audited, firstReads: [] } }, isKept]
 }
 
 it.each(shortOrLong([1], [1, 2, 3, 4, 5, 6]))(
@@ -149,7 +168,7 @@ it.each(shortOrLong([1], [1, 2, 3, 4, 5, 6]))(
       expect(authors.length).toBeGreaterThan(5)
       const users = new Map(authors.map(({ revision, candidates }) => [revision, candidates.map(({ user }) => user)]))
       for (let round = 0; round < 120; round++) {
-        const { filter, matches } = randomFilter(random, rows, (row) => users.get(row.revision) ?? [])
+        const { filter, matches, isExcluded } = randomFilter(random, rows, (row) => users.get(row.revision) ?? [])
         const title = `${stage}: ${JSON.stringify(filter, (_, value) => (typeof value === 'bigint' ? Number(value) : value))}`
         const [order, limit] = [round % 2 ? 'asc' : 'desc', round % 3 ? 7 : 300]
         const expected = (order === 'asc' ? rows : rows.toReversed()).filter(matches)
@@ -177,6 +196,17 @@ it.each(shortOrLong([1], [1, 2, 3, 4, 5, 6]))(
         expect(totalsOf(await reader.countChanges(cluster, filter, steps), Number), title).toEqual(
           totalsOf(expected, stepOf),
         )
+        const byAuthor = (some, namesOf) =>
+          totalsOf(
+            some.map((one) => ({ atMs: namesOf(one), manager: one.manager, changes: one.changes })),
+            String,
+          )
+        expect(
+          byAuthor(await reader.excludedCounts(cluster, filter), ({ candidates }) =>
+            candidates.map(({ user }) => user),
+          ),
+          title,
+        ).toEqual(byAuthor(rows.filter(isExcluded), (row) => users.get(row.revision) ?? []))
       }
       expect((await reader.verify(cluster)).firstBad, stage).toBeNull()
     }

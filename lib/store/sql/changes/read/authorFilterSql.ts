@@ -8,13 +8,14 @@ const maxListedIds = 1_000
 
 /**
  * `sql` is a condition on `change c` that agrees with `compileAuthorFilter`. `user` is its part about `audit_match m`.
- * `managers` is a condition on `change_count s` that each match without a user passes, unless all managers do.
+ * `managers` is the condition on a column of field managers that each match without a user passes.
+ * `interactive` is one on `change_count s` that such a match also passes, unless it is an edit.
  */
 export function authorFilterSql(
   statements: Statements,
   filter: AuthorFilter,
   hasUser = false,
-): { sql: string; user: string; managers?: string } {
+): { sql: string; user: string; managers: (column: string) => string; interactive?: string } {
   const { keepsUser, keepsManager, isInteractive, editsForPeople } = compileAuthorFilter(filter)
 
   /** Lists the accepted IDs, which can use an index. If they are many, it lists whichever are fewer. */
@@ -34,7 +35,7 @@ export function authorFilterSql(
     namesInWord(word.text).some((name) => keepsUser({ user: name.user, actingAs: name.actingAs || null })),
   )
   const known = `SELECT ${user} FROM audit_match AS m WHERE m.epoch_id = c.epoch_id AND m.revision = c.revision`
-  if (hasUser) return { sql: `coalesce((${known}), false)`, user }
+  if (hasUser) return { sql: `coalesce((${known}), false)`, user, managers: () => 'false' }
   // A change without a field manager has the ID 0 here, which no label has.
   const labels = [{ id: 0, text: null }, ...statements.select({ id: int, text }).from('label').all()]
   const manager = (accepts: (name: string | null) => boolean) =>
@@ -55,8 +56,9 @@ export function authorFilterSql(
     THEN ${manager(editsForPeople)} OR (${isWrite} AND (c.manager_id IS NULL OR (${isAudited} AND NOT ${isLease})))
     ELSE ${manager(isInteractive)} AND NOT ${isAudited} END`
   const unknown = `${manager(keepsManager)} AND ${filter.people ? mayBePerson : 'true'}`
-  const managers = among('s.manager_id', labels, (label) => keepsManager(label.text))
-  return { sql: `coalesce((${known}), ${unknown})`, user, ...(managers !== 'true' && { managers }) }
+  const managers = (column: string) => among(column, labels, (label) => keepsManager(label.text))
+  const interactive = filter.people && { interactive: among('s.manager_id', labels, ({ text }) => isInteractive(text)) }
+  return { sql: `coalesce((${known}), ${unknown})`, user, managers, ...interactive }
 }
 
 /** This is a binary search, because sparse imports can leave thousands of periods. */

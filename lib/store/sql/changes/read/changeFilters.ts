@@ -33,7 +33,7 @@ export interface FilterSql {
   /** Whether `kinds` says all that `key` does, and all that `change` does. */
   readonly isKinds: { readonly key: boolean; readonly change: boolean }
   /** Set if each match has either one of some users or one of some managers. These are found through different indexes. */
-  readonly either: { readonly user: string; readonly managers: string } | null
+  readonly either: { readonly user: string; readonly managers: string; readonly interactive?: string } | null
 }
 
 export interface SqlCondition {
@@ -125,7 +125,11 @@ export function filterSql(
   if (excluded !== null) key.add(`(k.resource_id IS NULL OR NOT ${excluded.sql})`, ...excluded.values)
   else if (without.length > 0) key.notIn('k.resource_id', without)
   labelled(key, 'k.namespace_id', filter.namespaces)
-  if (filter.name !== undefined) key.add(`${nameSql(dialect)} = ?`, filter.name)
+  if (filter.name !== undefined) {
+    // Comparing the lengths first saves building the name of most keys.
+    const length = Buffer.byteLength(filter.name)
+    key.add(`coalesce(k.name_tail, ?) = ? AND ${nameSql(dialect)} = ?`, length, length, filter.name)
+  }
 
   if (filter.notUpdatesOf?.length) {
     const idOf = statements.select(int('k.id')).from(`key AS k WHERE k.cluster_id = ? AND ${dialect.keyEquals}`)
@@ -139,7 +143,7 @@ export function filterSql(
   if (user !== null) change.add(hasMatch(user))
   const by = filter.by && authorFilterSql(statements, filter.by, filter.hasUser)
   if (by !== undefined) change.add(by.sql)
-  let either = by?.managers === undefined ? null : { user: by.user, managers: by.managers }
+  let either: FilterSql['either'] = by ? { ...by, managers: by.managers('s.manager_id') } : null
   if (filter.author !== undefined) {
     const author = foldCase(filter.author)
     const managers = statements
@@ -162,13 +166,15 @@ export function filterSql(
     change.in('c.op', codes)
   }
   const text = filter.text === undefined || filter.text === '' ? null : foldCase(filter.text)
-  const requiredMatch = user ?? (by && filter.hasUser ? by.user : null)
+  // If a user is required, that user also decides the filter by author.
+  const users = [user, by && (user !== null || filter.hasUser) && by.user].filter((one) => typeof one === 'string')
+  const requiredMatch = users.length === 0 ? null : users.join(' AND ')
   const { sql: ofKey, values } = key.done()
   return {
     key: { sql: `AND k.cluster_id = ? ${ofKey}`, values: [clusterId, ...values] },
     change: change.done(),
     text,
-    impossible: impossible || requiredMatch === 'false',
+    impossible: impossible || users.includes('false'),
     specOrMetadataOnly: false,
     requiredMatch,
     markBits: filter.mark === undefined ? null : bitsOf([filter.mark]),
@@ -182,10 +188,27 @@ export function filterSql(
 export function indexedParts({ either, ...sql }: FilterSql): FilterSql[] {
   const whole = { ...sql, either: null }
   if (either === null || sql.markBits !== null) return [whole]
-  const where = (term: string) => ({ ...whole, change: { ...sql.change, sql: `${sql.change.sql} AND ${term}` } })
-  const ofUsers = { ...where(hasMatch(either.user)), requiredMatch: either.user }
-  const ofManagers = { ...where(`NOT ${hasMatch(either.user)}`), kinds: `${sql.kinds} AND ${either.managers}` }
-  return [...(either.user === 'false' ? [] : [ofUsers]), ...(either.managers === 'false' ? [] : [ofManagers])]
+  const { user, managers, interactive } = either
+  const where = (term: string, kinds = 'true') => ({
+    ...withCondition(whole, { sql: `AND ${term}`, values: [] }),
+    kinds: kinds === 'true' ? sql.kinds : `${sql.kinds} AND ${kinds}`,
+  })
+  if (interactive !== undefined && !sql.specOrMetadataOnly) {
+    const edits = where('c.significance IN (0, 2)', 's.significance IN (0, 2)')
+    const others = where('c.significance NOT IN (0, 2)')
+    const ofPeople =
+      interactive === 'false' ? 'false' : `${managers} AND ${interactive} AND s.significance NOT IN (0, 2)`
+    return [
+      ...indexedParts({ ...edits, specOrMetadataOnly: true, either }),
+      ...indexedParts({ ...others, either: { user, managers: ofPeople } }),
+    ]
+  }
+  if (managers === 'true') return [whole]
+  const ofUsers = { ...where(hasMatch(user)), requiredMatch: user }
+  return [
+    ...(user === 'false' ? [] : [ofUsers]),
+    ...(managers === 'false' ? [] : [where(`NOT ${hasMatch(user)}`, managers)]),
+  ]
 }
 
 /** Selects the changes that are stored with these significances, the routine work of those types, or both. */
@@ -214,8 +237,14 @@ export function withSignificances(
 /** The mark must be one of routine work, because only those changes are in the index of marks. */
 export function withMark(sql: FilterSql, mark: ChangeMark): FilterSql {
   const markBits = bitsOf([mark])
-  const change = { ...sql.change, sql: `${sql.change.sql} AND (c.marks & ${markBits}) <> 0` }
-  return { ...sql, markBits, change, isKinds: { ...sql.isKinds, change: false } }
+  return { ...withCondition(sql, { sql: `AND (c.marks & ${markBits}) <> 0`, values: [] }), markBits }
+}
+
+/** Adds a condition on the change that the stored counts cannot answer. */
+export function withCondition(sql: FilterSql, more: SqlCondition | undefined): FilterSql {
+  if (more === undefined) return sql
+  const change = { sql: `${sql.change.sql} ${more.sql}`, values: [...sql.change.values, ...more.values] }
+  return { ...sql, change, isKinds: { ...sql.isKinds, change: false } }
 }
 
 type Terms = ReturnType<typeof conditions>

@@ -95,12 +95,8 @@ export function createChangesReader(parts: ReadParts): ChangesReader {
     if (keys?.isMerged) yield* mergedHistories(statements, span, sql, keys.ids, order, text === null ? limit : Infinity)
     else if (text !== null) {
       const after = afterSql(span, order)
-      const conditions = {
-        sql: `${after.sql} ${sql.change.sql} ${sql.key.sql}`,
-        values: [...after.values, ...sql.change.values, ...sql.key.values],
-      }
       for (const range of candidateRanges(statements, epochId, span, { kinds, order, maxGap: maxSearchGap }))
-        yield* searchChanges(statements, { epochId, ...range }, { ...sql, text }, conditions, order)
+        yield* searchChanges(statements, { epochId, ...range }, { ...sql, text }, after, order)
     } else if (markBits !== null && sql.requiredMatch === null)
       yield markedChanges(statements, span, sql, markBits, order, limit)
     else yield* scanChanges(statements, span, sql, indexedKeys(statements, sql, keys?.ids ?? null), order, limit)
@@ -179,8 +175,7 @@ export function createChangesReader(parts: ReadParts): ChangesReader {
     changes,
     countChanges: (cluster, filter, steps) =>
       countChanges(parts, cluster, filter, spansOf(cluster, filter, 'asc', null), steps),
-    excludedCounts: (cluster, filter) =>
-      countExcluded(parts, cluster.id, filter, spansOf(cluster, filter, 'desc', null)),
+    excludedCounts: (cluster, filter) => countExcluded(parts, cluster, filter, spansOf(cluster, filter, 'desc', null)),
   }
 }
 
@@ -217,7 +212,7 @@ function scanChanges(
   const select = statements.select(changeColumns).from(`${matchesInWindow(statements.dialect, sql, keyIds)}
      ${after.sql} ORDER BY c.revision ${order}, c.ordinal ${order} LIMIT ?`)
   let left = limit
-  return scanWindows(statements, span.epoch.id, span, { ...sql, order }, ({ from, to }) => {
+  return scanWindows(statements, span.epoch.id, span, { ...sql, order, keyIds }, ({ from, to }) => {
     const rows = select.all(span.epoch.id, from, to, ...sql.change.values, ...sql.key.values, ...after.values, left)
     left -= rows.length
     return rows
@@ -262,7 +257,7 @@ function* mergedHistories(
     .from(`change AS c ${dialect.indexedBy('change_key')} ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
      WHERE c.key_id = ? AND c.epoch_id = ? AND c.revision >= ? AND c.revision <= ? ${after.sql} ${sql.change.sql}
      ORDER BY c.revision ${direction} LIMIT ?`)
-  const step = keyIds.length === 1 ? Math.min(maxHistoryBatch, Math.max(historyBatch, limit)) : historyBatch
+  const step = Math.min(limit, keyIds.length === 1 ? maxHistoryBatch : historyBatch)
   const unread = { from: span.from, to: span.to, at: 0, ended: false }
   const histories = keyIds.map((keyId) => ({ keyId, ...unread, rows: [] as StoredChange[] }))
 

@@ -241,8 +241,8 @@ export function createCompareReader(
       revision: fromRevision - 1n,
       through: toRevision,
     }))
-    const existing = existingKeys(statements, cluster.id, [from, to, ...windows])
-    for await (const step of existing.batches(range.from, range.to)) {
+    const existing = existingKeys(statements, cluster.id, [from, to, ...windows], range)
+    for await (const step of existing.batches()) {
       const nextKey = await takeAll(candidatesByKey(existing, step, from, to))
       if (nextKey !== null) return { rows, nextKey }
       if (++steps >= maxBatchesPerPage && !step.isLast) return { rows, nextKey: step.to }

@@ -8,8 +8,10 @@ import type { Statements } from '../../engine/statements'
 import { createYielder } from '../../engine/yielder'
 import type { ReadParts } from '../changeColumns'
 import { countedThrough } from '../sums/changeCounts'
+import { authorFilterSql } from './authorFilterSql'
 import type { Revisions } from './candidateRanges'
-import { type FilterSql, filterSql, indexedParts, withMark, withSignificances } from './changeFilters'
+import { type FilterSql, filterSql, indexedParts, withCondition, withMark, withSignificances } from './changeFilters'
+import type { RevisionRange } from './commitOrder'
 import { matchesInWindow, scanWindows } from './scanWindows'
 import { fewKeys, indexedKeys, withKindsOfKeys } from './selectedKeys'
 
@@ -23,7 +25,7 @@ export async function countChanges(
   parts: ReadParts,
   cluster: ClusterRef,
   filter: ChangeFilter,
-  spans: readonly (Revisions & { readonly epoch: EpochBounds })[],
+  spans: readonly (RevisionRange & { readonly epoch: EpochBounds })[],
   steps: CountSteps,
 ): Promise<ChangeCount[]> {
   const { statements, labels } = parts
@@ -31,33 +33,60 @@ export async function countChanges(
   const keyIds = asked.impossible ? [] : await fewKeys(statements, cluster, filter, asked)
   if (keyIds?.length === 0) return []
   const sql = withKindsOfKeys(statements, cluster, filter, asked, { keyIds, maxKeys: maxKeysForKinds })
+  const disjoint = () => disjointParts(parts, cluster, filter, sql).map((part) => ({ part, sign: 1 }))
   const counts = new Map<string, Group>()
   const yielder = createYielder()
-  for (const part of disjointParts(parts, cluster, filter, sql)) {
+  for (const { part, sign } of termsOfAuthors(parts, cluster, filter, sql) ?? disjoint()) {
     for (const span of spans) {
       for (const groups of groupsOf(
         statements,
         span.epoch.id,
         span,
-        part,
+        withCondition(part, span.only),
         indexedKeys(statements, part, keyIds),
         steps,
       )) {
         for (const group of groups) {
           const id = `${group.atMs} ${group.op} ${group.significance} ${group.resource} ${group.namespace} ${group.manager}`
           const known = counts.get(id)
-          if (known === undefined) counts.set(id, group)
-          else known.changes += group.changes
+          counts.set(id, { ...group, changes: (known?.changes ?? 0) + sign * group.changes })
         }
         await yielder.next()
       }
     }
   }
-  return [...counts.values()].map((group) => {
-    const { atMs, op, significance, changes } = group
-    const named = steps.by?.map((field) => [field, labels.textOf(group[field] || null)]) ?? []
-    return { atMs, op, significance, changes, ...Object.fromEntries(named) }
+  return [...counts.values()]
+    .filter(({ changes }) => changes > 0)
+    .map((group) => {
+      const { atMs, op, significance, changes } = group
+      const named = steps.by?.map((field) => [field, labels.textOf(group[field] || null)]) ?? []
+      return { atMs, op, significance, changes, ...Object.fromEntries(named) }
+    })
+}
+
+/**
+ * A change without a user is selected by its field manager, whose changes have stored counts. Only those with a user
+ * must then be read, to count them by their user instead. Returns null if the stored counts cannot answer.
+ */
+function termsOfAuthors({ statements, labels }: ReadParts, cluster: ClusterRef, filter: ChangeFilter, sql: FilterSql) {
+  const { by, ...others } = filter
+  const hasRoutine = filter.routine !== undefined && Boolean(filter.significances?.length)
+  if (by === undefined || by.people || filter.hasUser || filter.committed || hasRoutine || !sql.isKinds.key) return null
+  const stored = (one: FilterSql) => withSignificances(one, statements.dialect, filter, 'stored')
+  const { change, isKinds } = filterSql(statements, cluster.id, others, labels)
+  if (!isKinds.change) return null
+  const { user, managers } = authorFilterSql(statements, by)
+  const ofManagers = stored({
+    ...sql,
+    change: { ...change, sql: `${change.sql} AND ${managers('coalesce(c.manager_id, 0)')}` },
+    kinds: `${sql.kinds} AND ${managers('s.manager_id')}`,
+    isKinds: { key: true, change: true },
   })
+  return [
+    { part: ofManagers, sign: 1 },
+    { part: { ...ofManagers, requiredMatch: 'true', isKinds: sql.isKinds }, sign: -1 },
+    ...(user === 'false' ? [] : [{ part: { ...stored(sql), requiredMatch: user }, sign: 1 }]),
+  ]
 }
 
 /** Edits, routine work and the changes of users are found through different indexes. */
@@ -110,7 +139,7 @@ function* groupsOf(
     .select(columnsOf(steps, 'c', 'k', 'count(*)'))
     .from(`${matchesInWindow(statements.dialect, sql, keyIds)} ${grouped}`)
   const scan = (part: Revisions) =>
-    scanWindows(statements, epochId, part, { ...sql, order: 'asc' }, ({ from, to }) =>
+    scanWindows(statements, epochId, part, { ...sql, order: 'asc', keyIds }, ({ from, to }) =>
       scanned.all(epochId, from, to, ...sql.change.values, ...sql.key.values),
     )
   if (!sql.isKinds.key || !sql.isKinds.change || steps.stepMs % minuteMs !== 0) return yield* scan(range)

@@ -1,58 +1,72 @@
-import { maxBigInt } from '@/lib/core/int64'
+import { minuteMs } from '@/lib/core/time/lengths'
 import type { ExcludedCount } from '../../../interfaces/audit'
-import type { ChangeFilter } from '../../../store'
+import type { ChangeFilter, ClusterRef } from '../../../store'
 import { namesInWord } from '../../audit/authorWords'
-import { int, int64, text } from '../../engine/columns'
-import { nextTurn } from '../../engine/readTurns'
+import { int, text } from '../../engine/columns'
+import { createYielder } from '../../engine/yielder'
 import type { ReadParts } from '../changeColumns'
 import { authorFilterSql } from './authorFilterSql'
 import { filterSql, withSignificances } from './changeFilters'
-import type { RevisionRange } from './commitOrder'
+import { countChanges } from './countChanges'
+import { matchesInWindow, scanWindows } from './scanWindows'
 
-/** One statement examines this many revisions, so that other reads get their turns. */
-const revisionsPerStatement = 20_000n
+/** One step for all times. Only whole minutes can use the stored counts. */
+const wholeStepMs = 1e8 * minuteMs
 
-type Span = RevisionRange & { readonly epoch: { readonly id: number } }
-
-/** Implements `StoreReader.excludedCounts`. It starts with the newest changes, whose authors can still arrive. */
+/**
+ * Implements `StoreReader.excludedCounts`. Only the changes with a user are read one by one. Those without one are
+ * what remains of each field manager's total.
+ */
 export async function countExcluded(
-  { statements, labels }: ReadParts,
-  clusterId: number,
-  { by, ...filter }: ChangeFilter,
-  spans: readonly Span[],
+  parts: ReadParts,
+  cluster: ClusterRef,
+  { by, routine: _, ...filter }: ChangeFilter,
+  spans: Parameters<typeof countChanges>[3],
 ): Promise<ExcludedCount[]> {
+  const { statements, labels } = parts
   const { dialect } = statements
-  const sql = withSignificances(filterSql(statements, clusterId, filter, labels), dialect, filter, 'stored')
+  const sql = withSignificances(filterSql(statements, cluster.id, filter, labels), dialect, filter, 'stored')
   if (by === undefined || sql.impossible) return []
-  const newest = statements
-    .select(int64('revision'))
-    .from('change WHERE epoch_id = ? AND revision >= ? AND revision <= ? ORDER BY revision DESC LIMIT 1')
-  const groupsOf = (only: string) =>
-    statements
-      .select({ whoId: int.orNull, managerId: int.orNull, changes: int('count(*)') })
+  const withoutUser = new Map<string | null, number>()
+  const add = (manager: string | null, changes: number) =>
+    withoutUser.set(manager, (withoutUser.get(manager) ?? 0) + changes)
+  const countsOf = (one: ChangeFilter) =>
+    countChanges(parts, cluster, one, spans, { stepMs: wholeStepMs, by: ['manager'] })
+  // The authors of the newest changes can still arrive, so the count that depends on them comes first.
+  for (const { manager = null, changes } of await countsOf({ ...filter, by })) add(manager, -changes)
+
+  const withUser = { ...sql, requiredMatch: 'true' }
+  const isExcluded = `AND NOT ${authorFilterSql(statements, by).sql}`
+  const ofUsers = new Map<string, { whoId: number; manager: string | null; changes: number }>()
+  const yielder = createYielder()
+  for (const { epoch, only = { sql: '', values: [] }, ...range } of spans) {
+    const groups = statements
+      .select({ whoId: int, manager: labels.column('manager_id'), changes: int('count(*)') })
       .from(`(SELECT c.manager_id,
          (SELECT who_id FROM audit_match AS a WHERE a.epoch_id = c.epoch_id AND a.revision = c.revision) AS who_id
-       FROM change AS c ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
-       WHERE c.epoch_id = ? AND c.revision >= ? AND c.revision <= ? ${only} ${sql.change.sql} ${sql.key.sql}
-         AND NOT ${authorFilterSql(statements, by).sql}) AS found GROUP BY who_id, manager_id`)
-  const totals = new Map<string, ReturnType<ReturnType<typeof groupsOf>['all']>[number]>()
-  for (const { epoch, from, to, only = { sql: '', values: [] } } of spans) {
-    const groups = groupsOf(only.sql)
-    for (let high = newest.get(epoch.id, from, to); high !== undefined;) {
-      const low = maxBigInt(from, high - revisionsPerStatement + 1n)
-      for (const group of groups.all(epoch.id, low, high, ...only.values, ...sql.change.values, ...sql.key.values)) {
-        const id = `${group.whoId} ${group.managerId}`
-        totals.set(id, { ...group, changes: group.changes + (totals.get(id)?.changes ?? 0) })
+       FROM ${matchesInWindow(dialect, withUser, null)} ${only.sql} ${isExcluded}) AS found
+       GROUP BY who_id, manager_id`)
+    const values = [...sql.change.values, ...sql.key.values, ...only.values]
+    const read = ({ from, to }: typeof range) => groups.all(epoch.id, from, to, ...values)
+    for (const found of scanWindows(statements, epoch.id, range, { ...withUser, order: 'desc', keyIds: null }, read)) {
+      for (const group of found) {
+        const id = `${group.whoId} ${group.manager}`
+        ofUsers.set(id, { ...group, changes: group.changes + (ofUsers.get(id)?.changes ?? 0) })
+        add(group.manager, -group.changes)
       }
-      await nextTurn()
-      high = newest.get(epoch.id, from, low - 1n)
+      await yielder.next()
     }
   }
+  for (const { manager = null, changes } of await countsOf(filter)) add(manager, changes)
+
   const word = statements.select(text('text')).from('audit_word WHERE id = ?')
-  const words = statements.each([...totals.values()], ({ whoId }) => [word, whoId ?? -1])
-  return [...totals.values()].map(({ whoId, managerId, changes }, at) => ({
-    candidates: whoId === null ? [] : namesInWord(words[at]?.[0] ?? ''),
-    manager: labels.textOf(managerId),
-    changes,
-  }))
+  const words = statements.each([...ofUsers.values()], ({ whoId }) => [word, whoId])
+  return [
+    ...[...ofUsers.values()].map(({ manager, changes }, at) => ({
+      candidates: namesInWord(words[at]?.[0] ?? ''),
+      manager,
+      changes,
+    })),
+    ...[...withoutUser].flatMap(([manager, changes]) => (changes > 0 ? { candidates: [], manager, changes } : [])),
+  ]
 }

@@ -43,11 +43,17 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
     return bounds === null ? null : { bounds, revision: minBigInt(revision, bounds.cursor) }
   }
 
-  const keysOf = (cluster: ClusterRef, { id: epochId }: EpochBounds, ...revisions: bigint[]) =>
+  const keysOf = (
+    cluster: ClusterRef,
+    { id: epochId }: EpochBounds,
+    revisions: bigint[],
+    range?: Parameters<typeof existingKeys>[3],
+  ) =>
     existingKeys(
       statements,
       cluster.id,
       revisions.map((revision) => ({ epochId, revision })),
+      range,
     )
 
   /** Returns up to `limit` live keys from the start of each range. Either all ranges have an end, or none has. */
@@ -56,7 +62,7 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
     ranges: readonly KeyRangeSql[],
     limit: number,
     namespaceSql: string,
-    keys: Omit<ExistingKeys, 'batches'> = { table: 'key', values: [] },
+    keys: Pick<ExistingKeys, 'table' | 'values'> = { table: 'key', values: [] },
     withUnknown = false,
   ): KeyAtRow[][] {
     const [first] = ranges
@@ -126,8 +132,8 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
       const at = boundsOf(cluster, epoch, atRevision)
       if (at === null || limit <= 0) return found
       const from = afterKey === null ? range.from : justAfter(afterKey)
-      const keys = keysOf(cluster, at.bounds, at.revision)
-      for await (const batch of keys.batches(from, range.to)) {
+      const keys = keysOf(cluster, at.bounds, [at.revision], { from, to: range.to })
+      for await (const batch of keys.batches()) {
         found.push(...liveRows(at, [batch], limit - found.length, namespaceSql, keys, withUnknown).flat())
         if (found.length >= limit) break
       }
@@ -185,7 +191,7 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
       if (at === null) return []
       const sums = new Map<number, Record<(typeof growthFields)[number], number>>()
       const label = by === 'resource' ? 'resource_id' : 'namespace_id'
-      const keys = keysOf(cluster, at.bounds, from, at.revision)
+      const keys = keysOf(cluster, at.bounds, [from, at.revision])
       const horizon = pruned.horizonOf(at.bounds.id)
       const revisions = [at.revision, from]
       const prunable = revisions.filter((revision) => revision <= horizon)
@@ -196,7 +202,7 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
         ...prunable.flatMap((revision) => [at.bounds.id, revision, revision]),
         ...keys.values,
       ]
-      for await (const batch of keys.batches(NO_END, NO_END)) {
+      for await (const batch of keys.batches()) {
         const rows = statements
           .select({
             id: int('label'),
@@ -234,8 +240,8 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
       let open: Branch | null = null
       const from = afterKey === null ? prefix : nextPageStart(afterKey, prefix, delimiter)
       if (from.byteLength === 0 && afterKey !== null) return items
-      const keys = keysOf(cluster, at.bounds, at.revision)
-      for await (const batch of keys.batches(from, prefixEnd(prefix))) {
+      const keys = keysOf(cluster, at.bounds, [at.revision], { from, to: prefixEnd(prefix) })
+      for await (const batch of keys.batches()) {
         const groups = groupedRows(at, keys, batch, prefix.byteLength, delimiter, namespaceSql)
         const leaves = groups.filter(({ isLeaf }) => isLeaf).slice(0, limit - items.length)
         const ranges = leaves.map(({ prefix: key }) => keysWithin(statements, cluster.id, key, justAfter(key)))

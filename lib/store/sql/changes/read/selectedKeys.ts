@@ -1,7 +1,8 @@
 import type { ChangeFilter, ClusterRef } from '../../../store'
 import { int } from '../../engine/columns'
+import { nextTurn } from '../../engine/readTurns'
 import type { Statements } from '../../engine/statements'
-import { type KeyRangeSql, keyBatches, NO_END } from '../keyRange'
+import { type KeyRangeSql, keyBatches } from '../keyRange'
 import { selectWithResources } from '../keys'
 import type { FilterSql } from './changeFilters'
 
@@ -11,6 +12,7 @@ const maxMergedKeys = 200
 const busyChanges = 2_000
 /** Beyond this, the changes with an author are taken to be the fewer, because heartbeats have none. */
 const maxCompared = 200_000
+const idsPerBatch = 50_000
 
 /** The IDs of the keys that match the filter. Null if too many match, or if the filter does not restrict keys. */
 export async function fewKeys(
@@ -35,9 +37,11 @@ export async function fewKeys(
   const narrowed = [filter.keyRange, filter.keyPart, filter.name, filter.resources?.[0]]
   if (narrowed.every((one) => one === undefined)) return null
   const ids: number[] = []
-  const { from, to } = filter.keyRange ?? { from: NO_END, to: NO_END }
+  const { keyRange } = filter
   // Scans the keys in batches, so that a rarely matching name does not block the event loop.
-  for await (const step of keyBatches(statements, cluster.id, from, to)) {
+  for await (const step of keyRange
+    ? keyBatches(statements, cluster.id, keyRange.from, keyRange.to)
+    : idBatches(statements)) {
     const found = selectKeys(statements, sql, step)
     ids.push(...(found ?? []))
     if (found === null || ids.length > maxMergedKeys) return null
@@ -45,14 +49,28 @@ export async function fewKeys(
   return ids
 }
 
+/** Reading the table in its own order is much faster than looking up each row of an index. */
+async function* idBatches(statements: Statements) {
+  const endOf = statements.select(int('id')).from(`key WHERE id > ? ORDER BY id LIMIT 1 OFFSET ${idsPerBatch}`)
+  for (let afterId: number | undefined = 0; afterId !== undefined; await nextTurn()) {
+    const endId = endOf.get(afterId)
+    yield {
+      hint: statements.dialect.byPrimaryKey,
+      sql: 'k.id > ? AND k.id <= ?',
+      values: [afterId, endId ?? Number.MAX_SAFE_INTEGER],
+    }
+    afterId = endId
+  }
+}
+
 function selectKeys(
   statements: Statements,
   sql: FilterSql,
-  range: Pick<KeyRangeSql, 'sql' | 'values'>,
+  range: Pick<KeyRangeSql, 'sql' | 'values'> & { readonly hint?: string },
 ): number[] | null {
   const rows = statements
     .select(int('k.id'))
-    .from(`key AS k WHERE ${range.sql} ${sql.key.sql} LIMIT ${maxMergedKeys + 1}`)
+    .from(`key AS k ${range.hint ?? ''} WHERE ${range.sql} ${sql.key.sql} LIMIT ${maxMergedKeys + 1}`)
     .all(...range.values, ...sql.key.values)
   return rows.length > maxMergedKeys ? null : rows
 }

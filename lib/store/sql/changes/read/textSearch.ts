@@ -7,6 +7,7 @@ import { createYielder, type Yielder } from '../../engine/yielder'
 import { pageStart, unpackSummaryPage } from '../../summaries/summaryReader'
 import { changeColumns, type StoredChange } from '../changeColumns'
 import type { FilterSql } from './changeFilters'
+import { matchesInWindow } from './scanWindows'
 
 /**
  * Full-text search over keys and summaries. Older summaries are packed into pages, and a page is skipped if its Bloom
@@ -34,7 +35,7 @@ interface PageRow {
   readonly hits: RowConditions
 }
 
-/** SQL conditions that apply in addition to the revision range. They come from the user's filter and from paging. */
+/** SQL conditions that apply in addition to the revision range and the filter. */
 export interface RowConditions {
   readonly sql: string
   readonly values: readonly unknown[]
@@ -61,16 +62,13 @@ export async function* searchChanges(
   const paged = { ...span, to: ends?.covering ?? sealed }
 
   const rowsOf = (from: bigint, to: bigint, more: RowConditions): BoundSelect<StoredChange> => [
-    statements
-      .select(changeColumns)
-      .from(`change AS c ${filter.specOrMetadataOnly ? dialect.indexedBy('change_meant') : ''}
-       ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
-       WHERE c.epoch_id = ? AND c.revision >= ? AND c.revision <= ?
-         ${filter.specOrMetadataOnly ? 'AND c.significance IN (0, 2)' : ''} ${conditions.sql} ${more.sql}
+    statements.select(changeColumns).from(`${matchesInWindow(dialect, filter, null)} ${conditions.sql} ${more.sql}
        ORDER BY c.revision ${order}, c.ordinal ${order}`),
     span.epochId,
     from,
     to,
+    ...filter.change.values,
+    ...filter.key.values,
     ...conditions.values,
     ...more.values,
   ]
