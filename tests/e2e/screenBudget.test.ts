@@ -24,7 +24,7 @@ const budgets = {
   workloads: { requests: 9, kB: 54, rows: 1603 },
   deployment: { requests: 10, kB: 69, rows: 2117 },
   cronJob: { requests: 10, kB: 56, rows: 2436 },
-  history: { requests: 12, kB: 87, rows: 1756 },
+  history: { requests: 12, kB: 87, rows: 1517 },
   search: { requests: 13, kB: 153, rows: 2708 },
   keys: { requests: 8, kB: 6, rows: 354 },
 }

@@ -7,9 +7,11 @@ import { keyBatches, keysWithin, NO_END } from './keyRange'
 
 /** Each batch skims the index entries of the keys that were deleted since. Beyond this number, a scan is faster. */
 const maxEndedSince = 100_000
-/** So is the scan of a range with at most this many keys. */
+/** So is the scan of a range with at most this many keys, if more than that were deleted. */
 const maxScannedKeys = 1_000
 const columns = 'id, cluster_id, key, resource_id, namespace_id'
+
+const exceeds = (rows: string, count: number) => `(SELECT 1 FROM ${rows} LIMIT 1 OFFSET ${count})`
 
 export type ExistingKeys = ReturnType<typeof existingKeys>
 
@@ -31,12 +33,11 @@ export function existingKeys(
   const found = statements
     .selectExpressions({
       newestEpochId: int.orNull('(SELECT id FROM epoch WHERE cluster_id = ? ORDER BY epoch DESC LIMIT 1)'),
-      marked: int.orNull(`(SELECT 1 FROM ${endedSince} LIMIT 1)`),
-      scans:
-        int.orNull(`CASE WHEN (SELECT 1 FROM key WHERE ${range.sql} LIMIT 1 OFFSET ${maxScannedKeys}) IS NULL THEN 1
-        ELSE (SELECT 1 FROM ${endedSince} LIMIT 1 OFFSET ${maxEndedSince}) END`),
+      marked: int.orNull(exceeds(endedSince, 0)),
+      scans: int.orNull(`CASE WHEN ${exceeds(endedSince, maxScannedKeys)} IS NULL THEN NULL
+        WHEN ${exceeds(`key WHERE ${range.sql}`, maxScannedKeys)} IS NULL THEN 1 ELSE ${exceeds(endedSince, maxEndedSince)} END`),
     })
-    .get(clusterId, epochId, 0, ...range.values, epochId, earliest)
+    .get(clusterId, epochId, 0, epochId, earliest, ...range.values, epochId, earliest)
   const allKeys = { isIndexed: false, batches: () => keyBatches(statements, clusterId, from, to) }
   // A mark says nothing about the epochs before its own.
   if (found?.marked !== 1 || points.some((one) => one.epochId !== found.newestEpochId))

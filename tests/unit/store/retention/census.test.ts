@@ -66,6 +66,30 @@ it('changes no answer while keys are deleted, created again and pruned', async (
   expect([own.marked() > 2, plain.marked()]).toEqual([true, 0])
 })
 
+it('finds the keys of a small range at each revision, among many that were deleted', async () => {
+  const { reader, cluster, append, census, marked } = await counted()
+  const keyOf = (at: number) => `/${at % 100 === 0 ? 'few' : 'many'}/${String(at).padStart(4, '0')}`
+  // Key N is created at the revision 2N + 2, and deleted when 250 more have been created.
+  const writes = Array.from({ length: 2_000 }, (_, at) => [
+    put(BigInt(2 * at + 2), keyOf(at), { op: 'create' }),
+    ...(at < 250 ? [] : [remove(BigInt(2 * at + 3), keyOf(at - 250))]),
+  ])
+  await append(writes.flat())
+  await census()
+  expect(marked()).toBe(1_750)
+  const range = { from: bytes('/few/'), to: bytes('/few0') }
+  const existingAt = (revision: number) =>
+    Array.from({ length: 20 }, (_, at) => 100 * at)
+      .filter((at) => 2 * at + 2 <= revision && revision < 2 * (at + 250) + 3)
+      .map(keyOf)
+  for (const revision of [2, 201, 202, 502, 503, 1_500, 4_001]) {
+    const keys = await reader.keysAt(cluster, 1, BigInt(revision), range, page)
+    expect(keys.map(({ key }) => text(key))).toEqual(existingAt(revision))
+    const tree = await reader.treeAt(cluster, 1, BigInt(revision), range.from, 0x2f, page)
+    expect(tree.map(({ key }) => text(key))).toEqual(existingAt(revision))
+  }
+})
+
 it('finds and counts late changes, before and after the next census', async () => {
   const { append, appendLate, census, keysAt, cost, marked } = await counted()
   await append([put(2n, '/a'), remove(3n, '/a'), put(4n, '/b'), put(8n, '/c'), remove(9n, '/c')])

@@ -30,6 +30,8 @@ export interface FilterSql {
   readonly markBits: number | null
   /** Conditions on `change_count s` that the filter implies. A scan uses them to skip revisions. */
   readonly kinds: string
+  /** What the index of edits selects by itself. Looking up only these kinds would skip nothing more. */
+  readonly kindsOfEdits?: string
   /** Whether `kinds` says all that `key` does, and all that `change` does. */
   readonly isKinds: { readonly key: boolean; readonly change: boolean }
   /** Set if each match has either one of some users or one of some managers. These are found through different indexes. */
@@ -223,13 +225,15 @@ export function withSignificances(
   const routine = `(c.marks & ${routineBits}) <> 0`
   const codes = dialect.inLiterals(wanted.map((value) => codeOf(significanceCodes, value)))
   const stored = `c.significance ${codes}`
+  const kinds = ` AND s.significance ${codes}`
   const term = { stored, routine, both: `(${stored} OR ${routine})` }[part]
   return {
     ...sql,
     change: { sql: `${sql.change.sql} AND ${term}`, values: sql.change.values },
     specOrMetadataOnly: part === 'stored' && wanted.every((value) => indexedSignificances.includes(value)),
     markBits: sql.markBits ?? (part === 'routine' ? routineBits : null),
-    kinds: part === 'stored' ? `${sql.kinds} AND s.significance ${codes}` : sql.kinds,
+    kinds: part === 'stored' ? `${sql.kinds}${kinds}` : sql.kinds,
+    kindsOfEdits: kinds,
     isKinds: { ...sql.isKinds, change: sql.isKinds.change && part === 'stored' },
   }
 }

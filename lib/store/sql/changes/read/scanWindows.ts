@@ -15,18 +15,14 @@ export function* scanWindows<T>(
   statements: Statements,
   epochId: number,
   range: Revisions,
-  {
-    kinds,
-    order,
-    keyIds,
-    ...sql
-  }: FilterSql & { readonly order: 'asc' | 'desc'; readonly keyIds: readonly number[] | null },
+  { order, keyIds, ...sql }: FilterSql & { readonly order: 'asc' | 'desc'; readonly keyIds: readonly number[] | null },
   read: (window: Revisions) => T,
 ): Generator<T> {
   let window = firstWindow
+  const hasOtherIndex = (keyIds ?? sql.requiredMatch ?? sql.markBits) !== null
+  const kinds = !hasOtherIndex && sql.specOrMetadataOnly && sql.kinds === sql.kindsOfEdits ? '' : sql.kinds
   // A statement costs as much as scanning this many revisions, of which an index has only a few.
-  const isIndexed = (keyIds ?? sql.requiredMatch ?? sql.markBits) !== null || sql.specOrMetadataOnly
-  const maxGap = statements.isRemote || isIndexed ? 2_048n : 64n
+  const maxGap = statements.isRemote || hasOtherIndex || sql.specOrMetadataOnly ? 2_048n : 64n
   for (let { from, to } of candidateRanges(statements, epochId, range, { kinds, order, maxGap })) {
     while (from <= to) {
       const isFull = to - from >= window
