@@ -1,10 +1,12 @@
 import { maxSpanMs } from '../../collector/members/metrics/counterRates'
 import type { ClusterSettings } from '../../config/settings'
 import type { ConnectionResponse } from '../../contract'
+import { prometheusSteps } from '../../contract/api/constants'
 import { type Clock, systemClock } from '../../core/clock'
 import { AppError, errorMessage } from '../../core/errors'
 import { listMembers } from '../../etcd'
 import { queryClient } from './client'
+import { histogramProblem, type MissingHistogram, missingHistograms } from './histograms'
 import { findHost } from './hostMetrics'
 import { findTargets, noTargetsMessage } from './targets'
 
@@ -36,12 +38,18 @@ export async function checkPrometheus(cluster: ClusterSettings, clock: Clock = s
     const rest =
       missing.length === 0 ? '' : ` It has no recent samples of ${missing.map(({ name }) => name).join(', ')}.`
     add('members', 'passed', `Prometheus scrapes ${scraped.join(', ')}.${rest}`)
+    const lacking: MissingHistogram[] = []
+    for (const target of targets) lacking.push(...(await missingHistograms(query, target, period)))
+    const problem = histogramProblem(lacking)
+    if (problem)
+      steps.push({ step: 'metrics', outcome: 'failed', detail: `${problem.what}.`, remedy: `${problem.fix}.` })
+    else add('metrics', 'passed', 'Prometheus keeps the classic histograms of the disks.')
     const hosts: string[] = []
     for (const target of targets) if (await findHost(query, target, period)) hosts.push(target.name)
     if (hosts.length > 0) add('hosts', 'passed', `node_exporter runs on the hosts of ${hosts.join(', ')}.`)
     else add('hosts', 'not-needed', "No node_exporter was found on the members' hosts. Host metrics are optional.")
   } catch (error) {
-    add((['query', 'members'] as const)[steps.length] ?? 'hosts', 'failed', errorMessage(error))
+    add(prometheusSteps[steps.length] ?? 'hosts', 'failed', errorMessage(error))
   }
   return { endpoint: settings.url, steps }
 }

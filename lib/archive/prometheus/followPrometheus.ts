@@ -6,6 +6,7 @@ import { nextTick } from '../../core/time/scheduler'
 import type { RoleReport } from '../../members/scrapedChanges'
 import type { AsyncReader } from '../../store'
 import { type Period, queryClient } from './client'
+import { histogramProblem } from './histograms'
 import { knownMembers } from './knownMembers'
 import { maxLagMs, type PeriodData, type Progress, readPeriod } from './readPeriod'
 import { type ClusterIdentity, findTargets, intervalsOf, newestScrapeMs, noTargetsMessage } from './targets'
@@ -47,6 +48,7 @@ export function followPrometheus(reader: AsyncReader, context: PrometheusContext
   let cursor = stored?.source === source ? stored : undefined
   let error: string | null = null
   let targets: PeriodData['targets'] = []
+  let missingHistograms: PeriodData['missingHistograms'] = []
   const quotaBytes = new Map<string, number>()
   const lastScrapedMs = new Map<string, number>()
   let lastScrapes: Progress['lastScrapes'] = new Map()
@@ -167,7 +169,7 @@ export function followPrometheus(reader: AsyncReader, context: PrometheusContext
       cursor = { ...cursor, toMs: data.settledMs, copiedMs, oldestSampleMs: data.oldestSampleMs }
       isBehind = data.period.toMs < dueMs && data.settledMs > fromMs
       if (!isBehind) readMs = dueMs
-      ;({ targets, lastScrapes } = data)
+      ;({ targets, lastScrapes, missingHistograms } = data)
       const scrapedMs = newestScrapeMs(targets)
       if (scrapedMs > (cursor.newest?.scrapedMs ?? 0)) {
         const names = [...new Set(targets.map(({ name }) => name))]
@@ -244,6 +246,7 @@ export function followPrometheus(reader: AsyncReader, context: PrometheusContext
     complete(snapshot) {
       if (cursor === undefined) return snapshot
       const prometheus = statusOf(cursor)
+      const problem = histogramProblem(missingHistograms)
       const isReplacing = error === null && prometheus.members.some(({ isScraped }) => !isScraped)
       return {
         ...snapshot,
@@ -253,7 +256,10 @@ export function followPrometheus(reader: AsyncReader, context: PrometheusContext
           ...one,
           quotaBytes: one.quotaBytes ?? quotaBytes.get(one.id) ?? null,
         })),
-        restrictions: snapshot.restrictions.filter(({ what }) => !isReplacing || !what.startsWith(noMetricsMessage)),
+        restrictions: [
+          ...snapshot.restrictions.filter(({ what }) => !isReplacing || !what.startsWith(noMetricsMessage)),
+          ...(problem ? [{ what: `${problem.what}. ${problem.fix}`, remedy: null }] : []),
+        ],
       }
     },
   }

@@ -12,6 +12,7 @@ import type { LeaderChangeInput, MemberStateInterval } from '../../store'
 import { Increases } from '../metrics/increases'
 import { arrivedThroughMs } from './arrival'
 import type { InstantQuery, Period, RemoteSeries } from './client'
+import { type MissingHistogram, missingHistograms } from './histograms'
 import { findHost, hostSamplesOf, readHostMetrics, type TimedSamples } from './hostMetrics'
 import { readAllMetrics, readMetrics, scrapesFrom } from './memberScrapes'
 import {
@@ -69,6 +70,8 @@ export interface PeriodData extends Progress {
   /** Each member's last scrape before the period. */
   readonly baselines: ReadonlyMap<string, Scrape>
   readonly targets: readonly (PrometheusTarget & { readonly host: string | null })[]
+  /** Only a live read looks for them, and only for the members whose metrics it copies. */
+  readonly missingHistograms: readonly MissingHistogram[]
   /** Each list is in ascending order. */
   readonly samples: readonly (readonly TimedSamples[])[]
   readonly states: readonly MemberStateInterval[]
@@ -91,6 +94,7 @@ export async function readPeriod(query: InstantQuery, request: PeriodRequest): P
 
   const targets: PeriodData['targets'][number][] = []
   const samples: TimedSamples[][] = []
+  const missing: MissingHistogram[] = []
   const scraped = new Map<PrometheusTarget, Scrape[]>()
   const overdueMs = Math.min(toMs, Math.max(fromMs, newestScrapeMs(found) - maxLagMs))
   const copiedMs: Record<string, number> = {}
@@ -117,6 +121,9 @@ export async function readPeriod(query: InstantQuery, request: PeriodRequest): P
     if (!isWanted) continue
     const series = await readAllMetrics(query, target, read, named)
     advance(target.id, target, series)
+    // The series of a first scrape can still be on their way.
+    if (live !== null && target.scrapesMs.filter((atMs) => atMs > read.fromMs).length > 1)
+      missing.push(...(await missingHistograms(query, target, read, series)))
     // Adjacent periods share one scrape, so that their increases fit together even if the replica changes.
     const shared = (live?.lastScrapes ?? request.baselines).get(target.id)
     const isShared =
@@ -189,6 +196,7 @@ export async function readPeriod(query: InstantQuery, request: PeriodRequest): P
     lastScrapes,
     baselines,
     targets,
+    missingHistograms: missing,
     samples,
     states: states.filter((one) => one.toMs > (live === null ? fromMs : read.fromMs)),
     // A handover is counted, and a re-election confirmed, up to a scrape after the change. It is then recorded again.

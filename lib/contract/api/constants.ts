@@ -16,7 +16,7 @@ export const browserKeyParameter = 'browserKey'
 /** The steps of a connection check. Each step depends on the previous one. */
 export const connectionSteps = ['name', 'tcp', 'tls', 'sign-in', 'permission', 'cluster', 'version'] as const
 export const apiServerSteps = ['credentials', 'tcp', 'tls', 'sign-in', 'permission', 'metrics', 'version'] as const
-export const prometheusSteps = ['query', 'members', 'hosts'] as const
+export const prometheusSteps = ['query', 'members', 'metrics', 'hosts'] as const
 export type ConnectionStep = (typeof connectionSteps | typeof apiServerSteps | typeof prometheusSteps)[number]
 
 export const severities = ['info', 'warning', 'critical'] as const

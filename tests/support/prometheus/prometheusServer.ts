@@ -25,6 +25,8 @@ export async function startPrometheus(options: {
   targets: readonly string[]
   rule?: { name: string; expr: string }
   intervalSeconds: number
+  /** A pattern of metric names that are not stored. */
+  dropped?: string
 }): Promise<PrometheusServer> {
   const binary = program('prometheus')
   const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-prometheus-'))
@@ -46,7 +48,15 @@ export async function startPrometheus(options: {
     JSON.stringify({
       global: { scrape_interval: interval, scrape_timeout: interval, evaluation_interval: interval },
       rule_files: ['rules.yml'],
-      scrape_configs: [{ job_name: 'etcd', static_configs: [{ targets: options.targets }] }],
+      scrape_configs: [
+        {
+          job_name: 'etcd',
+          static_configs: [{ targets: options.targets }],
+          metric_relabel_configs: options.dropped
+            ? [{ source_labels: ['__name__'], regex: options.dropped, action: 'drop' }]
+            : [],
+        },
+      ],
     }),
   )
   const child = spawn(
