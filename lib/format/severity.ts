@@ -28,9 +28,13 @@ export function highestSeverity(alerts: readonly Pick<Alert, 'severity'>[]): Sev
  * together they count as one.
  */
 export function countedAlerts(firing: readonly Alert[]): Alert[] {
-  const seen = new Set<string>()
-  return unsuppressed(firing).filter(({ cluster, ruleId, severity, changeId }) => {
-    const id = `${cluster} ${ruleId} ${severity}`
-    return changeId === undefined || (!seen.has(id) && seen.add(id))
-  })
+  return countedGroups(firing).flatMap((group) => group.slice(0, 1))
+}
+
+/** Returns the alerts behind each one that `countedAlerts` returns. */
+export function countedGroups(firing: readonly Alert[]): Alert[][] {
+  const groups = Map.groupBy(unsuppressed(firing), ({ cluster, ruleId, severity, changeId }, at) =>
+    changeId === undefined ? at : `${cluster} ${ruleId} ${severity}`,
+  )
+  return [...groups.values()]
 }

@@ -31,7 +31,7 @@ import { attentionReasons, incidentProblems } from '../../format/overviewSummary
 import type { Procedure } from '../../format/procedures'
 import { prometheusNote } from '../../format/prometheusStatus'
 import { factsOfSilent, lastKnownText } from '../../format/recovery/lastKnown'
-import { countedAlerts, severitiesDescending, unsuppressed } from '../../format/severity'
+import { countedAlerts, countedGroups, severitiesDescending, unsuppressed } from '../../format/severity'
 import type { StatusTone } from '../../format/statusTone'
 import { formatBytes, formatDuration, formatSpan, formatTimestamp } from '../../format/units'
 import { unreadableSentences } from '../../format/unreadable'
@@ -178,7 +178,7 @@ function formatClusterStatus(
     ),
     ['alerts', formatAlertCounts(countedAlerts(firing), pending)],
   ] as const
-  const inOrder = severitiesDescending.flatMap((one) => firing.filter((alert) => alert.severity === one))
+  const inOrder = severitiesDescending.flatMap((one) => listedAlerts(firing).filter((alert) => alert.severity === one))
   const alerts = new Table(alertColumns, { ...terminal, columns: terminal.columns && terminal.columns - 12 })
   return [
     title,
@@ -208,6 +208,12 @@ function formatAddresses({ cluster, members }: ClusterStatus, terminal: Terminal
   const warnings = outdatedWarnings(cluster, ...etcdInputs).map((text) => `${visibleText(text)}\n`)
   return `${terminal.paint('strong', cluster.name)}\n${indented([...warnings, table].join(''), 2)}`
 }
+
+/** One row for each alert that is counted. The row of a rule about changes says how many it stands for. */
+const listedAlerts = (firing: readonly Alert[]): Alert[] =>
+  countedGroups(firing).flatMap(([first, ...others]) =>
+    first && others.length > 0 ? { ...first, summary: `(1 of ${others.length + 1}) ${first.summary}` } : (first ?? []),
+  )
 
 function formatAlertCounts(firing: readonly Alert[], pending: readonly Alert[]): string {
   if (pending.length === 0) return firing.length === 0 ? 'none' : `${firing.length} firing`

@@ -8,6 +8,7 @@ import { changesResponse, endpoints, historyResponse } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import { workload } from '@/lib/query/workloads/detail'
 import { openReader, openWriter } from '@/lib/store'
+import { startHttpReceiver } from '../../support/alerts/httpReceiver'
 import { liveStatus } from '../../support/history/liveStatus'
 import { unpackDatabase } from '../../support/history/releasedDatabase'
 import { runCli } from '../../support/product/runCli'
@@ -265,6 +266,16 @@ it.each([
   await writer.finishResync(cluster, 1, ownership, { through: 9n, gap })
   await writer.writeStatusDocument(cluster, liveStatus(Date.now()))
   expect((await runCli(['status'], { env: { DATABASE_URL: databaseUrl } })).out).toMatch(expected)
+})
+
+it('status lists the alerts that it counts, and one row for a rule about changes', async () => {
+  const [{ cluster, members, firing }] = JSON.parse((await run('status --json')).out)
+  const changes = ['1', '2', '3'].map((changeId) => ({ ...firing[0], ruleId: 'edits', changeId, summary: 'an edit' }))
+  const server = await startHttpReceiver()
+  for (const items of [[cluster], members, [{ ...firing[0], summary: 'a fault' }, ...changes], [], []])
+    server.responses.push({ body: JSON.stringify({ items, nextCursor: null, caveats: [], truncated: false }) })
+  const { out } = await runCli(['status'], { env: { ETCDSCOPE_URL: server.url } })
+  expect(out.match(/\d firing|a fault|(\(.*\) )?an edit/g)).toEqual(['2 firing', 'a fault', '(1 of 3) an edit'])
 })
 
 it('status fits on one screen, and --check exits with 1 if a cluster needs attention', async () => {
