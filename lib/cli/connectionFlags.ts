@@ -37,7 +37,8 @@ const flags: Readonly<Record<string, string>> = {
   passwordFile: 'password-file',
   metricsUrls: 'metrics-urls',
 }
-const etcdFlags = ['cacert', 'cert', 'key', 'insecure-skip-tls-verify', 'user', 'password-file'] as const
+const tlsFlags = ['cacert', 'cert', 'key', 'insecure-skip-tls-verify'] as const
+const authFlags = ['user', 'password-file'] as const
 
 /** Maps the key of a setting to the flag that set it, for errors. */
 export const flagOfSetting = (key: string) => `--${flags[key] ?? key}`
@@ -53,8 +54,10 @@ export async function installationOf(given: NodeJS.ProcessEnv) {
 export async function wantedCluster(given: Given, env: NodeJS.ProcessEnv): Promise<Omit<ConfigCluster, 'name'>> {
   const { localPath } = await import('../config/file/namedFile')
   const { endpoints, 'metrics-urls': metricsUrls, 'insecure-skip-tls-verify': skipsVerify } = given
-  const stray = endpoints === undefined && etcdFlags.find((flag) => given[flag])
-  if (stray) throw badRequest(stray, `--${stray} needs --endpoints.`)
+  const strayAuth = endpoints === undefined && authFlags.find((flag) => given[flag])
+  if (strayAuth) throw badRequest(strayAuth, `--${strayAuth} needs --endpoints.`)
+  const strayTls = endpoints === undefined && !metricsUrls && tlsFlags.find((flag) => given[flag])
+  if (strayTls) throw badRequest(strayTls, `--${strayTls} needs --endpoints or --metrics-urls.`)
   const [caFile, certFile, keyFile, passwordFile] = [given.cacert, given.cert, given.key, given['password-file']].map(
     (path) => (path ? localPath(path, process.cwd()) : undefined),
   )

@@ -4,7 +4,9 @@ import type { ClusterSettings, Settings } from '../config/settings'
 
 /** The startup line for a watched cluster. Endpoints never contain credentials, so they are safe to print. */
 export function clusterLine(cluster: ClusterSettings): string {
-  const secured = cluster.tls === null ? '' : cluster.tls.cert === null ? ', TLS' : ', mutual TLS'
+  // The settings can also be only for the metrics URLs, which the line does not name.
+  const tls = cluster.endpoints.some((url) => url.startsWith('http:')) ? null : cluster.tls
+  const secured = tls === null ? '' : tls.cert === null ? ', TLS' : ', mutual TLS'
   const user = cluster.auth === null ? '' : `, as ${cluster.auth.user}`
   const from = [...cluster.endpoints, ...describeApiserver(cluster)].join(', ')
   return `  watching  ${cluster.name}: ${from}${secured}${user}`

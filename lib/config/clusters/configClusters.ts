@@ -59,9 +59,13 @@ function configCluster(cluster: ConfigCluster, where: Where, configContext: Conf
     cluster.endpoints === undefined
       ? []
       : normaliseEndpoints(where('endpoints'), cluster.endpoints, cluster.tls !== undefined)
-  const encrypted = discovery !== null || endpoints.some((endpoint) => endpoint.startsWith('https:'))
+  const metricsUrls = (cluster.metricsUrls ?? []).map((url, i) => normaliseMetricsUrl(where('metricsUrls', i), url))
+  const encrypted = discovery !== null || [...endpoints, ...metricsUrls].some((url) => url.startsWith('https:'))
   if (!encrypted && cluster.tls !== undefined) {
-    const why = endpoints.length === 0 ? 'without endpoints' : 'although the endpoints use http://'
+    const why =
+      endpoints.length === 0
+        ? 'without endpoints or metrics URLs that use https://'
+        : 'although the endpoints use http://'
     throw badSetting(where('tls'), `${where('tls')} is set ${why}.`)
   }
   const { metricsPods } = cluster
@@ -79,7 +83,7 @@ function configCluster(cluster: ConfigCluster, where: Where, configContext: Conf
     discovery,
     tls: encrypted ? clusterTls(cluster, where, configContext) : null,
     auth: clusterAuth(cluster, where, configContext),
-    metricsUrls: (cluster.metricsUrls ?? []).map((url, i) => normaliseMetricsUrl(where('metricsUrls', i), url)),
+    metricsUrls,
     prometheus:
       cluster.prometheus &&
       prometheusOf(cluster.prometheus, (key) => where('prometheus', key), {

@@ -246,7 +246,7 @@ export const configCluster = z.strictObject({
     kubernetes,
     'Connection to the Kubernetes API server. If `endpoints` is also set, it is used only to discover custom resource kinds.',
   ),
-  tls: optionalKey(tls, 'TLS settings for https endpoints.'),
+  tls: optionalKey(tls, 'TLS settings for https endpoints and metrics URLs.'),
   auth: optionalKey(auth, 'Credentials for etcd authentication.'),
   labels: optionalKey(labels, 'Labels for grouping and filtering clusters, such as `environment: production`.'),
   links: optionalKey(

@@ -37,15 +37,18 @@ export async function connectCluster(
   const saved = isManaged ? [] : readSaved(dataDir)
   const name = chooseName(wanted, saved, options)
   // Connecting again keeps what the user has added to the entry, such as redaction rules.
-  const { tls: _tls, auth: _auth, endpoints: _endpoints, ...kept } = saved.find((one) => one.name === name) ?? { name }
+  const { tls, auth: _auth, endpoints: _endpoints, ...kept } = saved.find((one) => one.name === name) ?? { name }
   const scoped = (kept.scope || wanted.scope) && { scope: { ...kept.scope, ...wanted.scope } }
   const cluster = clusterOfEntry({ name, ...wanted, ...scoped }, options)
   const { failures, context } = await testConnection(cluster, options.terminal)
   await requestSignIn(dataDir)
   const { kubernetes, endpoints, metricsUrls } = cluster
   const isDirect = endpoints.length > 0
-  const sources = kubernetes && !isDirect && !options.apiOnly ? await findEtcdSources(kubernetes, metricsUrls) : null
+  const sources = kubernetes && !isDirect && !options.apiOnly ? await findEtcdSources(kubernetes, cluster) : null
   const entry: ConfigCluster = { ...{ name }, ...sources?.settings, ...kept, ...wanted, ...scoped }
+  // Metrics URLs that are kept from the last time still need their certificates.
+  if (tls && !isDirect && !wanted.metricsUrls && kept.metricsUrls?.some((url) => /^\s*https:/i.test(url)))
+    entry.tls = tls
   if (kubernetes) entry.kubernetes = { ...kept.kubernetes, ...wanted.kubernetes }
   // Another context can be another cluster, and commands must not go to the previous one.
   if (entry.kubernetes?.context !== kept.kubernetes?.context) delete entry.commandContext

@@ -22,7 +22,10 @@ const maxServices = 5
  * Finds what the API server can reach of etcd without etcd's certificates. It returns only sources that delivered data.
  * `notes` says what the others need.
  */
-export async function findEtcdSources(kubernetes: KubernetesSettings, metricsUrls: readonly string[]) {
+export async function findEtcdSources(
+  kubernetes: KubernetesSettings,
+  { metricsUrls, tls }: Pick<ClusterSettings, 'metricsUrls' | 'tls'>,
+) {
   const client = createApiClient({ settings: kubernetes, clock: systemClock, limits })
   const signal = AbortSignal.timeout(deadlineMs)
   const { name: distribution, pods, advice } = await findDistribution(client, signal)
@@ -38,7 +41,7 @@ export async function findEtcdSources(kubernetes: KubernetesSettings, metricsUrl
 
   const onPods = (rule: string) => `list on pods, and ${rule} in ${pods?.namespace}`
   const metricsPods = metricsUrls.length === 0 && distribution !== 'OpenShift' ? pods : undefined
-  const scraping = scrapeMemberIds({ metricsPods, metricsUrls }, client, notes)
+  const scraping = scrapeMemberIds({ metricsPods, metricsUrls, tls }, client, notes)
   const [ids = [], logs] = await Promise.all([
     // URLs that the user named must work.
     metricsPods ? attempt("etcd's members", onPods('get and create on pods/portforward'), scraping) : scraping,
@@ -66,7 +69,7 @@ export async function findEtcdSources(kubernetes: KubernetesSettings, metricsUrl
 
 /** Rejects if there are targets but none responds. If only some do, `notes` names the others. */
 async function scrapeMemberIds(
-  wanted: Pick<ClusterSettings, 'metricsPods' | 'metricsUrls'>,
+  wanted: Pick<ClusterSettings, 'metricsPods' | 'metricsUrls' | 'tls'>,
   client: ApiClient,
   notes: string[],
 ) {

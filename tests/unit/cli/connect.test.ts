@@ -35,7 +35,7 @@ beforeEach(() => {
 it.each([
   [[], 'Choose one of these with --context:\n  one\n  two (current)'],
   [['--context=three'], 'There is no context named three'],
-  [['--cacert=ca.crt'], '--cacert needs --endpoints'],
+  [['--cacert=ca.crt'], '--cacert needs --endpoints or --metrics-urls'],
   [['--endpoints='], '--endpoints'],
   [['--context=one', '--name=demo'], 'already in use'],
   [['--context=one', '--name=a/b'], 'needs a name of letters'],

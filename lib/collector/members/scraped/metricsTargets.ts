@@ -30,11 +30,11 @@ export const deadlineMs = 30_000
 const usualPort = 2381
 
 export async function findMetricsTargets(
-  { metricsPods, metricsUrls }: Pick<ClusterSettings, 'metricsPods' | 'metricsUrls'>,
+  { metricsPods, metricsUrls, tls }: Pick<ClusterSettings, 'metricsPods' | 'metricsUrls' | 'tls'>,
   client: ApiClient,
   signal: AbortSignal,
 ): Promise<MetricsTarget[]> {
-  if (metricsPods === undefined) return metricsUrls.map((url) => urlTarget(url, metricsUrls))
+  if (metricsPods === undefined) return metricsUrls.map((url) => urlTarget(url, metricsUrls, tls))
   const pods = await findPods(client, metricsPods, [], signal)
   return pods.map((pod) => ({
     ...podTarget(client, pod.member, { ...pod, port: metricsPods.port ?? pod.metricsPort ?? usualPort }),
@@ -62,7 +62,7 @@ export async function onSilentNodes(targets: readonly MetricsTarget[], client: A
   return new Set((await Promise.all(names)).flat())
 }
 
-function urlTarget(url: string, all: readonly string[]): MetricsTarget {
+function urlTarget(url: string, all: readonly string[], tls: ClusterSettings['tls']): MetricsTarget {
   const { host, pathname } = new URL(url)
   const sharesHost = all.some((other) => other !== url && new URL(other).host === host)
   const connections = createScrapeConnections()
@@ -72,7 +72,7 @@ function urlTarget(url: string, all: readonly string[]): MetricsTarget {
     close: connections.close,
     async scrape(wanted, signal) {
       const agent = connections.agentFor(url)
-      const families = await scrapeMetrics(url, null, { wanted, sparse: sparseFamilies, signal, deadlineMs, agent })
+      const families = await scrapeMetrics(url, tls, { wanted, sparse: sparseFamilies, signal, deadlineMs, agent })
       connections.noteMember(url, scrapedMemberId(families))
       return families
     },
