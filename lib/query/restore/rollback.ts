@@ -137,7 +137,10 @@ async function undo(scope: Scope, cluster: ClusterRow, input: Input, revision: b
       const further = writes.filter((one) => one.key === write.key && one !== write).map(({ row }) => row)
       undone.set(write.key, await undoWrite(scope, cluster, selection, write, further))
     }
-    const plan = combined([...undone.values()], `rollback-r${revision}.yaml`)
+    const plan = combined(
+      [...undone.values()],
+      `${fileStem(cluster.name, { what: 'rollback', point: { epoch: change.row.epoch, revision } })}.yaml`,
+    )
     found = { ...plan, related, advice: [...(await leftOutAdvice(history, change, writes)), ...plan.advice] }
   }
   const offer = await patchFor(scope, cluster, row, await operationAdvice(history, change))
@@ -401,7 +404,7 @@ async function restore(
   if (undone && text === null) throw badRequest('undo', 'This object is too large for a rollback.')
   const listed = changed.slice(0, maxObjects)
   // A file that is too large to inline is downloaded separately, so the commands must use the download's name.
-  const name = `${text === null ? fileStem(cluster.name, source) : shortStemOf(source)}.yaml`
+  const name = `${text === null ? fileStem(cluster.name, source) : shortStemOf(cluster.name, source)}.yaml`
   // A commented-out object that still exists gets no command, which would fail or seem to have restored it.
   const applied = [...changed, ...toFillIn.filter(({ isExisting }) => !isExisting)]
   const needs = (isExisting: boolean) => text === null || applied.some((object) => object.isExisting === isExisting)
@@ -560,8 +563,7 @@ function withDiff({ input: _input, ...preview }: Preview, latest: string): Rollb
   return { ...preview, ...unifiedDiff(before, after, sides) }
 }
 
-/** Builds a name such as `checkout-r5901`. */
-function shortStemOf({ row, what, point }: ExportTarget & { readonly what: string }): string {
-  const name = (row?.name ?? what).replace(/[^\w.]+/g, '-').replace(/^[-.]+|[-.]+$/g, '')
-  return `${name.slice(0, 120) || 'rollback'}-r${point.revision}`
+/** Builds a name such as `prod-deployments-shop-checkout-r5901`. Objects of other kinds and namespaces can have the same name. */
+function shortStemOf(cluster: string, { row, what, point }: ExportTarget & { readonly what: string }): string {
+  return fileStem(cluster, { what: row?.name ? [row.resource, row.namespace, row.name].join('/') : what, point })
 }

@@ -779,7 +779,7 @@ it('rolls back the writes of a GitOps sync together, without those of other tool
   ])
   const { objects, commands } = await history.undo('/registry/configmaps/shop/c', 105)
   expect(objects.map(({ title }) => title)).toEqual(['ConfigMap a', 'ConfigMap c'])
-  expect(commands).toEqual([expect.stringMatching(/ replace -f rollback-r105.yaml$/)])
+  expect(commands).toEqual([expect.stringMatching(/ replace -f \w+-rollback-r105.yaml$/)])
 })
 
 it('shows the amount of an added limit', () => {

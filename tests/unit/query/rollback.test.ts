@@ -81,7 +81,7 @@ describe('the rollback of a change', () => {
     expect(file.text).toContain(objects[0].after)
     expect(await exported(file.exportQuery)).toBe(file.text)
     expect([file.name, commands, advice.map(({ text }) => text)]).toEqual([
-      'web-r1.yaml',
+      'prod-deployments-shop-web-r1.yaml',
       [expect.stringMatching(/^kubectl --context "\$\{CONTEXT_OF_prod:\?\}" patch deployment.v1.apps\/web -n shop /)],
       [],
     ])
@@ -393,10 +393,14 @@ it('does not overwrite the manifest of another object with the same name', async
   const run = (key: string) => runCli(['rollback', key, '--at', '2'], { env: { DATABASE_URL: databaseUrl } })
 
   expect([(await run(webKey)).code, (await run('deploy/shop/web')).code]).toEqual([0, 0])
+  expect((await run('cm/shop/web')).code).toBe(0)
+  const files = ['prod-deployments-shop-web-r2.yaml', 'prod-configmaps-shop-web-r2.yaml']
+  expect(files.map((name) => kindsIn(readFileSync(name, 'utf8')))).toEqual([['Deployment'], ['ConfigMap']])
+  writeFileSync(files[1], 'edited')
   const other = await run('cm/shop/web')
   expect(other.err).toContain('already exists with other content')
   expect(other.out).not.toContain('kubectl')
-  expect(kindsIn(readFileSync('web-r2.yaml', 'utf8'))).toEqual(['Deployment'])
+  expect(readFileSync(files[1], 'utf8')).toBe('edited')
 })
 
 it('labels each diff by the freshness of its own resource', async () => {
