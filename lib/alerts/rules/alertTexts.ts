@@ -57,7 +57,12 @@ function filledTexts(
     // The label `name` stands in for a name that is taken from a value.
     const name: Details = typeof details.name === 'object' ? { name: details.name } : {}
     const values = { plain, labels: { ...withSummaryQuote(details), ...shown, ...name, ...rule.labels } }
-    return { labels: { ...labels, ...rule.labels }, texts: mapped(rule.annotations, (text) => wordingOf(text, values)) }
+    // A measure's own message, such as the check that failed, is the description unless the rule has one.
+    const annotations = {
+      ...(details.message !== undefined && { description: '{{ labels.message }}' }),
+      ...rule.annotations,
+    }
+    return { labels: { ...labels, ...rule.labels }, texts: mapped(annotations, (text) => wordingOf(text, values)) }
   }
   const data = {
     value: value ?? Number.NaN,

@@ -1,6 +1,8 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { stateTable } from '@/lib/alerts/evaluation/states/stateTable'
-import { profile } from '@/lib/contract'
+import { renderQuotes } from '@/lib/alerts/quotes/renderQuotes'
+import { alertTexts } from '@/lib/alerts/rules/alertTexts'
+import { alertRuleInput, profile } from '@/lib/contract'
 import { seededRandom } from '../../support/generators/seededRandom'
 import { eventsOf, recordPlain, startMs } from '../../support/history/plainHistory'
 
@@ -79,4 +81,26 @@ it('does not join short differences that recur at each evaluation of a backtest'
   const read = await stateTable['application-unconverged-seconds'].read(scope.reader, cluster, range)
   const seconds = Array.from({ length: 20 }, (_, step) => read({ nowMs: fromMs + step * 60_000 })[0].value)
   expect(Math.max(...seconds)).toBeLessThan(180)
+})
+
+it("names the failed check in the alert of a user's rule, unless the rule has its own description", async () => {
+  const { scope, cluster } = await recordedReports('status', [2])
+  const { nowMs, reader } = scope
+  const measure = { kind: 'state', state: 'application-unconverged-seconds' } as const
+  const read = await stateTable[measure.state].read(reader, cluster, {
+    fromMs: nowMs,
+    toMs: nowMs,
+    windowMs: 900_000,
+    isNow: true,
+  })
+  const [measured] = read({ nowMs })
+  async function descriptionWith(annotations: object) {
+    const thresholds = [{ severity: 'warning', value: 0 }]
+    const rule = alertRuleInput.parse({ name: 'Differs', measure, comparison: '>', thresholds, annotations })
+    const texts = alertTexts(rule, 'plain', { ...measured, threshold: 0, severity: 'warning' }, 'seconds')
+    const text = texts.wordings?.description ?? [texts.annotations.description]
+    return (await renderQuotes({ reader, nowMs, withValues: true }, cluster, [text]))(text)
+  }
+  expect(await descriptionWith({})).toBe('Generation: 2 (desired: 1)')
+  expect(await descriptionWith({ description: 'Call billing.' })).toBe('Call billing.')
 })
