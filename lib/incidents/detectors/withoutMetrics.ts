@@ -41,11 +41,12 @@ const logged = (
     lines: TimelineLogLine[],
   ) => Pick<Suspicion, 'title' | 'summary' | 'nextStep'> & Partial<Suspicion>,
   lacksMetrics = isUnmeasured,
+  gapMs = 30_000,
 ): Finder => ({
   ...detector,
   quietWhen: {},
   detect: (timeline) =>
-    unmeasuredEpisodes(timeline, matches, 30_000, lacksMetrics).map(({ lines, ...episode }) => ({
+    unmeasuredEpisodes(timeline, matches, gapMs, lacksMetrics).map(({ lines, ...episode }) => ({
       ...episode,
       opens: lengthOf(episode) >= sustainedMs ? 'warning' : null,
       clues: [logClue(0.7, lines[0])],
@@ -59,9 +60,29 @@ const showsFullDatabase = ({ kind, fields }: TimelineLogLine) =>
   (kind === 'alarm' && fields.alarm === 'NOSPACE') ||
   (kind === 'apply-failed' && fields.error === 'etcdserver: no space')
 
+/** The leader's checks raise the alarm with each of these. The check at a member's start only stops that member. */
+const raisesCorruptAlarm =
+  /^(failed compaction hash check|detected compaction hash mismatch|found hash mismatch|(compact )?revision from follower|same compact revision then)/i
+
+/** Likewise, it logs the check that raised the CORRUPT alarm, and the requests that were then rejected. */
+const showsCorruption = ({ kind, message, fields }: TimelineLogLine) =>
+  (kind === 'corruption' && raisesCorruptAlarm.test(message)) ||
+  (kind === 'alarm' && fields.alarm === 'CORRUPT') ||
+  (kind === 'apply-failed' && fields.error === 'etcdserver: corrupt cluster')
+
+/** The leader repeats its check every minute, and without clients nothing else is logged in between. */
+const corruptionGapMs = 90_000
+
+const scrapesNear = (timeline: Timeline, { atMs }: TimelineLogLine) =>
+  widened({ fromMs: atMs, toMs: atMs }, 2 * timeline.scrapeMs + 20_000)
+
+/** No other metric shows this alarm, and etcd exports its state only from 3.6 on. */
+const isCorruptionUnmeasured = (timeline: Timeline, line: TimelineLogLine) =>
+  timeline.members.every((member) => Number.isNaN(timeline.peak('corruptAlarm', member, scrapesNear(timeline, line))))
+
 /** Without the alarm's state, metrics miss a database that one more write would take over its quota. */
-function isFullnessUnmeasured(timeline: Timeline, { atMs }: TimelineLogLine): boolean {
-  const near = widened({ fromMs: atMs, toMs: atMs }, 2 * timeline.scrapeMs + 20_000)
+function isFullnessUnmeasured(timeline: Timeline, line: TimelineLogLine): boolean {
+  const near = scrapesNear(timeline, line)
   return timeline.members.every(
     (member) =>
       Number.isNaN(timeline.peak('noSpaceAlarm', member, near)) &&
@@ -108,7 +129,7 @@ export const withoutMetrics: readonly Finder[] = [
   ),
   logged(
     { kind: 'corruption' },
-    ({ kind, fields }) => kind === 'alarm' && fields.alarm === 'CORRUPT',
+    showsCorruption,
     () => ({
       ...alarm,
       title: 'Data corruption',
@@ -116,5 +137,7 @@ export const withoutMetrics: readonly Finder[] = [
       nextStep:
         'Find the member that differs with `etcdctl endpoint hashkv --cluster`. Then run `etcdscope recover` for the steps to replace it.',
     }),
+    isCorruptionUnmeasured,
+    corruptionGapMs,
   ),
 ]

@@ -28,7 +28,8 @@ const readers: { [Name in keyof LogFields]: [read: (value: unknown) => LogFields
   learners: [idList],
   role: [text],
   signal: [text, 'signal'],
-  alarm: [text, 'alarm'],
+  // A failed health check prints the whole record, as in `memberID:1 alarm:NOSPACE`.
+  alarm: [(value) => text(value)?.replace(/^.*alarm: ?(\w+).*$/s, '$1'), 'alarm'],
   version: [text, 'etcd-version'],
   name: [text],
   error: [(value) => (value === '<nil>' ? undefined : text(value)), 'error'],
@@ -39,7 +40,7 @@ const typedNames = new Set(readerList.flatMap(({ zapNames }) => zapNames))
 /** Finds the kind of a line, and keeps only the parts of it that are safe to store. */
 export function classify(record: LogRecord, isSurvey = false): { kind: LogKind; message: string; fields: LogFields } {
   const { message, fields: zap } = (record.fields === undefined ? requestTextAsZap(record.message) : null) ?? record
-  const known = match(message.slice(0, 1_000))
+  const known = readinessAlarm(message, zap) ?? match(message.slice(0, 1_000))
   const readRequest = requestReaders[known.kind]
   if (isSurvey && readRequest !== undefined) return { kind: known.kind, message: '', fields: {} }
   const fields = typedFields(known.groups, zap ?? {})
@@ -70,6 +71,12 @@ function inHex({ voters, learners }: LogFields, message: string): LogFields {
   const isHex = [voters ?? [], learners ?? []].flat().some((id) => /[a-f]/.test(id) || message.startsWith(`${id} `))
   const convert = (id: string) => (isHex ? id : BigInt(id).toString(16))
   return { voters: voters?.map(convert), learners: learners?.map(convert) }
+}
+
+/** `/readyz` logs one message for all of its checks, and only the reason shows an alarm. */
+function readinessAlarm(message: string, zap: JsonObject | undefined): ReturnType<typeof match> | undefined {
+  const alarm = message === 'Health check error' && /alarm activated: (\w+)/.exec(text(zap?.reason) ?? '')?.[1]
+  return alarm ? { kind: 'alarm', groups: { alarm } } : undefined
 }
 
 function match(message: string): { kind: LogKind; groups: JsonObject } {

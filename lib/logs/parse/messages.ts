@@ -83,10 +83,11 @@ export const messageRules = [
   rule('defrag-started', 'defragmenting$', 'starting to defragment'),
   rule('defrag-finished', 'finished defragmenting'),
   rule('quota-exceeded', '(message exceeded backend quota|applying raft message exceeded backend quota)'),
-  rule('alarm', 'alarm (<alarm> )?raised( by peer <peer>)?'),
+  rule('alarm', 'alarm (<alarm> )?raised( by peer <peer>)?', 'serving /health false due to an alarm'),
   rule(
     'corruption',
     '(found|detected) (different|same) (hash|revision then different hash|compact revision)',
+    'found hash mismatch',
     'failed compaction hash check',
     '[Dd]etected compaction hash mismatch',
     '(compact )?revision from follower must be less than',
