@@ -16,6 +16,7 @@ import { failedStart } from './failedStart'
 import { fdExhaustion } from './fdExhaustion'
 import { forcedCluster } from './forcedCluster'
 import { largeValues } from './largeValues'
+import { lateVoter } from './lateVoter'
 import { leaderPlacement } from './leaderPlacement'
 import { leaseExpiry } from './leaseExpiry'
 import { linkCut } from './linkCut'
@@ -106,6 +107,7 @@ export const detectors: readonly Finder[] = [
   rejectedClients,
   hungDisk,
   forcedCluster,
+  lateVoter,
   lostTolerance,
   unstartedLearner,
   slowScrapes,

@@ -3,6 +3,7 @@ import { listText } from '../../core/text/listText'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import { formatCount, formatDuration } from '../../format/units'
 import { quorumLoss, quorumSize } from '../../members/quorum'
+import { lateVoterStep } from '../detectors/lateVoter'
 import { convincingScore, type DetectorFinding } from '../finding'
 import { type Election, leaderOf, rollingRestartWindowMs, type Voter } from './election'
 
@@ -119,6 +120,15 @@ export const eventRules: readonly EventRule[] = [
       // A removed leader exits as abruptly as one that crashes, so only its log can show that a crash came first.
       const score = isFoundInLog(election, 'member-crash') ? 0.9 : 0.98
       return { score, evidence: `${nameOf(election)} was removed from the cluster at the time of the change` }
+    },
+  },
+  {
+    kind: 'voter-added',
+    check: () => "The old leader's log shows whether it stepped down because its quorum was not active.",
+    planned: false,
+    find: ({ findings, change }) => {
+      const found = findings.find(({ stepKind, fromMs }) => stepKind === lateVoterStep && fromMs < change.atMs)
+      return found ? { score: 0.99, evidence: found.summary.replace(/\.$/, '') } : null
     },
   },
   {
