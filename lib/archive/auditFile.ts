@@ -3,67 +3,63 @@ import { maxEventLength, maxValues, parsedOrNull } from '../audit/json'
 import { eventLists, eventsIn } from '../audit/unwrap'
 import { AppError } from '../core/errors'
 import type { JsonObject } from '../core/json/jsonObject'
+import { SkippedRecords } from '../core/parse/skippedRecords'
 import { badFile } from './badFile'
 import { textChunks, textLines } from './textLines'
 
 /** Reads a saved audit log in bounded memory: one event per line, or JSON documents as the clouds export them. */
 
-export interface AuditFileBatch {
-  readonly events: readonly JsonObject[]
-  /** The number of unreadable lines so far. */
-  readonly leftOut: number
-}
+type Batches = AsyncGenerator<readonly JsonObject[]>
 
 /** The format is detected from this many characters at the start of the file. */
 const sampleLength = 4 * 1024 * 1024
 /** Limits JSON nesting, because each level needs memory. This is twice what the API server accepts. */
 const maxDepth = 20_000
 
-export async function* readAuditBatches(file: string, signal: AbortSignal): AsyncGenerator<AuditFileBatch> {
+const otherRecord = 'without a Kubernetes audit event, which has an auditID'
+
+/** Counts in `skipped` what is not an audit event. */
+export async function* readAuditBatches(file: string, signal: AbortSignal, skipped = new SkippedRecords()): Batches {
   let count = 0
-  const readBatches = (await hasEventLines(file, signal)) ? batchesFromLines : batchesFromDocuments
-  for await (const batch of readBatches(file, signal)) {
-    count += batch.events.length
+  const readBatches = (await isLineBased(file, signal)) ? batchesFromLines : batchesFromDocuments
+  for await (const batch of readBatches(file, signal, skipped)) {
+    count += batch.length
     yield batch
   }
-  if (count === 0) throw noEvents(file)
+  if (count === 0) throw badFile(skipped.after(`${file} contains no Kubernetes audit events.`))
 }
 
-const noEvents = (file: string) => badFile(`${file} contains no Kubernetes audit events.`)
-
-async function hasEventLines(file: string, signal: AbortSignal): Promise<boolean> {
+async function isLineBased(file: string, signal: AbortSignal): Promise<boolean> {
   let sample = ''
   for await (const chunk of textChunks(file, signal)) {
     sample += chunk
     if (sample.length >= sampleLength) break
   }
-  return sample.split('\n').some((line) => eventsOfLine(line).length > 0)
+  return !/^\s*[[{]/.test(sample) || sample.split('\n').some((line) => eventsOfLine(line).length > 0)
 }
 
 /** Skips and counts unreadable lines: truncated by log rotation, over a size limit, or other container output. */
-async function* batchesFromLines(file: string, signal: AbortSignal): AsyncGenerator<AuditFileBatch> {
-  let leftOut = 0
-  const skip = { longerThan: maxEventLength, onSkipped: () => leftOut++ }
-  for await (const lines of textLines(file, signal, { skip })) {
-    const events = lines.flatMap((line) => {
-      const found = eventsOfLine(line)
-      if (found.length === 0 && !/^[[\],\s]*$/.test(line) && parsedOrNull(line) === null) leftOut++
-      return found
-    })
-    yield { events, leftOut }
-  }
-  // A final empty batch updates the count, in case the last line was skipped.
-  yield { events: [], leftOut }
+async function* batchesFromLines(file: string, signal: AbortSignal, skipped: SkippedRecords): Batches {
+  const skip = { longerThan: maxEventLength, onSkipped: () => skipped.add('line', unreadable) }
+  for await (const lines of textLines(file, signal, { skip }))
+    yield lines.flatMap((line) => eventsOfLine(line, skipped))
 }
 
+const unreadable = 'with incomplete or too large JSON. Log rotation can cut a line'
+
 /** Ignores text around the braces, such as a container log's time prefix or the comma after a list item. */
-function eventsOfLine(line: string): readonly JsonObject[] {
+function eventsOfLine(line: string, skipped?: SkippedRecords): readonly JsonObject[] {
+  if (/^[[\],\s]*$/.test(line)) return []
   const start = line.indexOf('{')
-  return start === -1 ? [] : [...eventsIn(parsedOrNull(line.slice(start, line.lastIndexOf('}') + 1)))]
+  const value = start === -1 ? null : parsedOrNull(line.slice(start, line.lastIndexOf('}') + 1))
+  if (value !== null) return [...eventsIn(value, () => skipped?.add('record', otherRecord))]
+  if (line.includes(' AUDIT: id=')) skipped?.add('line', 'in the legacy format. Set --audit-log-format=json')
+  else skipped?.add('line', /[{}]/.test(line) ? unreadable : 'without JSON')
+  return []
 }
 
 /** Reads any number of concatenated JSON documents, because Amazon Data Firehose writes them back to back. */
-async function* batchesFromDocuments(file: string, signal: AbortSignal): AsyncGenerator<AuditFileBatch> {
+async function* batchesFromDocuments(file: string, signal: AbortSignal, skipped: SkippedRecords): Batches {
   // Without these buffers, the parser concatenates single characters, which takes 30 bytes of memory per character.
   const parser = new JSONParser({ separator: '', stringBufferSize: 64 * 1024, numberBufferSize: 64 * 1024 })
   let events: JsonObject[] = []
@@ -80,14 +76,14 @@ async function* batchesFromDocuments(file: string, signal: AbortSignal): AsyncGe
       throw badFile(`${file} contains an event with more than ${maxValues.toLocaleString('en-US')} JSON values.`)
     }
     if (level > 0 && !isItem) return
-    for (const event of eventsIn(value)) events.push(event)
+    for (const event of eventsIn(value, () => skipped.add('record', otherRecord))) events.push(event)
     if (isItem) parent.length = 0
     pendingLength = 0
     pendingValues = 0
   }
   const invalid = (problem: string) =>
     total + events.length === 0
-      ? noEvents(file)
+      ? badFile(skipped.after(`${file} contains no Kubernetes audit events before it ${problem}.`))
       : badFile(
           `${file} ${problem} after ${total + events.length} audit events. Export it again. Events are never stored twice.`,
         )
@@ -101,7 +97,7 @@ async function* batchesFromDocuments(file: string, signal: AbortSignal): AsyncGe
       // The parser's message is not used, because it quotes the input, which may contain a secret.
       throw invalid('stops being valid JSON')
     }
-    yield { events, leftOut: 0 }
+    yield events
     total += events.length
     events = []
   }

@@ -1,11 +1,13 @@
 import { createAttributor } from '../audit/attribution/attributor'
 import { recordedThrough } from '../audit/recordedThrough'
-import { requestOf } from '../audit/requestOf'
+import { rejectionOf, requestOf } from '../audit/requestOf'
 import { sourceClusterOf } from '../audit/unwrap'
 import { AppError } from '../core/errors'
 import type { Log } from '../core/log'
+import { SkippedRecords } from '../core/parse/skippedRecords'
 import type { AuditRequest, AuditStore, StoreReader } from '../store'
 import { readAuditBatches } from './auditFile'
+import { badFile } from './badFile'
 
 /** Imports a saved audit log. For an archived cluster, it also attributes the recorded changes to the requests. */
 
@@ -25,7 +27,8 @@ export interface AuditImportOptions {
 export interface AuditImportResult {
   readonly stored: number
   readonly doubles: number
-  readonly leftOut: number
+  /** One sentence for each reason why records were not imported. */
+  readonly skipped: readonly string[]
   /** True if the import matched requests to changes. If false, the collector matches them once it has caught up. */
   readonly isJoined: boolean
 }
@@ -43,7 +46,8 @@ export async function importAudit(options: AuditImportOptions): Promise<AuditImp
     })
   }
   const source = await chooseSource(options)
-  const result = { stored: 0, doubles: 0, leftOut: 0 }
+  const result = { stored: 0, doubles: 0 }
+  const skipped = new SkippedRecords()
   let lastLoggedMs = Date.now()
   let batch: AuditRequest[] = []
   const flush = async () => {
@@ -52,25 +56,28 @@ export async function importAudit(options: AuditImportOptions): Promise<AuditImp
     result.stored += stored
     result.doubles += doubles
   }
-  for await (const { events, leftOut } of readAuditBatches(file, signal)) {
+  for await (const events of readAuditBatches(file, signal, skipped)) {
     for (const event of events) {
-      const request = source === '' || sourceClusterOf(event) === source ? requestOf(event) : null
+      const reason = source === '' || sourceClusterOf(event) === source ? rejectionOf(event) : 'of other clusters'
+      if (reason !== null) skipped.add('event', reason)
+      const request = reason === null ? requestOf(event) : null
       if (request === null) continue
       batch.push(request)
       options.onRequest?.(request)
     }
-    result.leftOut = leftOut
     if (batch.length < batchSize) continue
     await flush()
     if (Date.now() - lastLoggedMs < progressEveryMs) continue
     lastLoggedMs = Date.now()
     log(`${result.stored + result.doubles} requests read`)
   }
+  if (result.stored + result.doubles + batch.length === 0)
+    throw badFile(skipped.after(`${file} contains no audit event that can be imported.`))
   await flush()
   const recordedMs = recordedThrough(row)
   const isJoined = recordedMs === Number.POSITIVE_INFINITY
   if (isJoined) await createAttributor({ reader, store, cluster: row, signal }).run()
-  return { ...result, isJoined }
+  return { ...result, skipped: skipped.sentences(), isJoined }
 }
 
 const shortNameOf = (id: string) => id.slice(id.lastIndexOf('/') + 1)
@@ -78,7 +85,7 @@ const shortNameOf = (id: string) => id.slice(id.lastIndexOf('/') + 1)
 /** Picks the cluster to import from a cloud export, before anything is stored. Returns '' if the log names none. */
 async function chooseSource({ file, sourceCluster, signal }: AuditImportOptions): Promise<string> {
   const found = new Set<string>()
-  for await (const { events } of readAuditBatches(file, signal)) {
+  for await (const events of readAuditBatches(file, signal)) {
     for (const event of events) found.add(sourceClusterOf(event))
     if (found.has('')) break
   }

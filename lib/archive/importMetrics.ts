@@ -45,8 +45,8 @@ export interface MetricImportOptions {
 export interface MetricImportResult {
   /** The number of stored samples. Duplicates from two Prometheus servers with the same timestamp count once. */
   readonly samples: number
-  readonly native: number
-  readonly leftOut: number
+  /** One sentence for each reason why samples were not imported. */
+  readonly skipped: readonly string[]
   readonly hasEstimates: boolean
   readonly members: readonly string[]
   /** The scrapes around each change of a member's state. */
@@ -71,7 +71,7 @@ export async function importMetrics(options: MetricImportOptions): Promise<Metri
   const row = await reader.cluster(options.cluster)
   const members = membersOf(survey, row, options.known)
   const targets = [...members.keys()]
-  if (targets.length === 0) throw badFile(`${file} contains no etcd member metrics.`)
+  if (targets.length === 0) throw badFile(survey.skipped.after(`${file} contains no etcd member metrics.`))
   const archived = row === null || isArchived(row)
   const known = row ?? { ...(await writer.ensureCluster(options.cluster, 'etcd', false)) }
   const firstCollectedMs = await writer.firstSampleMs(known, collectorOnlyMetric)
@@ -84,14 +84,15 @@ export async function importMetrics(options: MetricImportOptions): Promise<Metri
       `${options.cluster} already has collected samples from ${isoOf(firstCollectedMs ?? 0)} onward, and ${file} starts after that time. Nothing was imported.`,
     )
   }
-  if (range.toMs < survey.lastMs)
-    log(
-      `Skipping samples from ${isoOf(range.toMs + 1)} onward because ${options.cluster} already has collected samples from that time.`,
-    )
-  const { leftOut, native, hasEstimates } = survey
+  const { skipped, hasEstimates } = survey
   if (hasEstimates) log(estimatesNote)
   await writer.keepRawSamples(known, range.toMs)
   const { observed, samples } = await importSlices(options, { survey, held, members, cluster: known, toMs: range.toMs })
+  const collected =
+    range.toMs < survey.lastMs
+      ? `from ${isoOf(range.toMs + 1)} onward, because ${options.cluster} already has collected samples from that time, or `
+      : ''
+  skipped.add('sample', `${collected}with the same series and time as another`, survey.samples - samples)
   const described = describeCluster(observed, { source: 'prometheus' })
   if (!options.omitsLeaderChanges) await writeLeaderChanges(known, described.changes, options)
   if (archived) {
@@ -101,7 +102,7 @@ export async function importMetrics(options: MetricImportOptions): Promise<Metri
   }
   await writer.finishMetricImport(known, range)
   const names = [...new Set([...members.values()].map(({ name }) => name))]
-  return { samples, leftOut, native, hasEstimates, members: names, observed, ...range }
+  return { samples, skipped: skipped.sentences(), hasEstimates, members: names, observed, ...range }
 }
 
 async function scanFile(options: MetricImportOptions): Promise<{ survey: FileScan; held: SampleBuffer | null }> {

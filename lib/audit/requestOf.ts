@@ -13,12 +13,23 @@ import { listIn, objectIn, textIn, textsIn } from './json'
 /** Longer fields are truncated, so that one request cannot fill the database. Real names and URLs are much shorter. */
 const maxFieldLength = 500
 
-/** Returns null for an invalid event, and for a RequestReceived event, which a later stage supersedes. */
+/** The beta API had `timestamp`. It comes last, because a log shipper can set it to the time of the delivery. */
+const timeOf = (event: JsonObject) =>
+  Date.parse(textIn(event, 'requestReceivedTimestamp') || textIn(event, 'stageTimestamp') || textIn(event, 'timestamp'))
+
+/** Says why an event yields no request. It completes "Skipped 3 events". */
+export function rejectionOf(event: JsonObject): string | null {
+  if (textIn(event, 'stage') === 'RequestReceived') return 'of the stage RequestReceived, which has no result yet'
+  if (textIn(event, 'auditID') === '') return 'without an auditID'
+  return Number.isNaN(timeOf(event))
+    ? 'without an RFC 3339 time in requestReceivedTimestamp, stageTimestamp or timestamp'
+    : null
+}
+
+/** Returns null for an event that `rejectionOf` rejects. */
 export function requestOf(event: JsonObject): AuditRequest | null {
-  const stage = textIn(event, 'stage')
-  const atMs = Date.parse(textIn(event, 'requestReceivedTimestamp') || textIn(event, 'stageTimestamp'))
-  const id = textIn(event, 'auditID')
-  if (stage === 'RequestReceived' || id === '' || Number.isNaN(atMs)) return null
+  if (rejectionOf(event) !== null) return null
+  const [stage, atMs, id] = [textIn(event, 'stage'), timeOf(event), textIn(event, 'auditID')]
   const endMs = Date.parse(textIn(event, 'stageTimestamp'))
   const user = objectIn(event, 'user')
   const object = objectIn(event, 'objectRef')

@@ -58,15 +58,18 @@ export function passedIfSeen(facts: Facts, isSeen: (member: MemberFacts) => bool
 }
 
 export const lackOfMetrics = ({ origin }: Facts) =>
-  origin === 'files' ? "The files do not have the members' metrics." : "The members' metrics were not read."
+  origin === 'files'
+    ? 'The files do not have the metrics that this check needs.'
+    : "The members' metrics were not read."
 
 export const lackOfSettings = ({ origin, hasKubeconfig }: Facts) =>
   ({
     etcd: hasKubeconfig
-      ? 'etcd does not show its variables or configuration file, and no spec of a Pod supplied them. Its log can show them.'
-      : 'etcd does not show its variables or configuration file. The spec of its Pods (--context) or its log can show them.',
-    apiserver: "The settings are not in the spec of etcd's Pods. Run `etcdscope analyze FILE` on the members' logs.",
-    files: 'The files do not have the settings that each member logs at its start.',
+      ? 'etcd does not show its variables or configuration file, and no spec of a Pod supplied them. Run `etcdscope analyze` on that file or on its log.'
+      : 'etcd does not show its variables or configuration file. Add --context if it runs in Pods, or run `etcdscope analyze` on that file or on its log.',
+    apiserver:
+      "The settings are not in the spec of etcd's Pods. Run `etcdscope analyze FILE` on the members' logs or configuration files.",
+    files: "The files do not show all settings. Add each member's configuration file, or its log from a start.",
   })[origin]
 
 export const distributionOf = ({ distribution = 'plain' }: Facts) => distributions[distribution]

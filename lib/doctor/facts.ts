@@ -1,7 +1,7 @@
 import type { Cluster, DistributionId, EtcdLoad, UnreadableResource } from '../contract'
 import type { JsonObject } from '../core/json/jsonObject'
 import type { ContextTarget } from '../format/clusterCommands'
-import type { StartSettings } from './settings'
+import type { Settings, StartSettings } from './settings'
 
 /** What the checks know about a cluster. A survey, the history and saved files each supply a part of it. */
 
@@ -26,6 +26,8 @@ export type MemberFacts = {
   readonly peerUrls: readonly string[]
 } & IfKnown<
   StartSettings & {
+    /** The settings in its saved configuration, which can have changed since its start. */
+    savedSettings: Settings
     id: string
     /** The URLs at which the survey reached it. */
     respondedAt: readonly string[]
@@ -47,6 +49,8 @@ export type MemberFacts = {
     dbSizeInUseBytes: number
     /** Negative if the quota is disabled. */
     quotaBytes: number
+    /** How many fsyncs its histogram has, even if they are too few for `fsync`. */
+    fsyncCount: number
     fsync: Latency
     commit: Latency
     /** The median to the most distant peer. */
@@ -119,7 +123,7 @@ export type ReadObject = (resource: {
   readonly plural: string
 }) => Promise<JsonObject | undefined>
 
-const withoutUnknown = <T extends object>(facts: T) =>
+export const withoutUnknown = <T extends object>(facts: T) =>
   Object.fromEntries(Object.entries(facts).filter(([, value]) => value !== undefined)) as T
 
 /** The survey is newer, so it takes precedence. The history adds what has happened over time. */

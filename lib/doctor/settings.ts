@@ -13,6 +13,8 @@ export interface StartSettings {
   readonly flags: readonly string[]
   /** The names of all of etcd's environment variables. */
   readonly variables: readonly string[]
+  /** The keys that switch something on in its configuration file. */
+  readonly keys: readonly string[]
 }
 
 /** The settings that should be equal on all members. `max-cpu` describes the host. */
@@ -34,6 +36,7 @@ function defaultsOf(version: string | undefined): Record<string, string | undefi
     'auto-compaction-retention': '0',
     'force-new-cluster': 'false',
     'unsafe-no-fsync': 'false',
+    'strict-reconfig-check': 'true',
     'client-cert-auth': 'false',
     'peer-client-cert-auth': 'false',
     'listen-client-urls': 'http://localhost:2379',
@@ -43,11 +46,11 @@ function defaultsOf(version: string | undefined): Record<string, string | undefi
   }
 }
 
-const switchName = /^(pre-vote|force-new-cluster|unsafe-no-fsync|(peer-)?client-cert-auth)$/
+const switchName = /^(pre-vote|force-new-cluster|unsafe-no-fsync|strict-reconfig-check|(peer-)?client-cert-auth)$/
 
 export const flagOfVariable = (variable: string) => variable.slice('ETCD_'.length).toLowerCase().replaceAll('_', '-')
 
-interface Start {
+export interface Start {
   /** The words after the name of the program. */
   readonly args: readonly string[]
   /** Undefined if the environment is not visible. The value of a variable is undefined if only its name is known. */

@@ -2,7 +2,7 @@ import type { RecordingScope } from '../core/cluster/recordingScope'
 import { scopeFilter } from '../kubernetes'
 import { keyPrefixes, parseKeyText } from '../kubernetes/decode/parseKey'
 import type { ClusterRef, LogEntry, LogSourceId, LogWriter } from '../store'
-import { createLogParser } from './parse/logParser'
+import { createLogParser, type LogParser, tooLongLine } from './parse/logParser'
 import { trackSourceMemberId } from './sourceMemberId'
 
 /** Parses and stores raw log lines. Every log source goes through this module. */
@@ -14,7 +14,7 @@ export interface LogTarget {
   readonly kubernetesPrefixes: readonly string[]
 }
 
-export interface LogIngest {
+export interface LogIngest extends Pick<LogParser, 'skipped'> {
   readonly totals: Readonly<Record<'lines' | 'unrecognized' | 'stored' | 'duplicates' | 'dropped', number>>
   /** Why lines were not recognized, if the cause is known. */
   advice(): string | null
@@ -39,6 +39,7 @@ export function createLogIngest(target: LogTarget, source: LogSourceId, timeZone
   return {
     totals,
     advice: parser.advice,
+    skipped: parser.skipped,
     async add(lines, { nowMs, isLive = false, sinceMs = 0 }) {
       const entries: LogEntry[] = []
       for (let from = 0; from < lines.length; from += linesPerTurn) {
@@ -56,6 +57,7 @@ export function createLogIngest(target: LogTarget, source: LogSourceId, timeZone
     skip() {
       totals.lines++
       totals.unrecognized++
+      parser.skipped.add('line', tooLongLine)
     },
     report: (error) =>
       store.updateLogSource(cluster, {

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { badFile } from '../archive/badFile'
 import { parseMatch } from '../archive/metrics/importedSeries'
-import { fileFacts } from '../archive/offline/fileFacts'
+import { fileChecks } from '../archive/offline/fileChecks'
 import { importedLogReader } from '../archive/offline/importedLogReader'
 import { importFiles } from '../archive/offline/importFiles'
 import type { InputFile } from '../archive/offline/inputFiles'
@@ -11,7 +11,6 @@ import { withSnapshot } from '../archive/snapshot/readSnapshot'
 import { spaceUsage } from '../archive/snapshot/spaceUsage'
 import { systemClock as clock } from '../core/clock'
 import { knownBugs } from '../doctor/knownBugs'
-import { runChecks } from '../doctor/runChecks'
 import { analyzeStored } from '../incidents/record/analyzeStored'
 import { withMeasurements } from '../query/doctor/recordedFacts'
 import type { FileResult } from '../query/report/fileSections'
@@ -59,7 +58,7 @@ export async function analyzeFiles(paths: readonly string[], options: Options) {
     }
     const found = await importFiles(paths, { ...options, ...target, match, folder, report, onSnapshot })
     if (found === null && snapshots.length === 0)
-      throw badFile('No etcd log, metrics, snapshot or etcdctl output was found.')
+      throw badFile('No etcd log, metrics, configuration, snapshot or etcdctl output was found.')
     const { members = [], unidentified = [], span = null } = found ?? {}
     options.progress('Looking for incidents')
     // Analyze as of a time at which all data has settled, even if the members' clocks are ahead.
@@ -99,13 +98,9 @@ export async function analyzeFiles(paths: readonly string[], options: Options) {
       unidentified.map(({ name }) => name),
     )
     const withoutLog = members.flatMap(({ name, events }) => (events.length === 0 ? name : []))
-    const facts = fileFacts(members, unidentified, span?.toMs ?? clock.nowMs())
-    const measured = await withMeasurements(
-      reader,
-      cluster,
-      facts.members,
-      facts.nowMs,
-      'in the last hour of the files',
+    const endMs = span?.toMs ?? clock.nowMs()
+    const checks = await fileChecks(members, unidentified, endMs, (some) =>
+      withMeasurements(reader, cluster, some, endMs, 'in the last hour of the files'),
     )
     const input = {
       files,
@@ -114,7 +109,7 @@ export async function analyzeFiles(paths: readonly string[], options: Options) {
       withoutLog,
       unmatched,
       hasTimes: span !== null,
-      checks: runChecks({ ...facts, members: measured }),
+      checks,
     }
     return { ...data, nowMs: clock.nowMs(), input }
   } finally {

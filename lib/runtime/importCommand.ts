@@ -85,13 +85,7 @@ export async function importMetricsFile(request: ImportRequest & MetricsFlags): 
       `${cluster}: imported metrics for ${result.members.join(', ')} from ${range[0]} to ${range[1]} ` +
         `(${samplesText(result.samples)}).`,
     )
-    const others = request.match === undefined ? '' : 'other clusters or '
-    if (result.leftOut > 0) {
-      log(`Skipped ${samplesText(result.leftOut)} from ${others}metrics that etcdscope does not collect.`)
-    }
-    if (result.native > 0) {
-      log(`Skipped ${samplesText(result.native)} from native histograms, which are not supported.`)
-    }
+    for (const sentence of result.skipped) log(sentence)
   })
 }
 
@@ -118,11 +112,11 @@ export async function importAuditFile(
       log,
       signal,
     })
-    const { stored, doubles, leftOut, isJoined } = result
+    const { stored, doubles, skipped, isJoined } = result
     log(`${cluster}: imported ${plural(stored, 'audit request')}${duplicatesText(doubles)}.`)
-    if (leftOut > 0) log(`Skipped ${linesThatAre(leftOut)} incomplete or too large. Log rotation can cut a line.`)
+    for (const sentence of skipped) log(sentence)
     // Retention does not apply to an archived cluster, which the import has already matched.
-    if (isJoined || stored + doubles === 0) return
+    if (isJoined) return
     log('The collector matches the requests to changes in the background, or at its next start.')
     const setting = `the cluster's audit.keep setting (${formatSpan(keepMs)})`
     if (expired === 0)
@@ -161,10 +155,10 @@ export async function importLogFile(
       nowMs: scope.nowMs,
       signal,
     })
-    const { stored, duplicates, dropped, unrecognized, trimmed } = result
+    const { stored, duplicates, dropped, skipped, trimmed } = result
     log(`${cluster.name}: imported ${plural(stored, 'log line')} of ${result.member}${duplicatesText(duplicates)}.`)
     if (dropped > 0) log(`Dropped ${plural(dropped, 'repetitive line')} above the flood limits.`)
-    if (unrecognized > 0) log(`Skipped ${linesThatAre(unrecognized)} in no known format.`)
+    for (const sentence of skipped) log(sentence)
     if (result.advice !== null) log(result.advice)
     if (trimmed > 0) log(`Deleted the oldest ${plural(trimmed, 'line')}, because the cluster exceeded its limit.`)
     // Lines expire only in a configured cluster, and their age counts from the import.
@@ -183,7 +177,6 @@ function checked(flag: string, schema: ZodType<string>, value: string | undefine
 }
 
 const duplicatesText = (count: number) => (count === 0 ? '' : ` and skipped ${plural(count, 'duplicate')}`)
-const linesThatAre = (count: number) => plural(count, 'line that is', 'lines that are')
 const samplesText = (count: number) => `${count} ${count === 1 ? 'sample' : 'samples'}`
 
 interface MetricsFlags {

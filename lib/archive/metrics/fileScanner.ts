@@ -1,4 +1,5 @@
 import { InvalidLineError } from '../../core/parse/metricLine'
+import { SkippedRecords } from '../../core/parse/skippedRecords'
 import { dayMs } from '../../core/time/lengths'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import { memberIdOf } from '../../members/identity'
@@ -28,13 +29,13 @@ export interface FileScan {
   readonly samplesPerBucket: ReadonlyMap<number, number>
   readonly lines: number
   readonly samples: number
-  /** The number of samples of metrics that are not stored. */
-  readonly leftOut: number
-  /** The number of native histogram samples. They are skipped because their buckets differ from etcd's. */
-  readonly native: number
+  /** The samples that are not read. `samples` does not include them. */
+  readonly skipped: SkippedRecords
   readonly firstMs: number
   readonly lastMs: number
 }
+
+export const nativeHistograms = 'of native histograms. etcdscope reads only the classic _bucket series'
 
 export const bucketMs = 600_000
 /** How far the scraper's clock may be ahead of this machine's. */
@@ -51,11 +52,12 @@ export class FileScanner {
   readonly #samplesPerBucket = new Map<number, number>()
   readonly #pods = new Map<string, string | undefined>()
   readonly #hasSum = new Map<string, boolean>()
+  readonly #samplesPerTarget = new Map<string, number>()
+  readonly #skipped = new SkippedRecords()
+  readonly #unwanted: string
   #line = 0
   #isEnded = false
   #samples = 0
-  #leftOut = 0
-  #native = 0
   #firstMs = Number.POSITIVE_INFINITY
   #lastMs = Number.NEGATIVE_INFINITY
 
@@ -67,6 +69,8 @@ export class FileScanner {
   ) {
     this.#file = file
     this.#onSample = onSample
+    const unselected = Object.keys(reading.match).length > 0 ? 'series that --match does not select, or of ' : ''
+    this.#unwanted = `of ${unselected}metrics that etcdscope does not collect`
     this.#reader = new LineReader((series) => importedSeries(series, reading), reading.atMs, nowMs + maxClockSkewMs)
   }
 
@@ -99,12 +103,12 @@ export class FileScanner {
     }
     this.#isEnded = false
     if (sample === 'native') {
-      this.#native += 1
+      this.#skipped.add('sample', nativeHistograms)
       return
     }
     const { series, atMs, value } = sample
     if (series === null) {
-      this.#leftOut += 1
+      this.#skipped.add('sample', this.#unwanted)
       return
     }
     const { target, metric, labels, part, from } = series
@@ -114,6 +118,7 @@ export class FileScanner {
     else if (!this.#members.has(target) && !genericMetricPattern.test(metric)) this.#members.set(target, null)
     if (!genericMetricPattern.test(metric)) this.#clusters.note(series, atMs, value)
     this.#samples += 1
+    this.#samplesPerTarget.set(target, (this.#samplesPerTarget.get(target) ?? 0) + 1)
     this.#onSample(series, atMs, value)
     this.#firstMs = Math.min(this.#firstMs, atMs)
     this.#lastMs = Math.max(this.#lastMs, atMs)
@@ -134,15 +139,19 @@ export class FileScanner {
         `${this.#file} contains several clusters: ${several.by}. Choose one with --match ${several.match}. Nothing was imported.`,
       )
     }
+    const foreign = [...this.#samplesPerTarget].reduce(
+      (sum, [target, n]) => sum + (this.#members.has(target) ? 0 : n),
+      0,
+    )
+    this.#skipped.add('sample', "of targets that have none of etcd's own metrics", foreign)
     return {
       members: this.#members,
       pods: this.#pods,
       hasEstimates: [...this.#hasSum.values()].includes(false),
       samplesPerBucket: this.#samplesPerBucket,
       lines: this.#line,
-      samples: this.#samples,
-      leftOut: this.#leftOut,
-      native: this.#native,
+      samples: this.#samples - foreign,
+      skipped: this.#skipped,
       firstMs: this.#firstMs,
       lastMs: this.#lastMs,
     }

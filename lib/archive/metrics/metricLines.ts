@@ -33,6 +33,7 @@ const unreadable = (file: string, what: string) => badFile(`${file} ${what}. Not
 interface JsonSeries {
   readonly metric?: Readonly<Record<string, string>>
   readonly values?: readonly unknown[]
+  readonly histograms?: readonly unknown[]
   readonly timestamps?: readonly number[]
 }
 
@@ -49,12 +50,14 @@ function rangeQueryLines(text: string, file: string): string[] {
   if (data?.resultType !== 'matrix' || !Array.isArray(data.result)) {
     throw unreadable(file, 'contains no range query results. Export them from /api/v1/query_range')
   }
-  return data.result.flatMap(({ metric = {}, values = [] }: JsonSeries) => {
+  return data.result.flatMap(({ metric = {}, values = [], histograms = [] }: JsonSeries) => {
     const name = formatLabels(metric)
-    return values.map((pair) => {
+    const lines = values.map((pair) => {
       const [seconds, value] = Array.isArray(pair) ? pair : []
       return `${name} ${value} ${seconds}`
     })
+    // A native histogram has braces in place of its value.
+    return [...lines, ...histograms.map(() => `${name} {}`)]
   })
 }
 

@@ -1,3 +1,4 @@
+import { listText } from '../../core/text/listText'
 import { dayMs } from '../../core/time/lengths'
 import { hullOf, lengthOf, type TimeSpan } from '../../core/time/timeSpan'
 import { createLogIngest, type LogTarget } from '../../logs/logIngest'
@@ -36,10 +37,17 @@ export async function importFiles(paths: readonly string[], options: Options) {
   const logged = { ...all, fromMs: Math.max(all.fromMs, all.toMs - maxLogAgeMs) }
   const scraped: ObservedMember[] = []
   const spans: TimeSpan[] = lengthOf(logged) > 0 ? [logged] : []
-  for (const { file, kind, members: found } of surveys) {
+  for (const { file, kind, members: found, skipped } of surveys) {
     await attempt(options, file, async () => {
-      if (found.every(({ atMs }) => atMs === undefined))
-        return report(file.name, 'The status at one unknown time.', true)
+      if (found.every(({ atMs }) => atMs === undefined)) {
+        const described = found.filter(({ scrape, config }) => scrape ?? config)
+        const names = joined.flatMap(({ name, sources }) =>
+          sources.some((one) => described.includes(one)) ? name : [],
+        )
+        const subject = kind === 'config' ? 'The configuration' : 'One scrape'
+        const result = names.length > 0 ? `${subject} of ${listText(names)}.` : 'The status at one unknown time.'
+        return report(file.name, skipped.after(result), true)
+      }
       if (kind === 'metrics') {
         const reading = { ...defaultReadOptions, match, instance: file.name }
         const known = joined.flatMap(({ name, ids, sources }) => {
@@ -61,7 +69,8 @@ export async function importFiles(paths: readonly string[], options: Options) {
         })
         scraped.push(...result.observed)
         spans.push(result)
-        return report(file.name, `Samples: ${result.samples}.${result.hasEstimates ? ` ${estimatesNote}` : ''}`, true)
+        const notes = [...(result.hasEstimates ? [estimatesNote] : []), ...result.skipped]
+        return report(file.name, [`Samples: ${result.samples}.`, ...notes].join(' '), true)
       }
       for (const facts of found) {
         const member = joined.find(({ sources }) => sources.includes(facts))?.name
@@ -69,16 +78,14 @@ export async function importFiles(paths: readonly string[], options: Options) {
         const ingest = createLogIngest(options, { member, type: 'import', name: '' }, timeZone, facts.log.origin)
         for await (const lines of logLinesOf(file, options, 'Importing', ingest.skip))
           await ingest.add(lines, { nowMs, sinceMs: logged.fromMs })
-        const { stored, dropped, unrecognized } = ingest.totals
+        const { stored, dropped } = ingest.totals
         const cut = facts.log.events.some(({ atMs }) => atMs < logged.fromMs)
           ? ' Lines before the last 90 days of the logs were skipped.'
           : ''
-        report(
-          file.name,
-          `Log lines of ${member}: ${stored} used, ${dropped} repetitive and ${unrecognized} not recognized.${cut}`,
-          true,
-        )
+        const counts = `Log lines of ${member}: ${stored} used and ${dropped} repetitive.${cut}`
+        report(file.name, ingest.skipped.after(counts), true)
       }
+      for (const sentence of skipped.sentences()) report(file.name, sentence, true)
     })
   }
   if (spans.length === 0 && joined.some(({ atMs }) => atMs !== undefined))

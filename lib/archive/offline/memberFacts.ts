@@ -1,8 +1,10 @@
+import type { Facts } from '../../doctor/facts'
 import type { StartSettings } from '../../doctor/settings'
 import { type Identity, joinSources } from '../../members/identity'
 import type { Line } from '../../members/observations'
 import { membershipKinds } from '../../members/readLine'
 import { badFile } from '../badFile'
+import type { SavedScrape } from './lastScrape'
 
 /** What one file shows about one member. */
 export interface MemberFacts extends Identity {
@@ -16,6 +18,10 @@ export interface MemberFacts extends Identity {
   isLearner?: boolean | undefined
   /** What the log shows of the command line and the environment at the last start. */
   start?: Partial<StartSettings>
+  /** Its saved configuration. The defaults depend on the version, which only other files show. */
+  config?: { settingsAt(version: string | undefined): Partial<StartSettings>; readonly quotaBytes: number | undefined }
+  scrape?: SavedScrape
+  alarms?: NonNullable<Facts['alarms']>
   /** True if a saved member list has this member. */
   isListed?: boolean
   problem?: string | undefined

@@ -1,19 +1,19 @@
 import { stat } from 'node:fs/promises'
-import { InvalidLineError } from '../../core/parse/metricLine'
+import { SkippedRecords } from '../../core/parse/skippedRecords'
 import { createLogParser, maxLogLineLength } from '../../logs/parse/logParser'
-import { memberIdOf } from '../../members/identity'
 import type { Line } from '../../members/observations'
 import { readLine, stateKinds } from '../../members/readLine'
 import { badFile } from '../badFile'
-import { defaultReadOptions, etcdPodOf, importedSeries, type MetricReadOptions } from '../metrics/importedSeries'
-import { LineReader } from '../metrics/lineReader'
-import { metricLines } from '../metrics/metricLines'
+import { logsIn } from '../combinedLogs'
+import type { MetricReadOptions } from '../metrics/importedSeries'
 import { textChunks, textLines } from '../textLines'
+import { configFacts } from './configFacts'
 import { etcdctlFacts } from './etcdctlOutput'
 import type { InputContext, InputFile } from './inputFiles'
 import { LoggedStart } from './loggedStart'
 import { LoggedIdentities, placeOf } from './logIdentity'
 import type { MemberFacts } from './memberFacts'
+import { metricFacts } from './metricFacts'
 
 interface Options extends Pick<MetricReadOptions, 'match'>, Pick<InputContext, 'signal' | 'progress'> {
   readonly nowMs: number
@@ -51,55 +51,36 @@ export async function surveyFile(file: InputFile, options: Options) {
     head += chunk
     if (head.length > maxLogLineLength) break
   }
-  if (/^(# (TYPE|HELP) |(etcd|go|grpc|process)_\w+[{ ][\w"])|"__name__"|^\{__name__=/m.test(head))
-    return { file, kind: 'metrics', members: await metricFacts(file, options) } as const
+  if (/^(# (TYPE|HELP) |(etcd|go|grpc|process)_\w+[{ ][\w"])|^\s+etcd_\w+\{\w+="|"__name__"|^\{__name__=/m.test(head))
+    return { file, kind: 'metrics', ...(await metricFacts(file, options.match, options.signal)) } as const
+  const skipped = new SkippedRecords()
   // A log comes first, because a container's start script can print etcdctl's output into it.
-  const logged = await logFacts(file, options)
-  if (logged.length > 0) return { file, kind: 'log', members: logged } as const
-  const members = etcdctlFacts(head)
-  if (members === null) throw badFile('It has no etcd log lines with times, metrics or etcdctl output.')
-  return { file, kind: 'etcdctl', members } as const
+  const logged = await logFacts(file, options, skipped)
+  if (logged.length > 0) return { file, kind: 'log', members: logged, skipped } as const
+  const configured = configFacts(head)
+  const members = configured ?? etcdctlFacts(head)
+  if (members === null)
+    throw badFile(skipped.after('It has no etcd log lines with times, metrics, configuration or etcdctl output.'))
+  if (configured === null) return { file, kind: 'etcdctl', members, skipped: new SkippedRecords() } as const
+  const { hint } = placeOf(file.name.replace(/(\.conf)?\.(ya?ml|conf|env)$/, ''))
+  return {
+    file,
+    kind: 'config',
+    members: members.map((one) => ({ ...one, hint })),
+    skipped: new SkippedRecords(),
+  } as const
 }
 
-async function metricFacts(file: InputFile, { signal, match }: Options): Promise<MemberFacts[]> {
-  const reading = { ...defaultReadOptions, match, instance: file.name }
-  const reader = new LineReader((series) => importedSeries(series, reading), 0, Number.POSITIVE_INFINITY)
-  const [found, latest] = [new Map<string, MemberFacts & { ids: string[] }>(), new Map<string, number>()]
-  let lineNumber = 0
-  function read(line: string) {
-    lineNumber++
-    try {
-      return reader.read(line)
-    } catch (error) {
-      throw error instanceof InvalidLineError ? badFile(`Line ${lineNumber}: ${error.message}.`) : error
-    }
-  }
-  for await (const lines of metricLines(file.path, signal)) {
-    for (const sample of lines.map(read)) {
-      if (sample === null || sample === 'native' || !sample.series?.metric.startsWith('etcd_')) continue
-      const { target, metric, labels, from } = sample.series
-      if (sample.atMs < (latest.get(target + metric) ?? 0)) continue
-      latest.set(target + metric, sample.atMs)
-      const facts = found.get(target) ?? {
-        ids: [],
-        instance: target,
-        ...(target === file.name ? { hint: placeOf(target).hint } : { target, pod: etcdPodOf(from) }),
-      }
-      found.set(target, facts)
-      if (sample.atMs > (facts.atMs ?? 0)) facts.atMs = sample.atMs
-      const id = metric === 'etcd_server_id' ? memberIdOf(labels.server_id) : undefined
-      if (id !== undefined) facts.ids = [id]
-      if (labels.server_version) facts.version = labels.server_version
-      if (metric === 'etcd_mvcc_db_total_size_in_bytes') facts.dbSizeBytes = sample.value
-      if (metric === 'etcd_server_quota_backend_bytes') facts.quotaBytes = sample.value
-    }
-  }
-  if (found.size === 0)
-    throw badFile(`It contains no etcd member metrics${Object.keys(match).length > 0 ? ' that --match selects' : ''}.`)
-  return [...found.values()]
-}
+/** A dump of all namespaces can also have the logs of an application's own etcd. */
+const controlPlanePod = /^(kube-system|openshift-etcd)\/[^/]+$/
 
-async function logFacts(file: InputFile, options: Options, origin?: string): Promise<MemberFacts[]> {
+/** `skipped` counts the lines of a file that gives no facts, and the logs that are left out. */
+async function logFacts(
+  file: InputFile,
+  options: Options,
+  skipped: SkippedRecords,
+  origin?: string,
+): Promise<MemberFacts[]> {
   const parser = createLogParser({ member: '', timeZone: options.timeZone, origin, isSurvey: true })
   const log = { origin, events: [] as Line[], clusterIds: new Set<string>() }
   const facts: MemberFacts & { ids: string[] } = { ids: [], log }
@@ -135,17 +116,27 @@ async function logFacts(file: InputFile, options: Options, origin?: string): Pro
   }
   const advice = parser.advice()
   if (!isEtcd && advice !== null) throw badFile(advice)
+  if (!isEtcd && origin === undefined) skipped.addAll(parser.skipped)
   if (!isEtcd) return []
-  if (parser.origins.size > 1)
-    return (await Promise.all([...parser.origins].map((one) => logFacts(file, options, one)))).flat()
+  const logs = origin === undefined ? logsIn(parser) : []
+  if (logs.length > 0) {
+    const own = logs.some((one) => controlPlanePod.test(one)) ? logs.filter((one) => controlPlanePod.test(one)) : logs
+    skipped.add('log', "of Pods outside the control plane's namespace", logs.length - own.length)
+    return (await Promise.all(own.map((one) => logFacts(file, options, skipped, one)))).flat()
+  }
   // One member has several IDs if it was replaced, but then it logs its name as it starts.
   if ((names.size || facts.ids.length) > 1)
     throw badFile('It mixes the lines of several members. Save one file per member.')
   const { path, pod, hint } = placeOf(file.name)
-  const [prefix] = parser.origins
+  // The name of the file says more about a single log than the host does, because the user chooses it.
+  const [prefix] =
+    origin === undefined ? [...parser.origins].flatMap(([name, kind]) => (kind === 'host' ? [] : name)) : [origin]
+  const inner = placeOf(prefix ?? '')
   const fromMs = log.events.reduce((first, { atMs }) => Math.min(first, atMs), lastMs)
-  const stream = { path: `${path} ${prefix ?? ''}`, fromMs, toMs: facts.atMs ?? fromMs, peers: [...peers] }
-  const place = prefix === undefined ? { pod, hint } : { pod: origin ?? pod, hint: prefix }
+  const stream = { path: `${path} ${inner.path}`, fromMs, toMs: facts.atMs ?? fromMs, peers: [...peers] }
+  // An origin without a file's suffix names a Pod, container or host.
+  const innerPod = inner.path === origin ? inner.hint : (inner.pod ?? pod)
+  const place = prefix === undefined ? { pod, hint } : { pod: innerPod, hint: inner.hint }
   const { own } = identities
   return [{ ...facts, ...own, ...place, stream, name: [...names][0] ?? own.name }, ...identities.peers.values()]
 }

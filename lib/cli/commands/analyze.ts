@@ -11,7 +11,7 @@ import { visibleLines } from '../terminal/visibleText'
 export const analyze = command(
   {
     name: 'analyze',
-    summary: 'write an HTML report from saved logs, metrics, a snapshot or a must-gather',
+    summary: 'write an HTML report from saved logs, metrics, configurations, a snapshot or a dump',
     about: 'Needs no server or configuration, and leaves only the report behind.',
     arguments: {
       paths: { placeholder: 'PATH...', help: 'files, directories or archives', completes: 'file', repeats: true },

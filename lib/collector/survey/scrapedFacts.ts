@@ -15,6 +15,7 @@ const names = {
   roundTrip: 'etcd_network_peer_round_trip_time_seconds',
   sentBytes: 'etcd_network_peer_sent_bytes_total',
   sendFailures: 'etcd_network_peer_sent_failures_total',
+  hasLeader: 'etcd_server_has_leader',
   quota: 'etcd_server_quota_backend_bytes',
   start: 'process_start_time_seconds',
   clusterVersion: 'etcd_cluster_version',
@@ -29,7 +30,6 @@ export const surveyedFamilies: ReadonlySet<string> = new Set([
   ...Object.values(names),
   ...vitalFamilies,
   'etcd_server_is_leader',
-  'etcd_server_has_leader',
   'etcd_server_is_learner',
   'etcd_mvcc_db_total_size_in_bytes',
   'etcd_mvcc_db_total_size_in_use_in_bytes',
@@ -41,7 +41,9 @@ const numberIn = (scrape: Scrape, name: keyof typeof names) => seriesIn(scrape, 
 const timeIn = (scrape: Scrape, name: keyof typeof names) => (numberIn(scrape, name) ?? 0) * 1000 || undefined
 
 export function scrapedFacts(scrape: Scrape): Partial<MemberFacts> {
-  const { isLeader, hasLeader, isLearner, version, dbSizeBytes, dbSizeInUseBytes, peers } = vitalsOf(scrape, 0)
+  const { isLeader, isLearner, version, dbSizeBytes, dbSizeInUseBytes, peers } = vitalsOf(scrape, 0)
+  const leaderGauge = numberIn(scrape, 'hasLeader')
+  const hasLeader = leaderGauge === undefined ? undefined : leaderGauge === 1
   // The series of a removed peer stays until the member restarts.
   const roundTrips = seriesIn(scrape, 'roundTrip').flatMap(({ labels, value, histogram }) =>
     value > 0 && histogram && peers.get(labels.To ?? '') ? percentileOf(0.5, histogram) : [],
@@ -51,13 +53,14 @@ export function scrapedFacts(scrape: Scrape): Partial<MemberFacts> {
     isLeader,
     isLearner: isLearner ?? undefined,
     isHealthy: hasLeader,
-    problem: hasLeader ? undefined : 'has no leader',
+    problem: hasLeader === false ? 'has no leader' : undefined,
     version: version ?? undefined,
     clusterVersion: seriesIn(scrape, 'clusterVersion').find(({ value }) => value === 1)?.labels.cluster_version,
     startedMs: timeIn(scrape, 'start'),
     dbSizeBytes: dbSizeBytes ?? undefined,
     dbSizeInUseBytes: dbSizeInUseBytes ?? undefined,
     quotaBytes: numberIn(scrape, 'quota') || undefined,
+    fsyncCount: numberIn(scrape, 'fsync'),
     fsync: latencyOf(seriesIn(scrape, 'fsync')[0]),
     commit: latencyOf(seriesIn(scrape, 'commit')[0]),
     roundTripSeconds: roundTrips.length > 0 ? Math.max(...roundTrips) : undefined,

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import type { ApiClient } from '../../apiserver'
 import type { ClusterSettings } from '../../config/settings'
+import { type Container, containerStart, podWithContainers } from '../../doctor/containerStart'
 import type { MemberFacts } from '../../doctor/facts'
 import { settingsOfStart } from '../../doctor/settings'
 import { readCertificateChain } from '../../etcd'
@@ -10,14 +11,7 @@ import type { SurveyContext } from './surveyContext'
 
 /** Reads the settings of etcd's Pods from their specs, and their certificates through port forwards. */
 
-const container = z.object({
-  name: z.string(),
-  command: z.array(z.string()).default([]),
-  args: z.array(z.string()).default([]),
-  env: z.array(z.object({ name: z.string(), value: z.string().optional() })).default([]),
-  envFrom: z.array(z.unknown()).default([]),
-})
-const podList = z.object({ items: z.array(z.object({ spec: z.object({ containers: z.array(container) }) })) })
+const podList = z.object({ items: z.array(podWithContainers) })
 
 export interface SurveyedPod extends EtcdPod {
   /** The defaults depend on the version, which is known only after the member has responded. */
@@ -40,12 +34,10 @@ export async function surveyPods(
   return await Promise.all(pods)
 }
 
-function factsOf(name: string, etcd: z.infer<typeof container> | undefined, version: string | undefined): MemberFacts {
-  const [program = '', ...args] = [...(etcd?.command ?? []), ...(etcd?.args ?? [])]
-  // A script or the entry point of the image can set anything.
-  if (etcd === undefined || !/(^|\/)etcd$/.test(program)) return { name, clientUrls: [], peerUrls: [] }
-  const env = etcd.envFrom.length > 0 ? undefined : Object.fromEntries(etcd.env.map((one) => [one.name, one.value]))
-  const start = settingsOfStart({ args, env, version })
+function factsOf(name: string, etcd: Container | undefined, version: string | undefined): MemberFacts {
+  const given = etcd && containerStart(etcd)
+  if (given === undefined) return { name, clientUrls: [], peerUrls: [] }
+  const start = settingsOfStart({ ...given, version })
   const urlsIn = (flag: string) => start.settings?.[flag]?.split(',') ?? []
   return {
     name,

@@ -29,7 +29,8 @@ export const disks: Check = {
         slow.map(({ detail }) => detail),
         "Put etcd's data directory on an SSD that nothing else uses. On a cloud volume, raise its IOPS.",
       )
-    const hasMetrics = facts.members.some(({ startedMs }) => startedMs !== undefined)
+    const isCounted = facts.members.some(({ fsync, fsyncCount }) => fsync === undefined && fsyncCount !== undefined)
+    const isScraped = facts.origin !== 'files' && facts.members.some(({ startedMs }) => startedMs !== undefined)
     const down = facts.members.filter(({ isHealthy, version }) => isHealthy === false && version === undefined)
     if (down.length > 0 && down.length === facts.members.length) return unknown('No member responded.')
     const peakSeconds = Math.max(...facts.members.map(({ fsync }) => fsync?.peakSeconds ?? 0))
@@ -37,7 +38,7 @@ export const disks: Check = {
     return passedIfSeen(
       facts,
       (member) => member.fsync !== undefined && !down.includes(member),
-      hasMetrics ? `Fewer than ${minObservations} writes were synced to the disk.` : lackOfMetrics(facts),
+      isCounted || isScraped ? `Fewer than ${minObservations} WAL fsyncs were measured.` : lackOfMetrics(facts),
       `The highest p99 of a WAL fsync is ${seconds(Math.max(...facts.members.map(({ fsync }) => fsync?.p99Seconds ?? 0)))}.${stall}`,
     )
   },

@@ -35,6 +35,34 @@ const upgrades: readonly Upgrade[] = [
 const v2Advice =
   'If --enable-v2 was ever set, run `etcdutl check v2store --data-dir DIR` on each member, because v2 data stops 3.6. Use etcdutl 3.5.32 or later, which also reads the WAL.'
 
+function removedSettings({ to, removedFlags, isAnnounced }: Upgrade, members: readonly MemberFacts[]) {
+  const isRemoved = (flag: string) => removedFlags?.test(flag) === true
+  const uses = (read: (member: MemberFacts) => readonly string[] | undefined) =>
+    [...new Set(members.flatMap((one) => read(one) ?? []))].map((name) => ({
+      name,
+      on: namesOf(members.filter((one) => read(one)?.includes(name))),
+    }))
+  const [removes, ignores] = isAnnounced
+    ? ['is expected to remove', 'is expected to ignore']
+    : ['has removed', 'will ignore']
+  // etcd refuses to start with an unknown flag, but starts with an unknown variable or key.
+  const details = [
+    ...uses(({ flags }) => flags?.filter(isRemoved)).map(
+      ({ name, on }) => `${to} ${removes} --${name}, which is set on ${on}.`,
+    ),
+    ...uses(({ variables }) => variables?.filter((name) => isRemoved(flagOfVariable(name)))).map(
+      ({ name, on }) => `${to} ${ignores} ${name}, which is set on ${on}.`,
+    ),
+    ...uses(({ keys }) => keys?.filter(isRemoved)).map(
+      ({ name, on }) => `${to} ${ignores} ${name}, which is set in the configuration file of ${on}.`,
+    ),
+  ]
+  const advice = isAnnounced
+    ? `Remove these settings before an upgrade to ${to}.`
+    : `Replace these settings as the upgrade guide of ${to} describes.`
+  return { details, fix: details.length > 0 ? [advice] : [] }
+}
+
 export const nextUpgrade: Check = {
   id: 'next-upgrade',
   topic: 'Versions',
@@ -43,46 +71,36 @@ export const nextUpgrade: Check = {
   source: `${etcdDocs}/upgrades/upgrading-etcd/`,
   run(facts) {
     const [oldest] = facts.members.flatMap(({ version }) => version ?? []).sort(compareVersions)
-    if (oldest === undefined) return unknown(lackOfMetrics(facts))
+    if (oldest === undefined) {
+      // A configuration does not show the version, but a removed setting matters for whichever upgrade is still ahead.
+      const found = upgrades.map((one) => removedSettings(one, facts.members))
+      const details = found.flatMap((one) => one.details)
+      return details.length > 0 ? warning(details, ...found.flatMap(({ fix }) => fix)) : unknown(lackOfMetrics(facts))
+    }
     const upgrade = upgrades.find(({ from }) => from === minorVersion(oldest))
     if (upgrade === undefined) return unknown(`The requirements for an upgrade from ${oldest} are not known.`)
     const { from, to, minimum, removedFlags, isAnnounced } = upgrade
-    const members = startedOf(facts).filter(({ version = '' }) => minorVersion(version) === from)
-    const outdated = byValue(members, ({ version = '' }) =>
-      compareVersions(version, minimum) < 0 ? version : undefined,
+    const members = startedOf(facts).filter(({ version }) => version === undefined || minorVersion(version) === from)
+    const outdated = byValue(members, ({ version }) =>
+      version !== undefined && compareVersions(version, minimum) < 0 ? version : undefined,
     )
-    const isRemoved = (flag: string) => removedFlags?.test(flag) === true
-    const uses = (read: (member: MemberFacts) => readonly string[]) =>
-      [...new Set(members.flatMap(read))].map((name) => ({
-        name,
-        on: namesOf(members.filter((one) => read(one).includes(name))),
-      }))
-    const flags = uses((member) => member.flags?.filter(isRemoved) ?? [])
-    // etcd refuses to start with an unknown flag, but only warns about an unknown variable.
-    const variables = uses((member) => member.variables?.filter((name) => isRemoved(flagOfVariable(name))) ?? [])
-    const [removes, ignores] = isAnnounced
-      ? ['is expected to remove', 'is expected to ignore']
-      : ['has removed', 'will ignore']
-    const advice = isAnnounced
-      ? `Remove these settings before an upgrade to ${to}.`
-      : `Replace these settings as the upgrade guide of ${to} describes.`
+    const removed = removedSettings(upgrade, members)
     const details = [
       ...outdated.map(
         ({ value, members: on }) =>
           `An upgrade to ${to} needs ${minimum} or later, but ${value} runs on ${namesOf(on)}.`,
       ),
-      ...flags.map(({ name, on }) => `${to} ${removes} --${name}, which is set on ${on}.`),
-      ...variables.map(({ name, on }) => `${to} ${ignores} ${name}, which is set on ${on}.`),
+      ...removed.details,
     ]
     if (details.length > 0)
       return warning(
         [...details, ...hiddenSettings(facts)],
         ...(outdated.length > 0 ? [`Before the upgrade, update every member to ${minimum} or later.`] : []),
-        ...(flags.length + variables.length > 0 ? [advice] : []),
+        ...removed.fix,
         ...(to === '3.6' ? [v2Advice] : []),
       )
     if (removedFlags === null) return unknown(`It is not known whether ${to} accepts the flags of ${from}.`)
-    const isSeen = (member: MemberFacts) => member.version !== undefined && member.variables !== undefined
+    const isSeen = ({ version, flags, variables }: MemberFacts) => [version, flags, variables].every(Boolean)
     const outcome = passedIfSeen(
       facts,
       isSeen,

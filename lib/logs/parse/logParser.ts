@@ -1,11 +1,13 @@
 import { hash } from 'node:crypto'
 import type { LogFields } from '../../contract/clusters/etcdLog'
+import { SkippedRecords } from '../../core/parse/skippedRecords'
 import type { LogEntry } from '../../store'
 import { classify } from './classify'
 import { type LogRecord, recordAfterPrefix, recordOf } from './formats'
 import { usualLevel } from './messages'
 import { embedsEtcd, isEtcd, isEtcdExit, isEtcdTool, isFromClient, isFromServer, isRke2 } from './programs'
 import { maxDetails, scrub, startOf, withoutQuoted } from './scrub'
+import { Sections } from './sections'
 import { flagErrorOf, rejectedConfiguration, withoutValues } from './startErrors'
 import { trackTemporaryEtcd } from './temporaryEtcd'
 import type { LogTimeContext } from './times'
@@ -19,8 +21,10 @@ export interface ParsedLines {
 }
 
 export interface LogParser {
-  /** The Pods, containers or nodes that the prefixes of etcd's lines have named so far. */
-  readonly origins: ReadonlySet<string>
+  /** The Pods, containers, files or hosts to which prefixes and markers have attributed etcd's lines so far. */
+  readonly origins: ReadonlyMap<string, 'prefix' | 'section' | 'host'>
+  /** The lines that gave no entry so far, apart from empty lines and stack traces. */
+  readonly skipped: SkippedRecords
   /** Why lines were not recognized so far, if the cause is known. */
   advice(): string | null
   /**
@@ -32,6 +36,15 @@ export interface LogParser {
 
 /** A transaction's line has about 100 bytes per operation, so this is far more than etcd writes. */
 export const maxLogLineLength = 1024 * 1024
+export const tooLongLine = 'of more than 1 MiB'
+const reasons = {
+  unrecognized: 'in no known format',
+  otherLog: "outside the member's log",
+  otherProgram: 'of other programs',
+  temporary: 'of the temporary etcd that k3s and RKE2 run at a restart',
+  debug: 'at the debug level',
+} as const
+type Unread = keyof typeof reasons | 'ignored'
 const maxStackFrames = 8
 const maxNames = 100
 /** By default, etcd logs `request stats` only for calls slower than this. At debug level, it logs every call. */
@@ -48,7 +61,7 @@ const otherOutput = /^(-- |Usage:$|\[WARNING\] Deprecated|[IWEF]\d{4} \d\d:|time
 export interface LogParserOptions {
   readonly member: string
   readonly timeZone?: string | undefined
-  /** In a merged log, only the lines with this prefix are read. */
+  /** In a merged log, only the lines of this origin are read. */
   readonly origin?: string | undefined
   /** Omits the digests and the text of requests and failed probes, which take most of the time. Such entries must not be stored. */
   readonly isSurvey?: boolean
@@ -57,7 +70,8 @@ export interface LogParserOptions {
 /** Creates the parser for one member's log. It is stateful, because a line or a panic can span several calls. */
 export function createLogParser(options: LogParserOptions): LogParser {
   const { member, timeZone, origin, isSurvey = false } = options
-  const origins = new Set<string>()
+  const origins = new Map<string, 'prefix' | 'section' | 'host'>()
+  const [sections, skipped] = [new Sections(), new SkippedRecords()]
   /** Processes and containers with other names that have written etcd's lines, such as `docker run` in a unit. */
   const launchers = new Set<string>()
   const partial = new Map<string | undefined, string>()
@@ -107,15 +121,16 @@ export function createLogParser(options: LogParserOptions): LogParser {
     return !launchers.has(`${name} ${pid}`)
   }
 
-  function read(line: Unwrapped, context: LogTimeContext, fallbackMs: number): LogEntry | 'skipped' | 'unrecognized' {
+  function read(line: Unwrapped, context: LogTimeContext, fallbackMs: number): LogEntry | Unread {
     const { text, program } = line
-    if (origin !== undefined && line.origin !== origin) return 'skipped'
+    if (text.trim() === '') return 'ignored'
+    if (sections.current === null || (origin !== undefined && (line.origin ?? line.host) !== origin)) return 'otherLog'
     const plain = (kind: 'panic' | 'fatal' | 'process-exited', level: 'fatal' | 'error', safeText?: string) => {
       const message = safeText ?? scrub(withoutQuoted(text))
       return entryOf(line, { atMs: undefined, level, message }, { kind, message, fields: {} }, fallbackMs)
     }
     if (program === 'systemd' || program === 'init.scope' || program === 'kernel')
-      return isEtcdExit(text) ? plain('process-exited', 'error') : 'skipped'
+      return isEtcdExit(text) ? plain('process-exited', 'error') : 'otherProgram'
     // Under systemd, etcd 3.4 logs plain text without a time or level. The journal provides both.
     const hasPlainText = program === 'etcd' || program === 'etcd.service'
     let record = recordOf(line, context)
@@ -123,10 +138,11 @@ export function createLogParser(options: LogParserOptions): LogParser {
       record = recordAfterPrefix(line, context)
       if (record !== null && !isFromServer(record) && !isFromClient(record)) record = null
     }
-    if (isFromOtherProgram(line, record) || isFromTemporaryEtcd(line, record)) return 'skipped'
+    if (isFromOtherProgram(line, record)) return 'otherProgram'
+    if (isFromTemporaryEtcd(line, record)) return 'temporary'
     const hasLevel = record !== null || line.level !== undefined
     if (record === null) {
-      if (text.trim() === '' || otherOutput.test(text)) return 'skipped'
+      if (otherOutput.test(text)) return 'otherProgram'
       const flagError = flagErrorOf(text)
       if (flagError !== null) return plain('fatal', 'fatal', flagError)
       if (panicStart.test(text)) {
@@ -138,20 +154,22 @@ export function createLogParser(options: LogParserOptions): LogParser {
       if (frame !== undefined && crash !== null) addFrame(crash, frame)
       if (text.trimStart().startsWith('{')) return 'unrecognized'
       if (stackLine.test(text.slice(0, 500)) || frame?.includes('/') || (frame !== undefined && crash !== null))
-        return 'skipped'
+        return 'ignored'
       if (!hasPlainText) return 'unrecognized'
       record = { atMs: undefined, level: line.level ?? 'info', message: text }
     }
-    if (record.level === 'debug' && record.message !== 'request stats') return 'skipped'
+    if (record.level === 'debug' && record.message !== 'request stats') return 'debug'
     if (rejectedConfiguration.test(record.message)) record = withoutValues(record)
     const parsed = classify(record, isSurvey && record.level !== 'debug')
     if (!hasLevel) record = { ...record, level: usualLevel(parsed.kind) }
-    if (record.level === 'debug' && (parsed.fields.tookMs ?? 0) < slowCallMs) return 'skipped'
+    if (record.level === 'debug' && (parsed.fields.tookMs ?? 0) < slowCallMs) return 'debug'
     // Many programs log JSON with a level and a message. etcd adds the source file, and a crash must come from its code.
     const isDoubtful = record.level === 'fatal' || (record.caller === undefined && parsed.kind === 'other')
     if (record.fields && isDoubtful && !isFromServer(record) && !isEtcd(line.container ?? program ?? ''))
       return 'unrecognized'
-    if (line.origin !== undefined && origins.size < maxNames) origins.add(line.origin)
+    const from = line.origin ?? line.host
+    if (from !== undefined && origins.size < maxNames)
+      origins.set(from, sections.current ? 'section' : line.origin === undefined ? 'host' : 'prefix')
     crash = record.level === 'fatal' ? parsed.fields : null
     const entry = entryOf(line, record, parsed, fallbackMs)
     if (record.message === 'starting with peer TLS') peerFiles = peerFilesOf(record.fields?.['tls-info'])
@@ -164,14 +182,17 @@ export function createLogParser(options: LogParserOptions): LogParser {
 
   return {
     origins,
+    skipped,
     advice: () => advice,
     parse(lines, nowMs, isLive = false) {
       const context = { nowMs, timeZone }
       const entries: LogEntry[] = []
       let unrecognized = 0
       for (let next = 0; next < lines.length;) {
-        const raw = lines[next++] ?? ''
-        const line = raw.length > maxLogLineLength ? undefined : join(unwrap(raw.replace(/^\ufeff|\r$/g, ''), context))
+        const raw = (lines[next++] ?? '').replace(/^\ufeff|\r$/g, '')
+        if (sections.take(raw)) continue
+        const line =
+          raw.length > maxLogLineLength ? undefined : join(Object.assign(unwrap(raw, context), sections.current))
         if (line === null) continue
         const joined = line && joinRows(line, lines, next, context)
         next += joined?.addedRows ?? 0
@@ -180,7 +201,11 @@ export function createLogParser(options: LogParserOptions): LogParser {
         const isUndated = typeof result === 'object' && result.fields.isTimeEstimated && line?.hasUnknownDate
         if (isUndated) advice = 'Month names must be in English. Export the log again with journalctl -o json --all.'
         if (typeof result === 'object' && !isUndated) entries.push(result)
-        else if (result !== 'skipped') unrecognized++
+        else if (result !== 'ignored') {
+          const reason = typeof result === 'string' ? result : 'unrecognized'
+          skipped.add('line', result === undefined ? tooLongLine : reasons[reason])
+          if (reason === 'unrecognized') unrecognized++
+        }
       }
       if (unrecognized > 0 && lines.some((line) => /"MESSAGE" ?: ?null/.test(line)))
         advice = 'journalctl omitted messages above 4,096 bytes. Export the log again with --all.'

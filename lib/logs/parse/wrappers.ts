@@ -23,6 +23,8 @@ export interface Unwrapped {
   readonly container?: string | undefined
   /** The Pod, container or node in the prefix of a tool that merges several logs. */
   readonly origin?: string | undefined
+  /** The host that syslog or journald recorded. Unlike `origin`, the log of a single member has it too. */
+  readonly host?: string | undefined
 }
 
 const isoTime = String.raw`\d{4}-\d\d-\d\dT[\d:.]{8,18}(?:Z|[+-][\d:]{4,5})`
@@ -30,7 +32,7 @@ const cri = new RegExp(`^(${isoTime}) (stdout|stderr) ([FP])(?: |$)`)
 /** The times of syslog and of journalctl's short-iso, short, short-full, short-unix and short-monotonic formats. */
 const journalTime = String.raw`(?<iso>${isoTime})|(?<syslog>\S{2,8} +\d\d? [\d:.]{8,15})|[^\s:|]{1,8} (?<full>[\d-]{10} [\d:.]{8,15}) (?<zone>[\w+-]{3,6})|(?<unix>\d{10}\.\d+)|\[ *[\d.]+\]`
 const journal = new RegExp(
-  String.raw`^(?:<\d+>| )?(?:${journalTime}) \S{1,255} (?<program>[\w.@/()-]{1,100})(?:\[(?<pid>\d+)\])?:(?: |$)`,
+  String.raw`^(?:<\d+>| )?(?:${journalTime}) (?<host>\S{1,255}) (?<program>[\w.@/()-]{1,100})(?:\[(?<pid>\d+)\])?:(?: |$)`,
 )
 const prefixes = [
   // A timestamp, unless it is the first column of etcd's console format.
@@ -39,6 +41,10 @@ const prefixes = [
   /^\[pod\/(?<origin>[^\]\s/]{1,253})\/(?<container>[^\]\s]{1,63})\] /,
   // Docker Compose and Swarm.
   /^(?<origin>(?<container>[\w.@-]{1,200})) +\|(?: |$)/,
+  // stern, which adds the namespace if it reads several.
+  /^(?:[a-z][\da-z-]{0,62} )?(?<origin>[\w.-]{0,200}etcd[\w.-]{0,200}) (?<container>etcd) (?=\{"|\d{4}-\d\d-\d\d)/,
+  // grep over several files, with or without line numbers.
+  /^(?<origin>[\w./-]{1,500}\.(?:log|txt)):(?:\d+:)?(?=\{"|\d{4}-\d\d-\d\d)/,
   // talosctl logs.
   /^(?!panic:)(?<origin>[\da-z][\w.:-]{0,252}): (?=\{"|panic: |fatal error: |\d{4}-\d\d-\d\d )/,
 ]
@@ -95,7 +101,7 @@ function unwrapText(line: string, context: LogTimeContext): Unwrapped | null {
   const quoted = k0s.exec(line)?.[1]
   if (quoted !== undefined) return { text: unquote(quoted).toString(), container: 'etcd' }
   const header = journal.exec(line)
-  const { iso, syslog, full, zone, unix, program = '', pid } = header?.groups ?? {}
+  const { iso, syslog, full, zone, unix, program = '', pid, host } = header?.groups ?? {}
   // After kubectl's timestamp, "fatal error:" looks like a host and a program without a process ID.
   if (header !== null && (iso === undefined || pid !== undefined || /^(etcd|kernel|systemd)$/.test(program))) {
     const written = iso ?? `${full}${zone === 'UTC' || zone === 'GMT' ? 'Z' : ''}`
@@ -105,6 +111,7 @@ function unwrapText(line: string, context: LogTimeContext): Unwrapped | null {
       atMs,
       program,
       pid,
+      host,
       hasUnknownDate: Boolean(syslog) && atMs === undefined,
     }
   }
@@ -135,13 +142,19 @@ function unwrapRecord(record: JsonObject, context: LogTimeContext): Unwrapped | 
   }
 }
 
-/** Returns the program or container that a shipper's record names. */
-export function writerOf(record: JsonObject): Pick<Unwrapped, 'program' | 'container'> {
+/** Returns the program, container, Pod and host that a shipper's record names. */
+export function writerOf(record: JsonObject): Pick<Unwrapped, 'program' | 'container' | 'origin' | 'host'> {
   const program = record.SYSLOG_IDENTIFIER ?? record._COMM ?? record.ident ?? record.appname
-  const { container_name: container = record['talos-service'] } = isJsonObject(record.kubernetes)
+  const host = record._HOSTNAME
+  const { container_name: container = record['talos-service'], pod_name: origin } = isJsonObject(record.kubernetes)
     ? record.kubernetes
     : record
-  return { ...(typeof program === 'string' && { program }), ...(typeof container === 'string' && { container }) }
+  return {
+    ...(typeof program === 'string' && { program }),
+    ...(typeof container === 'string' && { container }),
+    ...(typeof origin === 'string' && { origin }),
+    ...(typeof host === 'string' && { host }),
+  }
 }
 
 const dockerKeys = new Set(['log', 'stream', 'time', 'attrs'])

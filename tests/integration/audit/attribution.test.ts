@@ -63,7 +63,7 @@ beforeAll(async () => {
     log: () => undefined,
     signal,
   })
-  expect(result).toEqual({ stored: 2_842, doubles: 0, leftOut: 0, isJoined: true })
+  expect(result).toEqual({ stored: 2_842, doubles: 0, skipped: [], isJoined: true })
 })
 
 afterAll(async () => {

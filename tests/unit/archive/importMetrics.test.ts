@@ -320,7 +320,10 @@ describe('importMetrics', () => {
       line('prometheus', 'up', 'instance="node:9100",job="node"', 1, 0),
       line('prometheus', 'node_load1', 'instance="node:9100"', 1, 0),
     ]
-    expect(await importText(lines.join('\n'))).toMatchObject({ members: ['a'], leftOut: 1 })
+    expect(await importText(lines.join('\n'))).toMatchObject({
+      members: ['a'],
+      skipped: [expect.stringContaining('1 sample of metrics'), expect.stringContaining('1 sample of targets')],
+    })
     expect((await stored())?.map(({ metric, labels }) => [metric, labels.member])).toEqual([
       ['etcd_server_has_leader', 'a'],
       ['up', 'a'],
@@ -453,7 +456,8 @@ describe('importMetrics with real-world files', () => {
     ],
   ])('imports %s', async (_what, text, native) => {
     record = await testDatabase()
-    expect(await importText(text)).toMatchObject({ samples: 1, native })
+    const { samples, skipped } = await importText(text)
+    expect([samples, skipped.filter((one) => one.startsWith('Skipped 1 sample of native')).length]).toEqual([1, native])
     expect(await sizes()).toEqual([[0, 7, 0]])
   })
 
@@ -534,7 +538,21 @@ describe('importMetrics with an invalid file', () => {
 
   test('rejects a file without etcd member metrics', async () => {
     record = await testDatabase()
-    await expect(importText(line('prometheus', 'up', target('a'), 1, 0))).rejects.toThrow('no etcd member metrics')
+    await expect(importText(line('prometheus', 'up', target('a'), 1, 0))).rejects.toThrow(
+      "no etcd member metrics. Skipped 1 sample of targets that have none of etcd's own metrics.",
+    )
+    const result = [
+      {
+        metric: { __name__: 'etcd_disk_wal_fsync_duration_seconds' },
+        histograms: [
+          [1, {}],
+          [2, {}],
+        ],
+      },
+    ]
+    await expect(
+      importText(JSON.stringify({ status: 'success', data: { resultType: 'matrix', result } })),
+    ).rejects.toThrow('Skipped 2 samples of native histograms')
     expect(await stored()).toBeNull()
   })
 })

@@ -7,6 +7,7 @@ import { gzipSync } from 'node:zlib'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { readAuditBatches } from '@/lib/archive/auditFile'
 import { requestOf } from '@/lib/audit/requestOf'
+import { SkippedRecords } from '@/lib/core/parse/skippedRecords'
 import type { AuditRequest } from '@/lib/store'
 import { auditFile, readAuditRequests, readAuditText } from '../../support/history/recordedAudit'
 
@@ -15,10 +16,10 @@ const lines = readAuditText('audit.log.gz').trimEnd().split('\n')
 
 async function read(file: string): Promise<{ requests: AuditRequest[]; leftOut: number }> {
   const found = { requests: [] as AuditRequest[], leftOut: 0 }
-  for await (const run of readAuditBatches(file, signal)) {
-    for (const event of run.events) found.requests.push(...[requestOf(event)].filter((one) => one !== null))
-    found.leftOut = run.leftOut
-  }
+  const skipped = new SkippedRecords()
+  for await (const batch of readAuditBatches(file, signal, skipped))
+    for (const event of batch) found.requests.push(...[requestOf(event)].filter((one) => one !== null))
+  found.leftOut = skipped.sentences().reduce((sum, text) => sum + Number(/\d+/.exec(text)), 0)
   return found
 }
 
@@ -151,7 +152,7 @@ describe('reading a saved audit log', () => {
     const event = JSON.stringify({ auditID: 'a', padding: 'x'.repeat(30) })
     const sizes: number[] = []
     for await (const run of readAuditBatches(saved(`{"items":[${Array(140_000).fill(event)}]}`), signal))
-      sizes.push(run.events.length)
+      sizes.push(run.length)
     expect(sizes.reduce((sum, size) => sum + size)).toBe(140_000)
     expect(Math.max(...sizes)).toBeLessThan(10_000)
   })

@@ -137,9 +137,9 @@ it('lists expensive requests, masks them on request and shows no secrets', async
   expect(reportPage(data)).not.toMatch(/SECRETVALUE|hunter2|BADTOKEN/)
 })
 
-it('takes only the status from a single scrape', async () => {
+it('takes the status and the peers from a single scrape', async () => {
   const data = await analyze(fixture('metrics/etcd-3.6.13-member1.txt.gz'))
-  expect(data.members).toMatchObject([{ version: '3.6.13' }])
+  expect(data.members).toMatchObject([{ version: null }, { version: null }, { version: '3.6.13' }])
   expect(reportPage(data)).toMatch(/incidents are unknown.*unknown without a log.*Not checked.*Next minor version/s)
 })
 

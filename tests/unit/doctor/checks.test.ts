@@ -184,7 +184,7 @@ it('keeps a recorded alarm that the survey could not read', () => {
 })
 
 describe('with one of three members down', () => {
-  const sound = { version: '3.5.32', dbSizeBytes: 1, quotaBytes: 100, variables: [] }
+  const sound = { version: '3.5.32', dbSizeBytes: 1, quotaBytes: 100, flags: [], variables: [] }
   const withDown = (facts = {}) =>
     resultsOf([member('a', sound), member('b', { ...sound, ...facts }), member('c', { problem: 'does not respond' })])
 
@@ -207,7 +207,7 @@ describe('with one of three members down', () => {
 it('suggests --context only if it was not given', () => {
   const textOf = (hasKubeconfig: boolean) => resultsOf([member('a')], { hasKubeconfig })['unsafe-flags'].text
   expect(textOf(false)).toContain('--context')
-  expect(textOf(true)).toMatch(/no spec of a Pod supplied them\. Its log can show them\.$/)
+  expect(textOf(true)).toMatch(/no spec of a Pod supplied them\. Run `etcdscope analyze`/)
 })
 
 describe('the advice to defragment', () => {

@@ -170,6 +170,20 @@ describe('an imported file', () => {
     await expect(withText(merged, 'other')).rejects.toThrow('merges the logs of etcd1-1, etcd10-1')
   })
 
+  it('yields only the lines of its member from a dump, and from the syslog of hosts with other names', async () => {
+    const { run, withText } = await importer()
+    const dump = path.join(logFixture('3.5-m0'), '../../saved/cluster-info.txt.gz')
+    const { stored, duplicates, dropped, skipped } = await run(dump, 'cp2')
+    expect([stored + duplicates + dropped, skipped]).toEqual([
+      68,
+      [expect.stringContaining("outside the member's log")],
+    ])
+    const starts = ['a', 'b'].map(
+      (name, at) => `Dec 26 16:00:00 ip-${at} etcd[8]: ${zapLine(startMs, 'starting an etcd server', { name })}`,
+    )
+    expect(await withText(starts.join('\n'), 'b')).toMatchObject({ stored: 1 })
+  })
+
   it('explains the messages that journalctl omitted', async () => {
     const { withText } = await importer()
     expect((await withText(`${line(1)}\n{"MESSAGE":null,"_COMM":"etcd"}`, 'a')).advice).toContain('--all')
@@ -180,7 +194,12 @@ describe('an imported file', () => {
     const starts = ['a', 'b'].map((name) => zapLine(startMs, 'starting an etcd server', { name }))
     await expect(withText(line(1))).rejects.toThrow('Name the member with --member')
     await expect(withText(starts.join('\n'))).rejects.toThrow('contains lines of a, b')
-    await expect(withText('a,b\n1,2\n')).rejects.toThrow("no lines in one of etcd's log formats")
+    await expect(withText('a,b\n1,2\n')).rejects.toThrow(
+      'no lines of an etcd member. Skipped 2 lines in no known format.',
+    )
+    await expect(withText(`Dec 26 16:00:00 cp1 sshd[8]: Accepted`, 'a')).rejects.toThrow(
+      'Skipped 1 line of other programs.',
+    )
   })
 })
 
