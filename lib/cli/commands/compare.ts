@@ -4,7 +4,7 @@ import { alwaysDiffers, isNoise } from '../../format/compareNoise'
 import { approximateDiffNote } from '../../format/pruned'
 import { plural } from '../../format/units'
 import { chosenCluster, clusterOption } from '../chosenCluster'
-import { comparisonCodes, mayHideDifference } from '../comparisonCode'
+import { comparisonCodes } from '../comparisonCodes'
 import { formatObject } from '../objectKey'
 import { allPages } from '../pages'
 import { queryCommand } from '../queryCommand'
@@ -75,7 +75,8 @@ export const compare = queryCommand(
     let hiddenCount = 0
     const pages = allPages(async (page) => {
       const response = await source.request('compare', { ...parameters, ...page })
-      isIncomplete ||= mayHideDifference(response)
+      // A key whose state was removed with the routine writes is listed as a difference.
+      isIncomplete ||= response.caveats.some(({ kind }) => kind !== 'retention')
       return response
     })
     for await (const items of pages) {

@@ -4,7 +4,7 @@ import { AppError } from '../../core/errors'
 import { simplifiedDiffNote } from '../../format/diffNotes'
 import type { UnifiedDiff } from '../../query/values/unifiedDiff'
 import { clusterOption } from '../chosenCluster'
-import { comparisonCodes, mayHideDifference } from '../comparisonCode'
+import { comparisonCodes } from '../comparisonCodes'
 import { managedFieldsOption, printedWithoutLastApplied, printedWithoutManagedFields } from '../managedFields'
 import { chosenKey, type KeyArgument, keyArgument, namespaceOption } from '../objectKey'
 import { queryCommand } from '../queryCommand'
@@ -54,7 +54,8 @@ export const diff = queryCommand(
       ? await latestChangeRange(source, { ...keyName, cluster: name, epoch }, until)
       : { from: parseRevisionOrTime(from ?? 'now', 'from'), to: until, epoch, ...second }
     const response = await source.request('diff', { ...keyName, ...range, cluster: name })
-    const codeOf = (isSame: boolean) => (isSame && !mayHideDifference(response) ? 0 : 1)
+    const isComplete = response.caveats.length === 0 && !response.truncated && !response.incomparable
+    const codeOf = (isSame: boolean) => (isSame && isComplete ? 0 : 1)
     if (asJson) {
       await printJson(response)
       return codeOf(response.unified === '' && response.changes.length === 0)

@@ -142,8 +142,8 @@ it.each(['compare --from 10780', `diff ${key}`])(
     const having = (kind: string) => ({ caveats: [{ kind, from: at, to: null, text: 'Something is missing.' }] })
     for (const typed of [line, `${line} --json`]) {
       expect(await codeWith(typed, {})).toBe(0)
-      // Every edit outlives the routine writes.
-      expect(await codeWith(typed, having('retention'))).toBe(0)
+      // A comparison lists the keys whose state was removed, but a diff leaves out the status that it cannot know.
+      expect(await codeWith(typed, having('retention'))).toBe(line.startsWith('compare') ? 0 : 1)
       for (const kind of ['outdated', 'gap', 'scope', 'expired', 'unobserved', 'unfinished', 'limit'])
         expect(await codeWith(typed, having(kind)), kind).toBe(1)
       if (line.startsWith('compare')) continue

@@ -213,6 +213,36 @@ it.each(shortOrLong([1], [1, 2, 3, 4, 5, 6]))(
   },
 )
 
+it('counts by author through the index of a few keys, if other keys have many more users', async () => {
+  const history = await feedHistory()
+  const { reader, cluster } = history
+  const writes = Array.from({ length: 60 }, (_, at) => ({
+    ...history.write({ resource: at < 10 ? 'configmaps' : 'pods', name: `o${at}`, manager: 'helm', op: 'update' }),
+    user: at < 7 ? null : 'ben',
+  }))
+  await history.append(writes)
+  await history.audit(writes.filter(({ user }) => user))
+  const totalOf = (counts) => counts.reduce((sum, { changes }) => sum + changes, 0)
+  for (const [name, kept] of [
+    ['helm', 7],
+    ['ben', 3],
+  ]) {
+    const filter = { resources: ['configmaps'], by: { names: [name], people: false, audited: [], firstReads: [] } }
+    expect(totalOf(await reader.countChanges(cluster, filter, { stepMs: minuteMs })), name).toBe(kept)
+    expect(totalOf(await reader.excludedCounts(cluster, filter)), name).toBe(10 - kept)
+  }
+})
+
+it('finds a name among the many keys of its cluster', async () => {
+  const history = await feedHistory()
+  const writes = Array.from({ length: 15_500 }, (_, at) =>
+    history.write({ name: at % 5_000 === 0 ? 'süd' : `o${at}`, namespace: `n${at % 7}` }),
+  )
+  for (let at = 0; at < writes.length; at += 500) await history.append(writes.slice(at, at + 500))
+  const found = await history.reader.changes(history.cluster, { name: 'süd' }, { order: 'asc', limit: 9, after: null })
+  expect(found.map(({ revision }) => revision)).toEqual([0, 5_000, 10_000, 15_000].map((at) => writes[at].revision))
+})
+
 it('backtests a rate from counts as it does from single changes', async () => {
   const { value } = await stagesOf(seededRandom(1)).next()
   const [, { reader, cluster }, startMs] = value

@@ -206,9 +206,8 @@ export function indexedParts({ either, ...sql }: FilterSql): FilterSql[] {
     ]
   }
   if (managers === 'true') return [whole]
-  const ofUsers = { ...where(hasMatch(user)), requiredMatch: user }
   return [
-    ...(user === 'false' ? [] : [ofUsers]),
+    ...(user === 'false' ? [] : [withUser(whole, user)]),
     ...(managers === 'false' ? [] : [where(`NOT ${hasMatch(user)}`, managers)]),
   ]
 }
@@ -243,6 +242,12 @@ export function withMark(sql: FilterSql, mark: ChangeMark): FilterSql {
   const markBits = bitsOf([mark])
   return { ...withCondition(sql, { sql: `AND (c.marks & ${markBits}) <> 0`, values: [] }), markBits }
 }
+
+/** `user` is a condition on `audit_match m`. A scan need not start from that table, so it is tested for each change too. */
+export const withUser = (sql: FilterSql, user: string): FilterSql => ({
+  ...withCondition(sql, { sql: `AND ${hasMatch(user)}`, values: [] }),
+  requiredMatch: user,
+})
 
 /** Adds a condition on the change that the stored counts cannot answer. */
 export function withCondition(sql: FilterSql, more: SqlCondition | undefined): FilterSql {

@@ -10,7 +10,15 @@ import type { ReadParts } from '../changeColumns'
 import { countedThrough } from '../sums/changeCounts'
 import { authorFilterSql } from './authorFilterSql'
 import type { Revisions } from './candidateRanges'
-import { type FilterSql, filterSql, indexedParts, withCondition, withMark, withSignificances } from './changeFilters'
+import {
+  type FilterSql,
+  filterSql,
+  indexedParts,
+  withCondition,
+  withMark,
+  withSignificances,
+  withUser,
+} from './changeFilters'
 import type { RevisionRange } from './commitOrder'
 import { matchesInWindow, scanWindows } from './scanWindows'
 import { fewKeys, indexedKeys, withKindsOfKeys } from './selectedKeys'
@@ -84,8 +92,8 @@ function termsOfAuthors({ statements, labels }: ReadParts, cluster: ClusterRef, 
   })
   return [
     { part: ofManagers, sign: 1 },
-    { part: { ...ofManagers, requiredMatch: 'true', isKinds: sql.isKinds }, sign: -1 },
-    ...(user === 'false' ? [] : [{ part: { ...stored(sql), requiredMatch: user }, sign: 1 }]),
+    { part: withUser(ofManagers, 'true'), sign: -1 },
+    ...(user === 'false' ? [] : [{ part: withUser(stored(sql), user), sign: 1 }]),
   ]
 }
 

@@ -6,7 +6,7 @@ import { int, text } from '../../engine/columns'
 import { createYielder } from '../../engine/yielder'
 import type { ReadParts } from '../changeColumns'
 import { authorFilterSql } from './authorFilterSql'
-import { filterSql, withSignificances } from './changeFilters'
+import { filterSql, withSignificances, withUser } from './changeFilters'
 import { countChanges } from './countChanges'
 import { matchesInWindow, scanWindows } from './scanWindows'
 
@@ -35,7 +35,7 @@ export async function countExcluded(
   // The authors of the newest changes can still arrive, so the count that depends on them comes first.
   for (const { manager = null, changes } of await countsOf({ ...filter, by })) add(manager, -changes)
 
-  const withUser = { ...sql, requiredMatch: 'true' }
+  const audited = withUser(sql, 'true')
   const isExcluded = `AND NOT ${authorFilterSql(statements, by).sql}`
   const ofUsers = new Map<string, { whoId: number; manager: string | null; changes: number }>()
   const yielder = createYielder()
@@ -44,11 +44,11 @@ export async function countExcluded(
       .select({ whoId: int, manager: labels.column('manager_id'), changes: int('count(*)') })
       .from(`(SELECT c.manager_id,
          (SELECT who_id FROM audit_match AS a WHERE a.epoch_id = c.epoch_id AND a.revision = c.revision) AS who_id
-       FROM ${matchesInWindow(dialect, withUser, null)} ${only.sql} ${isExcluded}) AS found
+       FROM ${matchesInWindow(dialect, audited, null)} ${only.sql} ${isExcluded}) AS found
        GROUP BY who_id, manager_id`)
     const values = [...sql.change.values, ...sql.key.values, ...only.values]
     const read = ({ from, to }: typeof range) => groups.all(epoch.id, from, to, ...values)
-    for (const found of scanWindows(statements, epoch.id, range, { ...withUser, order: 'desc', keyIds: null }, read)) {
+    for (const found of scanWindows(statements, epoch.id, range, { ...audited, order: 'desc', keyIds: null }, read)) {
       for (const group of found) {
         const id = `${group.whoId} ${group.manager}`
         ofUsers.set(id, { ...group, changes: group.changes + (ofUsers.get(id)?.changes ?? 0) })

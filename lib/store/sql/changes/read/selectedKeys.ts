@@ -2,7 +2,7 @@ import type { ChangeFilter, ClusterRef } from '../../../store'
 import { int } from '../../engine/columns'
 import { nextTurn } from '../../engine/readTurns'
 import type { Statements } from '../../engine/statements'
-import { type KeyRangeSql, keyBatches } from '../keyRange'
+import { type KeyRangeSql, keyBatches, NO_END } from '../keyRange'
 import { selectWithResources } from '../keys'
 import type { FilterSql } from './changeFilters'
 
@@ -12,6 +12,8 @@ const maxMergedKeys = 200
 const busyChanges = 2_000
 /** Beyond this, the changes with an author are taken to be the fewer, because heartbeats have none. */
 const maxCompared = 200_000
+/** The table also has the keys of other clusters, so a cluster with fewer keys than this uses its index. */
+const manyKeys = 15_000
 const idsPerBatch = 50_000
 
 /** The IDs of the keys that match the filter. Null if too many match, or if the filter does not restrict keys. */
@@ -37,11 +39,11 @@ export async function fewKeys(
   const narrowed = [filter.keyRange, filter.keyPart, filter.name, filter.resources?.[0]]
   if (narrowed.every((one) => one === undefined)) return null
   const ids: number[] = []
-  const { keyRange } = filter
+  const { from, to } = filter.keyRange ?? { from: NO_END, to: NO_END }
+  const isLarge =
+    !filter.keyRange && countUpTo(statements, `key WHERE cluster_id = ${cluster.id}`, manyKeys) === manyKeys
   // Scans the keys in batches, so that a rarely matching name does not block the event loop.
-  for await (const step of keyRange
-    ? keyBatches(statements, cluster.id, keyRange.from, keyRange.to)
-    : idBatches(statements)) {
+  for await (const step of isLarge ? idBatches(statements) : keyBatches(statements, cluster.id, from, to)) {
     const found = selectKeys(statements, sql, step)
     ids.push(...(found ?? []))
     if (found === null || ids.length > maxMergedKeys) return null
