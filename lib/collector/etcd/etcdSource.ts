@@ -21,18 +21,20 @@ import {
   type WatchItem,
   watchPermittedRanges,
 } from '../../etcd'
-import type { ClusterRef, Cursor, StoreWriter } from '../../store'
+import { scopeFilter } from '../../kubernetes'
+import type { ClusterRef, Cursor, KeySpan, StoreWriter } from '../../store'
 import type { ResyncPage } from '../ingest/storePage'
 import type { KeyspaceSnapshot, RecordSource } from '../recording/recordSource'
 import { findDivergence } from './findDivergence'
 import { firstReadPages } from './firstReadPages'
 import { identifyCluster } from './identifyCluster'
 import { Membership } from './membership'
+import { resumedPages } from './resumedPages'
 
 export interface EtcdSourceOptions extends Pick<MajorityOptions, 'newestRevision' | 'hasDiverged'> {
   readonly settings: ClusterSettings
   readonly cluster: ClusterRef
-  readonly writer: Pick<StoreWriter, 'cursor' | 'lastChanged' | 'newest'>
+  readonly writer: Pick<StoreWriter, 'cursor' | 'lastChanged' | 'newest' | 'liveKeys'>
   /** Supplies the URLs of discovered members. Without it, only the configured endpoints are used. */
   readonly membership?: Membership
   readonly hold?: WatchHold
@@ -48,13 +50,55 @@ interface ConnectOptions extends Pick<EtcdSourceOptions, 'settings' | 'clock'> {
   readonly endpoints: readonly string[]
 }
 
+interface Skipped {
+  readonly through: bigint
+  readonly kind: GapKind
+  readonly reason: string
+}
+
+const overtakenMessage =
+  'etcd compacted its history before all keys were read. The read continues with the keys that are missing. ' +
+  'If it does not end, record fewer keys with scope.include, or run etcdscope closer to the cluster.'
+
 /** Records etcd directly, with range reads and watches. It needs only read permission. See lib/collector/README.md. */
 export function createEtcdSource(options: EtcdSourceOptions): RecordSource {
   /** Set if the watches on all endpoints skipped revisions up to `through`. The keyspace is then read in full. */
   let omitted: { readonly epoch: number; readonly through: bigint } | null = null
   /** The last watched endpoint. It is tried first, because other members may have a different history than this one. */
   let lastEndpoint: string | null = null
-  const { membership = new Membership(options.settings.endpoints) } = options
+  const { membership = new Membership(options.settings.endpoints), settings, writer, cluster } = options
+  /** The epoch whose last read of the keyspace did not reach its end. */
+  let interruptedEpoch: number | null = null
+
+  async function* pagesAt(
+    revision: bigint,
+    cursor: Cursor,
+    connectOptions: ConnectOptions,
+  ): AsyncGenerator<ResyncPage> {
+    const { connection } = await connectToHealthyMember(connectOptions)
+    const stored = {
+      liveKeys: async (span: KeySpan) => (await writer.liveKeys(cluster, cursor.epoch, [span])).flat(),
+      isRecorded: scopeFilter(settings.scope ?? null, settings.kubernetesPrefixes),
+    }
+    const pages =
+      interruptedEpoch === cursor.epoch
+        ? resumedPages(connection, revision, stored)
+        : cursor.revision === 0n
+          ? firstReadPages(connection, revision, settings.kubernetesPrefixes)
+          : readKeyspace(connection, { revision })
+    interruptedEpoch = cursor.epoch
+    try {
+      for await (const page of pages) {
+        if (page.nextKey === null) interruptedEpoch = null
+        yield page
+      }
+    } catch (error) {
+      throw error instanceof RevisionCompactedError ? new AppError(error.code, overtakenMessage) : error
+    } finally {
+      connection.close()
+    }
+  }
+
   return {
     async contact(signal) {
       const { clusterId, endpoints: responding } = await identifyCluster({ ...options, membership }, signal)
@@ -68,17 +112,15 @@ export function createEtcdSource(options: EtcdSourceOptions): RecordSource {
       return {
         clusterId: header.clusterId,
         headRevision: header.revision,
-        missed({ epoch, revision, resumesAfter = 0n }) {
-          if (revision === 0n && resumesAfter > 0n && resumesAfter <= header.revision) {
-            return missedAfter(
-              0n,
-              { through: resumesAfter, kind: 'earlier-scope', reason: earlierScope },
-              connectOptions,
-            )
-          }
+        async missed(cursor) {
+          const { epoch, revision, resumesAfter = 0n } = cursor
           const through = omitted?.epoch === epoch ? omitted.through : 0n
-          const reason = 'left out by every watch, though later ones came'
-          return missedAfter(revision, { through, kind: 'lost', reason }, connectOptions)
+          const skipped: Skipped =
+            revision === 0n && resumesAfter > 0n && resumesAfter <= header.revision
+              ? { through: resumesAfter, kind: 'earlier-scope', reason: earlierScope }
+              : { through, kind: 'lost', reason: 'left out by every watch, though later ones came' }
+          const found = await missedAfter(revision, skipped, connectOptions)
+          return found && { ...found, pages: pagesAt(found.revision, cursor, connectOptions) }
         },
         async *watch(cursor, signal) {
           for await (const item of watch(cursor, signal, connectOptions)) {
@@ -92,12 +134,12 @@ export function createEtcdSource(options: EtcdSourceOptions): RecordSource {
   }
 }
 
-/** Returns a keyspace snapshot if revisions were compacted, omitted by the watch, or too large to backfill. */
+/** Returns the revision at which to read the keyspace, if revisions were compacted, omitted by the watch, or too large to backfill. */
 async function missedAfter(
   recorded: bigint,
-  skipped: { readonly through: bigint; readonly kind: GapKind; readonly reason: string },
+  skipped: Skipped,
   options: ConnectOptions,
-): Promise<KeyspaceSnapshot | null> {
+): Promise<Omit<KeyspaceSnapshot, 'pages'> | null> {
   const { connection } = await connectToHealthyMember(options)
   try {
     const compacted = await findCompactRevision(connection)
@@ -107,7 +149,7 @@ async function missedAfter(
     const revision = tooLarge?.through ?? lost
     if (revision <= recorded) return null
     const gapKind = tooLarge === null && lost === skipped.through ? skipped.kind : 'lost'
-    return { revision, gapKind, gapReason: gapReason(), pages: pagesAt(revision, recorded === 0n, options) }
+    return { revision, gapKind, gapReason: gapReason() }
 
     function gapReason(): string {
       if (tooLarge !== null) {
@@ -117,16 +159,6 @@ async function missedAfter(
       if (lost === skipped.through) return skipped.reason
       return recorded === 0n ? 'compacted before this record began' : 'compacted before the collector reconnected'
     }
-  } finally {
-    connection.close()
-  }
-}
-
-async function* pagesAt(revision: bigint, isFirstRead: boolean, options: ConnectOptions): AsyncGenerator<ResyncPage> {
-  const { connection } = await connectToHealthyMember(options)
-  try {
-    if (isFirstRead) yield* firstReadPages(connection, revision, options.settings.kubernetesPrefixes)
-    else yield* readKeyspace(connection, { revision })
   } finally {
     connection.close()
   }

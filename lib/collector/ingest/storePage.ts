@@ -12,12 +12,16 @@ import { mapInSlices, nextTurn, slicesOf } from './slices'
 
 export interface ResyncPage {
   readonly kvs: readonly KeyEvent[]
+  /** Further keys of the page, which are already stored in this version. Their values were not read. */
+  readonly unchanged?: readonly KeyEvent[]
   /** The start of the page, if it does not follow the previous page directly. The keys in between were not read. */
   readonly fromKey?: Uint8Array
   /** Further spans that this page covers completely, if it was joined from several pages. */
   readonly earlierSpans?: readonly KeySpan[]
   /** The number of keys from the start of this page on, if the source reports it. */
   readonly count?: bigint
+  /** How many resources of an API server are listed, including this page. */
+  readonly resources?: { readonly listed: number; readonly total: number }
   /** Set if the page is read out of turn. A later page has its keys again, so they do not count as progress. */
   readonly isAhead?: boolean
   /** The first key after this page. Null on the last page. */
@@ -66,13 +70,13 @@ export async function storePage(page: PageToStore, context: PageContext): Promis
 }
 
 async function firstContradiction(
-  { kvs, recordedThrough: revision }: PageToStore,
+  { kvs, unchanged = [], recordedThrough: revision }: PageToStore,
   known: readonly LiveKey[],
   { writer, cluster, epoch }: PageContext,
 ): Promise<string | null> {
   if (revision === 0n) return null
   const byKey = new Map(known.map((own) => [byteText(own.key), own]))
-  for (const kv of kvs) {
+  for (const kv of [...kvs, ...unchanged]) {
     const found = contradictionInSnapshot(kv, byKey.get(byteText(kv.key)), revision)
     if (found === null) continue
     if (found.ifRecordedAt === null) return found.reason
@@ -85,7 +89,7 @@ async function firstContradiction(
 async function pageChanges(page: PageToStore, known: readonly LiveKey[], context: PageContext): Promise<ChangeInput[]> {
   const byKey = new Map(known.map((k) => [byteText(k.key), k]))
   const fresh = page.kvs.filter((kv) => byKey.get(byteText(kv.key))?.modRevision !== kv.modRevision)
-  const alive = new Set(page.kvs.map((kv) => byteText(kv.key)))
+  const alive = new Set([...page.kvs, ...(page.unchanged ?? [])].map((kv) => byteText(kv.key)))
   const vanished = known.filter((k) => !alive.has(byteText(k.key)))
 
   // Nothing is stored before the first read.

@@ -26,6 +26,8 @@ export interface ReadKeyspaceOptions extends CallOptions {
   readonly revision: bigint
   /** The target page size. A single large value may exceed it. */
   readonly pageBytes?: number
+  /** Leaves out the values. */
+  readonly keysOnly?: boolean
 }
 
 /** The first page is small, because values can be 1.5 MiB. Later pages adapt to the observed sizes. */
@@ -42,13 +44,14 @@ const maxPageKeys = { atLeast: 1_000, atMost: 10_000 }
 
 export async function* readKeyspace(
   connection: MemberConnection,
-  { revision, pageBytes = defaultPageBytes, ...call }: ReadKeyspaceOptions,
+  { revision, pageBytes = defaultPageBytes, keysOnly = false, ...call }: ReadKeyspaceOptions,
 ): AsyncGenerator<KeyspacePage, void, undefined> {
   let pinned = revision
   let limit = firstPageKeys
   for (const [at, range] of connection.ranges.entries()) {
     for (let key: Uint8Array | null = range.key; key !== null;) {
-      const { response, limit: used } = await readPage(connection, { ...range, key, revision: pinned, limit }, call)
+      const request = { ...range, key, revision: pinned, limit, keysOnly }
+      const { response, limit: used } = await readPage(connection, request, call)
       if (pinned === 0n) pinned = response.header.revision
       const last = response.kvs.at(-1)
       key = response.more && last ? successor(last.key) : null
@@ -62,6 +65,7 @@ export async function* readKeyspace(
 interface PageRequest extends KeyRange {
   readonly revision: bigint
   readonly limit: number
+  readonly keysOnly: boolean
 }
 
 /** Halves the number of keys until the page fits into one response. */
@@ -70,10 +74,10 @@ async function readPage(
   request: PageRequest,
   call: CallOptions,
 ): Promise<{ response: RangeResponse; limit: number }> {
-  const { key, rangeEnd, revision } = request
+  const { key, rangeEnd, revision, keysOnly } = request
   for (let limit = request.limit; ; limit = Math.ceil(limit / 2)) {
     try {
-      const range = { key, rangeEnd, revision, limit: BigInt(limit) }
+      const range = { key, rangeEnd, revision, keysOnly, limit: BigInt(limit) }
       return { response: await connection.range(range, { deadlineMs: 30_000, ...call }), limit }
     } catch (error) {
       const tooLarge = error instanceof AppError && error.detail?.tooLarge === true
@@ -90,7 +94,7 @@ function nextLimit(used: number, response: RangeResponse, pageBytes: number): nu
 }
 
 /** Returns the smallest key that is greater than `key`. */
-function successor(key: Uint8Array): Uint8Array {
+export function successor(key: Uint8Array): Uint8Array {
   const next = new Uint8Array(key.length + 1)
   next.set(key)
   return next
