@@ -13,6 +13,7 @@ import type { ChangeRow, ClusterRef, StoreReader } from '../../store'
 import { quoteOf } from '../rules/wording'
 import { valuesBeforeAndAfter } from './changeInspection'
 import { anUnknownAuthor, detailsOf } from './changeLabels'
+import { clusterScopedAmong } from './clusterScopedAmong'
 import { gainsText } from './gainsText'
 import type { Details } from './measured'
 import { isByApiServer, looksBuiltIn } from './rbacBootstrap'
@@ -156,13 +157,23 @@ const mayBeSelected = (label: string, roles: readonly Role[]) =>
   label.includes('aggregate-to-') ||
   roles.some(({ selectors }) => selectors.some((selector) => mentionsLabel(selector, label)))
 
-async function assess(write: Write): Promise<Assessment> {
+/** Only the resources among the gains are looked up. Leaving some out can reveal further gains of a truncated list. */
+async function assess(write: Write, customClusterScoped: ReadonlySet<string> = new Set()): Promise<Assessment> {
+  const assessment = await assessWith(write, customClusterScoped)
+  const granted = assessment.gains.flatMap(({ binding, permissions }) =>
+    binding.namespace === null ? [] : permissions,
+  )
+  const known = new Set([...customClusterScoped, ...(await clusterScopedAmong(write, write.change.revision, granted))])
+  return known.size === customClusterScoped.size ? assessment : assess(write, known)
+}
+
+async function assessWith(write: Write, customClusterScoped: ReadonlySet<string>): Promise<Assessment> {
   const { reader, cluster, change, id, after, root } = write
   const row = await reader.cluster(cluster.name)
   if (row === null || after === null || hasRedactedGrant(after)) return unknown
   const assessment = await withRbacAt(write, change.revision - 1n, ({ objects, unreadable }) => {
     const written = rbacObjectOf(id, after)
-    const widening = wideningBy(objects, written)
+    const widening = wideningBy(objects, written, customClusterScoped)
     const coverage = new Map(
       rbacResources.map((resource) => [resource, coverageOf(row, change, { root, unreadable }, resource)]),
     )

@@ -23,8 +23,12 @@ export interface Widening {
 const maxGains = 20
 
 /** Compares what subjects can do before and after the write of one object. `objects` is the state before it. */
-export function wideningBy(objects: RbacObjects, written: Role | Binding): Widening {
-  const access = new AccessComparison(objects)
+export function wideningBy(
+  objects: RbacObjects,
+  written: Role | Binding,
+  customClusterScoped?: ReadonlySet<string>,
+): Widening {
+  const access = new AccessComparison(objects, customClusterScoped)
   const byRole =
     written.type === 'role'
       ? access.gainsOfRoles(written)

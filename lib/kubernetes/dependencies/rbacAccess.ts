@@ -20,13 +20,16 @@ interface ExpandedRole {
  */
 export class AccessComparison {
   readonly #objects: RbacObjects
+  readonly #customClusterScoped: ReadonlySet<string>
   readonly #expanded = new Map<Role, ExpandedRole>()
   readonly #selected = new Map<Role, Role[]>()
   readonly #lacked = new Map<string, Permission[]>()
   #steps = 0
 
-  constructor(objects: RbacObjects) {
+  /** `customClusterScoped` has the further resources that are known not to be namespaced, as from `scopeIdOf`. */
+  constructor(objects: RbacObjects, customClusterScoped: ReadonlySet<string> = new Set()) {
     this.#objects = objects
+    this.#customClusterScoped = customClusterScoped
   }
 
   /** If true, the comparison was too large, and the last result is incomplete. */
@@ -74,7 +77,10 @@ export class AccessComparison {
     const known = this.#lacked.get(key)
     if (known !== undefined) return known
     const sources = this.#sourcesOf(held)
-    const granted = namespace === null ? permissions : permissions.filter(mayApplyInNamespace)
+    const granted =
+      namespace === null
+        ? permissions
+        : permissions.filter((one) => mayApplyInNamespace(one, this.#customClusterScoped))
     const lacked = granted.filter((permission) => !this.#allows(sources, permission))
     this.#lacked.set(key, lacked)
     return lacked
@@ -144,12 +150,17 @@ const clusterScoped = new Set(
 const requestVerbs = /^(get|list|watch|create|update|patch|delete|deletecollection|\*)$/
 
 /** A RoleBinding grants no URLs and no requests for cluster-scoped resources. An unknown resource may be namespaced. */
-function mayApplyInNamespace({ verb, group, target }: Permission): boolean {
+function mayApplyInNamespace(permission: Permission, custom: ReadonlySet<string>): boolean {
+  const { verb, group, target } = permission
   if (group === null) return false
-  // Other verbs can be checked within a namespace, as `bind` is for a ClusterRole.
-  if (!requestVerbs.test(verb) || (verb === '*' && target === 'clusterroles')) return true
-  return !clusterScoped.has(`${group}/${target.split('/')[0]}`)
+  // Other verbs can be checked within a namespace, as `bind` is for a ClusterRole, and `use` for OpenShift's constraints.
+  if (!requestVerbs.test(verb) || (verb === '*' && /^(clusterroles|securitycontextconstraints)$/.test(target)))
+    return true
+  return !clusterScoped.has(scopeIdOf(permission)) && !custom.has(scopeIdOf(permission))
 }
+
+/** Names the resource of a permission, such as `cert-manager.io/clusterissuers`. A subresource has its parent's scope. */
+export const scopeIdOf = ({ group, target }: Permission): string => `${group}/${target.split('/')[0]}`
 
 /** Aggregation can have cycles. */
 function reachableFrom(roles: readonly Role[], next: (role: Role) => readonly Role[]): Role[] {

@@ -22,6 +22,7 @@ const controller = {
 }
 const kinds = {
   namespaces: 'Namespace',
+  'apiextensions.k8s.io': 'CustomResourceDefinition',
   roles: 'Role',
   clusterroles: 'ClusterRole',
   rolebindings: 'RoleBinding',
@@ -164,6 +165,39 @@ describe('a write that gives a subject something new', () => {
       ['reader', ada.user],
       ['view', ada.user],
       ['view', ben.user],
+    ])
+  })
+})
+
+describe('a custom resource in the role of a RoleBinding', () => {
+  const defined = (plural: string, scope: string) => ({
+    [`apiextensions.k8s.io/customresourcedefinitions/${plural}.cert-manager.io`]: {
+      apiVersion: 'apiextensions.k8s.io/v1',
+      spec: { group: 'cert-manager.io', names: { plural }, scope },
+    },
+  })
+  const resources = ['clusterissuers', 'clusterissuers/status', 'issuers']
+  const role = { 'clusterroles/certs': { rules: [{ apiGroups: ['cert-manager.io'], resources, verbs: ['get'] }] } }
+  const definitions = { ...defined('clusterissuers', 'Cluster'), ...defined('issuers', 'Namespaced') }
+  const bind = (id: string) => [[id, binding('ClusterRole certs', 'Group staff')]]
+  const onlyIssuers = [
+    expect.stringContaining('Group staff gained get on issuers (cert-manager.io) in namespace shop.'),
+  ]
+
+  it('is no gain if its definition is cluster-scoped', async () => {
+    expect(await summariesOf({ ...role, ...definitions }, bind('rolebindings/shop/certs'))).toEqual(onlyIssuers)
+  })
+
+  it('is no gain if only discovery says so', async () => {
+    const { writer, cluster, ownership, summaries } = await recorded(role, bind('rolebindings/shop/certs'))
+    const served = { apiVersion: 'cert-manager.io/v1', kind: 'ClusterIssuer', namespaced: false, shortNames: [] }
+    await writer.saveApiResources(cluster, ownership, [{ ...served, resource: 'clusterissuers.cert-manager.io' }])
+    expect(await summaries()).toEqual(onlyIssuers)
+  })
+
+  it('is a gain of a ClusterRoleBinding', async () => {
+    expect(await summariesOf({ ...role, ...definitions }, bind('clusterrolebindings/certs'))).toEqual([
+      expect.stringContaining('clusterissuers'),
     ])
   })
 })
