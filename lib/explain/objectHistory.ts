@@ -1,3 +1,4 @@
+import { outdatedParts, type UnreadableResource } from '../contract'
 import { AppError } from '../core/errors'
 import { byteText } from '../core/text/byteText'
 import { bytesOfText, prefixRange } from '../core/text/keyBytes'
@@ -70,6 +71,8 @@ export class ObjectHistory {
     /** The API server's key prefix, such as `/registry/`. */
     readonly root: string,
     readonly rules: RecursiveRules,
+    /** The resources that are not being recorded at present. */
+    readonly unreadable: readonly UnreadableResource[],
   ) {}
 
   cached<T>(id: string, read: () => Promise<T>): Promise<T> {
@@ -202,11 +205,29 @@ export class ObjectHistory {
       (await hasAny(this.keyOf(resource, namespace)))
     const isVisible =
       isAccessible &&
+      !this.#isUnread(resource, namespace) &&
       (!mayBeOmitted ||
         (await hasAny(this.keyOf(resource, null))) ||
         (await this.changes({ resources: [resource] }, 1)).length > 0)
     if (!isVisible) this.isIncomplete = true
     return isVisible
+  }
+
+  /** Whether the resource could not be read at the point, or was still waiting for its first list. */
+  #isUnread(resource: string, namespace: string | null): boolean {
+    const { cluster, now } = this
+    const prefix = this.keyOf(resource, namespace)
+    const isListedLater = cluster.gaps.some(
+      ({ epoch, kind, toRevision, keyPrefixes = [] }) =>
+        epoch === now.epoch &&
+        kind === 'first-list' &&
+        now.revision < toRevision &&
+        keyPrefixes.some((own) => prefix.startsWith(own)),
+    )
+    const resources = this.unreadable
+      .filter(({ since }) => Date.parse(since) <= now.atMs)
+      .map(({ resource: name, since }) => ({ resource: name, asOf: since, reason: 'unreadable' as const }))
+    return isListedLater || outdatedParts({ resources }, { resources: [resource], namespace }).length > 0
   }
 
   /**

@@ -61,7 +61,17 @@ export function problemText(problem: KubernetesProblem): string {
 }
 
 export function affectedText({ symptoms }: KubernetesProblem): string {
-  const names = symptoms.slice(0, maxNamedObjects).map(objectName)
-  const omitted = symptoms.length - names.length
-  return names.length > 1 ? `Affected: ${names.join(', ')}${omitted > 0 ? ` and ${omitted} more` : ''}.` : ''
+  if (symptoms.length < 2) return ''
+  const sentence = (title: string, some: KubernetesProblem['symptoms']) => {
+    const names = some.slice(0, maxNamedObjects).map(objectName)
+    const omitted = some.length - names.length
+    return some.length === 0 ? [] : `${title}: ${names.join(', ')}${omitted > 0 ? ` and ${omitted} more` : ''}.`
+  }
+  const [explained, others] = [false, true].map((isOwn) => symptoms.filter((one) => !!one.hasOwnCause === isOwn))
+  return [
+    sentence('Affected', explained ?? []),
+    sentence('Traced to other changes of the same operation', others ?? []),
+  ]
+    .flat()
+    .join(' ')
 }

@@ -14,15 +14,16 @@ import { crashLoopMs } from '../../kubernetes/kinds/podState'
 import { type Reason, reasonIf, type Suspicion } from '../chain'
 import type { ObjectHistory } from '../objectHistory'
 import { type PodLifetime, podsOf, templateSourceOf } from '../ownership'
-import { netEdits, type Suspect } from '../suspects'
+import { netEdits, type Projection, type Suspect } from '../suspects'
 import type { ObjectVersion } from '../version'
 import { type Failure, type Moment, timed } from './failure'
 import { fieldReasons, isDecisive, limitsBelowRequest } from './fieldEvidence'
+import { survivingAt } from './survivingAt'
 
 /** Suspects the edits of a workload's template and configuration, but only those that reached a container. */
 
 /** A Pod counts as working if it stays ready this long. A Pod without a probe is briefly ready even before a crash. */
-const provenMs = 30_000
+export const provenMs = 30_000
 /** A busy kubelet reports a program that fails at its start within this time. */
 const startupMs = 15_000
 const maxPods = 30
@@ -117,14 +118,30 @@ export async function exposedEdits(
     (one) => !one.restartCount && (one.ready || objectIn(one, 'state.waiting').reason === 'PodInitializing'),
   )
 
-  function judge({ change, found }: Suspect, isLive: boolean): Suspicion[] {
-    const isTemplate = change.key === workload.key
-    const readers = pods.flatMap((one) => {
-      const start = one.starts.find(({ revision }) => (isTemplate ? one.template : revision) >= change.revision)
-      return start === undefined ? [] : [{ ...one, start }]
+  /** The Pods in which a container started with a part of the edit, with the first such start. */
+  async function readersOf(edit: Suspect, project: Projection) {
+    const readers = pods.map(async (one) => {
+      for (const start of one.starts) {
+        const at = edit.change.key === workload.key ? one.template : start.revision
+        const parts = await survivingAt(history, edit, project, at)
+        if (parts.length > 0) return [{ ...one, start, parts }]
+      }
+      return []
     })
-    const isRead = all.length === 0 || readers.some(({ life }) => own === undefined || life === own)
-    if (!isRead && !isLive) return []
+    return (await Promise.all(readers)).flat()
+  }
+
+  async function judge(edit: Suspect, project: Projection, isLive: boolean): Promise<Suspicion[]> {
+    const { change } = edit
+    const isTemplate = change.key === workload.key
+    const readers = await readersOf(edit, project)
+    const relevant = readers.filter(({ life }) => own === undefined || life === own)
+    const isRead = all.length === 0 || relevant.length > 0
+    // A mounted file reaches only the Pods that already existed when it changed.
+    const mayBeReloaded = isLive && (own ? [own] : all).some(({ created }) => created < change.revision)
+    if (!isRead && !mayBeReloaded) return []
+    const found =
+      relevant.length === 0 ? edit.found : edit.found.filter((one) => relevant.some(({ parts }) => parts.includes(one)))
     const hasWorked = readers.some(
       ({ life, start, failed }) =>
         (workedAt(life)?.revision ?? through) < through &&
@@ -140,9 +157,11 @@ export async function exposedEdits(
     if (isSetup && (!isTemplate || (pod !== undefined && pods.some(outlivedItsStart)))) return []
     const inFailing = found.filter(({ path }) => !fine.some(({ name }) => path[1] === `[${name}]`))
     const reasons: Reason[] = [
-      isRead
+      relevant.length > 0
         ? [1, `Containers of ${workload.name} started with this change.`]
-        : [1, `Pods of ${workload.name} mount the changed file, and may have reloaded it.`],
+        : isRead
+          ? [1, `Containers of ${workload.name} may have started with this change.`]
+          : [1, `Pods of ${workload.name} mount the changed file, and may have reloaded it.`],
       ...reasonIf(isUntested, 3, 'No container has worked with it.'),
       ...reasonIf(pod && hasWorked, -2, 'A container worked with it before the failure.'),
       ...reasonIf(isSetup, -3, 'It created the workload, so there is no earlier version to compare.'),
@@ -159,7 +178,7 @@ export async function exposedEdits(
   }
 
   // In a reported failure, a change that was reverted after the onset is still the answer.
-  const editsIn = async (key: string, project: Parameters<typeof netEdits>[4], until = through) =>
+  const editsIn = async (key: string, project: Projection, until = through) =>
     (
       await Promise.all(
         [...new Set([minBigInt(onset.revision, until), until])].map((end) =>
@@ -168,7 +187,7 @@ export async function exposedEdits(
       )
     ).flat()
   const template = await editsIn(workload.key, programIn, pods.find(({ life }) => life === own)?.template)
-  const suspects = template.flatMap((edit) => judge(edit, false))
+  const suspects = (await Promise.all(template.map((edit) => judge(edit, programIn, false)))).flat()
   // A Pod can be edited itself, as by a resize or a new image. No other Pod has such an edit.
   const containersIn = (object: JsonObject | null) => ({ containers: podSpecOf(object).containers })
   for (const { change, found } of own ? await netEdits(history, own.key, own.created, through, containersIn) : []) {
@@ -185,13 +204,10 @@ export async function exposedEdits(
       references.some((one) => keyOf(one) === key && (one.entry === null || one.entry === name))
     const read = (config: JsonObject | null) =>
       Object.fromEntries(Object.entries(entriesOf(config)).filter(([name]) => covers(used, name)))
-    for (const edit of await editsIn(key, read))
-      suspects.push(
-        ...judge(
-          edit,
-          edit.found.some(({ path }) => covers(liveReferences(spec), path[0])),
-        ),
-      )
+    for (const edit of await editsIn(key, read)) {
+      const isLive = edit.found.some(({ path }) => covers(liveReferences(spec), path[0]))
+      suspects.push(...(await judge(edit, read, isLive)))
+    }
   }
   return suspects
 }

@@ -25,6 +25,7 @@ import { isNodeDown, nodeFailureCause } from './nodeState'
 import { podEventsOf } from './podEvents'
 import { unmetReference } from './references'
 import { imageCause, programCause } from './runtime'
+import { scalingSuspects } from './scaling'
 import { schedulingCause } from './scheduling'
 import { stoppedComponentFinding } from './stoppedComponent'
 import { sharedClaimCause, volumeSuspects } from './storage'
@@ -56,7 +57,12 @@ export async function podFinding(
   if (phase === 'succeeded') return null
   if (found?.evictedMs !== undefined) return evictionFinding(history, pod)
   const isBetweenCrashes = (found?.untilMs ?? 0) > history.now.atMs
-  const own = (isFine(object) && !isBetweenCrashes) || isTerminating(object) ? null : await ownFinding(history, pod, at)
+  const isFailing = (!isFine(object) || isBetweenCrashes) && !isTerminating(object)
+  const failure = isFailing ? await ownFinding(history, pod, at) : null
+  const own = failure && {
+    ...failure,
+    cause: () => firstRooted(failure.cause, () => scalingSuspects(history, pod, failure.since)),
+  }
   const nodeName = textIn(object, 'spec.nodeName')
   const node = nodeName === '' ? null : await history.get('nodes', null, nodeName, at)
   if (node === null || !isNodeDown(node.object)) return own

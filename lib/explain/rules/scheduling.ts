@@ -58,6 +58,9 @@ export async function schedulingCause(history: ObjectHistory, pod: ObjectVersion
   const placed = (await podsOf(history, workload, 0n, at)).findLast(({ key, node }) => key !== pod.key && node !== null)
   const success = placed?.created ?? 0n
 
+  // Without any Node, every template would fit none. Only the loss of the Nodes can then be proven.
+  if (listed.length === 0) return originOf(history, await nodeLoss())
+
   if (candidates.length === 0) {
     // If no Node ever suited the Pod's volumes, its other constraints and their authors are not to blame.
     const isUnreachable = ({ under }: Pick<Objects, 'under'>) =>
@@ -91,7 +94,9 @@ export async function schedulingCause(history: ObjectHistory, pod: ObjectVersion
     }
     const isBroken = (objects: Objects) =>
       objects.get(template.key) !== null && fitting(podSpecOf(objects.get(template.key)), objects).length === 0
-    return originOf(history, await lastBreak(history, [template, nodes], at, isBroken))
+    const change = await lastBreak(history, [template, nodes], at, isBroken)
+    // A Pod that got a Node since the creation of its workload refutes that no Node ever fitted.
+    return change?.before === null && change.revision < success ? noCause : originOf(history, change)
   }
 
   // Some Nodes would fit if they were empty, so the Pod competes with other Pods.

@@ -9,6 +9,7 @@ import { until } from '../../support/until'
 import { admissionSituations } from './admissionSituations'
 import { benchmarkSituations } from './benchmarkSituations'
 import { type Cluster, people, startCluster } from './cluster'
+import { evidenceSituations } from './evidenceSituations'
 import { helmSituations } from './helmSituations'
 import { inferenceSituations } from './inferenceSituations'
 import { startKubelets } from './kubelets'
@@ -19,6 +20,7 @@ import { Scene, type Situation, type Stage } from './scene'
 
 export const allSituations = {
   ...inferenceSituations,
+  ...evidenceSituations,
   ...helmSituations,
   ...admissionSituations,
   ...platformSituations,

@@ -2,6 +2,7 @@
 
 import { expect, it, onTestFinished } from 'vitest'
 import { triage } from '@/lib/api/triage'
+import { affectedText } from '@/lib/format/explanation'
 import { groupByCause } from '@/lib/history/problems/groupByCause'
 import { ProblemFinder } from '@/lib/history/problems/problemFinder'
 import { openWorkloadDatabase, recordedChanges } from '../../support/history/workloadDatabase'
@@ -82,6 +83,17 @@ it('leads the workloads of one command with the one that has the fewest replicas
   const db = finding('workload', 'db', { availableShare: 1 / 3, suspects: [step('db', '8', ['7'])] })
   expect(groupByCause([web, db], 1)).toMatchObject([
     { symptoms: [{ name: 'db' }, { name: 'web', hasOwnCause: true }], suspects: [{ key: 'db' }] },
+  ])
+})
+
+it('does not count a workload as affected by the creation of another', () => {
+  const [db, web, route] = [
+    finding('workload', 'db', { availableShare: 0, causes: [step('db', '7', ['8'])] }),
+    finding('workload', 'web', { causes: [step('web', '8', ['7'])] }),
+    finding('route', 'shop', { causes: [step('db', '7', ['8'])] }),
+  ]
+  expect(groupByCause([db, web, route], 1).map(affectedText)).toEqual([
+    'Affected: route shop, workload db. Traced to other changes of the same operation: workload web.',
   ])
 })
 
