@@ -1,15 +1,15 @@
 import { Status } from '@/app/_ui/StatusMark'
 import { WithCode } from '@/app/_ui/WithCode'
 import type { Cluster } from '@/lib/contract'
-import { isClusterProblem, isLostPermission, v2InUseMessage } from '@/lib/contract/plain'
-import { acceptRoleAdvice, unreadableSentences } from '@/lib/format/unreadable'
+import { isLostPermission, v2InUseMessage } from '@/lib/contract/plain'
+import { acceptRoleAdvice, unreadableWarnings } from '@/lib/format/unreadable'
 
 /** Names the problems of a cluster that keep keys from being recorded, and what to do about them. */
 export function RecordingNotes({ cluster }: { cluster: Cluster | undefined }) {
   if (cluster === undefined) return null
   const { restrictions, storedRevision, state, unreadable = [] } = cluster
   const notes = [
-    ...unreadableSentences(unreadable.filter(isClusterProblem)).map((text) => ({ tone: 'warn' as const, text })),
+    ...unreadableWarnings(unreadable).map((text) => ({ tone: 'warn' as const, text })),
     cluster.freshness?.resources?.some(isLostPermission) && {
       tone: 'warn' as const,
       text: `etcdscope has lost permissions. ${acceptRoleAdvice(cluster.name)}`,

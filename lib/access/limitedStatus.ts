@@ -19,7 +19,8 @@ export function withinNamespaces(row: ClusterRow, namespaces: readonly string[] 
     ...all.flatMap(({ resource }) => String(resource).split('/').slice(0, -1)),
   ]
   const namesOther = readFrom.some((name) => !namespaces.includes(name) && String(document.error ?? '').includes(name))
-  if (all.length + outdated.length === 0 && !namesOther) return row
+  const backfill = isJsonObject(document.backfill) ? document.backfill : null
+  if (all.length + outdated.length === 0 && !namesOther && backfill === null) return row
   const unreadable = all.filter(isVisible).map(({ key: _key, webhook: _webhook, ...rest }) => rest)
   // The summary in `error` names the same resources.
   const isSummaryHidden = unreadable.length < all.length && document.state !== 'reconnecting'
@@ -27,6 +28,8 @@ export function withinNamespaces(row: ClusterRow, namespaces: readonly string[] 
     ...document,
     unreadable,
     outdatedResources: outdated.filter(isVisible),
+    // The progress counts the keys of all namespaces.
+    ...(backfill && { backfill: { ...backfill, keys: null } }),
     ...(namesOther && { error: hiddenError }),
     ...(isSummaryHidden && { error: null }),
   }

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import type { Duplex, Readable } from 'node:stream'
 import { promisify } from 'node:util'
-import { gunzip, gunzipSync } from 'node:zlib'
+import { constants, gunzip, gunzipSync } from 'node:zlib'
 import type { KubeContext } from '../config/clusters/mergedKubeconfig'
 import type { KubernetesSettings } from '../config/settings'
 import { startTimer } from '../core/clock'
@@ -11,7 +11,7 @@ import { proxyFor } from '../core/outbound/proxyFor'
 import { sendRequest, viaProxy } from '../core/outbound/sendRequest'
 import { linkedAbort } from '../core/time/linkedAbort'
 import { withDeadline } from '../core/time/withDeadline'
-import { StatusError, transportFailure, withEntry } from './callFailure'
+import { CutResponseError, StatusError, transportFailure, withEntry } from './callFailure'
 import { ContextReader } from './contextReader'
 import type { PluginContext, PluginCredential } from './execPlugin'
 import { accountLogin, contextLogin, type Login, pluginOf } from './kubeconfig'
@@ -24,10 +24,10 @@ import { type ApiResponse, SharedConnections } from './sharedConnections'
 export interface ApiClient {
   /** Resolves when the headers arrive. The caller must read or destroy the body. Rejects unless the status is 200. */
   open(path: string, query: SearchParams, signal: AbortSignal, accept?: string): Promise<ApiResponse>
-  /** Returns the body as text. Rejects if it stalls or exceeds the size limit. */
+  /** Returns the body as text, which is requested with compression. Rejects if it stalls or exceeds the size limit. */
   text(path: string, query: SearchParams, signal: AbortSignal, accept?: string, onHeaders?: OnHeaders): Promise<string>
   json(path: string, query: SearchParams, signal: AbortSignal, accept?: string): Promise<JsonObject>
-  /** Returns the body of `/metrics`. It is requested with compression, which makes it about twenty times smaller. */
+  /** Returns the body of `/metrics`. */
   metrics(signal: AbortSignal): Promise<Buffer>
   /** Connects to a Pod's port. The caller must destroy the stream. */
   portForward(target: PodPort, signal: AbortSignal): Promise<Duplex>
@@ -38,6 +38,13 @@ export interface ApiClient {
   /** Changes when the context gets another server or CA. Null until the credentials have been read. */
   destination(): string | null
 }
+
+/** The headers that select the form of a response. */
+type Wanted = Readonly<Record<string, string>>
+
+const jsonType = 'application/json'
+/** Only for a body that is read as a whole. A proxy that compresses a watch would delay its events. */
+const compressed = (accept = jsonType): Wanted => ({ accept, 'accept-encoding': 'gzip' })
 
 type OnHeaders = (response: ApiResponse) => void
 
@@ -141,22 +148,21 @@ export function createApiClient({ settings, ...pluginContext }: ApiClientOptions
     return stream.once('close', () => streams.delete(stream))
   }
 
-  const open = (path: string, query: SearchParams, signal: AbortSignal, accept = 'application/json') =>
+  const get = (path: string, query: SearchParams, signal: AbortSignal, wanted: Wanted) =>
     authenticated(signal, async (used) => {
-      const response = await send(used, path, query, signal, accept)
+      const response = await send(used, path, query, signal, wanted)
       const { statusCode: status = 0 } = response
       if (status === 200) return tracked(response)
       throw new StatusError(path, status, await errorBodyOf(response), status === 429 ? retryAfterMs(response) : null)
     })
 
-  async function send(used: Credentials, path: string, query: SearchParams, signal: AbortSignal, accept: string) {
+  async function send(used: Credentials, path: string, query: SearchParams, signal: AbortSignal, wanted: Wanted) {
     const url = new URL(used.server + path)
     for (const [name, value] of Object.entries(query)) url.searchParams.set(name, value)
     const request = linkedAbort(signal)
     const cancelDeadline = startTimer(clock, limits.responseTimeoutMs, () => request.abort())
     try {
-      const encoding = path === metricsPath && { 'accept-encoding': 'gzip' }
-      const headers = { ...used.options.headers, accept, ...encoding, 'user-agent': 'etcdscope' }
+      const headers = { ...used.options.headers, ...wanted, 'user-agent': 'etcdscope' }
       // A load balancer must be able to send each scrape to another API server.
       const shared = path === metricsPath ? null : await used.connections?.get(url, headers, request.signal)
       const proxy = proxyOf(used.context)
@@ -184,7 +190,7 @@ export function createApiClient({ settings, ...pluginContext }: ApiClientOptions
     try {
       return await readBody(response, limits.responseBytes)
     } catch (error) {
-      throw transportFailure(server ?? '', error)
+      throw error instanceof AppError ? error : new CutResponseError(transportFailure(server ?? '', error))
     }
   }
 
@@ -201,15 +207,15 @@ export function createApiClient({ settings, ...pluginContext }: ApiClientOptions
     portForward,
     signIn: async () => void (await credentials(new AbortController().signal)),
     server: () => server,
-    open,
+    open: (path, query, signal, accept = jsonType) => get(path, query, signal, { accept }),
     text: async (path, query, signal, accept, onHeaders) =>
-      String(await bodyOf(open(path, query, signal, accept), onHeaders)),
+      String(await bodyOf(get(path, query, signal, compressed(accept)), onHeaders)),
     metrics: (signal) =>
       withDeadline({ clock, signal }, 2 * limits.responseTimeoutMs, (until) =>
-        bodyOf(open(metricsPath, {}, until, 'text/plain')),
+        bodyOf(get(metricsPath, {}, until, compressed('text/plain'))),
       ),
     json: async (path, query, signal, accept) =>
-      parseJson(String(await bodyOf(open(path, query, signal, accept))), `the response from ${path}`),
+      parseJson(String(await bodyOf(get(path, query, signal, compressed(accept)))), `the response from ${path}`),
   }
 }
 
@@ -284,7 +290,17 @@ async function errorBodyOf(response: ApiResponse): Promise<string> {
   } finally {
     clearTimeout(timer)
   }
-  return body.toString('utf8')
+  return String(response.headers['content-encoding'] === 'gzip' ? decompressedStart(body) : body)
+}
+
+/** The API server compresses no error, but a proxy in front of it can. */
+function decompressedStart(body: Buffer): Buffer {
+  try {
+    return gunzipSync(body, { finishFlush: constants.Z_SYNC_FLUSH }).subarray(0, errorBodyBytes)
+  } catch {
+    // The status alone is then the result.
+    return Buffer.alloc(0)
+  }
 }
 
 const longestRetryMs = 60_000

@@ -36,6 +36,13 @@ export function transportFailure(server: string, error: unknown): AppError {
   return new AppError('UNREACHABLE', `The apiserver ${server} cannot be reached: ${reason}.`, { cause: error })
 }
 
+/** A response that began, but did not arrive completely. */
+export class CutResponseError extends AppError {
+  constructor({ code, message, cause }: AppError) {
+    super(code, message, { cause })
+  }
+}
+
 /** An error status from the API server. The message omits the response body, because it may quote the requested data. */
 export class StatusError extends AppError {
   readonly status: number

@@ -47,6 +47,10 @@ export interface ApiLimits {
   readonly requests: number
   /** The number of lists that the first read requests at a time. Each holds one page in memory until its turn. */
   readonly firstLists: number
+  /** A first read that has run for longer keeps its lists if the server fails. A shorter one is repeated, to avoid gaps. */
+  readonly repeatFirstReadMs: number
+  /** If a list or a page fails after this long, its size can be the cause. */
+  readonly slowListMs: number
   /** A slower request no longer counts towards `requests`. */
   readonly slotMs: number
   /** How long other resources wait for one that does not respond. See `readPage`. */
@@ -82,6 +86,8 @@ export const apiLimits: ApiLimits = {
   heldBytes: 64 * 1024 * 1024,
   requests: 8,
   firstLists: 4,
+  repeatFirstReadMs: 60_000,
+  slowListMs: 3_000,
   slotMs: 1_000,
   patienceMs: 3_000,
   retryAloneMs: 60_000,

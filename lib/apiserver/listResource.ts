@@ -1,5 +1,6 @@
 import { isJsonObject } from '../core/json/jsonObject'
 import { type ApiResource, pathOf } from './apiEvent'
+import { CutResponseError } from './callFailure'
 import { parseJson, revisionOf, type ServedObject, servedObject, storedValueOf, withKind } from './parseObject'
 import { elementsOf, memberOf } from './rawJson'
 import { type ReadContext, readPage } from './readPage'
@@ -13,7 +14,7 @@ export interface ListedObject extends ServedObject {
 
 export interface ListPage {
   readonly objects: readonly ListedObject[]
-  /** The token of the next page. Null on the last page. */
+  /** The token of the next page. Null on the last page. Any page can be empty. */
   readonly next: string | null
   /** False if the server ignored the requested revision, as an aggregated API or a stale cache can. */
   readonly isExact: boolean
@@ -31,11 +32,22 @@ export async function* listResource(
   revision: bigint | null,
   context: ReadContext,
 ): AsyncGenerator<ListPage> {
+  const { limits, clock } = context
+  let { pageObjects } = limits
   for (let next: string | null = ''; next !== null;) {
     // After the first page, only the continue token specifies the revision.
     const position = next === '' ? exactly(revision) : { continue: next }
-    const limit = Math.min(context.limits.pageObjects, (next === '' && context.firstPageObjects) || Infinity)
-    const text = await readPage(pathOf(resource), { limit: String(limit), ...position }, context)
+    const limit = Math.min(pageObjects, (next === '' && context.firstPageObjects) || Infinity)
+    const startedMs = clock.nowMs()
+    const text = await readPage(pathOf(resource), { limit: String(limit), ...position }, context).catch((error) => {
+      // The API server ends every request after a minute, in which a slow link cannot carry a page of large objects.
+      if (error instanceof CutResponseError && limit > 1 && clock.nowMs() - startedMs >= limits.slowListMs) return null
+      throw error
+    })
+    if (text === null) {
+      pageObjects = Math.ceil(limit / 4)
+      continue
+    }
     const page = parsePage(text, resource, revision)
     next = page.next
     yield page

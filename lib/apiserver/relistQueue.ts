@@ -12,6 +12,7 @@ export class RelistQueue {
   readonly #limit: Limiter
   readonly #waiting: Request[] = []
   #queuedMs = Number.POSITIVE_INFINITY
+  #lastTurn: Promise<unknown> = Promise.resolve()
 
   constructor(context: RelistContext, limit: Limiter) {
     this.#context = context
@@ -34,6 +35,17 @@ export class RelistQueue {
   /** Lists a resource that has failed before, so that no other resource waits for it. */
   async alone(target: RelistTarget): Promise<RelistFailure | null> {
     return (await this.#limit(() => relist([target], this.#context))).get(target) ?? null
+  }
+
+  /** Lists one resource after the other, each at a new revision, so that it has the link for all of that revision's life. */
+  inTurn(target: RelistTarget, onStart: () => void): Promise<RelistFailure | null> {
+    const turn = this.#lastTurn.then(() => {
+      onStart()
+      return this.alone(target)
+    })
+    // The caller handles the rejection.
+    this.#lastTurn = turn.catch(() => undefined)
+    return turn
   }
 
   start(): void {

@@ -2,12 +2,14 @@ import type { UnreadableResource } from '../contract'
 import { timeOf } from '../core/time/instant'
 import type { FailureCause } from './failureCause'
 
-/** `changed` is absent if a resource has become readable. */
+/** `changed` is absent unless a resource has a new failure. */
 type Listener = (all: UnreadableResource[], changed: UnreadableResource | undefined) => void
 
 /** The resources of one cluster that cannot be read. It outlives a watch session, so that a warning stays open. */
 export class ResourceFailures {
   readonly #failures = new Map<string, UnreadableResource>()
+  /** The resources that wait for their first list. That is no failure, so `get` leaves them out. */
+  readonly #unlisted = new Map<string, UnreadableResource>()
   /** The resources whose last request got no response. */
   readonly #unanswered = new Set<string>()
   readonly #onChange: Listener
@@ -38,12 +40,32 @@ export class ResourceFailures {
     if (this.#failures.delete(resource)) this.#changed(resource)
   }
 
+  isUnlisted(resource: string): boolean {
+    return this.#unlisted.has(resource)
+  }
+
+  noteUnlisted(resources: readonly string[], sinceMs: number): void {
+    for (const resource of resources)
+      if (!this.isUnlisted(resource))
+        this.#unlisted.set(resource, { resource, reason: 'unlisted', since: timeOf(sinceMs) })
+    this.#changed()
+  }
+
+  /** Call this function once the objects are stored. */
+  noteListed(isListed: (resource: string) => boolean): void {
+    const listed = [...this.#unlisted.keys()].filter(isListed)
+    for (const resource of listed) this.#unlisted.delete(resource)
+    if (listed.length > 0) this.#changed()
+  }
+
   /** Forgets the resources that no longer exist. */
   keepOnly(exists: (resource: string) => boolean): void {
+    this.noteListed((resource) => !exists(resource))
     for (const resource of this.#failures.keys()) if (!exists(resource)) this.clear(resource)
   }
 
-  #changed(resource: string): void {
-    this.#onChange([...this.#failures.values()], this.#failures.get(resource))
+  #changed(resource = ''): void {
+    const waiting = [...this.#unlisted.values()].filter((one) => !this.#failures.has(one.resource))
+    this.#onChange([...this.#failures.values(), ...waiting], this.#failures.get(resource))
   }
 }

@@ -1,11 +1,12 @@
 import { isClusterProblem } from '../contract'
+import { startTimer } from '../core/clock'
 import type { AppError } from '../core/errors'
 import { type Backoff, createBackoff } from '../core/time/backoff'
 import { type LinkedAbort, linkedAbort } from '../core/time/linkedAbort'
-import { type ObjectEvent, resourceName } from './apiEvent'
+import { namespacedPrefix, type ObjectEvent, resourceName } from './apiEvent'
 import { StatusError, transportFailure } from './callFailure'
 import type { Limiter } from './concurrency'
-import { causeOf, type FailureCause, isSpecific } from './failureCause'
+import { causeOf, type FailureCause, isSpecific, ResourceError } from './failureCause'
 import type { HeadReader } from './headReader'
 import type { ObjectStream } from './objectStream'
 import { diagnose, RepeatedProbe } from './probeResource'
@@ -36,6 +37,8 @@ export interface FollowContext extends ReadContext {
 
 /** A failing watch is diagnosed with a complete list at most this often. */
 const diagnoseEveryMs = 5 * 60_000
+/** Each attempt at a list that cannot finish fills the link for minutes, so the pauses grow to this many `retryAloneMs`. */
+const slowRetryFactor = 60
 
 /** Keeps one resource up to date. Each step is retried with the resource's own backoff, so that it fails alone. */
 export class ResourceFollower {
@@ -58,12 +61,16 @@ export class ResourceFollower {
   readonly #timeout: WatchTimeout
   readonly #backoff: Backoff
   readonly #ownBackoff: Backoff
+  readonly #slowBackoff: Backoff
   readonly #repeatedProbe = new RepeatedProbe()
   /** Set if the resource may have moved to another etcd since it was last read. Its next step then waits for a probe. */
   #mayHaveMoved: boolean
   /** The first and the latest 403 since the resource last worked. An outage before them does not count. */
   #refused: { readonly firstMs: number; readonly lastMs: number } | null = null
   #isJustListed = false
+  /** Set once a revision has expired before the list was done. Further lists then do not share the link. */
+  #needsOwnTurn: boolean
+  #lastList = { isSlow: false, hadOwnTurn: false }
   #diagnosedMs = Number.NEGATIVE_INFINITY
 
   constructor(stream: ObjectStream, context: FollowContext) {
@@ -81,6 +88,9 @@ export class ResourceFollower {
     this.#mayHaveMoved = this.#isEvents || known?.reason === 'removed' || known?.reason === 'other-etcd'
     const firstMs = known === undefined || isClusterProblem(known) ? limits.holdMs : limits.retryAloneMs
     this.#ownBackoff = createBackoff({ firstMs, limitMs: limits.retryAloneMs, random })
+    const { retryAloneMs } = limits
+    this.#slowBackoff = createBackoff({ firstMs: retryAloneMs, limitMs: slowRetryFactor * retryAloneMs, random })
+    this.#needsOwnTurn = known?.reason === 'too-slow' || context.failures.isUnlisted(this.name)
   }
 
   /** Large clusters give Events their own etcd, which takes only a restart of the API server. */
@@ -128,9 +138,22 @@ export class ResourceFollower {
     const isAlone = (this.failure?.isOwn === true || known !== undefined) && !this.isGone && !isBriefRefusal
     // Expired watches wait for each other, but a new or removed resource has no reason to.
     const queuedMs = clock.nowMs() - (this.isGone || isNew ? limits.holdMs : 0)
-    const listing = isAlone ? relists.alone(this) : relists.together(this, queuedMs)
-    this.#update({ step: 'queued', isAwaited: !isAlone })
-    const failure = await listing
+    const hasOwnTurn = this.#needsOwnTurn && !this.isGone && (known === undefined || known.reason === 'too-slow')
+    let startedMs = clock.nowMs()
+    const onStart = () => {
+      startedMs = clock.nowMs()
+    }
+    const listing = hasOwnTurn
+      ? relists.inTurn(this, onStart)
+      : isAlone
+        ? relists.alone(this)
+        : relists.together(this, queuedMs)
+    this.#update({ step: 'queued', isAwaited: !isAlone && !hasOwnTurn })
+    // Most new resources are listed before anyone could miss them.
+    const noteUnlisted = () => failures.noteUnlisted([this.name], queuedMs)
+    const cancelNote = isNew && !this.isGone ? startTimer(clock, limits.slowListMs, noteUnlisted) : undefined
+    const failure = await listing.finally(cancelNote)
+    this.#lastList = { isSlow: clock.nowMs() - startedMs >= limits.slowListMs, hadOwnTurn: hasOwnTurn }
     if (failure === null) {
       if (isNew && !this.isGone) this.#context.log(`started recording ${this.name}`)
       this.#isJustListed = true
@@ -142,7 +165,14 @@ export class ResourceFollower {
     this.failure ??= { sinceMs: clock.nowMs(), count: 0, isOwn: false }
     this.failure.isOwn = failure.isOwn
     this.#update({ step: 'list' })
-    return failure.error
+    return failure.error.code === 'NOT_COVERED' ? this.#listExpired(failure.error) : failure.error
+  }
+
+  /** The revision of the last list expired before a watch could continue from it. */
+  #listExpired(error: AppError): AppError {
+    const { isSlow, hadOwnTurn } = this.#lastList
+    this.#needsOwnTurn ||= isSlow
+    return isSlow && hadOwnTurn ? new ResourceError('too-slow', `The list of ${this.name} takes too long.`) : error
   }
 
   async #watch(): Promise<AppError | null> {
@@ -173,8 +203,9 @@ export class ResourceFollower {
       const error = this.#asAppError(thrown)
       const isExpired = error.code === 'NOT_COVERED'
       this.#update({ isOpen: false, step: isExpired ? 'list' : 'watch' })
+      if (!isExpired) return error
       // An expired revision is routine, unless it is the one that was just listed.
-      return isExpired && !this.#isJustListed ? null : error
+      return this.#isJustListed ? this.#listExpired(error) : null
     }
   }
 
@@ -185,6 +216,8 @@ export class ResourceFollower {
     this.#isJustListed = false
     this.#backoff.reset()
     this.#ownBackoff.reset()
+    this.#slowBackoff.reset()
+    this.#needsOwnTurn = false
     this.#context.failures.clear(this.name)
   }
 
@@ -204,6 +237,11 @@ export class ResourceFollower {
     if (error.code === 'NOT_FOUND' && failure.count <= 2) context.discoverSoon()
     const isRefused = error instanceof StatusError && failure.count > 1
     this.#update({ isAwaited: this.isAwaited && !wasOwn && !isRefused && !isSpecific(cause) }, error)
+    if (cause.reason === 'too-slow') {
+      const key = namespacedPrefix(this.stream.keyPrefix, this.stream.resource)
+      failures.set(this.name, { ...cause, key }, failure.sinceMs)
+      return this.#slowBackoff.next()
+    }
     if (isSpecific(cause)) {
       failure.isOwn = true
       failures.set(this.name, cause, failure.sinceMs)

@@ -26,7 +26,7 @@ export function recordingSamples(
 ): SampleInput[] {
   // A permission that was never granted is a choice, but one that was lost has ended a recording.
   const lost = outdated.filter(isLostPermission).map(({ resource }) => ({ resource, reason: 'forbidden' as const }))
-  const failing = members?.unreadable?.filter(isClusterProblem) ?? []
+  const failing = members?.unreadable?.filter((one) => isClusterProblem(one) || one.reason === 'too-slow') ?? []
   // An overloaded collector can miss its own watch deadlines. A successful read then shows that etcd is reachable.
   const isReachable = state === 'live' || state === 'backfilling' || (isOverloaded && members?.healthy === true)
   return [

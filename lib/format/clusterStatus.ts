@@ -64,13 +64,20 @@ export function formatBackupStatus({ backup }: Pick<Cluster, 'backup'>, nowMs: n
 /** Formats the progress of a backfill. Returns null if the progress is unknown. */
 export function backfillProgress({ backfill, revision, storedRevision }: Cluster): string | null {
   if (backfill?.keys) {
-    const { read, total } = backfill.keys
+    const { read, total, resources } = backfill.keys
+    if (resources) return `${resources.listed} of ${plural(resources.total, 'resource')}, ${plural(read, 'key')}`
     if (total === null || total === 0) return `${plural(read, 'key')} read`
     if (read === total) return `hashing ${plural(total, 'key')}`
     return `${Math.floor((100 * read) / total)} % of ${plural(total, 'key')}`
   }
   if (revision === null || storedRevision === null) return null
   return `${formatCount(Math.max(0, Number(BigInt(revision) - BigInt(storedRevision))))} revisions to go`
+}
+
+/** The rest of a first read, which is listed while the other resources are already recorded. Null if there is none. */
+export function remainingLists({ unreadable = [] }: Cluster): string | null {
+  const count = unreadable.filter(({ reason }) => reason === 'unlisted').length
+  return count === 0 ? null : `${plural(count, 'resource')} left to list`
 }
 
 /** A lag counts as a backlog from this length on. A shorter lag is normal, because changes are committed in groups. */
@@ -89,6 +96,8 @@ export function formatRecordingStatus(cluster: Cluster, gaps: readonly unknown[]
   if (cluster.state === 'backfilling') return `backfilling, ${keys ? backfillProgress(cluster) : lag}`
   if (cluster.state === 'reconnecting') return cluster.error ?? 'reconnecting'
   if (cluster.state === 'stopped') return cluster.error ?? 'stopped'
+  const remaining = remainingLists(cluster)
+  if (remaining !== null && cluster.state === 'live') return `${remaining}, ${lag}`
   if (formatBacklog(cluster) !== null) return gaps.length > 0 ? `${plural(gaps.length, 'gap')}, ${lag}` : lag
   const state = gaps.length > 0 ? plural(gaps.length, 'gap') : completeness(cluster)
   return cluster.state === 'archived' ? state : `${state}, ${lag}`

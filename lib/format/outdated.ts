@@ -36,6 +36,7 @@ export function outdatedNotes(
     return [{ asOf: part.asOf, title, detail }]
   }
   const resources = parts.filter((part): part is OutdatedResource => 'resource' in part)
+  const listed = resources.filter(({ cause }) => cause !== 'unlisted')
   const { keys, kubernetes } = freshness
   const failure = state === 'reconnecting' && error ? ` ${error}` : ''
   return [
@@ -47,11 +48,18 @@ export function outdatedNotes(
       `No Kubernetes writes since ${time}${keys ? ' are recorded' : ''}.`,
       `Not even a Lease is renewed, so the API servers may be down or unable to write. Objects are shown as of ${time}.`,
     ]),
-    ...[...new Set(resources.map(causeOf))].flatMap((cause) => {
-      const affected = resources.filter((one) => causeOf(one) === cause)
+    // There can be dozens. Without their names, the queries of a screen share this note.
+    ...note(
+      resources.find(({ cause }) => cause === 'unlisted'),
+      () => ['etcdscope is still listing some resources.', 'Their objects can be missing.'],
+    ),
+    ...[...new Set(listed.map(causeOf))].flatMap((cause) => {
+      const affected = listed.filter((one) => causeOf(one) === cause)
       return note(affected[0], (time) => [
         `${cause} ${namesOf(affected)}.`,
-        `Their recorded objects are shown as of ${time} and can be outdated, and new ones are missing.`,
+        affected[0]?.cause === 'too-slow'
+          ? 'Their objects can be missing or outdated.'
+          : `Their recorded objects are shown as of ${time} and can be outdated, and new ones are missing.`,
       ])
     }),
     ...(['members', 'metrics', 'logs'] as const).flatMap((name) => {
@@ -90,6 +98,7 @@ const isFailing = ({ cause }: OutdatedResource) => cause !== undefined && isClus
 function causeOf(one: OutdatedResource): string {
   if (one.reason !== 'unreadable') return 'Recording is behind for'
   if (one.cause === 'forbidden') return 'etcdscope is no longer permitted to read'
+  if (one.cause === 'too-slow') return 'etcdscope cannot finish listing'
   return isFailing(one) ? 'The API server cannot read' : 'etcdscope no longer records'
 }
 

@@ -51,6 +51,11 @@ const texts: Readonly<Record<UnreadableReason, ReasonText>> = {
     label: 'no longer served',
     clause: () => 'the API was removed, so the state of its recorded objects is unknown',
   },
+  'too-slow': {
+    label: 'too large for the connection',
+    clause: () => 'the list takes longer than the cluster keeps a revision',
+  },
+  unlisted: { label: 'not listed yet', clause: () => 'the first list has not finished' },
 }
 
 const maxNames = 4
@@ -78,6 +83,20 @@ export function unreadableSentences(all: readonly Unreadable[]): string[] {
     byClause.set(clause, [...(byClause.get(clause) ?? []), one.resource])
   }
   return [...byClause].map(([clause, names]) => `Cannot read ${firstOf(names)}: ${clause}.`)
+}
+
+/** The steps for resources whose list cannot finish. `prefixes` are those of their keys. */
+export function smallerScopeAdvice(prefixes: readonly string[]): string {
+  const excluded = firstOf(prefixes.map((prefix) => `\`${prefix}\``)) || 'its key prefix'
+  return `Record fewer namespaces with \`scope.namespaces\`, add ${excluded} to \`scope.exclude\`, or run etcdscope closer to the cluster.`
+}
+
+/** The sentences about the resources that need an operator. */
+export function unreadableWarnings(all: readonly Unreadable[]): string[] {
+  const slow = all.filter(({ reason }) => reason === 'too-slow')
+  const advice = smallerScopeAdvice(slow.flatMap(({ key }) => key ?? []))
+  const problems = unreadableSentences(all.filter(isClusterProblem))
+  return [...problems, ...unreadableSentences(slow).map((text) => `${text} ${advice}`)]
 }
 
 export const unreadableRemedies = (all: readonly Unreadable[]): string[] => [

@@ -2,7 +2,7 @@ import { formatLag, plural } from '@/app/_client/format'
 import { serverNowMs } from '@/app/_client/serverClock'
 import type { Cluster } from '@/lib/contract'
 import { noDataSince } from '@/lib/format/clusterHealth'
-import { backfillProgress, formatBacklog } from '@/lib/format/clusterStatus'
+import { backfillProgress, formatBacklog, remainingLists } from '@/lib/format/clusterStatus'
 import { awaitingCollector } from '@/lib/format/overviewSummary'
 import type { StatusTone } from '../StatusMark'
 
@@ -35,9 +35,10 @@ function statusOfCluster(cluster: Cluster): RecordingStatus {
     return { tone: toneOf[state], title: titleOf[state], detail: `up to revision ${storedRevision ?? 0}` }
   }
   const lag = lagMs === null ? 'Lag unknown' : `Lag ${formatLag(lagMs)}`
-  const behind = (state === 'backfilling' ? backfillProgress(cluster) : null) ?? lag
+  const remaining = state === 'live' || state === 'backfilling' ? remainingLists(cluster) : null
+  const behind = remaining ?? (state === 'backfilling' ? backfillProgress(cluster) : null) ?? lag
   return {
-    tone: formatBacklog(cluster) === null ? toneOf[state] : 'progress',
+    tone: formatBacklog(cluster) === null && remaining === null ? toneOf[state] : 'progress',
     title: backfill?.heldBack ? 'Throttled' : titleOf[state],
     detail: state === 'live' || state === 'backfilling' ? behind : (noDataSince(cluster, serverNowMs()) ?? error ?? ''),
   }

@@ -72,6 +72,7 @@ export const apiServerRules: readonly BuiltInRule[] = [
     ],
     mitigation: [
       'Repair the conversion webhook, restore the encryption key, or remove the damaged object from etcd. Recording resumes automatically.',
+      'If the list takes longer than the cluster keeps a revision, record less of the resource with `scope`, or run etcdscope closer to the cluster.',
       'If resources are forbidden, restore the permissions, or accept the narrower role with `etcdscope accept-role`.',
     ],
   }),

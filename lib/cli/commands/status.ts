@@ -3,7 +3,6 @@ import {
   type Cluster,
   healthOf,
   type Incident,
-  isClusterProblem,
   type Member,
   noMetricsMessage,
   type RecoveryPlan,
@@ -34,7 +33,7 @@ import { factsOfSilent, lastKnownText } from '../../format/recovery/lastKnown'
 import { countedAlerts, countedGroups, severitiesDescending, unsuppressed } from '../../format/severity'
 import type { StatusTone } from '../../format/statusTone'
 import { formatBytes, formatDuration, formatSpan, formatTimestamp } from '../../format/units'
-import { unreadableSentences } from '../../format/unreadable'
+import { unreadableWarnings } from '../../format/unreadable'
 import { timeHead } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { firstItems } from '../pages'
@@ -166,7 +165,7 @@ function formatClusterStatus(
     ...outdatedWarnings(cluster, ...allInputs).map((text) => ['outdated', text] as const),
     ...(cluster.scope ? [['scope', scopeText(cluster.scope)] as const] : []),
     ...(cluster.prometheus ? [['note', prometheusNote(cluster.prometheus, nowMs).text] as const] : []),
-    ...unreadableSentences((cluster.unreadable ?? []).filter(isClusterProblem)).map((text) => ['note', text] as const),
+    ...unreadableWarnings(cluster.unreadable ?? []).map((text) => ['note', text] as const),
     ...cluster.restrictions.map(
       ({ what, remedy }) =>
         [

@@ -40,7 +40,8 @@ export async function* apiPages(
       throw new ResourceError('server-error', `The apiserver listed ${resource.plural} out of order.`)
     }
     const last = kvs.at(-1)?.key
-    const nextKey = page.next === null || last === undefined ? span.toKey : Buffer.concat([last, Buffer.of(0)])
+    const nextKey = page.next === null ? span.toKey : last && Buffer.concat([last, Buffer.of(0)])
+    if (nextKey === undefined) continue
     yield { kvs, fromKey, nextKey }
     fromKey = nextKey
   }

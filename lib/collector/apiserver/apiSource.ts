@@ -1,8 +1,7 @@
 import { apiLimits, createApiClient, HeadReader, ResourceFailures, RestoredError } from '../../apiserver'
-import { isClusterProblem } from '../../contract'
 import { earlierScope } from '../../core/cluster/recordingScope'
 import { linkedAbort } from '../../core/time/linkedAbort'
-import { unreadableSentences } from '../../format/unreadable'
+import { unreadableSentences, unreadableWarnings } from '../../format/unreadable'
 import type { RecordSource } from '../recording/recordSource'
 import { clusterIdOf, takeInventory, versionOf } from './apiInventory'
 import { withClockWitness } from './clockWitness'
@@ -19,7 +18,8 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
   const failures = new ResourceFailures((all, changed) => {
     view.setUnreadable(all)
     if (changed === undefined) return
-    log(`${cluster.name}: ${unreadableSentences([changed]).join(' ')}`, isClusterProblem(changed) ? 'warn' : 'info')
+    const [warning] = unreadableWarnings([changed])
+    log(`${cluster.name}: ${warning ?? unreadableSentences([changed]).join(' ')}`, warning ? 'warn' : 'info')
   })
   /**
    * After a scope change, the first list uses the last revision that the old scope recorded. That revision may have

@@ -29,7 +29,8 @@ const aheadObjects = 100
 
 /**
  * Lists all readable resources at one revision, to start an epoch. Earlier changes are not recorded. A resource that
- * fails is left out, and the watch session retries it. The revision defaults to the head.
+ * fails is left out, and so is the rest if the revision expires. The watch session lists them later. The revision
+ * defaults to the head.
  */
 export async function initialSnapshot(
   source: SourceContext,
@@ -37,7 +38,7 @@ export async function initialSnapshot(
   { epoch, revision: wanted }: { readonly epoch: number; readonly revision: bigint | undefined },
   context: ReadContext,
 ): Promise<KeyspaceSnapshot> {
-  const { writer, cluster, settings, failures, clock } = source
+  const { writer, cluster, settings, failures, clock, limits, log } = source
   const { served, unknownGroups, head } = inventory
   const unreadable = await findUnreadable(inventory, context, { opensWatches: false })
   for (const { resource, ...cause } of unreadable) if (isSpecific(cause)) failures.set(resource, cause, clock.nowMs())
@@ -54,10 +55,30 @@ export async function initialSnapshot(
   async function* pages(): AsyncGenerator<ResyncPage> {
     const { signal, abort } = linkedAbort(context.signal)
     try {
-      yield* joinSmallPages(pagesUntil(signal), () => current !== undefined && turnOf(current.resource) === 0, clock)
+      const isUrgent = () => current !== undefined && turnOf(current.resource) === 0
+      for await (const page of joinSmallPages(keptPages(signal, abort), isUrgent, clock))
+        yield { ...page, resources: { listed: listed.size, total: ranges.length } }
     } finally {
       // Ends the lists that were started ahead.
       abort()
+    }
+  }
+
+  /** Ends early instead of failing, if starting again could fail in the same way. */
+  async function* keptPages(signal: AbortSignal, endLists: () => void): AsyncGenerator<ResourcePage> {
+    try {
+      yield* pagesUntil(signal)
+    } catch (error) {
+      if (signal.aborted || !(error instanceof AppError)) throw error
+      endLists()
+      const isKept =
+        error.code === 'NOT_COVERED'
+          ? listed.size > 0 || wanted === undefined
+          : listed.size > 0 && clock.nowMs() - start.atMs >= limits.repeatFirstReadMs
+      if (!isKept) throw error
+      const rest = ranges.map(({ resource }) => resourceName(resource)).filter((name) => !listed.has(name))
+      failures.noteUnlisted(rest, start.atMs)
+      log(`${cluster.name}: listed ${listed.size} of ${ranges.length} resources, the others follow one by one`)
     }
   }
 
@@ -85,7 +106,7 @@ export async function initialSnapshot(
         if (failedAhead.has(range)) yield* read(range)
         listed.add(resourceName(resource))
       } catch (error) {
-        // All lists have to start again if their revision is compacted, or if the whole server fails.
+        // No further list can succeed if the revision is compacted, or if the whole server fails.
         if (!(error instanceof AppError) || error.code === 'NOT_COVERED') throw error
         await head.read()
         const cause = causeOf(error)

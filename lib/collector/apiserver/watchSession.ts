@@ -148,6 +148,7 @@ export async function* watchSession(
     onRemoved: (name) => positions.forget(name),
     saveFrontiers(frontiers) {
       positions.advance(frontiers)
+      failures.noteListed((name) => positions.frontierOf(name) > 0n)
       return save(positions.toSaved())
     },
   })

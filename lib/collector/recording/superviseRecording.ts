@@ -206,8 +206,8 @@ async function* paced(pages: AsyncIterable<ResyncPage>, context: RecordingContex
   let read = 0
   for await (const page of pages) {
     const total = page.count === undefined ? null : read + Number(page.count)
-    if (!page.isAhead) read += page.kvs.length
-    context.status.resyncing({ read, total })
+    if (!page.isAhead) read += page.kvs.length + (page.unchanged?.length ?? 0)
+    context.status.resyncing({ read, total, ...(page.resources && { resources: page.resources }) })
     yield page
     context.signal.throwIfAborted()
     await throttle.wait(null)

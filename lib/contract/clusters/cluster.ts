@@ -8,7 +8,14 @@ import { unreadableResource } from './unreadable'
 
 export const backfill = z.object({
   keys: z
-    .object({ read: z.number().int(), total: z.number().int().nullable() })
+    .object({
+      read: z.number().int(),
+      total: z.number().int().nullable(),
+      resources: z
+        .object({ listed: z.number().int(), total: z.number().int() })
+        .optional()
+        .describe('Present for an API server source.'),
+    })
     .nullable()
     .describe('Progress of a full keyspace read. The total is null for an API server source.'),
   heldBack: z

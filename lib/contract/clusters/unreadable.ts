@@ -10,9 +10,13 @@ export const unreadableResource = z.object({
   reason: z
     .enum(unreadableReasonIds)
     .describe(
-      '`forbidden`, `other-etcd`, `unsupported` and `removed` are limits of etcdscope. The others are cluster problems.',
+      '`forbidden`, `other-etcd`, `unsupported`, `removed`, `too-slow` and `unlisted` are limits of etcdscope. ' +
+        'The others are cluster problems.',
     ),
-  key: z.string().optional().describe('The etcd key that the API server cannot read, if it names one.'),
+  key: z
+    .string()
+    .optional()
+    .describe('The etcd key that the API server cannot read, if it names one. For `too-slow`, the key prefix.'),
   webhook: z.string().optional().describe('The host of the failing webhook, if the API server names it.'),
   status: z.number().int().optional().describe('The HTTP status, if the reason is `server-error`.'),
   since: time,

@@ -10,10 +10,23 @@ export const unreadableReasonIds = [
   'other-etcd',
   'unsupported',
   'removed',
+  'too-slow',
+  'unlisted',
 ] as const
 export type UnreadableReason = (typeof unreadableReasonIds)[number]
 
-const ownLimits: readonly UnreadableReason[] = ['forbidden', 'other-etcd', 'unsupported', 'removed']
+/** True for a resource that can be read, but whose list has not finished. */
+export const isUnfinishedList = ({ reason }: { readonly reason: UnreadableReason }) =>
+  reason === 'too-slow' || reason === 'unlisted'
 
-/** False for a limit of etcdscope or of its permissions, which is listed but never causes a warning. */
+const ownLimits: readonly UnreadableReason[] = [
+  'forbidden',
+  'other-etcd',
+  'unsupported',
+  'removed',
+  'too-slow',
+  'unlisted',
+]
+
+/** False for a limit of etcdscope or of its permissions, which says nothing about the cluster's health. */
 export const isClusterProblem = ({ reason }: { readonly reason: UnreadableReason }) => !ownLimits.includes(reason)

@@ -2,6 +2,7 @@ import {
   type ClusterSnapshot,
   type Freshness,
   isClusterProblem,
+  isUnfinishedList,
   type Outdated,
   type OutdatedResource,
 } from '../../contract'
@@ -72,10 +73,11 @@ function keysOf(row: ClusterRow, snapshot: RecordedSnapshot | null, state: keyof
   return { asOf: timeOf(Math.min(knownMs, storedMs)), reason }
 }
 
-/** A resource that the cluster fails to serve counts even if it was never recorded, because its objects are missing. */
+/** A resource that the cluster fails to serve, or that is not listed yet, counts even if it was never recorded, because its objects are missing. */
 function resourcesOf({ outdatedResources = [], unreadable = [] }: ClusterSnapshot): OutdatedResource[] {
   const others = unreadable
-    .filter((one) => isClusterProblem(one) && !outdatedResources.some(({ resource }) => resource === one.resource))
+    .filter((one) => isClusterProblem(one) || isUnfinishedList(one))
+    .filter((one) => !outdatedResources.some(({ resource }) => resource === one.resource))
     .map(({ resource, since, reason: cause }) => ({ resource, cause, asOf: since, reason: 'unreadable' as const }))
   return [...outdatedResources, ...others]
 }

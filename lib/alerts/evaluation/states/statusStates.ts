@@ -1,5 +1,5 @@
 import { unobservedMembersMetric, unreadableResourceMetric, writeSilenceMetric } from '@/lib/contract'
-import { acceptRoleAdvice } from '@/lib/format/unreadable'
+import { acceptRoleAdvice, smallerScopeAdvice } from '@/lib/format/unreadable'
 import { lookbackMs } from '../dependencies'
 import type { SampleSeries } from '../view'
 import type { RecordedState, SampledState, StateView } from './state'
@@ -30,7 +30,13 @@ export const resourceUnreadable: RecordedState = {
       .map((details) => ({
         labels: { resource: details.resource ?? '' },
         value: 1,
-        details: { ...details, advice: 'Other clients probably cannot list the resource either.' },
+        details: {
+          ...details,
+          advice:
+            details.reason === 'too-slow'
+              ? smallerScopeAdvice([])
+              : 'Other clients probably cannot list the resource either.',
+        },
       }))
     const forbidden = all.filter(({ reason }) => reason === 'forbidden')
     if (forbidden.length === 0) return failing

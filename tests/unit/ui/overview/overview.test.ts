@@ -341,6 +341,15 @@ it('describes backfill progress, completeness and lag', () => {
   expect(formatRecordingStatus(cluster({ state: 'reconnecting', error: 'refused' }), [])).toBe('refused')
 })
 
+it('describes the progress of a first read through an API server, and then its remaining lists', () => {
+  const keys = { read: 4_310, total: null, resources: { listed: 12, total: 58 } }
+  const reading = cluster({ state: 'backfilling', backfill: { keys, heldBack: null } })
+  expect(formatRecordingStatus(reading, [])).toBe('backfilling, 12 of 58 resources, 4,310 keys')
+  const since = new Date(now).toISOString()
+  const unreadable = ['unlisted', 'unlisted', 'forbidden'].map((reason, at) => ({ resource: `r${at}`, reason, since }))
+  expect(formatRecordingStatus(cluster({ unreadable }), [])).toBe('2 resources left to list, lag 0.2 s')
+})
+
 describe('gaps in a time span', () => {
   const span = { fromMs: now - 3_600_000, toMs: now }
 
