@@ -20,7 +20,7 @@ const budgets: Phases = {
     rowsRead: 6277,
     commits: 138,
     decodedValues: 1099,
-    unpackedValues: 92,
+    unpackedValues: 69,
     ruleEvaluations: 441,
   },
 }
