@@ -29,7 +29,11 @@ export async function fileChecks(members: Joined, others: Joined, nowMs: number,
   // A slow disk or an unsafe flag is a finding whoever has it. But its file may repeat a member, so it is never counted.
   const rest = others.filter((one) => !unmatched.includes(one))
   const wider = await check({ ...fileFacts([...members, ...unmatched], rest, nowMs), isComplete: false })
-  if (members.length === 0) return wider
+  if (members.length === 0) {
+    // Configurations do not show who the members are, so they pass no check of them.
+    const isUnfounded = ({ topic, status }: CheckResult) => topic === 'Members' && status === 'passed'
+    return { ...wider, items: wider.items.filter((one) => !isUnfounded(one)) }
+  }
   const gravityIn = ({ items }: DoctorReport, id: string) =>
     gravity[items.find((one) => one.id === id)?.status ?? 'passed']
   const found = wider.items.filter(({ id, status }) => gravity[status] >= Math.max(1, gravityIn(report, id)))

@@ -1,6 +1,16 @@
 import { listText } from '../../core/text/listText'
 import { formatBytes } from '../../format/units'
-import { byValue, type Check, etcdDocs, lackOfSettings, namesOf, passedIfSeen, startedOf, warning } from '../check'
+import {
+  byValue,
+  type Check,
+  etcdDocs,
+  lackOfSettings,
+  namesOf,
+  passedIfSeen,
+  startedOf,
+  unknown,
+  warning,
+} from '../check'
 import type { MemberFacts } from '../facts'
 import { comparedSetting } from '../settings'
 
@@ -17,7 +27,7 @@ export const equalSettings: Check = {
   source: `${etcdDocs}/tuning/#time-parameters`,
   run(facts) {
     const members = startedOf(facts)
-    if (members.length === 1 && facts.isComplete) return null
+    if (members.length === 1) return facts.isComplete ? null : unknown('Only one member is known.')
     // The check of the unsafe flags reports --force-new-cluster.
     const names = new Set(members.flatMap(({ settings = {} }) => Object.keys(settings)))
     const compared = [...names].filter((name) => comparedSetting.test(name) && name !== 'force-new-cluster')

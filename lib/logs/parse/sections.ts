@@ -15,7 +15,8 @@ export class Sections {
   current: Writer | null | undefined
 
   /** Returns true if the line is a marker. */
-  take(line: string): boolean {
+  take(raw: string): boolean {
+    const line = raw.trimEnd()
     if (!line.endsWith('==')) return false
     const started = (dumpStart.exec(line) ?? fileStart.exec(line))?.groups
     if (started === undefined && !dumpEnd.test(line)) return false

@@ -116,6 +116,7 @@ describe('a file with several logs', () => {
     ['kubectl cluster-info dump', dump],
     ['the same as YAML on Windows', textOf('cluster-info.yaml').replaceAll('\n', '\r\n')],
     ['a dump whose logs have no last line break', dump.replaceAll('\n==== END', '==== END')],
+    ['a terminal that pads its lines', dump.replaceAll('\n', '  \n')],
     ['tail', logs.map(({ name, log }) => `==> ${name}/etcd.log <==\n${log}`).join('\n')],
     ['grep', each((name, line) => `${name}.log:${line}`)],
     ['stern', each((name, line) => `etcd-${name} etcd ${line}`)],
@@ -198,6 +199,11 @@ describe('a saved configuration', () => {
       expect.not.stringContaining('ignore'),
     ])
     expect((await report({ variables: 'ETCD_NAME=solo\n' })).checks['unsafe-flags'].status).toBe('unknown')
+  })
+
+  it('passes no check that compares members from one file', async () => {
+    const passed = Object.values((await report({ config })).checks).filter(({ status }) => status === 'passed')
+    expect(passed.filter(({ topic, id }) => topic === 'Members' || id === 'equal-settings')).toEqual([])
   })
 
   it('fails for a setting that only the next start will use', async () => {
