@@ -47,3 +47,10 @@ it('every page of the manual is in an index that the README links to', () => {
   const linked = new Set([...indexes, ...indexes.flatMap(localLinks).map(({ file }) => file)])
   expect(manual.filter((page) => !linked.has(page))).toEqual([])
 })
+
+it('no page for users links into lib', () => {
+  const forUsers = ['README.md', ...manual.filter((page) => !/^docs.(adr|development)\b/.test(page))]
+  const links = forUsers.flatMap(localLinks)
+  expect(links.length).toBeGreaterThan(100)
+  expect(links.filter(({ file }) => file.split(path.sep)[0] === 'lib')).toEqual([])
+})
