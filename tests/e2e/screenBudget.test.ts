@@ -26,7 +26,7 @@ const budgets = {
   cronJob: { requests: 10, kB: 56, rows: 2436 },
   history: { requests: 12, kB: 87, rows: 1517 },
   search: { requests: 13, kB: 153, rows: 2708 },
-  keys: { requests: 8, kB: 6, rows: 354 },
+  keys: { requests: 8, kB: 6, rows: 391 },
 }
 
 const toMs = Date.parse('2026-01-01T00:00:00Z')

@@ -23,20 +23,24 @@ export function expiredLeaseOf(history: ObjectHistory, component: Component): Pr
   return history.cached(`expired ${component}`, async () => {
     const { scope, cluster, now } = history
     const key = history.keyOf('leases', 'kube-system', component)
+    // Only a later change of another Lease proves that a renewal could have been written and recorded.
+    const couldRenewAfter = async (ms: number) =>
+      ms + expirySlackMs < now.atMs &&
+      (await history.changes({ resources: ['leases'], fromMs: ms + expirySlackMs }, 1)).length > 0
+    // Every screen asks this, and a Lease's value has a long chain of deltas, so its time is checked first.
+    const [renewal] = await history.changes({ key: bytesOfText(key) }, 1)
+    if (renewal === undefined || !(await couldRenewAfter(renewal.atMs))) return null
     // Retention removes old renewals, and the last version that it kept would look expired.
     const row = await scope.reader.valueAt(cluster, now.epoch, bytesOfText(key), now.revision).catch((error) => {
       if (error instanceof AppError && error.code === 'NOT_COVERED') return null
       throw error
     })
-    if (row === null || now.atMs - row.atMs < expirySlackMs) return null
+    if (row === null) return null
     const lease = await history.at(key, now.revision)
     const seconds = numberIn(lease?.object, 'spec.leaseDurationSeconds')
     if (lease === null || seconds === null) return null
     const expiredMs = lease.atMs + seconds * 1000
-    if (expiredMs + expirySlackMs >= now.atMs) return null
-    // Only a later change of another Lease proves that a renewal could have been written and recorded.
-    const [later] = await history.changes({ resources: ['leases'], fromMs: expiredMs + expirySlackMs }, 1)
-    return later === undefined ? null : { ...lease, expiredMs }
+    return (await couldRenewAfter(expiredMs)) ? { ...lease, expiredMs } : null
   })
 }
 
