@@ -15,6 +15,7 @@ import type { LeaderChange } from '@/lib/contract'
 import { leaderChangeId } from '@/lib/contract/plain'
 import { causeTitle, electionsText, leaderChangeType, leaderlessText } from '@/lib/format/leaderChangeText'
 import { leaderMoveText } from '@/lib/format/leaderMove'
+import { namesakeAddresses } from '../memberNames'
 
 export interface LeaderChangesListProps {
   readonly query: UseQueryResult<LeaderChange[]>
@@ -153,12 +154,14 @@ export function LeaderlessTime({ change }: { change: LeaderChange }) {
 
 export function LeaderMove({ change }: { change: LeaderChange }) {
   if (change.fromName === change.toName) return <span className="leader-move mono">{leaderMoveText(change)}</span>
+  const names = [change.fromName ?? 'unknown', change.toName]
+  const [from, to] = namesakeAddresses(names) ?? names
   return (
     <span className="leader-move">
-      <span className="mono">{change.fromName ?? 'unknown'}</span>
+      <span className="mono">{from}</span>
       <Icon name="arrow" size={14} />
       <span className="visually-hidden"> to </span>
-      <span className="mono">{change.toName}</span>
+      <span className="mono">{to}</span>
     </span>
   )
 }
