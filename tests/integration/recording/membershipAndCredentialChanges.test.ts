@@ -9,7 +9,7 @@ import { createCertificateSampler } from '../../../lib/collector/etcd/certificat
 import { Membership } from '../../../lib/collector/etcd/membership'
 import { clusterSnapshot } from '../../../lib/contract'
 import { systemClock } from '../../../lib/core/clock'
-import { checkEndpoints, scrapeMetrics, surveyAccess, surveyLeases, withMember } from '../../../lib/etcd'
+import { checkEndpoints, scrapeMetrics, surveyLeases, withMember } from '../../../lib/etcd'
 import { createLiveEtcd } from '../../../lib/runtime/liveEtcd'
 import { readSettings } from '../../../lib/runtime/readSettings'
 import { clusterSettings, createCollectorHarness, testClusterName } from '../../support/collector/collectorHarness'
@@ -201,7 +201,7 @@ it('logs in once for all calls, and once more after the password file changes', 
           member.alarms(),
           member.hashKv(0n),
           member.status(),
-          surveyAccess(member),
+          member.access.users(),
           surveyLeases(member, { limit: 1 }),
         ]),
       )
