@@ -72,6 +72,7 @@ const screens = [
   { path: '/c/default/history', title: 'History', readyText: /app\/items/ },
   { path: '/history', title: 'History', readyText: /app\/items/ },
   { path: '/c/default/history/requests', title: 'History', readyText: /No audit events have been received/ },
+  { path: '/c/default/history/users', title: 'History', readyText: /authentication disabled/ },
   { path: '/c/default/keys', title: 'Keys', readyText: /\d+ keys/ },
   { path: '/c/default/compare?from=2', title: 'History', readyText: /created/ },
   { path: '/c/default/record', title: 'Settings', readyText: /Complete: no gap/ },

@@ -64,6 +64,8 @@ export function visibleSections(
 
 export function adaptTitle(section: NavSection, hasKubernetes: boolean, isManaged = false): NavSection {
   if (section.id === 'members' && isManaged) return { ...section, title: 'Nodes', tabs: managedTabs }
+  if (section.id === 'history' && isManaged)
+    return { ...section, tabs: section.tabs?.filter(([path]) => path !== 'history/users') ?? [] }
   return section.id === 'workloads' && !hasKubernetes ? { ...section, title: 'Applications' } : section
 }
 

@@ -28,7 +28,7 @@ export function readsAuth(
   if (fromMs < sinceMs)
     addCaveat(scope, 'gap', `Changes of users and roles before ${formatUtc(sinceMs)} are not recorded.`, null, sinceMs)
   if (deniedSinceMs !== null && deniedSinceMs < toMs) {
-    const text = `etcdscope may not read the users and roles since ${formatUtc(deniedSinceMs)}, which needs etcd's root role.`
+    const text = `Since ${formatUtc(deniedSinceMs)}, the users and roles are unknown. Reading them needs etcd's root role, which also allows every write.`
     addCaveat(scope, 'scope', `${text}${cause}`, deniedSinceMs)
   }
   const untilMs = Math.max(readMs, status?.knownUntilMs ?? 0)

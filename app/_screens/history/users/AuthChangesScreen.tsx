@@ -1,28 +1,38 @@
 'use client'
 
 import { useMemo } from 'react'
-import { useRange } from '@/app/_client/range'
+import { useCluster } from '@/app/_client/queries'
+import { useRange, useScreenDefaultRange } from '@/app/_client/range'
+import { widerRange } from '@/app/_client/urlState'
 import { useApiPages } from '@/app/_client/useApi'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
 import { Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
-import { queryState } from '@/app/_ui/States'
-import { StatusMark } from '@/app/_ui/StatusMark'
+import { queryState, UnknownState } from '@/app/_ui/States'
+import { Status } from '@/app/_ui/StatusMark'
 import type { AuthChange } from '@/lib/contract'
 
 const pageSize = 200
 
 /** Lists the changes of etcd's own users and roles. */
 export function AuthChangesScreen({ cluster }: { cluster: string }) {
-  const { params } = useRange()
+  const { params, nowMs } = useRange()
+  const { firstTime, state } = useCluster(cluster).data ?? {}
+  // These changes are rare, so the default range is the whole history.
+  useScreenDefaultRange(firstTime == null || state === 'archived' ? null : widerRange(nowMs - Date.parse(firstTime)))
   const query = useApiPages('authChanges', { cluster, ...params, limit: pageSize })
   const items = useMemo(() => query.data?.pages.flatMap((page) => page.items) ?? [], [query.data])
   const { readable, enabled = null } = query.data?.pages[0] ?? {}
-  const fallback = queryState(query, {
-    failed: 'The changes could not be loaded',
-    isEmpty: items.length === 0,
-    empty: { title: readable ? 'No change was found in this range' : 'The changes are unknown' },
-  })
+  const fallback =
+    readable === false && items.length === 0 ? (
+      <UnknownState title="The changes are unknown" />
+    ) : (
+      queryState(query, {
+        failed: 'The changes could not be loaded',
+        isEmpty: items.length === 0,
+        empty: { title: 'No change was found in this range' },
+      })
+    )
   return (
     <div className="stack">
       <Panel
@@ -57,8 +67,8 @@ const timeColumn = (id: 'from' | 'to', head: string): Column<AuthChange> => ({
 })
 
 const columns: readonly Column<AuthChange>[] = [
-  timeColumn('from', 'After'),
-  timeColumn('to', 'Before'),
+  timeColumn('from', 'Made after'),
+  timeColumn('to', 'Made before'),
   {
     id: 'change',
     narrow: 'line',
@@ -72,12 +82,7 @@ const columns: readonly Column<AuthChange>[] = [
     narrow: 'line',
     head: 'Access',
     width: '132px',
-    cell: ({ widens }) =>
-      widens && (
-        <span>
-          <StatusMark tone="warn" /> Wider access
-        </span>
-      ),
+    cell: ({ widens }) => widens && <Status tone="warn">Wider access</Status>,
     text: ({ widens }) => (widens ? 'wider' : ''),
   },
 ]
