@@ -92,7 +92,12 @@ export async function readWitnesses(
       .map((one) => testify(one, true)),
     ...pauses.map((one) => testify(one, false)),
   ])
-  return { silences: silences.flat(), lostLeases }
+  // A short stall hides in the count of a long silence, but not its cost to the control plane.
+  const hasCostLease = (silence: TimeSpan) =>
+    lostLeases.some(
+      ({ name, atMs }) => componentOf(name) && atMs >= silence.fromMs && atMs <= silence.toMs + takeoverMs,
+    )
+  return { silences: silences.flat().filter((one) => one.verdict === 'stopped' || !hasCostLease(one)), lostLeases }
 }
 
 const intervalsOf = (points: readonly { readonly atMs: number }[]): TimeSpan[] =>

@@ -23,6 +23,8 @@ const minIntervals = 3
 const noticeMs = 5_000
 /** A writer is back once its writes have arrived at their usual rate for this long. */
 const settleMs = 3_000
+/** A writer's rate is known about this well. If more of its writes are missing, a stall can lie within a cut. */
+const rateError = 0.1
 
 interface Rhythm {
   readonly lastMs: number
@@ -47,7 +49,10 @@ export function testimonyOf(writes: readonly Write[], span: TimeSpan): Testimony
   })
   // A stall costs a writer all of its time, apart from the write that waited and the one that was due at its end.
   const served = measured.filter(
-    ({ missedMs, longestMs, isBack }) => isBack && missedMs < Math.min(lengthMs / 2, lengthMs - 2 * longestMs),
+    ({ missedMs, longestMs, isBack }) =>
+      isBack &&
+      missedMs < Math.min(lengthMs / 2, lengthMs - 2 * longestMs) &&
+      missedMs < Math.max(noticeMs + 2 * longestMs, rateError * lengthMs),
   )
   const stopped = measured.filter(({ missedMs, longestMs }) => missedMs >= Math.max(lengthMs / 2, 2 * longestMs))
   const least = (some: typeof measured) => Math.max(0, Math.min(...some.map(({ missedMs }) => missedMs)))

@@ -140,6 +140,19 @@ it('keeps the stall as the cause if the link is cut afterwards', async () => {
   expect(incident.causes[0].kind).toBe('stall')
 })
 
+it.each([
+  ['an application', [100, 200], application([[130, 160]])],
+  ['a Lease', [100, 560], scheduler([[200, 220]])],
+])('gives no all-clear for a cut, if %s shows a shorter stall within it', async (_case, cut, writes) => {
+  // The writes of the cut arrive together at its end.
+  const late = writes
+    .toSorted((a, b) => a.atMs - b.atMs)
+    .map((one) => (one.atMs > at(cut[0]) && one.atMs < at(cut[1]) ? { ...one, atMs: at(cut[1]) } : one))
+  const [{ impact }] = await incidentsOf({ silences: [cut], writes: late })
+  expect(impact.level).not.toBe('none')
+  expect(impact.lostLeases?.length ?? 0).toBe(_case === 'a Lease' ? 1 : 0)
+})
+
 describe('through an API server alone', () => {
   it('finds the stalls that cost a Lease', async () => {
     expect(await incidentsOf({ members: [], writes: scheduler(fourTimes) })).toMatchObject([
