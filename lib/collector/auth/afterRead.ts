@@ -25,11 +25,14 @@ export interface KnownAuth {
 export function afterRead(known: KnownAuth | null, read: AuthRead): { known: KnownAuth; changes: AuthChangeInput[] } {
   const { survey, revision, startedMs, endedMs } = read
   const { state: old, untilMs = startedMs, ahead = 0 } = known ?? {}
+  // Only authentication denies a read. An unknown setting has not changed unless etcd counted a change.
+  const enabled = survey === null ? true : (survey.enabled ?? (old?.enabled && revision === old.revision ? true : null))
+  const enabledUntilMs = old?.enabled ? untilMs : old?.enabledUntilMs
   const state: AuthState = {
     readMs: startedMs,
     revision,
-    // Only authentication denies a read. An unknown setting has not changed unless etcd counted a change.
-    enabled: survey === null ? true : (survey.enabled ?? (old?.enabled && revision === old.revision ? true : null)),
+    enabled,
+    ...(enabled === null && enabledUntilMs !== undefined && { enabledUntilMs }),
     access: survey === null ? (old?.access ?? null) : { users: survey.users, roles: survey.roles },
     deniedSinceMs: survey === null ? (old?.deniedSinceMs ?? untilMs) : null,
   }
@@ -45,7 +48,7 @@ export function afterRead(known: KnownAuth | null, read: AuthRead): { known: Kno
   const wasDenied = old.deniedSinceMs !== null
   const accessMs = old.deniedSinceMs ?? untilMs
   const edits = survey && old.access ? accessEdits(old.access, survey) : []
-  const isDisabled = old.enabled === true && state.enabled === false
+  const isDisabled = enabledUntilMs !== undefined && enabled === false
   // etcd counts every change except the enabling of authentication. A restore lowers the count.
   const counted = revision === null || old.revision === null ? 0 : Math.max(0, revision - old.revision)
   const unexplained = counted - ahead - edits.length - Number(isDisabled)
@@ -55,7 +58,7 @@ export function afterRead(known: KnownAuth | null, read: AuthRead): { known: Kno
     ...(unexplained > 0 ? [since(untilMs, { kind: isUnread ? 'unread' : 'unseen', count: unexplained })] : []),
     ...edits.map(({ edit, widens }) => since(accessMs, edit, widens)),
     ...(old.enabled === false && state.enabled === true ? [since(untilMs, { kind: 'auth-enabled' })] : []),
-    ...(isDisabled ? [since(untilMs, { kind: 'auth-disabled' }, true)] : []),
+    ...(isDisabled ? [since(enabledUntilMs, { kind: 'auth-disabled' }, true)] : []),
   ]
   const isCounted = counted > 0 && !isUnread
   return { known: { state, untilMs: startedMs, ahead: isCounted ? Math.max(0, -unexplained) : 0 }, changes }

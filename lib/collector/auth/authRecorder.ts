@@ -63,6 +63,7 @@ export class AuthRecorder {
     const { revision, startedMs } = signs
     this.#isDue ||= signs.wasEnabled || signs.clusterId !== this.#clusterId
     this.#isDoubted ||= !signs.isComplete && revision !== firstRevision && this.#known?.state.enabled !== true
+    this.#isDoubted ||= this.#known?.state.enabledUntilMs !== undefined
     this.#clusterId = signs.clusterId
     if (this.#reading !== null || signal.aborted) return
     if (this.#known !== null) {

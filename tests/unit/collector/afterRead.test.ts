@@ -24,3 +24,23 @@ it('shows what a restore changed, and counts from the restored revision', () => 
 it('counts nothing across a read without metrics', () => {
   expect(kindsOf([5, 'a'], [null, 'ab'], [6, 'ab'])).toEqual(['user-added b'])
 })
+
+it('reports that authentication was disabled, also if a read in between could not tell', () => {
+  const disablingsOf = (...settings: (boolean | null)[]) => {
+    let known = null
+    return settings.flatMap((enabled, at) => {
+      const read = {
+        survey: { enabled, users: [], roles: [] },
+        revision: 5 + at,
+        startedMs: 10 * at,
+        endedMs: 10 * at + 1,
+      }
+      const next = afterRead(known, read)
+      known = next.known
+      return next.changes.filter(({ edit }) => edit.kind === 'auth-disabled').map(({ fromMs, toMs }) => [fromMs, toMs])
+    })
+  }
+  expect(disablingsOf(true, true, null, null, false, false)).toEqual([[10, 41]])
+  expect(disablingsOf(true, null, true, null)).toEqual([])
+  expect(disablingsOf(true, false, null, false)).toEqual([[0, 11]])
+})
