@@ -29,7 +29,9 @@ export class ResourceFailures {
     if (cause.reason === 'no-response') this.#unanswered.add(resource)
     else this.#unanswered.delete(resource)
     if (isFirstTimeout && known !== undefined) return
-    const next = { resource, ...cause, since: known?.since ?? timeOf(sinceMs) }
+    // The objects have been missing since the first attempt, not since the last one.
+    const first = cause.reason === 'too-slow' ? (this.#unlisted.get(resource) ?? known) : known
+    const next = { resource, ...cause, since: first?.since ?? timeOf(sinceMs) }
     if (JSON.stringify(known) === JSON.stringify(next)) return
     this.#failures.set(resource, next)
     this.#changed(resource)
@@ -38,6 +40,15 @@ export class ResourceFailures {
   clear(resource: string): void {
     this.#unanswered.delete(resource)
     if (this.#failures.delete(resource)) this.#changed(resource)
+  }
+
+  /** Continues the unfinished lists of an earlier collector. Any other failure shows again at the next request. */
+  resume(earlier: readonly UnreadableResource[]): void {
+    for (const { resource, since, ...cause } of earlier) {
+      if (cause.reason === 'unlisted') this.noteUnlisted([resource], Date.parse(since))
+      if (cause.reason === 'too-slow') this.#failures.set(resource, { resource, ...cause, since })
+    }
+    if (this.#failures.size > 0) this.#changed()
   }
 
   isUnlisted(resource: string): boolean {

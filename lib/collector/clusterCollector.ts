@@ -372,6 +372,7 @@ async function collectOwned(
                 kubernetes: kubernetesOf(settings),
                 client: guard.client,
                 onHeadRead: evidence.headWasRead,
+                unreadableBefore: api.view()?.unreadable ?? stored?.unreadable,
               }),
             ),
           )

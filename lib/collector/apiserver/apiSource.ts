@@ -21,6 +21,7 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
     const [warning] = unreadableWarnings([changed])
     log(`${cluster.name}: ${warning ?? unreadableSentences([changed]).join(' ')}`, warning ? 'warn' : 'info')
   })
+  failures.resume(options.unreadableBefore ?? [])
   /**
    * After a scope change, the first list uses the last revision that the old scope recorded. That revision may have
    * expired, so it is tried only once. Later attempts list at the head.

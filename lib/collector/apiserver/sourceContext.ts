@@ -1,5 +1,6 @@
 import type { ApiClient, ApiLimits, ApiResource, ResourceFailures } from '../../apiserver'
 import type { ClusterSettings, KubernetesSettings } from '../../config/settings'
+import type { UnreadableResource } from '../../contract'
 import type { Clock } from '../../core/clock'
 import type { Log } from '../../core/log'
 import type { ClusterRef, Ownership, StoreWriter } from '../../store'
@@ -16,6 +17,8 @@ export interface ApiSourceOptions {
   readonly status: Pick<CollectorStatus, 'lastSeen'>
   readonly clock: Clock
   readonly log: Log
+  /** From the last status document. */
+  readonly unreadableBefore?: readonly UnreadableResource[] | undefined
   readonly limits?: ApiLimits
   readonly client?: ApiClient
   /** Called at each contact. The resource that was read comes first. */
