@@ -14,7 +14,7 @@ import { hasUnseenEnd, impactLabels, incidentDuration, isStatedByFact, unexplain
 import { mainFacts } from '../format/incidentFacts'
 import { needsRecovery } from '../format/recovery/needsRecovery'
 import { bySeverity } from '../format/severity'
-import { isFullyRecorded } from '../history/common/freshness'
+import { hasCaughtUp } from '../history/common/freshness'
 import { snapshotOf, stalenessMessage } from '../history/common/recordedSnapshot'
 import { clusterOf } from '../history/common/scope'
 import { membersOf } from '../history/members/membersOf'
@@ -37,7 +37,7 @@ export async function triage(scope: WriteScope, input: InputOf<'triage'>): Promi
   const seesIncidents = endpointDenialReason(routes.incidents, scope.caller) === null
   const snapshot = snapshotOf(row, scope.nowMs)
   // While the keyspace is read again, one Lease can be much older than the others.
-  const isLive = snapshot?.document.state === 'live' && isFullyRecorded(row, scope.nowMs)
+  const isLive = snapshot?.document.state === 'live' && hasCaughtUp(row, scope.nowMs)
   const [open, recent, found, stopped, firing] = await Promise.all([
     seesIncidents ? openIncidents(scope, row) : [],
     seesIncidents ? checkedIncidents(scope, row, range, 50) : [],

@@ -44,13 +44,13 @@ export function freshnessOf(row: ClusterRow, nowMs: number, logSources: readonly
   }
 }
 
-/** Whether the history has every key that there is to record: the recording has caught up, or it is an archive. */
-export function isFullyRecorded(row: ClusterRow, nowMs: number): boolean {
+/** Whether the recording has caught up, or is an archive. Resources that are not read can still be missing. */
+export function hasCaughtUp(row: ClusterRow, nowMs: number): boolean {
   const { keys, resources = [] } = freshnessOf(row, nowMs)
   if (keys !== undefined) return keys.reason === 'archived'
   const snapshot = snapshotOf(row, nowMs)
-  const hasCaughtUp = snapshot?.fresh === true && ['live', 'archived'].includes(snapshot.document.state)
-  return hasCaughtUp && resources.every(({ reason }) => reason !== 'behind')
+  const isLive = snapshot?.fresh === true && ['live', 'archived'].includes(snapshot.document.state)
+  return isLive && resources.every(({ reason }) => reason !== 'behind')
 }
 
 const reasons = {

@@ -18,6 +18,7 @@ import { restorePart } from '../restore/exportLines'
 import { applicationStateReason, skipReason, versionOf } from '../restore/plainRollback'
 import { decideByKey, decideByValue, type KeyFacts, nothingLost, type Verdict } from './lostOutcome'
 import { isSameVersion, type RestorePoint, versionOrUnknown } from './restorePoint'
+import { unreadIn } from './unreadResources'
 
 /** A key whose last write before a restore is not in the cluster any more. */
 export interface LostChange extends Verdict {
@@ -30,10 +31,12 @@ export interface LostChange extends Verdict {
 
 /** Without this, keys that have not been read yet would count as lost. */
 export function requireCaughtUp({ cluster, now }: RestorePoint, nowMs: number): void {
-  const { state, revision } = snapshotOf(cluster, nowMs)?.document ?? {}
+  const snapshot = snapshotOf(cluster, nowMs)
+  const { state, revision, unreadable = [] } = snapshot?.document ?? {}
+  const isListing = snapshot?.fresh && state === 'live' && unreadable.some(({ reason }) => reason === 'unlisted')
   const isBehind = state === 'backfilling' && (revision == null || BigInt(revision) > now.revision)
-  if (isBehind || (now.revision === 0n && state !== 'live'))
-    throw new AppError('NOT_COVERED', 'The restored cluster is still being read. Try again when its recording is live.')
+  if (isBehind || isListing || (now.revision === 0n && state !== 'live'))
+    throw new AppError('NOT_COVERED', 'The restored cluster is still being read. Try again when that has finished.')
 }
 
 /** Lists what a restore lost in a range of keys, in key order. Keys that changed only afterwards are left out. */
@@ -55,11 +58,12 @@ export async function* lostPlainKeys(scope: Scope, point: RestorePoint, range: K
 }
 
 async function* differences(scope: Scope, { cluster, before, now }: RestorePoint, range: KeyBounds) {
+  const isUnread = unreadIn(scope, cluster)
   let fromKey: Uint8Array | null = null
   do {
     scope.signal?.throwIfAborted()
     const page = await scope.reader.differences(cluster, { from: before, to: now }, range, { limit: 200, fromKey })
-    yield page.rows
+    yield page.rows.filter((row) => !isUnread(changeOf(row)))
     fromKey = page.nextKey
   } while (fromKey !== null)
 }

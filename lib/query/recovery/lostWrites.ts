@@ -2,7 +2,6 @@ import {
   type AnswerOf,
   type Caveat,
   type InputOf,
-  isClusterProblem,
   type LostOutcome,
   type LostWrites,
   lostOutcomes,
@@ -17,7 +16,7 @@ import { dayMs } from '../../core/time/lengths'
 import { formatUtc } from '../../format/units'
 import { caveat } from '../../history/common/caveats'
 import { lastSeenMs, withGapsOf } from '../../history/common/coverage'
-import { isFullyRecorded } from '../../history/common/freshness'
+import { hasCaughtUp } from '../../history/common/freshness'
 import { scopeNotice } from '../../history/common/recordedScope'
 import { snapshotOf } from '../../history/common/recordedSnapshot'
 import { clusterOf, type Scope } from '../../history/common/scope'
@@ -25,6 +24,7 @@ import { withStoredKey } from '../../history/common/storedKey'
 import type { ChangeRow } from '../../store/store'
 import { firstReadOf, lostChanges, requireCaughtUp, unrecordedResources } from './lostChanges'
 import { endedByRestore, type RestorePoint, restorePointOf } from './restorePoint'
+import { unreadResources } from './unreadResources'
 
 const maxKeys = 100_000
 const maxListed = 100
@@ -37,7 +37,7 @@ export const isExported = (outcome: LostOutcome) => outcome === 'create' || outc
 export async function lostWrites(scope: Scope, input: InputOf<'lostWrites'>): Promise<AnswerOf<'lostWrites'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const point = await restorePointOf(scope, cluster, input.epoch)
-  if (point === null && !isFullyRecorded(cluster, scope.nowMs)) {
+  if (point === null && !hasCaughtUp(cluster, scope.nowMs)) {
     const message =
       'No restore or reset is recorded yet, but the cluster is not being recorded now. Try again when it is.'
     throw new AppError('NOT_FOUND', message)
@@ -81,10 +81,9 @@ export function nameOf(change: ChangeRow): string {
 /** Says why more can be lost than is listed. A gap that was followed by a full read hides no key's last state. */
 export async function limitsOf(scope: Scope, point: RestorePoint, range: KeyBounds): Promise<Caveat[]> {
   const { cluster, before, kept } = point
-  const unreadable = snapshotOf(cluster, scope.nowMs)?.document.unreadable?.filter(isClusterProblem) ?? []
   const unknown = new Set([
     ...(await unrecordedResources(scope, point, range)),
-    ...unreadable.map(({ resource }) => resource),
+    ...(await unreadResources(scope, cluster, before.epoch)),
   ])
   const gaps = withGapsOf(cluster, range).gaps.filter(
     ({ epoch, fromRevision, toRevision }) => epoch === before.epoch && fromRevision > 1n && toRevision > kept,
@@ -118,7 +117,7 @@ export function remarksOf(scope: Scope, { cluster, before, started, now }: Resto
     return epoch !== before.epoch && next !== undefined && started.startedMs - next.startedMs < sameRecoveryMs
   })
   const firstRead = firstReadOf(cluster, now.epoch)
-  const isLive = snapshot?.document.state === 'live' && isFullyRecorded(cluster, scope.nowMs)
+  const isLive = snapshot?.document.state === 'live' && hasCaughtUp(cluster, scope.nowMs)
   return [
     `Epoch ${before.epoch} was last seen at revision ${before.revision}${seenMs ? `, at ${formatUtc(seenMs)}` : ''}. Any later write is not recorded.`,
     ...(firstRead === 0n

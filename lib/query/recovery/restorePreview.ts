@@ -7,7 +7,7 @@ import { timeOrNull } from '../../core/time/instant'
 import { authorsOf } from '../../history/audit/auditItem'
 import { addCaveat } from '../../history/common/caveats'
 import { stateCoverage } from '../../history/common/coverage'
-import { isFullyRecorded } from '../../history/common/freshness'
+import { hasCaughtUp } from '../../history/common/freshness'
 import { kubernetesPrefixesOf } from '../../history/common/kubernetesPrefixes'
 import { prunedAt } from '../../history/common/pruned'
 import { recordedIn } from '../../history/common/recordedScope'
@@ -18,6 +18,7 @@ import { isShortLivedResource } from '../../kubernetes/restore/restoreOrder'
 import type { ChangeRow, DifferenceRow } from '../../store/store'
 import { nameOf } from './lostWrites'
 import { endedByRestore, restorePointOf } from './restorePoint'
+import { unreadIn, unreadResources } from './unreadResources'
 
 /** The limit on changes, and on differing keys. */
 const maxRows = 10_000
@@ -78,6 +79,8 @@ export async function restorePreview(
     (one) => !isReread(one) && isStillApplied(one) && (one.epoch === to.epoch || differing.has(byteText(one.key))),
   )
   const isRecorded = recordedIn(scope, cluster, [epoch, to.epoch])
+  const isUnread = unreadIn(scope, cluster)
+  const isKnown = (row: ChangeRow) => isRecorded(row.key) && (row.epoch === to.epoch || !isUnread(row))
   const prefixes = kubernetesPrefixesOf(scope, cluster)
   const exists = (side: ChangeRow | null) => side !== null && side.op !== 'delete'
   // A key that an earlier restore removed has no change.
@@ -85,7 +88,7 @@ export async function restorePreview(
   const effects = groupBy(
     rows.flatMap(({ before, after, unknown, known }) => {
       const row = after ?? before
-      return (unknown && known !== 'approximate') || row === null || !isRecorded(row.key)
+      return (unknown && known !== 'approximate') || row === null || !isKnown(row)
         ? []
         : { row, existed: exists(before), existsNow: exists(after) }
     }),
@@ -108,7 +111,8 @@ export async function restorePreview(
     [from, to].map((at) => reader.timeOf(cluster, at.epoch, at.revision)),
   )
   const hasGap = cluster.gaps.some((gap) => gap.epoch > epoch || (gap.epoch === epoch && gap.toRevision > wanted))
-  const isCurrent = isCaughtUp || isFullyRecorded(cluster, scope.nowMs)
+  const isCurrent = isCaughtUp || hasCaughtUp(cluster, scope.nowMs)
+  const unread = await unreadResources(scope, cluster, epoch)
   const isPruned =
     (await prunedAt(scope, cluster, [from])).some((one) => one.class === 'configuration') ||
     rows.some(({ unknown, known, after }) => unknown && !known && after !== null && isConfigured(after))
@@ -120,6 +124,8 @@ export async function restorePreview(
   if (isCut)
     addCaveat(scope, 'limit', `Only the first ${maxRows.toLocaleString('en-US')} changes and keys are counted.`)
   if (!isCurrent) addCaveat(scope, 'outdated', 'The recording is not current, so more can be lost.', lastMs)
+  if (unread.length > 0)
+    addCaveat(scope, 'outdated', `Some resources are not read now, such as ${unread[0]}, so more can be lost.`)
   return {
     epoch,
     revision: String(revision),
