@@ -11,6 +11,7 @@ import { openClusterView } from './clusterView'
 import { evaluate } from './evaluate'
 import { eventSeries } from './eventSeries'
 import { FiringLog } from './firingLog'
+import { withKeptLabels } from './keptLabels'
 import type { Measured } from './measured'
 import { MeasuredPoints } from './measuredPoints'
 import { conditionAt, prepareRule, stepOptionsAt } from './preparedRule'
@@ -91,7 +92,10 @@ export async function backtest(options: BacktestOptions): Promise<BacktestRespon
         : eventSeries(events, runs[0]?.state ?? null, takeChanges(nowMs), nowMs, Infinity).series
     for (const metric of withoutData) if (now.series(metric).length > 0) withoutData.delete(metric)
     const stepOptions = stepOptionsAt(prepared, now, { maxStepMs: maxStepOf(intervalMs) })
-    for (const run of runs) run.advance(conditionAt(run.rule, prepared.dependencies, now), measured, nowMs, stepOptions)
+    for (const run of runs) {
+      const kept = withKeptLabels(run.rule, measured, run.state, now)
+      run.advance(conditionAt(run.rule, prepared.dependencies, now), kept, nowMs, stepOptions)
+    }
     burst?.run.advance(burst.rule, evaluate(burst.expression, now), nowMs, stepOptions)
     // Before recording began, a 0 only means that there is no data, so the chart omits it. If imported samples exist by
     // that time, the 0 is a real value and is kept.

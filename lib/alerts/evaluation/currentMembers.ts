@@ -40,6 +40,19 @@ export function repeatedNames(view: StateView): string[] {
   return names.filter((name, at) => names.indexOf(name) !== at)
 }
 
+/** Returns the ID of the current member that a value of `to` or `from` stands for. */
+export function peerIdOf(view: StateView, peer: string | undefined): string | undefined {
+  if (peer === undefined) return undefined
+  const found = listedIn(view).filter(({ labels }) => labels.member_id === peer || labels.member === peer)
+  return found.length === 1 ? found[0]?.labels.member_id : undefined
+}
+
+/** Returns the value of `to` and `from` for a current member. */
+export function peerLabelIn(view: StateView, id: string): string | undefined {
+  const labels = listedIn(view).find((one) => one.labels.member_id === id)?.labels
+  return labels?.member && !repeatedNames(view).includes(labels.member) ? labels.member : labels?.member_id
+}
+
 export function membershipOf(
   view: StateView,
   memberId: string | undefined,

@@ -3,6 +3,7 @@ import type { EndVerdict } from '../rules/endReasons'
 import { membershipOf } from './currentMembers'
 import { type Dependencies, lookbackMs, ruleDependencies } from './dependencies'
 import { evaluate } from './evaluate'
+import { presentLabels } from './keptLabels'
 import { isOfDownMember, isOfRemovedMember, newestMs } from './latestValue'
 import { type Labels, labelsKey } from './measured'
 import { absencePattern, type PreparedRule } from './preparedRule'
@@ -25,13 +26,10 @@ const minOverdueMs = 75_000
 const lateAfterIntervals = 1.1
 
 /** Returns why an alert has ended, if it has lost samples. `endsMs` is when its condition became false. */
-export function lostSamplesOf(
-  prepared: PreparedRule,
-  { labels, activeMs }: AlertState,
-  endsMs: number,
-  view: MetricView,
-): EndVerdict {
+export function lostSamplesOf(prepared: PreparedRule, alert: AlertState, endsMs: number, view: MetricView): EndVerdict {
   const { rule, expression, dependencies } = prepared
+  const { activeMs } = alert
+  const labels = presentLabels(alert, view)
   const { states } = dependencies
   const substitutes = ruleDependencies(states.map(({ state }) => ({ op: 'state', state }))).metrics
   const direct = ruleInputsOf(rule, { ...dependencies, states: [] }).metrics.filter((name) => !substitutes.has(name))

@@ -9,6 +9,8 @@ export type Labels = Readonly<Record<string, OwnText>>
 type PlainDetail =
   | 'shownMember'
   | 'shownTo'
+  | 'toId'
+  | 'fromId'
   | 'key'
   | 'resource'
   | 'namespace'

@@ -8,6 +8,7 @@ import { type Dependencies, lookbackMs, ruleDependencies } from './dependencies'
 import { evaluate } from './evaluate'
 import { isQuotaGuessed, readsQuota, withoutCritical } from './guessedQuota'
 import { holdsOf } from './holds'
+import { withKeptLabels } from './keptLabels'
 import { labelsKey, type Measured } from './measured'
 import { type RuleInputs, ruleInputsOf } from './ruleInputs'
 import type { RuleState, RuleUpdate } from './ruleState'
@@ -107,7 +108,8 @@ export function evaluateRule(
   previous: RuleState | null,
   options: TransitionOptions,
 ): Evaluated {
-  const values = evaluate(prepared.expression, view).map((one) => withShownNames(one, view.target))
+  const kept = withKeptLabels(prepared.rule, evaluate(prepared.expression, view), previous, view)
+  const values = kept.map((one) => withShownNames(one, view))
   const measured = withContinuedAges(prepared, values, previous, view, options)
   const stepOptions = { ...options, ...stepOptionsAt(prepared, view, options) }
   return {

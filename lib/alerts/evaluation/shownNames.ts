@@ -1,11 +1,16 @@
+import { presentLabels } from './keptLabels'
 import type { Details, Labels, Measured } from './measured'
-import type { TargetLabels } from './scrapeTarget'
+import type { MetricView } from './view'
 
 /** The labels of an alert keep a member's name as etcd lists it. Its texts add the address if that name repeats. */
 
-export function withShownNames(measured: Measured, target: TargetLabels): Measured {
-  const { member_id, to } = measured.labels
-  const [shownMember, shownTo] = [target.displayNameOf(member_id), target.displayNameOf(to)]
+export function withShownNames(measured: Measured, view: MetricView): Measured {
+  const { labels, details } = measured
+  // An alert that began before the membership changed has its former labels.
+  const ownId = labels.member !== undefined && typeof details?.member_id === 'string' ? details.member_id : undefined
+  const to = details?.toId === undefined ? labels.to : presentLabels(measured, view).to
+  const shownMember = view.target.displayNameOf(labels.member_id ?? ownId)
+  const shownTo = view.target.displayNameOf(to) ?? (to === labels.to ? undefined : to)
   if (shownMember === undefined && shownTo === undefined) return measured
   return {
     ...measured,

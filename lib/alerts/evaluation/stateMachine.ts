@@ -214,7 +214,7 @@ function comparisonHolds(comparison: Comparison, value: number, threshold: numbe
   return comparison === 'any' || (!Number.isNaN(value) && comparisonOperators[comparison](value, threshold))
 }
 
-function moreExtreme(comparison: Comparison, a: number | null, b: number | null): number | null {
+export function moreExtreme(comparison: Comparison, a: number | null, b: number | null): number | null {
   if (a === null || b === null) return a ?? b
   return comparison === '<' || comparison === '<=' ? Math.min(a, b) : Math.max(a, b)
 }
