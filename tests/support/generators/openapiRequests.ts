@@ -113,7 +113,8 @@ export function createRequestMaker(
   function makeValue(schema: Schema, name: string, depth: number): unknown {
     if (chance(malformedShare)) return pick(malformedValues)
     if (schema.const !== undefined) return schema.const
-    const values = known[name] ?? []
+    // Two parameters can share a name, as the kind of a workload and that of a request do.
+    const values = (known[name] ?? []).filter((value) => schema.enum?.includes(value) ?? true)
     if (values.length > 0 && chance(0.9)) return pick(values)
     if (schema.$ref !== undefined) {
       return makeValue(document.components.schemas[schema.$ref.split('/').at(-1) ?? ''] ?? {}, name, depth)
@@ -160,13 +161,14 @@ export function createRequestMaker(
   }
 
   return {
-    next() {
+    /** `optionalShare` is the chance of each optional parameter. A request with many of them is rarely valid. */
+    next(optionalShare = 0.35) {
       const { collection, method, operation } = pick(operations)
       const params: Record<string, string> = {}
       const query = new URLSearchParams()
       for (const { name, in: location, required, schema } of operation.parameters) {
         if (location === 'path') params[name] = String(makeValue(schema, name === 'id' ? `${collection}.id` : name, 0))
-        else if (required ? !chance(0.05) : chance(0.35)) query.append(name, textOf(makeValue(schema, name, 0)))
+        else if (required ? !chance(0.05) : chance(optionalShare)) query.append(name, textOf(makeValue(schema, name, 0)))
       }
       if (chance(0.03)) query.append(pick([...query.keys(), ...malformedTexts]), pick(malformedTexts))
       const schema = operation.requestBody?.content['application/json'].schema

@@ -121,7 +121,7 @@ it(`responds to ${requests} generated requests in time and without an internal e
   const succeeded = new Set<string>()
   let passwords = 0
   for (let i = 0; i < requests + extraDraws; i++) {
-    const request = maker.next()
+    const request = i < requests ? maker.next() : maker.next(0.1)
     if (i >= requests && succeeded.has(request.operation)) continue
     // Password hashing deliberately takes about 100 ms, so limit the sign-ins.
     if (request.operation === 'signIn' && ++passwords > 3) continue
