@@ -43,6 +43,13 @@ export class CutResponseError extends AppError {
   }
 }
 
+/** The revision of a list expired after its first request, so the list was too long for it. */
+export class UnfinishedListError extends AppError {
+  constructor({ code, message }: AppError) {
+    super(code, message)
+  }
+}
+
 /** An error status from the API server. The message omits the response body, because it may quote the requested data. */
 export class StatusError extends AppError {
   readonly status: number

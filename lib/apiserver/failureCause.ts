@@ -40,6 +40,7 @@ const servicePattern = /service "([\w.-]{1,253})"/
 export function causeOf(error: unknown): FailureCause {
   if (error instanceof ResourceError) return { reason: error.reason }
   if (error instanceof AppError && error.code === 'PERMISSION_DENIED') return { reason: 'forbidden' }
+  if (error instanceof AppError && error.code === 'NOT_COVERED') return { reason: 'expired' }
   if (!(error instanceof StatusError)) return { reason: 'no-response' }
   const { status } = error
   if (status === 405 || status === 501) return { reason: 'unsupported' }
@@ -60,7 +61,7 @@ export function causeOf(error: unknown): FailureCause {
 
 /** False if the same failure also occurs when the whole API server is starting, overloaded or unreachable. */
 export const isSpecific = ({ reason }: FailureCause) =>
-  reason !== 'flow-control' && reason !== 'server-error' && reason !== 'no-response'
+  reason !== 'flow-control' && reason !== 'server-error' && reason !== 'no-response' && reason !== 'expired'
 
 function messageOf(body: string): string {
   try {

@@ -1,6 +1,7 @@
+import { AppError } from '../core/errors'
 import { isJsonObject } from '../core/json/jsonObject'
 import { type ApiResource, pathOf } from './apiEvent'
-import { CutResponseError } from './callFailure'
+import { CutResponseError, UnfinishedListError } from './callFailure'
 import { parseJson, revisionOf, type ServedObject, servedObject, storedValueOf, withKind } from './parseObject'
 import { elementsOf, memberOf } from './rawJson'
 import { type ReadContext, readPage } from './readPage'
@@ -42,7 +43,10 @@ export async function* listResource(
     const text = await readPage(pathOf(resource), { limit: String(limit), ...position }, context).catch((error) => {
       // The API server ends every request after a minute, in which a slow link cannot carry a page of large objects.
       if (error instanceof CutResponseError && limit > 1 && clock.nowMs() - startedMs >= limits.slowListMs) return null
-      throw error
+      const hasBegun = next !== '' || pageObjects < limits.pageObjects
+      throw hasBegun && error instanceof AppError && error.code === 'NOT_COVERED'
+        ? new UnfinishedListError(error)
+        : error
     })
     if (text === null) {
       pageObjects = Math.ceil(limit / 4)

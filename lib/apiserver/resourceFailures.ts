@@ -1,4 +1,4 @@
-import type { UnreadableResource } from '../contract'
+import { isUnfinishedList, type UnreadableResource } from '../contract'
 import { timeOf } from '../core/time/instant'
 import type { FailureCause } from './failureCause'
 
@@ -10,6 +10,8 @@ export class ResourceFailures {
   readonly #failures = new Map<string, UnreadableResource>()
   /** The resources that wait for their first list. That is no failure, so `get` leaves them out. */
   readonly #unlisted = new Map<string, UnreadableResource>()
+  /** The unlisted resources that had no time in a shared read. */
+  readonly #awaitingTurn = new Set<string>()
   /** The resources whose last request got no response. */
   readonly #unanswered = new Set<string>()
   readonly #onChange: Listener
@@ -29,9 +31,7 @@ export class ResourceFailures {
     if (cause.reason === 'no-response') this.#unanswered.add(resource)
     else this.#unanswered.delete(resource)
     if (isFirstTimeout && known !== undefined) return
-    // The objects have been missing since the first attempt, not since the last one.
-    const first = cause.reason === 'too-slow' ? (this.#unlisted.get(resource) ?? known) : known
-    const next = { resource, ...cause, since: first?.since ?? timeOf(sinceMs) }
+    const next = { resource, ...cause, since: known?.since ?? timeOf(sinceMs) }
     if (JSON.stringify(known) === JSON.stringify(next)) return
     this.#failures.set(resource, next)
     this.#changed(resource)
@@ -45,27 +45,35 @@ export class ResourceFailures {
   /** Continues the unfinished lists of an earlier collector. Any other failure shows again at the next request. */
   resume(earlier: readonly UnreadableResource[]): void {
     for (const { resource, since, ...cause } of earlier) {
-      if (cause.reason === 'unlisted') this.noteUnlisted([resource], Date.parse(since))
-      if (cause.reason === 'too-slow') this.#failures.set(resource, { resource, ...cause, since })
+      if (cause.reason === 'unlisted') this.notePostponed([resource], Date.parse(since))
+      else if (isUnfinishedList(cause)) this.#failures.set(resource, { resource, ...cause, since })
     }
     if (this.#failures.size > 0) this.#changed()
   }
 
-  isUnlisted(resource: string): boolean {
-    return this.#unlisted.has(resource)
+  awaitsTurn(resource: string): boolean {
+    return this.#awaitingTurn.has(resource)
+  }
+
+  /** For unlisted resources that are to be listed one by one. */
+  notePostponed(resources: readonly string[], sinceMs: number): void {
+    for (const resource of resources) this.#awaitingTurn.add(resource)
+    this.noteUnlisted(resources, sinceMs)
   }
 
   noteUnlisted(resources: readonly string[], sinceMs: number): void {
-    for (const resource of resources)
-      if (!this.isUnlisted(resource))
-        this.#unlisted.set(resource, { resource, reason: 'unlisted', since: timeOf(sinceMs) })
-    this.#changed()
+    const added = resources.filter((resource) => !this.#unlisted.has(resource))
+    for (const resource of added) this.#unlisted.set(resource, { resource, reason: 'unlisted', since: timeOf(sinceMs) })
+    if (added.length > 0) this.#changed()
   }
 
   /** Call this function once the objects are stored. */
   noteListed(isListed: (resource: string) => boolean): void {
     const listed = [...this.#unlisted.keys()].filter(isListed)
-    for (const resource of listed) this.#unlisted.delete(resource)
+    for (const resource of listed) {
+      this.#unlisted.delete(resource)
+      this.#awaitingTurn.delete(resource)
+    }
     if (listed.length > 0) this.#changed()
   }
 
@@ -77,6 +85,11 @@ export class ResourceFailures {
 
   #changed(resource = ''): void {
     const waiting = [...this.#unlisted.values()].filter((one) => !this.#failures.has(one.resource))
-    this.#onChange([...this.#failures.values(), ...waiting], this.#failures.get(resource))
+    // The objects of a resource that was never listed were missing before it failed.
+    const failures = [...this.#failures.values()].map((one) => {
+      const since = this.#unlisted.get(one.resource)?.since ?? one.since
+      return Date.parse(since) < Date.parse(one.since) ? { ...one, since } : one
+    })
+    this.#onChange([...failures, ...waiting], this.#failures.get(resource))
   }
 }

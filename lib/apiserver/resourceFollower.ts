@@ -1,10 +1,10 @@
-import { isClusterProblem } from '../contract'
+import { isClusterProblem, isUnfinishedList } from '../contract'
 import { startTimer } from '../core/clock'
 import type { AppError } from '../core/errors'
 import { type Backoff, createBackoff } from '../core/time/backoff'
 import { type LinkedAbort, linkedAbort } from '../core/time/linkedAbort'
 import { namespacedPrefix, type ObjectEvent, resourceName } from './apiEvent'
-import { StatusError, transportFailure } from './callFailure'
+import { StatusError, transportFailure, UnfinishedListError } from './callFailure'
 import type { Limiter } from './concurrency'
 import { causeOf, type FailureCause, isSpecific, ResourceError } from './failureCause'
 import type { HeadReader } from './headReader'
@@ -90,7 +90,7 @@ export class ResourceFollower {
     this.#ownBackoff = createBackoff({ firstMs, limitMs: limits.retryAloneMs, random })
     const { retryAloneMs } = limits
     this.#slowBackoff = createBackoff({ firstMs: retryAloneMs, limitMs: slowRetryFactor * retryAloneMs, random })
-    this.#needsOwnTurn = known?.reason === 'too-slow' || context.failures.isUnlisted(this.name)
+    this.#needsOwnTurn = (known !== undefined && isUnfinishedList(known)) || context.failures.awaitsTurn(this.name)
   }
 
   /** Large clusters give Events their own etcd, which takes only a restart of the API server. */
@@ -105,6 +105,17 @@ export class ResourceFollower {
 
   /** Ends when the session does, or after the last list of a removed resource. Rejects if the cluster was restored. */
   async run(): Promise<void> {
+    const { clock, signal, limits } = this.#read
+    const noteUnlisted = () => {
+      const { frontier, knownAtMs } = this.stream
+      if (frontier === 0n && !signal.aborted) this.#context.failures.noteUnlisted([this.name], knownAtMs)
+    }
+    // Most new resources are listed before anyone could miss them.
+    const cancelNote = this.stream.frontier === 0n ? startTimer(clock, limits.slowListMs, noteUnlisted) : undefined
+    await this.#follow().finally(cancelNote)
+  }
+
+  async #follow(): Promise<void> {
     const { clock, signal } = this.#read
     while (!signal.aborted) {
       const step = this.#mayHaveMoved ? 'probe' : this.step
@@ -138,7 +149,7 @@ export class ResourceFollower {
     const isAlone = (this.failure?.isOwn === true || known !== undefined) && !this.isGone && !isBriefRefusal
     // Expired watches wait for each other, but a new or removed resource has no reason to.
     const queuedMs = clock.nowMs() - (this.isGone || isNew ? limits.holdMs : 0)
-    const hasOwnTurn = this.#needsOwnTurn && !this.isGone && (known === undefined || known.reason === 'too-slow')
+    const hasOwnTurn = this.#needsOwnTurn && !this.isGone && (known === undefined || isUnfinishedList(known))
     let startedMs = clock.nowMs()
     const onStart = () => {
       startedMs = clock.nowMs()
@@ -149,10 +160,7 @@ export class ResourceFollower {
         ? relists.alone(this)
         : relists.together(this, queuedMs)
     this.#update({ step: 'queued', isAwaited: !isAlone && !hasOwnTurn })
-    // Most new resources are listed before anyone could miss them.
-    const noteUnlisted = () => failures.noteUnlisted([this.name], queuedMs)
-    const cancelNote = isNew && !this.isGone ? startTimer(clock, limits.slowListMs, noteUnlisted) : undefined
-    const failure = await listing.finally(cancelNote)
+    const failure = await listing
     this.#lastList = { isSlow: clock.nowMs() - startedMs >= limits.slowListMs, hadOwnTurn: hasOwnTurn }
     if (failure === null) {
       if (isNew && !this.isGone) this.#context.log(`started recording ${this.name}`)
@@ -172,7 +180,11 @@ export class ResourceFollower {
   #listExpired(error: AppError): AppError {
     const { isSlow, hadOwnTurn } = this.#lastList
     this.#needsOwnTurn ||= isSlow
-    return isSlow && hadOwnTurn ? new ResourceError('too-slow', `The list of ${this.name} takes too long.`) : error
+    if (!isSlow || !hadOwnTurn) return error
+    // Long round trips make a list of any size slow.
+    return error instanceof UnfinishedListError
+      ? new ResourceError('too-slow', `The list of ${this.name} takes too long.`)
+      : new ResourceError('expired', `The revision of ${this.name} expired between two requests.`)
   }
 
   async #watch(): Promise<AppError | null> {
@@ -237,9 +249,9 @@ export class ResourceFollower {
     if (error.code === 'NOT_FOUND' && failure.count <= 2) context.discoverSoon()
     const isRefused = error instanceof StatusError && failure.count > 1
     this.#update({ isAwaited: this.isAwaited && !wasOwn && !isRefused && !isSpecific(cause) }, error)
-    if (cause.reason === 'too-slow') {
+    if (error instanceof ResourceError && isUnfinishedList(cause)) {
       const key = namespacedPrefix(this.stream.keyPrefix, this.stream.resource)
-      failures.set(this.name, { ...cause, key }, failure.sinceMs)
+      failures.set(this.name, cause.reason === 'too-slow' ? { ...cause, key } : cause, failure.sinceMs)
       return this.#slowBackoff.next()
     }
     if (isSpecific(cause)) {

@@ -26,7 +26,8 @@ export function recordingSamples(
 ): SampleInput[] {
   // A permission that was never granted is a choice, but one that was lost has ended a recording.
   const lost = outdated.filter(isLostPermission).map(({ resource }) => ({ resource, reason: 'forbidden' as const }))
-  const failing = members?.unreadable?.filter((one) => isClusterProblem(one) || one.reason === 'too-slow') ?? []
+  const failing =
+    members?.unreadable?.filter((one) => isClusterProblem(one) || ['too-slow', 'expired'].includes(one.reason)) ?? []
   // An overloaded collector can miss its own watch deadlines. A successful read then shows that etcd is reachable.
   const isReachable = state === 'live' || state === 'backfilling' || (isOverloaded && members?.healthy === true)
   return [

@@ -57,7 +57,7 @@ export function outdatedNotes(
       const affected = listed.filter((one) => causeOf(one) === cause)
       return note(affected[0], (time) => [
         `${cause} ${namesOf(affected)}.`,
-        affected[0]?.cause === 'too-slow'
+        affected[0]?.cause === 'too-slow' || affected[0]?.cause === 'expired'
           ? 'Their objects can be missing or outdated.'
           : `Their recorded objects are shown as of ${time} and can be outdated, and new ones are missing.`,
       ])
@@ -99,6 +99,7 @@ function causeOf(one: OutdatedResource): string {
   if (one.reason !== 'unreadable') return 'Recording is behind for'
   if (one.cause === 'forbidden') return 'etcdscope is no longer permitted to read'
   if (one.cause === 'too-slow') return 'etcdscope cannot finish listing'
+  if (one.cause === 'expired') return 'Revisions expire before etcdscope can follow'
   return isFailing(one) ? 'The API server cannot read' : 'etcdscope no longer records'
 }
 

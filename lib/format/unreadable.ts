@@ -55,6 +55,10 @@ const texts: Readonly<Record<UnreadableReason, ReasonText>> = {
     label: 'too large for the connection',
     clause: () => 'the list takes longer than the cluster keeps a revision',
   },
+  expired: {
+    label: 'revision expired',
+    clause: () => 'the cluster compacted a revision between one request and the next',
+  },
   unlisted: { label: 'not listed yet', clause: () => 'the first list has not finished' },
 }
 
@@ -91,12 +95,21 @@ export function smallerScopeAdvice(prefixes: readonly string[]): string {
   return `Record fewer namespaces with \`scope.namespaces\`, add ${excluded} to \`scope.exclude\`, or run etcdscope closer to the cluster.`
 }
 
+/** The steps for resources whose revision expires between two requests, whatever their size. */
+export const expiryAdvice =
+  "Run etcdscope closer to the cluster, or raise the API server's `--etcd-compaction-interval`."
+
 /** The sentences about the resources that need an operator. */
 export function unreadableWarnings(all: readonly Unreadable[]): string[] {
   const slow = all.filter(({ reason }) => reason === 'too-slow')
   const advice = smallerScopeAdvice(slow.flatMap(({ key }) => key ?? []))
   const problems = unreadableSentences(all.filter(isClusterProblem))
-  return [...problems, ...unreadableSentences(slow).map((text) => `${text} ${advice}`)]
+  const expired = unreadableSentences(all.filter(({ reason }) => reason === 'expired'))
+  return [
+    ...problems,
+    ...unreadableSentences(slow).map((text) => `${text} ${advice}`),
+    ...expired.map((text) => `${text} ${expiryAdvice}`),
+  ]
 }
 
 export const unreadableRemedies = (all: readonly Unreadable[]): string[] => [

@@ -40,8 +40,13 @@ export async function initialSnapshot(
 ): Promise<KeyspaceSnapshot> {
   const { writer, cluster, settings, failures, clock, limits, log } = source
   const { served, unknownGroups, head } = inventory
+  const beganMs = clock.nowMs()
   const unreadable = await findUnreadable(inventory, context, { opensWatches: false })
   for (const { resource, ...cause } of unreadable) if (isSpecific(cause)) failures.set(resource, cause, clock.nowMs())
+  failures.noteUnlisted(
+    unreadable.map(({ resource }) => resource),
+    beganMs,
+  )
   const start = { revision: wanted ?? head.latest, atMs: clock.nowMs() }
   const ranges = [...served]
     .filter(([name]) => !unreadable.some(({ resource }) => resource === name))
@@ -77,7 +82,7 @@ export async function initialSnapshot(
           : listed.size > 0 && clock.nowMs() - start.atMs >= limits.repeatFirstReadMs
       if (!isKept) throw error
       const rest = ranges.map(({ resource }) => resourceName(resource)).filter((name) => !listed.has(name))
-      failures.noteUnlisted(rest, start.atMs)
+      failures.notePostponed(rest, beganMs)
       log(`${cluster.name}: listed ${listed.size} of ${ranges.length} resources, the others follow one by one`)
     }
   }
@@ -122,6 +127,9 @@ export async function initialSnapshot(
     gapKind: 'lost',
     gapReason: 'before this record began',
     onStored() {
+      const missing = [...served.keys()].filter((name) => !listed.has(name))
+      failures.noteUnlisted(missing, beganMs)
+      failures.noteListed((name) => listed.has(name))
       const positions = new ResourcePositions()
       for (const name of served.keys()) positions.noteMissing(name, start)
       positions.noteUnknownGroups(unknownGroups, start)

@@ -117,6 +117,9 @@ export async function* watchSession(
     },
   }
   const { streams, gone } = await streamsOf(inventory, new Map(), through)
+  // An earlier collector can have left a resource unlisted. Its failure takes a while to be reported again.
+  for (const name of [...streams.map(({ resource }) => resourceName(resource)), ...parked])
+    if (positions.frontierOf(name) === 0n) failures.noteUnlisted([name], positions.noteMissing(name, through).atMs)
   const items = watchCluster({
     ...context,
     through,

@@ -10,7 +10,7 @@ export const unreadableResource = z.object({
   reason: z
     .enum(unreadableReasonIds)
     .describe(
-      '`forbidden`, `other-etcd`, `unsupported`, `removed`, `too-slow` and `unlisted` are limits of etcdscope. ' +
+      '`forbidden`, `other-etcd`, `unsupported`, `removed`, `too-slow`, `expired` and `unlisted` are limits of etcdscope. ' +
         'The others are cluster problems.',
     ),
   key: z

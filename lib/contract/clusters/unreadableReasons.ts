@@ -11,13 +11,14 @@ export const unreadableReasonIds = [
   'unsupported',
   'removed',
   'too-slow',
+  'expired',
   'unlisted',
 ] as const
 export type UnreadableReason = (typeof unreadableReasonIds)[number]
 
-/** True for a resource that can be read, but whose list has not finished. */
+/** True for a resource that can be read, but whose list has not finished or has expired. */
 export const isUnfinishedList = ({ reason }: { readonly reason: UnreadableReason }) =>
-  reason === 'too-slow' || reason === 'unlisted'
+  reason === 'too-slow' || reason === 'expired' || reason === 'unlisted'
 
 const ownLimits: readonly UnreadableReason[] = [
   'forbidden',
@@ -25,6 +26,7 @@ const ownLimits: readonly UnreadableReason[] = [
   'unsupported',
   'removed',
   'too-slow',
+  'expired',
   'unlisted',
 ]
 

@@ -43,7 +43,7 @@ function recordsAll(scope: RecordingScope, asked: AskedKeys): boolean {
 export function unreadableCaveats(snapshot: RecordedSnapshot | null, inputs: readonly FreshnessInput[]): Caveat[] {
   const { unreadable = [], outdatedResources = [] } = snapshot?.document ?? {}
   const missing = unreadable.filter(({ resource, reason, since }) => {
-    if (reason !== 'forbidden' && reason !== 'other-etcd') return false
+    if (reason !== 'forbidden' && reason !== 'other-etcd' && reason !== 'unsupported') return false
     if (outdatedResources.some((one) => one.resource === resource)) return false
     return outdatedParts({ resources: [{ resource, asOf: since, reason: 'unreadable' }] }, ...inputs).length > 0
   })

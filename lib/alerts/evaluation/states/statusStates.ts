@@ -1,5 +1,5 @@
 import { unobservedMembersMetric, unreadableResourceMetric, writeSilenceMetric } from '@/lib/contract'
-import { acceptRoleAdvice, smallerScopeAdvice } from '@/lib/format/unreadable'
+import { acceptRoleAdvice, expiryAdvice, smallerScopeAdvice } from '@/lib/format/unreadable'
 import { lookbackMs } from '../dependencies'
 import type { SampleSeries } from '../view'
 import type { RecordedState, SampledState, StateView } from './state'
@@ -18,6 +18,7 @@ function inLatestStatus(view: StateView, metric: string) {
 }
 
 const maxNames = 4
+const adviceByReason: Readonly<Record<string, string>> = { 'too-slow': smallerScopeAdvice([]), expired: expiryAdvice }
 
 /** 1 for each resource that the cluster fails to serve. All lost permissions share one series, as they have one cause. */
 export const resourceUnreadable: RecordedState = {
@@ -32,10 +33,7 @@ export const resourceUnreadable: RecordedState = {
         value: 1,
         details: {
           ...details,
-          advice:
-            details.reason === 'too-slow'
-              ? smallerScopeAdvice([])
-              : 'Other clients probably cannot list the resource either.',
+          advice: adviceByReason[details.reason ?? ''] ?? 'Other clients probably cannot list the resource either.',
         },
       }))
     const forbidden = all.filter(({ reason }) => reason === 'forbidden')
