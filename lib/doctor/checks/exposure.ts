@@ -1,4 +1,4 @@
-import { isLoopbackUrl } from '../../core/system/loopback'
+import { isLoopbackUrl, isUnspecifiedUrl } from '../../core/system/loopback'
 import { byValue, type Check, etcdDocs, lackOfSettings, namesOf, passedIfSeen, startedOf, warning } from '../check'
 import type { MemberFacts } from '../facts'
 
@@ -6,10 +6,15 @@ const kinds = ['client', 'peer'] as const
 type Kind = (typeof kinds)[number]
 
 /** The advertised and the listening URLs that other hosts can reach. */
-const exposedUrls = (member: MemberFacts, kind: Kind) =>
-  [...member[`${kind}Urls`], ...(member.settings?.[`listen-${kind}-urls`]?.split(',') ?? [])].filter(
+function exposedUrls(member: MemberFacts, kind: Kind): string[] {
+  // An advertised 0.0.0.0 says nothing about where the member listens. The URL at which it responded does.
+  const reached = kind === 'client' ? (member.respondedAt ?? []) : []
+  const advertised = member[`${kind}Urls`].flatMap((url) => (isUnspecifiedUrl(url) ? reached : url))
+  const listened = member.settings?.[`listen-${kind}-urls`]?.split(',') ?? []
+  return [...advertised.filter((url) => !isUnspecifiedUrl(url)), ...listened].filter(
     (url) => url !== '' && !isLoopbackUrl(url),
   )
+}
 
 /** Undefined if it is not known. A client may also be checked by its password. */
 function isAuthenticated({ settings = {}, allowsAnonymous }: MemberFacts, kind: Kind): boolean | undefined {

@@ -1,4 +1,4 @@
-import { isLoopbackUrl } from '../../core/system/loopback'
+import { isLocalUrl } from '../../core/system/loopback'
 import { etcdctlAtMember, memberIdOr } from '../../format/clusterCommands'
 import { withVariableHint } from '../../format/commandVariables'
 import { type Check, distributionOf, etcdDocs, passedIfSeen, warning } from '../check'
@@ -15,11 +15,11 @@ export const loopbackUrls: Check = {
   run(facts) {
     const { members } = facts
     const { name, hasLocalClients } = distributionOf(facts)
-    const hasSeparateHosts = members.length > 1 && members.some(({ peerUrls }) => !peerUrls.every(isLoopbackUrl))
+    const hasSeparateHosts = members.length > 1 && members.some(({ peerUrls }) => !peerUrls.every(isLocalUrl))
     const advertised = (kind: 'client' | 'peer') =>
       (hasSeparateHosts ? members : []).flatMap((member) => {
         const urls = member[`${kind}Urls`]
-        const isUseless = urls.length > 0 && urls.every((url) => isLoopbackUrl(url) || url.includes('//0.0.0.0'))
+        const isUseless = urls.length > 0 && urls.every(isLocalUrl)
         return isUseless ? `${member.name} advertises only the ${kind} URL ${urls.join(', ')}.` : []
       })
     const [clients, peers] = [hasLocalClients ? [] : advertised('client'), advertised('peer')]

@@ -1,5 +1,5 @@
 import { addressOf } from '../../core/cluster/memberName'
-import { isLoopbackUrl } from '../../core/system/loopback'
+import { isLoopbackUrl, isUnspecifiedUrl } from '../../core/system/loopback'
 import { listText } from '../../core/text/listText'
 import { etcdctlAtMember, memberIdOr } from '../../format/clusterCommands'
 import { withVariableHint } from '../../format/commandVariables'
@@ -20,7 +20,11 @@ export const memberUrls: Check = {
       const detail = clientFaultOf(member, members)
       return detail === undefined ? [] : { detail, fix: clientUrlStep(member.name) }
     })
-    const found = [...clients, ...members.flatMap((member) => peerFaultOf(member, members) ?? [])]
+    const found = [
+      ...members.flatMap(unspecifiedUrlsOf),
+      ...clients,
+      ...members.flatMap((member) => peerFaultOf(member, members) ?? []),
+    ]
     if (found.length > 0)
       return warning(
         found.map(({ detail }) => detail),
@@ -31,6 +35,22 @@ export const memberUrls: Check = {
       ? passedIfSeen(facts, isListed, 'The member list was not read.', 'No URL leads to another port or member.')
       : null
   },
+}
+
+function unspecifiedUrlsOf({ id, name, clientUrls, peerUrls }: MemberFacts) {
+  const finding = (urls: readonly string[], flag: string, more = '') => {
+    const wrong = urls.filter(isUnspecifiedUrl)
+    if (wrong.length === 0) return []
+    return {
+      detail: `${name} advertises ${listText(wrong)} in ${flag}. Whoever dials that address reaches their own host.`,
+      fix: withVariableHint(`Put the address of ${name} into \`${flag}\`, and restart it.${more}`),
+    }
+  }
+  const update = ` If it has already joined, also run \`${sh`${etcdctlAtMember} member update ${memberIdOr(id)}`} --peer-urls=PEER_URL\`.`
+  return [
+    finding(clientUrls, '--advertise-client-urls'),
+    finding(peerUrls, '--initial-advertise-peer-urls', update),
+  ].flat()
 }
 
 const hasAddress = (urls: readonly string[] = [], url: string) =>
