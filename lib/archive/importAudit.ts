@@ -7,6 +7,7 @@ import type { Log } from '../core/log'
 import { SkippedRecords } from '../core/parse/skippedRecords'
 import type { AuditRequest, AuditStore, StoreReader } from '../store'
 import { readAuditBatches } from './auditFile'
+import { auditSteps } from './auditSteps'
 import { badFile } from './badFile'
 
 /** Imports a saved audit log. For an archived cluster, it also attributes the recorded changes to the requests. */
@@ -41,9 +42,13 @@ export async function importAudit(options: AuditImportOptions): Promise<AuditImp
   const { file, store, reader, log, signal } = options
   const row = await reader.cluster(options.cluster)
   if (row === null) {
-    throw new AppError('NOT_FOUND', `Cluster ${JSON.stringify(options.cluster)} was not found in the database.`, {
-      subject: 'cluster',
-    })
+    throw new AppError(
+      'NOT_FOUND',
+      `Cluster ${JSON.stringify(options.cluster)} was not found in the database. ${auditSteps}`,
+      {
+        subject: 'cluster',
+      },
+    )
   }
   const source = await chooseSource(options)
   const result = { stored: 0, doubles: 0 }

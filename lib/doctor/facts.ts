@@ -28,6 +28,10 @@ export type MemberFacts = {
   StartSettings & {
     /** The settings in its saved configuration, which can have changed since its start. */
     savedSettings: Settings
+    /** The keys of its configuration file whose values have the wrong type. `expected` completes "must be". */
+    mistypedKeys: readonly { readonly key: string; readonly expected: string }[]
+    /** The error with which it rejected its settings at its last logged start. */
+    startError: string
     id: string
     /** The URLs at which the survey reached it. */
     respondedAt: readonly string[]

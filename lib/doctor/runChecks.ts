@@ -22,6 +22,7 @@ import { memberUrls } from './checks/memberUrls'
 import { nextUpgrade } from './checks/nextUpgrade'
 import { quota } from './checks/quota'
 import { readableResources } from './checks/readableResources'
+import { rejectedSettings } from './checks/rejectedSettings'
 import { secrets } from './checks/secrets'
 import { unfinishedUpgrade } from './checks/unfinishedUpgrade'
 import { unsafeFlags } from './checks/unsafeFlags'
@@ -32,6 +33,7 @@ import type { Facts } from './facts'
 /** Results with the same status keep this order, so the most pressing check comes first. */
 export const checks: readonly Check[] = [
   health,
+  rejectedSettings,
   memberLists,
   readableResources,
   unsafeFlags,

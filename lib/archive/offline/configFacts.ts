@@ -1,5 +1,5 @@
 import { parseEnv } from 'node:util'
-import { parseDocument } from 'yaml'
+import { parseDocument, visit } from 'yaml'
 import { z } from 'zod'
 import { isJsonObject, type JsonObject } from '../../core/json/jsonObject'
 import { withoutUserInfo } from '../../core/text/withoutUserInfo'
@@ -7,6 +7,7 @@ import { containerStart, podWithContainers } from '../../doctor/containerStart'
 import { givenSettings, settingsOfStart } from '../../doctor/settings'
 import { badFile } from '../badFile'
 import type { MemberFacts } from './memberFacts'
+import { mistypedKeys } from './mistypedKeys'
 
 /** Reads a member's saved configuration: the file of `--config-file`, a file of variables, or the manifest of its Pod. */
 
@@ -31,9 +32,16 @@ export function configFacts(text: string): MemberFacts[] | null {
   // The error's message quotes the file, which can have a token.
   if (error !== undefined)
     throw badFile(`It has etcd's settings, but line ${error.linePos?.[0].line ?? 1} is not valid YAML.`)
+  visit(document, {
+    // etcd reads `e1`, `12:30` and dates as text.
+    Scalar(_, node) {
+      if (Number.isNaN(node.value) || node.format === 'TIME' || node.value instanceof Date) node.value = node.source
+    },
+  })
   const content: unknown = document.toJS()
   if (!isJsonObject(content) || 'msg' in content) return null
-  if (Object.keys(content).some((key) => ownKey.test(`${key}:`))) return [ofFile(content)]
+  if (Object.keys(content).some((key) => ownKey.test(`${key}:`)))
+    return [{ ...ofFile(content), mistypedKeys: mistypedKeys(content) }]
   const found = (pods.safeParse(content).data ?? []).flatMap(ofPod)
   return found.length > 0 ? found : null
 }

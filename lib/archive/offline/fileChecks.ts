@@ -23,7 +23,7 @@ export async function fileChecks(members: Joined, others: Joined, nowMs: number,
       members: facts.members.map((one, at) => ({ ...one, ...withoutUnknown(measured[at] ?? {}) })),
     })
   }
-  const unmatched = others.filter(({ scrape, config }) => scrape ?? config)
+  const unmatched = others.filter(({ scrape, config, startError }) => scrape ?? config ?? startError)
   const report = await check(fileFacts(members, others, nowMs))
   if (unmatched.length === 0) return report
   // A slow disk or an unsafe flag is a finding whoever has it. But its file may repeat a member, so it is never counted.
@@ -59,6 +59,8 @@ function fileFacts(all: Joined, others: Joined, nowMs: number): Facts {
     return {
       ...scraped.reduce((known, newer) => Object.assign(known, newer), {}),
       ...settingsOf(one),
+      startError: one.startError ?? undefined,
+      mistypedKeys: one.mistypedKeys,
       id,
       name,
       clientUrls: [...new Set(clientUrls)],

@@ -18,6 +18,9 @@ export interface MemberFacts extends Identity {
   isLearner?: boolean | undefined
   /** What the log shows of the command line and the environment at the last start. */
   start?: Partial<StartSettings>
+  /** The error with which it rejected its settings at its last start. Null clears the error of an older file. */
+  startError?: string | null
+  mistypedKeys?: Facts['members'][number]['mistypedKeys']
   /** Its saved configuration. The defaults depend on the version, which only other files show. */
   config?: { settingsAt(version: string | undefined): Partial<StartSettings>; readonly quotaBytes: number | undefined }
   scrape?: SavedScrape

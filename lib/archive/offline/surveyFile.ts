@@ -1,8 +1,10 @@
 import { stat } from 'node:fs/promises'
 import { SkippedRecords } from '../../core/parse/skippedRecords'
 import { createLogParser, maxLogLineLength } from '../../logs/parse/logParser'
+import { isStartError, rejectedConfiguration } from '../../logs/parse/startErrors'
 import type { Line } from '../../members/observations'
 import { readLine, stateKinds } from '../../members/readLine'
+import { auditSteps } from '../auditSteps'
 import { badFile } from '../badFile'
 import { logsIn } from '../combinedLogs'
 import type { MetricReadOptions } from '../metrics/importedSeries'
@@ -44,6 +46,10 @@ export async function* logLinesOf(
   yield batch
 }
 
+/** The API server's events, also within a cloud's export, and the rows of Azure and Google Cloud. */
+const isAuditLog = (head: string) =>
+  (head.includes('audit.k8s.io/') && /"auditID\\*"/.test(head)) || /"AuditId" ?:|"serviceName" ?: ?"k8s\.io"/.test(head)
+
 /** Identifies a file by its content, and reads what it says about members. */
 export async function surveyFile(file: InputFile, options: Options) {
   let head = ''
@@ -57,6 +63,7 @@ export async function surveyFile(file: InputFile, options: Options) {
   // A log comes first, because a container's start script can print etcdctl's output into it.
   const logged = await logFacts(file, options, skipped)
   if (logged.length > 0) return { file, kind: 'log', members: logged, skipped } as const
+  if (isAuditLog(head)) throw badFile(`It is a Kubernetes audit log, which this command does not read. ${auditSteps}`)
   const configured = configFacts(head)
   const members = configured ?? etcdctlFacts(head)
   if (members === null)
@@ -99,7 +106,9 @@ async function logFacts(
       if (kind === 'starting') {
         if (fields.details?.['member-initialized'] === 'false') facts.createdMs ??= atMs
         facts.start = start.finish(fields.version)
+        facts.startError = null
       }
+      if (isStartError(message)) facts.startError = fields.error ?? message
       identities.take(entry, line)
       if (fields.peer && /^peer-(?!removed)/.test(kind)) peers.add(fields.peer)
       if (fields.name) names.add(fields.name)
@@ -109,6 +118,8 @@ async function logFacts(
       const clusterId = fields.details?.['cluster-id']
       if (clusterId && clusterId !== '0') log.clusterIds.add(clusterId)
       isEtcd ||= !['other', 'fatal', 'panic'].includes(kind) || fields.memberId !== undefined
+      // A start that fails this early logs nothing else that is typical of etcd.
+      isEtcd ||= rejectedConfiguration.test(message)
       facts.atMs = Math.max(atMs, facts.atMs ?? 0)
       if (stateKinds.includes(kind)) log.events.push(readLine({ ...entry, atMs }))
       else if (Math.abs(atMs - (log.events.at(-1)?.atMs ?? 0)) >= 1_000) log.events.push({ atMs, kind: 'other' })

@@ -5,6 +5,7 @@ import { arrangeChecks, findingLabels } from '../../format/doctor'
 import { logGroupText } from '../../format/logGroup'
 import { plural } from '../../format/units'
 import { command } from '../command'
+import { exitCodes } from '../exitCodes'
 import { runWithCleanup } from '../runInterruptible'
 import { visibleLines } from '../terminal/visibleText'
 
@@ -32,6 +33,10 @@ export const analyze = command(
       mask: { help: 'replace names, addresses and keys with labels' },
       'time-zone': { value: 'ZONE', help: 'time zone of lines that state none, such as UTC (default: local)' },
     },
+    exitCodes: {
+      0: 'the report was written, whatever it found',
+      1: 'there is no report, or a path on the command line could not be read',
+    },
     examples: [
       { line: 'etcdscope analyze etcd-1.log etcd-2.log etcd-3.log', description: 'explain a past incident' },
       { line: 'etcdscope analyze snapshot.db', description: 'find out what fills the database' },
@@ -41,6 +46,7 @@ export const analyze = command(
     runWithCleanup(abort, async () => {
       const { analyzeFiles } = await import('../../runtime/analyzeFiles')
       const { reportPage } = await import('../../query/report/reportPage')
+      const { scopeOfInput } = await import('../../query/report/fileSections')
       const { data: timeZone, error } = (await import('../../contract')).logTimeZone.optional().safeParse(zone)
       if (error) throw badRequest('time-zone', `--time-zone must be ${error.issues[0]?.message}.`)
       const data = await analyzeFiles(paths, {
@@ -67,12 +73,19 @@ export const analyze = command(
         : 'It shows what fills the database.'
       await terminal.write(`Wrote ${output}. ${hasTimes ? found : otherwise}\n`)
       const { counts, findings } = arrangeChecks(data.input.checks)
-      const titles = findings.map(({ status, title }) => `  ${findingLabels[status]}: ${title}\n`).join('')
-      if (hasMembers) await terminal.write(`Checks: ${counts}.\n${titles}`)
+      const listed = findings.flatMap(({ status, title, details }) => [
+        `  ${findingLabels[status]}: ${title}\n`,
+        ...(status === 'failed' ? details.map((detail) => `    ${data.mask(detail)}\n`) : []),
+      ])
+      if (hasMembers) await terminal.write(visibleLines(`${scopeOfInput}\nChecks: ${counts}.\n${listed.join('')}`))
       for (const { title, logGroups = [] } of data.described) {
         const lines = [title, ...logGroups.map((group) => `  ${logGroupText(group)}`)]
         await terminal.write(visibleLines(`\n${lines.map(data.mask).join('\n')}\n`))
       }
-      return undefined
+      // A directory or an archive usually has other files too.
+      const unread = data.input.files.filter(({ name, isRead }) => !isRead && paths.includes(name))
+      if (unread.length === 0) return undefined
+      await terminal.write(`The report is incomplete, because ${plural(unread.length, 'file')} could not be read.\n`)
+      return exitCodes.failure
     }),
 )

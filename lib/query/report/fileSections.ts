@@ -24,8 +24,12 @@ export interface ReportInput {
   readonly checks: DoctorReport
 }
 
+export const scopeOfInput =
+  'Only the logs, metrics and settings of etcd were examined. The Nodes and workloads in a dump or support bundle were not.'
+
 export const limitsOfInput = ({ files, withoutLog, unmatched }: ReportInput, hasMetrics: boolean, mask: Mask) =>
   list('What the files cannot show', [
+    scopeOfInput,
     ...(hasMetrics
       ? []
       : ['There are no metrics over time. Disk latency, CPU, memory, network delay and load are unknown.']),
@@ -40,6 +44,11 @@ export const limitsOfInput = ({ files, withoutLog, unmatched }: ReportInput, has
     ...(files.every(({ isRead }) => isRead) ? [] : ['Some files could not be read. They are listed at the end.']),
     'An incident may have begun before the files start, or continued after they end.',
   ])
+
+export const noIncidentIn = ({ checks }: ReportInput) =>
+  checks.items.some(({ status }) => status === 'failed')
+    ? 'No incident of etcd was identified, but a check failed. See Checks below.'
+    : 'The files show no incident of etcd.'
 
 export function fileSections(
   { files, checks, snapshots, hasMembers }: ReportInput,

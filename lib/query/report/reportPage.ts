@@ -24,7 +24,7 @@ import { factLines, factsHeading } from '../../format/incidentFacts'
 import { logGroupsHeading, logGroupText, unquotedLogGroups } from '../../format/logGroup'
 import { presentStep } from '../../format/presentStep'
 import { formatBytes, formatDuration, plural } from '../../format/units'
-import { fileSections, limitsOfInput, type ReportInput } from './fileSections'
+import { fileSections, limitsOfInput, noIncidentIn, type ReportInput } from './fileSections'
 import { Html, html, list, table, withCode } from './html'
 import type { Mask } from './maskNames'
 import { summarySection } from './summarySection'
@@ -105,7 +105,7 @@ function etcdSections(data: ReportData, charts: readonly Html[]): Html {
   return html`<h2>Incidents</h2>
 ${
   listed.items.length === 0
-    ? html`<p>${input?.hasTimes ? 'The files show no incident.' : charts.length === 0 ? 'No metrics were recorded in this period, so incidents are unknown.' : 'No incident was found in the recorded metrics.'}</p>`
+    ? html`<p>${input?.hasTimes ? noIncidentIn(input) : charts.length === 0 ? 'No metrics were recorded in this period, so incidents are unknown.' : 'No incident was found in the recorded metrics.'}</p>`
     : table(
         ['Start', 'Duration', 'Severity', 'Likely cause', 'Impact'],
         listed.items.map((one) => [

@@ -43,6 +43,13 @@ it('tells a dry run from a real deletion in the AKSAudit table', () => {
   expect(real.claim).not.toBe('')
 })
 
+it('says how to record an unknown cluster', async () => {
+  const { reader } = await testDatabase()
+  await expect(importAudit({ file: 'audit.log', cluster: 'customer', reader })).rejects.toThrow(
+    /"customer" was not found.*needs a recorded cluster.*etcdscope connect.*import-snapshot/,
+  )
+})
+
 it('imports one AKS cluster from a shared workspace', async () => {
   const { reader, cluster, databaseUrl } = await testDatabase()
   const store = await openAuditStore({ databaseUrl, clock: systemClock })
