@@ -168,7 +168,8 @@ export function createRequestMaker(
       const query = new URLSearchParams()
       for (const { name, in: location, required, schema } of operation.parameters) {
         if (location === 'path') params[name] = String(makeValue(schema, name === 'id' ? `${collection}.id` : name, 0))
-        else if (required ? !chance(0.05) : chance(optionalShare)) query.append(name, textOf(makeValue(schema, name, 0)))
+        else if (required ? !chance(0.05) : chance(optionalShare))
+          query.append(name, textOf(makeValue(schema, name, 0)))
       }
       if (chance(0.03)) query.append(pick([...query.keys(), ...malformedTexts]), pick(malformedTexts))
       const schema = operation.requestBody?.content['application/json'].schema
