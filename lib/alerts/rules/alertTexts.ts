@@ -58,10 +58,8 @@ function filledTexts(
     const name: Details = typeof details.name === 'object' ? { name: details.name } : {}
     const values = { plain, labels: { ...withSummaryQuote(details), ...shown, ...name, ...rule.labels } }
     // A measure's own message, such as the check that failed, is the description unless the rule has one.
-    const annotations = {
-      ...(details.message !== undefined && { description: '{{ labels.message }}' }),
-      ...rule.annotations,
-    }
+    const { description = '{{ labels.message }}' } = rule.annotations
+    const annotations = { ...rule.annotations, ...(details.message !== undefined && { description }) }
     return { labels: { ...labels, ...rule.labels }, texts: mapped(annotations, (text) => wordingOf(text, values)) }
   }
   const data = {

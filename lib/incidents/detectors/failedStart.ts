@@ -39,7 +39,7 @@ function stepFor(names: string, error: string): Step {
   if (/unmatched member while checking PeerURLs|PeerURLs: no match found/.test(error))
     return [
       `Compare \`--initial-cluster\` of ${names} with the peer URLs that \`etcdctl member list\` shows. Correct the one that is wrong, and start etcd again.`,
-      '`etcdctl member update` corrects the list.',
+      "If the list is wrong, update that member's peer URLs in it.",
     ]
   if (/member count is unequal/.test(error))
     return `Set \`--initial-cluster\` of ${names} to exactly the members and peer URLs that \`etcdctl member list\` shows, including its own, and start etcd again.`
