@@ -10,7 +10,12 @@ async function environments() {
     return runCli(line.split(' '), { env: { DATABASE_URL: record.databaseUrl }, columns: 200 })
   }
   const items = async (line: string) => (await run(`${line} --json`)).out.split('\n').filter(Boolean).map(JSON.parse)
-  return { ...record, run, items }
+  // Nothing is recording, so only a recorded revision can be known to have no differences.
+  const runAtLast = async (line: string) => {
+    const [{ revision }] = await items('changes --all --limit 1')
+    return run(`${line} --from ${revision} --to ${revision}`)
+  }
+  return { ...record, run, runAtLast, items }
 }
 
 // The names sort differently, one is a prefix of the other, and each side has more keys than one batch.
@@ -41,7 +46,7 @@ it.each([
 })
 
 it("folds Helm's records and the namespace's name, but not another difference beside them", async () => {
-  const { write, put, run } = await environments()
+  const { write, put, run, runAtLast } = await environments()
   for (const namespace of ['staging', 'prod']) {
     write('tide', 'same', { mode: 'a' }, { namespace })
     write('tide', 'host', { db: `db.${namespace}.svc` }, { namespace })
@@ -58,9 +63,9 @@ it("folds Helm's records and the namespace's name, but not another difference be
   expect(out).not.toContain('svc')
   expect([code, err]).toEqual([1, expect.stringContaining('Hidden: 2 differences')])
   expect((await run(`${line} --all`)).out).toMatch(/host .*namespace's name[\s\S]*sh\.helm.* only in prod/)
-  expect((await run(`${line} /registry/configmaps/staging/same`)).code).toBe(0)
+  expect((await runAtLast(`${line} /registry/configmaps/staging/same`)).code).toBe(0)
 
-  expect((await run('diff cm/same -n staging --with-namespace prod')).code).toBe(0)
+  expect((await runAtLast('diff cm/same -n staging --with-namespace prod')).code).toBe(0)
   const { out: diff } = await run('diff cm/pool -n staging --with-namespace prod')
   expect(diff).toMatch(/^--- .*staging\/pool.*\n\+\+\+ .*prod\/pool[\s\S]*\+ +pool: "20"/)
 })
@@ -78,11 +83,12 @@ it.each([
 })
 
 it('completes a missing slash, and says if a side is empty', async () => {
-  const { put, run } = await environments()
+  const { put, run, runAtLast } = await environments()
   for (const key of ['/a/1', '/b/1']) put(key, Buffer.from('1'))
-  expect(await run('compare /a --with-prefix /b/')).toMatchObject({ code: 0, out: '' })
+  expect(await runAtLast('compare /a --with-prefix /b/')).toMatchObject({ code: 0, out: '' })
   expect((await run('compare /a/ --with-prefix /b/')).err).not.toContain('No key')
   expect((await run('compare /a/ --with-prefix /c/')).err).toContain('No key is recorded in /c/')
+  expect((await runAtLast('compare /c/ --with-prefix /d/')).code).toBe(1)
 })
 
 it.each([

@@ -121,11 +121,18 @@ it('has the words that format 19 stored, and omits a value once it has expired',
   })
   // A title now has the rule's title instead of its identifier.
   const withTitles = withRouteIds.replace(/(?<=prod: )\w+(?=: (at least )?\d+ changes by)/g, ruleTitle)
-  expect(messages).toEqual(JSON.parse(withTitles))
+  // Format 19 did not have this rule, or this sentence of a runbook.
+  const isOld = (one) => !/access to etcd was widened/.test(textOf(one))
+  const asThen = (value) => textOf(value).replace(/If the list takes longer .+? closer to the cluster\. /g, '')
+  expect(JSON.parse(asThen(messages.filter(isOld)))).toEqual(JSON.parse(withTitles))
   const shown = quoting(planted.reader, planted.nowMs())
-  const textsOf = (alerts) => alerts.map(({ summary, annotations }) => textOf([summary, annotations])).sort()
+  const textsOf = (alerts) =>
+    alerts
+      .filter(isOld)
+      .map(({ summary, annotations }) => asThen([summary, annotations]))
+      .sort()
   expect(textsOf(await shown.alerts({}, all))).toEqual(textsOf(expected.alerts))
-  expect((await shown.alertHistory({}, all)).map(({ summary }) => summary)).toEqual(expected.history)
+  expect((await shown.alertHistory({}, all)).map(({ summary }) => summary).filter(isOld)).toEqual(expected.history)
 
   await prune(planted, {
     heartbeats: farFutureMs,
