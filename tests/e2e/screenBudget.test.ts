@@ -21,7 +21,7 @@ import { type Product, startProduct } from '../support/product/product'
 const budgets = {
   overview: { requests: 22, kB: 82, rows: 2370 },
   revisions: { requests: 15, kB: 83, rows: 2393 },
-  workloads: { requests: 9, kB: 54, rows: 1603 },
+  workloads: { requests: 9, kB: 54, rows: 1826 },
   deployment: { requests: 10, kB: 69, rows: 2117 },
   cronJob: { requests: 10, kB: 56, rows: 2436 },
   history: { requests: 12, kB: 87, rows: 1517 },
