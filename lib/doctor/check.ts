@@ -65,8 +65,8 @@ export const lackOfMetrics = ({ origin }: Facts) =>
 export const lackOfSettings = ({ origin, hasKubeconfig }: Facts) =>
   ({
     etcd: hasKubeconfig
-      ? 'etcd does not show its variables or configuration file, and no spec of a Pod supplied them. Run `etcdscope analyze` on that file or on its log.'
-      : 'etcd does not show its variables or configuration file. Add --context if it runs in Pods, or run `etcdscope analyze` on that file or on its log.',
+      ? 'etcd does not show its variables or configuration file, and no spec of a Pod supplied them. Run `etcdscope analyze FILE` on that file or on its log.'
+      : 'etcd does not show its variables or configuration file. Add --context if it runs in Pods, or run `etcdscope analyze FILE` on that file or on its log.',
     apiserver:
       "The settings are not in the spec of etcd's Pods. Run `etcdscope analyze FILE` on the members' logs or configuration files.",
     files: "The files do not show all settings. Add each member's configuration file, or its log from a start.",

@@ -48,6 +48,7 @@ const found = printedCommands({
   ...{ target, cluster: 'test', deletion: { target }, format: 'txn', point: ['--at', '1'], selection: ['/app/'] },
   ...{ verb: 'promote', storedRevision: '1', compaction: { revision: '1' }, file: undefined, timestamp },
   keys: sh`'' --from-key`,
+  own: ['http://127.0.0.1:1'],
   exportCommand: () => 'etcdscope export',
   // Values of these names are members in some files, and member names in others.
   option: (flag: string, value: unknown) => [flag, typeof value === 'string' ? value : member.name],

@@ -46,7 +46,7 @@ function unspecifiedUrlsOf({ id, name, clientUrls, peerUrls }: MemberFacts) {
       fix: withVariableHint(`Put the address of ${name} into \`${flag}\`, and restart it.${more}`),
     }
   }
-  const update = ` If it has already joined, also run \`${sh`${etcdctlAtMember} member update ${memberIdOr(id)}`} --peer-urls=PEER_URL\`.`
+  const update = ` If it has already joined, also run \`${sh`${etcdctlAtMember} member update ${memberIdOr(id)} --peer-urls=PEER_URL`}\`.`
   return [
     finding(clientUrls, '--advertise-client-urls'),
     finding(peerUrls, '--initial-advertise-peer-urls', update),
@@ -99,7 +99,7 @@ function peerFaultOf({ id, name, isUnstarted, peerUrls }: MemberFacts, members: 
   return {
     detail: `${name} was added with the peer URL ${url}, which is the client URL of ${owner.name}.`,
     fix: withVariableHint(
-      `Correct it with \`${sh`${etcdctlAtMember} member update ${memberIdOr(id)}`} --peer-urls=PEER_URL\`.`,
+      `Correct it with \`${sh`${etcdctlAtMember} member update ${memberIdOr(id)} --peer-urls=PEER_URL`}\`.`,
     ),
   }
 }

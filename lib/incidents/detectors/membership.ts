@@ -75,7 +75,7 @@ function unstartedVoters(timeline: Timeline): Suspicion[] {
         start,
         isLost
           ? 'If that is not possible, run `etcdscope recover`.'
-          : `While the cluster has a quorum, \`${etcdctlAtMember} member remove ${id}\` undoes the change, and \`member update\` corrects a wrong peer URL.`,
+          : `While the cluster has a quorum, \`${etcdctlAtMember} member remove ${id}\` undoes the change, and \`${etcdctlAtMember} member update ${id} --peer-urls=PEER_URL\` corrects a wrong peer URL.`,
       ],
       clues: [stateClue(0.5, listed), isLost && stateClue(0.49, 'The cluster had no quorum.'), logClue(0, refusal)],
     }

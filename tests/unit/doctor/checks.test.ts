@@ -207,7 +207,7 @@ describe('with one of three members down', () => {
 it('suggests --context only if it was not given', () => {
   const textOf = (hasKubeconfig: boolean) => resultsOf([member('a')], { hasKubeconfig })['unsafe-flags'].text
   expect(textOf(false)).toContain('--context')
-  expect(textOf(true)).toMatch(/no spec of a Pod supplied them\. Run `etcdscope analyze`/)
+  expect(textOf(true)).toMatch(/no spec of a Pod supplied them\. Run `etcdscope analyze FILE`/)
 })
 
 describe('the advice to defragment', () => {
