@@ -29,7 +29,9 @@ export function rejectionOf(event: JsonObject): string | null {
 /** Returns null for an event that `rejectionOf` rejects. */
 export function requestOf(event: JsonObject): AuditRequest | null {
   if (rejectionOf(event) !== null) return null
-  const [stage, atMs, id] = [textIn(event, 'stage'), timeOf(event), textIn(event, 'auditID')]
+  const stage = textIn(event, 'stage')
+  const atMs = timeOf(event)
+  const id = textIn(event, 'auditID')
   const endMs = Date.parse(textIn(event, 'stageTimestamp'))
   const user = objectIn(event, 'user')
   const object = objectIn(event, 'objectRef')

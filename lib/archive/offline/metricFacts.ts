@@ -34,7 +34,9 @@ const alsoRead = new Map([...scrapedFamilies].map((name) => [name, { kind: 'gaug
 export async function metricFacts(file: InputFile, match: MetricReadOptions['match'], signal: AbortSignal) {
   const reading = { ...defaultReadOptions, match, instance: file.name }
   const reader = new LineReader((series) => importedSeries(series, reading, alsoRead), 0, Number.POSITIVE_INFINITY)
-  const [targets, current, skipped] = [[] as Target[], new Map<string, Target>(), new SkippedRecords()]
+  const targets: Target[] = []
+  const current = new Map<string, Target>()
+  const skipped = new SkippedRecords()
   let lineNumber = 0
   let firstFault: string | undefined
   function read(line: string) {

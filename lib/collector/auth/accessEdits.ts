@@ -10,7 +10,8 @@ export interface JudgedEdit {
 }
 
 export function accessEdits(before: EtcdAccess, after: EtcdAccess): JudgedEdit[] {
-  const [was, is] = [indexOf(before), indexOf(after)]
+  const was = indexOf(before)
+  const is = indexOf(after)
   const edits: JudgedEdit[] = []
   const add = (edit: AuthEdit, widens = false) => edits.push({ edit, widens })
   const isNewFor = (user: string, permission: EtcdPermission) => {

@@ -71,7 +71,7 @@ export async function findPods(
       ...(port && { metricsPort: Number(port) }),
     }
   })
-  // A Pod's name is unique, so it stands in for a `--name` that is not.
+  // If several members have the same `--name`, the log of each is labelled with its Pod's name, which is unique.
   const isRepeated = (member: string) =>
     pods.filter((one) => one.member === member).length > 1 || memberNames.filter((one) => one === member).length > 1
   return pods.map((one) => (isRepeated(one.member) ? { ...one, member: one.pod } : one))

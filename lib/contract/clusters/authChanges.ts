@@ -4,7 +4,8 @@ import { etcdPermission } from './liveEtcd'
 
 /** The history of etcd's own users and roles (ADR 0230). */
 
-const [user, role] = [z.string(), z.string()]
+const user = z.string()
+const role = z.string()
 
 const authEdit = z.discriminatedUnion('kind', [
   z.object({ kind: z.enum(['auth-enabled', 'auth-disabled']) }),

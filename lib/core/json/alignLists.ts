@@ -71,7 +71,8 @@ class Matching {
     while (start < oldEnd && start < newEnd && isEqualJson(before[oldEnd - 1], after[newEnd - 1]))
       this.#match(--oldEnd, --newEnd)
     if (start === oldEnd || start === newEnd || oldEnd + newEnd - 2 * start === 2) return
-    const [was, is] = [before.slice(start, oldEnd).map(contentOf), after.slice(start, newEnd).map(contentOf)]
+    const was = before.slice(start, oldEnd).map(contentOf)
+    const is = after.slice(start, newEnd).map(contentOf)
     let [old, fresh] = [start, start]
     const runs = diffArrays(was, is, { maxEditLength })
     if (runs === undefined) this.matchBy(contentOf)

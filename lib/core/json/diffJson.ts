@@ -84,7 +84,8 @@ class Search {
       const nameAt = (at: number) =>
         oldNames[at]?.name ?? (typeof before[at] === 'object' ? `element ${at}` : String(before[at]))
       const moved = order.slice(order.findIndex(isMoved), order.findLastIndex(isMoved) + 1)
-      const [was, is] = [moved.toSorted((a, b) => a - b).map(nameAt), moved.map(nameAt)]
+      const was = moved.toSorted((a, b) => a - b).map(nameAt)
+      const is = moved.map(nameAt)
       this.found.push({ steps: [...this.#steps], before: was, after: is, order })
     }
     const kept = new Set(order)

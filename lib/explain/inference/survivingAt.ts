@@ -14,7 +14,8 @@ export async function survivingAt(
   if (revision < change.revision) return []
   const version = await history.at(change.key, revision)
   if (version?.revision === change.after?.revision) return found
-  const [written, present] = [change.after, version].map((one) => (one === null ? undefined : project(one.object)))
+  const written = change.after === null ? undefined : project(change.after.object)
+  const present = version === null ? undefined : project(version.object)
   const later = differences(written, present, [], maxDifferences)
   return found.filter((own) => !later.some((other) => overwrites(other, own)))
 }
@@ -26,7 +27,9 @@ function overwrites(later: Difference, own: Difference): boolean {
   // One value can be a whole file or a list of options, in which the later edit changes another part.
   const separator = own.after.trimEnd().includes('\n') ? '\n' : /[\s,;]+/
   const partsOf = (value: unknown) => new Set(typeof value === 'string' ? value.split(separator) : [])
-  const [before, after, present] = [partsOf(own.before), partsOf(own.after), partsOf(later.after)]
+  const before = partsOf(own.before)
+  const after = partsOf(own.after)
+  const present = partsOf(later.after)
   const added = after.difference(before)
   return added.size > 0 ? added.isDisjointFrom(present) : before.difference(after).isSubsetOf(present)
 }

@@ -85,7 +85,8 @@ const anyRequestsImpact = 'Requests were slow or failed.'
 
 function requestsImpact({ impact: { members }, leaderChanges }: Incident): string {
   if (members.length === 0) return anyRequestsImpact
-  const [first, last] = [leaderChanges.at(0), leaderChanges.at(-1)]
+  const first = leaderChanges.at(0)
+  const last = leaderChanges.at(-1)
   const hasLed = first?.planned === false && `${members}` === first.fromName && last?.toName !== first.fromName
   return `Requests to ${hasLed ? 'the former leader ' : ''}${listText(members)} were slow or failed.`
 }
