@@ -1,5 +1,4 @@
 import { cpuSeconds, totalPssMiB } from './measure'
-import { prometheusName } from './mixinPrometheus'
 import type { Figure } from './scenario'
 import { pick } from './versions'
 
@@ -22,14 +21,20 @@ export async function costsDuring(groups: readonly number[][], wait: () => Promi
   return groups.map((pids, at) => ({ cpuPercent: meters[at](), memoryMiB: totalPssMiB(pids) }))
 }
 
-/** `results` has the rounds of each version, and Prometheus's cost in them if it ran. */
-export function costFigures(title: string, results: readonly { ours: Cost; peer?: Cost }[][]): Figure[] {
-  const checkout = results.at(-1)
-  const figure = (name: string, unit: string, cost: keyof Cost): Figure => ({
-    name: `${title}: ${name}`,
-    unit,
-    rounds: pick(results, ({ ours }) => ours[cost]),
-    peer: checkout[0].peer && { name: prometheusName, rounds: checkout.map(({ peer }) => peer[cost]) },
-  })
-  return [figure('CPU', '% of a core', 'cpuPercent'), figure('memory', 'MiB', 'memoryMiB')]
+/** `results` has the rounds of each version, with the costs of the named peers in them. Each peer gets its own rows. */
+export function costFigures(
+  title: string,
+  results: readonly { ours: Cost; peers: Cost[] }[][],
+  peerNames: readonly string[],
+): Figure[] {
+  const figures = (name: string, unit: string, cost: keyof Cost): Figure[] => {
+    const own = { name: `${title}: ${name}`, unit, rounds: pick(results, ({ ours }) => ours[cost]) }
+    // A comparison of versions prints no peers.
+    if (results.length > 1) return [own]
+    return peerNames.map((name, at) => ({
+      ...own,
+      peer: { name, rounds: results[0].map(({ peers }) => peers[at][cost]) },
+    }))
+  }
+  return [...figures('CPU', '% of a core', 'cpuPercent'), ...figures('memory', 'MiB', 'memoryMiB')]
 }

@@ -1,4 +1,4 @@
-import { readFile, writeFile } from 'node:fs/promises'
+import { mkdtemp, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { freePorts } from '../support/network/freePorts'
@@ -15,13 +15,14 @@ export interface Monitored {
   readonly endpoints: readonly string[]
 }
 
-/** Starts a Prometheus that scrapes the clusters and evaluates the mixin, each every 15 seconds. */
-export async function startMixinPrometheus(folder: string, clusters: readonly Monitored[]) {
+/** Starts a Prometheus that scrapes the clusters and evaluates the mixin, both at this interval. */
+export async function startMixinPrometheus(parent: string, clusters: readonly Monitored[], interval = '15s') {
+  const folder = await mkdtemp(path.join(parent, 'prometheus-'))
   const [bytes, rules] = [await readFile(ruleFile), path.join(folder, 'mixin.yml')]
   await writeFile(rules, ruleFile.endsWith('.gz') ? gunzipSync(bytes) : bytes)
   const [port] = await freePorts(1)
   const prometheus = await startPrometheusProgram('prometheus', port, folder, {
-    global: { scrape_interval: '15s', evaluation_interval: '15s' },
+    global: { scrape_interval: interval, evaluation_interval: interval },
     rule_files: [rules],
     scrape_configs: clusters.map(({ name, endpoints }) => ({
       // The mixin selects the jobs whose names contain "etcd".

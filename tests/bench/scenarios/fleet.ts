@@ -6,7 +6,7 @@ import type { Product } from '../../support/product/product'
 import { startIdleControlPlane } from '../idleControlPlane'
 import { costFigures, costsDuring, startCpuMeter } from '../idleCost'
 import { cpuSeconds, processesUnder, retryAfterExit } from '../measure'
-import { startMixinPrometheus } from '../mixinPrometheus'
+import { prometheusName, startMixinPrometheus } from '../mixinPrometheus'
 import { healthOf, waitUntilStored } from '../productApi'
 import type { Bench, Figures } from '../scenario'
 import { fleetClusters, roundSeconds, rounds, settleSeconds } from '../settings'
@@ -32,15 +32,15 @@ export async function* fleet(bench: Bench): Figures {
   const results = await together(instances, rounds, async ({ product, postmaster, roundChecks }) => {
     const databaseCpu = startCpuMeter(() => retryAfterExit(() => cpuSeconds(processesUnder(postmaster))))
     const groups = [processesUnder(product.serverPid()), [prometheus.pid]]
-    const [ours, peer] = await costsDuring(groups, () => checkFor(product, roundSeconds, roundChecks))
-    return { ours, peer, database: databaseCpu() }
+    const [ours, ...peers] = await costsDuring(groups, () => checkFor(product, roundSeconds, roundChecks))
+    return { ours, peers, database: databaseCpu() }
   })
   const revision = await plane.change()
   for (const { product } of instances) await waitUntilStored(product, revision)
   await prometheus.requireScrapes()
 
   const title = `${fleetClusters} idle control planes`
-  yield* costFigures(title, results)
+  yield* costFigures(title, results, [prometheusName])
   yield { name: `${title}: CPU of PostgreSQL`, unit: '% of a core', rounds: pick(results, ({ database }) => database) }
   yield { name: `${title}: start until all are live`, unit: 's', rounds: pick(starts, ({ seconds }) => seconds) }
   for (const [name, period, finding] of [

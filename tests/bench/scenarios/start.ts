@@ -1,5 +1,3 @@
-import { mkdtemp } from 'node:fs/promises'
-import path from 'node:path'
 import { startEtcd } from '../../support/etcd/etcdServer'
 import { prometheusName, startMixinPrometheus } from '../mixinPrometheus'
 import { waitUntilLive } from '../productApi'
@@ -12,9 +10,8 @@ export async function* start({ versions, folder, defer }: Bench): Figures {
   const { endpoints, stop } = await startEtcd({ version: '3.5' })
   defer(stop)
   const [peerSeconds] = await together([endpoints], rounds, async () => {
-    const ownFolder = await mkdtemp(path.join(folder, 'prometheus-'))
     const startedMs = performance.now()
-    const prometheus = await startMixinPrometheus(ownFolder, [{ name: 'default', endpoints }])
+    const prometheus = await startMixinPrometheus(folder, [{ name: 'default', endpoints }])
     const seconds = (performance.now() - startedMs) / 1000
     await prometheus.stop()
     return seconds
