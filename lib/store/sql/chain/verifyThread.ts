@@ -5,7 +5,7 @@ import type { PartResult, PartRun, VerifiedPart } from './verifyPart'
 
 export type PartMessage = { work: number } | { result: PartResult } | { failure: ReturnType<typeof failureOf> }
 
-/** Like `verifyPart`. The thread ends by itself, because the SQLite driver must not be interrupted. */
+/** Like `verifyPart`. The thread closes its database and ends by itself, also after an abort. */
 export function verifyInThread(part: VerifiedPart, { signal, advance }: PartRun): Promise<PartResult> {
   // Nearly everything that a verification allocates is garbage within a page of changes.
   const resourceLimits = { maxYoungGenerationSizeMb: 48 }
