@@ -144,7 +144,7 @@ export const workloadItem = z.object({
     .literal(true)
     .optional()
     .describe('Set if `healthSince` is when recording began or resumed. The health may have begun earlier.'),
-  insights: z.array(insight),
+  insights: z.array(insight).describe('A list of workloads omits StaleConfig. Read the workload to get it.'),
   since: time.describe('When the current status began.'),
   usualConvergeMs: z
     .number()
