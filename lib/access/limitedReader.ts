@@ -193,6 +193,8 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     },
     troubledLanes: async (cluster, epoch, role, range) =>
       (await requireCluster(reader.troubledLanes)(cluster, epoch, role, range)).filter(isVisible),
+    deadlineLanes: async (cluster, epoch, range) =>
+      (await requireCluster(reader.deadlineLanes)(cluster, epoch, range)).filter(isVisible),
     failedRuns: async (cluster, epoch, range) =>
       (await requireCluster(reader.failedRuns)(cluster, epoch, range)).filter(isVisible),
     lastSuccessMs: requireCluster(reader.lastSuccessMs),

@@ -14,7 +14,7 @@ export const unmaskedReads = [
   'changeKinds', 'keysAt', 'treeAt', 'namedKeys', 'resourcesOf', 'activity', 'topWriters', 'growth',
   // Workloads without their messages. The names of Kubernetes objects are part of their keys.
   'derivedThrough', 'isRebuilding', 'trackedVersions', 'provisionalPage', 'findTracked', 'troubledLanes', 'failedRuns',
-  'lastSuccessMs', 'workloadDeltas', 'ownedBy', 'podSteps', 'terminatingPods', 'keyNames',
+  'lastSuccessMs', 'workloadDeltas', 'deadlineLanes', 'ownedBy', 'podSteps', 'terminatingPods', 'keyNames',
   // Members, metrics, etcd's log and incidents, which are scrubbed before they are stored.
   'metricNames', 'series', 'samples', 'memberStates', 'leaderChanges', 'logEntries', 'logCounts', 'logSources',
   'incidents', 'incident', 'incidentNotes', 'analysisResults', 'analysisProgress',

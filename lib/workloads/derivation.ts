@@ -27,7 +27,6 @@ import { OwnerLinks } from './ownerLinks'
 import { readFacts } from './readFacts'
 import { type RevisionTime, RolloutTracker } from './rollouts'
 import { byStartOfRun, Series } from './series'
-import { skippedOverdueStep } from './skippedOverdueStep'
 import { departuresIn, emptyStep, leavesCurrent, podStepOf, sameInsights, samePodStep, sameStep, stepOf } from './steps'
 
 /**
@@ -350,7 +349,6 @@ export class Derivation {
   }
 
   #writeStep(track: Track, step: WorkloadStepRow): void {
-    if (track.last !== null) this.#out.steps.push(...skippedOverdueStep(track.last, step))
     // The end of an overdue period needs a step, even if no write gave it one at its start.
     if (track.last === null || !sameStep(track.last, step) || stepAt(track.last, step.atMs).health !== step.health) {
       this.#out.steps.push(step)
@@ -492,9 +490,7 @@ export class Derivation {
   #close(keyId: number, status: 'gone' | 'unrecorded', at: RevisionTime, track: Track): void {
     // A run keeps its result through a gap.
     const { run, healthSinceMs } = (status === 'unrecorded' && track.last) || { run: null, healthSinceMs: 0 }
-    const step = { ...emptyStep(keyId, status, at), ...(run && { run, healthSinceMs }) }
-    if (track.last !== null) this.#out.steps.push(...skippedOverdueStep(track.last, step))
-    this.#out.steps.push(step)
+    this.#out.steps.push({ ...emptyStep(keyId, status, at), ...(run && { run, healthSinceMs }) })
     if (track.insights.length > 0) {
       this.#out.insights.push({ keyId, revision: at.revision, insights: [] })
     }

@@ -1,18 +1,18 @@
 import { groupBy } from '../../core/groupBy'
 import {
+  type DeadlineStep,
   type StatusLane,
   type StoredInsight,
-  startOfStep,
   stepAt,
   type TrackedRow,
-  type WorkloadStepRow,
 } from '../../store/interfaces/workloads'
 import type { ClusterRow, StoreReader } from '../../store/store'
 import { derivedUntil } from '../../workloads/derivedUntil'
 import { stateCoverage } from '../common/coverage'
 import { snapshotOf } from '../common/recordedSnapshot'
+import type { EpochSpan } from './span'
 
-/** Finds the workloads that have passed a deadline since their last transition (ADR 0095). */
+/** Applies the stored deadlines to a read, because no transition is stored at the time of a deadline (ADR 0095). */
 
 interface Point {
   readonly epoch: number
@@ -63,11 +63,11 @@ export function withOverdue(lanes: readonly StatusLane[], overdue: readonly Trac
  * Adds a step for each deadline that passed between two stored steps, or after the last one. The steps must have been
  * read `withEarlierInsights`. `end` has the last insights, and the result of `knownUntil`.
  */
-export function withDeadlineSteps(
+export function withDeadlineSteps<Step extends DeadlineStep>(
   cluster: ClusterRow,
-  steps: readonly WorkloadStepRow[],
+  steps: readonly Step[],
   end: { readonly epoch: number; readonly atMs: number; readonly insights: readonly StoredInsight[] },
-): WorkloadStepRow[] {
+): Step[] {
   return steps.flatMap((step, index) => {
     if (step.status === 'gone' || step.status === 'unrecorded') return step
     const next = steps[index + 1]
@@ -91,7 +91,15 @@ export function withDeadlineSteps(
   })
 }
 
-export const datedAtDeadlines = (lane: StatusLane): StatusLane => ({
-  ...lane,
-  steps: lane.steps.map((step, index) => ({ ...step, atMs: startOfStep(step, lane.steps[index - 1]?.atMs) })),
-})
+/**
+ * Returns the workloads that passed a deadline before one of their transitions in the range. `steps` includes those
+ * deadlines, and `stored` does not. {@link overdueWorkloads} has the deadlines after the last transition.
+ */
+export async function lanesWithDeadlines(reader: StoreReader, cluster: ClusterRow, { epoch, from, to }: EpochSpan) {
+  const lanes = await reader.deadlineLanes(cluster, epoch, { from, to })
+  return lanes.map((lane) => ({
+    ...lane,
+    stored: lane.steps,
+    steps: withDeadlineSteps(cluster, lane.steps, { epoch, atMs: 0, insights: [] }),
+  }))
+}

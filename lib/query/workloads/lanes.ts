@@ -5,7 +5,7 @@ import { groupBy } from '../../core/groupBy'
 import { timeOf } from '../../core/time/instant'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import { clusterOf, type Scope } from '../../history/common/scope'
-import { datedAtDeadlines, overdueWorkloads, withOverdue } from '../../history/workloads/deadlines'
+import { lanesWithDeadlines, overdueWorkloads, withOverdue } from '../../history/workloads/deadlines'
 import { failedRunsUntil, laneOfPeriod, rememberedPeriods } from '../../history/workloads/seriesFailures'
 import { derivedSpanOf } from '../../history/workloads/span'
 import type { StatusLane } from '../../store/interfaces/workloads'
@@ -37,10 +37,12 @@ export async function workloadLanes(scope: Scope, input: InputOf<'workloadLanes'
   await readsWorkloads(scope, cluster, { span: range, derivedThrough, from: input.from, to: input.to })
   const query = { from: range.from, to: range.to, withoutBriefRuns: true }
   const stored = await scope.reader.troubledLanes(cluster, range.epoch, 'workload', query)
+  const late = await lanesWithDeadlines(scope.reader, cluster, range)
+  const dated = new Map([...stored, ...late].map((lane) => [lane.keyId, lane]))
   const end = { epoch: range.epoch, revision: range.to, atMs: range.toMs }
   const overdue = await overdueWorkloads(scope.reader, cluster, end)
   const remembered = rememberedPeriods(await failedRunsUntil(scope.reader, cluster, end), range).map(laneOfPeriod)
-  const lanes = [...withOverdue(stored.map(datedAtDeadlines), overdue), ...remembered]
+  const lanes = [...withOverdue([...dated.values()], overdue), ...remembered]
     .map((lane) => laneOf(lane, range))
     .filter(({ spans }) => spans.length > 0)
   const ranked = [

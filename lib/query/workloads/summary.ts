@@ -3,10 +3,10 @@ import { needsAttention } from '../../core/cluster/healthRule'
 import { groupBy } from '../../core/groupBy'
 import { timeOf } from '../../core/time/instant'
 import { clusterOf, type Scope } from '../../history/common/scope'
-import { overdueWorkloads } from '../../history/workloads/deadlines'
+import { lanesWithDeadlines, overdueWorkloads } from '../../history/workloads/deadlines'
 import { failedRunsUntil, rememberedPeriods } from '../../history/workloads/seriesFailures'
 import { derivedSpanOf, type EpochSpan } from '../../history/workloads/span'
-import type { RolloutRow, StateDelta } from '../../store/interfaces/workloads'
+import type { RolloutRow, StateDelta, StatusStepRow } from '../../store/interfaces/workloads'
 import type { ClusterRow, StoreReader } from '../../store/store'
 import { readsWorkloads } from '../caveats/readsWorkloads'
 import { briefIntervals, briefLimits } from './brief'
@@ -76,6 +76,10 @@ export async function workloadSummary(
 async function unstoredDeltas(reader: StoreReader, cluster: ClusterRow, span: EpochSpan, by: 'namespace' | 'kind') {
   const end = { epoch: span.epoch, revision: span.to, atMs: span.toMs }
   const deltas: StateDelta[] = []
+  for (const lane of await lanesWithDeadlines(reader, cluster, span)) {
+    for (const delta of deltasOfLane(lane.steps, lane[by], span.fromMs)) deltas.push(delta)
+    for (const delta of deltasOfLane(lane.stored, lane[by], span.fromMs)) deltas.push({ ...delta, count: -delta.count })
+  }
   for (const row of await overdueWorkloads(reader, cluster, end)) {
     const state = { label: row[by], status: row.step.status, atMs: Math.max(row.step.atMs, span.fromMs) }
     deltas.push({ ...state, health: row.step.health, count: 1 })
@@ -87,6 +91,16 @@ async function unstoredDeltas(reader: StoreReader, cluster: ClusterRow, span: Ep
     if (period.toMs <= span.toMs) deltas.push({ ...state, atMs: period.toMs, count: -1 })
   }
   return deltas
+}
+
+/** What one workload adds to the totals. A run counts only while it fails. */
+function deltasOfLane(steps: readonly StatusStepRow[], label: string | null, fromMs: number): StateDelta[] {
+  return steps.flatMap(({ status, health, run, atMs }, index) => {
+    if (run !== null && health !== 'Degraded') return []
+    const start = { label, status, health, atMs: Math.max(fromMs, atMs), count: 1 }
+    const next = steps[index + 1]
+    return next === undefined ? [start] : [start, { ...start, atMs: Math.max(fromMs, next.atMs), count: -1 }]
+  })
 }
 
 const order = (a: string, b: string) => (a < b ? -1 : a > b ? 1 : 0)

@@ -59,7 +59,7 @@ export const deadlineInsights: readonly InsightKind[] = [
 
 type JudgedStep = StepHealth & Pick<WorkloadStepRow, 'status' | 'insights'>
 
-const isDeadline = ({ kind }: StoredInsight) => deadlineInsights.includes(kind)
+export const isDeadline = ({ kind }: StoredInsight) => deadlineInsights.includes(kind)
 
 /** Returns the current insight whose deadline decides the health of a workload in this state, with that health. */
 export function passedDeadline(
@@ -83,15 +83,6 @@ export function stepAt<Step extends JudgedStep>(step: Step, atMs: number): Step 
   const dueMs = passed.fromMs ?? atMs
   const healthSinceMs = isTroubled(step, dueMs - 1) ? step.healthSinceMs : Math.max(dueMs, step.healthSinceMs)
   return { ...step, insights, health: passed.health, healthReason: passed.kind, healthSinceMs }
-}
-
-/** The step of a passed deadline is stored with the next write. This returns the time of the deadline instead. */
-export function startOfStep(
-  { atMs, healthReason, healthSinceMs }: Pick<WorkloadStepRow, 'atMs' | 'healthReason' | 'healthSinceMs'>,
-  previousMs = atMs,
-): number {
-  const isLate = healthSinceMs > previousMs && deadlineInsights.some((kind) => kind === healthReason)
-  return isLate ? Math.min(atMs, healthSinceMs) : atMs
 }
 
 /** The object's Pod counts. For a Service, `current` counts all endpoints and `ready` counts the ready endpoints. */
@@ -383,6 +374,13 @@ export interface StatusLane {
   readonly steps: readonly StatusStepRow[]
 }
 
+/** A transition with the deadlines that were stored just before it. They have no details. */
+export type DeadlineStep = StatusStepRow & Pick<WorkloadStepRow, 'revision' | 'insights'>
+
+export interface DeadlineLane extends StatusLane {
+  readonly steps: readonly DeadlineStep[]
+}
+
 /** A run that failed, and what became of that failure. */
 export interface FailedRun extends Omit<StatusLane, 'steps'> {
   readonly series: string
@@ -564,6 +562,8 @@ export interface WorkloadReader {
     /** `withoutBriefRuns` leaves out the runs that neither failed nor lasted long enough to be overdue. */
     range: { from: bigint; to: bigint; withoutBriefRuns?: boolean },
   ): Promise<StatusLane[]>
+  /** The status changes of the workloads that passed a deadline between two transitions of the range. */
+  deadlineLanes(cluster: ClusterRef, epoch: number, range: { from: bigint; to: bigint }): Promise<DeadlineLane[]>
   /** The failures of the runs that existed in the range, in no particular order. */
   failedRuns(
     cluster: ClusterRef,

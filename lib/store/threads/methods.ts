@@ -66,7 +66,7 @@ export const readerMethods = methodTable<AsyncReader>('reader')({
     'logEntries', 'logCounts', 'logSources', 'outboxCounts', 'notifiedOf', 'messagesAbout', 'notifyState', 'derivedThrough',
     'notifyGroups', 'memberStates', 'incidents', 'incident', 'incidentNotes', 'analysisResults', 'analysisProgress',
     'isRebuilding', 'trackedAt', 'trackedStep', 'findTracked', 'workloadSteps', 'troubledLanes', 'rolloutsWithin',
-    'trackedPage', 'provisionalPage', 'workloadDeltas', 'terminatingPods', 'usedSpace', 'latestRollouts',
+    'trackedPage', 'provisionalPage', 'workloadDeltas', 'deadlineLanes', 'terminatingPods', 'usedSpace', 'latestRollouts',
     'sealOf', 'sealKeyIds', 'lastSealKey', 'sealingSinceMs', 'firstFingerprintKey', 'trackedVersions', 'topicCounters', 'changeKinds', 'failedRuns', 'lastSuccessMs',
     'rollouts', 'ownedBy', 'lastVersions', 'podSteps', 'keyNames', 'apiResources', 'changeCounters', 'writeError', 'verify',
     'authChanges', 'authState',

@@ -265,6 +265,7 @@ export function fakeReader(record: FakeRecord): StoreReader {
     failedRuns: async () => [],
     lastSuccessMs: async () => null,
     troubledLanes: () => read(() => []),
+    deadlineLanes: () => read(() => []),
     workloadDeltas: () => read(() => ({ states: [], replicas: [] })),
     terminatingPods: () => read(() => []),
     rolloutsWithin: () => read(() => []),

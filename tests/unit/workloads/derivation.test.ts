@@ -5,6 +5,7 @@ import { endpoints } from '@/lib/contract'
 import type { AppError } from '@/lib/core/errors'
 import { statusOf } from '@/lib/kubernetes/kinds/statusOf'
 import { workload } from '@/lib/query/workloads/detail'
+import { workloadLanes } from '@/lib/query/workloads/lanes'
 import { workloads } from '@/lib/query/workloads/list'
 import type { ChangeInput, TrackedRow, WorkloadStepRow } from '@/lib/store'
 import { insightsAt } from '@/lib/store/interfaces/workloads'
@@ -213,9 +214,9 @@ describe('a gap in the history', () => {
   })
 
   it.each([
-    ['before', 5, ['Healthy', 'Degraded', 'Unknown']],
-    ['inside', 15, ['Healthy', 'Unknown']],
-  ])('stores an expiry %s it only if the cluster was observed then', async (_, expiry, expected) => {
+    ['before', 5, ['Degraded']],
+    ['inside', 15, []],
+  ])('charts an expiry %s it only if the cluster was observed then', async (_, expiry, expected) => {
     const certificate = {
       apiVersion: 'cert-manager.io/v1',
       kind: 'Certificate',
@@ -230,8 +231,10 @@ describe('a gap in the history', () => {
     const gap = { kind: 'lost', fromRevision: 11n, toRevision: 20n, reason: 'compacted', atMs: timeOf(20) }
     await history.writer.finishResync(history.cluster, 1, history.ownership, { through: 20n, gap })
     await history.derive()
-    const steps = await stepsOf(history, (await tracked(history, 1)).keyId)
-    expect(steps.filter(({ revision }) => revision < 20n).map(({ health }) => health)).toEqual(expected)
+    const input = { cluster: history.cluster.name, from: isoOf(1), to: isoOf(20), limit: 10 }
+    const { items } = await workloadLanes({ reader: history.reader, nowMs: timeOf(21) }, input)
+    const spans = items.flatMap((lane) => lane.spans).filter(({ from }) => Date.parse(from) < timeOf(20))
+    expect(spans.map(({ health, from }) => [health, Date.parse(from)])).toEqual(expected.map((one) => [one, timeOf(5)]))
   })
 
   it('keeps the initial Pod templates if it precedes the history, so a return to one is a rollback', async () => {

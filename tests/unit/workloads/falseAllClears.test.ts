@@ -241,19 +241,50 @@ describe('the timeline of a Certificate that expires after an hour', () => {
     expect(unhealthy.findLast(([atMs]) => minutesOf(atMs) <= 70)?.[1] ?? 0).toBe(degraded.length)
   })
 
+  const key = '/registry/cert-manager.io/certificates/ops/web'
+  const failure = { conditions: [{ type: 'Ready', status: 'False', reason: 'Failed' }] }
+  const nextWrites = {
+    renewal: (script) => issue(script, 'web', 24, false),
+    deletion: (script) => script.remove(key),
+    failure: (script) => script.patch(key, { status: failure }, status),
+  }
+
   it.each([
-    [90, [[60, 90]]],
-    [30, []],
-  ])('is charted right if its deletion after %i minutes is the next write', async (minutes, expected) => {
+    ['renewal', 90, 0, [[60, 90]]],
+    ['renewal', 90, 75, [[75, 90]]],
+    ['renewal', 90, 100, []],
+    ['renewal', 30, 0, []],
+    ['deletion', 90, 0, [[60, 90]]],
+    ['deletion', 30, 0, []],
+    ['failure', 90, 0, [[60, 120]]],
+  ])('is charted if its %s at minute %i is the only write to etcd, from minute %i', async (write, at, start, spans) => {
     const play = (script) => {
       issue(script, 'web', 1)
-      script.atMs += minutes * minuteMs
+      script.atMs += at * minuteMs
+      nextWrites[write](script)
+    }
+    const cluster = await played(play, { forMs: 2 * hourMs, stepMs: 10 * minuteMs })
+    const [from, to] = [start, 120].map((minutes) => new Date(startMs + minutes * minuteMs).toISOString())
+    const { items } = await cluster.request('workloadLanes', { from, to })
+    const degraded = items.flatMap((lane) => lane.spans).filter(({ health }) => health === 'Degraded')
+    expect(degraded.map((span) => [minutesOf(span.from), minutesOf(span.to)])).toEqual(spans)
+    const { unhealthy } = (await cluster.request('workloadSummary', { from, to })).cluster
+    for (let minute = start + 1; minute < 120; minute += 5) {
+      const count = unhealthy.findLast(([atMs]) => minutesOf(atMs) <= minute)?.[1]
+      expect(count, `minute ${minute}`).toBe(spans.filter(([first, last]) => first <= minute && minute < last).length)
+    }
+  })
+
+  it('is Healthy before its expiry, although the last write before its renewal was made then', async () => {
+    const play = (script) => {
+      issue(script, 'web', 1)
+      script.atMs += 30 * minuteMs
       script.create('/registry/leases/ops/lock', { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease' }, status)
-      script.remove('/registry/cert-manager.io/certificates/ops/web')
+      script.atMs += hourMs
+      nextWrites.renewal(script)
     }
     const cluster = await played(play, { forMs: hourMs, stepMs: 10 * minuteMs })
-    const { items } = await cluster.request('workloadLanes', { from: new Date(startMs).toISOString() })
-    const degraded = items.flatMap((lane) => lane.spans).filter(({ health }) => health === 'Degraded')
-    expect(degraded.map((span) => [minutesOf(span.from), minutesOf(span.to)])).toEqual(expected)
+    const states = [45, 75, 105].map((minutes) => stateAt(cluster, 'web', startMs + minutes * minuteMs))
+    expect(await Promise.all(states)).toEqual(['Healthy', 'Degraded CertificateExpired', 'Healthy'])
   })
 })

@@ -1,7 +1,8 @@
 import { earliestOverdueMs, runKinds } from '@/lib/core/cluster/runs'
 import { minBigInt } from '@/lib/core/int64'
-import { codeOf, roleCodes, stepStatusCodes } from '../../codes'
+import { codeOf, healthCodes, roleCodes, stepStatusCodes } from '../../codes'
 import type {
+  DeadlineStep,
   ReplicaDelta,
   StateDelta,
   StatusLane,
@@ -9,7 +10,7 @@ import type {
   TrackedRole,
   WorkloadReader,
 } from '../../interfaces/workloads'
-import { startOfStep } from '../../interfaces/workloads'
+import { isDeadline } from '../../interfaces/workloads'
 import type { ClusterRef } from '../../store'
 import type { ReadParts } from '../changes/changeColumns'
 import { code, flag, int, mapped, ofTable, type RowOf, type RowShape } from '../engine/columns'
@@ -17,8 +18,11 @@ import { nextTurn } from '../engine/readTurns'
 import { failedRunsOf, type RunStep } from './failedRuns'
 import type { WorkloadCaches } from './keptRows'
 import {
+  hasDeadlineSql,
   healthColumns,
+  healthSinceSql,
   healthSql,
+  insightsAt,
   isDegradedSql,
   isRolloutSql,
   latestRolloutsSql,
@@ -50,6 +54,15 @@ const isBriefRun = `(s.run IS NOT NULL AND NOT ${isDegradedSql} AND coalesce((SE
   WHERE n.key_id = s.key_id AND n.epoch_id = s.epoch_id AND n.revision > s.revision AND n.revision <= span.last
   ORDER BY n.revision LIMIT 1) < s.at_ms - s.health_since + ${earliestOverdueMs}, false))`
 
+/** Whether the object `w` had a deadline at some time in the range. */
+const hasDeadlineInRange = `(SELECT 1 FROM workload_insight AS i
+  WHERE i.key_id = w.key_id AND i.epoch_id = w.epoch_id AND i.revision <= span.last AND i.revision >= coalesce(
+    (SELECT revision FROM workload_insight WHERE key_id = w.key_id AND epoch_id = w.epoch_id AND revision <= span.first
+     ORDER BY revision DESC LIMIT 1), 0) AND ${hasDeadlineSql} LIMIT 1) = 1`
+
+/** A lane has a transition wherever one of these changes. */
+const laneFields = ['s.status', healthSql, 'coalesce(s.run, -1)']
+
 /** The kinds in the replica totals. Others run to completion, or own one of these kinds and would be counted twice. */
 const replicatedKinds = ['Deployment', 'StatefulSet', 'DaemonSet']
 
@@ -61,17 +74,40 @@ interface ScannedRange {
   readonly keyIds?: readonly number[] | undefined
 }
 
+type GrowingLane<Step> = Omit<StatusLane, 'steps'> & { readonly steps: Step[] }
+
+type LaneRow<Step> = Pick<StatusLane, 'keyId' | 'kind'> & {
+  readonly keyName: { readonly namespace: string | null; readonly name: string | null }
+  readonly step: Step
+}
+
+/** The rows of each object must follow each other. */
+function addToLanes<Step>(lanes: GrowingLane<Step>[], row: LaneRow<Step>): void {
+  const { keyId, kind, keyName, step } = row
+  const lane = lanes.at(-1)
+  if (lane?.keyId === keyId) lane.steps.push(step)
+  else lanes.push({ keyId, kind, namespace: keyName.namespace, name: keyName.name ?? '', steps: [step] })
+}
+
 export function createRangeReader(
   { statements, labels }: ReadParts,
   epochIdOf: (cluster: ClusterRef, epoch: number) => number,
   { existing, keptRows }: WorkloadCaches,
-): Pick<WorkloadReader, 'failedRuns' | 'rolloutsWithin' | 'troubledLanes' | 'workloadDeltas'> {
+): Pick<WorkloadReader, 'deadlineLanes' | 'failedRuns' | 'rolloutsWithin' | 'troubledLanes' | 'workloadDeltas'> {
   const { dialect } = statements
   const kind = mapped(labels.column('w.kind_id'), (label) => label ?? '')
   const namespace = labels.column('k.namespace_id')
   const state = { keyId: int('w.key_id'), atMs: int('s.at_ms'), status: code(stepStatusCodes)('s.status') }
   const withKey = dialect.lookupJoin('key', 'k', 'k.id = w.key_id')
   const withSteps = dialect.lookupJoin('workload_step', 's', inRange)
+  const laneColumns = { keyId: state.keyId, kind, keyName: nameColumns(labels, dialect) }
+  const laneStep = {
+    atMs: state.atMs,
+    status: state.status,
+    sinceMs: int('s.at_ms - s.since'),
+    reason: labels.column('s.reason_id'),
+    ...healthColumns(labels),
+  }
 
   /** Runs a query for each batch of the objects `w` that existed in the range `span`. `rest` can refer to both. */
   async function scan<S extends RowShape>(
@@ -109,27 +145,32 @@ export function createRangeReader(
 
   return {
     async troubledLanes(cluster, epoch, role, range) {
-      const columns = {
-        ...state,
-        kind,
-        keyName: nameColumns(labels, dialect),
-        sinceMs: int('s.at_ms - s.since'),
-        reason: labels.column('s.reason_id'),
-        ...healthColumns(labels),
-      }
+      const columns = { ...laneColumns, step: laneStep }
       const troubled = `(${needsAttentionSql} OR s.status = ${codeOf(stepStatusCodes, 'Unknown')})`
       const rest = `AND (SELECT 1 FROM workload_step AS s WHERE ${inRange} AND ${troubled}
           ${range.withoutBriefRuns ? `AND NOT ${isBriefRun}` : ''} LIMIT 1) = 1
-        AND ${differsIn('s.status', healthSql, 'coalesce(s.run, -1)')}
+        AND ${differsIn(...laneFields)}
         ORDER BY w.key_id, s.revision`
-      const lanes: (StatusLane & { steps: StatusStepRow[] })[] = []
+      const lanes: GrowingLane<StatusStepRow>[] = []
       const at = { epochId: epochIdOf(cluster, epoch), role, ...range }
-      await scan(at, columns, { joins: `${withKey} ${withSteps}`, rest }, ({ keyId, kind, keyName, ...step }) => {
-        const lane = lanes.at(-1)
-        if (lane?.keyId === keyId) lane.steps.push(step)
-        else lanes.push({ keyId, kind, namespace: keyName.namespace, name: keyName.name ?? '', steps: [step] })
-      })
+      await scan(at, columns, { joins: `${withKey} ${withSteps}`, rest }, (row) => addToLanes(lanes, row))
       return lanes
+    },
+
+    async deadlineLanes(cluster, epoch, range) {
+      const insights = mapped(insightsAt('s.key_id', 's.epoch_id', 's.revision - 1'), (all) =>
+        all.filter(isDeadline).map((one) => ({ ...one, detail: '', keyIds: [] })),
+      )
+      const columns = { ...laneColumns, step: { ...laneStep, revision: stepColumns(labels).revision, insights } }
+      // An overdue period restarts the time of every health except Progressing.
+      const rest = `AND ${hasDeadlineInRange}
+        AND (${healthSql} = ${codeOf(healthCodes, 'Progressing')} OR ${differsIn(...laneFields, healthSinceSql)})
+        ORDER BY w.key_id, s.revision`
+      const lanes: GrowingLane<DeadlineStep>[] = []
+      const at = { epochId: epochIdOf(cluster, epoch), role: 'workload', ...range } as const
+      await scan(at, columns, { joins: `${withKey} ${withSteps}`, rest }, (row) => addToLanes(lanes, row))
+      const isLate = ({ insights, atMs }: DeadlineStep) => insights.some(({ fromMs }) => (fromMs ?? atMs) < atMs)
+      return lanes.filter(({ steps }) => steps.slice(1).some(isLate))
     },
 
     async failedRuns(cluster, epoch, { from, to, countedFromMs }) {
@@ -158,15 +199,13 @@ export function createRangeReader(
       const replicasOf = (count: string) =>
         `CASE WHEN ${isOfKinds(replicatedKinds)} THEN coalesce(${count}, 0) ELSE 0 END`
       const [desired, available] = [replicasOf('s.desired'), replicasOf('s.available, s.ready')]
-      const { health, healthReason, healthSinceMs } = healthColumns(labels)
+      const { health } = healthColumns(labels)
       const needsKey = by === 'namespace' || namespaces !== undefined
       const columns = {
         ...state,
         kind,
         label: by === 'kind' ? kind : namespace,
         health,
-        healthReason,
-        healthSinceMs,
         isCounted: flag(isCounted),
         desired: int(desired),
         available: int(available),
@@ -198,7 +237,7 @@ export function createRangeReader(
       let previous: RowOf<typeof columns> | undefined
       const at = { epochId: epochIdOf(cluster, epoch), role: 'workload', ...range } as const
       await scan(at, columns, { joins, rest }, (row) => {
-        const atMs = Math.max(fromMs, previous?.keyId === row.keyId ? startOfStep(row, previous.atMs) : row.atMs)
+        const atMs = Math.max(fromMs, row.atMs)
         if (previous?.keyId === row.keyId) count(previous, atMs, -1)
         count(row, atMs, 1)
         previous = row

@@ -2,15 +2,8 @@ import type { RunHealth } from '@/lib/core/cluster/runs'
 import type { WorkloadSort } from '@/lib/core/cluster/workloadOrder'
 import { median } from '@/lib/core/median'
 import type { SortValue } from '@/lib/core/text/compareValues'
-import { codeOf, FIRST_NO_STATUS, insightCodes, roleCodes, stepStatusCodes } from '../../codes'
-import {
-  deadlineInsights,
-  type TrackedFilter,
-  type TrackedRole,
-  type TrackedRow,
-  type TrackedVersion,
-  type WorkloadReader,
-} from '../../interfaces/workloads'
+import { codeOf, FIRST_NO_STATUS, roleCodes, stepStatusCodes } from '../../codes'
+import type { TrackedFilter, TrackedRole, TrackedRow, TrackedVersion, WorkloadReader } from '../../interfaces/workloads'
 import type { ClusterRef } from '../../store'
 import type { ReadParts } from '../changes/changeColumns'
 import {
@@ -30,6 +23,7 @@ import { sweepState } from '../retention/sweepLease'
 import type { WorkloadCaches } from './keptRows'
 import { PageCollector } from './pageCollector'
 import {
+  hasDeadlineSql,
   healthColumns,
   insightsAt,
   keyNameColumns,
@@ -46,8 +40,7 @@ const batchSize = 2_000
 
 const conditions: Readonly<Record<NonNullable<TrackedFilter['that']>, string>> = {
   needAttention: needsAttentionSql,
-  // The stored text has a list for each insight, which starts with its code.
-  haveDeadline: `(SELECT ${deadlineInsights.map((kind) => `insights LIKE '%[${codeOf(insightCodes, kind)},%'`).join(' OR ')}
+  haveDeadline: `(SELECT ${hasDeadlineSql}
     FROM workload_insight WHERE key_id = w.key_id AND epoch_id = w.epoch_id AND revision <= point.revision
     ORDER BY revision DESC LIMIT 1)`,
   haveNoneReady: 's.ready = 0',

@@ -11,7 +11,7 @@ import {
   stepStatusCodes,
 } from '../../codes'
 import type { RolloutFailure, StoredInsight, StoredKeyName } from '../../interfaces/workloads'
-import { usualRollouts } from '../../interfaces/workloads'
+import { deadlineInsights, usualRollouts } from '../../interfaces/workloads'
 import { describeKey, keyColumns, nameSql } from '../changes/keys'
 import type { LabelReader } from '../clusters/labels'
 import { code, int, int64, mapped, ofTable, type SqlColumn, text } from '../engine/columns'
@@ -42,6 +42,9 @@ export const insightsAt = (keyId: string, epochId: string, revision: string) =>
       WHERE key_id = ${keyId} AND epoch_id = ${epochId} AND revision <= ${revision} ORDER BY revision DESC LIMIT 1)`),
     insightsOfText,
   )
+
+/** Whether the column `insights` has a deadline. Its text has a list for each insight, which starts with the code. */
+export const hasDeadlineSql = `(${deadlineInsights.map((kind) => `insights LIKE '%[${codeOf(insightCodes, kind)},%'`).join(' OR ')})`
 
 /** Older rows have no health, so it is mapped from the status. Rows of pruned history cannot be derived again. */
 export const healthSql = 'coalesce(s.health, CASE WHEN s.status = 3 THEN 1 WHEN s.status > 3 THEN 4 ELSE s.status END)'
@@ -77,10 +80,12 @@ const runColumn = mapped({ code: int.orNull('s.run'), text: text.orNull('s.serie
 export const needsAttentionSql = `(${healthSql} IN (${healthCodes.filter(needsAttention).map((one) => codeOf(healthCodes, one))})
   AND NOT ${isPastRunSql})`
 
+export const healthSinceSql = 's.at_ms - coalesce(s.health_since, s.since)'
+
 export const healthColumns = (labels: LabelReader) => ({
   health: code(healthCodes)(healthSql),
   healthReason: labels.column('CASE WHEN s.health IS NULL THEN s.reason_id ELSE s.health_reason_id END'),
-  healthSinceMs: int('s.at_ms - coalesce(s.health_since, s.since)'),
+  healthSinceMs: int(healthSinceSql),
   run: runColumn,
 })
 
