@@ -33,6 +33,7 @@ export async function discover(context: ReadContext): Promise<Discovered> {
     if (document.kind === 'APIGroupDiscoveryList') readAggregated(document, resources, unknownGroups)
     else await readPlain(root, document, context, resources, unknownGroups)
   }
+  for (const group of aliasGroups) unknownGroups.delete(group)
   return { resources: resources.filter(({ group }) => !aliasGroups.has(group)), unknownGroups }
 }
 

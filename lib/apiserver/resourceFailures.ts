@@ -10,6 +10,8 @@ export class ResourceFailures {
   readonly #failures = new Map<string, UnreadableResource>()
   /** The resources that wait for their first list. That is no failure, so `get` leaves them out. */
   readonly #unlisted = new Map<string, UnreadableResource>()
+  /** What the groups that fail discovery can have. That is no failure either, because nothing was requested. */
+  #undiscovered: readonly UnreadableResource[] = []
   /** The unlisted resources that had no time in a shared read. */
   readonly #awaitingTurn = new Set<string>()
   /** The resources whose last request got no response. */
@@ -42,13 +44,24 @@ export class ResourceFailures {
     if (this.#failures.delete(resource)) this.#changed(resource)
   }
 
-  /** Continues the unfinished lists of an earlier collector. Any other failure shows again at the next request. */
+  /** Continues the unfinished lists and discoveries of an earlier collector. Any other failure shows again at the next request. */
   resume(earlier: readonly UnreadableResource[]): void {
     for (const { resource, since, ...cause } of earlier) {
       if (cause.reason === 'unlisted') this.notePostponed([resource], Date.parse(since))
       else if (isUnfinishedList(cause)) this.#failures.set(resource, { resource, ...cause, since })
     }
-    if (this.#failures.size > 0) this.#changed()
+    this.#undiscovered = earlier.filter(({ reason }) => reason === 'undiscovered')
+    if (this.#failures.size + this.#undiscovered.length > 0) this.#changed()
+  }
+
+  /** Replaces the result of the previous discovery. Note the resources that it has found as unlisted first. */
+  setUndiscovered(resources: readonly string[], sinceMs: number): void {
+    const known = new Map(this.#undiscovered.map((one) => [one.resource, one]))
+    if (resources.length === known.size && resources.every((resource) => known.has(resource))) return
+    this.#undiscovered = resources.map(
+      (resource) => known.get(resource) ?? { resource, reason: 'undiscovered', since: timeOf(sinceMs) },
+    )
+    this.#changed()
   }
 
   awaitsTurn(resource: string): boolean {
@@ -90,6 +103,6 @@ export class ResourceFailures {
       const since = this.#unlisted.get(one.resource)?.since ?? one.since
       return Date.parse(since) < Date.parse(one.since) ? { ...one, since } : one
     })
-    this.#onChange([...failures, ...waiting], this.#failures.get(resource))
+    this.#onChange([...failures, ...waiting, ...this.#undiscovered], this.#failures.get(resource))
   }
 }

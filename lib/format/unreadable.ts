@@ -47,6 +47,7 @@ const texts: Readonly<Record<UnreadableReason, ReasonText>> = {
   forbidden: { label: 'not permitted', clause: () => 'the list or watch permission is missing' },
   'other-etcd': { label: 'stored in a different etcd', clause: () => 'the revisions belong to a different etcd' },
   unsupported: { label: 'not supported', clause: () => 'the API offers no watch by revision' },
+  undiscovered: { label: 'discovery fails', clause: () => 'the discovery of the API group fails' },
   removed: {
     label: 'no longer served',
     clause: () => 'the API was removed, so the state of its recorded objects is unknown',

@@ -2,5 +2,5 @@
 
 export { presentValue, printValue } from './decode/presentValue'
 export { scopeFilter } from './decode/scopeFilter'
-export { recordedResource, storagePrefix } from './decode/storagePrefix'
+export { groupPrefix, recordedResource, resourcesOfGroup, storagePrefix } from './decode/storagePrefix'
 export type { Described } from './describe/described'

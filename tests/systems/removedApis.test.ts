@@ -151,6 +151,25 @@ it('keeps the objects of a removed aggregated API as unknown, and resumes when i
   await plane.kubectl(['delete', 'apiservice', `v1.${group}`])
 })
 
+it('names an aggregated API that has never been up, unless it only serves metrics', async () => {
+  const groups = ['metrics.k8s.io', 'down.example']
+  const service = { namespace: 'default', name: 'missing' }
+  const apiServiceOf = (group: string) => ({
+    apiVersion: 'apiregistration.k8s.io/v1',
+    kind: 'APIService',
+    metadata: { name: `v1.${group}` },
+    spec: { group, version: 'v1', groupPriorityMinimum: 1, versionPriority: 1, insecureSkipTLSVerify: true, service },
+  })
+  await create(plane, ...groups.map(apiServiceOf))
+  await until(
+    'both discoveries to fail',
+    async () => (await cursorOf('*.metrics.k8s.io')) && cursorOf('*.down.example'),
+  )
+  expect(groups.map((group) => reasonFor(`*.${group}`))).toEqual([undefined, 'undiscovered'])
+  await plane.kubectl(['delete', 'apiservice', ...groups.map((group) => `v1.${group}`)])
+  await expect.poll(() => reasonFor('*.down.example')).toBeUndefined()
+})
+
 it('starts no epoch and deletes nothing when Events move to an etcd with a higher revision', async () => {
   const other = await startEtcd({ version: '3.5' })
   onTestFinished(() => other.stop())

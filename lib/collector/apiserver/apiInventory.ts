@@ -19,6 +19,7 @@ import {
 import type { ClusterSettings } from '../../config/settings'
 import { AppError } from '../../core/errors'
 import { inScope } from './resourceScope'
+import { undiscoveredResources } from './undiscoveredResources'
 
 /** The resources that an API server serves within the cluster's scope. */
 export interface Served {
@@ -26,6 +27,8 @@ export interface Served {
   readonly served: ReadonlyMap<string, ApiResource>
   /** Groups whose discovery failed. Their resources may exist although they are missing from `served`. */
   readonly unknownGroups: ReadonlySet<string>
+  /** The names of what those groups can have in addition, within the scope. */
+  readonly undiscovered: readonly string[]
   /** The resources from which the head revision can be read. */
   readonly references: readonly ApiResource[]
 }
@@ -65,7 +68,10 @@ export async function discoverServed(settings: ClusterSettings, context: ReadCon
   const { unknownGroups, resources } = await discover(context)
   const recorded = resources.flatMap(inScope(settings))
   const served = new Map(recorded.map((resource) => [resourceName(resource), resource]))
-  return { served, unknownGroups, references: headCandidates(recorded, resources) }
+  const undiscovered = [...unknownGroups]
+    .flatMap((group) => undiscoveredResources(group, settings))
+    .filter((name) => !served.has(name))
+  return { served, unknownGroups, undiscovered, references: headCandidates(recorded, resources) }
 }
 
 /** Runs discovery and reads the head revision. */

@@ -39,7 +39,7 @@ export async function initialSnapshot(
   context: ReadContext,
 ): Promise<KeyspaceSnapshot> {
   const { writer, cluster, settings, failures, clock, limits, log } = source
-  const { served, unknownGroups, head } = inventory
+  const { served, unknownGroups, undiscovered, head } = inventory
   const beganMs = clock.nowMs()
   const unreadable = await findUnreadable(inventory, context, { opensWatches: false })
   for (const { resource, ...cause } of unreadable) if (isSpecific(cause)) failures.set(resource, cause, clock.nowMs())
@@ -47,6 +47,7 @@ export async function initialSnapshot(
     unreadable.map(({ resource }) => resource),
     beganMs,
   )
+  failures.setUndiscovered(undiscovered, beganMs)
   const start = { revision: wanted ?? head.latest, atMs: clock.nowMs() }
   const ranges = [...served]
     .filter(([name]) => !unreadable.some(({ resource }) => resource === name))

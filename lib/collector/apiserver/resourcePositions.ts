@@ -1,9 +1,7 @@
 import type { Position } from '../../apiserver'
+import { anyResourceOf } from '../../contract'
 import type { ResourceCursor } from '../../store'
 import { groupOf } from './resourceScope'
-
-/** Stands for the resources of a group that cannot be discovered, and whose names are therefore unknown. */
-const anyOf = (group: string) => `*.${group}`
 
 /**
  * How far each resource is recorded. A resource that has been listed has a frontier. Any other has the position since
@@ -23,7 +21,7 @@ export class ResourcePositions {
   }
 
   names(): string[] {
-    return [...this.#frontiers.keys(), ...this.#missing.keys()].filter((name) => name !== anyOf(groupOf(name)))
+    return [...this.#frontiers.keys(), ...this.#missing.keys()].filter((name) => name !== anyResourceOf(groupOf(name)))
   }
 
   /** Returns 0 if the resource has not been listed. */
@@ -33,7 +31,7 @@ export class ResourcePositions {
 
   /** Notes that a resource is not listed yet, and returns the earliest position since which that is so. */
   noteMissing(name: string, since: Position): Position {
-    const position = this.#missing.get(name) ?? this.#missing.get(anyOf(groupOf(name))) ?? since
+    const position = this.#missing.get(name) ?? this.#missing.get(anyResourceOf(groupOf(name))) ?? since
     this.#missing.set(name, position)
     return position
   }
@@ -41,8 +39,8 @@ export class ResourcePositions {
   /** Call this function after the resources of the same discovery have been noted. */
   noteUnknownGroups(groups: ReadonlySet<string>, since: Position): void {
     for (const name of this.#missing.keys())
-      if (name === anyOf(groupOf(name)) && !groups.has(groupOf(name))) this.#missing.delete(name)
-    for (const group of groups) this.noteMissing(anyOf(group), since)
+      if (name === anyResourceOf(groupOf(name)) && !groups.has(groupOf(name))) this.#missing.delete(name)
+    for (const group of groups) this.noteMissing(anyResourceOf(group), since)
   }
 
   /** A frontier of 0 is ignored. */

@@ -61,7 +61,7 @@ export async function* watchSession(
   /** The recorded resources of the groups that fail discovery. Their watches resume when discovery recovers. */
   let parked = positions.names()
   async function streamsOf(
-    { served, unknownGroups }: Served,
+    { served, unknownGroups, undiscovered }: Served,
     watched: ReadonlyMap<string, ObjectStream>,
     absent: Position,
   ) {
@@ -100,6 +100,11 @@ export async function* watchSession(
     for (const name of parked)
       failures.set(name, { reason: isApiRemoved(name) ? 'removed' : 'no-response' }, clock.nowMs())
     failures.keepOnly(exists)
+    // A list that fails takes a while to be reported, and its objects are missing meanwhile.
+    for (const name of [...added.map(({ resource }) => resourceName(resource)), ...parked])
+      if (positions.frontierOf(name) === 0n) failures.noteUnlisted([name], positions.noteMissing(name, absent).atMs)
+    const neverServed = undiscovered.filter((name) => !watched.has(name) && !parked.includes(name))
+    failures.setUndiscovered(neverServed, absent.atMs)
     positions.noteUnknownGroups(unknownGroups, absent)
     return { streams, gone }
   }
@@ -117,9 +122,6 @@ export async function* watchSession(
     },
   }
   const { streams, gone } = await streamsOf(inventory, new Map(), through)
-  // An earlier collector can have left a resource unlisted. Its failure takes a while to be reported again.
-  for (const name of [...streams.map(({ resource }) => resourceName(resource)), ...parked])
-    if (positions.frontierOf(name) === 0n) failures.noteUnlisted([name], positions.noteMissing(name, through).atMs)
   const items = watchCluster({
     ...context,
     through,

@@ -1,4 +1,5 @@
 import type { Freshness, Outdated, OutdatedResource } from './freshness'
+import { coversResource } from './unreadableReasons'
 
 /** Looks up a part of the server's answer to "until when is this known?" (ADR 0074). */
 
@@ -84,7 +85,7 @@ function partsOf(freshness: Freshness, input: FreshnessInput): (Outdated | undef
   const isRead = ({ resource }: OutdatedResource) => {
     const [name = '', namespace] = resource.split('/').reverse()
     if (namespace !== undefined && input.namespace && namespace !== input.namespace) return false
-    return input.resources.some((wanted) => wanted === name || wanted === withoutBuiltInGroup(name))
+    return input.resources.some((wanted) => coversResource(name, wanted) || wanted === withoutBuiltInGroup(name))
   }
   return [keys, kubernetes, ...resources.filter(isRead)]
 }

@@ -6,12 +6,16 @@ export const unreadableResourceMetric = 'etcdscope_resource_unreadable'
 
 /** A Kubernetes resource that the API server serves, but that cannot be listed or watched. */
 export const unreadableResource = z.object({
-  resource: z.string().describe('For example `deployments.apps`, or `shop/pods` if the scope lists namespaces.'),
+  resource: z
+    .string()
+    .describe(
+      'For example `deployments.apps`, `shop/pods` if the scope lists namespaces, or `*.example.com` for a whole API group.',
+    ),
   reason: z
     .enum(unreadableReasonIds)
     .describe(
-      '`forbidden`, `other-etcd`, `unsupported`, `removed`, `too-slow`, `expired` and `unlisted` are limits of etcdscope. ' +
-        'The others are cluster problems.',
+      '`forbidden`, `other-etcd`, `unsupported`, `undiscovered`, `removed`, `too-slow`, `expired` and `unlisted` are ' +
+        'limits of etcdscope. The others are cluster problems.',
     ),
   key: z
     .string()

@@ -13,6 +13,13 @@ export function storagePrefix(prefix: string, { group, plural }: { readonly grou
   return `${prefix.replace(/\/+$/, '')}/${path ?? (isBuiltIn(group) ? plural : `${group}/${plural}`)}/`
 }
 
+/** Every key of a group starts with this prefix. */
+export const groupPrefix = (prefix: string, group: string) =>
+  `${prefix.replace(/\/+$/, '')}/${isBuiltIn(group) ? '' : `${group}/`}`
+
+/** Returns nothing for a group that is not built in. */
+export const resourcesOfGroup = (group: string) => [...builtInResources.values()].filter((one) => one.group === group)
+
 /** Returns the resource name that `parseKey` produces and that changes are stored with. */
 export function recordedResource({ group, plural }: { readonly group: string; readonly plural: string }): string {
   return isBuiltIn(group) ? plural : `${plural}.${group}`

@@ -117,13 +117,14 @@ function presentCaveats(
   cluster: ClusterRow,
   asked: AskedKeys,
   span: TimeSpan,
-  { input = freshnessInputOf(asked) }: Options,
+  options: Options,
   scoped = cluster,
 ): Caveat[] {
+  const { input = freshnessInputOf(asked) } = options
   const snapshot = snapshotOf(cluster, nowMs)
   return [
     ...outdatedCaveats(freshnessOf(cluster, nowMs), snapshot, [input], span.toMs),
     ...scopeCaveats(scoped, asked, span),
-    ...unreadableCaveats(snapshot, [input]),
+    ...unreadableCaveats(snapshot, [input], options.input ? undefined : asked),
   ]
 }

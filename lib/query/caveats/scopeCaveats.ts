@@ -1,11 +1,11 @@
-import { type Caveat, type FreshnessInput, outdatedParts } from '../../contract'
+import { anyResourceOf, type Caveat, type FreshnessInput, isLeftOut, outdatedParts } from '../../contract'
 import { type RecordingScope, scopeText } from '../../core/cluster/recordingScope'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import { formatUtc } from '../../format/units'
 import { unreadableSummary } from '../../format/unreadable'
 import { caveat } from '../../history/common/caveats'
 import type { RecordedSnapshot } from '../../history/common/recordedSnapshot'
-import { scopeFilter } from '../../kubernetes'
+import { groupPrefix, scopeFilter, storagePrefix } from '../../kubernetes'
 import type { ClusterRow } from '../../store/store'
 import { type AskedKeys, namedByPrefix } from './askedKeys'
 
@@ -40,13 +40,24 @@ function recordsAll(scope: RecordingScope, asked: AskedKeys): boolean {
 }
 
 /** Names the resources that were never recorded. Those that once were are outdated instead. */
-export function unreadableCaveats(snapshot: RecordedSnapshot | null, inputs: readonly FreshnessInput[]): Caveat[] {
+export function unreadableCaveats(
+  snapshot: RecordedSnapshot | null,
+  inputs: readonly FreshnessInput[],
+  asked?: AskedKeys,
+): Caveat[] {
   const { unreadable = [], outdatedResources = [] } = snapshot?.document ?? {}
   const missing = unreadable.filter(({ resource, reason, since }) => {
-    if (reason !== 'forbidden' && reason !== 'other-etcd' && reason !== 'unsupported') return false
+    if (!isLeftOut({ reason }) || (asked !== undefined && !mayHaveKeysOf(resource, asked))) return false
     if (outdatedResources.some((one) => one.resource === resource)) return false
     return outdatedParts({ resources: [{ resource, asOf: since, reason: 'unreadable' }] }, ...inputs).length > 0
   })
   const summary = unreadableSummary(missing)
   return summary === null ? [] : [caveat('scope', `${summary}.`)]
+}
+
+/** A prefix can exclude a resource although it names no other one, as the prefix of an API group does. */
+function mayHaveKeysOf(resource: string, { roots, mayBeUnder }: AskedKeys): boolean {
+  const [, plural = '', group = ''] = /([^/.]+)\.?([^/]*)$/.exec(resource) ?? []
+  const isGroup = resource === anyResourceOf(group)
+  return roots.some((root) => mayBeUnder(isGroup ? groupPrefix(root, group) : storagePrefix(root, { group, plural })))
 }

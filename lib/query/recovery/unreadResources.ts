@@ -1,4 +1,4 @@
-import { isClusterProblem, isUnfinishedList, type UnreadableResource } from '../../contract'
+import { coversResource, isClusterProblem, isUnfinishedList, type UnreadableResource } from '../../contract'
 import { mapInBatches } from '../../history/common/mapInBatches'
 import { snapshotOf } from '../../history/common/recordedSnapshot'
 import type { Scope } from '../../history/common/scope'
@@ -21,14 +21,14 @@ export function unreadIn(scope: Scope, cluster: ClusterRow): (change: ChangeRow)
   return (change) =>
     unread.some(
       ({ resource, namespace }) =>
-        resource === change.resource && (namespace === undefined || namespace === change.namespace),
+        coversResource(resource, change.resource ?? '') && (namespace === undefined || namespace === change.namespace),
     )
 }
 
 /** Names the unread resources. One that is left out by design, such as by the role, counts only if the epoch has it. */
 export async function unreadResources(scope: Scope, cluster: ClusterRow, epoch: number): Promise<string[]> {
   const names = await mapInBatches(unreadOf(scope, cluster), async (one) => {
-    if (isClusterProblem(one) || isUnfinishedList(one)) return [one.resource]
+    if (isClusterProblem(one) || isUnfinishedList(one) || one.reason === 'undiscovered') return [one.resource]
     const filter = { epoch, resources: [partsOf(one).resource] }
     const found = await scope.reader.changes(cluster, filter, { order: 'desc', limit: 1, after: null })
     return found.length === 0 ? [] : [one.resource]

@@ -4,6 +4,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { exportLost } from '@/lib/query/recovery/exportLost'
 import { lostWrites } from '@/lib/query/recovery/lostWrites'
 import { restorePreview } from '@/lib/query/recovery/restorePreview'
+import { unreadIn } from '@/lib/query/recovery/unreadResources'
 import { liveStatus } from '../../support/history/liveStatus'
 import { openWorkloadDatabase, recordedChanges } from '../../support/history/workloadDatabase'
 
@@ -59,8 +60,16 @@ it.each([
   expect(text).not.toContain('kind: ConfigMap')
 })
 
+it('does not take the objects of a group for lost while its discovery fails', async () => {
+  const scope = await restored({ '*.fruit.example': 'undiscovered' })
+  const isUnread = unreadIn(scope, await scope.reader.cluster('prod'))
+  const resources = ['pears.fruit.example', 'pears.dried.fruit.example', 'configmaps', null]
+  expect(resources.map((resource) => isUnread({ resource }))).toEqual([true, false, false, false])
+})
+
 it.each([
   [{}, 0],
+  [{ '*.fruit.example': 'undiscovered' }, 1],
   [{ secrets: 'forbidden' }, 0],
   [{ 'other/configmaps': 'too-slow' }, 1],
 ])('offers every lost object with the unread resources %o', async (unread, limits) => {
