@@ -165,7 +165,14 @@ async function collectOwned(
     evidence,
     () => confirmations.isOverdue('keys'),
   )
-  const auth = new AuthRecorder({ ...context, cluster, ownership, signal, stored: stored?.auth })
+  const auth = new AuthRecorder({
+    ...context,
+    cluster,
+    ownership,
+    signal,
+    stored: stored?.auth,
+    onAllowed: (): void => members.retryDenied?.(),
+  })
   const ownSnapshot = (): ClusterSnapshot => ({
     ...freshness.toStored(),
     ...auth.toStored(),

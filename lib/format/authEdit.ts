@@ -13,6 +13,12 @@ export function permissionText({ type, from, to, prefix }: EtcdPermission): stri
   return `${verbs[type]} the keys ${prefix ? `under ${first}` : `from ${first} to before ${printKeyName(to)}`}`
 }
 
+/** Null for a change that widens no access. */
+export function wideningOf({ widens, edit }: { readonly widens: boolean; readonly edit: AuthEdit }) {
+  if (!widens) return null
+  return edit.kind === 'unseen' ? 'may be wider' : 'wider'
+}
+
 export function authEditText(edit: AuthEdit): string {
   // Like a key, a name can have characters that are invisible or that control a terminal.
   const user = 'user' in edit ? printKey(edit.user) : ''

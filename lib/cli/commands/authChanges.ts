@@ -1,5 +1,6 @@
 import type { AuthChange } from '../../contract'
 import { AppError } from '../../core/errors'
+import { wideningOf } from '../../format/authEdit'
 import { timeColumn, timeHead } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { firstItems, limitOption } from '../pages'
@@ -41,6 +42,6 @@ export const authChanges = queryCommand(
 const columns: readonly TerminalColumn<AuthChange>[] = [
   { head: timeHead('AFTER'), text: ({ from }) => timeColumn.text({ at: from }) },
   { head: timeHead('BEFORE'), text: ({ to }) => timeColumn.text({ at: to }) },
-  { head: 'ACCESS', text: ({ widens }) => (widens ? 'wider' : ''), tone: ({ widens }) => (widens ? 'bad' : null) },
+  { head: 'ACCESS', text: (change) => wideningOf(change) ?? '', tone: ({ widens }) => (widens ? 'bad' : null) },
   { head: 'CHANGE', text: ({ summary }) => summary, minWidth: 24 },
 ]

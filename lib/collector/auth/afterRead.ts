@@ -2,6 +2,7 @@ import type { AuthEdit } from '../../contract'
 import type { AccessSurvey } from '../../etcd'
 import type { AuthChangeInput, AuthState } from '../../store'
 import { accessEdits } from './accessEdits'
+import { type AuthCalls, mayHideGrant } from './authCalls'
 
 /** Decides what one read of etcd's users and roles adds to their history. It has no I/O. */
 
@@ -10,6 +11,8 @@ export interface AuthRead {
   readonly survey: AccessSurvey | null
   /** From the scrape before the read. */
   readonly revision: number | null
+  /** Since the state was last known. Null if some were not counted. */
+  readonly calls: AuthCalls | null
   readonly startedMs: number
   readonly endedMs: number
 }
@@ -25,14 +28,12 @@ export interface KnownAuth {
 export function afterRead(known: KnownAuth | null, read: AuthRead): { known: KnownAuth; changes: AuthChangeInput[] } {
   const { survey, revision, startedMs, endedMs } = read
   const { state: old, untilMs = startedMs, ahead = 0 } = known ?? {}
-  // Only authentication denies a read. An unknown setting has not changed unless etcd counted a change.
-  const enabled = survey === null ? true : (survey.enabled ?? (old?.enabled && revision === old.revision ? true : null))
-  const enabledUntilMs = old?.enabled ? untilMs : old?.enabledUntilMs
+  // Only authentication denies a read.
+  const enabled = survey?.enabled ?? true
   const state: AuthState = {
     readMs: startedMs,
     revision,
     enabled,
-    ...(enabled === null && enabledUntilMs !== undefined && { enabledUntilMs }),
     access: survey === null ? (old?.access ?? null) : { users: survey.users, roles: survey.roles },
     deniedSinceMs: survey === null ? (old?.deniedSinceMs ?? untilMs) : null,
   }
@@ -48,17 +49,23 @@ export function afterRead(known: KnownAuth | null, read: AuthRead): { known: Kno
   const wasDenied = old.deniedSinceMs !== null
   const accessMs = old.deniedSinceMs ?? untilMs
   const edits = survey && old.access ? accessEdits(old.access, survey) : []
-  const isDisabled = enabledUntilMs !== undefined && enabled === false
+  const isDisabled = old.enabled && !enabled
   // etcd counts every change except the enabling of authentication. A restore lowers the count.
   const counted = revision === null || old.revision === null ? 0 : Math.max(0, revision - old.revision)
   const unexplained = counted - ahead - edits.length - Number(isDisabled)
   const isUnread = survey === null || wasDenied
+  const found = [
+    ...edits.map(({ edit, widens }) => since(accessMs, edit, widens)),
+    ...(old.enabled === false && enabled ? [since(untilMs, { kind: 'auth-enabled' })] : []),
+    ...(isDisabled ? [since(untilMs, { kind: 'auth-disabled' }, true)] : []),
+  ]
+  const mayWiden = !isUnread && mayHideGrant(unexplained, found, read.calls)
   const changes = [
     ...(survey !== null && wasDenied ? [since(accessMs, { kind: 'unreadable' })] : []),
-    ...(unexplained > 0 ? [since(untilMs, { kind: isUnread ? 'unread' : 'unseen', count: unexplained })] : []),
-    ...edits.map(({ edit, widens }) => since(accessMs, edit, widens)),
-    ...(old.enabled === false && state.enabled === true ? [since(untilMs, { kind: 'auth-enabled' })] : []),
-    ...(isDisabled ? [since(enabledUntilMs, { kind: 'auth-disabled' }, true)] : []),
+    ...(unexplained > 0
+      ? [since(untilMs, { kind: isUnread ? 'unread' : 'unseen', count: unexplained }, mayWiden)]
+      : []),
+    ...found,
   ]
   const isCounted = counted > 0 && !isUnread
   return { known: { state, untilMs: startedMs, ahead: isCounted ? Math.max(0, -unexplained) : 0 }, changes }

@@ -7,6 +7,7 @@ import { minuteMs } from '../../core/time/lengths'
 import { type AccessSurvey, isAuthError, surveyAccess, withMember } from '../../etcd'
 import type { AuthHistoryWriter, ClusterRef, Ownership } from '../../store'
 import { afterRead, type KnownAuth } from './afterRead'
+import { type AuthCalls, noCalls, sumOfCalls } from './authCalls'
 import type { AuthSigns } from './authSigns'
 
 /**
@@ -33,6 +34,8 @@ interface Options {
   readonly failureLog: FailureLog
   /** What the previous collector last wrote to the status document. */
   readonly stored: ClusterSnapshot['auth']
+  /** Called when a read has shown that the user has the root role, or that authentication is disabled. */
+  readonly onAllowed: () => void
 }
 
 export class AuthRecorder {
@@ -44,6 +47,8 @@ export class AuthRecorder {
   #isDue = true
   /** Set until the next read, once a change can have happened without a sign. */
   #isDoubted = false
+  /** Since the state was last known. */
+  #calls: AuthCalls | null = null
   #pause = { fromMs: 0, lengthMs: 0 }
   #reading: Promise<void> | null = null
 
@@ -62,8 +67,8 @@ export class AuthRecorder {
     const { clock, failureLog, signal } = this.#options
     const { revision, startedMs } = signs
     this.#isDue ||= signs.wasEnabled || signs.clusterId !== this.#clusterId
-    this.#isDoubted ||= !signs.isComplete && revision !== firstRevision && this.#known?.state.enabled !== true
-    this.#isDoubted ||= this.#known?.state.enabledUntilMs !== undefined
+    this.#isDoubted ||= signs.calls === null && revision !== firstRevision && this.#known?.state.enabled !== true
+    this.#calls = sumOfCalls(this.#calls, signs.calls)
     this.#clusterId = signs.clusterId
     if (this.#reading !== null || signal.aborted) return
     if (this.#known !== null) {
@@ -72,6 +77,7 @@ export class AuthRecorder {
         revision === null ? signs.isLockedOut && state.deniedSinceMs === null : revision !== state.revision
       if (!this.#isDue && !this.#isDoubted && revision !== null) {
         this.#known = { state, untilMs: startedMs, ahead: 0 }
+        this.#calls = noCalls
         this.#status = { knownUntilMs: startedMs, problem: this.#status?.problem ?? null }
         return
       }
@@ -96,6 +102,8 @@ export class AuthRecorder {
     // A sign that arrives during the read asks for another one.
     this.#isDue = false
     this.#isDoubted = false
+    const calls = this.#calls
+    this.#calls = noCalls
     let pauseMs = retryMs
     try {
       this.#known ??= await this.#resume()
@@ -104,10 +112,12 @@ export class AuthRecorder {
       const { survey, problem } = isUnused ? { survey: neverUsed, problem: null } : await this.#read(endpoints)
       if (survey === undefined || signal.aborted) {
         this.#isDue = true
+        this.#calls = sumOfCalls(calls, this.#calls)
         if (!signal.aborted) this.#status = { knownUntilMs: this.#known?.untilMs ?? null, problem }
         return
       }
-      const { known, changes } = afterRead(this.#known, { survey, revision, startedMs, endedMs: clock.nowMs() })
+      if (survey !== null) this.#options.onAllowed()
+      const { known, changes } = afterRead(this.#known, { survey, revision, calls, startedMs, endedMs: clock.nowMs() })
       await writer.recordAuth(cluster, ownership, known.state, changes)
       this.#known = known
       this.#status = { knownUntilMs: known.untilMs, problem }
@@ -115,6 +125,7 @@ export class AuthRecorder {
     } catch (error) {
       // The write can have been committed although it failed, so the next read is compared with the database.
       this.#known = null
+      this.#calls = null
       this.#isDue = true
       throw error
     } finally {

@@ -101,6 +101,8 @@ export interface MemberWatch {
   readLatency(): Promise<ReadLatency | null>
   /** Notes that watch events arrived from the endpoint, so its member is not down. */
   noteActivity(endpoint: string, atMs: number): void
+  /** Repeats the requests that needed the root role without their long delay. Absent if the source sends none. */
+  retryDenied?(): void
   /** Extends the stored member states to the last poll. */
   extendStates(): Promise<void>
   /** Resolves when all loops have ended and their results are stored. Idempotent. */
@@ -437,6 +439,11 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     polledMs: () => polledMs,
     readLatency,
     noteActivity: (endpoint, atMs) => poller?.noteActivity(endpoint, atMs),
+    retryDenied() {
+      hashChecker.retryDenied()
+      routes.retryDenied()
+      poller?.retryDenied()
+    },
     extendStates: () => recorder.extendStates(),
     stop() {
       stopped ??= (async () => {

@@ -32,7 +32,11 @@ const authChange = z.object({
   id: z.string(),
   from: time.describe('The change was made after this time.'),
   to: time.describe('The change was made before this time, at which it was found.'),
-  widens: z.boolean().describe('True if a user gained access, or authentication was disabled.'),
+  widens: z
+    .boolean()
+    .describe(
+      'True if a user gained access, or authentication was disabled. For `unseen`, it means that a grant may have been made and undone.',
+    ),
   summary: z.string().describe('One line for people. Its wording can change.'),
   edit: authEdit,
 })

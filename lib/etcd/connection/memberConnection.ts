@@ -54,6 +54,8 @@ export interface MemberConnection {
     isEnabled(call?: CallOptions): Promise<boolean>
     /** Logs in again. False without credentials, or if authentication is disabled. */
     acceptsLogin(call?: CallOptions): Promise<boolean>
+    /** Logs in as a user that does not exist. If authentication is enabled, the member logs one warning. */
+    checksLogins(call?: CallOptions): Promise<boolean>
     users(call?: CallOptions): Promise<readonly string[]>
     rolesOf(user: string, call?: CallOptions): Promise<readonly string[]>
     roles(call?: CallOptions): Promise<readonly string[]>
@@ -74,6 +76,9 @@ type Send<Response> = (token: string | null, signal: AbortSignal) => Promise<Res
 
 /** Most etcd versions serve these methods without a login. For them, a login happens only after a call is rejected. */
 const openMethods: ReadonlySet<string> = new Set(['Status', 'MemberList'])
+
+/** The name tells the reader of etcd's log that the failed login is no attack. */
+const checkingUser = 'etcdscope-checks-if-auth-is-enabled'
 
 /** The delay before retrying a call whose token the member may not know yet. */
 const newTokenWaitMs = 250
@@ -128,6 +133,19 @@ export function connectMember(
       // Credentials for a cluster without authentication are not an error. etcdctl also continues without a token.
       if (isServiceError(error) && needsNoLogin(error)) return null
       throw await explain('Authenticate', error, call)
+    }
+  }
+
+  async function checksLogins(call: CallOptions = {}): Promise<boolean> {
+    const send = viaEtcd3((etcd, grpc) => etcd.auth.authenticate({ name: checkingUser, password: '' }, grpc))
+    try {
+      await sendOnce(send, null, call)
+      return true
+    } catch (error) {
+      if (isServiceError(error) && needsNoLogin(error)) return false
+      const failure = await explain('Authenticate', error, call)
+      if (failure instanceof AppError && failure.code === 'UNAUTHENTICATED') return true
+      throw failure
     }
   }
 
@@ -221,6 +239,7 @@ export function connectMember(
     access: {
       isEnabled: async (call) => (await rpc('AuthStatus', call, (etcd, grpc) => etcd.auth.authStatus(grpc))).enabled,
       acceptsLogin: async (call) => (await authenticate(call?.signal)) !== null,
+      checksLogins,
       users: async (call) => (await rpc('UserList', call, (etcd, grpc) => etcd.auth.userList(grpc))).users,
       rolesOf: async (name, call) =>
         (await rpc('UserGet', call, (etcd, grpc) => etcd.auth.userGet({ name }, grpc))).roles,

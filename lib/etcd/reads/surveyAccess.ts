@@ -9,8 +9,8 @@ import { callDeadlineMs } from '../limits'
 import { readClusterVersion } from '../metrics/scrapeMetrics'
 
 export interface AccessSurvey extends EtcdAccess {
-  /** Whether authentication is enabled. Null if it cannot be found out. */
-  readonly enabled: boolean | null
+  /** Whether authentication is enabled. */
+  readonly enabled: boolean
 }
 
 /** Every member would reject the same user, and only while authentication is enabled. */
@@ -46,13 +46,14 @@ async function isEnabled(
   { access, endpoint }: MemberConnection,
   { auth, tls }: ClusterSettings,
   call: CallOptions,
-): Promise<boolean | null> {
+): Promise<boolean> {
   if (auth) return await access.acceptsLogin(call)
   if (!tls?.cert) return false
   // AuthStatus goes through Raft, and a member of etcd 3.4 panics on it. Such a member exists during an upgrade.
   const signal = AbortSignal.timeout(call.deadlineMs ?? callDeadlineMs)
   const version = await readClusterVersion(endpoint, tls, signal).catch(() => null)
-  return version !== null && compareVersions(version, '3.5.0') >= 0 ? await access.isEnabled(call) : null
+  const hasAuthStatus = version !== null && compareVersions(version, '3.5.0') >= 0
+  return await (hasAuthStatus ? access.isEnabled(call) : access.checksLogins(call))
 }
 
 const permissionOf = ({ type, key, rangeEnd }: KeyPermission): EtcdPermission => ({

@@ -10,9 +10,7 @@ export interface AuthState {
   readonly readMs: number
   /** etcd's auth revision just before the read. Null without metrics. */
   readonly revision: number | null
-  readonly enabled: boolean | null
-  /** Set while `enabled` is unknown after it was true, to the last time at which it was. */
-  readonly enabledUntilMs?: number | undefined
+  readonly enabled: boolean
   /** From the last read that was permitted. Null if there was none. */
   readonly access: EtcdAccess | null
   /** Set while reads are denied, to the last time at which `access` was known to be current. */

@@ -99,7 +99,7 @@ describe('a cluster in the middle of an upgrade', { tags: ['etcd-3-4', 'etcd-3-5
     const settings = clusterSettings(etcd.endpoints, { tls: { ca, cert, key, serverName: null } })
     const found = await withMember(first.endpoint, settings, systemClock, (one) => surveyAccess(one, settings))
     await etcd.etcdctl(`--endpoints=${others[0].endpoint}`, 'put', 'a', 'b')
-    expect(found).toMatchObject({ enabled: null, users: [{ name: 'root' }] })
+    expect(found).toMatchObject({ enabled: true, users: [{ name: 'root' }] })
   })
 })
 
@@ -112,10 +112,11 @@ it('reads every five minutes without metrics, and does not confirm the time betw
     ...{ writer, cluster, ownership, settings: clusterSettings(etcd.endpoints), signal: new AbortController().signal },
     clock: { ...systemClock, nowMs: () => nowMs },
     failureLog: new FailureLog(expect.unreachable),
+    onAllowed() {},
   })
   const scrapeAt = async (minute: number) => {
     nowMs = minute * 60_000
-    recorder.noteScrape({ startedMs: nowMs, clusterId: 'c', revision: null, endpoints: etcd.endpoints })
+    recorder.noteScrape({ startedMs: nowMs, clusterId: 'c', revision: null, calls: null, endpoints: etcd.endpoints })
     await recorder.settle()
     return reader.authChanges(cluster, { fromMs: 0, toMs: 4e12, limit: 9 })
   }

@@ -103,6 +103,7 @@ async function recordsGrants(version: StartEtcdOptions['version'], databaseUrl?:
     { kind: 'user-added', user: 'ops' },
     { kind: 'role-granted', user: 'ops', role: 'root' },
   ])
+  expect((await cli()).out).toMatch(/may be wider +2 changes/)
   for (const { from, to } of found) {
     expect(Date.parse(from)).toBeGreaterThan(runningMs)
     expect(Date.parse(from)).toBeLessThanOrEqual(stoppedMs)
@@ -121,6 +122,31 @@ describeEachEtcd("the history of etcd's users on etcd %s", (version) => {
     const files = ['', '-wal'].map((suffix) => readFileSync(databaseUrl.slice('file:'.length) + suffix, 'latin1'))
     expect(files.join()).toContain('"user":"ops"')
     expect(files.join()).not.toMatch(/sesame|\$2a\$04\$/)
+  })
+
+  it('takes a grant that was undone between two reads for possibly wider access, unlike new passwords', async () => {
+    const { etcd, harness, ctl, start, settled, edits, cli } = await watched({ version })
+    await ctl(...addReader, 'role add root')
+    await start({ metricsIntervalMs: 2_000 })
+    await settled()
+    const alerts = await startAlerts(harness.databaseUrl)
+    onTestFinished(alerts.stop)
+    // These are far quicker than etcdctl. If a read still falls between them, it sees the grant itself.
+    const send = async (...calls: [string, object][]) => {
+      for (const [path, body] of calls) {
+        const request = { method: 'POST', body: JSON.stringify(body) }
+        expect((await fetch(`${etcd.endpoints[0]}/v3/auth/${path}`, request)).status).toBe(200)
+      }
+    }
+    const password: [string, object] = ['user/changepw', { name: own.user, password: 'new' }]
+    const sameGrant: [string, object] = ['role/grant', { name: 'reads', perm: { key: 'AA==', range_end: 'AA==' } }]
+    await send(password, password, sameGrant)
+    expect((await edits()).map(({ kind, widens }) => [kind, widens])).toContainEqual(['unseen', undefined])
+    expect((await cli()).out).not.toContain('wider')
+
+    await send(['user/grant', { user: own.user, role: 'root' }], ['user/revoke', { name: own.user, role: 'root' }])
+    expect((await edits()).some(({ widens }) => widens)).toBe(true)
+    await alerts.step('etcdAccessWidened', 'firing', 0)
   })
 
   it('adds nothing to the Raft log of a cluster without users, or of an idle one', async () => {
@@ -191,15 +217,28 @@ describeEachEtcd("the history of etcd's users on etcd %s", (version) => {
     expect(items.map(({ edit }) => edit.kind)).toEqual(['auth-disabled', 'unreadable', 'auth-enabled'])
   })
 
-  it('reads with a client certificate, and does not guess what etcd 3.4 leaves open', async () => {
-    const { etcd, ctl, start, edits, list } = await watched({ version, tls: 'mutual', auth: root })
+  it('sees authentication disabled with only a client certificate, and fails at most one login for a read', async () => {
+    const { etcd, ctl, start, edits, list, settled } = await watched({ version, tls: 'mutual', auth: root })
     const { ca, clientCert: cert, clientKey: key } = etcd.certificates
     await start({ tls: { ca, cert, key, serverName: null } })
-    expect(await list()).toMatchObject({ readable: true, enabled: version === '3.4' ? null : true })
+    expect(await list()).toMatchObject({ readable: true, enabled: true })
+    for (let round = 0; round < 3; round++) await settled()
     await ctl('auth disable')
-    expect(await edits()).toEqual([
-      version === '3.4' ? { kind: 'unseen', count: 1 } : { kind: 'auth-disabled', widens: true },
-    ])
+    expect(await edits()).toEqual([{ kind: 'auth-disabled', widens: true }])
+    expect(await list()).toMatchObject({ enabled: false })
+    const failedLogins = readFileSync(etcd.members[0].logFile, 'utf8').match(/invalid authentication/g) ?? []
+    expect(failedLogins).toHaveLength(version === '3.4' ? 1 : 0)
+  })
+
+  it.each(['auth disable', 'user grant-role scope root'])('stops advising the root role after %s', async (line) => {
+    const { harness, ctl, start } = await watched({ version, auth: root })
+    await ctl(...addReader)
+    await start({ auth: own, hashIntervalMs: 500 })
+    const reader = await harness.reader()
+    const advice = async () => JSON.stringify((await reader.cluster(testClusterName)).snapshot.document.restrictions)
+    await expect.poll(advice).toContain('Hash checks require the root role')
+    await ctl(line)
+    await expect.poll(advice, { timeout: 30_000 }).not.toContain('root role')
   })
 })
 

@@ -6,7 +6,7 @@ function kindsOf(...reads: [number | null, string][]) {
   let known = null
   return reads.flatMap(([revision, names], at) => {
     const survey = { enabled: true, users: [...names].map((name) => ({ name, roles: [] })), roles: [] }
-    const next = afterRead(known, { survey, revision, startedMs: 10 * at, endedMs: 10 * at + 1 })
+    const next = afterRead(known, { survey, revision, calls: null, startedMs: 10 * at, endedMs: 10 * at + 1 })
     known = next.known
     return next.changes.map(({ edit }) => `${edit.kind} ${edit.user ?? edit.count}`)
   })
@@ -25,22 +25,33 @@ it('counts nothing across a read without metrics', () => {
   expect(kindsOf([5, 'a'], [null, 'ab'], [6, 'ab'])).toEqual(['user-added b'])
 })
 
-it('reports that authentication was disabled, also if a read in between could not tell', () => {
-  const disablingsOf = (...settings: (boolean | null)[]) => {
-    let known = null
-    return settings.flatMap((enabled, at) => {
-      const read = {
-        survey: { enabled, users: [], roles: [] },
-        revision: 5 + at,
-        startedMs: 10 * at,
-        endedMs: 10 * at + 1,
-      }
-      const next = afterRead(known, read)
-      known = next.known
-      return next.changes.filter(({ edit }) => edit.kind === 'auth-disabled').map(({ fromMs, toMs }) => [fromMs, toMs])
-    })
-  }
-  expect(disablingsOf(true, true, null, null, false, false)).toEqual([[10, 41]])
-  expect(disablingsOf(true, null, true, null)).toEqual([])
-  expect(disablingsOf(true, false, null, false)).toEqual([[0, 11]])
+it.each([
+  ['a grant and its revocation', 2, '', { granting: 1, undoing: 1 }, true],
+  ['authentication that was disabled and enabled', 1, '', { granting: 1, undoing: 1 }, true],
+  ['two changes that were not watched', 2, '', null, true],
+  ['one change that was not watched', 1, '', null, false],
+  ['two new passwords', 2, '', { granting: 0, undoing: 0 }, false],
+  ['repeated grants', 2, '', { granting: 2, undoing: 0 }, false],
+  ['repeated grants beside a deletion', 3, 'b', { granting: 2, undoing: 1 }, false],
+])('judges whether access can have been wider after %s', (_name, counted, deleted, calls, widens) => {
+  const surveyOf = (names: string) => ({
+    enabled: true,
+    users: [...names].map((name) => ({ name, roles: [] })),
+    roles: [],
+  })
+  const { known } = afterRead(null, {
+    survey: surveyOf(`a${deleted}`),
+    revision: 5,
+    calls: null,
+    startedMs: 0,
+    endedMs: 1,
+  })
+  const { changes } = afterRead(known, {
+    survey: surveyOf('a'),
+    revision: 5 + counted,
+    calls,
+    startedMs: 10,
+    endedMs: 11,
+  })
+  expect(changes[0]).toMatchObject({ edit: { kind: 'unseen' }, widens })
 })

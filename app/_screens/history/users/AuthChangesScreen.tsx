@@ -11,6 +11,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { queryState, UnknownState } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
 import type { AuthChange } from '@/lib/contract'
+import { wideningOf } from '@/lib/format/authEdit'
 
 const pageSize = 200
 
@@ -82,7 +83,8 @@ const columns: readonly Column<AuthChange>[] = [
     narrow: 'line',
     head: 'Access',
     width: '132px',
-    cell: ({ widens }) => widens && <Status tone="warn">Wider access</Status>,
-    text: ({ widens }) => (widens ? 'wider' : ''),
+    cell: (change) =>
+      change.widens && <Status tone="warn">{wideningOf(change) === 'wider' ? 'Wider access' : 'May be wider'}</Status>,
+    text: (change) => wideningOf(change) ?? '',
   },
 ]

@@ -5,6 +5,7 @@ import type { RecordedState } from './state'
 /** At most this many changes are read and counted. */
 const maxChanges = 10_000
 const maxNamed = 5
+const unseenText = 'possibly, by a grant that was undone before it could be read'
 
 /**
  * The changes of etcd's users and roles that widen access. The window counts from when they were found, so that those
@@ -19,9 +20,12 @@ export const etcdAccessWidened: RecordedState = {
     const rows = await reader.authChanges(cluster, { ...range, limit: maxChanges, onlyWidening: true })
     const reads = [...Map.groupBy(rows, (row) => row.toMs)].map(([foundMs, changes]) => {
       // Full access comes first, because the list can be cut.
-      const isFull = ({ edit }: (typeof rows)[number]) => !('role' in edit) || edit.role === 'root'
+      const isFull = ({ edit }: (typeof rows)[number]) =>
+        'role' in edit ? edit.role === 'root' : edit.kind === 'auth-disabled'
       const named = changes.toReversed().sort((a, b) => Number(isFull(b)) - Number(isFull(a)))
-      const texts = named.slice(0, maxNamed).map(({ edit }) => forMessage('grant', authEditText(edit)))
+      const texts = named
+        .slice(0, maxNamed)
+        .map(({ edit }) => (edit.kind === 'unseen' ? unseenText : forMessage('grant', authEditText(edit))))
       const summary = [...texts, ...(changes.length > maxNamed ? [`${changes.length - maxNamed} more`] : [])].join('; ')
       const labels = { auth_change: String(changes[0]?.id) }
       return { foundMs, series: { labels, value: changes.length, details: { summary } } }

@@ -1,6 +1,7 @@
 import type { Clock } from '../../../core/clock'
 import { errorMessage } from '../../../core/errors'
 import type { Log } from '../../../core/log'
+import { linkedAbort } from '../../../core/time/linkedAbort'
 import {
   areComparable,
   differs,
@@ -37,6 +38,8 @@ export class HashChecker {
   #hashes: ReadonlyMap<string, MemberHash> = new Map()
   #compactRevision: bigint | null = null
   #denied = false
+  /** Ends the pause after a denial, also that of a check which is still running. */
+  #retry = new AbortController()
   #voterIds: readonly string[] = []
   #respondingIds = ''
   #haveMembersChanged = false
@@ -63,6 +66,10 @@ export class HashChecker {
   /** The highest compact revision that a member has reported. */
   get compactRevision(): bigint | null {
     return this.#compactRevision
+  }
+
+  retryDenied(): void {
+    this.#retry.abort()
   }
 
   forget(): void {
@@ -94,13 +101,19 @@ export class HashChecker {
     if (scaledMs() > shortestMs) await this.#clock.sleep(scaledMs(), signal)
     while (!signal.aborted) {
       this.#haveMembersChanged = false
+      this.#retry = new AbortController()
       const compactedAt = await this.#check(signal)
       const intervalMs = scaledMs()
       const pauseMs = this.#denied ? Math.max(deniedRetryMs, intervalMs) : intervalMs
       if (compactedAt !== null) await this.#waitForWrite(compactedAt, pauseMs, signal)
-      else if (this.#denied) await this.#clock.sleep(pauseMs, signal)
+      else if (this.#denied) await this.#waitForPermission(pauseMs, signal)
       else await this.#waitForChange(pauseMs, signal)
     }
+  }
+
+  async #waitForPermission(maxWaitMs: number, signal: AbortSignal): Promise<void> {
+    const either = linkedAbort(signal, this.#retry.signal)
+    await this.#clock.sleep(maxWaitMs, either.signal).finally(either.release)
   }
 
   /** A member's files change while it is stopped, and a repair must not rest on the hashes from before. */

@@ -99,6 +99,11 @@ export class MemberRoutes {
     return route?.respondedMs.size === 1 && !route.isForeign ? route.memberId : null
   }
 
+  /** The next poll calls Status again on the routes that have denied it. */
+  retryDenied(): void {
+    for (const route of this.#all()) if (route.deniedAtMs !== null) route.deniedAtMs = Number.NEGATIVE_INFINITY
+  }
+
   close(): void {
     for (const route of this.#all()) route.source.close()
     this.#advertised.clear()

@@ -275,6 +275,11 @@ export class StatusPoller {
     void vitals.refresh(late)
   }
 
+  /** The next poll asks for the member list again, if that was denied. */
+  retryDenied(): void {
+    if (this.#isListDenied) this.#listedMs = Number.NEGATIVE_INFINITY
+  }
+
   #listWanted(results: readonly RouteResult[]): 'now' | 'soon' | 'not yet' {
     const responding = results.flatMap((a) => (a.status === null ? [] : [a.status.memberId]))
     const known = new Set(this.#listed.map((m) => m.id))
