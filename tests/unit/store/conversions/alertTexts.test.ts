@@ -8,6 +8,7 @@ import { notification } from '@/lib/alerts/notify/notification'
 import { incidentSteps } from '@/lib/alerts/notify/senders/incident'
 import { redactOf } from '@/lib/config/clusters/redactSettings'
 import { systemClock } from '@/lib/core/clock'
+import { changeWithId } from '@/lib/history/changes/changeWithId'
 import { maskedReader } from '@/lib/redaction/maskedReader'
 import { openNotifyStore, openReader, upgradeDatabase } from '@/lib/store'
 import { plantedChannels } from '@/tests/support/alerts/plantedAlerts'
@@ -126,6 +127,19 @@ it('hides a text as a whole if a rule covers its object, and keeps those of othe
   expect(summariesOf(await alerts(redact))).toEqual(summariesOf(expected.alerts))
   const everything = { keyPrefixes: ['/'] }
   expect(withoutNames(textOf([await alerts(everything), await history(everything)])).match(/.{80}kiwi..o/g)).toBeNull()
+})
+
+it('names the changed key in place of a hidden text, also if the labels do not', async () => {
+  const { alerts, messages, reader } = await upgraded()
+  const redact = { keyPrefixes: ['/apisix/'] }
+  const isCounting = ({ rule }) => rule === 'RoutesByAuthor'
+  const [alert] = (await alerts(redact)).filter(isCounting)
+  const { key } = await changeWithId(reader, await reader.cluster('prod'), alert.annotations.change_id)
+  const summary = `prod: RoutesByAuthor: ${Buffer.from(key)}`
+  expect(alert.summary).toBe(summary)
+  const sent = (await messages(redact)).flatMap((message) => message.alerts).filter(isCounting)
+  const ofNewestChange = sent.filter(({ changeId }) => changeId === alert.annotations.change_id)
+  expect(new Set(ofNewestChange.map((copy) => copy.summary))).toEqual(new Set([summary]))
 })
 
 it('sends the name in a group key only while no rule hides it, and still ends the incident of a pager', async () => {

@@ -1,4 +1,5 @@
 import type { ChangeRecord, Quote, QuoteSource } from '@/lib/contract'
+import type { EarlierSubject } from '../../../interfaces/alerts'
 import { int, type RowOf, text } from '../../engine/columns'
 import type { Statements } from '../../engine/statements'
 import type { Conversion } from '../conversion'
@@ -49,7 +50,8 @@ function convertAlert(statements: Statements, alert: RowOf<typeof oldAlertColumn
   const subject = subjectOf(labels, details, changeId)
   const nameInKey = nameInKeyOf(details, labels.name)
   const shownLabels = nameInKey === null ? labels : { ...labels, name: nameInKey }
-  const plain = plainSummaryOf(alert.cluster, alert.rule, shownLabels)
+  const plainOf = (about: EarlierSubject | null) => plainSummaryOf(alert.cluster, alert.rule, shownLabels, about?.key)
+  const plain = plainOf(subject)
   const move = textMover(statements, id, alert.activeMs)
   const texts =
     subject === null
@@ -97,10 +99,11 @@ function convertAlert(statements: Statements, alert: RowOf<typeof oldAlertColumn
       statements.run('UPDATE alert_transition SET note = ? WHERE seq = ?').run(JSON.stringify(records), seq)
       continue
     }
-    const wording = move(summary, earlierSubjectOf(subject, labels), atMs, plain)
+    const earlier = earlierSubjectOf(subject, labels)
+    const wording = move(summary, earlier, atMs, plainOf(earlier))
     statements
       .run('UPDATE alert_transition SET summary = ?, wording = ? WHERE seq = ?')
-      .run(plain, JSON.stringify(wording), seq)
+      .run(plainOf(earlier), JSON.stringify(wording), seq)
   }
   if (nameInKey === null || (alert.phase !== 'firing' && alert.phase !== 'pending')) return
   // The ID of this alert follows from its old label, so the engine could not end it.

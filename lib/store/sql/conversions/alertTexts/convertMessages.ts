@@ -103,10 +103,9 @@ function convertCopy(statements: Statements, old: OldCopy, isWithheld: boolean):
   const name = nameInKeyOf(details, old.labels.name)
   const labels = name === null ? old.labels : { ...old.labels, name }
   const move = textMover(statements, old.id, old.activeMs ?? old.startsMs, isWithheld)
-  const texts = withMovedTexts(old, plainSummaryOf(old.cluster, old.rule, labels), (text, otherwise) =>
-    subject && alert
-      ? move(text, earlierSubjectOf(subject, old.labels, copy.changeId), old.evaluatedMs ?? old.startsMs, otherwise)
-      : undefined,
+  const earlier = subject && alert && earlierSubjectOf(subject, old.labels, copy.changeId)
+  const texts = withMovedTexts(old, plainSummaryOf(old.cluster, old.rule, labels, earlier?.key), (text, otherwise) =>
+    earlier ? move(text, earlier, old.evaluatedMs ?? old.startsMs, otherwise) : undefined,
   )
   // The message gets its explanation, its operation and its other changes when it is sent.
   const earlierChanges = old.earlierChanges?.map((entry) => {

@@ -57,8 +57,9 @@ export function nameInKeyOf({ key = '', resource = null }: { key?: string; resou
   return name.split(/[./]/).every((part) => parts.includes(part)) ? null : (key.split('/').findLast(Boolean) ?? '/')
 }
 
-/** What an alert says if its text is hidden. */
-export function plainSummaryOf(cluster: string, rule: string, { application, namespace, name, key }: Texts): string {
+/** What an alert says if its text is hidden. The labels of a rule that counts may name no object, so `quotedKey` does. */
+export function plainSummaryOf(cluster: string, rule: string, labels: Texts, quotedKey?: string): string {
+  const { application, namespace, name, key = quotedKey } = labels
   const object = application ?? (name === undefined ? key : [namespace, name].filter(Boolean).join('/'))
   return [cluster, rule, object].filter(Boolean).join(': ')
 }
