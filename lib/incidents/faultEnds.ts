@@ -62,5 +62,15 @@ export function withPresentEnds(
   })
 }
 
+/** Ends the faults that a closing incident has left open, if their members are seen to work. `to` is its end. */
+export function withSeenEnds(faults: readonly IncidentFault[], present: Present, to: string): IncidentFault[] {
+  return faults.map((fault) => {
+    const named = fault.members.map((name): Subject => ({ kind: 'member', id: fault.memberIds?.[name], name }))
+    const isSeen =
+      fault.to === null && endOfAll([{ kind: 'quorum' }, ...named, ...subjectsOf(fault)], present) === 'works'
+    return isSeen ? { ...fault, to } : fault
+  })
+}
+
 const memberIdsOf = (fault: IncidentFault) =>
   Object.fromEntries(subjectsOf(fault).flatMap((one) => (one.kind === 'member' ? [[one.name, one.id ?? '']] : [])))

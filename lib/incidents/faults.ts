@@ -69,7 +69,7 @@ export function faultsOf(
   }
   const others = causes
     .filter((cause) => !isAboutMembers(cause) || !absences.some((absence) => standsFor(absence, cause)))
-    .map((cause) => withAbsent(faultOfCause(cause, observation)))
+    .map((cause) => withAbsent(faultOfCause(cause, incident, observation)))
   // A lost quorum is no cause if something else explains it, such as a change of the membership.
   const losses = incident.symptoms
     .filter(({ kind, members }) => kind === 'quorum' && members.length > 1)
@@ -126,7 +126,11 @@ function lastAbsenceOf(name: string, incident: TimeSpan, { states, observedMs }:
 const isSeenOver = (toMs: number, { states, observedMs }: Observation) =>
   toMs < observedMs - overAfterMs && states.some((row) => isWorking(row) && row.toMs > toMs + overAfterMs / 2)
 
-function faultOfCause(cause: DetectorFinding, { states, observedMs }: Observation): Fault {
+function faultOfCause(
+  cause: DetectorFinding,
+  { quietAtMs }: IncidentGroup,
+  { states, observedMs }: Observation,
+): Fault {
   const { toMs, holdMs = 0, resumedMs = 0, members } = cause
   const isAlarm = cause.kind === 'quota-exceeded' && cause.isAlarm
   const kind = isAlarm ? 'nospace' : cause.kind === 'quorum-lost' && !cause.suspectedTitle ? 'quorum' : 'other'
@@ -136,7 +140,9 @@ function faultOfCause(cause: DetectorFinding, { states, observedMs }: Observatio
   )
   const fromMs = Math.max(cause.fromMs, ...ledUntil)
   const isConfirmed = kind === 'other' || isSeenOver(toMs, { states, observedMs })
-  const end = Math.max(toMs + holdMs, resumedMs) < observedMs - overAfterMs && isConfirmed ? 'seen' : null
+  // The observation that ends an incident also ends its causes. No later pass revises them.
+  const isOver = quietAtMs <= observedMs || Math.max(toMs + holdMs, resumedMs) < observedMs - overAfterMs
+  const end = isOver && isConfirmed ? 'seen' : null
   const alarm = cause.kind === 'corruption' && { alarm: 'CORRUPT' as const }
   return { id: faultIdsOf(cause).join(), kind, title: hedgedTitleOf(cause), members, ...alarm, fromMs, toMs, end }
 }

@@ -1,10 +1,11 @@
 import { type Incident, type IncidentFault, roleOf } from '../../contract'
 import { asShown } from '../../core/cluster/memberName'
+import { timeOf } from '../../core/time/instant'
 import { lastingFaults } from '../../format/incidentFaults'
 import { endOfAll, type Present } from '../../members/endOf'
 import type { IncidentRecord } from '../../store'
 import { unknownCause } from '../diagnose'
-import { criticalFaultsOf, hasSubject, isAboutQuorum, subjectsOf, withPresentEnds } from '../faultEnds'
+import { criticalFaultsOf, hasSubject, isAboutQuorum, subjectsOf, withPresentEnds, withSeenEnds } from '../faultEnds'
 
 /** An incident that can have notified stays open, and severe enough, until the subjects of its faults have ended. */
 
@@ -23,7 +24,20 @@ export function heldOpen(
   present: Present | null,
   nowMs: number,
 ): IncidentRecord {
-  if (present === null || !(next.isOpen || before?.isOpen) || next.diagnosis.severity === 'info') return next
+  if (present === null || !(next.isOpen || before?.isOpen)) return next
+  const held = next.diagnosis.severity === 'info' ? next : withLastingFaults(next, before, present, nowMs)
+  const { isOpen, mergedInto, diagnosis, toMs } = held
+  // A finding that another incident has taken over can last while its member works.
+  if (isOpen || mergedInto !== null || diagnosis.faults === undefined) return held
+  return { ...held, diagnosis: { ...diagnosis, faults: withSeenEnds(diagnosis.faults, present, timeOf(toMs)) } }
+}
+
+function withLastingFaults(
+  next: IncidentRecord,
+  before: IncidentRecord | undefined,
+  present: Present,
+  nowMs: number,
+): IncidentRecord {
   const known = before?.isOpen ? (before.diagnosis.faults ?? []) : []
   const own = withPresentEnds(next.diagnosis.faults ?? [], present, nowMs, known)
   const faults = [...own, ...leftBehind(own, before?.diagnosis.faults ?? [], present)]
