@@ -61,6 +61,8 @@ export interface Suspicion extends TimeSpan {
   readonly client?: string | undefined
   /** Replaces the impact that the symptoms imply, if there are none. */
   readonly impact?: Incident['impact']
+  /** Set if nothing but the link of etcdscope is known to have failed. It then explains no other trouble. */
+  readonly isOwnLink?: boolean
   /** How long the incident stays open after the condition was last seen. */
   readonly holdMs?: number
   /** The IDs of the members whose data cannot be used as it is. */

@@ -59,8 +59,7 @@ export function rankCauses(separate: readonly DetectorFinding[], incident: TimeS
   )
   const isIncidental = (finding: DetectorFinding) => {
     const same = sameAs(finding)
-    // A lost link that harmed no client does not explain the trouble around it.
-    if (finding.kind === 'unreachable' && finding.impact?.level === 'none' && hasOtherTrouble) return true
+    if (finding.isOwnLink && hasOtherTrouble) return true
     if (same.some(({ opens }) => opens !== null)) return false
     // A routine stop can last as long as a brief fault, but it is not why the incident was opened.
     if (isOpenedByFinding && finding.kind === 'member-stopped') return true

@@ -21,10 +21,12 @@ interface Measurements {
 }
 
 export interface Blindness extends LostContact {
-  /** True if the term and the counters show that etcd kept working meanwhile. */
+  /** True if the term and the counters show that etcd kept its leader meanwhile. A stall can hide in both. */
   readonly keptWorking: boolean
-  /** True if steady writers went on meanwhile. */
-  readonly servedOthers: boolean
+  /** True if steady writers wrote about as much as usual meanwhile. */
+  readonly acceptedWrites: boolean
+  /** True if contact is back, and their writes never paused until then. */
+  readonly isServedThroughout: boolean
   /** Set if they stopped too. */
   readonly stall: WitnessedSilence | undefined
   /** True if at least half of the members refused connections at their advertised addresses. */
@@ -62,17 +64,18 @@ export function blindnessOf(timeline: Measurements, states: readonly MemberState
     const hasTlsError = names.some((name) => timeline.total('connectError', name, lost, 'tls') > 0)
     if (isLogged || isLeaderless || hasRestarted || hasPaused || hasTlsError) return []
     const witnessed = timeline.witnesses.silences.find((one) => one.isPolled && overlaps(one, lost))
-    const servedOthers = witnessed?.verdict === 'served'
+    const acceptedWrites = witnessed?.verdict === 'accepted'
     const hasRefusal = names.some((name) => timeline.total('connectError', name, lost, 'refused') > 0)
     // A lone member that refuses connections is as likely to be down as a tunnel to it.
-    if (timeline.members.length === 1 && hasRefusal && !servedOthers) return []
+    if (timeline.members.length === 1 && hasRefusal && !acceptedWrites) return []
     const keptWorking = lost.hasSameTerm === true && traffic.some((rate) => rate >= raftTrafficBytes)
     const isRefused = 2 * refusing(timeline, names, lost).length >= Math.max(1, names.length)
     // A firewall can refuse connections too, so these signs count only until the members show that they kept working.
-    if ((lost.followsFailure || isRefused) && !keptWorking && !servedOthers) return []
+    if ((lost.followsFailure || isRefused) && !keptWorking && !acceptedWrites) return []
     // A stalled process refuses nothing. Unlike the control plane, another writer can share the link of etcdscope.
     const maySharePath = hasRefusal || (!witnessed?.isControlPlane && keptWorking && lengthOf(lost) >= measuredMs)
     const stall = witnessed?.verdict === 'stopped' && !maySharePath ? witnessed : undefined
-    return { ...lost, keptWorking, servedOthers, stall, isRefused }
+    const isServedThroughout = witnessed?.isServedThroughout === true && lost.hasSameTerm !== null
+    return { ...lost, keptWorking, acceptedWrites, isServedThroughout, stall, isRefused }
   })
 }

@@ -5,6 +5,7 @@ import { lostContacts } from '../../members/lostContact'
 import type { MemberStateInterval } from '../../store/interfaces/metricImport'
 import type { ChangeFilter, ClusterRef, StoreReader } from '../../store/store'
 import { type LostLease, lostLeasesIn, takeoverMs } from './lostLeases'
+import { intervalsOf, servedThroughout } from './servedThroughout'
 import { type Testimony, testimonyOf } from './testimony'
 
 /** Reads what the writes of other clients show about the periods in which etcdscope heard nothing from a cluster. */
@@ -14,6 +15,8 @@ export interface WitnessedSilence extends TimeSpan, Testimony {
   readonly isControlPlane: boolean
   /** False if no member is polled. The silence can then also be the API server's own. */
   readonly isPolled: boolean
+  /** True if the times of the writes leave no room for a stall. */
+  readonly isServedThroughout: boolean
 }
 
 export interface Witnesses {
@@ -50,9 +53,13 @@ export async function readWitnesses(
         read({ ...filter, fromMs: fromMs - aroundMs, toMs: fromMs }, 'desc', maxWritesBefore),
         read({ ...filter, fromMs: fromMs + 1, toMs: Math.min(span.toMs, toMs + aroundMs) }, 'asc', maxWritesAfter),
       ])
-      const testimony = testimonyOf([...before, ...after], silence)
-      if (testimony !== null)
-        return [{ ...testimony, fromMs, toMs, isPolled, isControlPlane: filter === controlPlaneLeases }]
+      const writes = [...before, ...after]
+      const testimony = testimonyOf(writes, silence)
+      if (testimony === null) continue
+      const isServedThroughout =
+        testimony.verdict === 'accepted' && (await servedThroughout(reader, cluster, writes, silence))
+      const isControlPlane = filter === controlPlaneLeases
+      return [{ ...testimony, fromMs, toMs, isPolled, isControlPlane, isServedThroughout }]
     }
     return []
   }
@@ -99,6 +106,3 @@ export async function readWitnesses(
     )
   return { silences: silences.flat().filter((one) => one.verdict === 'stopped' || !hasCostLease(one)), lostLeases }
 }
-
-const intervalsOf = (points: readonly { readonly atMs: number }[]): TimeSpan[] =>
-  points.slice(1).map(({ atMs }, at) => ({ fromMs: points[at]?.atMs ?? atMs, toMs: atMs }))

@@ -4,12 +4,13 @@ import { lengthOf, type TimeSpan } from '../../core/time/timeSpan'
 import type { ChangeRow } from '../../store/store'
 
 /**
- * Judges from steady writers whether etcd served anyone in a period (ADR 0210). It counts their writes instead of
+ * Judges from steady writers whether etcd accepted writes in a period (ADR 0210). It counts their writes instead of
  * looking for a pause, because a link that hangs delivers them late and all at once.
  */
 
 export interface Testimony {
-  readonly verdict: 'stopped' | 'served'
+  /** `accepted` means that about as many writes as usual reached etcd. They can have waited through a stall. */
+  readonly verdict: 'stopped' | 'accepted'
   /** The least time for which any of the writers did not write. */
   readonly missedMs: number
 }
@@ -23,7 +24,7 @@ const minIntervals = 3
 const noticeMs = 5_000
 /** A writer is back once its writes have arrived at their usual rate for this long. */
 const settleMs = 3_000
-/** A writer's rate is known about this well. If more of its writes are missing, a stall can lie within a cut. */
+/** A writer's rate is known about this well. If more of its writes are missing, it does not speak against an outage. */
 const rateError = 0.1
 
 interface Rhythm {
@@ -35,7 +36,7 @@ interface Rhythm {
 
 /** `writes` is in the order of revisions. The result is null if they show neither. */
 export function testimonyOf(writes: readonly Write[], span: TimeSpan): Testimony | null {
-  if (keptArriving(writes, span)) return { verdict: 'served', missedMs: 0 }
+  if (keptArriving(writes, span)) return { verdict: 'accepted', missedMs: 0 }
   // All writes together stand for a client that writes to many keys.
   const streams = [...groupBy(writes, ({ key }) => byteText(key)).values(), writes]
   const writers = streams.flatMap((own) => rhythmOf(own, span.fromMs) ?? [])
@@ -48,7 +49,7 @@ export function testimonyOf(writes: readonly Write[], span: TimeSpan): Testimony
     return { ...one, missedMs: atMs - one.lastMs - count * one.meanMs, isBack: ends[at] !== null }
   })
   // A stall costs a writer all of its time, apart from the write that waited and the one that was due at its end.
-  const served = measured.filter(
+  const wentOn = measured.filter(
     ({ missedMs, longestMs, isBack }) =>
       isBack &&
       missedMs < Math.min(lengthMs / 2, lengthMs - 2 * longestMs) &&
@@ -56,13 +57,13 @@ export function testimonyOf(writes: readonly Write[], span: TimeSpan): Testimony
   )
   const stopped = measured.filter(({ missedMs, longestMs }) => missedMs >= Math.max(lengthMs / 2, 2 * longestMs))
   const least = (some: typeof measured) => Math.max(0, Math.min(...some.map(({ missedMs }) => missedMs)))
-  if (served.length > 0) return { verdict: 'served', missedMs: least(served) }
+  if (wentOn.length > 0) return { verdict: 'accepted', missedMs: least(wentOn) }
   // After a gap, the keys were read again, and the writes in between are not recorded.
   const hasGap = writes.some(({ origin, atMs }) => origin === 'resync' && atMs >= span.fromMs - noticeMs)
   return stopped.length === 0 || hasGap ? null : { verdict: 'stopped', missedMs: least(stopped) }
 }
 
-const isLive = ({ atSource, origin }: Write) => atSource === 'observed' && origin === 'watch'
+export const isLive = ({ atSource, origin }: Write) => atSource === 'observed' && origin === 'watch'
 
 /** An open watch can outlive the polls, as when only new connections fail. Nothing then needs to be counted. */
 function keptArriving(writes: readonly Write[], span: TimeSpan): boolean {

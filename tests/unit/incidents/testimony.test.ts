@@ -32,7 +32,11 @@ function played(seed: number) {
         ? { ...write, atMs: deliveredMs, atSource: fault === 'reconnection' ? 'bound' : 'observed' }
         : write,
     )
-  return { writes, span: { fromMs: fromMs + between(0, 1_500), toMs }, truth: fault === 'stall' ? 'stopped' : 'served' }
+  return {
+    writes,
+    span: { fromMs: fromMs + between(0, 1_500), toMs },
+    truth: fault === 'stall' ? 'stopped' : 'accepted',
+  }
 }
 
 it('is never wrong, however much has been recorded, and decides in the end', () => {

@@ -4,6 +4,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { explains } from '@/lib/alerts/notify/incidents/explains'
 import { incidentBrief } from '@/lib/alerts/notify/message/incidentBrief'
+import { incidentDuration } from '@/lib/format/incident'
 import { change } from '../store/testDatabase'
 import { at, openIncidentDatabase } from './modelCluster'
 
@@ -19,7 +20,12 @@ const holder = (run: number) => `vm_00000000-0000-0000-0000-${String(run).padSta
 function lease(second: number, name: string, holders?: object) {
   const marks = holders && { holders, marks: ['holder-changed'] }
   const key = Buffer.from(`/registry/leases/kube-system/${name}`)
-  return { key, atMs: at(second), op: 'update', resource: 'leases', namespace: 'kube-system', name, ...marks }
+  // The holder's clock is an hour ahead.
+  const spec = { renewTime: new Date(at(second + 3_600)).toISOString() }
+  const value = Buffer.from(
+    JSON.stringify({ apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name }, spec }),
+  )
+  return { key, value, atMs: at(second), op: 'update', resource: 'leases', namespace: 'kube-system', name, ...marks }
 }
 
 /** The scheduler renews every two seconds. After each stop, it releases its Lease, and a new process takes it. */
@@ -34,6 +40,19 @@ const scheduler = (stops: readonly Span[]) => [
 const application = (stops: readonly Span[]) =>
   seconds(1).flatMap((second) => (isIn(stops, second) ? [] : { key: Buffer.from('/app/tick'), atMs: at(second) }))
 
+/** The scheduler renews every two seconds, and waits through each stall without losing its Lease. */
+const renewals = (stalls: readonly Span[]) =>
+  seconds(2).flatMap((second) => (isIn(stalls, second) ? [] : lease(second + 0.5, 'kube-scheduler')))
+
+/** The writes of each cut arrive together at its end. */
+const delayed = (writes: readonly { atMs: number }[], cuts: readonly Span[]) =>
+  writes
+    .toSorted((a, b) => a.atMs - b.atMs)
+    .map((one) => ({
+      ...one,
+      atMs: at(cuts.find(([from, to]) => one.atMs > at(from) && one.atMs < at(to))?.[1] ?? NaN) || one.atMs,
+    }))
+
 interface Story {
   /** No member responds in these periods. Without members, there is only an API server. */
   readonly silences?: readonly Span[]
@@ -41,9 +60,11 @@ interface Story {
   readonly writes: readonly { atMs: number }[]
   readonly error?: { readonly reason: string; readonly address: string }
   readonly asleep?: readonly Span[]
+  /** The seconds at which a running server has analyzed the present. */
+  readonly passes?: readonly number[]
 }
 
-async function incidentsOf({ silences = [], members = ['m0'], writes, error, asleep = [] }: Story) {
+async function incidentsOf({ silences = [], members = ['m0'], writes, error, asleep = [], passes = [] }: Story) {
   const laneOf = (state: string) =>
     [
       [0, state],
@@ -72,6 +93,7 @@ async function incidentsOf({ silences = [], members = ['m0'], writes, error, asl
   const ownership = await db.writer.acquire(cluster, 'test', 3_600_000, Date.now())
   const { epoch } = await db.writer.cursor(cluster)
   await db.writer.append({ cluster, epoch, ownership, changes, through: BigInt(changes.length) })
+  for (const second of passes) await db.analyze({ reader: db.reader, nowMs: at(second) }, cluster.name)
   const scope = { reader: db.reader, nowMs: at(endSecond), version: 'test' }
   const range = { from: new Date(at(0)).toISOString(), to: 'now' }
   return (await db.incidents(scope, { cluster: cluster.name, ...range })).items
@@ -103,6 +125,27 @@ describe.each([[['m0']], [['m0', 'm1', 'm2']]])('with the members %s', (members)
     ])
   })
 
+  const cut: Span[] = [[100, 210]]
+  const twice: Span[] = [cut[0], [240, 270]]
+  it.each([
+    ['renewals never paused', cut, delayed(renewals([]), cut), 'none'],
+    ['renewals paused briefly', cut, delayed(renewals([[150, 158]]), cut), 'unknown'],
+    ['renewals paused as the cut began', cut, delayed(renewals([[100, 106]]), cut), 'unknown'],
+    ['renewals paused until it ended', cut, delayed(renewals([[204, 210]]), cut), 'unknown'],
+    ['renewals paused in neither of two cuts', twice, delayed(renewals([]), twice), 'none'],
+    ['renewals paused in the shorter of two cuts', twice, delayed(renewals([[250, 256]]), twice), 'unknown'],
+    ['only the number of writes is known, which can have been queued', cut, delayed(application([]), cut), 'unknown'],
+    ['an open watch showed a pause', cut, application([[150, 158]]), 'unknown'],
+    ['nobody wrote', cut, [{ atMs: at(1) }], 'unknown'],
+  ])(
+    'a cut pages nobody, and is harmless only with evidence for all of it: %s',
+    async (_case, silences, writes, level) => {
+      expect(await incidentsOf({ members, silences, writes })).toMatchObject([
+        { severity: 'info', impact: { level }, causes: [{ kind: 'unreachable' }] },
+      ])
+    },
+  )
+
   it.each(['refused', 'tls'])('the error "%s" at the advertised address still notifies', async (reason) => {
     const error = { reason, address: 'advertised' }
     const [incident] = await incidentsOf({ members, silences: [[100, 160]], writes: application([]), error })
@@ -119,7 +162,7 @@ it('says so if there is no witness, and still notifies of a lasting loss of cont
 
 it('notifies of a lasting loss of contact with the members, even while the watch delivers writes', async () => {
   expect(await incidentsOf({ silences: [[500, 700]], writes: application([]) })).toMatchObject([
-    { severity: 'critical', impact: { level: 'none' }, causes: [{ kind: 'unreachable' }] },
+    { severity: 'critical', impact: { level: 'unknown' }, causes: [{ kind: 'unreachable' }] },
   ])
 })
 
@@ -127,6 +170,12 @@ it('takes any steady writer as a witness', async () => {
   expect(await incidentsOf({ silences: once, writes: application(once) })).toMatchObject([
     { severity: 'warning', causes: [{ kind: 'stall' }] },
   ])
+})
+
+it('sees the end of a stall, whichever pass closes its incident', async () => {
+  const passes = seconds(5).filter((second) => second >= 230 && second <= 280)
+  const [incident] = await incidentsOf({ silences: once, writes: application(once), passes })
+  expect(incidentDuration(incident, at(endSecond))).toBe('30 s')
 })
 
 it('does not blame members that kept exchanging messages for a writer that shared the broken link', async () => {
@@ -144,11 +193,7 @@ it.each([
   ['an application', [100, 200], application([[130, 160]])],
   ['a Lease', [100, 560], scheduler([[200, 220]])],
 ])('gives no all-clear for a cut, if %s shows a shorter stall within it', async (_case, cut, writes) => {
-  // The writes of the cut arrive together at its end.
-  const late = writes
-    .toSorted((a, b) => a.atMs - b.atMs)
-    .map((one) => (one.atMs > at(cut[0]) && one.atMs < at(cut[1]) ? { ...one, atMs: at(cut[1]) } : one))
-  const [{ impact }] = await incidentsOf({ silences: [cut], writes: late })
+  const [{ impact }] = await incidentsOf({ silences: [cut], writes: delayed(writes, [cut]) })
   expect(impact.level).not.toBe('none')
   expect(impact.lostLeases?.length ?? 0).toBe(_case === 'a Lease' ? 1 : 0)
 })
