@@ -127,7 +127,7 @@ function tolerance({ healthy, needed, unknown, tolerates, isPartial }: Cluster['
 const memberError = ({ source, state, error }: Cluster) =>
   source === 'apiserver' && state !== 'reconnecting' ? null : error
 /** If the health of every voter is unknown, the cluster counts as unreachable only if it also has an error. */
-function isUnreachable(cluster: Cluster): boolean {
+export function isUnreachable(cluster: Cluster): boolean {
   const { voters, responding, healthy, unknown } = cluster.quorum
   return voters > 0 && responding === 0 && healthy === 0 && (unknown < voters || memberError(cluster) !== null)
 }

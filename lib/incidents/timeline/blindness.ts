@@ -66,8 +66,6 @@ export function blindnessOf(timeline: Measurements, states: readonly MemberState
     const witnessed = timeline.witnesses.silences.find((one) => one.isPolled && overlaps(one, lost))
     const acceptedWrites = witnessed?.verdict === 'accepted'
     const hasRefusal = names.some((name) => timeline.total('connectError', name, lost, 'refused') > 0)
-    // A lone member that refuses connections is as likely to be down as a tunnel to it.
-    if (timeline.members.length === 1 && hasRefusal && !acceptedWrites) return []
     const keptWorking = lost.hasSameTerm === true && traffic.some((rate) => rate >= raftTrafficBytes)
     const isRefused = 2 * refusing(timeline, names, lost).length >= Math.max(1, names.length)
     // A firewall can refuse connections too, so these signs count only until the members show that they kept working.

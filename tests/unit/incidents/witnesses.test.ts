@@ -125,6 +125,15 @@ describe.each([[['m0']], [['m0', 'm1', 'm2']]])('with the members %s', (members)
     ])
   })
 
+  it.each([
+    ['other', true],
+    ['advertised', false],
+  ])('without a witness, a refusal at an %s address accuses nobody: %s', async (address, isOwnLink) => {
+    const error = { reason: 'refused', address }
+    const [{ causes }] = await incidentsOf({ members, silences: [[640, 700]], writes: [{ atMs: at(1) }], error })
+    expect(causes[0].kind === 'unreachable').toBe(isOwnLink)
+  })
+
   const cut: Span[] = [[100, 210]]
   const twice: Span[] = [cut[0], [240, 270]]
   it.each([
