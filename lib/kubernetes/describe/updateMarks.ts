@@ -42,7 +42,7 @@ export function updateMarks(
  * A holder renews several times within the Lease's duration, and usually gives up after two thirds of it. Both times
  * are the holder's own, so it does not matter when etcd stored the writes or when they were recorded.
  */
-function missedRenewals(renewed: JsonObject, released: JsonObject): boolean {
+export function missedRenewals(renewed: JsonObject, released: JsonObject): boolean {
   const silentMs = (timeAt(released, 'renewTime') ?? Number.NaN) - (timeAt(renewed, 'renewTime') ?? Number.NaN)
   return silentMs > 500 * (integerAt(renewed, 'leaseDurationSeconds') ?? Number.NaN)
 }

@@ -2,6 +2,8 @@
 
 import { expect, it } from 'vitest'
 import { builtInRules } from '@/lib/alerts/builtin'
+import { AppError } from '@/lib/core/errors'
+import { readLeaseChanges } from '@/lib/history/applications/leaseLeaders'
 import { replayedCluster } from '../../support/history/replayedCluster'
 import { isoOf, timeOf } from '../workloads/testObjects'
 
@@ -33,4 +35,26 @@ it.each([
   const [{ leadership }] = (await cluster.request('applications', { from: isoOf(0), to: 'now' })).items
   expect(leadership.changes.map((change) => change.classification)).toEqual(Array(4).fill(classification))
   expect(await cluster.fired()).toHaveLength(alerts)
+})
+
+it.each([
+  [13, true, 'reacquired'],
+  [2, true, 'switchover'],
+  [2, false, 'unknown'],
+])('judges a release that version 1 stored: after %i s, with the renewal kept: %s', async (silent, isKept, type) => {
+  const writes = [write(60 - silent, 'vm', 15), write(60, '', 1), write(61, 'vm', 15)]
+  const holders = [undefined, { from: 'vm', to: null }, { from: null, to: 'vm' }]
+  const rows = writes.map(({ key, ...rest }, at) => ({
+    ...{ ...rest, key: Buffer.from(key), holders: holders[at], epoch: 1, revision: BigInt(at) },
+    ...{ resource: 'leases', namespace: 'kube-system', name: 'kube-scheduler', origin: 'watch' },
+  }))
+  const reader = {
+    changes: async () => rows.slice(1).reverse(),
+    async valueAt(_cluster, _epoch, _key, revision: bigint) {
+      if (revision === 0n && !isKept) throw new AppError('NOT_COVERED', 'pruned')
+      return rows[Number(revision)]
+    },
+  }
+  const { leases } = await readLeaseChanges(reader, { id: 1, name: 'prod' }, { fromMs: 0, toMs: timeOf(100) })
+  expect([...leases.values()]).toMatchObject([{ changes: [{ classification: type }] }])
 })
