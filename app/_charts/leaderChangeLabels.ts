@@ -2,11 +2,16 @@ import type { LeaderChange } from '@/lib/contract'
 import { formatDuration } from '../_client/format'
 
 /** How every screen names and marks a leader change. */
-export const leaderChangeLabels = {
+const leaderChangeLabels = {
   planned: { title: 'Planned leader handover', mark: 'planned', tone: 'info' },
   unplanned: { title: 'Leader lost', mark: 'leader', tone: 'critical' },
   unknown: { title: 'Leader changed', mark: 'unknown', tone: 'info' },
 } as const
+
+export function leaderChangeLabel({ classification, isPresumed }: Pick<LeaderChange, 'classification' | 'isPresumed'>) {
+  const label = leaderChangeLabels[classification]
+  return isPresumed ? { ...label, title: 'Possibly planned handover' } : label
+}
 
 /** Formats "term 118". A leader change that was derived from metrics has no term, which is stored as "0". */
 export const termText = ({ term }: Pick<LeaderChange, 'term'>) => (term === '0' ? 'from metrics' : `term ${term}`)

@@ -2,7 +2,7 @@ import type { LeaderChange, Operation } from '@/lib/contract'
 import { leaderChangeId } from '@/lib/contract/plain'
 import { leaderMoveText } from '@/lib/format/leaderMove'
 import { formatClock } from '../_client/format'
-import { leaderChangeLabels, leaderlessText, termText } from './leaderChangeLabels'
+import { leaderChangeLabel, leaderlessText, termText } from './leaderChangeLabels'
 import type { XScale } from './xScale'
 
 /** The kinds of markers on a time axis. If only one marker fits, the kind that is listed first takes priority. */
@@ -102,7 +102,7 @@ export const countLike = (mark: ChartMark, merged: readonly ChartMark[]) =>
 export function leaderMarks(changes: readonly LeaderChange[]): readonly ChartMark[] {
   return changes.map((change) => {
     const ms = Date.parse(change.at)
-    const { title, mark } = leaderChangeLabels[change.classification]
+    const { title, mark } = leaderChangeLabel(change)
     return {
       id: `leader-${leaderChangeId(change)}`,
       ms,

@@ -22,8 +22,10 @@ export function causeTitle(cause: LeaderChange['causes'][number] | undefined): s
   return titles[kind] ?? words.charAt(0).toUpperCase() + words.slice(1)
 }
 
-export const leaderChangeType = ({ imported, planned, classification }: LeaderChange): string =>
-  imported?.source === 'prometheus' && !planned ? 'Prometheus' : classification
+export function leaderChangeType({ imported, planned, classification, isPresumed }: LeaderChange): string {
+  if (isPresumed) return 'possibly planned'
+  return imported?.source === 'prometheus' && !planned ? 'Prometheus' : classification
+}
 
 /** For a change imported from Prometheus, the election count is a lower bound, because samples can miss elections. */
 export const electionsText = ({ elections, imported }: LeaderChange) => `${imported ? '≥ ' : ''}${elections}`

@@ -56,16 +56,16 @@ export function asSlowTransfer(
   logged: readonly LeaderChangeInput[],
 ): LeaderChangeInput | null {
   if (!mayBeSlowTransfer(change)) return null
-  const transfer = { ...change, planned: true, transition: 'transfer' } as const
   const inLog = logged.find(({ term }) => term === change.term)
-  if (inLog !== undefined && classificationOf(inLog) !== 'unknown') return inLog.planned ? transfer : null
+  if (inLog !== undefined && classificationOf(inLog) !== 'unknown')
+    return inLog.planned ? { ...change, planned: true, transition: 'transfer' } : null
   const calls = handovers.filter((one) => one.memberId === change.fromMemberId && overlaps(one, spanOf(change)))
   const candidates = recent.filter(
     (other) => other.fromMemberId === change.fromMemberId && calls.some((one) => overlaps(one, spanOf(other))),
   )
   if (calls.length === 0 || countOf(calls) < candidates.length) return null
   // A leader that missed polls or its successor may have failed just after a call that moved nothing.
-  return change.transition === 'timeout' ? transfer : { ...change, transition: 'possible-transfer' }
+  return change.transition === 'timeout' ? { ...change, planned: true } : { ...change, transition: 'possible-transfer' }
 }
 
 const spanOf = ({ atMs, leaderlessMs }: LeaderChangeInput): TimeSpan => ({ fromMs: atMs - leaderlessMs, toMs: atMs })

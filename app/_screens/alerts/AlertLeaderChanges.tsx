@@ -1,7 +1,7 @@
 'use client'
 
 import { useState } from 'react'
-import { classificationCounts, leaderChangeLabels, leaderlessText } from '@/app/_charts/leaderChangeLabels'
+import { classificationCounts, leaderChangeLabel, leaderlessText } from '@/app/_charts/leaderChangeLabels'
 import { formatTimestamp } from '@/app/_client/format'
 import { useLeaderChanges } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
@@ -44,7 +44,7 @@ export function AlertLeaderChanges({ alert, windowMs }: { alert: Alert; windowMs
         <ul className="alert-list">
           {shown.map((change) => (
             <li key={`${change.at} ${change.term}`}>
-              <StatusMark tone={leaderChangeLabels[change.classification].tone} />
+              <StatusMark tone={leaderChangeLabel(change).tone} />
               <div>
                 <div className="alert-head">
                   <b>
@@ -56,7 +56,7 @@ export function AlertLeaderChanges({ alert, windowMs }: { alert: Alert; windowMs
                 </div>
                 <p className="alert-summary">{change.causes[0]?.evidence}</p>
                 <small>
-                  {leaderChangeLabels[change.classification].title}, {leaderlessText(change)}
+                  {leaderChangeLabel(change).title}, {leaderlessText(change)}
                 </small>
               </div>
             </li>

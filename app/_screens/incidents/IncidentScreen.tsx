@@ -1,7 +1,7 @@
 'use client'
 
 import { useState } from 'react'
-import { leaderChangeLabels, termText } from '@/app/_charts/leaderChangeLabels'
+import { leaderChangeLabel, termText } from '@/app/_charts/leaderChangeLabels'
 import { formatTimestamp } from '@/app/_client/format'
 import { useHasIncidents, useIncident } from '@/app/_client/incidentQueries'
 import { useRange, useScreenDefaultRange } from '@/app/_client/range'
@@ -107,12 +107,12 @@ function Incident({ cluster, incident }: { cluster: string; incident: IncidentDe
         {incident.leaderChanges.length > 0 && (
           <Panel title="Leader changes" note={incident.leaderChanges.length}>
             <ul className="text-sm">
-              {incident.leaderChanges.map(({ term, at, fromName, toName, classification }) => (
+              {incident.leaderChanges.map(({ term, at, fromName, toName, classification, isPresumed }) => (
                 <li key={at}>
                   <a className="link underline" href={leaderChangeHref(cluster, leaderChangeId({ term, at }))}>
                     {formatTimestamp(Date.parse(at), nowMs)}
                   </a>{' '}
-                  {leaderChangeLabels[classification].title}: {leaderMoveText({ fromName, toName })},{' '}
+                  {leaderChangeLabel({ classification, isPresumed }).title}: {leaderMoveText({ fromName, toName })},{' '}
                   {termText({ term })}
                 </li>
               ))}

@@ -1,4 +1,4 @@
-import { leaderChangeLabels, termText } from '@/app/_charts/leaderChangeLabels'
+import { leaderChangeLabel, termText } from '@/app/_charts/leaderChangeLabels'
 import { formatSpan, formatTimestamp } from '@/app/_client/format'
 import { keyText, showKey } from '@/app/_client/keyName'
 import { objectNameParts } from '@/app/_screens/history/objectNames'
@@ -87,7 +87,7 @@ export function groupResults(
         (search?.incidents ?? []).map(({ term, at, fromName, toName, classification }) => ({
           id: `incident ${cluster} ${leaderChangeId({ term, at })}`,
           icon: 'members',
-          label: `${leaderChangeLabels[classification].title}, ${leaderMoveText({ fromName, toName })}`,
+          label: `${leaderChangeLabel({ classification }).title}, ${leaderMoveText({ fromName, toName })}`,
           note: note(cluster, [termText({ term }), `${formatSpan(nowMs - Date.parse(at))} ago`]),
           href: leaderChangeHref(cluster, leaderChangeId({ term, at })),
         })),

@@ -185,7 +185,9 @@ function formatClusterStatus(
     title,
     ...lines.map(([name, text]) => `  ${paint('dim', name.padEnd(8))}  ${visibleText(text)}\n`),
     indented(alerts.lines(inOrder.slice(0, maxListedAlerts)), 12),
-    members.length === 0 ? '' : `\n${indented(new Table(memberColumns(cluster, members, isCutOff), terminal).lines(members), 2)}`,
+    members.length === 0
+      ? ''
+      : `\n${indented(new Table(memberColumns(cluster, members, isCutOff), terminal).lines(members), 2)}`,
     ...members.flatMap((member) => {
       const facts = factsOfSilent(member)
       return facts ? `  ${visibleText(`${memberName(member)} last reported: ${lastKnownText(facts, nowMs)}`)}\n` : []
@@ -284,7 +286,11 @@ const sizeText = (bytes: number | null | undefined) => (bytes == null ? null : f
 const healthTones = { healthy: 'good', degraded: 'warn', unhealthy: 'bad', unknown: 'dim' } as const
 
 /** The REASON column appears only if a member has a problem. */
-function memberColumns({ state, leader }: Cluster, members: readonly Member[], isCutOff: boolean): readonly TerminalColumn<Member>[] {
+function memberColumns(
+  { state, leader }: Cluster,
+  members: readonly Member[],
+  isCutOff: boolean,
+): readonly TerminalColumn<Member>[] {
   const health = (member: Member) => (isCutOff ? 'unknown' : healthOf(member))
   const problemOf = (member: Member) =>
     state === 'stopped' ? '' : (member.degraded ?? member.error ?? member.difference ?? '')

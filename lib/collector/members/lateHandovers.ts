@@ -48,6 +48,9 @@ export class LateHandovers {
     const read = await (this.reader && withLines(listed, this.reader, this.cluster, span).catch(() => null))
     const logged = loggedChanges(read?.members ?? [])
     const corrected = this.#open.flatMap((one): LeaderChangeInput[] => {
+      const { transition = 'transfer' } = logged.find(({ term }) => term === one.term) ?? {}
+      // A change that only the counter explains keeps its transition, which marks it as presumed.
+      if (wasHandover(one, [], logged)) return [{ ...one, planned: true, transition }]
       if (wasHandover(one, this.#handovers, logged)) return [{ ...one, planned: true }]
       // The log can still settle a doubt that the counter has raised.
       const transfer = asSlowTransfer(one, this.#recent, this.#doubted.has(one) ? [] : this.#handovers, logged)

@@ -34,8 +34,12 @@ export function isLeaderTransition(value: unknown): value is LeaderTransition {
   return typeof value === 'string' && Object.hasOwn(transitions, value)
 }
 
+/** Whether only a count of `MoveLeader` calls makes a change planned. etcd also counts a call that moves nothing. */
+export const isPresumed = ({ planned, transition }: Parameters<typeof classificationOf>[0]): boolean =>
+  planned === true && transition !== undefined && transitions[transition] !== 'planned'
+
 /**
- * Classifies a leader change. `planned` is also set if a counter or the log shows a handover that `transition` missed.
+ * Classifies a leader change. `planned` is also set if a counter shows a handover that `transition` missed.
  * Earlier etcdscope releases stored no `transition`.
  */
 export function classificationOf(change: {

@@ -147,6 +147,12 @@ export const leaderChange = z.object({
       'Upper bound on the time without a leader, excluding time when the collector was stalled. 0 for a planned handover.',
     ),
   planned: z.boolean().describe('The old leader handed over, on request or while shutting down.'),
+  isPresumed: z
+    .literal(true)
+    .optional()
+    .describe(
+      'Present if only a count of MoveLeader calls shows the handover. etcd also counts a call that moves nothing.',
+    ),
   classification: z
     .enum(leaderClassifications)
     .describe('`unknown` if the evidence cannot distinguish a handover from a failure. `planned` is then false.'),

@@ -64,7 +64,9 @@ export async function readLeaseChanges(
   const filter = { significances: ['metadata'], ops: ['update'], mark: 'holder-changed', fromMs, toMs } as const
   const rows = await reader.changes(cluster, filter, { order: 'desc', limit: rowsLimit, after: null })
   const released = rows.filter((row) => row.holders?.to === null && isElectionLease(row))
-  const overdue = new Map(await Promise.all(released.map(async (row) => [row, await wasOverdue(reader, cluster, row)] as const)))
+  const overdue = new Map(
+    await Promise.all(released.map(async (row) => [row, await wasOverdue(reader, cluster, row)] as const)),
+  )
   const leases = new Map<string, LeaseHistory>()
   const releases = new Map<string, { readonly holder: string; readonly row: ChangeRow }>()
   // Only a change found by a resync has an estimated time. A backfilled change uses the Lease's own timestamp.

@@ -1,4 +1,5 @@
 import type { CauseKind } from '../../contract'
+import { isPresumed } from '../../contract/clusters/leaderTransition'
 import { listText } from '../../core/text/listText'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import { formatCount, formatDuration } from '../../format/units'
@@ -67,6 +68,10 @@ export const eventRules: readonly EventRule[] = [
     find: (election) => {
       const { transition, toName } = election.change
       if (transition === 'shutdown') return null
+      if (isPresumed(election.change) && !election.transfer) {
+        const evidence = `${nameOf(election)} counted a MoveLeader call, so it possibly transferred leadership to ${toName}`
+        return { score: 0.9, evidence }
+      }
       return {
         score: 1,
         evidence: `${nameOf(election)} transferred leadership to ${toName}${transition === 'transfer' ? ' and became a follower' : ''}`,

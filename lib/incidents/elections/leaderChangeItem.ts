@@ -1,5 +1,5 @@
 import type { LeaderChange } from '../../contract'
-import { classificationOf } from '../../contract/clusters/leaderTransition'
+import { classificationOf, isPresumed } from '../../contract/clusters/leaderTransition'
 import { timeOf } from '../../core/time/instant'
 import type { LeaderChangeInput } from '../../store/store'
 
@@ -18,6 +18,7 @@ export function leaderChangeItem(row: LeaderChangeInput): Omit<LeaderChange, 'ca
     leaderlessMs: row.planned ? 0 : row.leaderlessMs,
     classification: classificationOf(row),
     planned: row.planned,
+    ...(isPresumed(row) && { isPresumed: true }),
     elections: row.elections,
     revision: row.revision === null ? null : String(row.revision),
   }

@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest'
 import { LateHandovers } from '@/lib/collector/members/lateHandovers'
 import { ScrapeRounds } from '@/lib/collector/members/scraped/scrapeRounds'
+import { leaderChangeType } from '@/lib/format/leaderChangeText'
+import { leaderChangeItem } from '@/lib/incidents/elections/leaderChangeItem'
 import { FakeClock } from '../../support/fakes/fakeClock'
 
 it('lets a slow scrape finish in a later round, without delaying the other members or aborting it', async () => {
@@ -47,13 +49,8 @@ const timeout = { atMs: 50_000, leaderlessMs: 1_500, term: 7n, elections: 1, pla
 const fromA = { ...timeout, fromMemberId: 'a', toMemberId: 'b' }
 
 it.each([
-  ['a timeout with a call on the old leader', [fromA], 'a', ['transfer']],
-  [
-    'an unresponsive leader that counted a call',
-    [{ ...fromA, transition: 'unresponsive' }],
-    'a',
-    ['possible-transfer'],
-  ],
+  ['a timeout with a call on the old leader', [fromA], 'a', ['possibly planned']],
+  ['an unresponsive leader that counted a call', [{ ...fromA, transition: 'unresponsive' }], 'a', ['unknown']],
   ['a timeout with a call on another member', [fromA], 'b', []],
   ['a timeout long before the call', [{ ...fromA, atMs: 30_000 }], 'a', []],
   ['a crash', [{ ...fromA, transition: 'crash' }], 'a', []],
@@ -70,7 +67,7 @@ it.each([
   late.noteChanges(changes)
   const labels = { grpc_method: 'MoveLeader', grpc_code: 'OK', member_id: id }
   const found = await late.take([{ metric: 'grpc_server_handled_total', labels, value: 1, spanMs: 5_000 }], [], 53_000)
-  expect(found).toMatchObject(corrected.map((transition) => ({ planned: transition === 'transfer', transition })))
+  expect(found.map((one) => leaderChangeType(leaderChangeItem(one)))).toEqual(corrected)
 })
 
 it.each([

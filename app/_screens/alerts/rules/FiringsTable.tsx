@@ -1,4 +1,4 @@
-import { leaderChangeLabels } from '@/app/_charts/leaderChangeLabels'
+import { leaderChangeLabel } from '@/app/_charts/leaderChangeLabels'
 import { exactTimestamp, formatDuration, formatMetric, formatTimestamp } from '@/app/_client/format'
 import { MarkTag } from '@/app/_ui/MarkTag'
 import { StatusMark } from '@/app/_ui/StatusMark'
@@ -47,7 +47,7 @@ export function FiringsTable({ rows, unit, cluster }: FiringsTableProps) {
               <td>
                 {row.leaderChange !== null && (
                   <a className="link" href={leaderChangeHref(cluster, leaderChangeId(row.leaderChange))}>
-                    <MarkTag kind={leaderChangeLabels[row.leaderChange.classification].mark} />{' '}
+                    <MarkTag kind={leaderChangeLabel(row.leaderChange).mark} />{' '}
                     {row.leaderChange.planned ? 'planned leader change' : 'leader change'}
                   </a>
                 )}

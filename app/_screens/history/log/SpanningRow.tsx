@@ -1,4 +1,4 @@
-import { leaderChangeLabels, leaderlessText, termText } from '@/app/_charts/leaderChangeLabels'
+import { leaderChangeLabel, leaderlessText, termText } from '@/app/_charts/leaderChangeLabels'
 import { gapLabel } from '@/app/_charts/Overlays'
 import { serverNowMs } from '@/app/_client/serverClock'
 import { Time } from '@/app/_ui/Figures'
@@ -14,9 +14,9 @@ export function SpanningRow({ row, membersHref }: { row: LogRow; membersHref: (t
     const { leader } = row
     return (
       <span className="log-between">
-        <MarkTag kind={leaderChangeLabels[leader.classification].mark} />
+        <MarkTag kind={leaderChangeLabel(leader).mark} />
         <b>
-          {leaderChangeLabels[leader.classification].title}, <Time value={leader.at} as="moment" />
+          {leaderChangeLabel(leader).title}, <Time value={leader.at} as="moment" />
         </b>
         <span className="mid">
           <span className="mono">{leaderMoveText(leader)}</span>, {termText(leader)}, {leaderlessText(leader)}

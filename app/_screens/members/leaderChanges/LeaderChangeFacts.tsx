@@ -21,7 +21,7 @@ export function LeaderChangeFacts({ change }: { change: LeaderChange }) {
         </div>
         <div>
           <dt>Planned</dt>
-          <dd>{plannedText[change.classification]}</dd>
+          <dd>{change.isPresumed ? 'Possibly' : plannedText[change.classification]}</dd>
         </div>
         <div>
           <dt>Elections</dt>
@@ -33,9 +33,7 @@ export function LeaderChangeFacts({ change }: { change: LeaderChange }) {
           This change was derived from{' '}
           {change.imported.source === 'metrics' ? "the members' metrics" : 'the samples in Prometheus'}. It happened
           between <Time value={change.imported.earliestAt} as="clock" /> and <Time value={change.at} as="clock" />.{' '}
-          {change.planned
-            ? "etcd's counters or its log show a handover."
-            : 'The samples do not show whether it was planned.'}
+          {change.planned ? "etcd's counters suggest a handover." : 'The samples do not show whether it was planned.'}
         </p>
       )}
       {change.classification === 'unknown' && !change.imported && (

@@ -1,6 +1,6 @@
 'use client'
 
-import { leaderChangeLabels, termText } from '@/app/_charts/leaderChangeLabels'
+import { leaderChangeLabel, termText } from '@/app/_charts/leaderChangeLabels'
 import { formatClock } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { LinkButton } from '@/app/_ui/Button'
@@ -48,7 +48,7 @@ export function LeaderChangePanel({ cluster, selected, onClose }: LeaderChangePa
 function Incident({ cluster, change, onClose }: { cluster: string; change: LeaderChange; onClose: () => void }) {
   const { nowMs } = useRange()
   const { around } = comparisonWindows(change)
-  const { title, mark } = leaderChangeLabels[change.classification]
+  const { title, mark } = leaderChangeLabel(change)
   const range = `${new Date(around.fromMs).toISOString()}..${new Date(around.toMs).toISOString()}`
   return (
     <SidePanel

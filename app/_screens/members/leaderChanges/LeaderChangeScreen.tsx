@@ -1,7 +1,7 @@
 'use client'
 
 import { useMemo } from 'react'
-import { leaderChangeLabels, leaderlessText } from '@/app/_charts/leaderChangeLabels'
+import { leaderChangeLabel, leaderlessText } from '@/app/_charts/leaderChangeLabels'
 import { useStableValue } from '@/app/_charts/useStableValue'
 import { formatTimestamp } from '@/app/_client/format'
 import { useCluster, useLeaderChanges, useMembers } from '@/app/_client/queries'
@@ -67,7 +67,7 @@ function LeaderChangeDetails({ cluster, change }: { cluster: string; change: Lea
   const { around, atMs } = comparisonWindows(change)
   const range = `${new Date(around.fromMs).toISOString()}..${new Date(around.toMs).toISOString()}`
   const cause = change.causes.find(({ score }) => score > 0)
-  const { title, tone } = leaderChangeLabels[change.classification]
+  const { title, tone } = leaderChangeLabel(change)
   return (
     <div className="stack members">
       <Headline

@@ -2,7 +2,7 @@
 
 import type { UseQueryResult } from '@tanstack/react-query'
 import { useMemo } from 'react'
-import { leaderChangeLabels } from '@/app/_charts/leaderChangeLabels'
+import { leaderChangeLabel } from '@/app/_charts/leaderChangeLabels'
 import { formatDuration, plural } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
@@ -88,7 +88,7 @@ function changeColumns(nowMs: number): readonly Column<LeaderChange>[] {
       sort: (change) => change.classification,
       cell: (change) => (
         <span className="change-kind">
-          <MarkTag kind={leaderChangeLabels[change.classification].mark} />
+          <MarkTag kind={leaderChangeLabel(change).mark} />
           {leaderChangeType(change)}
         </span>
       ),
