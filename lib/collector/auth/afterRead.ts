@@ -2,7 +2,7 @@ import type { AuthEdit } from '../../contract'
 import type { AccessSurvey } from '../../etcd'
 import type { AuthChangeInput, AuthState } from '../../store'
 import { accessEdits } from './accessEdits'
-import { type AuthCalls, mayHideGrant } from './authCalls'
+import { type AuthCalls, hiddenCalls } from './authCalls'
 
 /** Decides what one read of etcd's users and roles adds to their history. It has no I/O. */
 
@@ -23,6 +23,8 @@ export interface KnownAuth {
   readonly untilMs: number
   /** How many changes the last read found beyond its revision, because they were made after its scrape. */
   readonly ahead: number
+  /** Set if the last read did not show a grant that its scrape had counted. The next scrape can count its revocation. */
+  readonly missedGrant?: boolean
 }
 
 export function afterRead(known: KnownAuth | null, read: AuthRead): { known: KnownAuth; changes: AuthChangeInput[] } {
@@ -59,7 +61,11 @@ export function afterRead(known: KnownAuth | null, read: AuthRead): { known: Kno
     ...(old.enabled === false && enabled ? [since(untilMs, { kind: 'auth-enabled' })] : []),
     ...(isDisabled ? [since(untilMs, { kind: 'auth-disabled' }, true)] : []),
   ]
-  const mayWiden = !isUnread && mayHideGrant(unexplained, found, read.calls)
+  const hidden = read.calls && hiddenCalls(read.calls, found)
+  const hidesGrant = hidden !== null && hidden.granting > 0
+  // Without the calls, any two changes that left no difference can be a grant and its revocation.
+  const mayBeUndone = hidden ? hidden.undoing > 0 && (hidesGrant || known?.missedGrant === true) : unexplained >= 2
+  const mayWiden = !isUnread && mayBeUndone
   const changes = [
     ...(survey !== null && wasDenied ? [since(accessMs, { kind: 'unreadable' })] : []),
     ...(unexplained > 0
@@ -68,5 +74,6 @@ export function afterRead(known: KnownAuth | null, read: AuthRead): { known: Kno
     ...found,
   ]
   const isCounted = counted > 0 && !isUnread
-  return { known: { state, untilMs: startedMs, ahead: isCounted ? Math.max(0, -unexplained) : 0 }, changes }
+  const next = { state, untilMs: startedMs, ahead: isCounted ? Math.max(0, -unexplained) : 0 }
+  return { known: { ...next, missedGrant: hidesGrant && unexplained > 0 && !mayWiden }, changes }
 }

@@ -38,9 +38,8 @@ export const callsIn = (handled: readonly SampleInput[]): AuthCalls =>
 export const sumOfCalls = (a: AuthCalls | null, b: AuthCalls | null): AuthCalls | null =>
   a && b && { granting: a.granting + b.granting, undoing: a.undoing + b.undoing }
 
-/** Without the calls, any two changes that left no difference can be a grant and its revocation. */
-export function mayHideGrant(unseen: number, found: readonly { edit: AuthEdit }[], calls: AuthCalls | null): boolean {
-  if (calls === null) return unseen >= 2
+/** Returns the calls that left no difference between two reads. */
+export function hiddenCalls(calls: AuthCalls, found: readonly { edit: AuthEdit }[]): AuthCalls {
   const shown = countEach((own) => found.filter(({ edit }) => Object.values(own).includes(edit.kind)).length)
-  return calls.granting > shown.granting && calls.undoing > shown.undoing
+  return { granting: calls.granting - shown.granting, undoing: calls.undoing - shown.undoing }
 }

@@ -55,3 +55,20 @@ it.each([
   })
   expect(changes[0]).toMatchObject({ edit: { kind: 'unseen' }, widens })
 })
+
+it('reports a grant that was undone between a scrape and its read', () => {
+  const survey = { enabled: true, users: [], roles: [] }
+  let known = null
+  const widened = [
+    [5, null],
+    [6, { granting: 1, undoing: 0 }],
+    [7, { granting: 0, undoing: 1 }],
+    // A user was added and deleted.
+    [9, { granting: 0, undoing: 1 }],
+  ].flatMap(([revision, calls], at) => {
+    const next = afterRead(known, { survey, revision, calls, startedMs: 10 * at, endedMs: 10 * at + 1 })
+    known = next.known
+    return next.changes.map(({ widens }) => widens)
+  })
+  expect(widened).toEqual([false, true, false])
+})
