@@ -1,4 +1,5 @@
-import { isUnfinishedList, type UnreadableResource } from '../contract'
+import { isDeepStrictEqual } from 'node:util'
+import { coversResource, isUnfinishedList, type UnreadableResource } from '../contract'
 import { timeOf } from '../core/time/instant'
 import type { FailureCause } from './failureCause'
 
@@ -54,13 +55,21 @@ export class ResourceFailures {
     if (this.#failures.size + this.#undiscovered.length > 0) this.#changed()
   }
 
-  /** Replaces the result of the previous discovery. Note the resources that it has found as unlisted first. */
-  setUndiscovered(resources: readonly string[], sinceMs: number): void {
-    const known = new Map(this.#undiscovered.map((one) => [one.resource, one]))
-    if (resources.length === known.size && resources.every((resource) => known.has(resource))) return
-    this.#undiscovered = resources.map(
-      (resource) => known.get(resource) ?? { resource, reason: 'undiscovered', since: timeOf(sinceMs) },
-    )
+  /**
+   * Replaces the result of the previous discovery. Note the resources that it has found as unlisted first.
+   * Each of `found` is recorded, or has its own failure.
+   */
+  setUndiscovered(resources: readonly string[], found: readonly string[], sinceMs: number): void {
+    const foundNames = [...new Set(found.map((name) => name.slice(name.indexOf('/') + 1)))].sort()
+    const undiscovered = resources
+      .filter((resource) => !found.includes(resource))
+      .map((resource): UnreadableResource => {
+        const since = this.#undiscovered.find((one) => one.resource === resource)?.since ?? timeOf(sinceMs)
+        const except = foundNames.filter((name) => coversResource(resource, name))
+        return { resource, ...(except.length > 0 && { except }), reason: 'undiscovered', since }
+      })
+    if (isDeepStrictEqual(undiscovered, this.#undiscovered)) return
+    this.#undiscovered = undiscovered
     this.#changed()
   }
 

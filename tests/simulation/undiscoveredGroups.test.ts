@@ -1,11 +1,14 @@
 // @module-tag slow
 
 import { afterAll, beforeAll, expect, it } from 'vitest'
+import { missingInputsOf } from '@/lib/alerts/rules/missingInput'
+import { alertRuleInput } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import { prefixRange } from '@/lib/core/text/keyBytes'
 import { withCaveats } from '@/lib/history/common/caveats'
 import { freshnessOf } from '@/lib/history/common/freshness'
 import { readsState } from '@/lib/query/caveats/reads'
+import { unreadIn } from '@/lib/query/recovery/unreadResources'
 import { breakages } from '../support/apiserver/breakages'
 import { recordedCluster } from '../support/history/readHistory'
 import { type ApiWorld, openApiWorlds } from './support/api/apiWorld'
@@ -80,3 +83,26 @@ it.each([
     { scope },
   ),
 )
+
+it('takes only the resources of a failing version for unread, in rules and after a restore', () =>
+  worlds.run(6, async (world) => {
+    breakGroup(world, 'fruit.example', 'pears')
+    world.objects.model.serve({ path: '/apis/fruit.example/v2/plums', kind: 'Plum', namespaced: true })
+    world.startRecording()
+    await seconds(20)
+    const scope = { reader: world.reader, nowMs: Date.now(), version: '' }
+    const row = await recordedCluster(world.reader, world.cluster)
+    const missingInputOf = await missingInputsOf(scope, row)
+    const judge = async (resource: string) => {
+      const measure = { kind: 'changes', windowMs: 60_000, where: { resources: [resource] } }
+      const rule = alertRuleInput.parse({
+        name: 'Fruit',
+        measure,
+        comparison: '>',
+        thresholds: [{ severity: 'warning', value: 0 }],
+      })
+      return [unreadIn(scope, row)({ resource }), await missingInputOf(rule)]
+    }
+    expect(await judge('pears.fruit.example')).toEqual([true, expect.stringContaining('cannot be read')])
+    expect(await judge('plums.fruit.example')).toEqual([false, undefined])
+  }))

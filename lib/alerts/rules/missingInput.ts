@@ -1,4 +1,4 @@
-import { type AlertRuleInput, type AlertStateName, knownUntilMs } from '../../contract'
+import { type AlertRuleInput, type AlertStateName, coversResource, knownUntilMs } from '../../contract'
 import { AppError } from '../../core/errors'
 import { dayMs } from '../../core/time/lengths'
 import { freshnessOf } from '../../history/common/freshness'
@@ -41,7 +41,12 @@ export async function missingInputsOf(scope: Scope, cluster: ClusterRow) {
   const isDirect = cluster.source === 'etcd'
   // Every scrape has this metric. Others appear only after their first event, or once a rule reads them.
   const isScraped = recorded.has('etcd_disk_wal_fsync_duration_seconds')
-  const unread = unreadable.map(({ resource }) => resource).filter((name) => !name.includes('/'))
+  const unread = unreadable.filter(({ resource }) => !resource.includes('/'))
+  const knownResources = unread.flatMap(({ resource, except = [] }) => [resource, ...except])
+  const isUnread = (typed: string) =>
+    resolveTypedResource(typed, knownResources).some((name) =>
+      unread.some(({ resource, except }) => coversResource(resource, name) && !except?.includes(name)),
+    )
 
   const hiddenInputOf = hiddenInputsOf(scope, cluster)
 
@@ -68,7 +73,7 @@ export async function missingInputsOf(scope: Scope, cluster: ClusterRow) {
     const [resource] = [
       ...parts.flatMap((part) => (typeof part === 'string' ? [] : part.resources)),
       ...dependencies.changes.flatMap(({ where }) => where.resources ?? []),
-    ].filter((typed) => resolveTypedResource(typed, unread).some((name) => unread.includes(name)))
+    ].filter(isUnread)
     if (resource !== undefined) return `The resource ${resource} cannot be read, so it is not recorded.`
     if (knownUntilMs(freshness, ...parts) !== null) return 'The input of this rule is not being recorded now.'
     return hiddenInputOf(dependencies)

@@ -27,7 +27,7 @@ export interface Served {
   readonly served: ReadonlyMap<string, ApiResource>
   /** Groups whose discovery failed. Their resources may exist although they are missing from `served`. */
   readonly unknownGroups: ReadonlySet<string>
-  /** The names of what those groups can have in addition, within the scope. */
+  /** The names of what those groups can have, within the scope. */
   readonly undiscovered: readonly string[]
   /** The resources from which the head revision can be read. */
   readonly references: readonly ApiResource[]
@@ -68,9 +68,7 @@ export async function discoverServed(settings: ClusterSettings, context: ReadCon
   const { unknownGroups, resources } = await discover(context)
   const recorded = resources.flatMap(inScope(settings))
   const served = new Map(recorded.map((resource) => [resourceName(resource), resource]))
-  const undiscovered = [...unknownGroups]
-    .flatMap((group) => undiscoveredResources(group, settings))
-    .filter((name) => !served.has(name))
+  const undiscovered = [...unknownGroups].flatMap((group) => undiscoveredResources(group, settings))
   return { served, unknownGroups, undiscovered, references: headCandidates(recorded, resources) }
 }
 

@@ -47,7 +47,7 @@ export async function initialSnapshot(
     unreadable.map(({ resource }) => resource),
     beganMs,
   )
-  failures.setUndiscovered(undiscovered, beganMs)
+  failures.setUndiscovered(undiscovered, [...served.keys()], beganMs)
   const start = { revision: wanted ?? head.latest, atMs: clock.nowMs() }
   const ranges = [...served]
     .filter(([name]) => !unreadable.some(({ resource }) => resource === name))

@@ -103,8 +103,7 @@ export async function* watchSession(
     // A list that fails takes a while to be reported, and its objects are missing meanwhile.
     for (const name of [...added.map(({ resource }) => resourceName(resource)), ...parked])
       if (positions.frontierOf(name) === 0n) failures.noteUnlisted([name], positions.noteMissing(name, absent).atMs)
-    const neverServed = undiscovered.filter((name) => !watched.has(name) && !parked.includes(name))
-    failures.setUndiscovered(neverServed, absent.atMs)
+    failures.setUndiscovered(undiscovered, [...served.keys(), ...watched.keys(), ...parked], absent.atMs)
     positions.noteUnknownGroups(unknownGroups, absent)
     return { streams, gone }
   }

@@ -11,6 +11,7 @@ export const unreadableResource = z.object({
     .describe(
       'For example `deployments.apps`, `shop/pods` if the scope lists namespaces, or `*.example.com` for a whole API group.',
     ),
+  except: z.array(z.string()).optional().describe('For a whole API group, those of its resources that are known.'),
   reason: z
     .enum(unreadableReasonIds)
     .describe(

@@ -17,7 +17,8 @@ export const readableResources: Check = {
       'Not examined',
     )
     const notes = limits === null ? [] : [`${limits}.`]
-    if (problems.length === 0 && unreadable.some(({ reason }) => reason === 'forbidden')) return unknown(`${limits}.`)
+    const isUnexamined = unreadable.some(({ reason }) => reason === 'forbidden' || reason === 'undiscovered')
+    if (problems.length === 0 && isUnexamined) return unknown(`${limits}.`)
     if (problems.length === 0) return passed('The API server can read every resource that was examined.', ...notes)
     const isBroken = problems.some(({ reason }) => ['decryption', 'decoding', 'conversion'].includes(reason))
     return (isBroken ? failed : warning)([...unreadableSentences(problems), ...notes], ...unreadableRemedies(problems))

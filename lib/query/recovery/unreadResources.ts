@@ -9,10 +9,10 @@ import type { ChangeRow, ClusterRow } from '../../store/store'
 
 const unreadOf = ({ nowMs }: Scope, cluster: ClusterRow) => snapshotOf(cluster, nowMs)?.document.unreadable ?? []
 
-function partsOf({ resource }: UnreadableResource) {
+function partsOf({ resource, except = [] }: UnreadableResource) {
   const [name = '', namespace] = resource.split('/').reverse()
   const [plural = '', ...group] = name.split('.')
-  return { resource: recordedResource({ plural, group: group.join('.') }), namespace }
+  return { resource: recordedResource({ plural, group: group.join('.') }), namespace, except }
 }
 
 /** Returns a test for the changes whose object has an unknown state now. */
@@ -20,8 +20,10 @@ export function unreadIn(scope: Scope, cluster: ClusterRow): (change: ChangeRow)
   const unread = unreadOf(scope, cluster).map(partsOf)
   return (change) =>
     unread.some(
-      ({ resource, namespace }) =>
-        coversResource(resource, change.resource ?? '') && (namespace === undefined || namespace === change.namespace),
+      ({ resource, namespace, except }) =>
+        coversResource(resource, change.resource ?? '') &&
+        !except.includes(change.resource ?? '') &&
+        (namespace === undefined || namespace === change.namespace),
     )
 }
 

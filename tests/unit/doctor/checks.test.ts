@@ -38,6 +38,7 @@ it.each([
   ['decryption', 'failed'],
   ['flow-control', 'warning'],
   ['forbidden', 'unknown'],
+  ['undiscovered', 'unknown'],
 ])('rates a resource that is unreadable because of %s as %s', (reason, status) => {
   const result = resultsOf([], { origin: 'apiserver', unreadable: [{ resource: 'secrets', reason }] })[
     'readable-resources'
