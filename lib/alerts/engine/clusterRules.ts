@@ -216,7 +216,8 @@ export class ClusterRules {
       const { severity, activeMs, firedMs } = alert
       const labels = stored?.labels ?? alert.labels
       const run = stored?.annotations.run ?? alert.details.run
-      const ending = { labels, severity, run, activeMs, startsMs: firedMs ?? activeMs, endsMs }
+      const { member_id: memberId } = alert.details
+      const ending = { labels, severity, run, memberId, activeMs, startsMs: firedMs ?? activeMs, endsMs }
       return this.#checkEnd(rule, ending, view.nowMs, lost)
     }
   }

@@ -22,6 +22,8 @@ export interface EndingAlert {
   readonly severity: Severity
   /** The run that it named last. Its label `name` is then that of the series. */
   readonly run?: string | undefined
+  /** The member that it was last measured on. Some alerts have the label `member_id` only while a name repeats. */
+  readonly memberId?: string | undefined
   readonly activeMs: number
   readonly startsMs: number
   /** When its condition became false. */

@@ -1,4 +1,5 @@
 import type { AlertRuleInput } from '../../contract'
+import { listedName } from '../../core/cluster/memberName'
 import type { Scope } from '../../history/common/scope'
 import { mayHaveUnseenAlarm } from '../../history/members/unseenAlarm'
 import { criticalFaultsOf, faultsOfTitle, subjectsOf } from '../../incidents/faultEnds'
@@ -11,6 +12,8 @@ import type { EndingAlert } from './lostKeys'
 
 /** Finds the members, quorum and alarms that an alert is about, and lets their states decide its end. */
 
+type VerdictOf = (subjects: readonly Subject[]) => Promise<EndVerdict | undefined>
+
 /** Returns undefined if the members' states leave the decision to the rule's other data. */
 export async function subjectEndOf(
   scope: Scope,
@@ -19,7 +22,8 @@ export async function subjectEndOf(
   alert: EndingAlert,
 ): Promise<EndVerdict | undefined> {
   const present = presentOf(row, scope.nowMs)
-  const verdictOf = (subjects: readonly Subject[]): EndVerdict | undefined => {
+  const verdictOf: VerdictOf = async (given) => {
+    const subjects = await withLastNames(scope, row, alert, given, present)
     const end = endOfAll(subjects, present)
     if (end !== 'removed') return end === 'lasts' ? 'undecided' : end === 'works' ? null : undefined
     const began = row.epochs.findLast(({ startedMs }) => startedMs <= alert.activeMs)?.etcdClusterId
@@ -29,9 +33,9 @@ export async function subjectEndOf(
     )
     return { removedMembers: [...new Set(removed)] }
   }
-  const { incident, member: name, member_id: id, type = '' } = alert.labels
+  const { incident, member: name, member_id: id = alert.memberId, type = '' } = alert.labels
   if (incident !== undefined) return incidentEnd(scope, row, incident, alert, present, verdictOf)
-  const member: Subject[] = name === undefined ? [] : [await memberOf(scope, row, alert, { id, name }, present)]
+  const member: Subject[] = name === undefined ? [] : [{ kind: 'member', id, name }]
   switch (rule.name) {
     case 'etcdInsufficientMembers':
       return verdictOf([{ kind: 'quorum' }])
@@ -39,7 +43,7 @@ export async function subjectEndOf(
       return verdictOf([{ kind: 'alarm', type }])
     case 'etcdQuorumAtRisk':
       // The removal of any member can leave too few for the rule, even of one that was never seen to fail.
-      return verdictOf([{ kind: 'spare voter' }]) === null
+      return (await verdictOf([{ kind: 'spare voter' }])) === null
         ? null
         : verdictOf(await votersOf(scope, row, alert, present))
     case 'etcdMembersDown':
@@ -49,11 +53,14 @@ export async function subjectEndOf(
       return verdictOf(member)
     case 'etcdHashDivergence':
       // A member that works can still have other data.
-      return verdictOf(member) ?? undefined
-    default:
+      return (await verdictOf(member)) ?? undefined
+    default: {
       // A rule can use the label `member` for something else, but only the series of etcd's members have their ID.
       // A member that works leaves the decision to the rule's data.
-      return id === undefined ? undefined : (verdictOf(member) ?? undefined)
+      const verdict = id === undefined ? undefined : ((await verdictOf(member)) ?? undefined)
+      // A state can know about a member that is down, as it does that its alarm was disarmed.
+      return verdict === 'undecided' && alert.labels.member_id === undefined ? undefined : verdict
+    }
   }
 }
 
@@ -63,7 +70,7 @@ async function incidentEnd(
   id: string,
   { severity }: EndingAlert,
   present: Present | null,
-  verdictOf: (subjects: readonly Subject[]) => EndVerdict | undefined,
+  verdictOf: VerdictOf,
 ): Promise<EndVerdict> {
   const found = await scope.reader.incident(row, id)
   if (found === null) return null
@@ -71,10 +78,10 @@ async function incidentEnd(
   const incident = incidentOf(found.record)
   // The critical alert ends with the critical part. The warning stays for the rest.
   const faults = severity === 'critical' ? criticalFaultsOf(incident) : (incident.faults ?? [])
-  const verdict = verdictOf(faults.flatMap(subjectsOf))
+  const verdict = await verdictOf(faults.flatMap(subjectsOf))
   // If nothing is left for a warning, the page itself must say that the member of its title was removed.
   const isLast = severity === 'critical' && verdict === null && incident.to !== null
-  const removal = isLast ? verdictOf(faultsOfTitle(incident).flatMap(subjectsOf)) : null
+  const removal = isLast ? await verdictOf(faultsOfTitle(incident).flatMap(subjectsOf)) : null
   if (removal && typeof removal === 'object') return removal
   const unseen = (incident.faults ?? []).filter(({ isEndUnseen }) => isEndUnseen)
   if (present === null && unseen.some((fault) => subjectsOf(fault).length > 0)) return 'no-source'
@@ -83,17 +90,27 @@ async function incidentEnd(
   return verdict ?? (isTakenOver ? 'end-unseen' : null)
 }
 
-/** A member that has left the list is known by the name in its states, so that a namesake is not taken for its successor. */
-async function memberOf(
+/**
+ * A member that has left the list is known by the last name in its states. That has an address if a namesake was listed
+ * with it, so the namesake is not taken for its successor.
+ */
+async function withLastNames(
   { reader, nowMs }: Scope,
   row: ClusterRow,
   alert: EndingAlert,
-  { id, name }: { id: string | undefined; name: string },
+  subjects: readonly Subject[],
   present: Present | null,
-): Promise<Subject> {
-  const hasLeft = id !== undefined && present?.members.every((one) => one.id !== id)
-  const states = hasLeft ? await reader.memberStates(row, alert.activeMs, nowMs) : []
-  return { kind: 'member', id, name: states.findLast(({ memberId }) => memberId === id)?.name || name }
+): Promise<readonly Subject[]> {
+  const isAmbiguous = (one: Subject): one is Extract<Subject, { kind: 'member' }> =>
+    one.kind === 'member' &&
+    one.id !== undefined &&
+    listedName(one.name, one.id) === one.name &&
+    present?.members.every(({ id }) => id !== one.id) === true
+  if (!subjects.some(isAmbiguous)) return subjects
+  const states = await reader.memberStates(row, alert.activeMs, nowMs)
+  return subjects.map((one) =>
+    isAmbiguous(one) ? { ...one, name: states.findLast(({ memberId }) => memberId === one.id)?.name || one.name } : one,
+  )
 }
 
 /** Returns the voters at any time of the alert, or only those that were in one of these states. */

@@ -5,8 +5,8 @@ import { moreExtreme, type RuleCondition } from './stateMachine'
 import type { StateView } from './states/state'
 
 /**
- * If a namesake joins or leaves, a member's series gain or lose `member_id`, and `to` and `from` switch between its name
- * and its ID. An open alert about the same IDs keeps its labels, because they are its identity (ADR 0220).
+ * If a namesake joins or leaves, a member's series gain or lose `member_id`, and `to`, `from` and `owner` switch between
+ * its name and its ID. An open alert about the same IDs keeps its labels, because they are its identity (ADR 0220).
  */
 
 type Described = Pick<Measured, 'labels' | 'details'>
@@ -14,6 +14,7 @@ type Described = Pick<Measured, 'labels' | 'details'>
 const peerDetails = [
   ['to', 'toId'],
   ['from', 'fromId'],
+  ['owner', 'ownerId'],
 ] as const
 
 /** Gives each series the labels of the open alert about the same members. */
@@ -51,7 +52,8 @@ export function presentLabels({ labels, details }: Described, view: StateView): 
   return present
 }
 
-const isAboutMember = ({ labels }: Described) => (labels.member ?? labels.to ?? labels.from) !== undefined
+const isAboutMember = ({ labels }: Described) =>
+  labels.member !== undefined || peerDetails.some(([label]) => labels[label] !== undefined)
 
 /** A name that has begun to repeat no longer gives an ID, but the series' alert remembers it. */
 function withPeerIds(series: Measured, alert: Described | undefined, view: StateView): Measured {
@@ -64,7 +66,7 @@ function withPeerIds(series: Measured, alert: Described | undefined, view: State
 
 function idsKey({ labels, details = {} }: Described): string {
   const ids = { ...labels }
-  if (labels.member !== undefined && typeof details.member_id === 'string') ids.member_id ??= details.member_id
+  if (labels.member !== undefined && details.member_id !== undefined) ids.member_id ??= details.member_id
   for (const [label, detail] of peerDetails) if (details[detail] !== undefined) ids[label] = details[detail]
   return labelsKey(ids)
 }

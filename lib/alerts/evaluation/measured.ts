@@ -11,6 +11,8 @@ type PlainDetail =
   | 'shownTo'
   | 'toId'
   | 'fromId'
+  | 'ownerId'
+  | 'member_id'
   | 'key'
   | 'resource'
   | 'namespace'

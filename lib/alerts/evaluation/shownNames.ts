@@ -7,7 +7,7 @@ import type { MetricView } from './view'
 export function withShownNames(measured: Measured, view: MetricView): Measured {
   const { labels, details } = measured
   // An alert that began before the membership changed has its former labels.
-  const ownId = labels.member !== undefined && typeof details?.member_id === 'string' ? details.member_id : undefined
+  const ownId = labels.member === undefined ? undefined : details?.member_id
   const to = details?.toId === undefined ? labels.to : presentLabels(measured, view).to
   const shownMember = view.target.displayNameOf(labels.member_id ?? ownId)
   const shownTo = view.target.displayNameOf(to) ?? (to === labels.to ? undefined : to)

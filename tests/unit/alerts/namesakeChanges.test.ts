@@ -88,7 +88,7 @@ describe.each([
     if (hasB(0)) expect(alerts[0].summary).toContain('from other to default')
   })
 
-  it.each(['to', 'from'])('the alert of a link keeps its label `%s`, and resolves', async (label) => {
+  it.each(['to', 'from', 'owner'])('the alert of a link keeps its label `%s`, and resolves', async (label) => {
     const measure = { kind: 'expression', expression: { op: 'latest', metric: 'link', where: [] } }
     const rule = { ...builtInNamed('etcdMemberCommunicationSlow').rule, measure }
     const withFault = (isListed) => {

@@ -173,6 +173,22 @@ describe('a notification', () => {
   })
 
   it.each([
+    ['a namesake has joined before', 'm1@old:2379', { removedMembers: ['m1@old:2379'] }],
+    ['a successor has joined after', 'm1', null],
+  ])("ends the alert of an incident if %s its member's removal", async (_, lastName, reason) => {
+    const record = recordOf()
+    const fault = { id: 'member m1', kind: 'down', members: ['m1'], memberIds: { m1: 'a0' }, from: now, to: now }
+    const diagnosis = { causes: [], faults: [fault] }
+    const reader = {
+      ...fakeReader(record),
+      incident: async () => ({ record: { fromMs: nowMs, toMs: nowMs, mergedInto: null, diagnosis } }),
+      memberStates: async () => ['m1', lastName].map((name) => ({ memberId: 'a0', name })),
+    }
+    const ended = { labels: { incident: 'i' }, severity: 'warning', activeMs: 0, startsMs: 0, endsMs: nowMs }
+    expect(await endCheckOf(reader, record.clusters[0])(churn, ended, nowMs)).toEqual(reason)
+  })
+
+  it.each([
     ['no put follows', { puts: 0 }, 'undecided'],
     ['a put follows', { puts: 4 }, null],
     ['only one of two members has puts', { puts: 4, idleMembers: 1 }, 'undecided'],
