@@ -1,6 +1,6 @@
 import { type AlertRuleInput, type ChangeRecord, hasAlertPerChange } from '../../contract'
 import { countedSeries } from '../evaluation/countedSeries'
-import { seriesLimit } from '../evaluation/evaluate'
+import { evaluate, seriesLimit } from '../evaluation/evaluate'
 import { eventSeries } from '../evaluation/eventSeries'
 import { labelsKey } from '../evaluation/measured'
 import { evaluateWithHolds, type PreparedRule, prepareRule } from '../evaluation/preparedRule'
@@ -62,9 +62,10 @@ export class AnnouncingRule {
     const bursts = previous && { ...previous, alerts: previous.alerts.filter(isBurst) }
     const withBursts = (alerts: readonly AlertState[] = []) => ({ ...state, alerts: [...state.alerts, ...alerts] })
     try {
-      const update = await evaluateWithHolds(this.burst, withoutRareSeries(view, this.burst.rule), bursts, options)
-      const timed = update.state.alerts.map((alert) => withLastChange(alert, state.alerts))
-      return { state: withBursts(timed), steps: [...steps, ...update.steps], records }
+      const burstView = withoutRareSeries(view, this.burst.rule)
+      const update = await evaluateWithHolds(this.burst, burstView, bursts, options)
+      const alerts = withCountedChanges(update.state.alerts, this.burst, burstView)
+      return { state: withBursts(alerts), steps: [...steps, ...update.steps], records }
     } catch (error) {
       return { state: withBursts(bursts?.alerts), steps, records, error }
     }
@@ -86,14 +87,22 @@ function asEvent(alert: AlertState): AlertState {
   return { ...alert, changes: { recent, talliedThrough: id } }
 }
 
-/** A burst has the labels of the alerts that announce its changes, except `revision`, unless they are an overflow. */
-function withLastChange(burst: AlertState, announcing: readonly AlertState[]): AlertState {
-  const key = labelsKey(burst.labels)
-  const withoutRevision = ({ revision: _, ...labels }: AlertState['labels']) => labels
-  const timesMs = announcing
-    .filter(({ labels }) => labelsKey('revision' in burst.labels ? labels : withoutRevision(labels)) === key)
-    .flatMap(({ changes }) => changes?.recent.at(-1)?.atMs ?? [])
-  return timesMs.length === 0 ? burst : { ...burst, lastChangeMs: Math.max(...timesMs) }
+/** A burst keeps enough changes to show whether those after a silence reach its threshold, within these bounds. */
+const [minBurstChanges, maxBurstChanges] = [100, 1_000]
+
+function withCountedChanges(
+  bursts: readonly AlertState[],
+  { expression }: PreparedRule,
+  view: MetricView,
+): readonly AlertState[] {
+  if (bursts.length === 0) return bursts
+  const series = new Map(evaluate(expression, view).map((one) => [labelsKey(one.labels), one]))
+  return bursts.map((alert) => {
+    const { value, counted } = series.get(labelsKey(alert.labels)) ?? {}
+    // An alert that is held or kept firing has an earlier value, and keeps the changes of that.
+    if (counted === undefined || value !== alert.value) return alert
+    return { ...alert, burst: counted(Math.min(Math.max(alert.threshold + 1, minBurstChanges), maxBurstChanges)) }
+  })
 }
 
 /** In a flood, the series that reach no threshold would exceed the limit, and hide a burst among them. */

@@ -1,5 +1,6 @@
 import { badRequest } from '../../core/errors'
 import { firstIndex } from '../../core/firstIndex'
+import { groupBy } from '../../core/groupBy'
 import type { FedChange } from '../../history/changes/feed/readFeed'
 import { detailsOf } from './changeLabels'
 import { type Details, type Labels, labelsKey, type Measured } from './measured'
@@ -82,7 +83,18 @@ export class ChangeTally {
         `More than ${tallyLimit} changes match within the window. Add a filter or shorten the window.`,
       )
     }
-    const found = [...this.#counts.values()].map(({ labels, count, details }) => ({ labels, value: count, details }))
+    let byGroup: ReadonlyMap<string, Entry[]> | undefined
+    const found = [...this.#counts].map(([group, { labels, count, details }]): Measured => {
+      const counted: Measured['counted'] = (limit) => {
+        byGroup ??= groupBy(this.#entries.slice(this.#first, this.#next), (entry) => entry.group)
+        const entries = byGroup.get(group) ?? []
+        const latest = entries
+          .slice(-limit)
+          .flatMap(({ details: { changeId }, atMs }) => (changeId === undefined ? [] : [[changeId, atMs] as const]))
+        return { sinceMs: entries[0]?.atMs ?? nowMs, latest }
+      }
+      return { labels, value: count, details, counted }
+    })
     return found.length === 0 && this.#options.zeroIfEmpty ? [{ labels: {}, value: 0 }] : found
   }
 

@@ -1,4 +1,4 @@
-import type { ChangeRecord, Quote } from '../../contract'
+import type { BurstChanges, ChangeRecord, Quote } from '../../contract'
 import type { OwnText } from '../../core/text/recordedText'
 
 /** Evaluation results are labelled values, like Prometheus instant vectors. */
@@ -35,6 +35,8 @@ export interface Measured {
   readonly value: number
   readonly details?: Details
   readonly changes?: AnnouncedChanges | undefined
+  /** For a count of changes, returns up to `limit` of them. Call it before the tally advances. */
+  readonly counted?: (limit: number) => BurstChanges
 }
 
 /** What a series that announces changes remembers of them. */

@@ -1,4 +1,4 @@
-import type { ChangeRecord, Severity } from '../../contract'
+import type { BurstChanges, ChangeRecord, Severity } from '../../contract'
 import type { AnnouncedChanges, Details, Labels } from './measured'
 
 /** One pending or firing alert: one severity of one series. It is JSON-safe, because it is stored across restarts. */
@@ -11,8 +11,8 @@ export interface AlertState {
   readonly changes?: AnnouncedChanges | undefined
   /** The last change that it announced, if its rule was then edited to measure a rate. Numbering continues from it. */
   readonly lastAnnounced?: ChangeRecord
-  /** For a burst, the time of the newest change that its rule has announced. */
-  readonly lastChangeMs?: number
+  /** Set for the alert of a higher threshold, if its rule announces changes. */
+  readonly burst?: BurstChanges
   readonly phase: 'pending' | 'firing'
   readonly threshold: number
   /** Null while data is missing or the value is NaN. */

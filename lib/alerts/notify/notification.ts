@@ -37,8 +37,8 @@ const changeFields = {
   changeId: z.string().optional(),
   /** The same change, if the alert announces it. */
   change: changeRecord.optional(),
-  /** For a burst of changes, the time of the newest one. */
-  lastChangeMs: z.number().optional(),
+  /** Set if the text stands for several changes that it does not describe, to their number. */
+  changeCount: z.number().optional(),
 }
 
 export const notifiedAlert = z.object({
@@ -81,7 +81,13 @@ export const notifiedAlert = z.object({
     .object({ id: z.string(), title: z.string(), rank: z.number().optional(), lead: z.string().optional() })
     .optional(),
   ...changeFields,
-  /** True if the texts do not describe `change` yet, because the stored alert is about a later one. */
+  /** For a burst, the time of `changeId`. */
+  lastChangeMs: z.number().optional(),
+  /** True if a burst can have more unsilenced changes than `value`. */
+  isLowerBound: z.boolean().optional(),
+  /** True if a burst reaches its threshold only with silenced changes. */
+  isSilencedBurst: z.boolean().optional(),
+  /** True if the texts do not describe `changeId` yet, because the stored alert is about a later one. */
   needsDescription: z.boolean().optional(),
   /** The other changes of the alert that the channel has not received. */
   earlierChanges: z.array(z.object({ summary: z.string(), labels, annotations: labels, ...changeFields })).optional(),
@@ -181,7 +187,6 @@ export function notifiedAlertOf(alert: AcknowledgeableAlert): NotifiedAlert {
     summary: alert.summary,
     ...(alert.changeId !== undefined && { changeId: alert.changeId }),
     ...(alert.change && { change: alert.change }),
-    ...(alert.lastChangeMs !== undefined && { lastChangeMs: alert.lastChangeMs }),
     ...(alert.wordings && { wordings: alert.wordings }),
     value: alert.value,
     evaluatedMs: alert.evaluatedMs,

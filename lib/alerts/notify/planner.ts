@@ -9,6 +9,7 @@ import type { DecryptedChannel } from './channels/decryptedChannel'
 import { allowancesAt } from './events/allowance'
 import { labelsOfChange, unsentChangesOf, withChanges, withoutChanges } from './events/memberChanges'
 import { eventRuleOf, planEvents } from './events/planEvents'
+import { withoutSilenced } from './events/withoutSilenced'
 import { firingAlerts } from './firingAlerts'
 import type { GroupDocument, GroupMember, Mute } from './groupDocument'
 import { boundedKey, groupKeyOf, groupLabelsOf } from './groupKey'
@@ -215,7 +216,9 @@ export class Planner {
 
   /** Merges the stored alert into its group, with those of its new changes that are meant for the channel. */
   #update(group: TouchedGroup, alert: AcknowledgeableAlert, step?: Step): void {
-    const copy = notifiedAlertOf(alert)
+    const stored = notifiedAlertOf(alert)
+    const before = alert.burst && group.document.members.find((one) => one.alert.id === alert.id)?.alert
+    const copy = alert.burst ? withoutSilenced(stored, alert.burst, this.#silencing, before) : stored
     merge(group, copy, alert.supersededBy)
     const { recentChanges: recent } = alert
     if (recent === undefined) return
@@ -444,15 +447,7 @@ export class Planner {
     const isLeftOut = isChangeEvent(alert) && !told
     if (isLeftOut || (overMs !== null && this.#silencing.covers(alert.labels, overMs)))
       return { by: 'silence', untilMs: nowMs + dayMs }
-    // A burst that a silence covered from its start is sent only if it goes on afterwards.
-    const isCovered = (atMs: number) => this.#silencing.covers(alert.labels, atMs)
-    if (
-      !told &&
-      alert.lastChangeMs !== undefined &&
-      isCovered(alert.activeMs ?? alert.startsMs) &&
-      isCovered(alert.lastChangeMs)
-    )
-      return { by: 'silence', untilMs: nowMs + inhibitionCheckMs }
+    if (!told && alert.isSilencedBurst) return { by: 'silence', untilMs: nowMs + inhibitionCheckMs }
     const silence = this.#silencing.of(alert.labels, nowMs)
     return silence && { by: overMs === null ? 'silence' : 'later silence', untilMs: silence.endsMs }
   }

@@ -12,6 +12,8 @@ export interface Silencing {
   readonly hasIncidents: boolean
   /** Whether `of` has a result. It does not look for the end, so it is fast for many different times. */
   covers(labels: Readonly<Record<string, string>>, atMs: number): boolean
+  /** Whether `covers` is true for any time of this period. */
+  overlaps(labels: Readonly<Record<string, string>>, fromMs: number, toMs: number): boolean
 }
 
 /** An ended silence still applies to the changes that were made during it, which can be reported much later. */
@@ -38,7 +40,12 @@ export function compileSilences(silences: readonly SilenceRow[], fromMs = 0): Si
       ({ matches, silence: { startsMs, endsMs, schedule = [] } }) =>
         startsMs <= atMs && atMs < endsMs && matches(labels) && (schedule.length === 0 || isScheduled(schedule, atMs)),
     )
-  return { covers, of: among(compiled), ofIncident: among(ofIncidents), hasIncidents: ofIncidents.length > 0 }
+  const overlaps: Silencing['overlaps'] = (labels, sinceMs, toMs) =>
+    compiled.some(
+      ({ matches, silence }) =>
+        matches(labels) && windowOf({ ...silence, endsMs: Math.min(silence.endsMs, toMs + 1) }, sinceMs) !== null,
+    )
+  return { covers, overlaps, of: among(compiled), ofIncident: among(ofIncidents), hasIncidents: ofIncidents.length > 0 }
 }
 
 /** Remembers its last result, because all alerts are checked at the same time and time zones are slow. */

@@ -19,6 +19,7 @@ export function defaultSummary(
     changes: announced,
   }: Pick<AlertState, 'value' | 'threshold' | 'labels'> & Partial<Pick<AlertState, 'details' | 'changes'>>,
   unit: string,
+  isLowerBound = false,
 ): Wording {
   const series = Object.entries(labels)
     .filter(
@@ -48,10 +49,11 @@ export function defaultSummary(
   const event = countedEvent(measure)
   // `details.changes` is preferred, because its text also says how many leader changes have an unknown type.
   const changes = event === 'unplanned leader change' ? details?.changes : undefined
+  const bound = isLowerBound ? 'at least ' : ''
   const finding =
     event === null
-      ? `${name}: ${valueText(value, unit)}`
-      : worded`${changes ?? plural(value, event)} in the last ${windowText(measure)}`
+      ? `${name}: ${bound}${valueText(value, unit)}`
+      : worded`${bound}${changes ?? plural(value, event)} in the last ${windowText(measure)}`
   const subject = event === null ? '' : `${name}: `
   const limit = comparison === 'any' ? '' : ` (threshold ${valueText(threshold, unit)})`
   return worded`${cluster}: ${subject}${finding}${where}${limit}${latest === null ? '' : worded`. Latest: ${latest}`}`

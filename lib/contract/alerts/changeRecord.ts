@@ -14,6 +14,14 @@ export const changeRecord = z.object({
 })
 export type ChangeRecord = z.infer<typeof changeRecord>
 
+/** The changes that the alert of a burst counts, so that a channel can leave out the silenced ones. */
+export interface BurstChanges {
+  /** The time of the oldest one. */
+  readonly sinceMs: number
+  /** The newest ones, oldest first. */
+  readonly latest: readonly (readonly [id: string, atMs: number])[]
+}
+
 /** An alert keeps the records of this many changes, and a message describes as many of them. */
 export const maxRecentChanges = 20
 

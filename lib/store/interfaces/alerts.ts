@@ -1,4 +1,4 @@
-import type { ChangeRecord, Severity, Wording, Wordings } from '../../contract'
+import type { BurstChanges, ChangeRecord, Severity, Wording, Wordings } from '../../contract'
 import type { ClusterRef, Ownership } from './identity'
 
 /**
@@ -89,8 +89,7 @@ export interface AcknowledgeableAlert extends AlertRow {
   readonly change?: ChangeRecord | undefined
   /** Its last changes, oldest first. They include `change`. */
   readonly recentChanges?: readonly ChangeRecord[] | undefined
-  /** For a burst of changes, the time of the newest one. */
-  readonly lastChangeMs?: number | undefined
+  readonly burst?: BurstChanges | undefined
 }
 
 export interface AlertTransitionInput {

@@ -83,7 +83,10 @@ export function asSeen({ alert, changes }: GroupMember, count = changes?.total ?
   const isDescribed = isOverflow || change.id === alert.change.id
   const annotations = { ...(isDescribed && alert.annotations), ...changeAnnotations(changes.recent, true) }
   const seen = { ...alert, annotations, change, changeId: change.id }
-  if (isOverflow) return withSummary(seen, [overflowSummary(alert.cluster, alert.rule, count, alert.labels.author)])
+  if (isOverflow)
+    return withSummary({ ...seen, changeCount: count }, [
+      overflowSummary(alert.cluster, alert.rule, count, alert.labels.author),
+    ])
   if (isDescribed) return seen
   const summary = `${alert.cluster}: ${alert.rule}: ${undescribed(change)}`
   return { ...seen, summary, wordings: undefined, needsDescription: true }
@@ -118,12 +121,14 @@ export function asNew(member: GroupMember): NotifiedAlert {
     change,
     changeId: change.id,
   })
-  const earlierChanges = earlier.map((change) => entryOf(change, `${alert.cluster}: ${undescribed(change)}`))
+  const earlierChanges: NotifiedAlert['earlierChanges'] = earlier.map((change) =>
+    entryOf(change, `${alert.cluster}: ${undescribed(change)}`),
+  )
   const omitted = count - 1 - earlier.length
   if (omitted > 0) {
     const oldest = { ...(earlier[0] ?? alert.change), author: 'authors that History names' }
     const summary = `${plural(omitted, 'earlier change')}, which only History lists`
-    earlierChanges.push(entryOf(oldest, summary, { omitted: String(omitted) }))
+    earlierChanges.push({ ...entryOf(oldest, summary, { omitted: String(omitted) }), changeCount: omitted })
   }
   return { ...alert, earlierChanges }
 }

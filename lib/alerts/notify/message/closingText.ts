@@ -2,7 +2,7 @@ import { alertsHref, isChangeEvent, screenHref } from '../../../contract'
 import { externalHref } from '../../../core/basePath'
 import { plural } from '../../../format/units'
 import { isoOf, type NotifiedAlert } from '../notification'
-import { authorOf, changeMsOf, countsChanges } from './entries'
+import { authorOf, changeMsOf, countOf, countsChanges } from './entries'
 import { oneLine } from './entryText'
 import type { Line } from './lines'
 
@@ -27,7 +27,7 @@ export function omissionLines(
     ? screenHref(cluster, 'history', range === null ? { at: changeId } : { range })
     : alertsHref(cluster, firing ? 'firing' : 'history')
   const links = isStored === false ? [] : [{ label: 'Full list', url: externalHref(externalUrl, list) }]
-  return [{ text: `and ${omitted.length} more${names.length === 0 ? '' : `, by ${names.join(', ')}`}.`, links }]
+  return [{ text: `and ${countOf(omitted)} more${names.length === 0 ? '' : `, by ${names.join(', ')}`}.`, links }]
 }
 
 function rangeOf(changes: readonly NotifiedAlert[]): string | null {

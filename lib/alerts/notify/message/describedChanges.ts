@@ -1,4 +1,4 @@
-import type { AlertRuleInput, ChangeRecord } from '../../../contract'
+import { type AlertRuleInput, type ChangeRecord, isChangeEvent } from '../../../contract'
 import { changeSentence } from '../../../format/changeSentence'
 import { authorsOf } from '../../../history/audit/auditItem'
 import { changeWithId } from '../../../history/changes/changeWithId'
@@ -7,6 +7,7 @@ import type { ClusterRow, StoreReader } from '../../../store'
 import { detailsOf } from '../../evaluation/changeLabels'
 import type { Labels } from '../../evaluation/measured'
 import { plainValues } from '../../rules/alertTexts'
+import { defaultSummary } from '../../rules/defaultSummary'
 import { fillTemplate } from '../../rules/template'
 import { textOf } from '../../rules/wording'
 import type { NotifiedAlert } from '../notification'
@@ -23,7 +24,7 @@ export async function describedChanges(
   alert: NotifiedAlert,
   rule: AlertRuleInput | undefined,
 ): Promise<DescribedChanges> {
-  async function detailsOfRecord(change: ChangeRecord | undefined): Promise<Labels | null> {
+  async function detailsOfRecord(change: Pick<ChangeRecord, 'id' | 'author'> | undefined): Promise<Labels | null> {
     const row = change && (await changeWithId(reader, cluster, change.id))
     if (!row) return null
     const by = (await authorsOf({ reader }, cluster, [row]))(row)
@@ -41,15 +42,27 @@ export async function describedChanges(
       return { ...entry, summary: `${cluster.name}: ${changeSentence(labels)}`, labels, change }
     }),
   )
-  const details = alert.needsDescription ? await detailsOfRecord(alert.change) : null
+  const newest = alert.change ?? { id: alert.changeId ?? '', author: '' }
+  const details = alert.needsDescription ? await detailsOfRecord(newest) : null
   return { ...(alert.earlierChanges && { earlierChanges }), ...(details && textsOf(alert, details, rule)) }
 }
 
 function textsOf(alert: NotifiedAlert, details: Labels, rule: AlertRuleInput | undefined) {
   // The label `name` stands in for a name that is taken from a value.
   const labels = { ...details, ...alert.labels, ...(details.name !== undefined && { name: details.name }) }
-  const values = { plain: plainValues(alert, rule), labels }
+  const plain = plainValues(alert, rule)
+  const values = { plain: { ...plain, ...(alert.isLowerBound && { value: `at least ${plain.value}` }) }, labels }
   const filled = Object.entries(rule?.annotations ?? {}).map(([name, text]) => [name, fillTemplate(text, values)])
   const annotations: Record<string, string> = { ...Object.fromEntries(filled), ...alert.annotations }
-  return { annotations, summary: annotations.summary ?? `${alert.cluster}: ${alert.rule}: ${changeSentence(details)}` }
+  return { annotations, summary: annotations.summary ?? `${leadOf(alert, rule)}${changeSentence(details)}` }
+}
+
+/** Returns what precedes the change in a summary. A burst starts with its count. */
+function leadOf(alert: NotifiedAlert, rule: AlertRuleInput | undefined): string {
+  const { cluster, value, threshold, unit, isLowerBound } = alert
+  if (isChangeEvent(alert)) return `${cluster}: ${alert.rule}: `
+  if (rule === undefined) return `${alert.summary}. Latest: `
+  const added = ['alertname', 'severity', 'cluster', ...Object.keys(rule.labels)]
+  const labels = Object.fromEntries(Object.entries(alert.labels).filter(([name]) => !added.includes(name)))
+  return `${textOf(defaultSummary(rule, cluster, { value, threshold, labels }, unit, isLowerBound))}. Latest: `
 }

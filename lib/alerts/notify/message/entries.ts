@@ -16,9 +16,13 @@ export interface Entry {
 export const authorOf = (alert: NotifiedAlert): string | undefined =>
   alert.change && (alert.change.author || 'an unknown author')
 
-/** Whether the alert stands for the changes that exceeded a rule's limit. Only its summary has their number. */
+/** Whether the alert stands for the changes that exceeded a rule's limit. */
 export const countsChanges = (alert: Pick<NotifiedAlert, 'change' | 'labels'>) =>
   isChangeEvent(alert) && alert.labels.omitted !== undefined
+
+/** Counts an alert that stands for several changes as that many. */
+export const countOf = (alerts: readonly NotifiedAlert[]) =>
+  alerts.reduce((sum, { changeCount = 1 }) => sum + changeCount, 0)
 
 export const changeMsOf = ({ change, startsMs }: NotifiedAlert): number => change?.atMs ?? startsMs
 

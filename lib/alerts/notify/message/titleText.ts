@@ -4,7 +4,7 @@ import { plural } from '../../../format/units'
 import { fillTemplate } from '../../rules/template'
 import { isChat } from '../channels/decryptedChannel'
 import { closureOf, commonLabels, isUpdate, type NotifiedAlert } from '../notification'
-import { authorOf, countsChanges, type Entry, listedAlerts } from './entries'
+import { authorOf, countOf, countsChanges, type Entry, listedAlerts } from './entries'
 import { datedSuffix, oneLine, type TextContext, templateValues } from './entryText'
 import { shorten, shortenNames } from './shorten'
 
@@ -42,7 +42,7 @@ function subjectOf(lead: Entry, alerts: readonly NotifiedAlert[]): { subject: st
   const alike = alerts.filter(({ firing }) => firing === alert.firing)
   const authors = alike.flatMap((one) => authorOf(one) ?? [])
   if (authors.length === alike.length && alike.length > lead.alerts.length) {
-    const changes = `${alike.some(countsChanges) ? 'at least ' : ''}${plural(alike.length, 'change')} by ${listText([...new Set(authors)].sort())}`
+    const changes = `${alike.some(countsChanges) ? 'at least ' : ''}${plural(countOf(alike), 'change')} by ${listText([...new Set(authors)].sort())}`
     return { subject: `${alert.cluster}: ${ruleTitle(alert.rule)}: ${changes}` }
   }
   if (summary.startsWith(`${alert.cluster}: `)) {

@@ -54,7 +54,7 @@ export const alertColumns = mapped(
     ...alert,
     ...changesOf(state),
     asOfMs: asOfMsOf(state),
-    lastChangeMs: (state as { lastChangeMs?: number } | null)?.lastChangeMs,
+    burst: (state as Pick<AcknowledgeableAlert, 'burst'> | null)?.burst,
   }),
 )
 export const alertTables = `alert JOIN cluster ON cluster.id = alert.cluster_id AND NOT cluster.deleted

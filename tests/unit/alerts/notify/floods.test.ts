@@ -30,7 +30,7 @@ it('announces a flood within the limit of series, and an edit and a burst among 
   expect(fired.filter(({ severity }) => severity === 'critical')).toMatchObject([{ labels: { name: 'busy' } }])
   expect(countIn(messages)).toBe(objects + 205)
   const { title, text, alerts } = messages.find(({ alerts }) => alerts.length > 1)
-  expect(title).toContain('at least')
+  expect(title).toContain(`at least ${(objects + 205).toLocaleString('en')} changes`)
   expect(text).toContain('Full list')
   expect(alerts.map(({ summary }) => summary)).toEqual(
     expect.arrayContaining([
@@ -39,6 +39,19 @@ it('announces a flood within the limit of series, and an edit and a burst among 
     ]),
   )
 }, 120_000)
+
+it('counts every change of one object in the title, and those that the text leaves out', async () => {
+  const { history, wait, messages } = await watching(perObject)
+  await write(history, 70, () => ({ name: 'busy' }))
+  await write(history, 30, () => ({}))
+  await wait(30)
+  const [{ title, text }] = messages
+  expect(title).toContain('100 changes by')
+  const described = text.match(/Diff/g).length
+  const counted = [...text.matchAll(/(\d+) (earlier changes|more)/g)].map(([, count]) => Number(count))
+  expect(counted).toContain(50)
+  expect(described - 1 + counted.reduce((sum, count) => sum + count)).toBe(100)
+})
 
 /** The limit is reached in `ops`. Of the changes beyond it, those in `shop` are neither the first nor the last. */
 async function overflow(history) {

@@ -1,6 +1,6 @@
 // @module-tag slow
 
-import { expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { backtest } from '@/lib/alerts/evaluation/backtest'
 import { incidentSteps } from '@/lib/alerts/notify/senders/incident'
 import { plannedMessages } from '@/tests/support/alerts/plannedMessages'
@@ -68,19 +68,74 @@ it.each(['n 1 → 2', null])('links the end of a burst to the change that its ti
   expect(text).toContain(`at=e1-${/^\[RESOLVED\].* user(\d)/.exec(title)[1]}`)
 })
 
-it.each([counting, each])(
-  'does not page for the changes of a silence when it ends, but for a burst that goes on',
-  async (rule) => {
-    const { edit, wait, silence, messages } = await watching({ ...rule, thresholds: twoThresholds })
+/** A message reads the rule from the database when it has to write the texts of an alert again. */
+async function watchingSaved(rule) {
+  const watched = await watching(rule)
+  await watched.operator.saveAlertRule({ id: rule.name, name: rule.name, source: 'database', document: rule })
+  return watched
+}
+
+describe.each([
+  ['per object', escalating],
+  ['per change', { ...each, thresholds: twoThresholds }],
+])('a burst and a silence: %s', (_, rule) => {
+  it.each([
+    [3, '4 changes'],
+    [5, '4 changes'],
+    [150, 'at least 4 changes'],
+  ])('pages only for the changes after %i silenced ones', async (count, counted) => {
+    const { edit, wait, silence, restart, messages } = await watchingSaved(rule)
     await wait(5)
     await silence(60)
-    for (const user of users) await edit(user, 5)
+    for (let at = 0; at < count; at++) await edit('user1', 0)
     await wait(90)
     expect(messages).toEqual([])
-    await edit('user6', 30)
-    expect(withSeverity(messages, 'critical').map(authorsIn)).toEqual([['user6']])
-  },
-)
+    for (const user of ['user6', 'user7', 'user8']) await edit(user, 10)
+    restart()
+    await wait(10)
+    expect(withSeverity(messages, 'critical')).toEqual([])
+    await edit('user9', 20)
+    const [page, ...others] = withSeverity(messages, 'critical')
+    expect(others).toEqual([])
+    expect(page.title).toContain(`Edits: ${counted} in the last 5 minutes`)
+    expect(page.alerts[0].value).toBe(4)
+    expect(authorsIn(page)).toEqual(['user9'])
+  })
+
+  it('counts every change that no silence of the burst covers', async () => {
+    const { edit, wait, silence, messages } = await watchingSaved(rule)
+    await wait(5)
+    await silence(60, { name: 'severity', op: '=', value: 'warning' })
+    for (let at = 0; at < 150; at++) await edit('user1', 0)
+    await wait(10)
+    expect(messages.map(({ title }) => title)).toEqual([expect.stringContaining('Edits: 150 changes in the last')])
+  })
+
+  it.each([2, 150])('names none of %i silenced changes in its resolution', async (count) => {
+    const { edit, wait, silence, messages } = await watchingSaved(rule)
+    for (const user of users.slice(0, 4)) await edit(user, 10)
+    await silence(60)
+    for (let at = 0; at < count; at++) await edit('user9', 0)
+    await wait(700)
+    const sent = withSeverity(messages, 'critical')
+    expect(sent.map(({ reason }) => reason)).toEqual(['firing', 'resolved'])
+    expect(sent.map(authorsIn)).toEqual([['user4'], ['user4']])
+    expect(sent[1].title).toContain('Edits: 4 changes')
+    expect(sent[1].text).toContain('at=e1-4')
+    expect(JSON.stringify(sent)).not.toContain('user9')
+  })
+
+  it("fills the rule's own texts without the silenced changes", async () => {
+    const annotations = { summary: '{{ value }} edits, the last by {{ labels.author }}', owner: '{{ labels.author }}' }
+    const { history, edit, wait, silence, messages } = await watchingSaved({ ...rule, annotations })
+    await wait(5)
+    await silence(3, undefined, 2_000)
+    for (const user of users.slice(0, 4)) await edit(user, 0)
+    await edit('user9', 10, { atMs: history.nowMs + 2_500 })
+    const [{ alerts }] = withSeverity(messages, 'critical')
+    expect(alerts[0].annotations).toMatchObject({ summary: '4 edits, the last by user4', owner: 'user4' })
+  })
+})
 
 it('announces further changes after a rule has measured a rate for a while', async () => {
   const { history, edit, wait, authors } = await watching(counting, { groupIntervalMs: 10_000 })
