@@ -350,6 +350,21 @@ it("alerts on a plain key through a channel that gets only that rule, and tests 
   await until('the alert', () => receiver.requests.slice(2).some(({ body }) => body.includes('/config/db')))
 })
 
+it("keeps a webhook's stored headers until the form removes them", async () => {
+  const { url } = await startHttpReceiver()
+  const target = { kind: 'webhook', url, headers: 'X-Api-Key: abc' }
+  const body = { name: 'with headers', enabled: false, allowPrivateAddress: true, target }
+  const { id } = await api('channels', 'POST', body)
+  await open(`alerts/channels?channel=${id}`)
+  for (const removes of [false, true]) {
+    await fieldIn(formOf('Channel'), 'Name').fill(`headers ${removes}`)
+    await page.getByLabel('Remove the stored headers').setChecked(removes)
+    await Promise.all([answerTo(/channels/), submitOf('Save').click()])
+    expect((await api(`channels/${id}`)).storedSecrets).toEqual(removes ? [] : ['headers'])
+    await page.getByRole('heading', { name: `headers ${removes}` }).waitFor()
+  }
+})
+
 it('edits, disconnects and deletes a cluster that was connected in the browser', async () => {
   const name = await clusterName()
   await open('settings/general')

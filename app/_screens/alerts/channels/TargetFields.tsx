@@ -30,7 +30,7 @@ export function TargetFields({ draft, change, stored, errorOf }: TargetFieldsPro
       key={`${kind} ${field.name}`}
       field={field}
       value={target[field.name] ?? ''}
-      isStored={stored.includes(field.name)}
+      isStored={stored.includes(field.name) && !(field.type === 'headers' && draft.removesHeaders)}
       error={errorOf(`target.${field.name}`)}
       onChange={(text) => change({ target: { ...target, [field.name]: text } })}
     />
@@ -51,7 +51,19 @@ export function TargetFields({ draft, change, stored, errorOf }: TargetFieldsPro
       {optional.length > 0 && (
         <details className="form-more" open={optional.some(needsAttention) || undefined}>
           <summary>More settings for {channelKindLabel(kind)}</summary>
-          <div className="form">{optional.map(inputOf)}</div>
+          <div className="form">
+            {optional.map(inputOf)}
+            {stored.includes('headers') && (
+              <label className="form-check">
+                <input
+                  type="checkbox"
+                  checked={draft.removesHeaders}
+                  onChange={(event) => change({ removesHeaders: event.target.checked })}
+                />
+                Remove the stored headers
+              </label>
+            )}
+          </div>
         </details>
       )}
     </>

@@ -13,6 +13,7 @@ export interface ChannelDraft {
   readonly kind: ChannelKind
   /** The target's fields as text. Secrets are empty unless the user enters them again. */
   readonly target: Readonly<Record<string, string>>
+  readonly removesHeaders: boolean
   readonly allowPrivateAddress: boolean
   readonly minSeverity: Severity
   readonly matchers: readonly LabelMatcher[]
@@ -37,6 +38,7 @@ export const newChannel: ChannelDraft = {
   enabled: true,
   kind: 'webhook',
   target: {},
+  removesHeaders: false,
   allowPrivateAddress: false,
   minSeverity: 'warning',
   matchers: [],
@@ -79,6 +81,7 @@ export function draftOf(channel: Channel): ChannelDraft {
     enabled: channel.enabled,
     kind,
     target: Object.fromEntries(texts),
+    removesHeaders: false,
     allowPrivateAddress: channel.allowPrivateAddress ?? false,
     minSeverity: channel.minSeverity,
     matchers: channel.matchers,
@@ -126,10 +129,12 @@ export const multilineExamples: Partial<Record<ChannelField['type'], string>> = 
   certificates: '-----BEGIN CERTIFICATE-----',
 }
 
-function targetOf({ kind, target }: ChannelDraft): Record<string, unknown> {
+function targetOf({ kind, target, removesHeaders }: ChannelDraft): Record<string, unknown> {
   const fields: Record<string, unknown> = { kind }
   for (const { name, type } of fieldsOf(kind)) {
     const text = target[name] ?? ''
+    // An omitted secret is kept, and empty headers remove the stored ones.
+    if (type === 'headers' && removesHeaders) fields[name] = ''
     if (text === '' || (type in multilineExamples && text.trim() === '')) continue
     fields[name] = type === 'addresses' ? listOf(text) : type === 'port' && /^\d+$/.test(text) ? Number(text) : text
   }
