@@ -106,7 +106,15 @@ export const clusterConnection = z.object({
     .describe('saved: connected in the browser or with `connect`. none: not configured.'),
   file: z.string().nullable().describe('The configuration file that lists the cluster.'),
   editable: z
-    .object({ endpoints: z.string(), user: z.string(), include: z.string() })
+    .object({
+      endpoints: z.string(),
+      user: z.string(),
+      include: z.string(),
+      passwordVersion: z
+        .string()
+        .nullable()
+        .describe('Changes with the password, and when etcdscope restarts. Null if there is none.'),
+    })
     .nullable()
     .describe('The saved connection without its password. Null if only the command line can change it.'),
 })

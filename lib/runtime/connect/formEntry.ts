@@ -1,3 +1,4 @@
+import { createHmac, randomBytes } from 'node:crypto'
 import { splitList } from '../../config/clusters/scopeSettings'
 import { isConnectionSetting, settingNames } from '../../config/clusters/settingNames'
 import type { ConfigCluster } from '../../config/schema/clusterSchema'
@@ -37,12 +38,26 @@ export function entryOfForm(input: ConnectionInput): Omit<ConfigCluster, 'name'>
 }
 
 /** Returns null for an entry that names files, which a browser may not do. The password is never returned. */
-export function formOfEntry({ endpoints, tls, kubernetes, auth, scope }: ConfigCluster) {
+export function formOfEntry({ name, endpoints, tls, kubernetes, auth, scope }: ConfigCluster) {
   const isInForm = endpoints && !tls && !kubernetes && (auth === undefined || auth.password !== undefined)
   return isInForm
-    ? { endpoints: endpoints.join(', '), user: auth?.user ?? '', include: scope?.include?.join(', ') ?? '' }
+    ? {
+        endpoints: endpoints.join(', '),
+        user: auth?.user ?? '',
+        include: scope?.include?.join(', ') ?? '',
+        passwordVersion: auth ? versionOf(name, auth) : null,
+      }
     : null
 }
+
+/** The key never leaves this process, so a version cannot be used to test a guessed password. */
+const versionKey = randomBytes(32)
+
+const versionOf = (name: string, auth: ConfigCluster['auth']) =>
+  createHmac('sha256', versionKey)
+    .update(JSON.stringify([name, auth?.password]))
+    .digest('hex')
+    .slice(0, 16)
 
 /** As in etcdctl, the user can be `NAME:PASSWORD` if no password is given. */
 function authOf({ user = '', password }: ConnectionInput): ConfigCluster['auth'] {

@@ -9,6 +9,7 @@ import { connectInput } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import { openConfiguration } from '@/lib/runtime/configuration'
 import { distributionOf } from '@/lib/runtime/connect/distributions'
+import { formOfEntry } from '@/lib/runtime/connect/formEntry'
 import { writeSaved } from '@/lib/runtime/connect/savedFile'
 import { webConnector } from '@/lib/runtime/connect/webConnector'
 import { kubeconfigFor } from '../../support/apiserver/apiRecording'
@@ -53,6 +54,15 @@ it.each([
   const connector = webConnector(configuration, env, null as never, systemClock)
   expect(connector.contexts().items).toHaveLength(count)
   await expect(connector.connect({ context: at('a') })).rejects.toThrow(count > 0 ? 'no such context' : 'does not read')
+})
+
+it('shows a form that only the password has changed, without revealing it', () => {
+  const formOf = (password: string, name = 'prod') =>
+    formOfEntry({ name, endpoints: ['a:1'], auth: { user: 'root', password } })
+  expect(formOf('first secret')).toEqual(formOf('first secret'))
+  expect(formOf('first secret')).not.toEqual(formOf('second secret'))
+  expect(formOf('first secret')).not.toEqual(formOf('first secret', 'staging'))
+  expect(JSON.stringify(formOf('first secret'))).not.toContain('secret')
 })
 
 it.each(['kubeconfig', 'caFile', 'exec'])('does not accept %s from a browser', (field) => {

@@ -48,8 +48,9 @@ function ConnectForm({ opened }: { opened: EditedConnection | null }) {
   const [edited] = useState(opened)
   const refusal = useDenialReason('checkConnection')
   const check = useMutation({ mutationFn: (body: ConnectionInput) => request('checkConnection', { body }) })
+  const { endpoints, user, include } = edited?.saved ?? empty
   const form = useDraftForm({
-    initial: { ...empty, ...edited?.saved },
+    initial: { ...empty, endpoints, user, include },
     send: check.mutateAsync as (draft: Draft) => Promise<unknown>,
     isRepeatable: true,
   })
