@@ -8,7 +8,10 @@ import { timeAt } from '../../kubernetes/decode/identity'
 import type { ChangeRow, ClusterRef, StoreReader } from '../../store/store'
 import { isLive } from './testimony'
 
-/** Decides whether the times of writes rule out a stall in all of a period. No count can do that (ADR 0210). */
+/**
+ * Decides whether the renewals of a Lease rule out a stall in all of a period. No count can do that, and neither can
+ * the times of arrival, because a slow link delivers a backlog evenly (ADR 0210).
+ */
 
 /** Leases are renewed every two seconds, and a shorter pause times out no request to etcd. */
 const maxPauseMs = 5_000
@@ -32,7 +35,6 @@ export async function servedThroughout(
   writes: readonly ChangeRow[],
   span: TimeSpan,
 ): Promise<boolean> {
-  if (cover(writes.filter(isLive), span)) return true
   // A holder needs the result of each renewal for the next one, so it cannot queue them.
   const leases = groupBy(
     writes.filter(({ resource }) => resource === 'leases'),

@@ -53,6 +53,13 @@ const delayed = (writes: readonly { atMs: number }[], cuts: readonly Span[]) =>
       atMs: at(cuts.find(([from, to]) => one.atMs > at(from) && one.atMs < at(to))?.[1] ?? NaN) || one.atMs,
     }))
 
+/** The writes of the period wait in a backlog, and arrive at equal intervals. */
+function evenly(writes: readonly { atMs: number }[], [from, to]: Span) {
+  const late = writes.filter(({ atMs }) => atMs > at(from) && atMs < at(to))
+  const arrivalOf = (one) => Math.round(at(from + ((to - from) * (late.indexOf(one) + 1)) / (late.length + 1)))
+  return writes.map((one) => (late.includes(one) ? { ...one, atMs: arrivalOf(one) } : one))
+}
+
 interface Story {
   /** No member responds in these periods. Without members, there is only an API server. */
   readonly silences?: readonly Span[]
@@ -120,7 +127,7 @@ describe.each([[['m0']], [['m0', 'm1', 'm2']]])('with the members %s', (members)
     ['a link that hangs', undefined],
     ['a closed tunnel', { reason: 'refused', address: 'other' }],
   ])('%s accuses nobody if other clients went on', async (_case, error) => {
-    expect(await incidentsOf({ members, silences: once, writes: application([]), error })).toMatchObject([
+    expect(await incidentsOf({ members, silences: once, writes: renewals([]), error })).toMatchObject([
       { severity: 'info', impact: { level: 'none' }, causes: [{ kind: 'unreachable' }] },
     ])
   })
@@ -144,6 +151,9 @@ describe.each([[['m0']], [['m0', 'm1', 'm2']]])('with the members %s', (members)
     ['renewals paused in neither of two cuts', twice, delayed(renewals([]), twice), 'none'],
     ['renewals paused in the shorter of two cuts', twice, delayed(renewals([[250, 256]]), twice), 'unknown'],
     ['only the number of writes is known, which can have been queued', cut, delayed(application([]), cut), 'unknown'],
+    ['a slow link delivered renewals evenly that had paused', cut, evenly(renewals([[150, 158]]), cut[0]), 'unknown'],
+    ['a slow link delivered other writes evenly', cut, evenly(application([[150, 158]]), cut[0]), 'unknown'],
+    ['a slow link delivered renewals that never paused', cut, evenly(renewals([]), cut[0]), 'none'],
     ['an open watch showed a pause', cut, application([[150, 158]]), 'unknown'],
     ['nobody wrote', cut, [{ atMs: at(1) }], 'unknown'],
   ])(
