@@ -11,16 +11,37 @@ export function withCaveats<S extends Scope, I extends unknown[], A extends obje
 ): (scope: S, ...input: I) => Promise<A & { caveats: Caveat[] }> {
   return async (scope, ...input) => {
     const caveats: Caveat[] = []
-    const unique = () => [...new Map(caveats.map((one) => [`${one.cluster} ${one.text}`, one])).values()]
     try {
-      return { ...(await query({ ...scope, caveats }, ...input)), caveats: unique() }
+      return { ...(await query({ ...scope, caveats }, ...input)), caveats: listOfCaveats(caveats) }
     } catch (error) {
       // "This key does not exist" is an answer too.
       if (!(error instanceof AppError) || error.code !== 'NOT_FOUND' || caveats.length === 0) throw error
       const { code, message, subject } = error
-      throw new AppError(code, message, { ...(subject !== undefined && { subject }), detail: { caveats: unique() } })
+      throw new AppError(code, message, {
+        ...(subject !== undefined && { subject }),
+        detail: { caveats: listOfCaveats(caveats) },
+      })
     }
   }
+}
+
+/** What makes a whole answer doubtful comes first, because a header or a narrow screen shows only the first few. */
+const ranks: Readonly<Record<Caveat['kind'], number>> = {
+  outdated: 0,
+  scope: 1,
+  gap: 2,
+  unobserved: 3,
+  retention: 4,
+  expired: 5,
+  unfinished: 6,
+  limit: 7,
+}
+
+/** Removes repetitions. The order does not depend on which of an answer's concurrent reads finished first. */
+export function listOfCaveats(collected: readonly Caveat[]): Caveat[] {
+  const keyOf = ({ cluster, kind, from, to, text }: Caveat) => [cluster, ranks[kind], from, to, text].join('\0')
+  const sorted = collected.toSorted((a, b) => Number(keyOf(a) > keyOf(b)) - Number(keyOf(a) < keyOf(b)))
+  return [...new Map(sorted.map((one) => [`${one.cluster} ${one.text}`, one])).values()]
 }
 
 /** `text` can contain the two times, in `formatUtc`, and no others. */

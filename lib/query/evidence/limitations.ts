@@ -4,6 +4,7 @@ import type { TimeSpan } from '../../core/time/timeSpan'
 import { caveatLine } from '../../format/caveats'
 import { authorsOf } from '../../history/audit/auditItem'
 import { rangeItem, stateCoverage, writesRecordedFromMs } from '../../history/common/coverage'
+import { ifAllowed } from '../../history/common/ifAllowed'
 import { snapshotOf } from '../../history/common/recordedSnapshot'
 import type { Scope } from '../../history/common/scope'
 import type { ChangeFilter, ClusterRow, GapRow } from '../../store/store'
@@ -41,6 +42,9 @@ export async function limitationsOf(
   const firstMs = writesRecordedFromMs(cluster)
   const lastMs = stateCoverage(cluster, snapshot).at(-1)?.toMs ?? null
   const hasAudit = (await scope.reader.lastAuditMs(cluster)) !== null
+  const authChanges = await ifAllowed(
+    scope.reader.authChanges(cluster, { fromMs: Math.max(0, fromMs), toMs, limit: 1 }),
+  )
   const coversExport = (period: TimeSpan) =>
     period.fromMs <= Math.max(fromMs, firstMs ?? 0) && period.toMs >= Math.min(toMs, lastMs ?? scope.nowMs)
   const warnings = [
@@ -61,6 +65,9 @@ export async function limitationsOf(
       .map(({ epoch, startedMs, reason }) => `Epoch ${epoch} started at ${timeOf(startedMs)}: ${reason}.`),
     filter.significances?.includes('status') === false && filter.routine !== 'all'
       ? "The filter leaves out status updates and routine work. On Kubernetes, that can include a person's deletion of a Pod."
+      : null,
+    authChanges?.length
+      ? "etcd's own users or roles changed in this period. Those changes are not included. History > etcd users lists them."
       : null,
     hasAudit ? null : 'No audit events are stored, so no change has an author.',
     ...(filter.by === undefined || filter.by.audited.some(coversExport)

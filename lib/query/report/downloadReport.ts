@@ -1,7 +1,7 @@
 import type { Caveat, InputOf, SummaryQuery } from '../../contract'
 import { allClustersHref, screenHref } from '../../contract/plain'
 import { badRequest } from '../../core/errors'
-import { withCaveats } from '../../history/common/caveats'
+import { listOfCaveats, withCaveats } from '../../history/common/caveats'
 import { clusterOf } from '../../history/common/scope'
 import { readsMembers } from '../caveats/readsMembers'
 import { spanOfIncident } from '../incidents/alertsOfIncident'
@@ -37,7 +37,7 @@ export async function report(scope: SummaryScope, input: InputOf<'report'>): Pro
     const row = await clusterOf(scope, cluster)
     const found = await incident(scope, { cluster, id: input.incident })
     await readsMembers(scope, row, spanOfIncident(found, scope.nowMs))
-    return fileOf(found.from, 'md', await postmortem(scope, row, found, scope.caveats ?? []))
+    return fileOf(found.from, 'md', await postmortem(scope, row, found, listOfCaveats(scope.caveats ?? [])))
   }
   const found = input.incident === undefined ? await summaryForReport(scope, { cluster: [cluster], from, to }) : null
   const ofSummary = found?.caveats.map(({ cluster: _cluster, ...caveat }): Caveat => caveat) ?? []
@@ -47,7 +47,7 @@ export async function report(scope: SummaryScope, input: InputOf<'report'>): Pro
     return fileOf(found.from, 'md', summaryMarkdown(found, ofSummary, scope.externalUrl ?? '', href))
   }
   const data = await reportData(scope, input)
-  const caveats = [...new Map([...data.caveats, ...ofSummary].map((one) => [one.text, one])).values()]
+  const caveats = listOfCaveats([...data.caveats, ...ofSummary])
   scope.caveats?.push(...caveats)
   return fileOf(new Date(data.span.fromMs).toISOString(), 'html', reportPage({ ...data, caveats, summary: found }))
 }

@@ -239,7 +239,7 @@ it('verify checks the hash chain and a saved head hash', async () => {
     `  intact: 18 links, head ${head}`,
     '  save the head hash to verify this history later (verify --head=...)',
     `  contains ${head}: the history up to that hash was not truncated`,
-    "  not checked: deleted or swapped authors, the audit log against a saved head, marks such as routine work, the counts of charts, workload states, metrics, members and etcd's log",
+    "  not checked: deleted or swapped authors, the audit log against a saved head, marks such as routine work, the counts of charts, workload states, metrics, members, etcd's log, and its users and roles",
   ])
   const replaced = await run(`verify --head=${'0'.repeat(64)}`)
   expect(replaced.code).toBe(1)

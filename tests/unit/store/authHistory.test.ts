@@ -1,6 +1,8 @@
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
+import { AppError } from '@/lib/core/errors'
+import { limitationsOf } from '@/lib/query/evidence/limitations'
 import { type AuthState, copyDatabase, openOperatorWriter } from '@/lib/store'
 import { openTables } from '../../support/history/databaseTables'
 import { freshDatabase, temporaryFolder, testDatabase } from './testDatabase'
@@ -40,6 +42,19 @@ it('finds a change in every range in which it can have been made', async () => {
   const [newest] = await reader.authChanges(cluster, always)
   expect(await users({ beforeId: newest.id, limit: 1 })).toBe('b')
   expect(await reader.authState(cluster)).toEqual({ ...stateAt(9_000), sinceMs: 1_000 })
+})
+
+it('is named by an export of a period that has a change, for a viewer who may see it', async () => {
+  const { reader } = await recorded()
+  const isNamed = async (own: typeof reader, fromMs: number, toMs: number) => {
+    const scope = { reader: own, nowMs: 20_000, version: '' }
+    const { warnings } = await limitationsOf(scope, await reader.cluster('prod'), { fromMs, toMs })
+    return warnings.some((warning) => warning.includes("etcd's own users"))
+  }
+  const limited = { ...reader, authChanges: () => Promise.reject(new AppError('PERMISSION_DENIED', 'denied')) }
+  expect(await isNamed(reader, 5_000, 6_000)).toBe(true)
+  expect(await isNamed(reader, 3_100, 3_900)).toBe(false)
+  expect(await isNamed(limited, 5_000, 6_000)).toBe(false)
 })
 
 it('rejects the write of a collector that has lost the cluster', async () => {

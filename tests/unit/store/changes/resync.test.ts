@@ -122,6 +122,24 @@ describe('resync', () => {
     expect((await record.reader.cluster('prod'))?.gaps).toHaveLength(1)
   })
 
+  it.each([
+    ['has a timestamp', 2_000, 2_000],
+    ['has none', 0, 0],
+  ])(
+    'gives an interval to a deletion between two attempts at a first read, if the key %s',
+    async (_has, atMs, fromMs) => {
+      const record = await testDatabase()
+      const { writer, reader, cluster, ownership } = record
+      await resync(record, [staged(5n, 'old', { atMs: 1_000 }), staged(10n, 'gone', { atMs })])
+      await resync(record, [staged(20n, 'new', { atMs: 7_000 }), { ...removed(30n, 'gone'), atMs: 0 }])
+      await writer.finishResync(cluster, 1, ownership, { through: 30n, gap: { ...gap, fromRevision: 1n }, atMs: 9_000 })
+      const runs = await reader.unobserved(cluster, { fromMs: 0, toMs: 10_000 }, 10)
+      // The deletion can have been made before `new` was written, or just before the second attempt.
+      expect(runs).toMatchObject([{ fromRevision: 30n, toRevision: 30n, fromMs, toMs: 9_000 }])
+      expect((await reader.verify(cluster)).firstBad).toBeNull()
+    },
+  )
+
   it('discards staged rows when the watch covers their revisions after all', async () => {
     const record = await beforeTheGap()
     await resync(record, [staged(20n, 'a'), removed(30n, 'b')])

@@ -1,12 +1,15 @@
 import { AppError } from '@/lib/core/errors'
+import { OP_DELETE } from '../../../codes'
 import type { ClusterRef, Ownership, ResyncEnd } from '../../../store'
 import { endOfRevision } from '../../chain/chainRows'
 import type { BuiltLinks, ChainWriter } from '../../chain/chainWriter'
 import type { EpochState } from '../../clusters/epochs'
+import { int, int64 } from '../../engine/columns'
+import type { Statements } from '../../engine/statements'
 import { createYielder, type Yielder } from '../../engine/yielder'
 import { changesPerSummaryPage } from '../../summaries/summaryWriter'
 import { forgetSumsOfOverlap } from '../sums/periodSums'
-import { recordUnobserved } from '../unobserved'
+import { recordUnobserved, saveLateRun } from '../unobserved'
 import type { WriteParts } from './append'
 import { recordGap } from './recordGap'
 import { readStagedRows } from './stagedRows'
@@ -49,6 +52,8 @@ export async function finishResync(
       const state = epochs.current(cluster.id, epoch)
       // Retention may have extended the chain in the meantime. The loop then builds the links again.
       if (links !== null && !chain.write(links)) return false
+      if (state.cursor === 0n && staged.hasDeletions && end.atMs !== undefined)
+        recordDeletionsInFirstRead(statements, state.id, end.through, end.atMs)
       staged.storeTimes()
       if (end.gap !== null && end.gap.toRevision >= end.gap.fromRevision) {
         recordGap(parts, cluster.id, state, end.gap)
@@ -72,6 +77,19 @@ export async function finishResync(
       return true
     })
   }
+}
+
+/**
+ * A first read has deletions only if it was repeated. Each happened after the timestamp of the version that an earlier
+ * attempt found. Call this function before the estimated times replace those timestamps.
+ */
+function recordDeletionsInFirstRead(statements: Statements, epochId: number, toRevision: bigint, toMs: number): void {
+  const found = statements
+    .select({ fromRevision: int64('min(gone.revision)'), fromMs: int('min(earlier.at_ms)') })
+    .from(`change AS gone JOIN change AS earlier ON earlier.key_id = gone.key_id AND earlier.epoch_id = gone.epoch_id
+      WHERE gone.epoch_id = ? AND gone.op = ${OP_DELETE} AND earlier.op <> ${OP_DELETE}`)
+    .get(epochId)
+  if (found !== undefined) saveLateRun(statements, epochId, { ...found, toRevision, toMs, isReceipt: false })
 }
 
 async function buildLinks(

@@ -1,5 +1,6 @@
 import { AppError } from '@/lib/core/errors'
 import { type TimeClaim, timesInOrder } from '@/lib/core/time/timesInOrder'
+import { OP_DELETE } from '../../../codes'
 import type { GapInput } from '../../../store'
 import { endOfRevision } from '../../chain/chainRows'
 import type { EpochState } from '../../clusters/epochs'
@@ -12,6 +13,7 @@ export interface StagedRows {
   /** Null if no rows are staged. */
   readonly first: { readonly revision: bigint; readonly ms: number } | null
   readonly lastMs: number | null
+  readonly hasDeletions: boolean
   timeOf(index: number): number
   /** Stores the times, in the caller's transaction. */
   storeTimes(): void
@@ -31,7 +33,7 @@ export async function readStagedRows(
   yielder: Yielder,
 ): Promise<StagedRows> {
   const select = statements
-    .select({ revision: int64, ordinal: int64, atMs: int, version: int64 })
+    .select({ revision: int64, ordinal: int64, atMs: int, version: int64, op: int })
     .from(`change WHERE epoch_id = ? AND (revision, ordinal) > (?, ?)
      ORDER BY revision, ordinal LIMIT ${rowsPerBatch}`)
   const claims: (TimeClaim | null)[] = []
@@ -41,6 +43,7 @@ export async function readStagedRows(
     const [batch, at] = [batches[Math.floor(index / rowsPerBatch)], 2 * (index % rowsPerBatch)]
     return [batch?.[at] ?? 0n, Number(batch?.[at + 1])]
   }
+  let hasDeletions = false
   const cursor = endOfRevision(state.cursor)
   for (let after = [cursor.revision, cursor.ordinal]; ; after = positionOf(claims.length - 1)) {
     const rows = select.all(state.id, ...after)
@@ -48,6 +51,7 @@ export async function readStagedRows(
     for (const { atMs, version } of rows) {
       claims.push(atMs === 0 ? null : { ms: atMs, weight: version === 1n ? weights.first : weights.later })
     }
+    hasDeletions ||= rows.some(({ op }) => op === OP_DELETE)
     if (rows.length < rowsPerBatch) break
     await yielder.next()
   }
@@ -65,6 +69,7 @@ export async function readStagedRows(
   return {
     first: claims.length === 0 ? null : { revision: positionOf(0)[0], ms: timeOf(0) },
     lastMs: claims.length === 0 ? null : timeOf(claims.length - 1),
+    hasDeletions,
     timeOf,
     storeTimes() {
       // The separate revision bounds are redundant, but PostgreSQL needs them to end its index scan.
