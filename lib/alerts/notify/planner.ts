@@ -371,8 +371,7 @@ export class Planner {
       waiting.set(channel.id, outbox)
       const context = {
         nowMs,
-        muteOf: (member: GroupMember) =>
-          one.incidentMutes?.get(member.alert.id) ?? this.#muteOf(member, channel, nowMs),
+        muteOf: (member: GroupMember) => one.incidentMutes?.get(member.alert.id) ?? this.#muteOf(member, one, nowMs),
         causes: one.causes,
         wokeMs: this.#pauses.wokeMs,
         waiting: outbox.groups.has(groupKey),
@@ -452,14 +451,16 @@ export class Planner {
     return silence && { by: overMs === null ? 'silence' : 'later silence', untilMs: silence.endsMs }
   }
 
-  #muteOf(member: GroupMember, channel: DecryptedChannel, nowMs: number): Mute | null {
+  #muteOf(member: GroupMember, { route, document }: TouchedGroup, nowMs: number): Mute | null {
     const { alert, told, supersededBy } = member
     const silence = this.#silenceOf(member, nowMs)
     if (silence !== null) return silence
-    if (supersededBy !== null && (alert.firing || !told)) {
+    // A burst that is not sent must not hold back a lower threshold that the unsilenced changes reach.
+    const isUnsent = (one: GroupMember) => one.alert.id === supersededBy && !one.told && one.alert.isSilencedBurst
+    if (supersededBy !== null && (alert.firing || !told) && !document.members.some(isUnsent)) {
       return { by: 'inhibition', untilMs: nowMs + inhibitionCheckMs }
     }
-    if (!isQuiet(channel.quietHours, alert.severity, nowMs)) return null
+    if (!isQuiet(route.channel.quietHours, alert.severity, nowMs)) return null
     return { by: 'quiet hours', untilMs: (Math.floor(nowMs / quietStepMs) + 1) * quietStepMs }
   }
 }

@@ -102,6 +102,26 @@ describe.each([
     expect(authorsIn(page)).toEqual(['user9'])
   })
 
+  it.each([
+    [5, 'warning'],
+    [11, 'critical'],
+  ])('sends the highest threshold that %i changes after a silence reach', async (count, severity) => {
+    const thresholds = [
+      { severity: 'info', value: 0, forMs: 0 },
+      { severity: 'warning', value: 3, forMs: 0 },
+      { severity: 'critical', value: 10, forMs: 0 },
+    ]
+    const { edit, wait, silence, messages } = await watchingSaved({ ...rule, thresholds })
+    await wait(5)
+    await silence(60)
+    for (let at = 0; at < 20; at++) await edit('user1', 0)
+    await wait(90)
+    for (let at = 0; at < count; at++) await edit('user2', 0)
+    await wait(40)
+    const bursts = messages.flatMap(({ alerts }) => alerts).filter((one) => one.severity !== 'info')
+    expect(bursts).toMatchObject([{ severity, value: count }])
+  })
+
   it('counts every change that no silence of the burst covers', async () => {
     const { edit, wait, silence, messages } = await watchingSaved(rule)
     await wait(5)
