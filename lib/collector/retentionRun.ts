@@ -2,7 +2,7 @@ import { z } from 'zod'
 import type { ClusterSettings } from '../config/settings'
 import { type RetentionPolicy, retentionRun, type SizeLimitState } from '../contract'
 import type { Clock } from '../core/clock'
-import { errorMessage } from '../core/errors'
+import { AppError, errorMessage } from '../core/errors'
 import type { Log } from '../core/log'
 import { withLease } from '../core/time/withLease'
 import type { ClusterRef, Ownership, StoreWriter } from '../store'
@@ -12,6 +12,8 @@ import { createSeriesOf } from './writeSeries'
 
 const pauseMs = 60
 const stopped = 'The run was stopped.'
+
+const isLeaseLost = (error: unknown) => error instanceof AppError && error.code === 'NOT_OWNER'
 
 export interface RetentionOptions {
   /** The configured clusters. The property is read again for each run, because a reload changes it. */
@@ -126,11 +128,11 @@ export class RetentionRun {
     return this.#withLease((ownership, signal) =>
       writer
         .takeCensus(cluster, ownership(), () => clock.sleep(pauseMs, signal), signal, withSums)
-        .catch(
-          (error) =>
-            signal.aborted ||
-            log(`${cluster.name}: failed to count the stored changes: ${errorMessage(error)}`, 'warn'),
-        ),
+        .catch((error) => {
+          if (isLeaseLost(error)) throw error
+          if (!signal.aborted)
+            log(`${cluster.name}: failed to count the stored changes: ${errorMessage(error)}`, 'warn')
+        }),
     )
   }
 
@@ -154,9 +156,18 @@ export class RetentionRun {
         // Keep the lease of a watched cluster, because this collector's recording holds the same lease.
         release: async (held) => this.#settings !== undefined || writer.release(this.cluster, held),
       },
-      (ownership, signal) => work(ownership, signal).then(() => true),
+      async (ownership, signal) => {
+        try {
+          await work(ownership, signal)
+          return 'done'
+        } catch (error) {
+          if (isLeaseLost(error)) return 'lost'
+          throw error
+        }
+      },
     )
-    return result !== null
+    // A reload restarts the recording, which releases the shared lease. So a lost lease can still be this collector's.
+    return result === 'lost' && !signal.aborted ? this.#withLease(work) : result === 'done'
   }
 
   async #retain(cutoffs: Cutoffs, ownership: () => Ownership, signal: AbortSignal, isSweepDue = () => true) {

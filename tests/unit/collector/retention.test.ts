@@ -265,6 +265,28 @@ describe('retention in the collector', () => {
     })
   })
 
+  it.each([
+    ['retain', 'test', 1],
+    ['takeCensus', 'test', 1],
+    ['retain', 'another', 200],
+  ])('reports no failure if the lease is taken again before %s, by %s', async (method, owner, heartbeats) => {
+    const record = await hundredHours()
+    const { writer, cluster, ownership } = record
+    await setUiPolicy(record, policy({ heartbeatsMs: hourMs }))
+    let restarted: Promise<unknown> | undefined
+    async function afterRestart(...args: unknown[]) {
+      // A reload restarts the recording, which releases the lease and takes it with a new token.
+      restarted ??= writer.release(cluster, ownership).then(() => writer.acquire(cluster, owner, 10 ** 9, startMs))
+      await restarted
+      return writer[method](...args)
+    }
+    const lines = await runSupervisorOnce(record, { writer: { ...writer, [method]: afterRestart } })
+    expect(restarted).toBeDefined()
+    expect(lines.filter((line) => !line.includes('retention removed'))).toEqual([])
+    expect((await counts(record)).heartbeats).toBe(heartbeats)
+    expect((await record.reader.retentionState(cluster))?.problem ?? null).toBeNull()
+  })
+
   it('does nothing while another collector owns the cluster', async () => {
     const record = await hundredHours()
     await setUiPolicy(record, policy({ heartbeatsMs: hourMs }))
