@@ -57,7 +57,7 @@ export function createChangeMasker(
   }
 
   function describe(change: PurgeCandidate, stored: ValueRow | null, by = describer, isInOrder = false): PurgedFields {
-    const { op, key, value, leaseId, epoch, revision } = change
+    const { op, key, value, valueBytes, leaseId, epoch, revision } = change
     const created = { op: 'put', key, leaseId, created: true, previous: null, previousFingerprint: null } as const
     const previous =
       stored?.value && isExposed(key, stored.value) ? by.describe({ ...created, value: stored.value }) : stored
@@ -65,6 +65,7 @@ export function createChangeMasker(
       op: op === 'delete' ? 'delete' : 'put',
       key,
       value: value ?? new Uint8Array(),
+      valueBytes,
       leaseId,
       created: op === 'create',
       previous: previous?.value ?? null,

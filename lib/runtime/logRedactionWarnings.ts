@@ -47,7 +47,7 @@ async function logClusterWarnings(cluster: ClusterSettings, options: Options, si
     if (remark !== null) log(`${rule} ${remark}`)
     if (inClear > 0)
       log(
-        `${rule} Versions stored in clear text before the rule was added: ${more ? 'at least ' : ''}${inClear}. They are hidden, and etcdscope purge removes them.`,
+        `${rule} Versions stored before the rule was added: ${more ? 'at least ' : ''}${inClear}. They are hidden, and etcdscope purge removes them.`,
       )
   }
 }

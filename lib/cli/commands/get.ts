@@ -63,8 +63,8 @@ export const get = queryCommand(
 
 type Value = ResponseOf<'value'>
 
-function bytesOf({ base64, redacted, truncated }: Value): Uint8Array {
-  if (redacted !== null) throw new AppError('NOT_FOUND', 'The value is redacted and was never stored.')
+function bytesOf({ base64, redacted, truncated, note }: Value): Uint8Array {
+  if (redacted !== null) throw new AppError('NOT_FOUND', note ?? 'The value is redacted.')
   if (truncated) throw new AppError('UNSUPPORTED', 'The value is larger than 2 MiB. Use etcdscope export instead.')
   return Buffer.from(base64 ?? '', 'base64')
 }

@@ -1,6 +1,7 @@
 import type { Change } from '../../contract'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { authorOrManager } from '../../format/author'
+import { plural } from '../../format/units'
 import { changeColumn, timeColumn, unknownAuthorsNote } from '../changeColumns'
 import { clusterOption } from '../chosenCluster'
 import { chosenKey, type KeyArgument, keyArgument, namespaceOption } from '../objectKey'
@@ -41,7 +42,11 @@ export const history = queryCommand(
     else if (first.items[0]?.revision !== items[0]?.revision)
       terminal.note('Status updates and other routine work are hidden. Use --all to show them.')
     for (const { fromRevision, toRevision, changes } of first.removed) {
-      terminal.note(`Retention removed ${changes} versions between revisions ${fromRevision} and ${toRevision}.`)
+      const where =
+        fromRevision === toRevision
+          ? `at revision ${toRevision}`
+          : `between revisions ${fromRevision} and ${toRevision}`
+      terminal.note(`Retention removed ${plural(changes, 'version')} ${where}.`)
     }
   },
 )

@@ -11,8 +11,8 @@ export const redactionRule = z.object({
     .number()
     .int()
     .describe(
-      'Number of versions stored in clear text before the rule was added. For a path rule, counts only ' +
-        'versions known to contain the path.',
+      'Number of versions that were stored before the rule was added, and are not purged. It includes sealed values. ' +
+        'For a path rule, counts only versions known to have the field in clear text.',
     ),
   more: z.boolean().describe('True if counting stopped at its limit.'),
   remark: z

@@ -69,11 +69,11 @@ export function describeRedacted(
 }
 
 function describeComparison(
-  { created, value, previousFingerprint }: ChangeToDescribe,
+  { created, value, valueBytes = value.length, previousFingerprint }: ChangeToDescribe,
   compared: Comparison | null,
   fingerprint: Uint8Array,
 ): { significance: Significance; summary: string } {
-  const sized = (text: string) => `${redactedValueSummary}, ${sizeText(value.length)}, ${text}`
+  const sized = (text: string) => `${redactedValueSummary}, ${sizeText(valueBytes)}, ${text}`
   if (compared === null || previousFingerprint === null)
     return { significance: 'spec', summary: sized(created ? 'created' : verbs.changed) }
   if (compared === 'unknown') {

@@ -7,6 +7,8 @@ export interface ChangeToDescribe {
   readonly key: Uint8Array
   /** Empty for a delete. */
   readonly value: Uint8Array
+  /** The size in etcd. Set if `value` comes from the history, where placeholders can have changed its length. */
+  readonly valueBytes?: number
   /** True for the first version of the key. */
   readonly created: boolean
   /** 0 if the key has no lease. */

@@ -127,7 +127,7 @@ export function pinnedText({ text, document, needsCompletion }: YamlPart, revisi
   return text.replace('\nmetadata:\n', `$&  resourceVersion: "${revision}"\n`)
 }
 
-const unsealHint = 'an admin gets the sealed credentials from etcdscope rollback, or from export with --unseal'
+const unsealHint = 'an admin gets the sealed credentials from etcdscope export with --unseal'
 const rerunRemark = 'retention removed its status, so it may have finished and would run again if restored'
 
 const canFinish = ({ kind, spec }: JsonObject) =>
@@ -168,13 +168,12 @@ function redactedPart(
   const known = fingerprint === '' ? '' : `, fingerprint ${fingerprint}`
   const template = isExisting || kind !== 'Secret' || row.name === null ? '' : secretToFillIn(row, row.name)
   const needsCompletion = template.includes(comment('---'))
+  const reason = row.isMasked ? 'a redaction rule hides its data' : 'its data is not stored'
   return {
     kind: 'withheld',
-    text: comment(`${kind} ${resource}${named}, ${at}${known}: its data was not recorded, nothing to apply`) + template,
+    text: comment(`${kind} ${resource}${named}, ${at}${known}: ${reason}, nothing to apply`) + template,
     needsCompletion,
-    remarks: [
-      `its data was not recorded, so ${needsCompletion ? 'complete and uncomment it in the file' : 'it is not restored'}`,
-    ],
+    remarks: [`${reason}, so ${needsCompletion ? 'complete and uncomment it in the file' : 'it is not restored'}`],
   }
 }
 

@@ -140,7 +140,7 @@ export async function* restorePieces(
         options.isRollback &&
         (isSameVersion || (!!document && !!live.object && isEqualJson(manifestOf(live.object), document)))
       // Otherwise, `create` would bring the object back if someone deletes it after the preview.
-      if (isUnchanged && part.kind === 'object' && target.row === null) {
+      if (isUnchanged && document !== undefined && target.row === null) {
         counts.leftOut += 1
         yield { text: comment(`unchanged: ${titleOf(row)}`), source: { ...part, row, live, isUnchanged } }
         continue

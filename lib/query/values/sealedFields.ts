@@ -47,10 +47,8 @@ export const sealedFieldsOf = (row: ValueRow): string[] => [...placesOf(row).key
 export async function unsealField(scope: Scope, cluster: ClusterRef, row: ValueRow, field: string): Promise<string> {
   const places = placesOf(row)
   const place = places.get(field)
-  if (place === undefined) {
-    const known = places.size === 0 ? 'It has none.' : `It has: ${[...places.keys()].join(', ')}`
-    throw new AppError('NOT_FOUND', `This version has no such sealed field. ${known}`, { subject: 'unseal' })
-  }
+  if (place === undefined)
+    throw new AppError('NOT_FOUND', noFieldMessage(row, [...places.keys()]), { subject: 'unseal' })
   const purpose = `Shown: ${field} of ${printKey(row.key)} at revision ${row.revision}.`
   const { reader } = await withSealsOpen(scope, cluster, purpose)
   const opened = await reader.valueAt(cluster, row.epoch, row.key, row.revision, { orLastKept: true })
@@ -60,6 +58,14 @@ export async function unsealField(scope: Scope, cluster: ClusterRef, row: ValueR
   if (content == null || content === shown || (typeof content === 'string' && isPlaceholder(content)))
     throw new AppError('NOT_FOUND', notSealedMessage, { subject: 'unseal' })
   return String(content)
+}
+
+function noFieldMessage({ value, isMasked }: ValueRow, fields: readonly string[]): string {
+  if (value === null)
+    return `${isMasked ? 'A redaction rule hides this value' : 'This value is redacted'}, so it cannot be shown.`
+  return fields.length === 0
+    ? 'This version has no sealed fields.'
+    : `This version has no such sealed field. It has: ${fields.join(', ')}`
 }
 
 const notSealedMessage =

@@ -76,7 +76,7 @@ function contentOf(row: ValueRow, raw: boolean): Content {
       status: row.resource === 'secrets' ? alwaysReady() : null,
       note: row.isMasked
         ? 'A redaction rule hides this value. It stays in the database until etcdscope purge removes it.'
-        : 'Redacted values are never stored. Their lengths and keyed fingerprints show whether two values are equal.',
+        : 'Redacted values are not stored. Their lengths and keyed fingerprints show whether two values are equal.',
     }
   }
   const presented = presentValue(row.key, row.value, row.revision)

@@ -12,7 +12,7 @@ export type PurgedFields = Pick<ValueRow, 'value' | 'fingerprint' | 'summary' | 
 
 export type PurgeCandidate = Pick<
   ValueRow,
-  'epoch' | 'revision' | 'ordinal' | 'key' | 'op' | 'resource' | 'name' | 'leaseId' | 'atMs'
+  'epoch' | 'revision' | 'ordinal' | 'key' | 'op' | 'resource' | 'name' | 'leaseId' | 'atMs' | 'valueBytes'
 > &
   PurgedFields
 

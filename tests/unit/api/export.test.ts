@@ -318,7 +318,7 @@ describe('a YAML export', () => {
   it('lists a Secret only in a comment, never as a document', async () => {
     const { objects, text } = await yamlOf({ at: '16' })
     const fingerprint = Buffer.from('fingerprint-two!').toString('hex')
-    expect(text).toContain(`# Secret shop/db, revision 8, fingerprint ${fingerprint}: its data was not recorded`)
+    expect(text).toContain(`# Secret shop/db, revision 8, fingerprint ${fingerprint}: its data is not stored`)
     expect(text).toContain('# Secret "/other/secret"')
     expect(objects.some((one) => one.kind === 'Secret')).toBe(false)
     expect(text).not.toContain(canary)

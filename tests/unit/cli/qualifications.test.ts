@@ -83,6 +83,12 @@ it.each<[string, string, Edit, RegExp]>([
     () => ({ removed: [{ epoch: 1, fromRevision: '1', toRevision: '9', beforeRevision: '10', changes: 3 }] }),
     /Retention removed 3 versions/,
   ],
+  [
+    `history ${key} --limit 2`,
+    'history',
+    () => ({ removed: [{ epoch: 1, fromRevision: '3', toRevision: '3', beforeRevision: '10', changes: 1 }] }),
+    /Retention removed 1 version at revision 3\./,
+  ],
   [`blame ${key}`, 'blame', each('lines', { atSource: 'bound' }), /\d +≈\d.*^≈ Estimated time/ms],
   [`blame ${key}`, 'blame', each('lines', { revision: '7', afterGap: true }), /<=7/],
   [`get ${key}`, 'value', () => ({ truncated: true }), /Only the first 2 MiB/],
@@ -171,4 +177,12 @@ it('hides routine differences only in the table of compare, and counts them', as
   expect(inMedia).toEqual(items.filter(({ namespace }) => namespace === 'media'))
   const onlyRoutine = await textOf('compare --from 10780', 'compare', each('items', { significance: 'status' }))
   expect(onlyRoutine).toMatchObject({ out: '', code: 1 })
+})
+
+it('get --raw says that a hidden value is still in the database', async () => {
+  const hidden = { redacted: { fingerprint: '00', valueBytes: 1, entries: null }, note: 'It stays in the database.' }
+  const { text, out, code } = await textOf(`get ${key} --raw`, 'value', () => hidden)
+  expect([out, code]).toEqual(['', 3])
+  expect(text).toContain(hidden.note)
+  expect(text).not.toContain('never stored')
 })

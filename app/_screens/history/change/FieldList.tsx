@@ -178,7 +178,7 @@ function Redacted({ diff }: { diff: DiffResponse }) {
         </div>
       </div>
       <p className="field-more dim">
-        Secret values are never stored. Their lengths and keyed fingerprints show which ones changed.
+        Redacted values cannot be shown. Their lengths and keyed fingerprints show which ones changed.
       </p>
       {entries !== null && (
         <RedactedEntries entries={entries.filter(({ state }) => state !== 'equal' && state !== 'unknown')} />

@@ -207,7 +207,7 @@ function RedactedDiff({ diff }: { diff: DiffResponse }) {
         <p className="mid">
           {diff.incomparable
             ? incomparableNote
-            : 'Secret values are never stored. Their lengths and keyed fingerprints show which ones changed.'}
+            : 'Redacted values cannot be shown. Their lengths and keyed fingerprints show which ones changed.'}
         </p>
       </div>
       {entries !== null && <RedactedEntries entries={entries} />}
