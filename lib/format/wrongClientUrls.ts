@@ -3,7 +3,7 @@ import { listText } from '../core/text/listText'
 
 type Urls = Readonly<Record<'clientUrls' | 'peerUrls', readonly string[]>>
 
-/** Returns the client URLs that lead to a peer port. gRPC works there, so only HTTP paths such as /metrics fail. */
+/** Returns the client URLs that lead to a peer port. Before etcd 3.6, gRPC works there, and only paths such as /metrics fail. */
 export const clientUrlsAtPeerPort = ({ clientUrls, peerUrls }: Urls) =>
   clientUrls.filter((url) => addressOf(url) !== undefined && peerUrls.map(addressOf).includes(addressOf(url)))
 

@@ -9,6 +9,7 @@ import type { Log } from '../../core/log'
 import { untilSlotMs } from '../../core/time/scheduler'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import { grantRootCommand } from '../../format/etcdctl'
+import { clientUrlStep, clientUrlsAtPeerPort, peerPortText } from '../../format/wrongClientUrls'
 import { type LeaderState, resumeLeader } from '../../members/polls/leaderDerivation'
 import type { AsyncReader, ClusterRef, SampleInput, StoreWriter } from '../../store'
 import { type AuthSigns, authSigns } from '../auth/authSigns'
@@ -495,8 +496,18 @@ function restrictionsOf(
   }
   if (observed.members.some(({ id }) => vitals.of(id)?.hasV2Writes)) found.push({ what: v2InUseMessage, remedy: null })
   const hidden = observed.members.filter(({ liveness, isLockedOut }) => liveness === 'unobserved' && !isLockedOut)
-  if (hidden.length > 0) {
-    const names = hidden.map(memberName).join(', ')
+  // Since etcd 3.6, the peer port serves no gRPC. Such a member is never scraped, so the scraper cannot name the fault.
+  const misadvertised = hidden.filter((member) => clientUrlsAtPeerPort(member).length > 0)
+  for (const member of misadvertised) {
+    const name = memberName(member)
+    const what = `${peerPortText(name, clientUrlsAtPeerPort(member))} ${clientUrlStep(name)}`
+    found.push({ what: what.replace(/\.$/, ''), remedy: null })
+  }
+  const names = hidden
+    .filter((member) => !misadvertised.includes(member))
+    .map(memberName)
+    .join(', ')
+  if (names !== '') {
     const what = `Cannot poll these members directly: ${names}. Add an endpoint for each of them`
     found.push({ what, remedy: null })
   }
