@@ -501,7 +501,7 @@ function restrictionsOf(
   for (const member of misadvertised) {
     const name = memberName(member)
     const what = `${peerPortText(name, clientUrlsAtPeerPort(member))} ${clientUrlStep(name)}`
-    found.push({ what: what.replace(/\.$/, ''), remedy: null })
+    found.push({ what, remedy: null })
   }
   const names = hidden
     .filter((member) => !misadvertised.includes(member))
