@@ -84,7 +84,7 @@ function changeColumns(nowMs: number): readonly Column<LeaderChange>[] {
       id: 'kind',
       head: 'Type',
       hint: 'Planned: the leader handed over. Unplanned: the leader was lost.',
-      width: 'minmax(128px, 0.8fr)',
+      width: 'minmax(156px, 0.8fr)',
       sort: (change) => change.classification,
       cell: (change) => (
         <span className="change-kind">
