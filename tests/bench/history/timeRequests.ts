@@ -65,6 +65,7 @@ const toolInputsOf = ({ from, to, configMap, deployment }: Cases) => ({
   summary: [{ cluster: agedName, from, to }],
   compare: [{ from, to }],
   alerts: [{}],
+  auth_changes: [{}],
   workloads: [{}],
   incidents: [{ from, to }],
   explain: [{ key: deployment }],
