@@ -88,7 +88,8 @@ function asEvent(alert: AlertState): AlertState {
 }
 
 /** A burst keeps enough changes to show whether those after a silence reach its threshold, within these bounds. */
-const [minBurstChanges, maxBurstChanges] = [100, 1_000]
+const minBurstChanges = 100
+const maxBurstChanges = 1_000
 
 function withCountedChanges(
   bursts: readonly AlertState[],
