@@ -131,6 +131,14 @@ export function isUnreachable(cluster: Cluster): boolean {
   const { voters, responding, healthy, unknown } = cluster.quorum
   return voters > 0 && responding === 0 && healthy === 0 && (unknown < voters || memberError(cluster) !== null)
 }
+
+/** No member responds to a direct connection, and nothing shows whether the fault is theirs or the link's. */
+export const isCutOff = (cluster: Cluster) =>
+  cluster.source === 'etcd' &&
+  cluster.state !== 'stopped' &&
+  cluster.quorum.state === 'unknown' &&
+  isUnreachable(cluster)
+
 const causeOf = ({ error }: Cluster, fallback: string) => error?.replace(/[.\s]+$/, '') ?? fallback
 
 function clusterIdProblems({ foreign, clusterId }: Cluster): HealthProblem[] {

@@ -1,7 +1,7 @@
 import type { Alert, BackupCheck, Cluster, DoctorReport, Member, RecoveryStep } from '@/lib/contract'
 import { healthOf } from '@/lib/contract/plain'
 import { memberName } from '@/lib/core/cluster/memberName'
-import { hasFreeSpace } from '@/lib/format/clusterHealth'
+import { hasFreeSpace, isCutOff } from '@/lib/format/clusterHealth'
 import { formatBackupStatus } from '@/lib/format/clusterStatus'
 import { arrangeChecks, type Finding } from '@/lib/format/doctor'
 import { pauseCaution } from '@/lib/format/pauseCaution'
@@ -111,6 +111,7 @@ function memberAdvice(member: Member, { cluster, nowMs }: AdviceInput): Advice[]
   if (health === 'healthy') return []
   const tone = health === 'unknown' ? 'unknown' : cluster.quorum.state === 'lost' ? 'critical' : 'warn'
   const steps = [
+    ...(isCutOff(cluster) ? [{ text: 'Check the network, the proxy and any tunnel with `etcdscope check`.' }] : []),
     { text: `Check that the host of ${name} is up, and that etcd runs on it.` },
     { text: `Read the last lines of the log of ${name}. Fix the error that they show, and start etcd.` },
   ]

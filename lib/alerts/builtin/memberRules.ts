@@ -42,7 +42,7 @@ export const memberRules: readonly BuiltInRule[] = [
     { groupBy: ['incident'] },
   ),
   rule('etcdMembersDown', expression(state('members-down')), '>', [['warning', 0, 20 * minute]], {
-    summary: '{{ cluster }}: {{ value }} member(s) down',
+    summary: '{{ cluster }}: {{ value }} member(s) down or unreachable',
     description: 'At least one voting member is not responding or is disconnected from its peers.',
     meaning: 'A member has been unreachable for longer than a restart normally takes.',
     impact: 'The cluster tolerates fewer failures. It keeps serving requests while a majority of voting members is up.',
@@ -53,7 +53,7 @@ export const memberRules: readonly BuiltInRule[] = [
     mitigation: ['Restart the member or repair its host.', recoveryAdvice.replace],
   }),
   rule('etcdInsufficientMembers', expression(state('quorum-lost')), '>', [['critical', 0, 3 * minute]], {
-    summary: '{{ cluster }}: quorum lost',
+    summary: '{{ cluster }}: quorum lost, or no member reachable',
     description:
       'Without a quorum, the cluster cannot serve writes or linearizable reads. This alert also fires if etcdscope cannot reach any member.',
     meaning:

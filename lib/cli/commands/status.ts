@@ -19,12 +19,12 @@ import {
   clusterProblems,
   defragmentAdvice,
   formatHealth,
+  isCutOff,
   memberCountMissingFrom,
 } from '../../format/clusterHealth'
 import { formatBackupStatus, formatRecordingStatus, quotaStatus, recordedSince } from '../../format/clusterStatus'
 import { asRoot, clientUrl, etcdctlSetup } from '../../format/etcdctl'
 import { withAsOf } from '../../format/heldAlert'
-import { mayBeOwnLink } from '../../format/lostContact'
 import { maintenanceProcedures } from '../../format/maintenance'
 import { outdatedWarnings } from '../../format/outdated'
 import { attentionReasons, incidentProblems } from '../../format/overviewSummary'
@@ -151,7 +151,6 @@ function formatClusterStatus(
   const headline = incident === undefined || health.tone === 'critical' ? health : incident
   const title = `${paint('strong', cluster.name)}  ${paint(tones[headline.tone], visibleText(formatHealth(headline)))}\n`
   if (cluster.historyUnavailable) return title
-  const isCutOff = mayBeOwnLink(cluster, incidents)
   const otherProblems = clusterProblems(cluster, nowMs).slice(1)
   const count = memberCountMissingFrom([health, ...otherProblems], cluster)
   const lines = [
@@ -179,20 +178,19 @@ function formatClusterStatus(
     ),
     ['alerts', formatAlertCounts(countedAlerts(firing), pending)],
   ] as const
+  const advice = cluster.quorum.state === 'lost' ? recoveryAdvice : isCutOff(cluster) ? connectionAdvice : null
   const inOrder = severitiesDescending.flatMap((one) => listedAlerts(firing).filter((alert) => alert.severity === one))
   const alerts = new Table(alertColumns, { ...terminal, columns: terminal.columns && terminal.columns - 12 })
   return [
     title,
     ...lines.map(([name, text]) => `  ${paint('dim', name.padEnd(8))}  ${visibleText(text)}\n`),
     indented(alerts.lines(inOrder.slice(0, maxListedAlerts)), 12),
-    members.length === 0
-      ? ''
-      : `\n${indented(new Table(memberColumns(cluster, members, isCutOff), terminal).lines(members), 2)}`,
+    members.length === 0 ? '' : `\n${indented(new Table(memberColumns(cluster, members), terminal).lines(members), 2)}`,
     ...members.flatMap((member) => {
       const facts = factsOfSilent(member)
       return facts ? `  ${visibleText(`${memberName(member)} last reported: ${lastKnownText(facts, nowMs)}`)}\n` : []
     }),
-    cluster.quorum.state === 'lost' ? `\n${indented(isCutOff ? connectionAdvice : recoveryAdvice, 2)}\n` : '',
+    advice === null ? '' : `\n${indented(advice, 2)}\n`,
     ...maintenanceProcedures(cluster, members, plan)
       .filter(({ isUrgent }) => isUrgent)
       .map(procedureText),
@@ -204,9 +202,9 @@ const connectionAdvice =
   'The cluster may still be running. Check the network, the proxy and any tunnel with `etcdscope check`.\n' +
   'If etcd does not respond on its own hosts either, run `etcdscope recover` for a plan.'
 
-function formatAddresses({ cluster, members, incidents }: ClusterStatus, terminal: Terminal): string {
+function formatAddresses({ cluster, members }: ClusterStatus, terminal: Terminal): string {
   const columns: TerminalColumn<Member>[] = [
-    ...memberColumns(cluster, members, mayBeOwnLink(cluster, incidents)).slice(0, 3),
+    ...memberColumns(cluster, members).slice(0, 3),
     { head: 'ID', text: ({ id }) => id },
     { head: 'CLIENT URL', text: (member) => clientUrl(member) ?? 'unknown' },
   ]
@@ -286,18 +284,13 @@ const sizeText = (bytes: number | null | undefined) => (bytes == null ? null : f
 const healthTones = { healthy: 'good', degraded: 'warn', unhealthy: 'bad', unknown: 'dim' } as const
 
 /** The REASON column appears only if a member has a problem. */
-function memberColumns(
-  { state, leader }: Cluster,
-  members: readonly Member[],
-  isCutOff: boolean,
-): readonly TerminalColumn<Member>[] {
-  const health = (member: Member) => (isCutOff ? 'unknown' : healthOf(member))
+function memberColumns({ state, leader }: Cluster, members: readonly Member[]): readonly TerminalColumn<Member>[] {
   const problemOf = (member: Member) =>
     state === 'stopped' ? '' : (member.degraded ?? member.error ?? member.difference ?? '')
   return [
     { head: 'MEMBER', text: memberName, minWidth: 10 },
-    { head: 'ROLE', text: (member) => (isCutOff ? 'unreachable' : roleOf(member, leader !== null)) },
-    { head: 'HEALTH', text: health, tone: (member) => healthTones[health(member)] },
+    { head: 'ROLE', text: (member) => roleOf(member, leader !== null) },
+    { head: 'HEALTH', text: healthOf, tone: (member) => healthTones[healthOf(member)] },
     { head: 'VERSION', text: (member) => member.version ?? lastKnown(factsOfSilent(member)?.version) },
     {
       head: 'DATABASE',

@@ -10,8 +10,8 @@ import { ifAllowed } from '../common/ifAllowed'
 import { type RecordedSnapshot, snapshotOf, stalenessMessage } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
 import { backupOf } from './backup'
-import { membersOf } from './membersOf'
 import { mostlyFreeOf } from './mostlyFree'
+import { presentMembers } from './presentMembers'
 import { liveBytesOf, quotaForecast } from './quota'
 
 export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluster> {
@@ -26,7 +26,7 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
     silence !== null &&
     staleness === silence
   const lastSnapshot = snapshot?.document ?? null
-  const members = membersOf(snapshot, staleness)
+  const { members, isCutOff } = await presentMembers(scope, row)
   const epoch = row.epochs.at(-1)
   const recordedFromMs = epoch === undefined ? null : epochRecordedFromMs(row, epoch)
   const isPartial = lastSnapshot !== null && hasPartialMemberList(lastSnapshot)
@@ -67,6 +67,8 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
     ...(lastSnapshot?.lastObserved && { lastObserved: lastSnapshot.lastObserved }),
     ...(lostSight && { lostSight }),
     ...collector,
+    // A link that hangs causes no error of the watch at first.
+    ...(isCutOff && collector.error === null && { error: 'No member responds.' }),
     ...(Object.keys(freshness).length > 0 && { freshness }),
     leader: staleness === null && !lastSnapshot?.confirmed?.members?.isOverdue ? (lastSnapshot?.leader ?? null) : null,
     raftTerm: lastSnapshot?.raftTerm ?? null,

@@ -42,7 +42,7 @@ export const unreachable: Detector = {
         const lengthMs = lengthOf(lost)
         const isOngoing = hasSameTerm === null
         const silent = `No member responded to etcdscope for ${formatDuration(lengthMs)}.`
-        const severity = lengthMs < sustainedMs ? null : acceptedWrites && lost.isRefused ? 'warning' : 'info'
+        const severity = lengthMs < sustainedMs ? null : lost.isRefused ? 'warning' : 'info'
         return {
           fromMs,
           toMs,

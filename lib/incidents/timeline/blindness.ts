@@ -69,7 +69,9 @@ export function blindnessOf(timeline: Measurements, states: readonly MemberState
     const keptWorking = lost.hasSameTerm === true && traffic.some((rate) => rate >= raftTrafficBytes)
     const isRefused = 2 * refusing(timeline, names, lost).length >= Math.max(1, names.length)
     // A firewall can refuse connections too, so these signs count only until the members show that they kept working.
-    if ((lost.followsFailure || isRefused) && !keptWorking && !acceptedWrites) return []
+    // Members that really refuse have exited, and need an election when they return.
+    const mayHaveExited = isRefused && lost.hasSameTerm !== true
+    if ((lost.followsFailure || mayHaveExited) && !keptWorking && !acceptedWrites) return []
     // A stalled process refuses nothing. Unlike the control plane, another writer can share the link of etcdscope.
     const maySharePath = hasRefusal || (!witnessed?.isControlPlane && keptWorking && lengthOf(lost) >= measuredMs)
     const stall = witnessed?.verdict === 'stopped' && !maySharePath ? witnessed : undefined

@@ -16,11 +16,10 @@ import { settingsOfStartLine } from '../../doctor/settings'
 import { hasFailingStorage } from '../../format/clusterHealth'
 import { kubernetesPrefixesOf } from '../../history/common/kubernetesPrefixes'
 import { recordedObject } from '../../history/common/recordedObject'
-import { snapshotOf, stalenessMessage } from '../../history/common/recordedSnapshot'
 import type { Scope } from '../../history/common/scope'
 import { outdatedSinceMs } from '../../history/members/backupAge'
 import { clusterItem } from '../../history/members/clusterItem'
-import { membersOf } from '../../history/members/membersOf'
+import { presentMembers } from '../../history/members/presentMembers'
 import { openIncidents } from '../../incidents/findIncidents'
 import { storagePrefix } from '../../kubernetes'
 import { keyPrefixes } from '../../kubernetes/decode/parseKey'
@@ -55,8 +54,7 @@ type ReadSeries = ReturnType<typeof seriesReader>
 export async function recordedFacts(scope: Scope, row: ClusterRow): Promise<Facts> {
   const { reader, nowMs } = scope
   const read = seriesReader(reader, row, nowMs)
-  const snapshot = snapshotOf(row, nowMs)
-  const items = membersOf(snapshot, stalenessMessage(row, snapshot, nowMs))
+  const { members: items } = await presentMembers(scope, row)
   const [cluster, { last, lastGood }] = await Promise.all([
     clusterItem(scope, row),
     backups(scope, { cluster: row.name }),

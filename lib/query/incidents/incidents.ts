@@ -26,7 +26,7 @@ export async function incidents(scope: Scope, input: InputOf<'incidents'>): Prom
   if (analyzing) addCaveat(scope, 'unfinished', analyzingText)
   const found = await checkedIncidents(scope, cluster, range, maxIncidents + 1)
   if (range.toMs >= scope.nowMs - 5_000 && found.every(({ to }) => to !== null) && hasFailingMember(scope, cluster))
-    addCaveat(scope, 'unfinished', 'A member is failing now, and its incident can still appear.')
+    addCaveat(scope, 'unfinished', 'A member is failing or unreachable now, and its incident can still appear.')
   const notes = await scope.reader.incidentNotes(
     cluster,
     found.map(({ id }) => id),

@@ -19,25 +19,35 @@ async function recordedThroughTunnel() {
     await Promise.all([tunnel.stop(), etcd.stop()])
   })
   await collector.start({ logs: etcd.members.map(({ name, logFile }) => ({ member: name, file: logFile })) })
-  const status = async () => (await runCli(['status'], { env: { DATABASE_URL: collector.databaseUrl } })).out
-  const statusWith = (text: RegExp) => untilValue(`a status with ${text}`, status, (out) => text.test(out))
+  const status = async (...flags: string[]) =>
+    (await runCli(['status', ...flags], { env: { DATABASE_URL: collector.databaseUrl } })).out
+  const statusWith = (text: RegExp) =>
+    untilValue(
+      `a status with ${text}`,
+      () => status(),
+      (out) => text.test(out),
+    )
   await statusWith(/leader +healthy/)
-  return { etcd, tunnel, statusWith }
+  return { etcd, tunnel, statusWith, json: async () => JSON.parse(await status('--json')) }
 }
 
 it.each(['hangs', 'is closed'])('status points to the connection if a tunnel %s', async (fault) => {
-  const { tunnel, statusWith } = await recordedThroughTunnel()
+  const { tunnel, statusWith, json } = await recordedThroughTunnel()
   if (fault === 'hangs') tunnel.stall(true)
   else await tunnel.stop()
   const out = await statusWith(/Not reachable.*etcdscope recover/s)
-  expect(out).toMatch(/unreachable +unknown/)
+  expect(out).toMatch(/unknown +unknown/)
+  expect(await json()).toMatchObject([
+    { cluster: { quorum: { state: 'unknown', unknown: 1 } }, members: [{ healthy: false, observed: false }] },
+  ])
   expect(out).toMatch(/etcdscope check.*etcdscope recover/s)
 })
 
 it('status calls a member down whose log shows that it stopped', async () => {
-  const { etcd, statusWith } = await recordedThroughTunnel()
+  const { etcd, statusWith, json } = await recordedThroughTunnel()
   await etcd.members[0].kill('SIGTERM')
   const out = await statusWith(/down +unhealthy/)
   expect(out).toContain('Run `etcdscope recover` for a plan.')
   expect(out).not.toContain('etcdscope check')
+  expect(await json()).toMatchObject([{ cluster: { quorum: { state: 'lost' } } }])
 })

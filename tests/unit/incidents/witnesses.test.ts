@@ -141,6 +141,13 @@ describe.each([[['m0']], [['m0', 'm1', 'm2']]])('with the members %s', (members)
     expect(causes[0].kind === 'unreachable').toBe(isOwnLink)
   })
 
+  it('a refusal at the advertised address was no crash if the term is the same afterwards', async () => {
+    const error = { reason: 'refused', address: 'advertised' }
+    expect(await incidentsOf({ members, silences: once, writes: [{ atMs: at(1) }], error })).toMatchObject([
+      { severity: 'warning', impact: { level: 'unknown' }, causes: [{ kind: 'unreachable' }] },
+    ])
+  })
+
   const cut: Span[] = [[100, 210]]
   const twice: Span[] = [cut[0], [240, 270]]
   it.each([
