@@ -15,7 +15,7 @@ const noDetails = 'the details are not available'
 
 /** Describes a change for alert templates. A group uses the details of its newest change. */
 export function detailsOf(change: FedChange): Details {
-  const { resource, namespace, name, nameInKey, op, by, isUncertain, explanation } = change
+  const { resource, namespace, name, nameInKey, op, explanation } = change
   const manager = shownManager(change)
   const id = changeIdOf(change)
   const known = {
@@ -25,12 +25,19 @@ export function detailsOf(change: FedChange): Details {
     manager: manager ?? 'an unknown manager',
     op,
     revision: String(change.revision),
-    author: by === undefined ? ((isUncertain ? null : manager) ?? anUnknownAuthor) : authorOf(by),
+    author: authorLabel(change, manager),
     changeId: id,
   }
   const details: Record<string, string | Quote> = { key: keyLabel(change.key) }
   for (const [label, value] of Object.entries(known)) if (value !== null) details[label] = value
   return { ...details, ...explanation }
+}
+
+/** Where other changes have a user, the bare name of a client would read as a further person. */
+function authorLabel({ by, isUncertain, expectsAuthor }: FedChange, manager: string | null): string {
+  if (by !== undefined) return authorOf(by)
+  if (isUncertain || manager === null) return anUnknownAuthor
+  return expectsAuthor ? `an unknown user of ${manager}` : manager
 }
 
 /** A rule holds the details of up to 200,000 changes, so the quote of the summary is added only for a text. */

@@ -37,7 +37,7 @@ export const seriesOf = (
 
 export class ChangeTally {
   readonly #options: TallyOptions
-  readonly #entries: Entry[] = []
+  #entries: Entry[] = []
   /** Entries before `#first` have left the window. Entries from `#next` on have not entered it yet. */
   #first = 0
   #next = 0
@@ -45,7 +45,7 @@ export class ChangeTally {
   #held = 0
   /** The time of the last change that exceeded the limit. The counts are incomplete until it leaves the window. */
   #droppedMs = Number.NEGATIVE_INFINITY
-  readonly #counts = new Map<string, { readonly labels: Labels; count: number; details: Details }>()
+  readonly #counts = new Map<string, { readonly labels: Labels; count: number; readonly newest: Entry }>()
 
   constructor(options: TallyOptions) {
     this.#options = options
@@ -69,8 +69,28 @@ export class ChangeTally {
     if (place < this.#next) this.#enter(entry)
   }
 
-  #enter({ group, labels, details, changes }: Entry): void {
-    this.#counts.set(group, { labels, details, count: (this.#counts.get(group)?.count ?? 0) + changes })
+  /** Whether the series of a change depends on its author. */
+  groupsByAuthor(change: FedChange): boolean {
+    return seriesOf(this.#options, change, { author: unknownAuthor }).author !== undefined
+  }
+
+  /** Takes changes out by their IDs, and counts the others again. */
+  remove(changeIds: ReadonlySet<string>): void {
+    if (changeIds.size === 0) return
+    const isKept = ({ details: { changeId = '' } }: Entry) => !changeIds.has(changeId)
+    const entered = this.#entries.slice(this.#first, this.#next).filter(isKept)
+    this.#entries = entered.concat(this.#entries.slice(this.#next).filter(isKept))
+    this.#held = this.#entries.reduce((sum, { changes }) => sum + changes, 0)
+    this.#first = 0
+    this.#next = 0
+    this.#counts.clear()
+    for (const entry of entered) this.#enter(entry)
+  }
+
+  #enter(entry: Entry): void {
+    const { group, labels, atMs, changes } = entry
+    const { count = 0, newest = entry } = this.#counts.get(group) ?? {}
+    this.#counts.set(group, { labels, count: count + changes, newest: newest.atMs > atMs ? newest : entry })
     this.#next++
   }
 
@@ -84,7 +104,7 @@ export class ChangeTally {
       )
     }
     let byGroup: ReadonlyMap<string, Entry[]> | undefined
-    const found = [...this.#counts].map(([group, { labels, count, details }]): Measured => {
+    const found = [...this.#counts].map(([group, { labels, count, newest }]): Measured => {
       const counted: Measured['counted'] = (limit) => {
         byGroup ??= groupBy(this.#entries.slice(this.#first, this.#next), (entry) => entry.group)
         const entries = byGroup.get(group) ?? []
@@ -93,7 +113,7 @@ export class ChangeTally {
           .flatMap(({ details: { changeId }, atMs }) => (changeId === undefined ? [] : [[changeId, atMs] as const]))
         return { sinceMs: entries[0]?.atMs ?? nowMs, latest }
       }
-      return { labels, value: count, details, counted }
+      return { labels, value: count, details: newest.details, counted }
     })
     return found.length === 0 && this.#options.zeroIfEmpty ? [{ labels: {}, value: 0 }] : found
   }

@@ -1,6 +1,7 @@
 import { createBoundedCache } from '../../core/boundedCache'
 import { isEqualJson } from '../../core/json/isEqualJson'
 import { hourMs } from '../../core/time/lengths'
+import { authorExpectation } from '../../history/audit/auditedTimes'
 import { authorsOf } from '../../history/audit/auditItem'
 import { changeIdOf } from '../../history/changes/changeWithId'
 import { perReader } from '../../history/common/readerCache'
@@ -115,7 +116,8 @@ async function explanationOf(write: Write): Promise<{ qualifier: string; gains: 
   const cause = assessment.mayHideGain ? null : await causeOfCopy(write)
   if (cause === null) return { qualifier, author: anUnknownAuthor, gains: 'Aggregation copied these rules.' }
   const by = (await authorsOf({ reader }, cluster, [cause]))(cause)
-  const { author = '' } = detailsOf({ ...cause, by, isUncertain: false, hasWaited: false })
+  const expectsAuthor = (await authorExpectation(reader, cluster))(cause)
+  const { author = '' } = detailsOf({ ...cause, by, expectsAuthor, isUncertain: false, hasWaited: false })
   const origin = `the write to ClusterRole ${cause.name} at revision ${cause.revision}`
   return { qualifier, author, gains: `Aggregation copied these rules after ${origin}.` }
 }

@@ -1,5 +1,6 @@
+import { changeIdOf } from '../../history/changes/changeWithId'
 import { type FeedCursor, hasReached, startFeed } from '../../history/changes/feed/feedCursor'
-import { type FeedScope, readFeed } from '../../history/changes/feed/readFeed'
+import { type FeedScope, readFeed, type Subscription } from '../../history/changes/feed/readFeed'
 import { awaitsAuthors } from '../../history/changes/feed/undecided'
 import type { ClusterRef, CommitMark, StoreReader } from '../../store'
 import type { ChangeTally } from './changeTally'
@@ -100,12 +101,19 @@ function addDueCounts({ tally, counts, counted }: Feed, nowMs: number): void {
 async function fill(scope: FeedScope, feed: Feed, isBacktest: boolean): Promise<void> {
   const { nowMs } = scope
   const { tally, counted } = feed
-  const subscription = isBacktest ? { ...counted, waitsFrom: null } : counted
+  const subscription: Subscription = isBacktest
+    ? { ...counted, waitsFrom: null }
+    : { ...counted, needsAuthor: (change) => tally.groupsByAuthor(change) }
   const maxPages = isBacktest || feed.cursor === null ? Infinity : maxPagesPerRead
   for (let page = 0; page < maxPages && feed.newestMs <= nowMs; page++) {
     scope.signal?.throwIfAborted()
-    const { changes, cursor } = await readFeed(scope, subscription, feed.cursor ?? startFeed(nowMs - counted.windowMs))
+    const { changes, withdrawn, cursor } = await readFeed(
+      scope,
+      subscription,
+      feed.cursor ?? startFeed(nowMs - counted.windowMs),
+    )
     feed.cursor = cursor
+    tally.remove(new Set(withdrawn.map(changeIdOf)))
     for (const change of changes) {
       // A window could end during the wait for an author, and a fast clock can date a change in the future.
       const atMs = change.hasWaited || (!isBacktest && change.atMs > nowMs) ? nowMs : change.atMs

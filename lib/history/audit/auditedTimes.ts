@@ -1,5 +1,8 @@
+import { isInPeriods } from '../../contract'
+import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { hourMs } from '../../core/time/lengths'
 import { hullOf, type TimeSpan } from '../../core/time/timeSpan'
+import type { ChangeRow, ClusterRef, StoreReader } from '../../store'
 import { type AuditPeriod, auditAbandonedAfterMs } from '../../store/interfaces/audit'
 
 /**
@@ -16,4 +19,10 @@ export function auditedTimes(periods: readonly AuditPeriod[]): TimeSpan[] {
     else times.push(next)
   }
   return times
+}
+
+/** Returns a test of whether a connected audit log should name the author of a change, even if it has not yet. */
+export async function authorExpectation(reader: Pick<StoreReader, 'auditPeriods'>, cluster: ClusterRef) {
+  const times = auditedTimes((await reader.auditPeriods(cluster)).filter(({ connected }) => connected))
+  return (change: ChangeRow) => isKubernetesObject(change) && isInPeriods(times, change.atMs)
 }

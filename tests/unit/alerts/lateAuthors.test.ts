@@ -96,3 +96,89 @@ it('keeps the newest routine work of a flood, in a cursor that the API accepts, 
   await history.audit(writes.slice(0, 2))
   expect((await follow(minuteMs)).names).toEqual([writes[1].name])
 })
+
+async function countingByAuthor(value: number, where: object = edits) {
+  const { history, wait } = await watching(edits)
+  const { measure, ...rule } = eachChangeRule('Busy', where)
+  history.remove('Each')
+  history.save({
+    ...rule,
+    measure: { ...measure, by: ['author'], windowMs: 30 * minuteMs },
+    thresholds: [{ severity: 'warning', value, forMs: 0 }],
+  })
+  await wait(1)
+  const editsOf = async (...users: string[]) => {
+    const writes = users.map((user) => history.write({ manager: 'kubectl-edit', user }))
+    await history.append(writes)
+    return writes
+  }
+  const counts = async () => (await history.fired()).map(({ labels, value }) => `${labels.author}: ${value}`)
+  return { history, wait, editsOf, counts }
+}
+
+it('does not name a client as a second author while the audit log is late', async () => {
+  const { history, wait, editsOf, counts } = await countingByAuthor(0)
+  const [first] = await editsOf('ada', 'ada')
+  await history.audit([first])
+  await wait(2)
+  expect(await counts()).toEqual(['ada: 1', 'an unknown user of kubectl-edit: 1'])
+})
+
+it.each([
+  ['any author', edits],
+  ['people', { people: true }],
+])('reaches a threshold by author once the late audit log has arrived: %s', async (_, where) => {
+  const { history, wait, editsOf, counts } = await countingByAuthor(1, where)
+  const [first, second] = await editsOf('ada', 'ada')
+  await history.audit([first])
+  await wait(3)
+  expect(await counts()).toEqual([])
+  await history.audit([second])
+  await wait(1)
+  expect(await counts()).toEqual(['ada: 2'])
+})
+
+it("does not count someone else's late change for an author", async () => {
+  const { history, wait, editsOf, counts } = await countingByAuthor(1)
+  const [first, second] = await editsOf('ada', 'bob')
+  await history.audit([first])
+  await wait(3)
+  await history.audit([second])
+  await wait(1)
+  expect(await counts()).toEqual([])
+})
+
+it('takes a change out of the unknown ones when its author arrives', async () => {
+  const { history, wait, editsOf, counts } = await countingByAuthor(1)
+  const late = await editsOf('ada')
+  await wait(2)
+  await history.audit(late)
+  await wait(1)
+  await editsOf('bob')
+  await wait(2)
+  expect(await counts()).toEqual([])
+})
+
+it('keeps the newest change as the latest when an older one gets its author', async () => {
+  const { history, wait, editsOf } = await countingByAuthor(1)
+  const late = await editsOf('ada')
+  await wait(2)
+  const [newest] = await editsOf('ada')
+  await history.audit([newest])
+  await wait(1)
+  await history.audit(late)
+  await wait(1)
+  expect(await history.fired()).toMatchObject([{ summary: expect.stringContaining(`shop/${newest.name}`) }])
+})
+
+it('stops counting a change for people when its late author is a controller', async () => {
+  const { history, wait, editsOf, counts } = await countingByAuthor(1, { people: true })
+  const controller = 'system:kube-controller-manager'
+  for (const user of [controller, controller]) {
+    const late = await editsOf(user)
+    await wait(3)
+    await history.audit(late)
+    await wait(1)
+  }
+  expect(await counts()).toEqual([])
+})

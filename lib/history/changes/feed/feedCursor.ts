@@ -20,7 +20,7 @@ export const feedCursor = z.object({
   waiting: z
     .array(z.object({ epoch: count, revision, ordinal: count, sinceMs: z.number(), forMs: count }))
     .max(maxWaiting),
-  /** The changes that a late author can still make a match: epoch, revision, ordinal and the minute their wait began. */
+  /** The changes that a late author can still affect: epoch, revision, ordinal and the minute their wait began. */
   undecided: z
     .object({ checkedMs: z.number(), changes: z.array(z.tuple([count, revision, count, count])).max(maxUndecided) })
     .optional(),

@@ -11,12 +11,11 @@ import {
   type Quote,
 } from '../../../contract'
 import { isByOtherAccount, isEditOrRoutine } from '../../../contract/history/routine'
-import { isKubernetesObject } from '../../../core/cluster/resourceLabel'
 import { groupBy } from '../../../core/groupBy'
 import { maxBigInt, minBigInt } from '../../../core/int64'
 import type { ChangeFilter, ChangePosition, ChangeRow, ClusterRow, CommitMark } from '../../../store'
 import { profilesOf } from '../../applications/profilesOf'
-import { auditedTimes } from '../../audit/auditedTimes'
+import { authorExpectation } from '../../audit/auditedTimes'
 import { authorsOf } from '../../audit/auditItem'
 import { firstReadsOf } from '../../common/firstReads'
 import type { Scope } from '../../common/scope'
@@ -43,12 +42,16 @@ export interface Subscription {
   readonly explain?: (change: ChangeRow) => Promise<Readonly<Record<string, string | Quote>>>
   /** When the wait for an author starts. After a pause, the audit log is as late as the commit. Null never waits. */
   readonly waitsFrom: 'commit' | 'change' | null
+  /** Selects the changes that are `withdrawn` and decided again if their author arrives after they were returned. */
+  readonly needsAuthor?: (change: FedChange) => boolean
 }
 
 export interface FedChange extends ChangeRow {
   readonly by: Change['by']
   /** Set if the filter selects by author, and the change has no single known one. */
   readonly isUncertain: boolean
+  /** Set if a connected audit log should name the author. The field manager then does not stand in for it. */
+  readonly expectsAuthor: boolean
   readonly hasWaited: boolean
   readonly explanation?: Readonly<Record<string, string | Quote>> | undefined
   /** Set if `name` can come from the value. An alert is then identified by this name. */
@@ -57,6 +60,8 @@ export interface FedChange extends ChangeRow {
 
 export interface FeedPage {
   readonly changes: FedChange[]
+  /** The changes whose late author has arrived. Those that match are in `changes`, even if they were returned before. */
+  readonly withdrawn: readonly ChangePosition[]
   /** If it has a `page`, more changes can be read at once. */
   readonly cursor: FeedCursor
 }
@@ -82,7 +87,8 @@ export async function readFeed(scope: FeedScope, subscription: Subscription, cur
   )
   const { attributed, undecided } = await checkUndecided(scope, cursor.undecided)
   const again = [...due.map(parsed), ...attributed]
-  if (again.length === 0 && hasReached(cursor, scope.head)) return { changes: [], cursor: { ...cursor, undecided } }
+  if (again.length === 0 && hasReached(cursor, scope.head))
+    return { changes: [], withdrawn: [], cursor: { ...cursor, undecided } }
 
   const { by: authorFilter, ...filter } = {
     ...(await changeFilter(scope, cluster, subscription.params)),
@@ -105,34 +111,39 @@ export async function readFeed(scope: FeedScope, subscription: Subscription, cur
   const byOf = await authorsOf(scope, cluster, rows)
   const matching = new Set((isDeferred ? await matchingAmong(scope, filter, rows) : rows).map(idOf))
   const keeps = authorFilter === undefined ? () => true : compileAuthorFilter(authorFilter).keeps
-  const periods = rows.length === 0 || subscription.waitsFrom === null ? [] : await reader.auditPeriods(cluster)
-  const connected = auditedTimes(periods.filter((period) => period.connected))
+  const isAudited = rows.length === 0 ? () => false : await authorExpectation(reader, cluster)
 
   const waitedSince = new Map(due.map((one) => [idOf(one), one.sinceMs]))
   const waiting = cursor.waiting.filter((one) => !waitedSince.has(idOf(one)))
   const changes: FedChange[] = []
   let profiles: readonly Profile[] | undefined
-  const unmatched: (ChangeRow & { sinceMs: number })[] = []
+  const unsettled: (ChangeRow & { sinceMs: number })[] = []
   for (const row of rows) {
-    const change = { ...row, by: byOf(row), hasWaited: waitedSince.has(idOf(row)) }
+    const change = { ...row, by: byOf(row), expectsAuthor: isAudited(row), hasWaited: waitedSince.has(idOf(row)) }
     const needsPerson = keepsRoutine !== null && row.significance === 'status' && !isByOtherAccount(row)
     const isMatch =
       matching.has(idOf(row)) && keeps(change) && (!needsPerson || (change.by !== undefined && keepsRoutine(change)))
     const sinceMs =
       waitedSince.get(idOf(row)) ?? (subscription.waitsFrom === 'commit' ? nowMs : Math.min(nowMs, row.atMs))
     const hasRoom = waiting.length < (change.hasWaited ? maxWaiting - pageLimit : maxWaiting)
-    const expectsAuthor = isKubernetesObject(row) && isInPeriods(connected, row.atMs)
-    const forMs = hasRoom && expectsAuthor ? waitMsOf(change, isMatch, authorFilter !== undefined) : 0
+    const awaitsAuthor = change.expectsAuthor && subscription.waitsFrom !== null
+    const forMs = hasRoom && awaitsAuthor ? waitMsOf(change, isMatch, authorFilter !== undefined) : 0
     if (Math.abs(nowMs - sinceMs) < forMs) waiting.push({ ...stored(row), sinceMs, forMs })
     else if (isMatch) {
       const explained = subscription.explain && { explanation: await subscription.explain(row) }
       const name = nameInKey(() => (profiles ??= profilesOf(cluster)), row)
       const named = name !== null && { nameInKey: name }
-      changes.push({ ...change, isUncertain: isUncertain(change, authorFilter), ...explained, ...named })
-    } else if (expectsAuthor && staysUndecided(change)) unmatched.push({ ...row, sinceMs })
+      const fed = { ...change, isUncertain: isUncertain(change, authorFilter), ...explained, ...named }
+      changes.push(fed)
+      if (awaitsAuthor && fed.by === undefined && subscription.needsAuthor?.(fed)) unsettled.push({ ...row, sinceMs })
+    } else if (awaitsAuthor && staysUndecided(change)) unsettled.push({ ...row, sinceMs })
   }
   waiting.sort((a, b) => b.sinceMs + b.forMs - a.sinceMs - a.forMs)
-  return { changes, cursor: { ...position, waiting, undecided: withUndecided(undecided, unmatched, nowMs) } }
+  return {
+    changes,
+    withdrawn: attributed,
+    cursor: { ...position, waiting, undecided: withUndecided(undecided, unsettled, nowMs) },
+  }
 }
 
 const isInteractive = interactiveMatcher({})

@@ -5,8 +5,8 @@ import type { Scope } from '../../common/scope'
 import { type FeedCursor, maxUndecided } from './feedCursor'
 
 /**
- * Keeps the changes that match only if a late author turns up. They delay nothing, but can be many, so their authors
- * are looked up less often than those of the waiting changes.
+ * Keeps the changes that a late author can make a match, or move to another count. They delay nothing, but can be
+ * many, so their authors are looked up less often than those of the waiting changes.
  */
 
 type Undecided = FeedCursor['undecided']

@@ -121,9 +121,10 @@ it('has the words that format 19 stored, and omits a value once it has expired',
   })
   // A title now has the rule's title instead of its identifier.
   const withTitles = withRouteIds.replace(/(?<=prod: )\w+(?=: (at least )?\d+ changes by)/g, ruleTitle)
-  // Format 19 did not have this rule, or this sentence of a runbook.
+  // Format 19 did not have this rule, this sentence of a runbook, or these words for a missing author.
   const isOld = (one) => !/access to etcd was widened/.test(textOf(one))
-  const asThen = (value) => textOf(value).replace(/If the list takes longer .+? closer to the cluster\. /g, '')
+  const asThen = (value) =>
+    textOf(value).replace(/If the list takes longer .+? closer to the cluster\. |an unknown user of /g, '')
   expect(JSON.parse(asThen(messages.filter(isOld)))).toEqual(JSON.parse(withTitles))
   const shown = quoting(planted.reader, planted.nowMs())
   const textsOf = (alerts) =>
