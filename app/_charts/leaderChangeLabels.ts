@@ -1,16 +1,17 @@
 import type { LeaderChange } from '@/lib/contract'
+import { classificationText, classificationTexts } from '@/lib/format/leaderChangeText'
 import { formatDuration } from '../_client/format'
 
 /** How every screen names and marks a leader change. */
 const leaderChangeLabels = {
   planned: { title: 'Planned leader handover', mark: 'planned', tone: 'info' },
+  'possibly planned': { title: 'Possibly planned handover', mark: 'unknown', tone: 'info' },
   unplanned: { title: 'Leader lost', mark: 'leader', tone: 'critical' },
   unknown: { title: 'Leader changed', mark: 'unknown', tone: 'info' },
 } as const
 
-export function leaderChangeLabel({ classification, isPresumed }: Pick<LeaderChange, 'classification' | 'isPresumed'>) {
-  const label = leaderChangeLabels[classification]
-  return isPresumed ? { ...label, title: 'Possibly planned handover' } : label
+export function leaderChangeLabel(change: Pick<LeaderChange, 'classification' | 'isPresumed'>) {
+  return leaderChangeLabels[classificationText(change)]
 }
 
 /** Formats "term 118". A leader change that was derived from metrics has no term, which is stored as "0". */
@@ -22,11 +23,15 @@ export function leaderlessText({ classification, leaderlessMs }: LeaderChange): 
 }
 
 /** Counts leader changes by classification: ["1 unplanned", "2 planned"]. Imported changes are counted separately. */
-export function classificationCounts(changes: readonly Pick<LeaderChange, 'classification' | 'imported'>[]): string[] {
-  return ['unplanned', 'unknown', 'planned', 'imported'].flatMap((name) => {
+export function classificationCounts(
+  changes: readonly Pick<LeaderChange, 'classification' | 'isPresumed' | 'imported'>[],
+): string[] {
+  return [...classificationTexts, 'imported'].flatMap((name) => {
     const count = changes.filter(
-      ({ classification, imported }) =>
-        (imported?.source === 'prometheus' && classification === 'unknown' ? 'imported' : classification) === name,
+      (one) =>
+        (one.imported?.source === 'prometheus' && one.classification === 'unknown'
+          ? 'imported'
+          : classificationText(one)) === name,
     ).length
     return count === 0 ? [] : [`${count} ${name}`]
   })

@@ -22,9 +22,18 @@ export function causeTitle(cause: LeaderChange['causes'][number] | undefined): s
   return titles[kind] ?? words.charAt(0).toUpperCase() + words.slice(1)
 }
 
-export function leaderChangeType({ imported, planned, classification, isPresumed }: LeaderChange): string {
-  if (isPresumed) return 'possibly planned'
-  return imported?.source === 'prometheus' && !planned ? 'Prometheus' : classification
+/** The words for the type of a leader change, in the order in which counts are listed. */
+export const classificationTexts = ['unplanned', 'unknown', 'possibly planned', 'planned'] as const
+
+/** Every text takes the type of a leader change from here, so that none states a presumed handover as a fact. */
+export const classificationText = ({
+  classification,
+  isPresumed,
+}: Pick<LeaderChange, 'classification' | 'isPresumed'>): (typeof classificationTexts)[number] =>
+  isPresumed ? 'possibly planned' : classification
+
+export function leaderChangeType(change: LeaderChange): string {
+  return change.imported?.source === 'prometheus' && !change.planned ? 'Prometheus' : classificationText(change)
 }
 
 /** For a change imported from Prometheus, the election count is a lower bound, because samples can miss elections. */

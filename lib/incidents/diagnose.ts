@@ -1,4 +1,5 @@
 import type { CauseKind, Incident, IncidentCause } from '../contract'
+import { isPresumed } from '../contract/clusters/leaderTransition'
 import { listText } from '../core/text/listText'
 import { timeOf } from '../core/time/instant'
 import { contains, hullOf, lengthOf, overlaps, widened } from '../core/time/timeSpan'
@@ -123,11 +124,11 @@ function changesBefore(
   // An incident's start is accurate to one step. An election or restart within that step is more likely an effect.
   const moves = leaderChanges
     .filter(({ atMs, planned }) => planned || atMs < fromMs)
-    .map(({ atMs, planned, fromName, toName }) => ({
+    .map(({ atMs, fromName, toName, ...change }) => ({
       fromMs: atMs,
       kind: 'leader-change' as const,
-      summary: planned
-        ? `${fromName ?? 'The leader'} transferred leadership to ${toName}.`
+      summary: change.planned
+        ? `${fromName ?? 'The leader'} ${isPresumed(change) ? 'possibly ' : ''}transferred leadership to ${toName}.`
         : `${toName} became the leader.`,
     }))
   const deletions = new Map(

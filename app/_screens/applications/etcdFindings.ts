@@ -1,5 +1,6 @@
 import { formatClock, formatMetric } from '@/app/_client/format'
 import type { HolderChange, Incident, LeaderChange, SeriesResponse } from '@/lib/contract'
+import { classificationText } from '@/lib/format/leaderChangeText'
 import { severityTone } from '@/lib/format/severity'
 import type { StatusTone } from '@/lib/format/statusTone'
 
@@ -24,7 +25,7 @@ export interface EtcdFinding {
  * judge the disks. If there are no disk samples, the members were not observed, so an empty list means "unknown".
  */
 export function etcdFindings(
-  elections: readonly Pick<LeaderChange, 'at' | 'toName' | 'classification'>[],
+  elections: readonly Pick<LeaderChange, 'at' | 'toName' | 'classification' | 'isPresumed'>[],
   incidents: readonly Pick<Incident, 'title' | 'severity'>[] | null,
   disks: readonly (readonly [name: string, p99: SeriesResponse])[],
 ): EtcdFinding[] {
@@ -42,9 +43,9 @@ export function etcdFindings(
       : [{ tone: 'unknown', text: `Whether etcd had an ${noun} is unknown` }]
   }
   const elected = elections.map(
-    ({ at, toName, classification }): EtcdFinding => ({
+    ({ at, toName, ...type }): EtcdFinding => ({
       tone: 'warn',
-      text: `etcd elected ${toName} at ${formatClock(Date.parse(at))} (${classification})`,
+      text: `etcd elected ${toName} at ${formatClock(Date.parse(at))} (${classificationText(type)})`,
     }),
   )
   const troubles = incidents?.map(({ title, severity }) => ({ tone: severityTone[severity], text: title }))

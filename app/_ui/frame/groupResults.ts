@@ -84,10 +84,10 @@ export function groupResults(
         })),
       ),
       group('Leader changes', ({ cluster, search }) =>
-        (search?.incidents ?? []).map(({ term, at, fromName, toName, classification }) => ({
+        (search?.incidents ?? []).map(({ term, at, fromName, toName, ...type }) => ({
           id: `incident ${cluster} ${leaderChangeId({ term, at })}`,
           icon: 'members',
-          label: `${leaderChangeLabel({ classification }).title}, ${leaderMoveText({ fromName, toName })}`,
+          label: `${leaderChangeLabel(type).title}, ${leaderMoveText({ fromName, toName })}`,
           note: note(cluster, [termText({ term }), `${formatSpan(nowMs - Date.parse(at))} ago`]),
           href: leaderChangeHref(cluster, leaderChangeId({ term, at })),
         })),

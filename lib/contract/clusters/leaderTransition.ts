@@ -48,3 +48,9 @@ export function classificationOf(change: {
 }): LeaderClassification {
   return change.planned ? 'planned' : change.transition === undefined ? 'unplanned' : transitions[change.transition]
 }
+
+/** Returns the fields that state the type of a leader change. One without the other would claim too much. */
+export const classified = (change: Parameters<typeof classificationOf>[0]) => ({
+  classification: classificationOf(change),
+  ...(isPresumed(change) && { isPresumed: true as const }),
+})

@@ -36,6 +36,7 @@ export const searchResponse = z.object({
         toName: z.string(),
         planned: z.boolean(),
         classification: z.enum(leaderClassifications),
+        isPresumed: z.literal(true).optional().describe('Present if the change is only possibly planned.'),
       }),
     )
     .describe('The newest leader changes, if q contains their term, a member name or "leader".'),

@@ -1,5 +1,5 @@
 import type { LeaderChange } from '../../contract'
-import { classificationOf, isPresumed } from '../../contract/clusters/leaderTransition'
+import { classified } from '../../contract/clusters/leaderTransition'
 import { timeOf } from '../../core/time/instant'
 import type { LeaderChangeInput } from '../../store/store'
 
@@ -16,9 +16,8 @@ export function leaderChangeItem(row: LeaderChangeInput): Omit<LeaderChange, 'ca
     toName: row.toName,
     // A planned handover has no leaderless time. Its stored value only reflects the polling interval.
     leaderlessMs: row.planned ? 0 : row.leaderlessMs,
-    classification: classificationOf(row),
+    ...classified(row),
     planned: row.planned,
-    ...(isPresumed(row) && { isPresumed: true }),
     elections: row.elections,
     revision: row.revision === null ? null : String(row.revision),
   }

@@ -1,5 +1,5 @@
 import type { AnswerOf, InputOf, SearchResponse } from '../../contract'
-import { classificationOf } from '../../contract/clusters/leaderTransition'
+import { classified } from '../../contract/clusters/leaderTransition'
 import { AppError } from '../../core/errors'
 import { readRevision } from '../../core/parse/readTime'
 import { foldCase } from '../../core/text/foldCase'
@@ -117,6 +117,6 @@ async function incidentsOf(
       fromName,
       toName,
       planned,
-      classification: classificationOf({ ...change, planned }),
+      ...classified({ ...change, planned }),
     }))
 }

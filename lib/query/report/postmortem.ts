@@ -16,6 +16,7 @@ import {
   unhedgedTitle,
 } from '../../format/incident'
 import { faultTimeline } from '../../format/incidentFaults'
+import { classificationText } from '../../format/leaderChangeText'
 import { leaderMoveText } from '../../format/leaderMove'
 import { link, md } from '../../format/markdown'
 import { ruleTitle } from '../../format/ruleTitle'
@@ -85,7 +86,7 @@ function incidentMoments(incident: IncidentDetail): Moment[] {
     ...leaderChanges.map((change) => {
       const { at, classification, leaderlessMs } = change
       const pause = leaderlessMs > 0 ? `, at most ${formatDuration(leaderlessMs)} without a leader` : ''
-      const type = classification === 'unknown' ? '' : ` (${classification})`
+      const type = classification === 'unknown' ? '' : ` (${classificationText(change)})`
       return { at, text: `Leader change${type}: ${leaderMoveText(change)}${pause}` }
     }),
     ...(to === null ? [] : [{ at: to, text: end }]),

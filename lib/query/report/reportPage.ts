@@ -21,6 +21,7 @@ import {
   unexplainedText,
 } from '../../format/incident'
 import { factLines, factsHeading } from '../../format/incidentFacts'
+import { classificationText } from '../../format/leaderChangeText'
 import { logGroupsHeading, logGroupText, unquotedLogGroups } from '../../format/logGroup'
 import { presentStep } from '../../format/presentStep'
 import { formatBytes, formatDuration, plural } from '../../format/units'
@@ -215,9 +216,9 @@ ${check && html`<p><b>To confirm:</b> ${withCode(mask(check))}</p>`}
 
 function events({ leaderChanges, operations, mask }: ReportData): Html | null {
   const rows = [
-    ...leaderChanges.map(({ at, fromName, toName, term, classification }) => ({
+    ...leaderChanges.map(({ at, fromName, toName, term, ...type }) => ({
       at,
-      text: `${fromName === toName ? `${toName} was re-elected` : `The leader changed from ${fromName ?? 'an unknown member'} to ${toName}`} ${term === '0' ? `(${classification === 'planned' ? 'planned, ' : ''}from metrics)` : `in term ${term} (${classification})`}.`,
+      text: `${fromName === toName ? `${toName} was re-elected` : `The leader changed from ${fromName ?? 'an unknown member'} to ${toName}`} ${term === '0' ? `(${type.planned ? `${classificationText(type)}, ` : ''}from metrics)` : `in term ${term} (${classificationText(type)})`}.`,
     })),
     ...operations.items.map(({ from, summary }) => ({ at: from, text: summary })),
   ].sort((a, b) => Date.parse(a.at) - Date.parse(b.at))

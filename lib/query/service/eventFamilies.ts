@@ -1,4 +1,6 @@
+import { classified } from '../../contract/clusters/leaderTransition'
 import { listedName } from '../../core/cluster/memberName'
+import { classificationText } from '../../format/leaderChangeText'
 import { messageSummaryOf } from '../../history/changes/messageSummaryOf'
 import { ifAllowed } from '../../history/common/ifAllowed'
 import { mapInBatches } from '../../history/common/mapInBatches'
@@ -29,7 +31,7 @@ export async function eventFamilies(scope: Scope): Promise<Family[]> {
       'gauge',
       `Time of each leader change in the last 10 minutes (the newest ${maxEvents} per cluster).`,
       leaderChanges.flat(),
-      ['cluster', 'term', 'leader', 'planned'],
+      ['cluster', 'term', 'leader', 'planned', 'type'],
     ),
     family(
       rolloutMetric,
@@ -43,12 +45,13 @@ export async function eventFamilies(scope: Scope): Promise<Family[]> {
 
 async function recentLeaderChanges({ reader, nowMs }: Scope, cluster: ClusterRow): Promise<ExportedSample[]> {
   const changes = (await ifAllowed(reader.leaderChanges(cluster, nowMs - windowMs, nowMs))) ?? []
-  const samples = changes.map(({ term, toName, toMemberId, planned, atMs }) => ({
+  const samples = changes.map(({ term, toName, toMemberId, atMs, ...change }) => ({
     labels: {
       cluster: cluster.name,
       term: String(term),
       leader: listedName(toName, toMemberId) || toMemberId,
-      planned: String(planned),
+      planned: String(change.planned),
+      type: classificationText(classified(change)),
     },
     value: atMs / 1000,
   }))

@@ -3,6 +3,7 @@ import { exactTimestamp, formatDuration, formatMetric, formatTimestamp } from '@
 import { MarkTag } from '@/app/_ui/MarkTag'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import { leaderChangeHref, leaderChangeId } from '@/lib/contract/plain'
+import { classificationText } from '@/lib/format/leaderChangeText'
 import { severityTone } from '@/lib/format/severity'
 import type { FiringRow } from './prepareBacktest'
 
@@ -48,7 +49,9 @@ export function FiringsTable({ rows, unit, cluster }: FiringsTableProps) {
                 {row.leaderChange !== null && (
                   <a className="link" href={leaderChangeHref(cluster, leaderChangeId(row.leaderChange))}>
                     <MarkTag kind={leaderChangeLabel(row.leaderChange).mark} />{' '}
-                    {row.leaderChange.planned ? 'planned leader change' : 'leader change'}
+                    {row.leaderChange.planned
+                      ? `${classificationText(row.leaderChange)} leader change`
+                      : 'leader change'}
                   </a>
                 )}
               </td>

@@ -1,5 +1,6 @@
-import { classificationOf } from '@/lib/contract/clusters/leaderTransition'
+import { classified } from '@/lib/contract/clusters/leaderTransition'
 import { groupBy } from '@/lib/core/groupBy'
+import { classificationText, classificationTexts } from '@/lib/format/leaderChangeText'
 import { formatCount, plural } from '@/lib/format/units'
 import { mayBeSlowTransfer } from '@/lib/members/handovers'
 import { type RoleReport, scrapedChanges } from '@/lib/members/scrapedChanges'
@@ -106,11 +107,12 @@ function detailsOf(
   const newest = found.at(-1)
   if (newest === undefined) return {}
   const { term, fromName, toName } = newest
-  const types = (['unplanned', 'unknown', 'planned'] as const).flatMap((type) => {
-    const count = found.filter((change) => classificationOf(change) === type).length
+  const typeOf = (change: LeaderChangeInput) => classificationText(classified(change))
+  const types = classificationTexts.flatMap((type) => {
+    const count = found.filter((change) => typeOf(change) === type).length
     return count === 0 ? [] : [`${formatCount(count)} ${type}`]
   })
-  const changes = found.every((change) => classificationOf(change) === 'unplanned')
+  const changes = found.every((change) => typeOf(change) === 'unplanned')
     ? plural(found.length, 'unplanned leader change')
     : `${plural(found.length, 'leader change')} (${types.join(', ')})`
   const cause = causes.get(newest.atMs)
@@ -125,10 +127,7 @@ function detailsOf(
       from: fromName ?? 'unknown',
       to: toName,
       changes,
-      latest:
-        classificationOf(newest) === 'unknown'
-          ? 'leader change (type unknown)'
-          : `${classificationOf(newest)} leader change`,
+      latest: typeOf(newest) === 'unknown' ? 'leader change (type unknown)' : `${typeOf(newest)} leader change`,
       ...(total > found.length && { excluded: `, ${formatCount(total - found.length)} more not counted` }),
     },
   }

@@ -1,10 +1,11 @@
 import type { AlertRuleInput, Cluster } from '../../../contract'
-import { classificationOf } from '../../../contract/clusters/leaderTransition'
+import { classified } from '../../../contract/clusters/leaderTransition'
 import { etcdctlAtMember } from '../../../format/clusterCommands'
 import { defragmentAdvice, formatHealth, formatQuotaUsage, quotaProblems } from '../../../format/clusterHealth'
 import { withVariableHint } from '../../../format/commandVariables'
 import { likelyCauseLabel, unhedgedTitle } from '../../../format/incident'
 import { factsHeading } from '../../../format/incidentFacts'
+import { classificationText, classificationTexts } from '../../../format/leaderChangeText'
 import { formatBytes } from '../../../format/units'
 import { mainPrefix } from '../../../history/members/quota'
 import { causesOf } from '../../../incidents/elections/causesOf'
@@ -63,8 +64,8 @@ async function leaderChurnCause(input: ExplainInput): Promise<Context | null> {
   const candidates = (notPlanned.length > 0 ? notPlanned : changes).slice(-rankedChangesLimit).reverse()
   const causeOfEach = await Promise.all(candidates.map((change) => firstCause(input, change)))
   const causes = causeOfEach.filter((one) => one !== null)
-  const counts = (['unplanned', 'unknown', 'planned'] as const).flatMap((type) => {
-    const count = changes.filter((change) => classificationOf(change) === type).length
+  const counts = classificationTexts.flatMap((type) => {
+    const count = changes.filter((change) => classificationText(classified(change)) === type).length
     return count === 0 ? [] : `${count} ${type === 'unknown' ? 'of unknown type' : type}`
   })
   const frequency = (kind: string) => causes.filter((one) => one.kind === kind).length

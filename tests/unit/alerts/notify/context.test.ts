@@ -133,6 +133,13 @@ function withContext(
 }
 
 describe('a notification', () => {
+  it('counts a presumed handover apart from one that was seen', async () => {
+    const record = recordOf()
+    record.leaderChanges[0] = { ...record.leaderChanges[0], planned: true, transition: 'timeout' }
+    const { surroundings } = annotationsOf(await withContext({}, record))
+    expect(surroundings).toContain('2 unplanned, 1 possibly planned, 1 planned.')
+  })
+
   it("has the times of its context in the channel's zone", async () => {
     const { health, surroundings } = await withContext({}, recordOf(), [], { timeZone: 'Europe/Berlin' })
     expect(`${health} ${surroundings}`.match(/\d\d:\d\d:00 \w+/g)).toEqual(
