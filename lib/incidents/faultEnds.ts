@@ -1,4 +1,5 @@
 import type { Incident, IncidentFault } from '../contract'
+import { memberName } from '../core/cluster/memberName'
 import { timeOf } from '../core/time/instant'
 import { lastingFaults } from '../format/incidentFaults'
 import { endOfAll, type Present, type Subject } from '../members/endOf'
@@ -48,7 +49,9 @@ export function withPresentEnds(
   return [...found, ...lost].map((one) => {
     // A removal is final, even if contact is lost afterwards.
     const removal = known.find(({ id, to, isRemoved }) => id === one.id && isRemoved && to !== null && one.from <= to)
-    if (removal !== undefined && hasSubject(one)) return removal
+    // A finding without a subject, such as a restart loop, can go on with a successor of the same name.
+    const hasSuccessor = present?.members.some((member) => one.members.includes(memberName(member)))
+    if (removal !== undefined && (hasSubject(one) || !hasSuccessor)) return removal
     const before = lasted.find(({ id }) => id === one.id)
     const fault = before && !hasSubject(one) ? { ...one, memberIds: memberIdsOf(before) } : one
     if (!hasSubject(fault) || (fault.to !== null && !fault.isEndUnseen && before === undefined)) return fault

@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest'
 import { hasUnseenEnd } from '@/lib/format/incident'
+import { withPresentEnds } from '@/lib/incidents/faultEnds'
+import { faultsOf } from '@/lib/incidents/faults'
 import { incidentOf } from '@/lib/incidents/findIncidents'
 import { heldOpen } from '@/lib/incidents/record/heldOpen'
 
@@ -36,4 +38,26 @@ it.each([
 
 it('does not end a slow disk that another incident has taken over, although its member responds', () => {
   expect(hasUnseenEnd(closed('warning', slowDisk, true, 'other'))).toBe(true)
+})
+
+/** m0 restarts every minute, and is removed at 130 s while it is down. The loop is held for another restart. */
+function faultsAfterRemoval(laterMembers: object[]) {
+  const loop = { kind: 'restart-loop', title: 'm0 restarts', members: ['m0'], detector: {}, opens: 'warning' }
+  const span = { fromMs: 0, toMs: 110_000 }
+  const incident = { ...span, causes: [{ ...loop, ...span, holdMs: 60_000 }], effects: [], symptoms: [] }
+  const states = [{ name: 'm0', memberId: 'a', state: 'down', fromMs: 110_000, toMs: 130_000 }]
+  let known = []
+  return [135_000, 160_000, 200_000].map((nowMs, pass) => {
+    const present = { ...presentWith(true), members: pass === 0 ? [] : laterMembers }
+    known = withPresentEnds(faultsOf(incident, { states, observedMs: nowMs }, known), present, nowMs, known)
+    return known.map(({ to, isRemoved }) => (to === null ? 'lasts' : isRemoved ? 'removed' : 'over')).join()
+  })
+}
+
+it('keeps the removal of a member whose restart loop is still found', () => {
+  expect(faultsAfterRemoval([])).toEqual(['removed', 'removed', 'removed'])
+})
+
+it("does not end a restart loop by a removal if a successor has the member's name", () => {
+  expect(faultsAfterRemoval([{ id: 'b', name: 'm0', healthy: true }])).toEqual(['removed', 'lasts', 'over'])
 })
