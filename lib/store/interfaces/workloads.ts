@@ -49,13 +49,11 @@ export function insightsAt(insights: readonly StoredInsight[], atMs: number): St
 /** These only take away the evidence that a workload is healthy. */
 const doubtInsights: readonly InsightKind[] = ['CronJobBlocked', 'RenewalOverdue']
 
+/** A workload is Degraded from the time of any of these. */
+export const failureDeadlines: readonly InsightKind[] = ['JobOverdue', 'CronJobMissed', 'CertificateExpired']
+
 /** These insights are stored before they apply, because no write announces that their time has come (ADR 0095). */
-export const deadlineInsights: readonly InsightKind[] = [
-  'JobOverdue',
-  'CronJobMissed',
-  'CertificateExpired',
-  ...doubtInsights,
-]
+export const deadlineInsights: readonly InsightKind[] = [...failureDeadlines, ...doubtInsights]
 
 type JudgedStep = StepHealth & Pick<WorkloadStepRow, 'status' | 'insights'>
 

@@ -11,7 +11,7 @@ import {
   stepStatusCodes,
 } from '../../codes'
 import type { RolloutFailure, StoredInsight, StoredKeyName } from '../../interfaces/workloads'
-import { deadlineInsights, usualRollouts } from '../../interfaces/workloads'
+import { deadlineInsights, failureDeadlines, usualRollouts } from '../../interfaces/workloads'
 import { describeKey, keyColumns, nameSql } from '../changes/keys'
 import type { LabelReader } from '../clusters/labels'
 import { code, int, int64, mapped, ofTable, type SqlColumn, text } from '../engine/columns'
@@ -51,9 +51,18 @@ export const healthSql = 'coalesce(s.health, CASE WHEN s.status = 3 THEN 1 WHEN 
 
 export const isDegradedSql = `${healthSql} = ${codeOf(healthCodes, 'Degraded')}`
 
-/** Whether a key has a stored Degraded state in any epoch. The argument is an SQL expression. */
+/** An insight's code is followed by its time. Times have 13 digits, so they are compared as text, which cannot fail. */
+const isPassedSql = (start: string) => `instr(i.insights, '${start}') > 0 AND
+  substr(i.insights, CAST(instr(i.insights, '${start}') AS INTEGER) + ${start.length}, 13) <= CAST(s.at_ms AS TEXT)`
+
+/** Whether the step `s` ends a failure that began at a deadline, and so has no step of its own. */
+const endsOverdueSql = `(SELECT ${failureDeadlines.map((kind) => isPassedSql(`[${codeOf(insightCodes, kind)},`)).join(' OR ')}
+  FROM workload_insight AS i WHERE i.key_id = s.key_id AND i.epoch_id = s.epoch_id AND i.revision < s.revision
+  ORDER BY i.revision DESC LIMIT 1)`
+
+/** Whether a key was Degraded in any epoch. The argument is an SQL expression. */
 export const hasFailedSql = (keyId: string) => `((SELECT 1 FROM workload_step AS s
-  WHERE s.key_id = ${keyId} AND ${isDegradedSql} LIMIT 1) IS NOT NULL)`
+  WHERE s.key_id = ${keyId} AND (${isDegradedSql} OR ${endsOverdueSql}) LIMIT 1) IS NOT NULL)`
 
 const isPastRunSql = `coalesce(s.run, -1) = ${codeOf(runStates, 'past')}`
 

@@ -282,3 +282,42 @@ it.each([
   )
   expect((await ask('fights')).items).toHaveLength(count)
 })
+
+it('keeps a run that failed only by passing its deadline, but not one that ended before it', async () => {
+  const run = (at: number, name: string, object: ReturnType<typeof job> | null) =>
+    change(at, 'jobs', object, name, routine)
+  const start = (at: number, name: string) =>
+    run(at, name, { ...job(name, at), status: { startTime: isoOf(at), active: 1 } })
+  // A Job is overdue after six hours, and nothing else is written meanwhile.
+  const { ask, cleanUp, counts } = await historyOf([
+    web(1),
+    start(10, 'backup-1'),
+    run(20_000, 'backup-1', null),
+    start(30_000, 'backup-2'),
+    run(60_000, 'backup-2', null),
+    start(70_000, 'backup-3'),
+    run(100_000, 'backup-3', job('backup-3', 70_000, 'Complete')),
+    run(100_010, 'backup-3', null),
+    web(3 * day, 'later'),
+    web(450 * day, 'last'),
+  ])
+  const timelineOf = async (name: string) => (await ask('workload', { kind: 'Job', namespace: 'shop', name })).timeline
+  const overdue = async () => ({
+    timelines: await Promise.all(['backup-2', 'backup-3'].map(timelineOf)),
+    spans: (await ask('workloadLanes')).items
+      .flatMap(({ spans }) => spans)
+      .filter(({ health }) => health === 'Degraded'),
+  })
+  const before = await overdue()
+  expect(before.spans).toMatchObject([
+    { from: isoOf(51_600), to: isoOf(60_000) },
+    { from: isoOf(91_600), to: isoOf(100_000) },
+  ])
+
+  await cleanUp(399)
+  expect(await overdue()).toEqual(before)
+  await expect(timelineOf('backup-1')).rejects.toThrow('not found')
+
+  await cleanUp(404)
+  expect(counts('key')).toEqual([3])
+})
