@@ -19,13 +19,19 @@ export interface LogImportOptions extends LogTarget {
   readonly signal: AbortSignal
 }
 
+interface LogImport {
+  readonly member: string
+  readonly trimmed: number
+  readonly advice: string | null
+  readonly assumedZone: string | null
+  readonly skipped: string[]
+}
+
 const linesOf = ({ file, signal }: LogImportOptions, onSkipped = () => {}) =>
   textLines(file, signal, { skip: { longerThan: maxLogLineLength, onSkipped } })
 
 /** Imports the saved log of one member. `trimmed` counts the cluster's lines that the size limit removed afterwards. */
-export async function importLog(
-  options: LogImportOptions,
-): Promise<LogIngest['totals'] & { member: string; trimmed: number; advice: string | null; skipped: string[] }> {
+export async function importLog(options: LogImportOptions): Promise<LogIngest['totals'] & LogImport> {
   const { store, cluster, file, nowMs } = options
   const member = options.member ?? (await findMember(options))
   const source = { member, type: 'import' as const, name: path.basename(file) }
@@ -35,7 +41,15 @@ export async function importLog(
   if (stored + duplicates + dropped === 0) throw notALog(file, ingest)
   await ingest.report(null)
   const trimmed = await store.trimLog(cluster, { beforeMs: 0, maxLines: maxLogLines })
-  return { ...ingest.totals, member, trimmed, advice: ingest.advice(), skipped: ingest.skipped.sentences() }
+  const assumedZone = ingest.assumedZone()
+  return {
+    ...ingest.totals,
+    member,
+    trimmed,
+    assumedZone,
+    advice: ingest.advice(),
+    skipped: ingest.skipped.sentences(),
+  }
 }
 
 const notALog = (file: string, { skipped, advice }: Pick<LogParser, 'skipped' | 'advice'>) =>

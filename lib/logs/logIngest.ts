@@ -14,7 +14,7 @@ export interface LogTarget {
   readonly kubernetesPrefixes: readonly string[]
 }
 
-export interface LogIngest extends Pick<LogParser, 'skipped'> {
+export interface LogIngest extends Pick<LogParser, 'skipped' | 'assumedZone'> {
   readonly totals: Readonly<Record<'lines' | 'unrecognized' | 'stored' | 'duplicates' | 'dropped', number>>
   /** Why lines were not recognized, if the cause is known. */
   advice(): string | null
@@ -39,6 +39,7 @@ export function createLogIngest(target: LogTarget, source: LogSourceId, timeZone
   return {
     totals,
     advice: parser.advice,
+    assumedZone: parser.assumedZone,
     skipped: parser.skipped,
     async add(lines, { nowMs, isLive = false, sinceMs = 0 }) {
       const entries: LogEntry[] = []

@@ -16,6 +16,7 @@ import { parseInstant } from '../core/time/instant'
 import { formatBytes, formatSpan, plural } from '../format/units'
 import { clusterOf } from '../history/common/scope'
 import { analyzeStored } from '../incidents/record/analyzeStored'
+import { assumedZoneText } from '../logs/parse/times'
 import { logTargetOf } from '../query/logs/logTarget'
 import {
   type AuditRequest,
@@ -160,6 +161,8 @@ export async function importLogFile(
     if (dropped > 0) log(`Dropped ${plural(dropped, 'repetitive line')} above the flood limits.`)
     for (const sentence of skipped) log(sentence)
     if (result.advice !== null) log(result.advice)
+    if (result.assumedZone !== null)
+      log(`The log ${assumedZoneText(result.assumedZone, 'these times are wrong, and other imports need --time-zone')}`)
     if (trimmed > 0) log(`Deleted the oldest ${plural(trimmed, 'line')}, because the cluster exceeded its limit.`)
     // Lines expire only in a configured cluster, and their age counts from the import.
     const configured = settings.clusters.find(({ name }) => name === cluster.name)

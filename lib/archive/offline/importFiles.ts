@@ -2,6 +2,7 @@ import { listText } from '../../core/text/listText'
 import { dayMs } from '../../core/time/lengths'
 import { hullOf, lengthOf, type TimeSpan } from '../../core/time/timeSpan'
 import { createLogIngest, type LogTarget } from '../../logs/logIngest'
+import { assumedZoneText } from '../../logs/parse/times'
 import { describeCluster } from '../../members/describeCluster'
 import type { ObservedMember } from '../../members/observations'
 import { badFile } from '../badFile'
@@ -82,7 +83,9 @@ export async function importFiles(paths: readonly string[], options: Options) {
         const cut = facts.log.events.some(({ atMs }) => atMs < logged.fromMs)
           ? ' Lines before the last 90 days of the logs were skipped.'
           : ''
-        const counts = `Log lines of ${member}: ${stored} used and ${dropped} repetitive.${cut}`
+        const zone = ingest.assumedZone()
+        const assumed = zone === null ? '' : ` The log ${assumedZoneText(zone, 'pass it with --time-zone')}`
+        const counts = `Log lines of ${member}: ${stored} used and ${dropped} repetitive.${cut}${assumed}`
         report(file.name, ingest.skipped.after(counts), true)
       }
       for (const sentence of skipped.sentences()) report(file.name, sentence, true)

@@ -11,6 +11,7 @@ import { every, nextTick } from '../../core/time/scheduler'
 import { knownMembers } from '../../logs/knownMembers'
 import { createLogIngest, type LogIngest } from '../../logs/logIngest'
 import { maxLogLineLength } from '../../logs/parse/logParser'
+import { assumedZoneText } from '../../logs/parse/times'
 import type { AsyncReader, ClusterRow, LogSourceId, LogWriter } from '../../store'
 import { followFile } from '../followFile'
 import { createPodLogReader, type EtcdPod, findPods } from './podLogs'
@@ -108,8 +109,9 @@ async function withState(
 }
 
 async function readFile({ member, file, timeZone }: Extract<LogSourceSettings, { file: string }>, context: Context) {
-  const { clock, signal } = context
+  const { clock, signal, settings, log } = context
   const { ingest, sinceMs } = await openSource({ member, type: 'file', name: file }, timeZone, context)
+  let hasNamedZone = false
   await withState(ingest, file, context, (onRead) =>
     followFile({
       file,
@@ -120,6 +122,10 @@ async function readFile({ member, file, timeZone }: Extract<LogSourceSettings, {
       onSkipped: ingest.skip,
       async onLines(lines, isLive) {
         await ingest.add(lines, { nowMs: clock.nowMs(), isLive, sinceMs })
+        const zone = hasNamedZone ? null : ingest.assumedZone()
+        if (zone !== null)
+          log(`${settings.name}: ${file} ${assumedZoneText(zone, 'set timeZone on the source')}`, 'warn')
+        hasNamedZone ||= zone !== null
         await onRead()
       },
     }),

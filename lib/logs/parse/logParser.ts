@@ -10,7 +10,7 @@ import { maxDetails, scrub, startOf, withoutQuoted } from './scrub'
 import { Sections } from './sections'
 import { flagErrorOf, rejectedConfiguration, withoutValues } from './startErrors'
 import { trackTemporaryEtcd } from './temporaryEtcd'
-import type { LogTimeContext } from './times'
+import { type LogTimeContext, lacksZone } from './times'
 import { joinRows, jsonObjectOf, type Unwrapped, unwrap } from './wrappers'
 
 export interface ParsedLines {
@@ -27,6 +27,8 @@ export interface LogParser {
   readonly skipped: SkippedRecords
   /** Why lines were not recognized so far, if the cause is known. */
   advice(): string | null
+  /** The zone of this process, once the time of an entry has depended on it. */
+  assumedZone(): string | null
   /**
    * Parses the next lines of the log. Set `isLive` if they were written just now, so that a line without a timestamp
    * gets the current time instead of the previous line's.
@@ -82,6 +84,9 @@ export function createLogParser(options: LogParserOptions): LogParser {
   /** etcd logs these settings just before the line that has all others. */
   let peerFiles: Record<string, string> = {}
   let advice: string | null = null
+  /** The times in the current line that were read in the zone of this process. */
+  let assumedMs: number[] = []
+  let hasAssumedZone = false
 
   /** Joins the parts of a line that a container runtime has split. Returns null until the last part. */
   function join(part: Unwrapped): Unwrapped | null {
@@ -101,6 +106,9 @@ export function createLogParser(options: LogParserOptions): LogParser {
   ): LogEntry {
     const knownMs = record.atMs ?? line.atMs
     if (knownMs === undefined) parsed.fields.isTimeEstimated = true
+    // A time without a zone takes the zone of its wrapper.
+    if (assumedMs.length > 0 && (record.atMs === undefined || lacksZone(record.stamp ?? '')))
+      hasAssumedZone ||= assumedMs.includes(line.atMs ?? knownMs ?? Number.NaN)
     const stamp = record.stamp ?? String(line.atMs ?? previous?.stamp)
     if (knownMs !== undefined) previous = { atMs: knownMs, stamp }
     const { kind, message, fields } = parsed
@@ -184,13 +192,15 @@ export function createLogParser(options: LogParserOptions): LogParser {
     origins,
     skipped,
     advice: () => advice,
+    assumedZone: () => (hasAssumedZone ? Intl.DateTimeFormat().resolvedOptions().timeZone : null),
     parse(lines, nowMs, isLive = false) {
-      const context = { nowMs, timeZone }
+      const context = { nowMs, timeZone, onAssumed: (ms: number) => assumedMs.push(ms) }
       const entries: LogEntry[] = []
       let unrecognized = 0
       for (let next = 0; next < lines.length;) {
         const raw = (lines[next++] ?? '').replace(/^\ufeff|\r$/g, '')
         if (sections.take(raw)) continue
+        assumedMs = []
         const line =
           raw.length > maxLogLineLength ? undefined : join(Object.assign(unwrap(raw, context), sections.current))
         if (line === null) continue

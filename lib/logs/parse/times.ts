@@ -12,6 +12,8 @@ export interface LogTimeContext {
   readonly nowMs: number
   /** The IANA time zone for timestamps that do not specify one. The default is the zone of this process. */
   readonly timeZone?: string | undefined
+  /** Receives each time that was read in the zone of this process. */
+  readonly onAssumed?: (ms: number) => void
 }
 
 /** `nearMs` is the time added by a container runtime or journald. It is used to infer a missing time zone. */
@@ -25,8 +27,19 @@ export function readLogTime(text: string, context: LogTimeContext, nearMs?: numb
   if (!(ms > 0)) return undefined
   if (zone !== undefined) return ms
   if (nearMs !== undefined) return ms + Math.round((nearMs - ms) / offsetStepMs) * offsetStepMs
-  return ms - offsetOf(ms, context.timeZone)
+  const atMs = ms - offsetOf(ms, context.timeZone)
+  if (context.timeZone === undefined) context.onAssumed?.(atMs)
+  return atMs
 }
+
+export function lacksZone(stamp: string): boolean {
+  const match = dateTime.exec(stamp)
+  return match !== null && match[6] === undefined
+}
+
+/** Ends a sentence that begins with the name of a log. `remedy` says how to name another zone. */
+export const assumedZoneText = (zone: string, remedy: string): string =>
+  `has times with no time zone, which were read as ${zone}. If etcd's machine has another zone, ${remedy}.`
 
 /** Reads `Jan 10 07:55:33` as its most recent occurrence. The month must be in English. */
 export function readSyslogTime(text: string, context: LogTimeContext): number | undefined {

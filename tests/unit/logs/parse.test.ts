@@ -240,6 +240,23 @@ describe('wrappers', () => {
     expect(createLogParser({ member: 'a', timeZone: 'Asia/Kolkata' }).parse([local], at).entries[0].atMs).toBe(at)
   })
 
+  it('names the zone that it assumes, but only if the time of an entry depends on it', () => {
+    const local = '2026-12-26 21:30:00.123456 I | embed: ready to serve client requests'
+    const journal = 'Dec 26 21:30:00 cp1 etcd[820]: '
+    function assumedFor(line: string, timeZone?: string) {
+      const parser = createLogParser({ member: 'a', timeZone })
+      expect(parser.parse([line], at).entries).toHaveLength(1)
+      return parser.assumedZone()
+    }
+    const own = Intl.DateTimeFormat().resolvedOptions().timeZone
+    for (const line of [local, journal + local, `${journal}ready to serve client requests`]) {
+      expect(assumedFor(line), line).toBe(own)
+      expect(assumedFor(line, 'Asia/Kolkata'), line).toBeNull()
+    }
+    for (const line of [lines[0], journal + lines[0], `${time} stderr F ${local}`])
+      expect(assumedFor(line), line).toBeNull()
+  })
+
   it('chooses the year of a journal line so that its time is in the past', () => {
     expect(entryOf('Dec 31 07:55:33 cp1 etcd[820]: sync duration of 2s, expected less than 1s')).toMatchObject({
       atMs: Date.parse('2025-12-31T07:55:33Z'),

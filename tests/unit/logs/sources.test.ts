@@ -27,10 +27,10 @@ async function setup() {
   onTestFinished(() => store.close())
   const entries = () => reader.logEntries(cluster, { fromMs: 0, toMs: 4e12, limit: 1_000 })
   const sources = () => reader.logSources(cluster)
-  function follow(settings: object) {
+  function follow(settings: object, log: (line: string) => void = () => {}) {
     const abort = new AbortController()
     const clusters = [{ name: 'prod', kubernetesPrefixes: ['/registry'], ...settings }]
-    const running = superviseLogs({ clusters, store, reader, clock, log: () => {}, signal: abort.signal })
+    const running = superviseLogs({ clusters, store, reader, clock, log, signal: abort.signal })
     const stop = () => {
       abort.abort()
       return running
@@ -43,6 +43,20 @@ async function setup() {
 }
 
 describe('a followed file', () => {
+  it('has its assumed time zone logged once', async () => {
+    const { folder, follow, hasLines } = await setup()
+    const file = path.join(folder, 'etcd.log')
+    const local = (text: string) => `${new Date().toISOString().replace('T', ' ').slice(0, -1)} I | embed: ${text}\n`
+    const logged: string[] = []
+    writeFileSync(file, local('one'))
+    const stop = follow({ logs: [{ member: 'm0', file }] }, (text) => logged.push(text))
+    await hasLines(1)
+    appendFileSync(file, local('two'))
+    await hasLines(2)
+    await stop()
+    expect(logged).toEqual([expect.stringMatching(/etcd\.log .*no time zone.*set timeZone/)])
+  })
+
   it('is read once across renaming, truncation and a restart', async () => {
     const { folder, follow, entries, sources, hasLines } = await setup()
     const file = path.join(folder, 'etcd.log')
@@ -161,6 +175,14 @@ describe('an imported file', () => {
     const { run } = await importer()
     expect(await run(logFixture('3.4-capnslog-m1'))).toMatchObject({ member: 'm1', unrecognized: 0, dropped: 0 })
     expect(await run(logFixture('3.4-capnslog-m1'))).toMatchObject({ stored: 0 })
+  })
+
+  it('reports that its time zone was assumed', async () => {
+    const { run, withText } = await importer()
+    expect((await run(logFixture('3.4-capnslog-m1'))).assumedZone).toBe(
+      Intl.DateTimeFormat().resolvedOptions().timeZone,
+    )
+    expect((await withText(line(1), 'm1')).assumedZone).toBeNull()
   })
 
   it('yields only the lines of its member if it merges several logs', async () => {
