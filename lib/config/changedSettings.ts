@@ -40,7 +40,7 @@ const namesInFile: Readonly<Record<string, string>> = {
 
 /** Returns the names of the changed settings that a reload cannot apply. */
 export function settingsNeedingRestart(running: Settings, read: Settings): string[] {
-  const { clusters: _clusters, demo: _demo, alerts, ...fixed } = read
+  const { clusters: _clusters, demo: _demo, notes: _notes, alerts, ...fixed } = read
   const names = Object.entries(fixed)
     .filter(([name, value]) => !isSameSetting(value, Reflect.get(running, name)))
     .map(([name]) => namesInFile[name] ?? name)

@@ -21,7 +21,7 @@ import { checkHost, checkPort, defaultHost, defaultPort, listenerUrl } from './s
 import { fingerprintKey, secretKeys } from './server/secretKeys'
 import { serverTls } from './server/serverTls'
 import type { ClusterSettings, KubernetesSettings, Settings } from './settings'
-import { withSharedSettings } from './sharedSettings'
+import { retentionNotes, withSharedSettings } from './sharedSettings'
 
 const roles = ['all', 'web', 'collector'] as const
 
@@ -81,7 +81,9 @@ export function loadSettings(
   // The demo gets its own database if the default one belongs to saved clusters.
   const isDemoApart =
     demo && database.databaseUrl === `file:${defaultDatabase}` && namedFileExists(savedClustersPath(dataDir))
+  const notes = demo || config === null ? [] : retentionNotes(config)
   return {
+    ...(notes.length > 0 && { notes }),
     clusters: withoutSharedContexts([...clusters, ...(saved ?? [])]),
     demo: demo || (config === null && saved === null && clusters.length === 0),
     alerts: configAlerts(config, { env, folder: configFolder, ownUrl }),

@@ -196,6 +196,8 @@ export interface NotifySettings {
 }
 
 export interface Settings {
+  /** Warnings about valid settings whose effect may surprise. */
+  readonly notes?: readonly string[]
   readonly clusters: readonly ClusterSettings[]
   /** True if nothing is configured or ETCDSCOPE_DEMO=1. The demo's cluster is known only after the demo starts. */
   readonly demo: boolean

@@ -1,5 +1,5 @@
 import { readHealthScripts } from './argoHealthChecks'
-import { retentionOf } from './clusters/retentionSettings'
+import { omittedClassNotes, retentionOf } from './clusters/retentionSettings'
 import type { ReadConfig } from './file/configFile'
 import type { ClusterSettings } from './settings'
 
@@ -21,3 +21,10 @@ export function withSharedSettings(
     retention: cluster.retention ?? retention ?? undefined,
   }))
 }
+
+export const retentionNotes = ({ content, where }: ReadConfig): string[] => [
+  ...omittedClassNotes(content.retention, () => where(['retention'])),
+  ...(content.clusters ?? []).flatMap(({ retention }, at) =>
+    omittedClassNotes(retention, () => where(['clusters', at, 'retention'])),
+  ),
+]

@@ -5,7 +5,9 @@ import type { Settings } from '../config/settings'
 import { AppError } from '../core/errors'
 import { unusedScriptNotes } from '../workloads/scripts/scriptPatterns'
 
-type RuleSettings = Pick<Settings, 'clusters' | 'demo'> & { alerts: Pick<Settings['alerts'], 'rules' | 'notes'> }
+type RuleSettings = Pick<Settings, 'clusters' | 'demo' | 'notes'> & {
+  alerts: Pick<Settings['alerts'], 'rules' | 'notes'>
+}
 
 /** Returns the settings without the invalid rules that may be skipped. Throws BAD_SETTING for any other invalid rule. */
 export function checkSettingsRules<T extends RuleSettings>(settings: T): T {
@@ -35,7 +37,8 @@ export function checkSettingsRules<T extends RuleSettings>(settings: T): T {
 }
 
 /** Describes the parts of a valid configuration that were adapted or have no effect. */
-export const settingsNotes = ({ alerts, clusters }: RuleSettings): string[] => [
+export const settingsNotes = ({ alerts, clusters, notes = [] }: RuleSettings): string[] => [
+  ...notes,
   ...(alerts.notes ?? []),
   ...unusedScriptNotes(clusters[0]?.healthScripts ?? []),
 ]

@@ -1,5 +1,6 @@
-import { maxRetentionMs, minDatabaseBytes, minRetentionMs } from '../../contract'
+import { maxRetentionMs, minDatabaseBytes, minRetentionMs, recommendedRetention } from '../../contract'
 import { readAge, readSize } from '../../core/parse/quantity'
+import { dayMs } from '../../core/time/lengths'
 import { badSetting } from '../badSetting'
 import type { ConfigRetention } from '../schema/clusterSchema'
 import type { RetentionSettings } from '../settings'
@@ -34,6 +35,18 @@ export function retentionOf(
     configurationMs: age('configuration'),
     maxDatabaseBytes: sizeOf(written.maxDatabaseSize, () => where('maxDatabaseSize')),
   }
+}
+
+const routineClasses = ['heartbeats', 'events', 'status'] as const
+
+/** An omitted class cannot get its default period, because that would delete what an existing file has kept. */
+export function omittedClassNotes(written: ConfigRetention | undefined, where: () => string): string[] {
+  const omitted = written === undefined ? [] : routineClasses.filter((name) => written[name] === undefined)
+  if (omitted.length === 0) return []
+  const kept = written?.maxDatabaseSize === undefined ? 'forever' : 'until the size limit needs their space'
+  const defaults = omitted.map((name) => `${name}: ${(recommendedRetention[`${name}Ms`] ?? 0) / dayMs}d`).join(', ')
+  const names = new Intl.ListFormat('en-GB').format(omitted)
+  return [`${where()} omits ${names}, which are therefore kept ${kept}. For the default periods, add ${defaults}.`]
 }
 
 function sizeOf(text: string | undefined, where: () => string): number | null {
