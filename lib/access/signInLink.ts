@@ -13,17 +13,18 @@ export interface SignInLink {
 }
 
 /**
- * Creates a single-use link for setting a password, replacing any earlier link. If `user` is null, the link creates an
- * admin account for whoever opens it.
+ * Creates a single-use link for setting a password, replacing any earlier link unless `keepsOthers` is set. If `user` is
+ * null, the link creates an admin account for whoever opens it.
  */
 export async function createSignInLink(
   operator: Pick<AccessOperator, 'addLink'>,
   user: Pick<UserRow, 'id' | 'name'> | null,
   nowMs: number,
+  { keepsOthers = false } = {},
 ): Promise<SignInLink> {
   const secret = newSecret()
   const endsMs = nowMs + (user === null ? firstAdminLinkMs : userLinkMs)
-  await operator.addLink({ hash: hashOfSecret(secret), userId: user?.id ?? null, endsMs })
+  await operator.addLink({ hash: hashOfSecret(secret), userId: user?.id ?? null, endsMs, keepsOthers })
   const name = user === null ? '' : `&name=${encodeURIComponent(user.name)}`
   return { path: `/sign-in#link=${secret}${name}`, endsMs }
 }

@@ -387,7 +387,9 @@ async function startWeb(
     log(addressLine({ ...settings, port: web.port }))
     const url = settings.externalUrls[0] ?? listenerUrl({ ...settings, port: web.port })
     if (signIn && !(await hasAdmin(accessStore))) {
-      const logged = createSignInLink(operator, null, clock.nowMs()).then(({ path }) => log(firstAdminLine(url, path)))
+      // Each replica prints its own link, and the reader of the logs can open any of them.
+      const link = createSignInLink(operator, null, clock.nowMs(), { keepsOthers: true })
+      const logged = link.then(({ path }) => log(firstAdminLine(url, path)))
       await unlessUnwritable(logged, 'The link for the first admin was not created.', log)
     }
     const newLink = () => ownerKey && `${url}${ownerLinkPath(ownerKey, clock.nowMs())}`

@@ -75,11 +75,11 @@ export interface AccessOperator {
   deleteUser(id: string): Promise<boolean>
   /** Returns the number of ended sessions. */
   endSessions(userId: string): Promise<number>
-  /** Adds a single-use link, replacing the user's previous one. A link with a null `userId` creates an admin. */
-  addLink(link: { hash: string; userId: string | null; endsMs: number }): Promise<void>
+  /** Adds a single-use link, which replaces the user's others unless it keeps them. One with a null `userId` creates an admin. */
+  addLink(link: { hash: string; userId: string | null; endsMs: number; keepsOthers?: boolean }): Promise<void>
   /**
-   * Consumes a link and sets the password hash of its user. A link without a user creates `newUser`, and rejects with
-   * BAD_REQUEST if that is null. Returns null if the link does not exist or has expired.
+   * Consumes a link and the others of its user, and sets the password hash. A link without a user creates `newUser`, and
+   * rejects with BAD_REQUEST if that is null. Returns null if the link does not exist or has expired.
    */
   useLink(hash: string, nowMs: number, given: { password: string; newUser: UserRow | null }): Promise<UserRow | null>
   /** Rejects with BAD_REQUEST if another token has the name. */

@@ -38,7 +38,7 @@ async function saveUser(db: Models, user: UserRow, expected?: UserRow): Promise<
   await db.user.upsert({ where: { id }, update, create: { ...update, id, subject, createdMs, seenMs } })
 }
 
-export function createAccessOperator({ read, change }: LoggedChanges): AccessOperator {
+export function createAccessOperator({ read, change, clock }: LoggedChanges): AccessOperator {
   return {
     async saveUser(user, expected) {
       const before = await read((db) => findUser(db, { id: user.id }))
@@ -52,9 +52,9 @@ export function createAccessOperator({ read, change }: LoggedChanges): AccessOpe
         return (await db.user.deleteMany({ where: { id } })).count > 0
       }),
     endSessions: (userId) => change(userSubject(userId, 'signed out everywhere'), (db) => endSessions(db, userId)),
-    addLink: ({ hash, userId, endsMs }) =>
+    addLink: ({ hash, userId, endsMs, keepsOthers }) =>
       change(userSubject(userId ?? '', 'a link to set a password'), async (db) => {
-        await db.signInLink.deleteMany({ where: { userId } })
+        await db.signInLink.deleteMany({ where: { userId, ...(keepsOthers && { endsMs: { lte: clock.nowMs() } }) } })
         await db.signInLink.create({ data: { hash, userId, endsMs } })
       }),
     async useLink(hash, nowMs, { password, newUser }) {
@@ -68,6 +68,7 @@ export function createAccessOperator({ read, change }: LoggedChanges): AccessOpe
       return change(userSubject(user.id, 'a new password, by link'), async (db) => {
         // Two requests can use the link at the same time. The second one rolls back, so that it logs no change.
         if ((await db.signInLink.deleteMany({ where })).count === 0) throw alreadyUsed
+        await db.signInLink.deleteMany({ where: { userId: link.userId } })
         // The user is read again, because saving the earlier copy would undo a role change made since.
         const updated = { ...((await findUser(db, { id: user.id })) ?? user), password }
         await saveUser(db, updated)

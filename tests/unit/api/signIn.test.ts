@@ -138,6 +138,15 @@ describe('a one-time sign-in link', () => {
     expect((await bob.request('users')).status).toBe(403)
   })
 
+  it.each([0, 1])('of replica %i creates the first admin, and ends the link of the other replica', async (used) => {
+    const print = () => createSignInLink(operator, null, Date.now(), { keepsOthers: true })
+    const links = [await print(), await print()]
+    const take = (at: number, name: string) =>
+      browser().request('signInWithLink', { link: linkOf(links[at].path), name, password })
+    expect((await take(used, 'ada')).status).toBe(200)
+    expect((await take(1 - used, 'eve')).status).toBe(404)
+  })
+
   it('expires after an hour, or when a new link is created', async () => {
     const [first, second] = [
       await createSignInLink(operator, null, Date.now()),
