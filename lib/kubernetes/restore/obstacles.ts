@@ -37,6 +37,8 @@ export function obstacleOfPatch(operations: readonly PatchOperation[]): string |
 export const isIncomplete = (value: unknown): boolean =>
   Object.values(incompleteFieldsOf(value)).some(({ length }) => length > 0)
 
+export const hasUndecodedField = (value: unknown): boolean => incompleteFieldsOf(value).undecoded.length > 0
+
 function incompleteFieldsOf(value: unknown) {
   const [redacted, undecoded]: [string[], string[]] = [[], []]
   const visit = (part: unknown, path: readonly string[]) => {

@@ -1,13 +1,17 @@
 import type { RetentionHorizon } from '../../contract'
 import { stringifyExactJson } from '../../core/json/exactJson'
+import { isEqualJson } from '../../core/json/isEqualJson'
 import { keyFieldsOf } from '../../core/text/keyBytes'
 import { printYaml } from '../../core/text/printYaml'
 import { kubectl, unknownContext } from '../../format/clusterCommands'
+import { manifestOf } from '../../history/common/recordedObject'
 import { entriesOf, secretMetadataOf, storedFingerprintOf } from '../../history/values/entriesOf'
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
 import { volumeRemarks } from '../../kubernetes/restore/boundFields'
-import { obstaclesOf } from '../../kubernetes/restore/obstacles'
+import { needsRecreation } from '../../kubernetes/restore/immutableFields'
+import { keepRedacted } from '../../kubernetes/restore/keepRedacted'
+import { hasUndecodedField, obstaclesOf } from '../../kubernetes/restore/obstacles'
 import { restorableObject } from '../../kubernetes/restore/restorableObject'
 import type { ValueRow } from '../../store/store'
 
@@ -108,7 +112,7 @@ export function restorePart(
   // The object is commented out, so that a placeholder or an incomplete object is never applied by accident.
   const lines = [
     ...comments,
-    ...obstacles,
+    ...(hasSameRedactedValues(object, live.object) ? unchangedNotes : obstacles),
     ...(row.isSealed ? [unsealHint] : []),
     '---',
     ...printYaml(object).trimEnd().split('\n'),
@@ -127,6 +131,16 @@ export function pinnedText({ text, document, needsCompletion }: YamlPart, revisi
   return text.replace('\nmetadata:\n', `$&  resourceVersion: "${revision}"\n`)
 }
 
+/** Whether the existing object has the same redacted values, so that a patch need not write any of them. */
+function hasSameRedactedValues(object: JsonObject, live: JsonObject | null): boolean {
+  if (live === null || needsRecreation(object, live) || hasUndecodedField(object)) return false
+  return isEqualJson(keepRedacted(object, manifestOf(live)), object)
+}
+
+const unchangedNotes = [
+  'the redacted values have not changed, so if etcdscope rollback prints a patch for this object, that is all it needs',
+  'to apply this document instead, fill them in and uncomment it',
+]
 const unsealHint = 'an admin gets the sealed credentials from etcdscope export with --unseal'
 const rerunRemark = 'retention removed its status, so it may have finished and would run again if restored'
 
