@@ -1,8 +1,10 @@
 import { stringifyExactJson } from '../core/json/exactJson'
 import { isJsonObject } from '../core/json/jsonObject'
-import type { SealOpener } from '../history/common/scope'
+import type { SealOpener, SealPathCheck } from '../history/common/scope'
 import { parseContainer } from '../kubernetes/decode/recogniseValue'
-import type { StoreReader } from '../store'
+import { isPlaceholder } from '../kubernetes/redact/placeholder'
+import { countPartsAt } from '../kubernetes/redact/redactPaths'
+import type { ClusterRef, StoreReader, ValueRow } from '../store'
 import { createSeals } from '../store/value/seal'
 import { type ConfiguredClusters, currentMaskers } from './currentMaskers'
 
@@ -16,9 +18,7 @@ export function sealOpener(
   const { maskerOf } = currentMaskers(reader, configured, fingerprintKey)
   const open: SealOpener['open'] = async (cluster, row) => {
     if (!row.isSealed) return row
-    const [stored, seal] = await Promise.all([reader.valueWritten(cluster, { ...row }), reader.sealOf(cluster, row)])
-    // An earlier release has stored the credentials as they are.
-    const opened = stored && seal ? createSeals(secretKeys, cluster.id).open(stored, seal) : stored
+    const opened = await originalOf(reader, secretKeys, cluster, row)
     if (opened === null) return null
     // A rule that was added since then still applies.
     const { value, original } = (await maskerOf(cluster)).split(row.key, opened)
@@ -29,6 +29,7 @@ export function sealOpener(
   }
   return {
     open,
+    hasPath: sealPathCheck(reader, secretKeys),
     async hider(cluster) {
       const { maskValue } = await maskerOf(cluster)
       const value = (key: Uint8Array, opened: Uint8Array) => maskValue(key, opened) ?? new Uint8Array()
@@ -43,4 +44,18 @@ export function sealOpener(
       }
     },
   }
+}
+
+/** A sealed field and a removed one have the same placeholder, so only the seal tells them apart. */
+export function sealPathCheck(reader: StoreReader, secretKeys: readonly Uint8Array[]): SealPathCheck {
+  return async (cluster, row, path) => {
+    const opened = await originalOf(reader, secretKeys, cluster, row)
+    return opened === null || countPartsAt(path, opened, isPlaceholder) > 0
+  }
+}
+
+async function originalOf(reader: StoreReader, secretKeys: readonly Uint8Array[], cluster: ClusterRef, row: ValueRow) {
+  const [stored, seal] = await Promise.all([reader.valueWritten(cluster, { ...row }), reader.sealOf(cluster, row)])
+  // An earlier release has stored the credentials as they are.
+  return stored && seal ? createSeals(secretKeys, cluster.id).open(stored, seal) : stored
 }

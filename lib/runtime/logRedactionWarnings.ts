@@ -4,6 +4,7 @@ import { errorMessage } from '../core/errors'
 import { nextTick } from '../core/time/scheduler'
 import { snapshotOf } from '../history/common/recordedSnapshot'
 import { redactionOf } from '../query/record/redaction'
+import { sealPathCheck } from '../redaction/sealOpener'
 import type { StoreReader } from '../store'
 import type { Configuration } from './configuration'
 
@@ -12,6 +13,7 @@ const pollIntervalMs = 1_000
 interface Options {
   readonly reader: StoreReader
   readonly configuration: Configuration
+  readonly secretKeys: readonly Uint8Array[]
   readonly clock: Clock
   readonly log: (line: string) => void
 }
@@ -41,7 +43,7 @@ async function logClusterWarnings(cluster: ClusterSettings, options: Options, si
   const row = await waitUntilLive(cluster, options, signal)
   if (row === null) return
   const scope = { reader, nowMs: clock.nowMs(), version: '', signal, redacted: { [cluster.name]: cluster } }
-  const { rules } = await redactionOf(scope, row)
+  const { rules } = await redactionOf({ ...scope, sealHasPath: sealPathCheck(reader, options.secretKeys) }, row)
   for (const { typed, remark, inClear, more } of rules) {
     const rule = `  note      ${cluster.name}, redaction rule ${JSON.stringify(typed)}.`
     if (remark !== null) log(`${rule} ${remark}`)

@@ -123,7 +123,8 @@ export async function serve(options: ServeOptions): Promise<RunningServer> {
     const alerting = settings.role === 'web' ? null : prepareAlerting(options, stores)
     if (alerting !== null) {
       closers.push(alerting.stop, startCollection(options, demo, alerting.onHistoryReady))
-      closers.push(logRedactionWarnings({ configuration, reader: stores.reader, clock, log }))
+      const secretKeys = loadSecretKeys(settings)
+      closers.push(logRedactionWarnings({ configuration, reader: stores.reader, secretKeys, clock, log }))
     }
     if (settings.role === 'collector') {
       alerting?.onLinksKnown()

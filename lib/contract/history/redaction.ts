@@ -12,7 +12,7 @@ export const redactionRule = z.object({
     .int()
     .describe(
       'Number of versions that were stored before the rule was added, and are not purged. It includes sealed values. ' +
-        'For a path rule, counts only versions known to have the field in clear text.',
+        'For a path rule, counts only versions known to have the field.',
     ),
   more: z.boolean().describe('True if counting stopped at its limit.'),
   remark: z

@@ -6,7 +6,7 @@
 export const placeholderPattern = String.raw`redacted, (\d+) B, fingerprint (?:([0-9a-f]{4})-[0-9a-f]{11}|[0-9a-f]{16})`
 const placeholders = new RegExp(placeholderPattern, 'g')
 
-/** The tag of a part that already had a placeholder in it. Neither its length nor its fingerprint is the original's. */
+/** The tag of a part that already had a placeholder in it. Its fingerprint is not the original's, and its length can lack escapes. */
 export const secondHandTag = '0000'
 
 /** Whether two different texts differ only in placeholders that cannot be compared. */

@@ -11,6 +11,7 @@ import type { RecordingScope } from '../../core/cluster/recordingScope'
 import type { RedactionRules } from '../../core/cluster/redactionRule'
 import { AppError } from '../../core/errors'
 import type { JsonObject } from '../../core/json/jsonObject'
+import type { PathStep } from '../../core/json/jsonPath'
 import type { Facts } from '../../doctor/facts'
 import type { RejectedBatches } from '../../http/rejectedBatches'
 import type { ClusterRef, ClusterRow, StoreReader, ValueRow } from '../../store/store'
@@ -40,6 +41,8 @@ export interface Scope {
   readonly problemsOfRules?: ProblemsOfRules | undefined
   /** Present only for an admin who is not limited to namespaces. Use it through `withSealsOpen`. */
   readonly seals?: SealAccess | undefined
+  /** It reveals no sealed value, so every caller may have it. */
+  readonly sealHasPath?: SealPathCheck | undefined
   /** Set if the reader opens seals. It hides the credentials again, because a preview does not need them. */
   readonly hideOpened?: OpenedHider | undefined
 }
@@ -56,7 +59,10 @@ export interface OpenedHider {
   object(object: JsonObject): JsonObject
 }
 
-export type SealOpener = Omit<SealAccess, 'record'>
+/** Whether a version's seal has a part at the path that no rule has removed. True if the seal's key is missing. */
+export type SealPathCheck = (cluster: ClusterRef, row: ValueRow, path: readonly PathStep[]) => Promise<boolean>
+
+export type SealOpener = Omit<SealAccess, 'record'> & { readonly hasPath: SealPathCheck }
 
 /** Returns the present problems that the alert rules have found in a cluster, or null if they have no recent result. */
 export type ProblemsOfRules = (cluster: string) => Promise<FoundProblems | null>

@@ -1,5 +1,5 @@
 import { stringifyExactJson } from '../../core/json/exactJson'
-import { placeholderPattern } from '../../core/text/placeholderText'
+import { lengthBeforeRedaction, placeholderPattern, secondHandTag } from '../../core/text/placeholderText'
 import { fingerprintOfEntry, type ParsedFingerprint } from './fingerprint'
 import { tagOfKey } from './fingerprintKey'
 
@@ -7,9 +7,19 @@ import { tagOfKey } from './fingerprintKey'
 
 const [exactMatch, substringMatch] = [new RegExp(`^${placeholderPattern}$`), new RegExp(placeholderPattern)]
 
-export function placeholderOf(part: unknown, fingerprintKey: Uint8Array, tag = tagOfKey(fingerprintKey)): string {
-  const bytes = Buffer.from(typeof part === 'string' ? part : stringifyExactJson(part))
-  return placeholderText(bytes.length, fingerprintOfEntry(fingerprintKey, bytes), tag)
+const bytesOf = (part: unknown) => Buffer.from(typeof part === 'string' ? part : stringifyExactJson(part))
+
+export function placeholderOf(part: unknown, fingerprintKey: Uint8Array): string {
+  const bytes = bytesOf(part)
+  return placeholderText(bytes.length, fingerprintOfEntry(fingerprintKey, bytes), tagOfKey(fingerprintKey))
+}
+
+/** For a part that already has placeholders in it. They state the lengths of what they have replaced. */
+export function secondHandPlaceholder(part: unknown, fingerprintKey: Uint8Array): string {
+  const bytes = bytesOf(part)
+  // A value in etcd can imitate a placeholder, with any number.
+  const length = Math.min(lengthBeforeRedaction(bytes.toString('latin1')), Number.MAX_SAFE_INTEGER)
+  return placeholderText(length, fingerprintOfEntry(fingerprintKey, bytes), secondHandTag)
 }
 
 export function placeholderText(length: number, fingerprint: Uint8Array, tag: string): string {

@@ -73,11 +73,14 @@ function replaceWithCopies(object: unknown, paths: readonly PathSegments[], walk
 }
 
 /** Counts the parts of a stored value that match a path. */
-export function countPartsAt(path: readonly PathStep[], value: Uint8Array): number {
+export function countPartsAt(path: readonly PathStep[], value: Uint8Array, skips?: (part: unknown) => boolean): number {
   const recognised = recogniseValue(value)
   if (recognised.encoding !== 'kubernetes' && recognised.encoding !== 'json') return 0
   try {
-    return replace(recognised.object, segmentsOf(path), { redact: () => '', isCopy: false })
+    return replace(recognised.object, segmentsOf(path), {
+      redact: (part) => (skips?.(part) ? null : ''),
+      isCopy: false,
+    })
   } catch (error) {
     if (error instanceof PathNotEvaluated) return 1
     throw error

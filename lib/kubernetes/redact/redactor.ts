@@ -1,6 +1,5 @@
 import type { RedactionDefault, RedactionRules } from '../../core/cluster/redactionRule'
 import { stringifyExactJson } from '../../core/json/exactJson'
-import { secondHandTag } from '../../core/text/placeholderText'
 import { cborAsJson, isCbor } from '../decode/cbor'
 import { bufferOf, isJsonObject, isKubernetesProtobuf } from '../decode/decodeObject'
 import { objectTypeOf } from '../decode/objectType'
@@ -18,7 +17,7 @@ import { containsSecret } from './containsSecret'
 import type { DefaultRule } from './defaultRules'
 import { base64Field, createCredentialHider } from './detect/hideCredentials'
 import { nameOfKey } from './detect/names'
-import { hasPlaceholder, isPlaceholder, placeholderOf } from './placeholder'
+import { hasPlaceholder, isPlaceholder, placeholderOf, secondHandPlaceholder } from './placeholder'
 import { compileRules, noRules, type RedactionPlan } from './redactionRules'
 import { PathNotEvaluated, type PathSegments, replaceAll } from './redactPaths'
 import type { TextPattern } from './redactText'
@@ -144,7 +143,7 @@ function redactPaths(
   const wasRedacted = value.includes(' B, fingerprint ')
   const isSecondHand = (part: unknown) => wasRedacted && hasPlaceholder(stringifyExactJson(part))
   const redact = (part: unknown) =>
-    isPlaceholder(part) ? null : placeholderOf(part, key, isSecondHand(part) ? secondHandTag : undefined)
+    isPlaceholder(part) ? null : (isSecondHand(part) ? secondHandPlaceholder : placeholderOf)(part, key)
   const { object } = recognised
   function movedPaths(): PathSegments[] {
     if (finders.length === 0 || !isJsonObject(object)) return []

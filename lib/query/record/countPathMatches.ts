@@ -15,14 +15,14 @@ interface PathMatches {
   matched: number
   /** Those among them that are redacted entirely, so that the path cannot be checked. */
   unreadable: number
-  /** Those among them that are stored in clear text. */
+  /** Those among them that are stored in clear text, or in a seal. */
   inClear: number
   isTruncated: boolean
 }
 
 /** Checks the newest versions of some keys. A value stays stored after its field or its key is deleted. */
 export async function countPathMatches(
-  { reader, signal }: Scope,
+  { reader, signal, sealHasPath }: Scope,
   cluster: ClusterRow,
   path: NonNullable<RedactionRule['path']>,
   { examples, recordedKeys }: StoredValues,
@@ -45,6 +45,8 @@ export async function countPathMatches(
       if (row.value === null) sum.unreadable++
       // Only a value that is stored in clear text has to be masked when it is read.
       if (row.isMasked) sum.inClear++
+      // A seal that cannot be checked may have the field.
+      else if (row.isSealed && ((await sealHasPath?.(cluster, row, path)) ?? true)) sum.inClear++
     }
   }
   return sum

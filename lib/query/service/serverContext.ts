@@ -172,6 +172,7 @@ export function scopeOf(context: RequestContext, signal?: AbortSignal): WriteSco
     demoStep: settings.demoStep?.(),
     seals:
       context.sealOpener && mayUnseal(caller) ? { ...context.sealOpener, record: operator.recordUnsealing } : undefined,
+    sealHasPath: context.sealOpener?.hasPath,
     // The rules see all namespaces.
     problemsOfRules: caller.namespaces === null ? context.problemsOfRules : undefined,
   }

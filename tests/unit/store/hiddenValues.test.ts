@@ -5,7 +5,7 @@ import { snapshotOf } from '@/lib/collector'
 import { redactOf } from '@/lib/config/clusters/redactSettings'
 import { systemClock } from '@/lib/core/clock'
 import { logRedactionWarnings } from '@/lib/runtime/logRedactionWarnings'
-import { sealedHistory } from './sealedHistory'
+import { keyOf, sealedHistory } from './sealedHistory'
 
 const configMapKey = '/registry/configmaps/shop/app'
 const configMap = (data: object) => ({
@@ -63,8 +63,37 @@ describe('a value that a later rule hides', () => {
     const clusters = [{ name: 'prod', redact: redactOf({ redact: { keyPrefixes: ['/app/'] } }, String) }]
     const configuration = { settings: { clusters }, onReload() {} }
     const { promise, resolve: log } = Promise.withResolvers<string>()
-    onTestFinished(logRedactionWarnings({ reader, configuration, clock: systemClock, log }))
+    const secretKeys = [keyOf(2)]
+    onTestFinished(logRedactionWarnings({ reader, configuration, secretKeys, clock: systemClock, log }))
     expect(await promise).toContain('Versions stored before the rule was added: 1.')
+  })
+})
+
+describe('a sealed field that a later path rule names', () => {
+  const url = 'postgres://app:hünter2@db/app'
+  const data = { DB_PASSWORD: 'hunter2', API_TOKEN: 'opensesame', DATABASE_URL: url }
+  const redactionOf = (field: string) => ({ redact: { paths: [{ resource: 'configmaps', path: `data.${field}` }] } })
+
+  it('counts as not purged for a viewer until a purge, although other fields stay sealed', async () => {
+    const history = await sealedHistory()
+    await history.put(configMapKey, configMap(data))
+    await history.restart(redactionOf('DB_PASSWORD'))
+    await history.put(configMapKey, configMap({ ...data, mode: 'slow' }))
+    const count = async () => (await history.request('redaction', {}, { isAdmin: false })).rules[0].inClear
+    expect(await count()).toBe(1)
+    await history.purge()
+    expect(await count()).toBe(0)
+  })
+
+  it('has the length that it has in etcd, before and after a purge', async () => {
+    const history = await sealedHistory()
+    await history.put(configMapKey, configMap(data))
+    await history.restart(redactionOf('DATABASE_URL'))
+    const shown = async () => JSON.stringify(await history.request('value', { key: configMapKey }))
+    const length = `"DATABASE_URL":"redacted, ${Buffer.byteLength(url)} B,`
+    expect(await shown()).toContain(length)
+    await history.purge()
+    expect(await shown()).toContain(length)
   })
 })
 
@@ -86,4 +115,14 @@ it("a namespace's rollback asks to fill in a sealed value only if its object has
   await history.put(configMapKey, withPassword('hunter3'))
   expect(await manifest()).toContain('NOT APPLIED')
   expect(await manifest()).not.toContain('# unchanged: ConfigMap shop/app\n')
+})
+
+it('a rollback does not ask to fill in a sealed value if only another field has changed', async () => {
+  const history = await sealedHistory()
+  const at = await history.put(configMapKey, configMap({ DB_PASSWORD: 'hunter2', mode: 'fast' }))
+  await history.put(configMapKey, configMap({ DB_PASSWORD: 'hunter2', mode: 'slow' }))
+  const { file, commands } = await history.request('rollback', { namespace: 'shop', at })
+  expect(commands).toEqual([expect.stringContaining('"path":"/data/mode","value":"fast"')])
+  expect(file.text).not.toContain('NOT APPLIED')
+  expect(file.text).toContain('the redacted values have not changed')
 })

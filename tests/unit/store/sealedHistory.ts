@@ -50,7 +50,14 @@ export async function sealedHistory(first: Installation = {}) {
     const { clusters, fingerprintKey, secretKeys } = running
     const opener = sealOpener(reader, clusters, fingerprintKey, secretKeys)
     const seals = isAdmin ? { ...opener, record: operator.as('ada').recordUnsealing } : undefined
-    const scope = { reader: maskedReader(reader, clusters, fingerprintKey), seals, nowMs: Date.now(), version: 'test' }
+    const scope = {
+      reader: maskedReader(reader, clusters, fingerprintKey),
+      redacted: { prod: clusters[0] },
+      seals,
+      sealHasPath: opener.hasPath,
+      nowMs: Date.now(),
+      version: 'test',
+    }
     const input = { ...query, ...endpoints[name].query?.parse(query), cluster: 'prod' }
     return endpoints[name].response.parse(await (await handlers[name]())(scope, input))
   }
