@@ -81,18 +81,12 @@ it('names the Secret and the webhook in the status, in doctor and in an alert', 
   await expect.poll(alerts).toMatch(/cannot read secrets: the API server cannot decrypt \/registry\/secrets\//)
 })
 
-it('warns of outdated objects wherever it prints them', async () => {
-  for (const command of [
-    ['export', '/registry/serviceaccounts/'],
-    ['workloads'],
-    ['get', '/registry/namespaces/default'],
-  ]) {
-    const { code, err } = await runCli([...command, '--server', product.address])
-    expect([code, err]).toEqual([
-      0,
-      expect.stringMatching(/Warning: The API server cannot read .*secrets.* can be outdated/),
-    ])
-  }
+it('warns of the unreadable Secrets in the answers that can lack them, and in no others', async () => {
+  const warningsOf = async (...command: string[]) => (await runCli([...command, '--server', product.address])).err
+  expect(await warningsOf('export', '/registry/')).toMatch(/Warning: .*secrets/)
+  expect(await warningsOf('get', '/registry/secrets/default/retired-key')).toMatch(/Warning: .*secrets/)
+  expect(await warningsOf('export', '/registry/serviceaccounts/')).toBe('')
+  expect(await warningsOf('get', '/registry/namespaces/default')).toBe('')
 })
 
 it('names an API group in doctor whose aggregated server is missing', async () => {

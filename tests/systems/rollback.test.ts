@@ -112,7 +112,7 @@ it('reverts exactly what its diff shows, and does not overwrite an edited file',
   expect(exitCodes).toEqual([0])
   expect(await plane.kubectl(['get', 'deploy/web', '-o', 'jsonpath={..image}'])).toBe('web:1')
 
-  const [, name, revision] = /Saved (web-r(\d+)\.yaml)/.exec(err) ?? []
+  const [, name, revision] = /Saved (\S+-web-r(\d+)\.yaml)/.exec(err) ?? []
   writeFileSync(name, '# edited')
   await plane.kubectl(['set', 'image', 'deployment/web', 'web=web:2'])
   await expect(rollBack('deploy/default/web', '--at', revision)).rejects.toThrow('already exists with other content')
