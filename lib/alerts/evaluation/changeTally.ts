@@ -74,10 +74,11 @@ export class ChangeTally {
     return seriesOf(this.#options, change, { author: unknownAuthor }).author !== undefined
   }
 
-  /** Takes changes out by their IDs, and counts the others again. */
-  remove(changeIds: ReadonlySet<string>): void {
-    if (changeIds.size === 0) return
+  /** Takes changes out by their IDs, and counts the others again. Returns the times at which they were counted. */
+  remove(changeIds: ReadonlySet<string>): ReadonlyMap<string | undefined, number> {
+    if (changeIds.size === 0) return new Map()
     const isKept = ({ details: { changeId = '' } }: Entry) => !changeIds.has(changeId)
+    const removed = this.#entries.filter((entry) => !isKept(entry))
     const entered = this.#entries.slice(this.#first, this.#next).filter(isKept)
     this.#entries = entered.concat(this.#entries.slice(this.#next).filter(isKept))
     this.#held = this.#entries.reduce((sum, { changes }) => sum + changes, 0)
@@ -85,6 +86,7 @@ export class ChangeTally {
     this.#next = 0
     this.#counts.clear()
     for (const entry of entered) this.#enter(entry)
+    return new Map(removed.map(({ details, atMs }) => [details.changeId, atMs]))
   }
 
   #enter(entry: Entry): void {

@@ -113,10 +113,11 @@ async function fill(scope: FeedScope, feed: Feed, isBacktest: boolean): Promise<
       feed.cursor ?? startFeed(nowMs - counted.windowMs),
     )
     feed.cursor = cursor
-    tally.remove(new Set(withdrawn.map(changeIdOf)))
+    const countedMs = tally.remove(new Set(withdrawn.map(changeIdOf)))
     for (const change of changes) {
       // A window could end during the wait for an author, and a fast clock can date a change in the future.
-      const atMs = change.hasWaited || (!isBacktest && change.atMs > nowMs) ? nowMs : change.atMs
+      const ownMs = change.hasWaited || (!isBacktest && change.atMs > nowMs) ? nowMs : change.atMs
+      const atMs = (countedMs.size > 0 && countedMs.get(changeIdOf(change))) || ownMs
       if (atMs > nowMs - counted.windowMs) tally.add({ ...change, atMs })
       if (isBacktest) feed.newestMs = atMs
     }

@@ -97,13 +97,13 @@ it('keeps the newest routine work of a flood, in a cursor that the API accepts, 
   expect((await follow(minuteMs)).names).toEqual([writes[1].name])
 })
 
-async function countingByAuthor(value: number, where: object = edits) {
+async function countingByAuthor(value: number, where: object = edits, windowMs = 30 * minuteMs) {
   const { history, wait } = await watching(edits)
   const { measure, ...rule } = eachChangeRule('Busy', where)
   history.remove('Each')
   history.save({
     ...rule,
-    measure: { ...measure, by: ['author'], windowMs: 30 * minuteMs },
+    measure: { ...measure, by: ['author'], windowMs },
     thresholds: [{ severity: 'warning', value, forMs: 0 }],
   })
   await wait(1)
@@ -181,4 +181,13 @@ it('stops counting a change for people when its late author is a controller', as
     await wait(1)
   }
   expect(await counts()).toEqual([])
+})
+
+it('moves a change to its author for as long as it was counted without one', async () => {
+  const { history, wait, editsOf, counts } = await countingByAuthor(1, edits, 2 * minuteMs)
+  const late = await editsOf('ada')
+  await wait(2)
+  await history.audit([...late, ...(await editsOf('ada'))])
+  await wait(0.5)
+  expect(await counts()).toEqual(['ada: 2'])
 })
