@@ -28,7 +28,9 @@ export const member = z.object({
   observed: z
     .boolean()
     .default(true)
-    .describe('False if the member cannot be polled directly, or if no member responds. If healthy is also false, its health is unknown.'),
+    .describe(
+      'False if the member cannot be polled directly, or if no member responds. If healthy is also false, its health is unknown.',
+    ),
   latencyMs: z
     .number()
     .nullable()

@@ -1,4 +1,5 @@
 import { healthOf, type Incident, type IncidentFact, type Member } from '../../contract'
+import { isLocalUrl } from '../../core/system/loopback'
 import { lastingFaults } from '../../format/incidentFaults'
 import { openIncidents } from '../../incidents/findIncidents'
 import type { ClusterRow } from '../../store/store'
@@ -9,8 +10,14 @@ import { membersOf } from './membersOf'
 
 const exits: readonly IncidentFact['kind'][] = ['fatal-line', 'exit-line', 'pod-exit', 'signal']
 
-const showsOutage = ({ faults, facts = [] }: Incident) =>
-  lastingFaults(faults).some(({ kind }) => kind === 'quorum') || facts.some(({ kind }) => exits.includes(kind))
+function showsOutage({ faults, facts = [] }: Incident, members: readonly Member[]): boolean {
+  // A single member has no fault of the quorum. A refusal at its local address can also come from a closed tunnel.
+  const isAlone = members.length === 1 && !members.some(({ clientUrls }) => clientUrls.some(isLocalUrl))
+  return (
+    lastingFaults(faults).some(({ kind }) => kind === (isAlone ? 'down' : 'quorum')) ||
+    facts.some(({ kind }) => exits.includes(kind))
+  )
+}
 
 /**
  * The members as users see them. If none responds, the fault can be in etcdscope's own link. They are then cut off, and
@@ -25,6 +32,6 @@ export async function presentMembers(scope: Scope, row: ClusterRow): Promise<{ m
     (snapshot?.document.foreign ?? []).length === 0 &&
     members.every(({ healthy, latencyMs }) => !healthy && latencyMs === null) &&
     members.some((one) => healthOf(one) === 'unhealthy')
-  if (!isSilent || (await ifAllowed(openIncidents(scope, row)))?.some(showsOutage)) return { members, isCutOff: false }
-  return { members: members.map((one) => ({ ...one, observed: false })), isCutOff: true }
+  const isCutOff = isSilent && !(await ifAllowed(openIncidents(scope, row)))?.some((one) => showsOutage(one, members))
+  return { members: isCutOff ? members.map((one) => ({ ...one, observed: false })) : members, isCutOff }
 }

@@ -31,9 +31,9 @@ const own = '{cluster=~"$cluster"}'
 /** Each panel answers one question. `max by` merges the series of several replicas. */
 const panels = [
   {
-    title: 'Has a leader and a quorum',
+    title: 'Leader and quorum confirmed',
     unit: 'bool_yes_no',
-    expr: `max by (cluster) (etcdscope_has_quorum${own} * etcdscope_has_leader${own})`,
+    expr: `max by (cluster) (etcdscope_cluster_up${own})`,
   },
   { title: 'Healthy members', unit: 'short', expr: `max by (cluster) (etcdscope_members_healthy${own})` },
   {

@@ -151,7 +151,10 @@ it('rebuilds a member that has a separate WAL directory, and keeps the old one',
   await write()
   const before = await keys()
   await kill(...etcd.members)
-  const plan = steps(await planWhen('the outage', isDown), `rebuild:${etcd.members[0].name}`)
+  // A refusal at a local address can also be a closed tunnel, so the quorum is unknown.
+  const outage = await planWhen('the outage', ({ members }) => members[0].state === 'silent')
+  expect(outage.quorum).toBe('unknown')
+  const plan = steps(outage, `rebuild:${etcd.members[0].name}`)
 
   await expect(operator.follow(plan)).rejects.toThrow('member/wal')
   await operator.follow(plan, { variables: { WAL_DIR: `${disk}/wal/` } })
