@@ -88,6 +88,10 @@ it('replaces a node of kubeadm and rebuilds its cluster, with the commands as pr
   await eventually('three voters', () => isRecorded(1))
 
   await damage(cp3)
+  // An earlier plan would save a snapshot of cp3, for which etcdctl waits without a limit.
+  await eventually('the failure', async () =>
+    (await json('recover')).members.some(({ name, state }) => name === 'cp3' && state !== 'responding'),
+  )
   const replacement = await eventually('the replacement', async () =>
     stepsIn((await runCli(['recover', '--damaged', 'cp3'], { env })).out, 'Replace cp3'),
   )

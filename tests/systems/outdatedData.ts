@@ -231,7 +231,7 @@ export function testOutdatedData({ isLong }: { isLong: boolean }): void {
     }
     await product.stop()
     const stoppedMs = Date.now()
-    await expectOutdated('kube', /The cluster is not being recorded\..*no longer permitted/s, false)
+    await expectOutdated('kube', /(?=.*The cluster is not being recorded\.)(?=.*no longer permitted)/s, false)
     await product.start()
     await expectSameUntilRecording(stoppedMs)
     if (isLong) {
