@@ -1,6 +1,7 @@
 import type { AnswerOf, InputOf } from '../../contract'
 import { parseRange, timeOf } from '../../core/time/instant'
 import { clusterOf, type Scope } from '../../history/common/scope'
+import { presentMembers } from '../../history/members/presentMembers'
 import { lostContacts, withoutOutages } from '../../members/lostContact'
 import { readsInputs } from '../caveats/readsMembers'
 
@@ -11,7 +12,10 @@ export async function memberStates(scope: Scope, input: InputOf<'memberStates'>)
   await readsInputs(scope, cluster, ['members'], toMs)
   const rows = await scope.reader.memberStates(cluster, fromMs, toMs)
   // If all members fell silent together, only an election shows that the fault was theirs.
-  const lost = lostContacts(rows).filter(({ hasSameTerm, memberIds }) => hasSameTerm ?? memberIds.length > 1)
+  const { isCutOff } = await presentMembers(scope, cluster)
+  const lost = lostContacts(rows).filter(
+    ({ hasSameTerm, memberIds }) => hasSameTerm ?? (memberIds.length > 1 || isCutOff),
+  )
   const items = withoutOutages(rows, lost)
     .sort((a, b) => (a.name === b.name ? a.fromMs - b.fromMs : a.name < b.name ? -1 : 1))
     .map((row) => ({

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest'
 import { healthOf } from '@/lib/contract'
 import { presentMembers } from '@/lib/history/members/presentMembers'
+import { memberStates } from '@/lib/query/members/memberStates'
 import { clusterRow } from '../../support/fakes/fakeReader'
 import { liveStatus } from '../../support/history/liveStatus'
 import { member } from '../ui/membersFixtures'
@@ -9,6 +10,19 @@ const nowMs = Date.parse('2026-01-01T12:00:00Z')
 const from = new Date(nowMs - 60_000).toISOString()
 const silent = (host: string) => ({ healthy: false, latencyMs: null, clientUrls: [`http://${host}:2379`] })
 const [remote, local] = [silent('10.0.0.1'), silent('localhost')]
+
+function rowOf(given: object[]) {
+  const members = given.map((one, at) => ({ ...member('abc'[at]), ...one }))
+  return clusterRow({ snapshot: liveStatus(nowMs, { members }) })
+}
+
+/** Has an open incident with a lasting fault of this kind. */
+function readerWith(kind: string | null) {
+  const faults = [{ id: 'fault', kind, title: '', members: ['etcd-a'], from, to: null }]
+  const diagnosis = { title: '', severity: 'critical', causes: [], faults }
+  const incident = { id: 'a', fromMs: nowMs - 60_000, toMs: nowMs, isOpen: true, diagnosis }
+  return { incidents: async () => (kind ? [incident] : []) }
+}
 
 it.each([
   ['all are silent', [remote, remote, remote], null, 'unknown unknown unknown'],
@@ -19,12 +33,21 @@ it.each([
   ['the only member refuses connections', [remote], 'down', 'unhealthy'],
   ['the refusing address can be a tunnel', [local], 'down', 'unknown'],
 ])('judges the members if %s', async (_, given, kind, health) => {
-  const members = given.map((one, at) => ({ ...member('abc'[at]), ...one }))
-  const row = clusterRow({ snapshot: liveStatus(nowMs, { members }) })
-  const faults = [{ id: 'fault', kind, title: '', members: ['etcd-a'], from, to: null }]
-  const diagnosis = { title: '', severity: 'critical', causes: [], faults }
-  const incidents = async () =>
-    kind ? [{ id: 'a', fromMs: nowMs - 60_000, toMs: nowMs, isOpen: true, diagnosis }] : []
-  const found = await presentMembers({ reader: { incidents }, nowMs }, row)
+  const found = await presentMembers({ reader: readerWith(kind), nowMs }, rowOf(given))
   expect(found.members.map(healthOf).join(' ')).toBe(health)
+})
+
+it.each([
+  [null, ['leader']],
+  ['down', ['leader', 'down']],
+])('agrees with the timeline of a single member, given the fault %s', async (kind, states) => {
+  const row = rowOf([remote])
+  const lane = { memberId: row.snapshot.document.members[0].id, name: 'etcd-a', term: 2n }
+  const rows = [
+    { ...lane, state: 'leader', fromMs: nowMs - 120_000, toMs: nowMs - 60_000 },
+    { ...lane, state: 'down', fromMs: nowMs - 60_000, toMs: nowMs },
+  ]
+  const reader = { ...readerWith(kind), cluster: async () => row, memberStates: async () => rows }
+  const { items } = await memberStates({ reader, nowMs }, { cluster: row.name, from: '-1h', to: 'now' })
+  expect(items.map(({ state }) => state)).toEqual(states)
 })
