@@ -11,7 +11,7 @@ components:
 images:
   - name: etcdscope
     newName: registry.example/etcdscope
-    newTag: 2.0.0-rc.1
+    newTag: 2.0.0
 configMapGenerator:
   - name: etcdscope-file
     files: [etcdscope.yaml]
