@@ -72,12 +72,9 @@ it("applies a reloaded rule to an application's alerts and waiting messages, and
   expect(await shown()).toContain('From kiwi-host to lime-host')
 
   configure({ keyPrefixes: ['/billing/'] })
-  await until(
-    'an attempt after the reload',
-    () => bodies(503).includes('(redacted)') || bodies(503).includes('differs from'),
-  )
+  await until('an attempt after the reload', () => /From lease \w+ to lease/.test(bodies(503)))
   receiver.responses.length = 0
-  await until('both messages', () => /From \(redacted\)/.test(bodies(200)) && /Not converged/.test(bodies(200)))
+  await until('both messages', () => /From lease \w+ to lease/.test(bodies(200)) && /Not converged/.test(bodies(200)))
   expect(bodies(200).match(redactedText)).toBeNull()
   expect((await shown()).match(redactedText)).toBeNull()
   const endOfDifference = async () =>
@@ -91,10 +88,7 @@ it("applies a reloaded rule to an application's alerts and waiting messages, and
   ])
   expect((await runCli(['alerts', '--state', 'all', '--rule', 'Differs'], { env })).out).toMatch(/^warning +closed /m)
 
-  const plain = await runCli(['purge', '--apply'], { env })
-  expect(plain).toMatchObject({ code: 1, out: expect.stringContaining('of alert rule "Differs"') })
-  expect(fileContent().match(/(kiwi|lime)-host/)).toBeNull()
-  expect(await runCli(['purge', '--apply', '--unchecked'], { env })).toMatchObject({ code: 0 })
-  expect(fileContent().match(/(pear|plum) phrase/)).toBeNull()
+  expect(await runCli(['purge', '--apply'], { env })).toMatchObject({ code: 0 })
+  expect(fileContent().match(/(kiwi|lime)-host|(pear|plum) phrase/)).toBeNull()
   expect(await runCli(['verify'], { env })).toMatchObject({ code: 0 })
 })
