@@ -102,7 +102,7 @@ it('gives a limited user no all-clear for what it cannot see', async () => {
   const healthAs = async (user: string) =>
     (await runDoctor([`--endpoints=${etcd.endpoints[0]}`, `--user=${user}`, '--include=/pay/'])).checks.health
 
-  expect((await cli('changes /hr/')).err).toContain('outside the recorded scope')
+  expect((await cli('changes /hr/')).err).toContain('Only part of the cluster is recorded: keys under /pay/.')
   expect((await cli(`changes /pay/ --to ${beforeRecording}`)).err).toContain('The recording began at')
   expect((await cli('changes /pay/')).err).not.toContain('Warning')
   expect((await cli('changes --user pat')).err).toContain('authors of plain keys are unknown')

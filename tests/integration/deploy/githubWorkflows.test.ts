@@ -8,7 +8,7 @@ import { program } from '../../support/processes/programs'
 const lint = (input: string) => spawnSync(program('actionlint'), ['-'], { input, encoding: 'utf8' })
 
 it.each([
-  ['ci.yml', 'matrix.node', 'matrix.nodes'],
+  ['ci.yml', 'matrix.part', 'matrix.parts'],
   ['acceptance.yml', 'github.workflow', 'github.workflows'],
   ['release.yml', 'github.actor', 'github.actors'],
 ])('actionlint accepts %s and rejects a misspelled copy', (file, right, wrong) => {

@@ -73,7 +73,7 @@ it('marks a leader change once, at its time', async () => {
   const found = await firstAnnotations('Leader changes')
   const term = (await statuses())[0]?.Status.raftTerm
   expect(found).toMatchObject([{ title: `${name} became the leader`, tags: ['prod'] }])
-  expect(found[0]?.text).toMatch(new RegExp(`^Term ${term}, planned: (true|false)$`))
+  expect(found[0]?.text).toBe(`Term ${term}, type: planned`)
   const { items } = await getJson(`${product.address}/api/v1/clusters/prod/leader-changes`)
   expect(Math.round(found[0]?.timeMs ?? 0)).toBe(Date.parse(items[0].at))
   // The annotation must also appear in a dashboard that shows months. There, one query step is longer than the time for

@@ -68,7 +68,7 @@ const stateIs = (name: string, state: string, instance = product) =>
   )
 const recorded = (name: string, key: string) =>
   until(`${key} in ${name}`, async () => (await api(`/clusters/${name}/value?key=${key}`)).http === 200)
-const firing = async () => (await api('/alerts?state=firing')).items.filter(({ rule }) => rule === 'TokenWritten')
+const firing = async () => (await api('/alerts?state=firing')).items.filter(({ rule }) => rule === 'OrderWritten')
 
 function query(sql: string) {
   const tables = openTables(product.databaseUrl)
@@ -106,10 +106,10 @@ it('prints no warning in `check` for a TLS endpoint that is an IP address', () =
 
 it('adds a cluster, a rule and a channel after a ConfigMap update', async () => {
   const receiver = await startHttpReceiver()
-  const measure = { kind: 'changes', where: { prefix: '/tokens/' }, windowMs: 600_000 }
+  const measure = { kind: 'changes', where: { prefix: '/orders/' }, windowMs: 600_000 }
   alerts = {
     allowTargets: ['127.0.0.1'],
-    rules: [{ name: 'TokenWritten', measure, comparison: '>', thresholds: [{ severity: 'critical', value: 0 }] }],
+    rules: [{ name: 'OrderWritten', measure, comparison: '>', thresholds: [{ severity: 'critical', value: 0 }] }],
     channels: [{ name: 'hook', target: { kind: 'webhook', url: receiver.url } }],
   }
   const processes = processTree(product.serverPid())
@@ -119,26 +119,26 @@ it('adds a cluster, a rule and a channel after a ConfigMap update', async () => 
     'Configuration reloaded: added cluster extra; changed alerts.rules; changed alerts.channels; changed alerts.allowTargets.',
   )
   await stateIs('extra', 'live')
-  await etcd.etcdctl('put', '/tokens/old', 'hunter1')
+  await etcd.etcdctl('put', '/orders/old', 'hunter1')
   await until('a notification', () =>
-    receiver.requests.some(({ body }) => /TokenWritten/.test(body) && /extra/.test(body)),
+    receiver.requests.some(({ body }) => /OrderWritten/.test(body) && /extra/.test(body)),
   )
   expect(processTree(product.serverPid())).toEqual(processes)
 })
 
-const redacting = () => cluster('extra', { redact: { keyPrefixes: ['/tokens/'] }, retention: { events: '2d' } })
+const redacting = () => cluster('extra', { redact: { keyPrefixes: ['/orders/'] }, retention: { events: '2d' } })
 
 it('applies redaction and retention on SIGHUP to the process group, and lists settings that need a restart', async () => {
   const shown = async (key: string) => JSON.stringify(await api(`/clusters/extra/value?key=${key}`))
-  expect(await shown('/tokens/old')).toContain('hunter1')
+  expect(await shown('/orders/old')).toContain('hunter1')
   expect(
     await reload(yamlOf([cluster('steady'), redacting()], { role: 'web', access: { signIn: true } }), /Restart/),
   ).toBe('Restart etcdscope to apply these settings: access, role.')
-  expect(await shown('/tokens/old')).not.toContain('hunter1')
+  expect(await shown('/orders/old')).not.toContain('hunter1')
   await expect.poll(async () => (await api('/clusters/extra/retention')).policy.eventsMs).toBe(172_800_000)
   await until('the collector to restart the cluster', () => leaseToken('extra')[0] === 2)
-  await etcd.etcdctl('put', '/tokens/new', 'hunter2')
-  await recorded('extra', '/tokens/new')
+  await etcd.etcdctl('put', '/orders/new', 'hunter2')
+  await recorded('extra', '/orders/new')
   expect(
     query(`SELECT name FROM cluster WHERE id IN
       (SELECT cluster_id FROM change JOIN key ON key.id = key_id WHERE fingerprint IS NOT NULL)`),
@@ -164,7 +164,7 @@ it('keeps the history of a removed cluster, resolves its alerts and reports no e
   await reload(yamlOf([cluster('steady')]))
   expect((await api('/configuration')).error).toBeNull()
   await stateIs('extra', 'archived')
-  expect(await api('/clusters/extra/value?key=/tokens/old')).toMatchObject({ redacted: { valueBytes: 7 } })
+  expect(await api('/clusters/extra/value?key=/orders/old')).toMatchObject({ redacted: { valueBytes: 7 } })
   expect(JSON.stringify([await api('/clusters/extra/changes'), await api('/clusters')])).not.toMatch(
     /hunter1|keyPrefix/,
   )
@@ -202,7 +202,9 @@ it('lets an admin rename a recorded cluster and delete an archived one', { tags:
   expect(await api('/clusters/prod/verify')).toMatchObject({ ok: true })
 
   await page.goto(`${product.address}/c/extra/settings/general`)
-  const button = page.getByRole('button', { name: 'Delete cluster and history' })
+  const label = { name: 'Delete cluster and history' }
+  await page.getByRole('button', label).click()
+  const button = page.getByRole('alertdialog').getByRole('button', label)
   expect(await button.isDisabled()).toBe(true)
   await page.getByLabel('Type extra to confirm').fill('extra')
   await logged(/erased the history of 1 deleted cluster/, () => button.click())

@@ -131,8 +131,9 @@ it('finds a Secret at any depth, and records a deep value that only mentions one
 
 it('limits blame to the first lines of a very long text, and adds a note about the limit', async () => {
   const bodyOf = await expectEveryRouteToRespond('/limits/lines', (n) => `${n}\n`.repeat(700_000))
-  const { lines, truncated, note } = bodyOf('blame')
-  expect([lines.length, truncated, note]).toEqual([50_000, true, 'Only the first 50,000 lines are shown.'])
+  const { lines, truncated, caveats } = bodyOf('blame')
+  expect([lines.length, truncated]).toEqual([50_000, true])
+  expect(caveats).toMatchObject([{ kind: 'limit', text: 'Only the first 50,000 lines are shown.' }])
 })
 
 describe('the audit webhook', () => {
