@@ -92,7 +92,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - run: curl --fail --silent --show-error --location https://install.citusdata.com/community/deb.sh | bash
-      - run: apt-get install -y postgresql-15-citus-13.2 etcd-server etcd-client
+      - run: apt-get install -y postgresql-15-citus-13.6 etcd-server etcd-client
       - run: mkdir -p .cache && npm run test:acceptance tests/acceptance/citus.long 2>&1 | tee .cache/nightly.log
       - if: always()
         uses: actions/upload-artifact@v7
