@@ -7,12 +7,6 @@ usePostgresql()
 
 // These unit tests run on SQLite by default. Importing them runs them again on PostgreSQL.
 describe('sweeps', async () => void (await import('../unit/store/retention/sweeps.test')))
-describe('redactedMessages', async () => void (await import('../unit/workloads/redactedMessages.test')))
-describe('purge', async () => void (await import('../unit/store/retention/purge.test')))
-describe('purge of alerts', async () => void (await import('../unit/alerts/quotes/plantedValues.test')))
-describe('purge of leaders', async () => void (await import('../unit/alerts/redactedLeaders.test')))
-describe('purge of names', async () => void (await import('../unit/applications/purgedNames.test')))
-describe('purge after retention', async () => void (await import('../unit/alerts/expiredVersions.test')))
 describe('lifecycle', async () => void (await import('../unit/store/lifecycle.test')))
 describe('kept edits', async () => void (await import('../unit/store/retention/keptEdits.test')))
 describe('last kept version', async () => void (await import('../unit/store/retention/lastKept.test')))

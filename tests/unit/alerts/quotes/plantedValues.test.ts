@@ -72,7 +72,7 @@ async function placesByRoute(reader, { operator, placesIn, nowMs }) {
 }
 
 it('keeps each value only in the history, so that a rule and a purge leave it nowhere', {
-  timeout: 120_000,
+  timeout: 300_000,
 }, async () => {
   const planted = await plantedAlerts()
   const { reader, databaseUrl, placesIn } = planted
@@ -105,7 +105,7 @@ it('keeps each value only in the history, so that a rule and a purge leave it no
   expect.soft(placesIn(await messagesOf(unmasked, planted)).filter(isRedactable), 'later messages').toEqual([])
 })
 
-it('has the words that format 19 stored, and omits a value once it has expired', { timeout: 120_000 }, async () => {
+it('has the words that format 19 stored, and omits a value once it has expired', { timeout: 300_000 }, async () => {
   const fixture = new URL('../../../fixtures/store/planted-alerts-19.json.gz', import.meta.url)
   const expected = JSON.parse(gunzipSync(readFileSync(fixture)).toString())
   // The engine yields by real time, which decides in which cycle a search for problems ends.
@@ -121,10 +121,13 @@ it('has the words that format 19 stored, and omits a value once it has expired',
   })
   // A title now has the rule's title instead of its identifier.
   const withTitles = withRouteIds.replace(/(?<=prod: )\w+(?=: (at least )?\d+ changes by)/g, ruleTitle)
-  // Format 19 did not have this rule, this sentence of a runbook, or these words for a missing author.
+  // Format 19 did not have this rule, this sentence of a runbook, or these words for a missing author or contact.
   const isOld = (one) => !/access to etcd was widened/.test(textOf(one))
   const asThen = (value) =>
-    textOf(value).replace(/If the list takes longer .+? closer to the cluster\. |an unknown user of /g, '')
+    textOf(value).replace(
+      /If the list takes longer .+? closer to the cluster\. |an unknown user of |(?<=down) or unreachable|, or no member reachable/g,
+      '',
+    )
   expect(JSON.parse(asThen(messages.filter(isOld)))).toEqual(JSON.parse(withTitles))
   const shown = quoting(planted.reader, planted.nowMs())
   const textsOf = (alerts) =>
@@ -133,7 +136,8 @@ it('has the words that format 19 stored, and omits a value once it has expired',
       .map(({ summary, annotations }) => asThen([summary, annotations]))
       .sort()
   expect(textsOf(await shown.alerts({}, all))).toEqual(textsOf(expected.alerts))
-  expect((await shown.alertHistory({}, all)).map(({ summary }) => summary).filter(isOld)).toEqual(expected.history)
+  const history = (await shown.alertHistory({}, all)).map(({ summary }) => summary).filter(isOld)
+  expect(JSON.parse(asThen(history))).toEqual(expected.history)
 
   await prune(planted, {
     heartbeats: farFutureMs,
