@@ -25,6 +25,8 @@ export async function startErrorRecorder(target: string) {
     if (incoming.url === pendingPath) return
     const headers = { ...incoming.headers, 'accept-encoding': 'identity' }
     const forwarded = request(`${target}${incoming.url}`, { method: incoming.method, headers }, async (response) => {
+      // The browser has left the page, and a pipeline to a closed stream throws.
+      if (outgoing.destroyed) return void response.destroy()
       const status = response.statusCode ?? 502
       if (!response.headers['content-type']?.startsWith('text/html')) {
         pipeline(response, outgoing.writeHead(status, response.headers), () => {})
