@@ -43,7 +43,9 @@ const columns: readonly TerminalColumn<LogLine>[] = [
     head: timeColumn.head,
     text: ({ at, fields }) => `${fields.isTimeEstimated ? estimatedMark : ''}${timeColumn.text({ at })}`,
     note: ({ fields }) =>
-      fields.isTimeEstimated ? `${estimatedMark} Estimated time. The line has no timestamp of its own.` : null,
+      fields.isTimeEstimated
+        ? `${estimatedMark} Estimated time. The line has no timestamp of its own, or no time zone.`
+        : null,
   },
   { head: 'MEMBER', text: ({ member }) => member },
   { head: 'LEVEL', text: ({ level }) => level },

@@ -36,7 +36,7 @@ export const logFields = z
     sourceMemberId: z.string().describe('For a line without `memberId`, that of the other lines of its file or Pod.'),
     error: z.string(),
     stack: z.string().describe('The innermost functions of a panic, one per line.'),
-    isTimeEstimated: z.boolean().describe('The line has no timestamp of its own.'),
+    isTimeEstimated: z.boolean().describe('The line has no timestamp of its own, or its time zone was assumed.'),
     details: z.record(z.string(), z.string()).describe('Other fields of the line that cannot contain user data.'),
   })
   .partial()

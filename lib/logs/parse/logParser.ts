@@ -86,6 +86,8 @@ export function createLogParser(options: LogParserOptions): LogParser {
   let advice: string | null = null
   /** The times in the current line that were read in the zone of this process. */
   let assumedMs: number[] = []
+  /** Whether the time of the current line's entry is one of them. */
+  let isZoneAssumed = false
   let hasAssumedZone = false
 
   /** Joins the parts of a line that a container runtime has split. Returns null until the last part. */
@@ -105,10 +107,12 @@ export function createLogParser(options: LogParserOptions): LogParser {
     fallbackMs: number,
   ): LogEntry {
     const knownMs = record.atMs ?? line.atMs
-    if (knownMs === undefined) parsed.fields.isTimeEstimated = true
     // A time without a zone takes the zone of its wrapper.
-    if (assumedMs.length > 0 && (record.atMs === undefined || lacksZone(record.stamp ?? '')))
-      hasAssumedZone ||= assumedMs.includes(line.atMs ?? knownMs ?? Number.NaN)
+    isZoneAssumed =
+      assumedMs.includes(line.atMs ?? knownMs ?? Number.NaN) &&
+      (record.atMs === undefined || lacksZone(record.stamp ?? ''))
+    hasAssumedZone ||= isZoneAssumed
+    if (knownMs === undefined || isZoneAssumed) parsed.fields.isTimeEstimated = true
     const stamp = record.stamp ?? String(line.atMs ?? previous?.stamp)
     if (knownMs !== undefined) previous = { atMs: knownMs, stamp }
     const { kind, message, fields } = parsed
@@ -208,7 +212,8 @@ export function createLogParser(options: LogParserOptions): LogParser {
         next += joined?.addedRows ?? 0
         const result = line && read(joined?.line ?? line, context, isLive ? nowMs : (previous?.atMs ?? nowMs))
         // The previous line's time would be wrong for a line that states another.
-        const isUndated = typeof result === 'object' && result.fields.isTimeEstimated && line?.hasUnknownDate
+        const isUndated =
+          typeof result === 'object' && result.fields.isTimeEstimated && !isZoneAssumed && line?.hasUnknownDate
         if (isUndated) advice = 'Month names must be in English. Export the log again with journalctl -o json --all.'
         if (typeof result === 'object' && !isUndated) entries.push(result)
         else if (result !== 'ignored') {

@@ -245,7 +245,8 @@ describe('wrappers', () => {
     const journal = 'Dec 26 21:30:00 cp1 etcd[820]: '
     function assumedFor(line: string, timeZone?: string) {
       const parser = createLogParser({ member: 'a', timeZone })
-      expect(parser.parse([line], at).entries).toHaveLength(1)
+      const { entries } = parser.parse([line], at)
+      expect(entries.map(({ fields }) => fields.isTimeEstimated ?? false)).toEqual([parser.assumedZone() !== null])
       return parser.assumedZone()
     }
     const own = Intl.DateTimeFormat().resolvedOptions().timeZone
