@@ -135,3 +135,20 @@ it('turns a search on History into a rule for that cluster, whose preview has th
     .poll(saved)
     .toMatchObject([{ clusters: ['kube'], measure: { where: { resources: ['cm'], search: 'verbose' } } }])
 })
+
+it('keeps the dialog open if its change leaves the list', async () => {
+  await plane.kubectl(['create', 'configmap', 'kept-open', '--from-literal=size=10'])
+  await plane.kubectl(['patch', 'cm/kept-open', '-p', JSON.stringify({ data: { size: '77' } })])
+  const { page } = await openTab(await browser.newContext(), `${product.address}/c/kube/history`)
+  const row = page.locator('.dt-row', { hasText: '10 → 77' })
+  await row.click()
+  await page.getByRole('button', { name: 'Roll back…' }).click()
+  const dialog = page.getByRole('dialog', { name: 'Roll back' })
+  await dialog.locator('.roll-back-steps > pre').waitFor()
+
+  // In a busy cluster, newer changes displace it.
+  await page.evaluate(() => history.replaceState(null, '', `${location.search}&resource=secrets`))
+  await row.waitFor({ state: 'detached' })
+  await page.getByRole('link', { name: 'Open diff', includeHidden: true }).waitFor({ state: 'attached' })
+  expect(await dialog.isVisible()).toBe(true)
+})

@@ -1,5 +1,6 @@
 'use client'
 
+import { useState } from 'react'
 import { isNotCovered } from '@/app/_client/apiProblem'
 import { formatKeyVersion } from '@/app/_client/format'
 import { useDiff } from '@/app/_client/queries'
@@ -45,8 +46,11 @@ export function ChangePanel({ cluster, at, newestEpoch, known, onClose }: Change
     { cluster, ...revisionParams(id, newestEpoch) },
     { enabled: id !== null && loaded === undefined },
   )
-  const change =
-    loaded ?? (id === null ? undefined : fetched.data?.items.find((one) => matchesChangeId(one, id, newestEpoch)))
+  // A change can leave the list at any refresh. If it vanished until it is fetched, its open dialog would close.
+  const [listed, setListed] = useState(loaded)
+  if (loaded !== undefined && loaded !== listed) setListed(loaded)
+  const others = fetched.data?.items ?? (listed === undefined ? [] : [listed])
+  const change = loaded ?? (id === null ? undefined : others.find((one) => matchesChangeId(one, id, newestEpoch)))
   if (change !== undefined)
     return <ChangeDetails cluster={cluster} change={change} newestEpoch={newestEpoch} onClose={onClose} />
   return (
