@@ -112,11 +112,13 @@ export function createLogParser(options: LogParserOptions): LogParser {
       assumedMs.includes(line.atMs ?? knownMs ?? Number.NaN) &&
       (record.atMs === undefined || lacksZone(record.stamp ?? ''))
     hasAssumedZone ||= isZoneAssumed
-    if (knownMs === undefined || isZoneAssumed) parsed.fields.isTimeEstimated = true
+    if (knownMs === undefined) parsed.fields.isTimeEstimated = true
     const stamp = record.stamp ?? String(line.atMs ?? previous?.stamp)
     if (knownMs !== undefined) previous = { atMs: knownMs, stamp }
     const { kind, message, fields } = parsed
     const digest = isSurvey ? 0 : digestOf(member, stamp, message, identifying(kind, fields))
+    // This is no part of the digest, because the same line can arrive again with a zone.
+    if (isZoneAssumed) fields.isTimeEstimated = true
     return { atMs: knownMs ?? Math.floor(fallbackMs), member, level: record.level, kind, message, fields, digest }
   }
 

@@ -258,6 +258,13 @@ describe('wrappers', () => {
       expect(assumedFor(line), line).toBeNull()
   })
 
+  it('recognizes a line again if its zone is given later', () => {
+    const line = '2026-12-26 21:30:00.123456 I | embed: ready to serve client requests'
+    const digestIn = (timeZone?: string) =>
+      createLogParser({ member: 'a', timeZone }).parse([line], at).entries[0].digest
+    expect(digestIn()).toBe(digestIn('Asia/Kolkata'))
+  })
+
   it('chooses the year of a journal line so that its time is in the past', () => {
     expect(entryOf('Dec 31 07:55:33 cp1 etcd[820]: sync duration of 2s, expected less than 1s')).toMatchObject({
       atMs: Date.parse('2025-12-31T07:55:33Z'),
