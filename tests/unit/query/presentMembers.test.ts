@@ -38,16 +38,21 @@ it.each([
 })
 
 it.each([
-  [null, ['leader']],
-  ['down', ['leader', 'down']],
-])('agrees with the timeline of a single member, given the fault %s', async (kind, states) => {
-  const row = rowOf([remote])
-  const lane = { memberId: row.snapshot.document.members[0].id, name: 'etcd-a', term: 2n }
-  const rows = [
-    { ...lane, state: 'leader', fromMs: nowMs - 120_000, toMs: nowMs - 60_000 },
-    { ...lane, state: 'down', fromMs: nowMs - 60_000, toMs: nowMs },
-  ]
-  const reader = { ...readerWith(kind), cluster: async () => row, memberStates: async () => rows }
-  const { items } = await memberStates({ reader, nowMs }, { cluster: row.name, from: '-1h', to: 'now' })
-  expect(items.map(({ state }) => state)).toEqual(states)
-})
+  [null, 0, ['leader']],
+  ['down', 0, ['leader', 'down']],
+  [null, 3_600_000, ['leader', 'down']],
+])(
+  'agrees with the timeline of a single member, given the fault %s and a silence %d ms ago',
+  async (kind, agoMs, states) => {
+    const endMs = nowMs - agoMs
+    const row = rowOf([remote])
+    const lane = { memberId: row.snapshot.document.members[0].id, name: 'etcd-a', term: 2n }
+    const rows = [
+      { ...lane, state: 'leader', fromMs: endMs - 120_000, toMs: endMs - 60_000 },
+      { ...lane, state: 'down', fromMs: endMs - 60_000, toMs: endMs },
+    ]
+    const reader = { ...readerWith(kind), cluster: async () => row, memberStates: async () => rows }
+    const { items } = await memberStates({ reader, nowMs }, { cluster: row.name, from: '-2h', to: 'now' })
+    expect(items.map(({ state }) => state)).toEqual(states)
+  },
+)
