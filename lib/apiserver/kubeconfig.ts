@@ -16,6 +16,7 @@ import { AppError, systemErrorCode } from '../core/errors'
 import { isJsonObject, type JsonObject } from '../core/json/jsonObject'
 import { bareHost } from '../core/outbound/proxyFor'
 import { tlsIdentity } from '../core/outbound/tlsIdentity'
+import { tunnelling } from '../core/outbound/tunnelling'
 import { oidcTokenOf } from './authProvider'
 import type { Plugin, PluginCredential } from './execPlugin'
 import { systemCertificates } from './systemCertificates'
@@ -79,6 +80,8 @@ export async function contextLogin(context: KubeContext, credential: PluginCrede
     headers: impersonationOf(user?.fields ?? {}),
   }
   await config.applyToHTTPSOptions(options).catch(unusable(`${cluster.label} with ${user?.label ?? 'no user'}`))
+  if (url.protocol === 'https:' && textOf(cluster, 'proxy-url') && typeof options.agent === 'object')
+    tunnelling(options.agent)
   const ca = url.protocol === 'https:' && usesSystemCa(cluster) ? systemCertificates() : undefined
   try {
     const secureContext = createSecureContext({

@@ -4,6 +4,7 @@ import { HttpProxyAgent } from 'http-proxy-agent'
 import { HttpsProxyAgent } from 'https-proxy-agent'
 import { bareHost, type OutboundProxy, ProxyFailure } from './proxyFor'
 import { tlsIdentity } from './tlsIdentity'
+import { tunnelling } from './tunnelling'
 
 export interface OutboundRequest extends RequestOptions {
   readonly body?: string | undefined
@@ -50,7 +51,7 @@ export function viaProxy(url: URL, proxy: OutboundProxy, { signal, servername, c
   }
   if (url.protocol !== 'https:') return { agent: new HttpProxyAgent(proxy.origin, options) }
   return {
-    agent: new HttpsProxyAgent(proxy.origin, options),
+    agent: tunnelling(new HttpsProxyAgent(proxy.origin, options)),
     // For an IP address target, the agent would otherwise check the certificate against the proxy's name.
     checkServerIdentity: checkServerIdentity ?? tlsIdentity(servername || bareHost(url.hostname)).checkServerIdentity,
   }
