@@ -40,7 +40,6 @@ export function ThresholdFields({ draft, change, errorOf, unit, readOnly }: Fiel
       {!isAny && (
         <InlineValue
           widthCh={10}
-          key={unit}
           label="Threshold"
           value={threshold.value}
           textOf={(value) => formatThreshold(value, unit)}
