@@ -128,7 +128,12 @@ it('has the words that format 19 stored, and omits a value once it has expired',
       /If the list takes longer .+? closer to the cluster\. |an unknown user of |(?<=down) or unreachable|, or no member reachable/g,
       '',
     )
-  expect(JSON.parse(asThen(messages.filter(isOld)))).toEqual(JSON.parse(withTitles))
+  // The messages of different groups are sent at the same time, so they have no order.
+  const sorted = (json: string) => {
+    const keyOf = ({ channel, title, text }) => `${channel} ${title} ${text}`
+    return JSON.parse(json).sort((a, b) => keyOf(a).localeCompare(keyOf(b)))
+  }
+  expect(sorted(asThen(messages.filter(isOld)))).toEqual(sorted(withTitles))
   const shown = quoting(planted.reader, planted.nowMs())
   const textsOf = (alerts) =>
     alerts
