@@ -17,3 +17,4 @@ describe('lost sight', async () => void (await import('../unit/store/lostSight.t
 describe('unhashedRows', async () => void (await import('../unit/store/chain/unhashedRows.test')))
 describe('announcedJobs', async () => void (await import('../unit/collector/announcedJobs.test')))
 describe('seals', async () => void (await import('../unit/store/seals.test')))
+describe('failedTransactions', async () => void (await import('../unit/store/engine/failedTransactions.test')))

@@ -7,6 +7,7 @@ import { databaseErrorKindOf } from '../sql/engine/databaseError'
 import { databasePath, engineOf, storeError } from '../sql/engine/openDatabase'
 import { transactionPreamble } from '../sql/engine/postgresql/locks'
 import { PostgresError } from '../sql/engine/postgresql/postgresError'
+import { guardTransactions } from './guardTransactions'
 import { connectSqlite } from './sqliteAdapter'
 
 /** The Prisma clients for SQLite and PostgreSQL come from one schema, so this type fits both. */
@@ -94,7 +95,11 @@ async function postgresClient(url: string): Promise<Connection> {
 }
 
 const optionsOf = (adapter: SqlDriverAdapter) => ({
-  adapter: { provider: adapter.provider, adapterName: adapter.adapterName, connect: async () => adapter },
+  adapter: {
+    provider: adapter.provider,
+    adapterName: adapter.adapterName,
+    connect: async () => guardTransactions(adapter),
+  },
   // The other error formats quote source code in their messages.
   errorFormat: 'minimal' as const,
 })

@@ -139,7 +139,6 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
   /** Converts a local time to the database server's clock. Leases use that clock, because host clocks differ. */
   const toServerTime = (nowMs: number) => Math.round(nowMs + (db.serverMs() ?? clock.nowMs()) - clock.nowMs())
 
-  /** Runs `Database.writeTransaction`. A rollback clears the caches, because they may contain rolled-back rows. */
   function write<T>(work: () => T, scope?: Pick<ClusterRef, 'id'>): T {
     try {
       return db.writeTransaction(() => {
@@ -148,12 +147,6 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
         return work()
       }, scope?.id)
     } catch (error) {
-      keys.forgetAll()
-      labels.forgetAll()
-      values.forgetAll()
-      summaries.forgetAll()
-      samples.forgetAll()
-      chain.forget()
       if (databaseErrorKindOf(error) === 'constraint') syncSequences(db)
       throw storeError(path, wrapConstraintError(error))
     }

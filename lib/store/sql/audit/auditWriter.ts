@@ -32,22 +32,15 @@ const startedWithinMs = 5_000
 type AuditWriter = Omit<AuditStore, 'close' | keyof LogWriter | 'saveBackupCheck'>
 
 export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'counters' | 'write'>): AuditWriter {
-  const { statements } = parts
+  const { statements, write } = parts
   let pageOf = createPageReader(statements)
   let known = new KnownIds(statements, pageOf)
   const stringIds = new Map<string, number>()
-
-  /** Clears the caches after a rollback, because the database reuses the IDs of rolled-back rows. */
-  function write<T>(work: () => T): T {
-    try {
-      return parts.write(work)
-    } catch (error) {
-      stringIds.clear()
-      pageOf = createPageReader(statements)
-      known = new KnownIds(statements, pageOf)
-      throw error
-    }
-  }
+  statements.db.onRollback(() => {
+    stringIds.clear()
+    pageOf = createPageReader(statements)
+    known = new KnownIds(statements, pageOf)
+  })
 
   function wordIdOf(text: string): number {
     const crc = crc32(text)

@@ -4,6 +4,7 @@ import type { ClusterRef } from '../../interfaces/identity'
 import { createPageReader } from '../audit/pages'
 import { flag, int } from '../engine/columns'
 import type { Statements } from '../engine/statements'
+import { isCorruption } from '../isCorruption'
 import type { AuthoredChange } from './authoredChanges'
 
 /** Finds what the hashed audit pages say about a change. */
@@ -59,8 +60,9 @@ export function createAuthorEvidence(statements: Statements, cluster: ClusterRef
   function pageOf(id: number): readonly AuditRequest[] {
     try {
       return readPage(id)
-    } catch {
-      return []
+    } catch (error) {
+      if (isCorruption(error)) return []
+      throw error
     }
   }
 

@@ -60,6 +60,9 @@ export function createChainWriter(statements: Statements) {
      SELECT id, ?, resource_id, namespace_id, name_tail, name FROM key WHERE id = ? ON CONFLICT DO NOTHING`,
   )
   let link: OpenLink | null = null
+  statements.db.onRollback(() => {
+    link = null
+  })
 
   const lastSeq = (clusterId: number): number => head.get(clusterId)?.seq ?? 0
   const nextSeq = (clusterId: number): number => lastSeq(clusterId) + 1
@@ -186,10 +189,6 @@ export function createChainWriter(statements: Statements) {
     keepDescription(clusterId: number, keyId: number): void {
       if (link?.last) link = nextLink(hasher, link, seal(link, link.last, null))
       keep.run(nextSeq(clusterId), keyId)
-    },
-    /** Discards the open link after a rollback. */
-    forget(): void {
-      link = null
     },
   }
 }

@@ -6,6 +6,7 @@ import { type LinkKind, linkCodes, ORIGIN_WATCH } from '../../codes'
 import type { ClusterRef } from '../../store'
 import { blob, int, int64, lazy, type RowOf, textOrNull, unchecked } from '../engine/columns'
 import type { Statements } from '../engine/statements'
+import { isCorruption } from '../isCorruption'
 import { createPurgedDigests, type PurgeEntry, readPurgeEntry } from '../purge/purgeEntry'
 import { positionAt } from '../retention/linkRuns'
 import { readReplacedHeads } from '../retention/replacedHeads'
@@ -257,6 +258,7 @@ function createLinkWalker(statements: Statements, walk: ChainWalk) {
           const fault = kind === 'late' ? null : checkOrder(before, change, progress, kind === 'thinned')
           if (fault !== null) disorder ??= { ...place, reason: fault }
         } catch (error) {
+          if (!isCorruption(error)) throw error
           return { rows: read, disorder, finding: { ...place, reason: corruptionReason(error) } }
         }
         if (read.length > count) return { rows: read, disorder, finding: null }

@@ -60,6 +60,11 @@ export function createKeyWriter(
     'UPDATE key SET ended_epoch_id = NULL, ended_revision = NULL, began_revision = NULL WHERE id = ?',
   )
   const ids = createIdAllocator(statements, 'key')
+  function forgetAll(): void {
+    ids.forget()
+    cache.clear()
+  }
+  statements.db.onRollback(forgetAll)
 
   function cachedRow(clusterId: number, text: string): KeyRow {
     const name = cacheKey(clusterId, text)
@@ -126,10 +131,7 @@ export function createKeyWriter(
     forget: (clusterId: number, key: Uint8Array) => cache.delete(cacheKey(clusterId, byteText(key))),
     /** Call after a purge, which can have renamed keys. */
     forgetRows: () => cache.clear(),
-    forgetAll(): void {
-      ids.forget()
-      cache.clear()
-    },
+    forgetAll,
   }
 }
 

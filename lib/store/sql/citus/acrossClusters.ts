@@ -1,3 +1,4 @@
+import { isTransient } from '@/lib/core/errors'
 import type { StoreUsage } from '../../interfaces/retention'
 import type { StoreReader, StoreWriter } from '../../store'
 import { createClusterReader } from '../clusters/clusterReader'
@@ -51,7 +52,10 @@ export function writeAcrossClusters(
     },
     // Skips the clusters of an unavailable worker, so that the collector can still start.
     // Their workload state is derived later, during recording.
-    underived: async () => (await each((store) => store.underived().catch(() => []))).flat(),
+    underived: async () =>
+      (
+        await each((store) => store.underived().catch((error) => (isTransient(error) ? [] : Promise.reject(error))))
+      ).flat(),
     usage: async () => usageOf(db),
   }
 }

@@ -1,6 +1,7 @@
 import { announceCommit, type CommitTopic } from '../../commits'
 import { replaceCounter } from '../clusters/changeCounters'
 import type { Database } from '../engine/database'
+import { databaseErrorKindOf } from '../engine/databaseError'
 import { lockPart } from '../engine/postgresql/locks'
 
 const delayMs = 50
@@ -38,7 +39,8 @@ export function createDeferredCounters(root: Database) {
           (SELECT coalesce(max(seq), 0) AS newest FROM pulse) AS counters ${replaceCounter}`)
       announceCommit([...pending.values()].map(({ topic }) => topic))
       pending.clear()
-    } catch {
+    } catch (error) {
+      if (databaseErrorKindOf(error) === null) throw error
       // Retries without reporting the error, because the store's other calls report a database failure.
       timer = setTimeout(flush, retryMs).unref()
     }

@@ -22,6 +22,7 @@ const isPlain = (text: string): boolean => /^[ -~]*$/.test(text)
 /** Interns the names of resources, namespaces and field managers. A label's ID never changes. */
 export function createLabelWriter(statements: Statements) {
   const ids = new Map<string, number>()
+  statements.db.onRollback(() => ids.clear())
   const select = statements.select(int('id')).from('label WHERE text = ?')
   const insert = statements.run('INSERT INTO label (text) VALUES (?)')
   const among = statements.select({ id: int, text }).from(`label WHERE text ${statements.dialect.inTexts}`)
@@ -48,7 +49,6 @@ export function createLabelWriter(statements: Statements) {
       if (missing.length < 2) return
       for (const row of among.all(JSON.stringify(missing))) ids.set(row.text, row.id)
     },
-    forgetAll: () => ids.clear(),
   }
 }
 

@@ -1,4 +1,4 @@
-import { databaseErrorKindOf } from '../engine/databaseError'
+import { isCorruption } from '../isCorruption'
 
 /**
  * Returns undefined if `decode` fails. One corrupt page must not keep the rest of the history from being upgraded.
@@ -8,7 +8,7 @@ export function unlessCorrupt<T>(decode: () => T): T | undefined {
   try {
     return decode()
   } catch (error) {
-    if (databaseErrorKindOf(error) !== null) throw error
+    if (!isCorruption(error)) throw error
     return undefined
   }
 }

@@ -64,10 +64,16 @@ export interface Database {
   /** Returns the rows of each query. PostgreSQL runs all in one round trip, and SQLite runs each on demand. */
   batch(queries: readonly BoundStatement[]): Iterable<Row[]>
   /**
-   * Runs `work` as one transaction, and rolls it back if it throws. With a `scope`, `work` may write only that scope's
-   * rows and data locked with {@link lock}. Without a scope, all other write transactions wait.
+   * Runs `work` as one transaction, and rolls it back if `work` throws or any statement fails (see transactionGuard.ts).
+   * With a `scope`, `work` may write only that scope's rows and data locked with {@link lock}. Without a scope, all other
+   * write transactions wait.
    */
   writeTransaction<T>(work: () => T, scope?: number): T
+  /**
+   * Registers a callback for the life of the connection. Whatever caches rows during a write transaction must forget them
+   * there, because the database reuses the IDs of rolled-back rows.
+   */
+  onRollback(forget: () => void): void
   /** Wraps many small reads, so that SQLite locks the file only once. Locking is half the cost of a small read. */
   readTransaction<T>(work: () => T): T
   /** Locks the shared data exclusively until the end of the transaction. */

@@ -1,8 +1,8 @@
 import { DatabaseSync, type SQLInputValue, type StatementSync } from 'node:sqlite'
-import { traced } from '@/lib/core/tracing'
 import type { Cell, Database, Insert, OpenOptions, Row, Statement } from './database'
 import { nextTurn, throwIfCancelled } from './readTurns'
 import { createRowBuffer } from './rowBuffer'
+import { createTransactionGuard, type TransactionGuard } from './transactionGuard'
 
 /** Implements `Database` on SQLite. No other file imports the driver (see docs/adr/0015-postgresql.md). */
 
@@ -11,39 +11,45 @@ const rowsPerStatement = 64
 
 export function openSqlite(path: string, { readOnly = false, busyTimeoutMs }: OpenOptions): Database {
   const db = new DatabaseSync(path, { readOnly, timeout: busyTimeoutMs })
-  const number = (sql: string) => Number(new PreparedStatement(db, sql, false).get()?.[0])
-  const buffer = createRowBuffer(rowsPerStatement, createRowStore(db))
+  const guard = createTransactionGuard('sqlite')
+  const buffer = createRowBuffer(
+    rowsPerStatement,
+    createRowStore((sql) => new PreparedStatement(db, sql, true, guard)),
+  )
+  const prepare = guard.wrap(
+    (sql: string, bigIntegers: boolean = false): Statement =>
+      new PreparedStatement(db, sql, bigIntegers, guard, buffer.flush),
+  )
+  const number = (sql: string) => Number(prepare(sql).get()?.[0])
+  const exec = guard.wrap((sql: string) => {
+    buffer.flush()
+    db.exec(sql)
+  })
   return {
     engine: 'sqlite',
     get open() {
       return db.isOpen
     },
-    prepare: (sql, bigIntegers = false) => new PreparedStatement(db, sql, bigIntegers, buffer.flush),
-    inserter: buffer.inserter,
-    exec(sql) {
-      buffer.flush()
-      db.exec(sql)
-    },
+    prepare,
+    inserter: (insert) => guard.wrap(buffer.inserter(insert)),
+    exec,
     *batch(queries) {
       for (const [statement, ...values] of queries) yield statement.all(...values)
     },
     writeTransaction: (work) =>
-      traced('store transaction', { attributes: { 'db.system.name': 'sqlite' } }, () => {
-        db.exec('BEGIN IMMEDIATE')
-        try {
-          const result = work()
-          buffer.flush()
-          db.exec('COMMIT')
-          return result
-        } catch (error) {
+      guard.transaction({
+        begin: () => db.exec('BEGIN IMMEDIATE'),
+        work,
+        commit: () => exec('COMMIT'),
+        rollBack() {
           buffer.drop()
           // Some errors, such as a full disk, have already rolled the transaction back.
           if (db.isTransaction) db.exec('ROLLBACK')
-          throw error
-        }
+        },
       }),
+    onRollback: guard.onRollback,
     readTransaction(work) {
-      if (db.isTransaction) return work()
+      if (guard.isOpen || db.isTransaction) return work()
       db.exec('BEGIN')
       try {
         return work()
@@ -53,23 +59,20 @@ export function openSqlite(path: string, { readOnly = false, busyTimeoutMs }: Op
     },
     lock: () => undefined,
     hasTable: (name) =>
-      new PreparedStatement(db, `SELECT 1 FROM sqlite_master WHERE type = 'table' AND name = ?`, false).get(name) !==
-      undefined,
+      prepare(`SELECT 1 FROM sqlite_master WHERE type = 'table' AND name = ?`).get(name) !== undefined,
     tables: () =>
-      new PreparedStatement(db, "SELECT name FROM sqlite_master WHERE type = 'table'", false).all().map(([table]) => {
-        // Hidden columns are generated and cannot be written.
-        const columns = new PreparedStatement(
-          db,
-          'SELECT name, pk FROM pragma_table_xinfo(?) WHERE hidden = 0 ORDER BY cid',
-          false,
-        ).all(table)
-        const keys = columns.filter(([, position]) => position !== 0).sort((a, b) => Number(a[1]) - Number(b[1]))
-        return {
-          table: String(table),
-          columns: columns.map(([name]) => String(name)),
-          primaryKey: keys.map(([name]) => String(name)),
-        }
-      }),
+      prepare("SELECT name FROM sqlite_master WHERE type = 'table'")
+        .all()
+        .map(([table]) => {
+          // Hidden columns are generated and cannot be written.
+          const columns = prepare('SELECT name, pk FROM pragma_table_xinfo(?) WHERE hidden = 0 ORDER BY cid').all(table)
+          const keys = columns.filter(([, position]) => position !== 0).sort((a, b) => Number(a[1]) - Number(b[1]))
+          return {
+            table: String(table),
+            columns: columns.map(([name]) => String(name)),
+            primaryKey: keys.map(([name]) => String(name)),
+          }
+        }),
     syncSequences: () => undefined,
     clusterId: null,
     ofCluster() {
@@ -110,7 +113,7 @@ async function tableBytes(db: Database, signal?: AbortSignal): Promise<Map<strin
   }
 }
 
-function createRowStore(db: DatabaseSync): (insert: Insert, cells: Cell[]) => void {
+function createRowStore(prepare: (sql: string) => Statement): (insert: Insert, cells: Cell[]) => void {
   const prepared = new WeakMap<Insert, Statement[]>()
   return (insert, cells) => {
     const byRows = prepared.get(insert) ?? []
@@ -118,7 +121,7 @@ function createRowStore(db: DatabaseSync): (insert: Insert, cells: Cell[]) => vo
     const width = insert.columns.length
     for (let from = 0, rows = rowsPerStatement; from < cells.length; from += rows * width) {
       while (rows * width > cells.length - from) rows /= 2
-      const statement = byRows[rows] ?? new PreparedStatement(db, insertSql(insert, rows), true)
+      const statement = byRows[rows] ?? prepare(insertSql(insert, rows))
       byRows[rows] = statement
       statement.run(...cells.slice(from, from + rows * width))
     }
@@ -139,9 +142,11 @@ class PreparedStatement implements Statement {
   readonly #sql: string
   readonly #statement: StatementSync
   readonly #expected: number
+  readonly #guard: TransactionGuard
   readonly #beforeUse: (() => void) | undefined
 
-  constructor(db: DatabaseSync, sql: string, bigIntegers: boolean, beforeUse?: () => void) {
+  constructor(db: DatabaseSync, sql: string, bigIntegers: boolean, guard: TransactionGuard, beforeUse?: () => void) {
+    this.#guard = guard
     this.#beforeUse = beforeUse
     this.#sql = sql
     // SQLite recompiles a statement whenever a bare LIMIT parameter is bound. The `+` prevents that.
@@ -154,21 +159,27 @@ class PreparedStatement implements Statement {
   }
 
   run(...values: unknown[]) {
-    const { changes, lastInsertRowid } = this.#statement.run(...this.#checked(values))
+    const { changes, lastInsertRowid } = this.#guard.statement(() => this.#statement.run(...this.#checked(values)))
     return { changes: Number(changes), lastInsertRowid }
   }
 
   // The driver's types describe objects, also with `returnArrays`.
   get(...values: unknown[]) {
-    return this.#statement.get(...this.#checked(values)) as unknown as Row | undefined
+    return this.#guard.statement(() => this.#statement.get(...this.#checked(values))) as unknown as Row | undefined
   }
 
   all(...values: unknown[]) {
-    return this.#statement.all(...this.#checked(values)) as unknown as Row[]
+    return this.#guard.statement(() => this.#statement.all(...this.#checked(values))) as unknown as Row[]
   }
 
   *iterate(...values: unknown[]) {
-    yield* this.#statement.iterate(...this.#checked(values)) as unknown as Iterable<Row>
+    const rows = this.#guard.statement(() => this.#statement.iterate(...this.#checked(values)))
+    const next = this.#guard.wrap(() => rows.next())
+    try {
+      for (let step = next(); !step.done; step = next()) yield step.value as unknown as Row
+    } finally {
+      rows.return?.()
+    }
   }
 
   columns() {

@@ -59,7 +59,6 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
         return work()
       })
     } catch (error) {
-      values.forgetAll()
       throw storeError(path, error)
     }
   }

@@ -1,4 +1,3 @@
-import { AppError } from '@/lib/core/errors'
 import { eventsResource, NAMED_HEARTBEAT, opCodes, originCodes, significanceCodes } from '../../codes'
 import type { ExpiringWrite, SeriesOf, WriteSeries } from '../../interfaces/retention'
 import { namesInWord } from '../audit/authorWords'
@@ -6,6 +5,7 @@ import { describeKey, keyColumns } from '../changes/keys'
 import { createLabelReader } from '../clusters/labels'
 import { code, flag, int, int64, ofTable, optional, type RowOf, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
+import { isCorruption } from '../isCorruption'
 import { createValueReader } from '../values/valueReader'
 import { isEditSql } from './horizons'
 
@@ -55,7 +55,7 @@ export function createExpiringWrites(statements: Statements, epochId: number, se
     try {
       return id == null ? null : values.read(id).raw
     } catch (error) {
-      if (error instanceof AppError) return null
+      if (isCorruption(error)) return null
       throw error
     }
   }

@@ -5,6 +5,7 @@ import { type ChainPosition, type ChainRows, positionOf, rowsPerPage, withReadAh
 import type { LinkEpoch } from '../chain/chainWriter'
 import { int, unchecked } from '../engine/columns'
 import type { Statements } from '../engine/statements'
+import { isCorruption } from '../isCorruption'
 import { createPurgedDigests } from '../purge/purgeEntry'
 import { changesOf, type LinkRun, positionAt, type RunLink } from './linkRuns'
 import { readRetentionEntry, readThinnedLink } from './retentionEntry'
@@ -104,6 +105,7 @@ function readOr<T>(read: () => T, link: RunLink, revision: bigint): T {
   try {
     return read()
   } catch (error) {
+    if (!isCorruption(error)) throw error
     throw new RunMismatch(`hash chain link ${link.seq}, revision ${revision}: ${errorMessage(error)}`)
   }
 }

@@ -27,6 +27,7 @@ export function createSampleWriter(statements: Statements, counters: ChangeCount
     ids.clear()
     generation = randomUUID()
   }
+  statements.db.onRollback(forgetAll)
   const select = statements
     .select({ id: int, metric: text, labels: text, kind: int, bounds: text })
     .from(`series WHERE cluster_id = ? AND metric ${statements.dialect.inTexts}`)
@@ -90,7 +91,6 @@ export function createSampleWriter(statements: Statements, counters: ChangeCount
       for (const [id, own] of bySeries) pages.put(id, 0, own)
       if (bySeries.size > 0) counters.bump(clusterId, 'metrics')
     },
-    forgetAll,
   }
 }
 

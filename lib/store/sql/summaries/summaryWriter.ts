@@ -39,6 +39,7 @@ interface EpochSummaries {
  */
 export function createSummaryWriter(statements: Statements) {
   const epochs = new Map<number, EpochSummaries>()
+  statements.db.onRollback(() => epochs.clear())
   const insertFresh = statements.inserter(freshRows)
   const insertPage = statements.run(
     'INSERT INTO summary_page (epoch_id, through_revision, late, texts) VALUES (?, ?, 0, ?)',
@@ -173,7 +174,7 @@ export function createSummaryWriter(statements: Statements) {
       epoch.nextId = 1
       epoch.unsealed = 0
     },
-    /** Clears the caches after a rollback. */
+    /** Call after a purge, which can have replaced summaries. */
     forgetAll: () => epochs.clear(),
   }
 }

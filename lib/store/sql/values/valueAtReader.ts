@@ -5,6 +5,7 @@ import type { ReadParts } from '../changes/changeColumns'
 import { changeColumns, changeOfRow, withSummaries, withValue } from '../changes/changeColumns'
 import { batchCalls } from '../engine/batchCalls'
 import { int, int64 } from '../engine/columns'
+import { isCorruption } from '../isCorruption'
 
 const ofEpoch = 'epoch AS e WHERE e.cluster_id = ? AND e.epoch = ?'
 
@@ -50,6 +51,7 @@ export function createValueAt(parts: ReadParts): StoreReader['valueAt'] {
     try {
       return withValue(change, statements.readTransaction(() => values.read(valueId)).raw)
     } catch (error) {
+      if (!isCorruption(error)) throw error
       throw new AppError(
         'INTERNAL',
         `The value at revision ${change.revision} cannot be read: ${errorMessage(error)}`,

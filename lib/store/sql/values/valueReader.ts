@@ -2,6 +2,7 @@ import { AppError } from '@/lib/core/errors'
 import { decodeValue, hashOf } from '../../value/encoding'
 import { blob, int, int64, type RowOf } from '../engine/columns'
 import type { Select, Statements } from '../engine/statements'
+import { isCorruption } from '../isCorruption'
 
 export interface StoredValue {
   readonly id: number
@@ -113,7 +114,8 @@ export function createValueReader(statements: Statements, cacheBytes: number) {
     read(id: number): StoredValue {
       try {
         return readOnce(id)
-      } catch {
+      } catch (error) {
+        if (!isCorruption(error)) throw error
         // Retries once, because a sweep may have re-encoded the value and deleted its sources between two reads.
         fetched = new Map()
         return readOnce(id)

@@ -23,7 +23,7 @@ export interface ValueWriter {
   newestOfKey(keyId: number, valueId: number): StoredValue
   /** Evicts a deleted key's value, so that it is not used as a base. */
   forgetKey(keyId: number): void
-  /** Clears the caches after a rollback, because they can contain IDs that no longer exist. */
+  /** Clears the caches, which can contain IDs that no longer exist. */
   forgetAll(): void
   /** If set, it is called for each value that a new change refers to or that a new value is encoded against. */
   onUse: ((id: number) => void) | null
@@ -222,6 +222,7 @@ export function createValueWriter(statements: Statements): ValueWriter {
       reader = createValueReader(statements, readCacheBytes)
     },
   }
+  statements.db.onRollback(writer.forgetAll)
   return writer
 }
 

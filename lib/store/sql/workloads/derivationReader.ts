@@ -1,5 +1,4 @@
 import { isMinorGap } from '@/lib/contract/history/gaps'
-import { AppError } from '@/lib/core/errors'
 import { maxBigInt, minBigInt } from '@/lib/core/int64'
 import { codeOf, FIRST_INSIGNIFICANT, linkCodes, NAMED_HEARTBEAT, OP_DELETE, opCodes, roleCodes } from '../../codes'
 import type {
@@ -21,6 +20,7 @@ import { gapKindColumn } from '../clusters/kindColumns'
 import type { LabelReader } from '../clusters/labels'
 import { blob, code, int, int64, lazy, ofTable, type RowOf, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
+import { isCorruption } from '../isCorruption'
 import { sweepState } from '../retention/sweepLease'
 import type { ValueReader } from '../values/valueReader'
 import { epochIdOf } from './derivedWriter'
@@ -74,7 +74,7 @@ export function createDerivationReader(parts: {
     try {
       return values.read(valueId).raw
     } catch (error) {
-      if (error instanceof AppError) return null
+      if (isCorruption(error)) return null
       throw error
     }
   }

@@ -184,7 +184,6 @@ export function serveConnection(options: DriverSettings): void {
         if (quotedSchema !== null && !readOnly) await createSchema(reserved, quotedSchema)
       } catch (error) {
         reserved.release()
-        reservation = null
         throw error
       }
       await identify(reserved)
@@ -209,8 +208,10 @@ export function serveConnection(options: DriverSettings): void {
     const wasOpen = isOpen
     if (text.startsWith('BEGIN')) isOpen = true
     const on = connected()
+    let isConnected = false
     try {
       const reserved = await on
+      isConnected = true
       const begins = text.startsWith('BEGIN')
       const work = (on: ReservedSql): Promise<T> => {
         if (ends || !wasOpen) localPath = null
@@ -229,12 +230,14 @@ export function serveConnection(options: DriverSettings): void {
     } catch (error) {
       const failed = failureOf(error)
       if (clusterId !== null && isWorkerLost(error)) throw Object.assign(error as Error, { code: workerUnavailable })
-      if (isConnectionLost(failed.code)) {
+      // A server can also refuse a connection with any other code, as when it has too many.
+      if (!isConnected || isConnectionLost(failed.code)) {
         // A concurrent request may already have opened the next connection.
         if (reservation === on) reservation = null
         if (isOpen && !ends) broken = failed
         // A read is retried once on a new connection, in case the server restarted.
-        else if (!isRetry && /^SELECT\b/.test(text)) return execute(clusterId, text, statement, true)
+        else if (!isRetry && isConnectionLost(failed.code) && /^SELECT\b/.test(text))
+          return execute(clusterId, text, statement, true)
       }
       throw error
     } finally {

@@ -1,9 +1,10 @@
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker, workerData } from 'node:worker_threads'
-import { traced } from '@/lib/core/tracing'
 import { bundleFile } from '../bundleFile'
 import type { BoundStatement, Database, OpenOptions, Row, Statement } from '../database'
+import { databaseErrorKindOf } from '../databaseError'
 import { isCancelled, throwIfCancelled } from '../readTurns'
 import { createRowBuffer } from '../rowBuffer'
+import { createTransactionGuard } from '../transactionGuard'
 import { insertOfArrays, type TableShape } from './columnArrays'
 import { connectionOf } from './connectionUrl'
 import { endStalledWriters, lockPart, transactionPreamble } from './locks'
@@ -79,7 +80,7 @@ export function openPostgres(
   const failoverListeners: (() => void)[] = []
   let server = 0
   let isOpen = true
-  let inTransaction = false
+  const guard = createTransactionGuard('postgresql')
   const heldLocks = new Set<string>()
   /** Set during a call to a database that `ofCluster` returned. */
   let clusterId: number | null = null
@@ -100,7 +101,9 @@ export function openPostgres(
     port.postMessage(message)
   }
 
-  function sendAndWait(request: ThreadRequest): ThreadResponse {
+  const sendAndWait = guard.wrap(exchange)
+
+  function exchange(request: ThreadRequest): ThreadResponse {
     if (!isOpen) throw new TypeError('The connection is closed.')
     const isRead = readOnly && request.kind === 'rows'
     if (isRead) throwIfCancelled()
@@ -174,12 +177,12 @@ export function openPostgres(
       return { text: translated.sql, values: bindValues(translated, values, sourceSql) }
     }
     const request = (values: unknown[]): RowsRequest => ({ bigIntegers, ...bound(values) })
-    const all = (values: unknown[]): Row[] => rowsOf([request(values)])[0] ?? []
+    const all = guard.wrap((values: unknown[]): Row[] => rowsOf([request(values)])[0] ?? [])
     const statement: Statement = {
-      run(...values) {
+      run: guard.wrap((...values) => {
         const run = bound(values)
-        const count = inTransaction ? null : countOf(sendAndWait({ kind: 'count', ...run }))
-        const number = inTransaction ? runLater(run) : 0
+        const count = guard.isOpen ? null : countOf(sendAndWait({ kind: 'count', ...run }))
+        const number = guard.isOpen ? runLater(run) : 0
         return {
           get changes() {
             return count ?? countOf(sendAndWait({ kind: 'countOf', run: number }))
@@ -188,7 +191,7 @@ export function openPostgres(
             return Number(rows('SELECT lastval()')[0]?.[0])
           },
         }
-      },
+      }),
       get: (...values) => all(values)[0],
       all: (...values) => all(values),
       *iterate(...values) {
@@ -212,7 +215,7 @@ export function openPostgres(
   const beginRead = 'BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY'
   const exec = (text: string) => void sendAndWait({ kind: 'script', text: text === 'BEGIN' ? beginRead : text })
 
-  const begin = (text: string) => runLater({ text, values: [] })
+  const begin = guard.wrap((text: string) => runLater({ text, values: [] }))
 
   const guarded = avoidFailedWorkers(rows)
 
@@ -222,7 +225,7 @@ export function openPostgres(
       (...args: Args): Result => {
         const outer = clusterId
         if (outer === id) return work(...args)
-        if (inTransaction) throw new TypeError('A write transaction must stay in one schema.')
+        if (guard.isOpen) throw new TypeError('A write transaction must stay in one schema.')
         clusterId = id
         try {
           return guarded(id, () => work(...args))
@@ -262,38 +265,39 @@ export function openPostgres(
       return isOpen
     },
     prepare,
-    inserter: buffer.inserter,
+    inserter: (insert) => guard.wrap(buffer.inserter(insert)),
     batch,
     exec,
     writeTransaction: (work, scope) =>
-      traced('store transaction', { attributes: { 'db.system.name': 'postgresql' } }, () => {
-        inTransaction = true
-        try {
+      guard.transaction({
+        begin() {
           // Each statement must see what was committed while this transaction waited for its locks.
           begin('BEGIN ISOLATION LEVEL READ COMMITTED')
           for (const text of transactionPreamble(scope, clusterId)) begin(text)
-          const result = work()
+        },
+        work,
+        commit() {
+          heldLocks.clear()
           sendAndWait({ kind: 'count', text: 'COMMIT', values: [] })
-          return result
-        } catch (error) {
+        },
+        rollBack(cause) {
+          heldLocks.clear()
           buffer.drop()
           try {
             sendAndWait({ kind: 'count', text: 'ROLLBACK', values: [] })
-            if (error instanceof PostgresError && error.code === lockTimeout) rows(endStalledWriters(clusterId))
-          } catch {
-            // The connection is lost, which has already ended the transaction.
+            if (cause instanceof PostgresError && cause.code === lockTimeout) rows(endStalledWriters(clusterId))
+          } catch (error) {
+            // This is a late report of a pipelined statement, or the lost connection has ended the transaction.
+            if (isOpen && databaseErrorKindOf(error) === null && !(error instanceof WorkerError)) throw error
           }
-          throw error
-        } finally {
-          inTransaction = false
-          heldLocks.clear()
-        }
+        },
       }),
+    onRollback: guard.onRollback,
     readTransaction: (work) => work(),
     lock(part) {
       const text = lockPart(part, clusterId)
       if (!heldLocks.has(text)) begin(text)
-      if (inTransaction) heldLocks.add(text)
+      if (guard.isOpen) heldLocks.add(text)
     },
     hasTable: (name) => rows('SELECT to_regclass($1) IS NOT NULL', [`"${name}"`])[0]?.[0] === 1,
     tables: () => [...allShapes()].map(([table, { columns, primaryKey }]) => ({ table, columns, primaryKey })),
@@ -318,8 +322,9 @@ export function openPostgres(
       if (!isOpen) return
       try {
         sendAndWait({ kind: 'close' })
-      } catch {
+      } catch (error) {
         // The connection was already lost.
+        if (!(error instanceof PostgresError)) throw error
       }
       isOpen = false
       port.close()
