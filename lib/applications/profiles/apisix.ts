@@ -1,3 +1,4 @@
+import { parseContainer } from '../../kubernetes/decode/recogniseValue'
 import { anywhere } from '../../kubernetes/redact/defaultRules'
 import type { RedactionSubject } from '../../kubernetes/redact/subject'
 import type { KeyRule, Profile } from '../profile'
@@ -10,6 +11,10 @@ const isApisix = ({ text, type, isKubernetesKey }: RedactionSubject, value: Buff
   !isKubernetesKey &&
   apisixKey.test(text) &&
   (value === null || /apisix[^/]*\//.test(text) || value.includes('"update_time"') || value.includes('"plugins"'))
+
+/** Other gateways have routes with plugins too, and APISIX writes only JSON. */
+const isCertain = ({ text }: RedactionSubject, value: Buffer) =>
+  (/apisix[^/]*\//.test(text) || value.includes('"update_time"')) && parseContainer(value.toString()) !== undefined
 
 const resources = `routes stream_routes services upstreams consumers consumer_groups ssls global_rules plugin_configs
   plugin_metadata protos`.split(/\s+/)
@@ -36,11 +41,13 @@ export const apisix: Profile = {
     {
       name: 'apisix',
       applies: (subject, value) => /\/ssls?\//.test(subject.text) && isApisix(subject, value),
+      isCertain,
       fields: ['key', 'keys.*'],
     },
     {
       name: 'apisix',
       applies: isApisix,
+      isCertain,
       fields: anywhere(`key-auth.key csrf.key jwe-decrypt.key tls.client_key secret secret_fallbacks.* secret_key
       client_secret app_secret access_key_secret secret_access_key password redis_password sentinel_password ldap_password
       token session_token service_token customer_token api_key apikey master_apikey iam.accesskey iam.secretkey

@@ -1,3 +1,4 @@
+import { parseContainer } from '../../kubernetes/decode/recogniseValue'
 import { postgresqlPasswords } from '../../kubernetes/redact/redactText'
 import { fieldOf, type Profile } from '../profile'
 import { assessPatroni, explainPromotion, findRepromotions } from './patroniState'
@@ -13,6 +14,9 @@ function historySummary(rows: unknown): string | null {
   const last: unknown = Array.isArray(rows) ? rows.at(-1) : null
   return Array.isArray(last) ? `timeline ${Number(last[0]) + 1} started${last[4] ? ` on ${last[4]}` : ''}` : null
 }
+
+const config =
+  /"(loop_wait|maximum_lag_on_failover|standby_cluster)"\s*:|"postgresql"\s*:\s*\{.*"(parameters|use_pg_rewind|use_slots|pg_hba)"/s
 
 /** Patroni with `etcd3`. Its root is `/NAMESPACE/SCOPE/`, followed by a group number with Citus. */
 export const patroni: Profile = {
@@ -32,8 +36,7 @@ export const patroni: Profile = {
     },
     {
       key: 'config',
-      value:
-        /"(loop_wait|maximum_lag_on_failover|standby_cluster)"\s*:|"postgresql"\s*:\s*\{.*"(parameters|use_pg_rewind|use_slots|pg_hba)"/s,
+      value: config,
       resource: 'config',
     },
     {
@@ -63,6 +66,9 @@ export const patroni: Profile = {
         type === null &&
         text.endsWith('/config') &&
         (value === null || /"(postgresql|standby_cluster)"/.test(value.toString())),
+      // Any application can mention PostgreSQL in a key of this name.
+      isCertain: (_, value) =>
+        config.test(value.toString('utf8', 0, 16_384)) && parseContainer(value.toString()) !== undefined,
       fields: ['**.password', '**.ssl_passphrase_command'],
       text: postgresqlPasswords,
     },

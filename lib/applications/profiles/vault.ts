@@ -1,3 +1,4 @@
+import { plainText } from '../../kubernetes/decode/plainText'
 import type { RedactionSubject } from '../../kubernetes/redact/subject'
 import type { KeyRule, Profile } from '../profile'
 
@@ -16,6 +17,11 @@ function isVaultValue(subject: RedactionSubject): boolean {
   const path = pathOf(subject)
   return path !== null && !/^core\/lock(\/|$)/.test(path)
 }
+
+const usualKey = new RegExp(`^/?vault/(${areas.join('|')})/`)
+
+/** Vault encrypts its entries. A text under another root or directory can belong to any program with such a name. */
+const isCertain = ({ text }: RedactionSubject, value: Buffer) => usualKey.test(text) || plainText(value) === null
 
 const status = (area: string): KeyRule => ({ key: `${area}/{name...}`, root, resource: 'internal', type: 'status' })
 const entries = (area: string): KeyRule => ({
@@ -43,5 +49,5 @@ export const vault: Profile = {
     { key: '/vault/{name...}', resource: 'entries' },
     ...areas.map(entries),
   ],
-  redaction: [{ name: 'vault', applies: isVaultValue, whole: true }],
+  redaction: [{ name: 'vault', applies: isVaultValue, isCertain, whole: true }],
 }

@@ -3,6 +3,7 @@ import { incomparableNote } from '../../format/diffNotes'
 import { approximateDiffNote } from '../../format/pruned'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
+import { isSecretType } from '../../kubernetes/redact/embeddedSecrets'
 import { withoutField } from '../../kubernetes/restore/boundFields'
 import type { ChangeRow, ClusterRef, StoreReader, ValueRow } from '../../store/store'
 import { keptContentAt, withoutStatus } from '../common/keptValue'
@@ -58,7 +59,8 @@ function contentOf(row: ValueRow | null): { value: unknown; note: string | null 
   }
   const { encoding, object, text, note } = presentValue(row.key, row.value, row.revision)
   // An earlier etcdscope release may have stored a Secret unredacted if it was outside the known key prefixes.
-  if (isJsonObject(object) && object.kind === 'Secret') return { value: 'redacted', note: 'The value is redacted.' }
+  if (encoding === 'kubernetes' && isJsonObject(object) && isSecretType(object))
+    return { value: 'redacted', note: 'The value is redacted.' }
   if (encoding === 'kubernetes' && isJsonObject(object)) {
     // `managedFields` and `resourceVersion` are left out, because they change with every write.
     const value = withoutField(withoutField(object, ['metadata', 'managedFields']), ['metadata', 'resourceVersion'])

@@ -1,7 +1,7 @@
 import type { RedactionDefault } from '../../core/cluster/redactionRule'
 import { privateWebKeyFields } from './keyForms'
 import type { PathSegments } from './redactPaths'
-import { privateKeys, type TextPattern } from './redactText'
+import { possiblePrivateKeys, privateKeys, type TextPattern } from './redactText'
 import type { RedactionSubject } from './subject'
 
 /** A redaction rule that is on by default. Application profiles add more. See docs/reference/security.md. */
@@ -11,6 +11,8 @@ export interface DefaultRule {
   readonly name?: RedactionDefault
   /** Whether the rule applies to `value`. Null stands for any value of the key. If omitted, the rule always applies. */
   readonly applies?: (subject: RedactionSubject, value: Buffer | null) => boolean
+  /** Whether the rule certainly fits the value. If not, what it names is sealed. If omitted, it always does. */
+  readonly isCertain?: (subject: RedactionSubject, value: Buffer) => boolean
   /** Dotted paths of the strings to redact. `*` is any field or element, and `**` is any depth. */
   readonly fields?: readonly string[]
   /** Like `fields`, but they match values of any type. */
@@ -55,6 +57,7 @@ export const anywhere = (names: string) => names.split(/\s+/).map((name) => `**.
 
 export const defaultRules: readonly DefaultRule[] = [
   { name: 'privateKeys', text: privateKeys },
+  { name: 'privateKeys', text: possiblePrivateKeys, isCertain: () => false },
   openShift('Route', ['spec.tls.key']),
   openShift('OAuthClient', ['secret', 'additionalSecrets.*']),
   openShift('OAuthAccessToken', ['authorizeToken', 'refreshToken']),

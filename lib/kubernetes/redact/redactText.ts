@@ -66,12 +66,14 @@ const tableOf = (characters: RegExp) =>
 const isRunCharacter = tableOf(/[A-Za-z0-9+/\\ \t\r\n]/)
 const maxPadding = 2
 
+type KeyTest = (decoded: string) => boolean
+
 /**
  * Replaces each run of base64 that contains a private key. The `base64Run` pattern is slow, so it is applied only to
  * long spans of `isRunCharacter` characters. To find a span, the scan jumps ahead by the minimum length and reads
  * backward. At the first character that cannot be in a span, it jumps again, so most ordinary text is never read.
  */
-function replaceEncodedKeys(text: string, depth: number, replace: (run: string) => string): string {
+function replaceEncodedKeys(text: string, depth: number, hasKey: KeyTest, replace: (run: string) => string): string {
   let replaced = ''
   let copiedTo = 0
   for (let start = 0; start + minBase64 - maxPadding <= text.length;) {
@@ -86,10 +88,10 @@ function replaceEncodedKeys(text: string, depth: number, replace: (run: string) 
     for (let padding = 0; padding < maxPadding && text[end] === '='; padding++) end++
     const span = text.slice(start, end)
     // Test the whole span first, and search its runs only if it encodes a key. A span with escapes is always searched.
-    if (span.includes('\\') || encodesKey(span, depth)) {
+    if (span.includes('\\') || encodesKey(span, depth, hasKey)) {
       replaced += text.slice(copiedTo, start)
       replaced += span.replace(base64Run, (run) =>
-        run.length >= minBase64 && encodesKey(run, depth) ? replace(run) : run,
+        run.length >= minBase64 && encodesKey(run, depth, hasKey) ? replace(run) : run,
       )
       copiedTo = end
     }
@@ -120,7 +122,7 @@ function mayEncodeRun(compact: string): boolean {
 }
 
 /** Checks whether base64 text hides a private key, directly or in up to `depth` further layers of base64. */
-function encodesKey(encoded: string, depth: number): boolean {
+function encodesKey(encoded: string, depth: number, hasKey: KeyTest): boolean {
   const compact = (encoded.includes('\\') ? unescaped(encoded) : encoded).replace(/\s/g, '')
   // Return early if the quick tests find no sign of a key. Text with escapes is always decoded: unescaping can leave
   // stray characters, which could hide a key from the quick tests but which the base64 decoder ignores.
@@ -128,8 +130,8 @@ function encodesKey(encoded: string, depth: number): boolean {
   // Try all four alignments, because unrelated characters may precede the base64 text.
   return [0, 1, 2, 3].some((offset) => {
     const text = Buffer.from(compact.slice(offset), 'base64').toString('latin1')
-    if (text.includes('PRIVATE KEY') || replaceWebKeys(text, () => '') !== text) return true
-    return depth > 0 && replaceEncodedKeys(text, depth - 1, () => '') !== text
+    if (hasKey(text) || replaceWebKeys(text, () => '') !== text) return true
+    return depth > 0 && replaceEncodedKeys(text, depth - 1, hasKey, () => '') !== text
   })
 }
 
@@ -160,15 +162,24 @@ function redactKeys(text: string, key: Uint8Array): string {
 
 const [privateKey, webKeyType] = [Buffer.from('PRIVATE'), Buffer.from('kty')]
 
-export const privateKeys: TextPattern = {
+const keyPattern = (hasKey: (decoded: string, key: Uint8Array) => boolean): TextPattern => ({
   mayMatch: (bytes) => bytes.includes(privateKey) || bytes.includes(webKeyType) || hasBase64Line(bytes),
   // Decode up to two layers of base64: a kubeconfig contains base64 keys and can itself be base64-encoded.
   redact: (text, key) =>
-    replaceEncodedKeys(redactKeys(text, key), 1, (run) => {
-      const [, content = '', after = ''] = /^(.*?)((?:\s|\\+[nr]){0,200})$/s.exec(run.slice(-200)) ?? []
-      return inlinePlaceholder(unescaped(run.slice(0, -200) + content).replace(/\s/g, ''), key) + after
-    }),
-}
+    replaceEncodedKeys(
+      redactKeys(text, key),
+      1,
+      (decoded) => hasKey(decoded, key),
+      (run) => {
+        const [, content = '', after = ''] = /^(.*?)((?:\s|\\+[nr]){0,200})$/s.exec(run.slice(-200)) ?? []
+        return inlinePlaceholder(unescaped(run.slice(0, -200) + content).replace(/\s/g, ''), key) + after
+      },
+    ),
+})
+
+export const privateKeys = keyPattern((decoded, key) => redactPem(decoded, key) !== decoded)
+/** Also matches base64 that only mentions a key, such as a script, or that has a damaged one. */
+export const possiblePrivateKeys = keyPattern((decoded) => decoded.includes('PRIVATE KEY'))
 
 /** Matches variable references, templates and example passwords from documentation. */
 const notAPassword =

@@ -34,6 +34,8 @@ export interface RedactionPlan {
 
 export interface CompiledRules {
   planFor(subject: RedactionSubject, value: Buffer): RedactionPlan | 'whole'
+  /** The parts to seal, because their rules only might apply. */
+  guessedPlanFor(subject: RedactionSubject, value: Buffer): RedactionPlan | 'whole'
   covers(subject: RedactionSubject): boolean
   /** Like `covers`, but without the defaults and the profiles. */
   coversByRule(subject: RedactionSubject): boolean
@@ -62,7 +64,9 @@ export function compileRules(
     ({ name }) => name === undefined || !disabledDefaults.includes(name),
   )
   const specific = defaults.filter(({ applies }) => applies !== undefined)
-  const patterns = defaults.flatMap(({ applies, text }) => (applies === undefined && text ? text : []))
+  const guessing = defaults.filter(({ isCertain }) => isCertain !== undefined)
+  const everywhere = defaults.filter(({ applies }) => applies === undefined)
+  const patterns = everywhere.flatMap(({ isCertain, text }) => (isCertain === undefined && text ? text : []))
   const general: RedactionPlan = { paths: [], finders: [], fields: [], patterns }
   const isConfigMap = ({ resource, type }: RedactionSubject) => resource === 'configmaps' || type?.kind === 'ConfigMap'
   const coversByRule: Covers = (subject) =>
@@ -70,7 +74,7 @@ export function compileRules(
     parts.some(({ covers }) => covers(subject)) ||
     (credentialConfigMaps && isConfigMap(subject))
   return {
-    patterns,
+    patterns: everywhere.flatMap(({ text }) => text ?? []),
     planFor(subject, value) {
       if (whole.some((covers) => covers(subject))) return 'whole'
       if (
@@ -78,19 +82,35 @@ export function compileRules(
         (helmRelease.test(subject.text) || (credentialConfigMaps && containsCredential(value)))
       )
         return 'whole'
-      const applicable = specific.filter(({ applies }) => applies?.(subject, value))
+      const applicable = specific.filter(
+        ({ applies, isCertain }) => applies?.(subject, value) && (isCertain?.(subject, value) ?? true),
+      )
       if (applicable.length + parts.length === 0) return general
-      if (applicable.some((rule) => rule.whole)) return 'whole'
       const covering = parts.filter(({ covers }) => covers(subject))
-      return {
-        paths: [...covering.map(({ path }) => path), ...applicable.flatMap(({ paths = [] }) => paths)],
-        finders: covering.flatMap(({ finder }) => finder ?? []),
-        fields: applicable.flatMap(({ fields = [] }) => fields.map(segmentsOfName)),
-        patterns: [...patterns, ...applicable.flatMap(({ text }) => text ?? [])],
-      }
+      return planOf(applicable, covering, patterns)
+    },
+    guessedPlanFor(subject, value) {
+      const guessed = guessing.filter(
+        ({ applies, isCertain }) => (applies?.(subject, value) ?? true) && !isCertain?.(subject, value),
+      )
+      return planOf(guessed, [], [])
     },
     covers: (subject) => coversByRule(subject) || specific.some(({ applies }) => applies?.(subject, null)),
     coversByRule,
+  }
+}
+
+function planOf(
+  defaults: readonly DefaultRule[],
+  covering: readonly PathRule[],
+  patterns: readonly TextPattern[],
+): RedactionPlan | 'whole' {
+  if (defaults.some((rule) => rule.whole)) return 'whole'
+  return {
+    paths: [...covering.map(({ path }) => path), ...defaults.flatMap(({ paths = [] }) => paths)],
+    finders: covering.flatMap(({ finder }) => finder ?? []),
+    fields: defaults.flatMap(({ fields = [] }) => fields.map(segmentsOfName)),
+    patterns: [...patterns, ...defaults.flatMap(({ text }) => text ?? [])],
   }
 }
 

@@ -13,10 +13,10 @@ import {
 } from '../decode/parseKey'
 import { plainText } from '../decode/plainText'
 import { parseContainer, recogniseValue } from '../decode/recogniseValue'
-import { containsSecret } from './containsSecret'
 import type { DefaultRule } from './defaultRules'
 import { base64Field, createCredentialHider } from './detect/hideCredentials'
 import { nameOfKey } from './detect/names'
+import { embeddedSecretIn, hidePossibleSecrets, isSecretValue } from './embeddedSecrets'
 import { hasPlaceholder, isPlaceholder, placeholderOf, secondHandPlaceholder } from './placeholder'
 import { compileRules, noRules, type RedactionPlan } from './redactionRules'
 import { PathNotEvaluated, type PathSegments, replaceAll } from './redactPaths'
@@ -55,7 +55,7 @@ export interface Redactor {
   redact(subject: KeySubject, value: Uint8Array): Redacted
   /** Removes what must never be recovered: Secrets, private keys, and what a rule names. */
   destroy(subject: KeySubject, value: Uint8Array): Redacted
-  /** Replaces what only looks like a credential. The caller seals the original. Null if there is nothing. */
+  /** Replaces what only looks like a credential or a Secret. The caller seals the original. Null if there is nothing. */
   hideGuesses(subject: KeySubject, value: Uint8Array): Uint8Array | null
   /** Whether a rule selects this key by its prefix, resource or kind. Patterns for every value do not count. */
   covers(subject: KeySubject): boolean
@@ -85,13 +85,29 @@ export function redactorOf(
     if (plan === 'whole') return 'whole'
     // A Secret's data is never stored, so a path rule must be meant for its metadata. `whole` drops the metadata too.
     if (subject.isSecret) return plan.paths.length === 0 ? 'secret' : 'whole'
-    return containsSecret(value, subject.type) ? 'whole' : redactParts(plan, bufferOf(value), fingerprintKey)
+    if (embeddedSecretIn(value, subject.type) === 'certain') return 'whole'
+    return redactParts(plan, bufferOf(value), fingerprintKey)
   }
 
-  function hideGuesses({ type, isKubernetesKey, printable }: KeySubject, value: Uint8Array): Uint8Array | null {
+  /** Hides what might be a Secret, and what a rule names that only might apply. */
+  function hideDoubts(subject: KeySubject, value: Buffer): Redacted {
+    const plan = rules.guessedPlanFor(subject, value)
+    const byRule = plan === 'whole' ? plan : redactParts(plan, value, fingerprintKey)
+    if (typeof byRule === 'string') return byRule
+    return hidePossibleSecrets(bufferOf(byRule ?? value), subject.type, fingerprintKey) ?? byRule
+  }
+
+  function hideGuesses(subject: KeySubject, stored: Uint8Array): Uint8Array | null {
+    const { type, isKubernetesKey, printable } = subject
+    const value = bufferOf(asJsonIfCbor(stored) ?? stored)
+    const hidden = hideDoubts(subject, value)
+    if (typeof hidden === 'string') {
+      const text = plainText(value) ?? value.toString('latin1')
+      return isPlaceholder(text) ? null : Buffer.from(placeholderOf(text, fingerprintKey))
+    }
     const name = isKubernetesKey || type !== null ? '' : nameOfKey(printable)
     const { inValue } = type?.kind === 'CustomResourceDefinition' ? schemaHider : hider
-    return inValue(bufferOf(asJsonIfCbor(value) ?? value), name)
+    return inValue(bufferOf(hidden ?? value), name) ?? hidden
   }
 
   return {
@@ -104,7 +120,8 @@ export function redactorOf(
       const text = printable === '' ? bufferOf(key).toString('latin1', 0, 1024) : printable
       const type = value === null ? null : objectTypeOf(value)
       const resource = parsed?.resource ?? plainResourceOfText(printable)
-      const isSecret = isSecretKeyText(text, prefixes) || type?.kind === 'Secret'
+      const isSecret =
+        isSecretKeyText(text, prefixes) || (value !== null && type !== null && isSecretValue(value, type))
       return { text, printable, parsed, resource, type, isSecret, isKubernetesKey: parsed !== null }
     },
     redact(subject, value) {

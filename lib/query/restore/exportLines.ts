@@ -8,6 +8,7 @@ import { manifestOf } from '../../history/common/recordedObject'
 import { entriesOf, secretMetadataOf, storedFingerprintOf } from '../../history/values/entriesOf'
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
+import { isSecretType } from '../../kubernetes/redact/embeddedSecrets'
 import { volumeRemarks } from '../../kubernetes/restore/boundFields'
 import { needsRecreation } from '../../kubernetes/restore/immutableFields'
 import { keepRedacted } from '../../kubernetes/restore/keepRedacted'
@@ -74,7 +75,7 @@ export function restorePart(
   const presented = presentValue(row.key, row.value, row.revision)
   const recorded =
     undone ?? (presented.encoding === 'kubernetes' && isJsonObject(presented.object) ? presented.object : null)
-  if (recorded?.kind === 'Secret') return redactedPart(row, at, live.isExisting, 'Secret')
+  if (recorded !== null && isSecretType(recorded)) return redactedPart(row, at, live.isExisting, 'Secret')
   const restorable = recorded && restorableObject(recorded, live.object)
   if (!restorable) {
     const isOverLimit = presented.encoding === 'text' && presented.note !== null

@@ -1,8 +1,8 @@
 // @module-tag slow
 
 import { describe, expect, it } from 'vitest'
-import { containsSecret } from '@/lib/kubernetes/redact/containsSecret'
-import { privateKeys, urlPasswords } from '@/lib/kubernetes/redact/redactText'
+import { embeddedSecretIn } from '@/lib/kubernetes/redact/embeddedSecrets'
+import { possiblePrivateKeys, privateKeys, urlPasswords } from '@/lib/kubernetes/redact/redactText'
 import { pemOf, planted, plantedInNewerForms } from '../../support/generators/plantedCredentials'
 import { bytesOf, seededRandom } from '../../support/generators/seededRandom'
 import * as reference from './referencePatterns'
@@ -42,7 +42,7 @@ function createTexts(seed: number) {
 }
 
 describe.each([
-  ['private keys', privateKeys, reference.privateKeys],
+  ['private keys', possiblePrivateKeys, reference.privateKeys],
   ['URL passwords', urlPasswords, reference.urlPasswords],
 ])('the pattern for %s', (_name, pattern, expected) => {
   it('redacts exactly what the reference pattern redacts', () => {
@@ -69,11 +69,11 @@ describe.each([
 
 it('finds a Secret in YAML after any indentation', () => {
   const { some, pick } = createTexts(2)
-  const indent = () => some(4, () => pick([...' \t-\n\r\f\u00a0\u2028x']))
+  const indent = () => some(4, () => pick([...' \t\n\r\f\u00a0\u2028', '- ']))
   for (let round = 0; round < 1_000; round++) {
-    const text = `${indent()}kind: Secret\n${indent()} data: {}`
-    const isSecret = /^[\s-]*kind/m.test(text) && /^[\s-]*data/m.test(text)
-    expect(containsSecret(Buffer.from(text), null), JSON.stringify(text)).toBe(isSecret)
+    const before = indent()
+    const text = `${before}kind: Secret\n${before.replaceAll('-', ' ')}data: {a: b}`
+    expect(embeddedSecretIn(Buffer.from(text), null), JSON.stringify(text)).not.toBeNull()
   }
 })
 
@@ -90,6 +90,16 @@ describe('input that could cause excessive backtracking', () => {
   })
 
   it('finds no Secret in many empty lines', () => {
-    expect(containsSecret(Buffer.from(`Secret data${'\n'.repeat(1_000_000)}`), null)).toBe(false)
+    expect(embeddedSecretIn(Buffer.from(`Secret data${'\n'.repeat(1_000_000)}`), null)).toBeNull()
+  })
+
+  it.each([
+    ['deep nesting', '['.repeat(100_000)],
+    ['deep block nesting', '- '.repeat(100_000)],
+    ['many aliases', `a: &a [1]\nb: [${'*a,'.repeat(60_000)}]`],
+    ['many keys, of which one repeats', `${Array.from({ length: 20_000 }, (_, at) => `k${at}: 1\n`).join('')}k1: 1`],
+    ['a large document', `a: [${'1,'.repeat(600_000)}]`],
+  ])('takes YAML with %s for a possible Secret', (_, rest) => {
+    expect(embeddedSecretIn(Buffer.from(`ref: {kind: Secret}\ndata: 1\n${rest}`), null)).toBe('possible')
   })
 })

@@ -5,7 +5,7 @@ import { redactOf } from '@/lib/config/clusters/redactSettings'
 import type { Described } from '@/lib/kubernetes'
 import { objectTypeOf } from '@/lib/kubernetes/decode/objectType'
 import { resolveTypedResource } from '@/lib/kubernetes/decode/typedResource'
-import { containsSecret } from '@/lib/kubernetes/redact/containsSecret'
+import { embeddedSecretIn } from '@/lib/kubernetes/redact/embeddedSecrets'
 import { readRecordedHistory } from '../../support/history/recordedHistory'
 
 const canary = 'hunter2-canary'
@@ -249,7 +249,7 @@ describe('detection of embedded Secrets', () => {
 
   it('has no false positives in the recorded cluster', () => {
     const matching = readRecordedHistory().filter(
-      ({ key, value }) => !key.includes('/secrets/') && containsSecret(value, objectTypeOf(value)),
+      ({ key, value }) => !key.includes('/secrets/') && embeddedSecretIn(value, objectTypeOf(value)) !== null,
     )
     expect(matching.map(({ key }) => key.toString())).toEqual([])
   })
