@@ -29,9 +29,7 @@ const rowsPerRead = 500
 /** Concurrent reads share round trips to PostgreSQL. Each can return values of several megabytes. */
 const concurrentValues = 16
 
-const firstReadAuthor = 'unknown, because the first read found the object'
-
-/** Every matching change, oldest first. Changes that are recorded during the export are not included. */
+/** Every change that History lists with these filters, oldest first. Changes that are recorded during the export are not included. */
 export async function exportChanges(scope: Scope, input: InputOf<'exportChanges'>): Promise<Export> {
   const { cluster: name, format, from, to, after, ...filters } = input
   if (filters.preset?.length && filters.resource?.length) {
@@ -77,26 +75,9 @@ async function* pieces(scope: Scope, cluster: ClusterRow, filter: ChangeFilter, 
   yield format.header(header)
   const kinds = await kindNames(scope, cluster)
   const totals = { changes: 0, estimatedTimes: 0, withoutAuthor: 0 }
-  const { by: authorFilter, ...byAnyone } = filter
-  // The store cannot count the matches of a search, so the filter by author is then applied here.
-  const isSearch = filter.text !== undefined
-  const keeps = authorFilter !== undefined && isSearch ? compileAuthorFilter(authorFilter).keeps : () => true
-  const excluded = new Map<string, number>()
-  const exclude = (author: string, changes: number) => excluded.set(author, (excluded.get(author) ?? 0) + changes)
-  for await (const candidates of matchingRows(scope, cluster, isSearch ? byAnyone : filter)) {
-    const byOf = await authorsOf(scope, cluster, candidates)
-    const kept = candidates.filter((row) => {
-      const by = byOf(row)
-      // A field manager shows who wrote an object at some time, and not that a person changed it in this range.
-      if (authorFilter?.people && by === undefined && isFoundByFirstRead(cluster, row)) {
-        exclude(firstReadAuthor, 1)
-        return false
-      }
-      if (keeps({ ...row, by })) return true
-      exclude(identityOf(by === undefined ? [] : candidatesOf(by), row.manager), 1)
-      return false
-    })
-    const rows = kept.map((row) => markRelisted(cluster.gaps, row))
+  for await (const found of matchingRows(scope, cluster, filter)) {
+    const byOf = await authorsOf(scope, cluster, found)
+    const rows = found.map((row) => markRelisted(cluster.gaps, row))
     for (let from = 0; from < rows.length; from += concurrentValues) {
       const changes = rows.slice(from, from + concurrentValues).map(async (row) => ({
         ...changeItem(row, kinds, byOf(row)),
@@ -110,15 +91,32 @@ async function* pieces(scope: Scope, cluster: ClusterRow, filter: ChangeFilter, 
       }
     }
   }
-  if (authorFilter !== undefined && !isSearch) {
+  yield format.footer({ ...totals, ...(filter.by && { excluded: await excludedAuthors(scope, cluster, filter) }) })
+}
+
+/** Counts what the filter by author left out. It has no say in which rows the file has. */
+async function excludedAuthors(scope: Scope, cluster: ClusterRow, filter: ChangeFilter) {
+  const excluded = new Map<string, number>()
+  const exclude = (author: string, changes: number) => excluded.set(author, (excluded.get(author) ?? 0) + changes)
+  const { by: authorFilter, ...byAnyone } = filter
+  if (authorFilter !== undefined && filter.text !== undefined) {
+    // The store cannot count the matches of a search.
+    const { keeps } = compileAuthorFilter(authorFilter)
+    for await (const rows of matchingRows(scope, cluster, byAnyone)) {
+      const byOf = await authorsOf(scope, cluster, rows)
+      for (const row of rows) {
+        const by = byOf(row)
+        if (!keeps({ ...row, by })) exclude(identityOf(by === undefined ? [] : candidatesOf(by), row.manager), 1)
+      }
+    }
+  } else {
     for (const part of byEpoch(cluster, filter).reverse().flatMap(withNamespaceObjects))
       for (const { candidates, manager, changes } of await scope.reader.excludedCounts(cluster, part))
         exclude(identityOf(candidates, manager), changes)
   }
-  const counts = [...excluded]
+  return [...excluded]
     .map(([author, changes]) => ({ author, changes }))
     .sort((a, b) => b.changes - a.changes || a.author.localeCompare(b.author))
-  yield format.footer({ ...totals, ...(authorFilter && { excluded: counts }) })
 }
 
 function identityOf(candidates: readonly { user: string; actingAs: string | null }[], manager: string | null): string {
