@@ -308,3 +308,25 @@ it('restores plain keys byte for byte, for an admin alone', async () => {
     note: `Export: prefix "/app/", at ${at}.`,
   })
 })
+
+it.each(sources)(
+  'restores a reference to a Secret for anyone, and a template of one for an admin (%s)',
+  async (name) => {
+    const data = {
+      reference: 'certificateRefs:\n  - kind: Secret\n    name: tls\npersistence:\n  data:\n    size: 8Gi\n',
+      template: '{{- if .Values.on }}\nkind: Secret\nstringData:\n  license: pear-canary\n{{- end }}\n',
+    }
+    for (const [entry, text] of Object.entries(data)) {
+      const metadata = { name: `${entry}-${name}`, namespace: 'default' }
+      const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { [entry]: text } }
+      await plane.kubectl(['apply', '-f', '-'], JSON.stringify(object))
+      await settle()
+      const stored = await json(`clusters/${name}/value?key=/registry/configmaps/default/${metadata.name}`)
+      expect(stored.object.data[entry]).toMatch(entry === 'reference' ? text : /^redacted, /)
+      expect(JSON.stringify(stored)).not.toContain('pear-canary')
+      await plane.kubectl(['delete', 'cm', metadata.name])
+      await rollBack(name, [`cm/${metadata.name}`, '-n', 'default'], entry === 'reference' ? viewerToken : undefined)
+      expect(JSON.parse(await plane.kubectl(['get', 'cm', metadata.name, '-o', 'json'])).data).toEqual(object.data)
+    }
+  },
+)
