@@ -39,11 +39,6 @@ export function showKey(name: KeyName): EscapedText {
 /** Identifies a key, and is what "Copy key" copies: the exact text, or `base64:…` if the key is not valid UTF-8. */
 export const keyText = ({ key, keyBase64 }: KeyName): string => key ?? (keyBase64 ? `base64:${keyBase64}` : '')
 
-/** Formats a lease ID like `etcdctl lease list`, as 16 hex digits. */
-export function leaseHex(leaseId: string): string {
-  return BigInt(leaseId).toString(16).padStart(16, '0')
-}
-
 /** Returns all directory prefixes of a key, outermost first. For `/a/b`, they are `/` and `/a/`. */
 export function branchesOf(key: string): readonly string[] {
   const found: string[] = []

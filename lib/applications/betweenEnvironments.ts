@@ -42,6 +42,10 @@ export function describeBetween(
   const sides = [before, after].filter((side) => side !== null)
   if (sides.every(({ isObject, object }) => isObject && object === null)) return null
   const described = differenceOf(key, environments, before, after)
+  if (before !== null && after !== null && !before.isObject && before.isLeased !== after.isLeased) {
+    const lease = `has a lease only in ${environments[before.isLeased ? 0 : 1].name}`
+    return { summary: described === null ? lease : `${lease}; ${described.summary}`, significance: 'spec' }
+  }
   if (described === null) return null
   if (sides.every(({ isLeased }) => isLeased)) return { ...described, significance: 'heartbeat' }
   return sides.every(({ isHelmRecord }) => isHelmRecord) ? { ...described, significance: 'status' } : described

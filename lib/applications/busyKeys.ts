@@ -31,6 +31,11 @@ export class BusyKeys {
     return ofParent === 'starts' ? ofParent : own
   }
 
+  /** Counts a change of one key. Many keys that each change once are not busy. */
+  recordAlone(key: string, observedMs: number | null): Activity {
+    return this.#count(`\x01${key}`, observedMs, false)
+  }
+
   #count(id: string, observedMs: number | null, startsBusy: boolean): Activity {
     const count = this.#counts.get(id) ?? { startMs: observedMs, changes: 0, wasBusy: startsBusy }
     this.#counts.set(id, count, id.length)

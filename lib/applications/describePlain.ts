@@ -1,5 +1,6 @@
 import type { ChangeOp, Significance } from '../contract'
 import { createBoundedCache } from '../core/boundedCache'
+import { leaseChangeOf, leaseSummary } from '../core/cluster/leaseChange'
 import { bufferOf } from '../kubernetes/decode/decodeObject'
 import { plainResourceOfText } from '../kubernetes/decode/parseKey'
 import { type ChangeToDescribe, type Described, opOf, rewrittenSummary } from '../kubernetes/describe/described'
@@ -73,6 +74,24 @@ export class PlainDescriber {
       value: op === 'delete' || redacted ? null : change.value,
       fingerprint: redacted?.fingerprint ?? null,
       written: redacted?.written ?? null,
+    }
+  }
+
+  /** Makes a write that adds or removes a lease an edit, whatever its value says. Only constant switching is quiet. */
+  withLeaseChange(change: ChangeToDescribe, key: string, described: Described): Described {
+    const lease = change.op === 'put' ? leaseChangeOf(change.previousLeaseId, change.leaseId) : null
+    if (lease === null) return described
+    const isSame = described.significance === 'none'
+    const summary = truncateSummary(
+      leaseSummary(lease, isSame ? null : (described.summary?.replace(busyNote, '') ?? null)),
+    )
+    const activity = this.#busy.recordAlone(key, change.observedMs ?? null)
+    return {
+      ...described,
+      significance: activity === 'busy' ? 'heartbeat' : 'spec',
+      summary: activity === 'starts' ? `${summary}${busyNote}` : summary,
+      // A counter is data, and this write is not.
+      marks: described.marks?.filter((mark) => mark !== 'number-changed'),
     }
   }
 

@@ -125,7 +125,9 @@ export function createDescriber(
       const valueForType = change.op === 'delete' ? (change.previous ?? change.value) : change.value
       const subject = redactor.subjectOf(change.key, valueForType)
       const described = describe(change, subject, valueForType)
-      return subject.parsed === null ? described : withTenant(subject.printable, described)
+      return subject.parsed === null
+        ? plain.withLeaseChange(change, subject.printable, described)
+        : withTenant(subject.printable, described)
     },
   }
 }

@@ -76,9 +76,12 @@ function ofObject(write: ExpiringWrite, before: JsonObject | null, after: JsonOb
 }
 
 /** A profile declares which keys have status. That a write is a heartbeat is partly a guess. */
-function ofPlainKey({ op, key, history, isLeased, significance, before, after }: ExpiringWrite): WriteSeries {
+function ofPlainKey(write: ExpiringWrite): WriteSeries {
+  const { op, key, history, isLeased, significance, before, after } = write
   if (history !== 'known') return history === 'found' && !isLeased ? 'first' : 'expires'
   const text = byteText(key)
+  // Such a write is stored as an edit, unless its key was busy or release 2.0 recorded it.
+  if (write.changesLease) return { id: `lease ${text}` }
   if (op !== 'update') return { id: `${op} ${namePattern(text.replace(/[^/]*$/, ''))}` }
   if (significance !== 'heartbeat') return 'expires'
   const old = before === null ? undefined : parseJson(before)

@@ -1,5 +1,14 @@
+import type { DiffResponse } from '../contract'
+import { leaseHex } from './leaseHex'
+
 export const simplifiedDiffNote =
   'The comparison is simplified because too many lines differ. Some unchanged lines may be marked as changed.'
 
 export const incomparableNote =
   'It is unknown whether the redacted parts differ, because the fingerprint key or a redaction rule has changed in between.'
+
+/** For two versions of which only one has a lease. */
+export const leaseNote = ({ before, after }: NonNullable<DiffResponse['lease']>): string =>
+  after === null
+    ? `Lease ${leaseHex(before ?? '0')} was removed, so the key is permanent.`
+    : `Lease ${leaseHex(after)} was added, so the key will expire.`

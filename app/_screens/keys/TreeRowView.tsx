@@ -1,11 +1,12 @@
 import type { ReactNode } from 'react'
 import { problemMessage } from '@/app/_client/apiProblem'
 import { formatShare, plural } from '@/app/_client/format'
-import { type EscapedText, leaseHex } from '@/app/_client/keyName'
+import type { EscapedText } from '@/app/_client/keyName'
 import { Bytes, Count, Revision } from '@/app/_ui/Figures'
 import { Icon } from '@/app/_ui/Icon'
 import { ShareBar } from '@/app/_ui/QuotaBar'
 import { uncertainKeyMeaning } from '@/lib/format/estimatedTime'
+import { leaseHex } from '@/lib/format/leaseHex'
 import type { TreeRow } from './prepareTree'
 
 interface TreeRowViewProps {

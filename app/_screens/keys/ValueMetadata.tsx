@@ -2,10 +2,10 @@
 
 import { useQuery } from '@tanstack/react-query'
 import { formatKeyVersion } from '@/app/_client/format'
-import { leaseHex } from '@/app/_client/keyName'
 import { Bytes, Revision, Time } from '@/app/_ui/Figures'
 import type { KeyName, ResponseOf } from '@/lib/contract'
 import { hasVersion } from '@/lib/format/changeLabels'
+import { leaseHex } from '@/lib/format/leaseHex'
 import { changeBefore } from './keysQueries'
 
 const opLabels = { create: 'created', update: 'updated', delete: 'deleted' } as const

@@ -82,7 +82,8 @@ export function separateConfiguration(changes: readonly Change[]): { configurati
       (counted.get(keyOf(change)) ?? 0) >= MIN_COUNTER_WRITES)
   const leased = new Set(changes.filter(({ leaseId }) => leaseId !== null && leaseId !== '0').map(keyOf))
   const isLeased = (change: Change) =>
-    leased.has(keyOf(change)) || (change.name === null && change.significance === 'metadata')
+    change.significance !== 'spec' &&
+    (leased.has(keyOf(change)) || (change.name === null && change.significance === 'metadata'))
   const written = changes.filter((change) => !isDerived(change) && !isLeased(change))
   const configuration = written.filter((change) => !isData(change))
   return { configuration, data: written.length - configuration.length }

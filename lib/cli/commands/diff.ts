@@ -1,7 +1,7 @@
 import type { ResponseOf } from '../../contract'
 import { hasCaveat } from '../../contract/plain'
 import { AppError } from '../../core/errors'
-import { simplifiedDiffNote } from '../../format/diffNotes'
+import { leaseNote, simplifiedDiffNote } from '../../format/diffNotes'
 import type { UnifiedDiff } from '../../query/values/unifiedDiff'
 import { clusterOption } from '../chosenCluster'
 import { comparisonCodes } from '../comparisonCodes'
@@ -55,7 +55,7 @@ export const diff = queryCommand(
       : { from: parseRevisionOrTime(from ?? 'now', 'from'), to: until, epoch, ...second }
     const response = await source.request('diff', { ...keyName, ...range, cluster: name })
     const isComplete = response.caveats.length === 0 && !response.truncated && !response.incomparable
-    const codeOf = (isSame: boolean) => (isSame && isComplete ? 0 : 1)
+    const codeOf = (isSame: boolean) => (isSame && response.lease === undefined && isComplete ? 0 : 1)
     if (asJson) {
       await printJson(response)
       return codeOf(response.unified === '' && response.changes.length === 0)
@@ -64,6 +64,8 @@ export const diff = queryCommand(
       ? response
       : await diffWithoutManagedFields(response)
     await terminal.write(colorizeDiff(visibleLines(unified), terminal.paint))
+    // `patch` ignores a line after the last hunk.
+    if (response.lease !== undefined) await terminal.write(`${leaseNote(response.lease)}\n`)
     const isStatus = response.changes.every(({ path }) =>
       /^(status|metadata\.(resourceVersion|managedFields))\b/.test(path),
     )

@@ -116,7 +116,7 @@ async function pageChanges(page: PageToStore, known: readonly LiveKey[], context
       leaseId: event.leaseId,
       previous: before?.value ?? null,
       previousFingerprint: before?.fingerprint ?? null,
-      previousLeaseId: before?.leaseId ?? 0n,
+      previousLeaseId: before?.leaseId,
       isSnapshot: true,
     })
     return changeOf(event, described, {

@@ -186,7 +186,7 @@ function describeOne(
     leaseId: event.leaseId,
     previous: before?.value ?? null,
     previousFingerprint: before?.fingerprint ?? null,
-    previousLeaseId: before?.leaseId ?? 0n,
+    previousLeaseId: before?.leaseId,
     position: { epoch, revision: event.modRevision },
     observedMs,
   })

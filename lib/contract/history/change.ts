@@ -288,6 +288,10 @@ export const diffResponse = z.object({
   to: z.object({ revision: int64.nullable(), at: time.nullable(), exists: z.boolean() }),
   unified: z.string().describe('Unified diff of the formatted values, with three lines of context.'),
   incomparable: z.boolean().optional().describe('True if it is unknown whether the redacted parts differ.'),
+  lease: z
+    .object({ before: leaseId.nullable(), after: leaseId.nullable() })
+    .optional()
+    .describe('Present if only one of the two versions has a lease. They then differ, even if `unified` is empty.'),
   before: z.string().describe('The formatted value at `from`. Empty if the key did not exist.'),
   after: z.string(),
   language: z.enum(['yaml', 'json', 'text', 'hex', 'redacted']),

@@ -181,7 +181,8 @@ const isInPodTemplate = ({ path }: Difference) =>
 
 /** The list is empty for a value without fields, of which only the rate says that a program writes it. */
 async function fieldsOfPlainKey({ scope, cluster }: ObjectHistory, row: ChangeRow): Promise<string[] | null> {
-  const { fields } = await changedFields(scope.reader, cluster, row)
+  const { fields, lease } = await changedFields(scope.reader, cluster, row)
+  if (lease !== undefined) return null
   if (fields.some(({ path }) => path === '' || path === 'base64')) return []
   return fields.length === 0 || fields.length > maxChangedPaths ? null : fields.map(({ path }) => path).sort()
 }

@@ -2,6 +2,7 @@ import { objectMessageSummary, plainMessageSummary } from '../../applications/me
 import { parseJson, plainCreateSummary } from '../../applications/plainSummary'
 import { claimantOf, recognize } from '../../applications/recognize'
 import { hasMark } from '../../contract/history/kinds'
+import { leaseChangeBetween, leaseSummary } from '../../core/cluster/leaseChange'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { AppError } from '../../core/errors'
 import { decodeStored } from '../../kubernetes/decode/decodedObjectCache'
@@ -31,7 +32,11 @@ export async function messageSummaryOf(
   // The summary of a Secret is built from fingerprints, so it has only the names of entries.
   if (after?.fingerprint && after.value === null && after.summary !== null)
     return withoutEntryTokens(after.summary, [before?.fingerprint, after.fingerprint])
+  const lease = isKubernetesObject(row) ? null : leaseChangeBetween(before, after)
+  if (lease !== null && before?.value && after?.value && Buffer.compare(before.value, after.value) === 0)
+    return leaseSummary(lease, null)
   const summary = describe(cluster, row, before?.value ?? null, after?.value ?? null) ?? 'value changed'
+  if (lease !== null) return leaseSummary(lease, summary)
   return hasMark(row, 'outside-write') ? `${outsideWritePrefix}: ${summary}` : summary
 }
 

@@ -1,5 +1,5 @@
 import type { DiffResponse } from '../../contract'
-import { incomparableNote } from '../../format/diffNotes'
+import { incomparableNote, leaseNote } from '../../format/diffNotes'
 import { approximateDiffNote } from '../../format/pruned'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
@@ -9,6 +9,7 @@ import type { ChangeRow, ClusterRef, StoreReader, ValueRow } from '../../store/s
 import { keptContentAt, withoutStatus } from '../common/keptValue'
 import { comparableVersions } from './comparableVersions'
 import { secretMetadataOf } from './entriesOf'
+import { leaseDifference } from './leaseDifference'
 import { redactedEntries, redactedText } from './redactedText'
 import { structuralDiff } from './structuralDiff'
 
@@ -17,6 +18,8 @@ export interface ChangedFields {
   readonly fields: readonly DiffResponse['changes'][number][]
   /** Why `fields` does not fully describe the change. Null if it does. */
   readonly note: string | null
+  /** Present if the change added or removed a lease. */
+  readonly lease?: DiffResponse['lease']
 }
 
 /** The full values of the fields that a change set or removed. */
@@ -35,7 +38,9 @@ export async function changedFields(
   if (op !== 'delete' && current?.revision !== revision) return { fields: [], note: 'Retention removed the value.' }
   const [old, now] = comparableVersions(previous, current)
   const [before, after] = [contentOf(old), contentOf(now)]
+  const lease = leaseDifference(previous, current)
   const notes = [
+    lease === undefined ? null : leaseNote(lease),
     op !== 'create' && before.value === undefined ? 'The previous value is unknown.' : null,
     previous?.isApproximate ? approximateDiffNote : null,
     now?.isIncomparable ? incomparableNote : null,
@@ -47,6 +52,7 @@ export async function changedFields(
   return {
     fields: structuralDiff(from, to, Number.POSITIVE_INFINITY),
     note: notes.filter((note) => note !== null).join(' ') || null,
+    ...(lease && { lease }),
   }
 }
 

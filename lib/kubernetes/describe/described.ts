@@ -16,8 +16,8 @@ export interface ChangeToDescribe {
   /** The previous stored value. Null if it is unknown or redacted. */
   readonly previous: Uint8Array | null
   readonly previousFingerprint: Uint8Array | null
-  /** The lease of the previous version. Delete events do not include a lease. */
-  readonly previousLeaseId?: bigint
+  /** The lease of the previous version, if there is a known one. Delete events do not include a lease. */
+  readonly previousLeaseId?: bigint | undefined
   /** Absent if the change did not come from a watch. */
   readonly position?: { readonly epoch: number; readonly revision: bigint }
   /** When the change was observed live, in epoch milliseconds. Null or absent if it was backfilled. */

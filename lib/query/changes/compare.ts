@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { describeDifference } from '../../applications/describeDifference'
 import type { AnswerOf, CompareItem, InputOf } from '../../contract'
 import { typeAsEdit } from '../../contract/history/routine'
+import { leaseChangeBetween, leaseSummary } from '../../core/cluster/leaseChange'
 import { keyFieldsOf, prefixOf, prefixRange, textOfBytes } from '../../core/text/keyBytes'
 import { timeOrNull } from '../../core/time/instant'
 import { derivedResources } from '../../explain/operation'
@@ -171,7 +172,8 @@ async function describe(
   if (row.isUncertain) return uncertainDifference(scope, cluster, row)
   if (row.known === 'routine') return routineDifference(row)
   if (row.unknown && row.known === undefined) return unknownDifference
-  if (row.single && row.after !== null && row.after.summary !== null) {
+  const lease = leaseChangeBetween(row.before, row.after)
+  if (lease === null && row.single && row.after !== null && row.after.summary !== null) {
     return { summary: row.after.summary, significance: typeAsEdit(row.after) }
   }
   const { key, resource, name } = subjectOf(row)
@@ -179,9 +181,16 @@ async function describe(
   const leaseId = (alive(row.after) ?? row.before)?.leaseId ?? 0n
   const subject = { key: textOfBytes(key) ?? '', resource, name, leaseId }
   const described = describeDifference(profilesOf(cluster), subject, before, after)
+  if (lease !== null) {
+    const summary = leaseSummary(lease, isSameValue(before, after) ? null : described.summary)
+    return { summary, significance: 'spec' }
+  }
   const isEdit = described.significance === 'spec' || described.significance === 'metadata'
   return row.unknown && !isEdit && opOf(row) === 'update' ? routineDifference(row) : described
 }
+
+const isSameValue = (a: NetSide, b: NetSide) =>
+  Buffer.from(a.value ?? a.fingerprint ?? []).equals(Buffer.from(b.value ?? b.fingerprint ?? []))
 
 /** It counts as an edit if any change of the key between the two versions is one. */
 async function uncertainDifference(scope: Scope, cluster: ClusterRow, row: DifferenceRow) {

@@ -12,7 +12,7 @@ import { restoreRank } from '../../kubernetes/restore/restoreOrder'
 import type { ChangeRow, ClusterRow, ValueRow } from '../../store/store'
 import { comment, pinnedText, restorePart } from '../restore/exportLines'
 import { latestStateOf } from '../restore/exportTarget'
-import { type RollbackPlan, type RollbackWrite, requireWithinLimits } from '../restore/plainRollback'
+import { type RollbackPlan, type RollbackWrite, requireWithinLimits, writeOf } from '../restore/plainRollback'
 import { prefixOfInstances } from '../restore/prerequisites'
 import { waitCommandOf } from '../restore/restoreFile'
 import { txnFile, txnScript } from '../restore/txnFile'
@@ -73,7 +73,7 @@ async function transactionPlan(scope: Scope, point: RestorePoint, range: KeyBoun
       leftOut.push({ key, reason: `${outcome === 'conflict' ? 'conflict: ' : ''}${reason}` })
     else if (isKubernetes) leftOut.push({ key, reason: 'a Kubernetes object, use the YAML format' })
     else {
-      writes.push({ key, value: earlier?.value ?? null, modRevision: now?.revision ?? 0n })
+      writes.push(writeOf(key, earlier, now))
       bytes += earlier?.valueBytes ?? 0
     }
     requireWithinLimits(writes.length + leftOut.length, bytes)

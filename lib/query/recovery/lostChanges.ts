@@ -1,3 +1,4 @@
+import { leaseChangeBetween } from '../../core/cluster/leaseChange'
 import { minRevisionBump } from '../../core/cluster/minRevisionBump'
 import { isApplicationResource, isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { AppError } from '../../core/errors'
@@ -182,6 +183,7 @@ function isControlPlaneState(key: Uint8Array, prefixes: readonly string[]): bool
 /** Compares objects without their status and the other fields that the server sets. */
 function hasSameContent(a: ValueRow | null, b: ValueRow | null): boolean {
   if (a === null || b === null) return a === b
+  if (!isKubernetesObject(a) && leaseChangeBetween(a, b) !== null) return false
   if (isSameVersion(a, b)) return true
   const [left, right] = [recordedObject(a), recordedObject(b)]
   if (left === null || right === null) return false

@@ -3,7 +3,7 @@ import { AppError, badRequest } from '../../core/errors'
 import { keyIfGiven, keyRange, prefixOf, prefixRange, textOfBytes } from '../../core/text/keyBytes'
 import { withNamespaceObjects } from '../../history/changes/findChanges'
 import { scopeNotice } from '../../history/common/recordedScope'
-import { resolveCoveredPoint } from '../../history/common/resolvePoint'
+import { resolveCoveredPoint, resolvePoint } from '../../history/common/resolvePoint'
 import type { Scope } from '../../history/common/scope'
 import { requireCertain, type Uncertainty } from '../../history/common/uncertainty'
 import type { ClusterRow } from '../../store/store'
@@ -40,7 +40,10 @@ export async function planTransaction(scope: Scope, cluster: ClusterRow, input: 
   }
   const key = onlyKey(input)
   const range = key === null ? prefixRange(prefixOf(input)) : keyRange(key)
-  const point = await resolveCoveredPoint(scope, cluster, input.at, { epoch: input.epoch, range })
+  const point = await resolvePoint(scope, cluster, input.at, { epoch: input.epoch, range })
+  // A version that a read of all keys found has its revision in the gap before that read.
+  const version = point.uncovered && key && (await scope.reader.valueAt(cluster, point.epoch, key, point.revision))
+  if (point.uncovered && String(version?.revision) !== input.at) throw point.uncovered
   await requireCertain(scope, cluster, point, key === null ? { keyRange: range, ...restored } : { key })
   // The current state must be fully recorded too. Otherwise, keys that are not recorded yet would count as absent.
   await resolveCoveredPoint(scope, cluster, 'now', { range })

@@ -13,6 +13,8 @@ export interface RollbackWrite {
   readonly key: Uint8Array
   readonly value: Uint8Array | null
   readonly modRevision: bigint
+  /** Whether the key has a lease now, which the write removes. */
+  readonly isLeased?: boolean
 }
 
 export interface RollbackPlan {
@@ -60,7 +62,7 @@ export async function planRollback(
           ? skipReason(cluster, earlier, now, isOneKey)
           : 'outside the scope at one of the two times'
       if (reason !== null) leftOut.push({ key, reason })
-      else writes.push({ key, value: earlier?.value ?? null, modRevision: now?.revision ?? 0n })
+      else writes.push(writeOf(key, earlier, now))
       isApproximate ||= reason === null && row.unknown === true
       bytes += reason === null ? (earlier?.valueBytes ?? 0) : 0
       requireWithinLimits(writes.length + leftOut.length, bytes)
@@ -69,6 +71,13 @@ export async function planRollback(
   }
   return { from, to, writes, leftOut, isApproximate }
 }
+
+export const writeOf = (key: Uint8Array, earlier: ValueRow | null, now: ValueRow | null): RollbackWrite => ({
+  key,
+  value: earlier?.value ?? null,
+  modRevision: now?.revision ?? 0n,
+  isLeased: now !== null && now.leaseId !== 0n,
+})
 
 export async function versionOf(
   scope: Scope,
@@ -82,6 +91,8 @@ export async function versionOf(
 
 export const applicationStateReason = 'state that the application maintains'
 
+export const leasedReason = 'leased'
+
 export const sealedReason =
   'it has a sealed credential, which an admin gets from rollback, or from export with --unseal'
 
@@ -94,14 +105,18 @@ export function skipReason(
   const versions = [earlier, now].filter((version) => version !== null)
   if (versions.some((row) => isKubernetesObject(row) || (row.value !== null && isKubernetesProtobuf(row.value))))
     return 'a Kubernetes object, use the YAML format'
-  if (versions.some(({ leaseId }) => leaseId !== 0n)) return 'leased'
+  // A lease cannot be restored, and a key that was created with one is a client's. A permanent version replaces a leased one.
+  if (((earlier ?? now)?.leaseId ?? 0n) !== 0n) return leasedReason
   if (earlier?.isSealed) return sealedReason
   if (earlier !== null && (earlier.value === null || earlier.fingerprint !== null))
     return 'redacted, the earlier value is not stored in full'
   // The key is not deleted, because its value is redacted and so could not be restored from the history.
   if (earlier === null && now?.fingerprint != null && !now.isSealed)
     return 'redacted and created later, delete it yourself'
-  const found = recognizeVersions(cluster, versions)
+  const found = recognizeVersions(
+    cluster,
+    versions.filter(({ leaseId }) => leaseId === 0n),
+  )
   const isState = found !== null && typeOf(found.rule) !== 'configuration'
   return isState && !isOneKey ? applicationStateReason : null
 }

@@ -54,6 +54,7 @@ export function noteLines(
     ...heading,
     `from epoch ${from.epoch}, revision ${from.revision} back to epoch ${to.epoch}, revision ${to.revision}`,
     ...(isApproximate ? [approximateUndoWarning] : []),
+    ...writes.filter(({ isLeased }) => isLeased).map(({ key }) => `loses its lease: ${quoted(key)}`),
     ...leftOut.map(({ key, reason }) => `left out: ${quoted(key)}: ${reason}`),
     `keys restored ${writes.length - deletions}, deleted ${deletions}, left out ${leftOut.length}`,
   ]

@@ -58,12 +58,12 @@ export const titleOf = ({ resource, namespace, name }: Pick<ChangeRow, 'resource
     ? 'the key'
     : `${kindLabelOfResource(resource ?? '')} ${namespace === null ? '' : `${namespace}/`}${name}`
 
-/** `reason` is a clause about the object or key. */
-export const conflictAdvice = (change: ChangeRow, reason: string): RollbackAdvice[] =>
+/** `reason` is a clause about the object or key. `restored` is the revision to which the undo would return. */
+export const conflictAdvice = (change: ChangeRow, reason: string, restored = change.revision - 1n): RollbackAdvice[] =>
   adviceOf(
     'conflict',
     `Revision ${change.revision} of ${isKubernetesObject(change) ? titleOf(change) : 'the key'} cannot be undone alone, because ${reason}. ` +
-      `Restoring its state at revision ${change.revision - 1n} would also revert the later changes.`,
+      `Restoring its state at revision ${restored} would also revert the later changes.`,
   )
 
 /** Names the objects of a change's operation that an undo of only the `undone` writes leaves as they are. */

@@ -47,10 +47,8 @@ export async function readEdits(source: Source): Promise<{ edits: Edit[]; rewrit
     )
     const folded = await rewritesIn(source, rows)
     for (const row of folded) rewritten.getOrInsert(Buffer.from(row.key).toString('latin1'), row)
-    // A key with a lease is a session or a lock. A time before the range is an estimate, which the caveats cover.
-    kept.push(
-      ...rows.filter((row) => !folded.has(row) && row.atMs >= span.fromMs && !(row.name === null && row.leaseId)),
-    )
+    // A time before the range is an estimate, which the caveats cover.
+    kept.push(...rows.filter((row) => !folded.has(row) && row.atMs >= span.fromMs && !isOfSession(row)))
     after = rows[maxEdits - 1] ?? null
     if (after === null) break
     const readsOn = folded.size > 0 && reads < maxReads
@@ -66,6 +64,10 @@ export async function readEdits(source: Source): Promise<{ edits: Edit[]; rewrit
   })
   return { edits, rewritten: [...rewritten.values()] }
 }
+
+/** A key with a lease is a session or a lock. Only the write that gave a permanent key its lease is configuration. */
+const isOfSession = ({ name, leaseId, significance }: ChangeRow) =>
+  name === null && leaseId !== 0n && significance !== 'spec'
 
 /** The updates of plain keys that History folds. An edit of another field, or at another time, is not among them. */
 async function rewritesIn({ scope, cluster }: Source, rows: readonly ChangeRow[]): Promise<Set<ChangeRow>> {

@@ -10,6 +10,7 @@ import { keptValueAt, withoutStatus } from '../../history/common/keptValue'
 import { kubernetesPrefixesOf } from '../../history/common/kubernetesPrefixes'
 import { clusterOf, type Scope } from '../../history/common/scope'
 import { comparableVersions } from '../../history/values/comparableVersions'
+import { leaseDifference } from '../../history/values/leaseDifference'
 import { redactedEntries, redactedText } from '../../history/values/redactedText'
 import { stepLimit, structuralDiff } from '../../history/values/structuralDiff'
 import { presentValue } from '../../kubernetes/decode/presentValue'
@@ -70,6 +71,7 @@ export async function diff(scope: Scope, input: InputOf<'diff'>): Promise<DiffRe
   const maySort = language === 'json' && steps.length > 0 && !truncated && removedLines(written) > 1
   const sorted = maySort ? compare(withSortedFields(before.text), withSortedFields(after.text)) : written
   const { simplified, ...shown } = removedLines(sorted) < removedLines(written) ? sorted : written
+  const lease = leaseDifference(old.row, now.row)
   if (isApproximate) addCaveat(scope, 'retention', approximateDiffNote)
   if (simplified) addCaveat(scope, 'limit', simplifiedDiffNote)
   return {
@@ -78,6 +80,7 @@ export async function diff(scope: Scope, input: InputOf<'diff'>): Promise<DiffRe
     ...shown,
     language,
     changes,
+    ...(lease && { lease }),
     ...(to?.isIncomparable && { incomparable: true }),
     truncated,
   }

@@ -58,6 +58,8 @@ export interface ExpiringWrite {
   readonly name: string | null
   readonly significance: Significance
   readonly isLeased: boolean
+  /** Whether the write added a lease to a permanent key, or removed one. */
+  readonly changesLease: boolean
   readonly manager: string | null
   /** The author, if an audit log names one. */
   readonly user: string | null

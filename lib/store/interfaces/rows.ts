@@ -145,6 +145,8 @@ export interface ChangeFilter {
   /** It cannot be combined with `text`. */
   readonly mark?: IndexedMark
   readonly ops?: readonly ChangeOp[]
+  /** Only deletions and the versions without a lease. It has no index, so combine it with `key`. */
+  readonly withoutLease?: true
   readonly significances?: readonly Significance[]
   /**
    * Also matches the routine work that would have one of the `significances` as an edit. With a filter by author, its

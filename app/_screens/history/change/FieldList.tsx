@@ -3,7 +3,7 @@
 import { useMemo } from 'react'
 import { plural } from '@/app/_client/format'
 import type { DiffResponse } from '@/lib/contract'
-import { incomparableNote } from '@/lib/format/diffNotes'
+import { incomparableNote, leaseNote } from '@/lib/format/diffNotes'
 import { DiffNotes } from '../object/DiffNotes'
 import { parseUnified } from '../object/prepareLines'
 import { HighlightedWords } from './HighlightedWords'
@@ -20,6 +20,7 @@ export function FieldList({ diff, moreHref }: { diff: DiffResponse; moreHref: st
   return (
     <>
       <Differences diff={diff} moreHref={moreHref} />
+      {diff.lease && <p className="field-more">{leaseNote(diff.lease)}</p>}
       {diff.incomparable && <p className="field-more dim">{incomparableNote}</p>}
     </>
   )

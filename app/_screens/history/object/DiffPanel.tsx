@@ -17,7 +17,7 @@ import type { KeyName } from '@/lib/contract/plain'
 import { hasCaveat } from '@/lib/contract/plain'
 import { writerOf } from '@/lib/format/author'
 import { hasVersion } from '@/lib/format/changeLabels'
-import { incomparableNote } from '@/lib/format/diffNotes'
+import { incomparableNote, leaseNote } from '@/lib/format/diffNotes'
 import { prepareEntries } from '../change/prepareEntries'
 import { redactedSizes } from '../change/prepareFields'
 import { RedactedEntries } from '../change/RedactedEntries'
@@ -83,7 +83,7 @@ function Comparison({ cluster, named, versions, selection, seeking }: DiffPanelP
         <div className="panel-actions">
           {query.isError && diff !== undefined && <StaleNote>Outdated: the refresh failed</StaleNote>}
           {diff !== undefined && isDiffMode && diff.language !== 'redacted' && (
-            <Counts {...counts} isMaximum={hasCaveat(diff, 'limit')} />
+            <Counts {...counts} isMaximum={hasCaveat(diff, 'limit')} hasOtherLease={diff.lease !== undefined} />
           )}
           {diff !== undefined && <CopyMenu diff={diff} />}
           <span className="spec-steps">
@@ -107,6 +107,7 @@ function Comparison({ cluster, named, versions, selection, seeking }: DiffPanelP
         <VersionLabel label={toLabels[mode]} version={selection.compared.to} />
       </div>
       <ScopeCaveats />
+      {isDiffMode && diff?.lease && <p className="diff-note">{leaseNote(diff.lease)}</p>}
       <div className="diff-body" data-old={query.isPlaceholderData}>
         {selection.compared.missing && !seeking ? (
           <UnknownState title="A version in the URL is not recorded">Choose a version from the list.</UnknownState>
@@ -144,7 +145,9 @@ function renderDiffError(error: unknown, onRetry: () => void) {
   return <FailedState title="The two versions could not be compared" error={error} onRetry={onRetry} />
 }
 
-function Counts({ added, removed, places, unimportant, isMaximum }: DiffCounts & { isMaximum: boolean }) {
+function Counts(props: DiffCounts & { isMaximum: boolean; hasOtherLease: boolean }) {
+  const { added, removed, places, unimportant, isMaximum, hasOtherLease } = props
+  if (places === 0 && hasOtherLease) return <small>only the lease differs</small>
   if (places === 0) return <small>{unimportant === 0 ? 'equal' : 'only server-managed fields differ'}</small>
   return (
     <small className="diff-counts">

@@ -1,12 +1,12 @@
 'use client'
 
 import { useQuery } from '@tanstack/react-query'
-import { leaseHex } from '@/app/_client/keyName'
 import { valueQuery } from '@/app/_client/queries'
 import { ValueView } from '@/app/_screens/value/ValueView'
 import { Bytes } from '@/app/_ui/Figures'
 import { EmptyState, queryState } from '@/app/_ui/States'
 import type { Change, KeyName } from '@/lib/contract'
+import { leaseHex } from '@/lib/format/leaseHex'
 
 interface VersionValueProps {
   readonly cluster: string

@@ -1,7 +1,6 @@
 'use client'
 
 import { formatCount, formatDuration, plural } from '@/app/_client/format'
-import { leaseHex } from '@/app/_client/keyName'
 import { useApi } from '@/app/_client/useApi'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
@@ -10,6 +9,7 @@ import { queryState, UnknownState } from '@/app/_ui/States'
 import type { Lease } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 import { printKeyName } from '@/lib/core/text/printedKey'
+import { leaseHex } from '@/lib/format/leaseHex'
 
 function columnsOf(cluster: string, shared: string): readonly Column<Lease>[] {
   return [

@@ -431,6 +431,24 @@ describe('a series', () => {
     await prune(record, allRoutine)
     expect((await storedChanges(record)).map(({ version }) => version)).toEqual([1n, 30n, 31n, 50n])
   })
+
+  it.each([
+    ['keeps a new lease that release 2.0 stored as no change', (count) => count >= 30, [1n, 30n, 31n, 50n]],
+    ['lets the leases of a key that keeps switching expire', (count) => count % 2 === 1, [1n, 50n]],
+  ])('of a plain key %s', async (_, isLeased, kept) => {
+    const record = await testDatabase()
+    const writes = Array.from({ length: 50 }, (_, count) =>
+      change({
+        ...{ key: bytes('/features/checkout'), value: bytes('on'), createRevision: 2n, version: BigInt(count + 1) },
+        ...(count > 0 && { op: 'update', significance: 'none' }),
+        revision: BigInt(count + 2),
+        leaseId: isLeased(count) ? 7n : 0n,
+      }),
+    )
+    await record.append(writes)
+    await prune(record, allRoutine)
+    expect((await storedChanges(record)).map(({ version }) => version)).toEqual(kept)
+  })
 })
 
 describe.each([false, true])('an object that is older than the recording (listed: %s)', (isListed) => {

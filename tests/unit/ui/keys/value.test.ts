@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { branchesOf, branchOf, leaseHex, showBytes, showText } from '@/app/_client/keyName'
+import { branchesOf, branchOf, showBytes, showText } from '@/app/_client/keyName'
 import { splitLongLines, textLines } from '@/app/_screens/value/codeLines'
 import {
   needsRaw,
@@ -17,6 +17,7 @@ import { printJson } from '@/lib/core/json/printJson'
 import { codeText, lineText } from '@/lib/core/text/codeLine'
 import { hexRow, hexRowCount } from '@/lib/core/text/hexRows'
 import { bytesOfBase64 } from '@/lib/core/text/keyBytes'
+import { leaseHex } from '@/lib/format/leaseHex'
 
 const bytes = (...values: number[]) => Uint8Array.from(values)
 

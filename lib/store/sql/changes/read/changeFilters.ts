@@ -163,6 +163,7 @@ export function filterSql(
     else impossible = true
   }
   if (filter.mark !== undefined) change.add(`(c.marks & ${bitsOf([filter.mark])}) <> 0`)
+  if (filter.withoutLease) change.add('c.lease_id IS NULL')
   if (filter.ops !== undefined && filter.ops.length > 0) {
     const codes = filter.ops.map((op) => codeOf(opCodes, op))
     change.in('c.op', codes)

@@ -1,3 +1,4 @@
+import { leaseChangeBetween } from '@/lib/core/cluster/leaseChange'
 import { maxBigInt, minBigInt } from '@/lib/core/int64'
 import type { ChangeRow, ClusterRef, DifferenceRow, RevisionAt, StoreReader } from '../../../store'
 import { blob, int, int64, type RowOf } from '../../engine/columns'
@@ -77,6 +78,7 @@ export function createCompareReader(
 
   function isSame(before: KeyState, after: KeyState): boolean {
     if (!before.exists || !after.exists) return before.exists === after.exists
+    if (leaseChangeBetween(before.change, after.change) !== null) return false
     if (before.valueId !== null && after.valueId !== null) {
       if (before.valueId === after.valueId) return true
       if (before.hash === null || before.hash !== after.hash) return false
