@@ -75,7 +75,7 @@ export function OverviewScreen() {
       <SummaryPanel
         query={summary}
         clusters={new Set(clusters.map(({ name }) => name))}
-        report={selection}
+        report={need === '1' ? { ...selection, cluster: clusters.map(({ name }) => name) } : selection}
         onMore={limit < limits.most ? () => setLimit(limits.most) : undefined}
       />
       <Deferred>

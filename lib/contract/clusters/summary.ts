@@ -5,11 +5,19 @@ import { clusterSelector } from './allClusters'
 
 /** What happened in several clusters (ADR 0190). */
 
+export const maxEventsPerState = 200
+
 export const summaryQuery = z.object({
   ...clusterSelector,
   from: instantParam.default('-24h'),
   to: instantParam.default('now'),
-  limit: z.coerce.number().int().min(1).max(200).default(10).describe('The most events to list of each `state`.'),
+  limit: z.coerce
+    .number()
+    .int()
+    .min(1)
+    .max(maxEventsPerState)
+    .default(10)
+    .describe('The most events to list of each `state`.'),
 })
 
 export type SummaryQuery = z.output<typeof summaryQuery>

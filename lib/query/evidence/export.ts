@@ -4,6 +4,7 @@ import { prunedAt } from '../../history/common/pruned'
 import { clusterOf, type Scope } from '../../history/common/scope'
 import { withStoredKey } from '../../history/common/storedKey'
 import type { ClusterRow } from '../../store/store'
+import { resolvePrefix } from '../common/slashFallback'
 import { exportLost } from '../recovery/exportLost'
 import { type AppMembers, appMembersOf, isSelected } from '../restore/appMembers'
 import { ndjsonLine, thinnedLine, uncertainLine, unknownLine } from '../restore/exportLines'
@@ -20,7 +21,9 @@ import { uncertainKeys } from '../values/uncertainKeys'
  */
 export async function exportKeys(given: Scope, typed: InputOf<'export'>): Promise<Export> {
   const cluster = await clusterOf(given, typed.cluster)
-  const input = await withStoredKey(given, cluster, typed)
+  const stored = await withStoredKey(given, cluster, typed)
+  // The list of keys corrects the leading slash of a prefix, so the file would otherwise be empty.
+  const input = { ...stored, prefix: await resolvePrefix(given, cluster, stored.prefix) }
   const scope = await unsealedIfAsked(given, cluster, 'Export', input)
   if (input.lost === 'true') return exportLost(scope, cluster, input)
   if (input.format === 'txn' || input.format === 'txn-script') return exportTransaction(scope, cluster, input)

@@ -1,4 +1,4 @@
-import type { Caveat, InputOf, SummaryQuery } from '../../contract'
+import { type Caveat, type InputOf, maxEventsPerState, type SummaryQuery } from '../../contract'
 import { allClustersHref, screenHref } from '../../contract/plain'
 import { badRequest } from '../../core/errors'
 import { listOfCaveats, withCaveats } from '../../history/common/caveats'
@@ -14,11 +14,9 @@ import { reportData } from './report'
 import { reportPage } from './reportPage'
 import { summaryMarkdown } from './summaryMarkdown'
 
-const eventsPerState = 50
-
-/** A report leaves etcdscope, so it withholds values as a message does. */
+/** A report leaves etcdscope, so it withholds values as a message does. It has every event that a screen can list. */
 const summaryForReport = withCaveats((scope: SummaryScope, input: Omit<SummaryQuery, 'limit'>) =>
-  summary(scope, { ...input, limit: eventsPerState }, { withValues: false }),
+  summary(scope, { ...input, limit: maxEventsPerState }, { withValues: false }),
 )
 
 export async function reportOfAll(scope: SummaryScope, input: InputOf<'reportOfAll'>): Promise<Export> {

@@ -3,8 +3,8 @@ import { endpoints } from '@/lib/contract'
 import { changes } from '@/lib/query/changes/changes'
 import { exportKeys } from '@/lib/query/evidence/export'
 import { exportChanges } from '@/lib/query/evidence/exportChanges'
-import { keys } from '@/lib/query/values/keys'
 import { seededRandom } from '../../support/generators/seededRandom'
+import { request } from '../../support/history/prunedHistory'
 import { openTemporaryStore, put } from './recordedStore'
 
 const random = seededRandom(4)
@@ -93,9 +93,13 @@ it('exports the changes that History lists, and counts the others that match wit
   expect(withRows).toBeGreaterThan(20)
 })
 
-it.each(['20', '40', 'now'])('exports the keys that Keys lists at %s', async (at) => {
-  const query = { prefix: '/registry/configmaps/shop/', at }
-  const listed = await keys(scope(), { cluster: 'prod', ...endpoints.keys.query.parse({ ...query, limit: '1000' }) })
+it.each([
+  ['/registry/configmaps/shop/', '20'],
+  ['/registry/configmaps/shop/', 'now'],
+  ['registry/configmaps/shop/', '40'],
+])('exports the keys that Keys lists for %s at %s', async (prefix, at) => {
+  const query = { prefix, at }
+  const listed = await request(store, 'keys', { ...query, limit: '1000' })
   const input = { cluster: 'prod', ...endpoints.export.query.parse({ ...query, format: 'ndjson' }) }
   const lines = await linesOf(await exportKeys(scope(), input))
   expect(lines.length).toBeGreaterThan(3)
