@@ -7,6 +7,7 @@ import { Etcd3 } from 'etcd3'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
 import { messageSummaryOf } from '@/lib/history/changes/messageSummaryOf'
+import { summary } from '@/lib/query/summary/summary'
 import { openWriter } from '@/lib/store'
 import {
   type CollectorHarness,
@@ -137,10 +138,11 @@ describe.each(Object.entries(ways).map(([name, way], at) => [name, way, at]))('a
 it('restores the last permanent version after the lease has expired, and after retention', async () => {
   const key = '/features/checkout'
   await put(key, '{"percent":10}')
-  await put(key, low)
-  const lease = await grant(2)
+  await harness.recorded(BigInt(await put(key, low)))
+  const lease = await grant()
   const gained = await put(key, high, lease)
   for (let percent = 51; percent < 80; percent++) await put(key, `{"percent":${percent}}`, lease)
+  await put(key, high, await grant(5))
   await until('the lease to expire', async () => (await live(key)) === null)
   await harness.recorded(BigInt(await put('tick', '4')))
 
@@ -156,6 +158,11 @@ it('restores the last permanent version after the lease has expired, and after r
   expect(rows.length).toBeLessThan(10)
   expect(await messageSummaryOf(reader, cluster, rows[2])).toBe(`${added}; percent 25 → 50`)
   expect(JSON.parse((await cli('diff', key, '--to', gained, '--json')).out).lease.after).toBe(lease)
+  const { items } = await summary(
+    { reader, nowMs: Date.now(), version: 'test', silenced: async () => new Set() },
+    { from: String(rows[2].atMs), to: 'now', limit: 200 },
+  )
+  expect(items.map(({ title }) => title).join()).toContain(key)
   await rollBack(key)
   expect(await live(key)).toEqual([low, '0'])
 })

@@ -468,7 +468,7 @@ describe('compare', () => {
       'update /registry/pods/shop/web-1: image app: 1 → 2',
       // Both versions of the Secret share the first half of their fingerprint, which covers the content.
       'update /registry/secrets/shop/db: same Secret content, only labels or other metadata changed',
-      'update app/flags: a 1 → 2',
+      'update app/flags: lease added, so the key will expire; a 1 → 2',
       'delete app/name: deleted',
       'create app/x: created, 1 B',
       'create app/y: created, 1 B',

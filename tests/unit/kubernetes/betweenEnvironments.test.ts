@@ -17,6 +17,12 @@ describe('describeBetween', () => {
   it.each([
     ['reports a key that is only in the first cluster', plain('a'), null, 'only in east'],
     ['reports a key that is only in the second cluster', null, plain('a'), 'only in west'],
+    [
+      'reports an equal value that expires in west',
+      plain('a'),
+      plain('a', { isLeased: true }),
+      'has a lease only in west',
+    ],
     ['ignores equal values', plain('a'), plain('a'), undefined],
     ['ignores generated objects', generated, plain('other', { isObject: true }), undefined],
     [

@@ -504,8 +504,8 @@ describe('plain keys', () => {
     ['a credential by its key', { key: '/app/db/password', before: 'a', after: 'b' }, 'spec', 'changed, 1 B'],
     ['an equal value', { key, before: 'a', after: 'a' }, 'none', 'rewritten without a change'],
     ['an expired lease', { key, before: 'a', wasLeased: true }, 'metadata', 'deleted, or its lease ended'],
-    ['a leased key', { key, before: 'a', after: 'b', leaseId: 5n }, 'metadata', 'a → b'],
-    ['a counter on a lease', { key, before: '1', after: '2', leaseId: 5n }, 'heartbeat', '1 → 2'],
+    ['a leased key', { key, before: 'a', after: 'b', leaseId: 5n, wasLeased: true }, 'metadata', 'a → b'],
+    ['a counter on a lease', { key, before: '1', after: '2', leaseId: 5n, wasLeased: true }, 'heartbeat', '1 → 2'],
     ['no previous value', { key, after: 'abc', unknown: true }, 'spec', 'changed, 3 B; the value before is not known'],
   ])('summarises %s', (_name, given, significance, summary) => {
     expect(describeChange(given)).toMatchObject({
