@@ -11,6 +11,7 @@ import { formatBytes } from '../format/units'
 import type { ChannelRow, StoreReader } from '../store'
 import { JobWaker } from '../store/jobWaker'
 import { loadSecretKeys } from './dataFolder'
+import { trackStalledRecordings } from './stalledRecordings'
 
 interface Options {
   readonly configuration: { readonly settings: Settings }
@@ -41,20 +42,36 @@ export function watchStorage({ configuration, reader, clock, log }: Options): ()
   let stored: ChannelRow[] = []
   let failingSinceMs: number | null = null
   let workerFailingSinceMs: number | null = null
+  /** Set while the alert fires. */
+  let stalledOf: ReturnType<typeof trackStalledRecordings> | null = null
 
   const waker = new JobWaker('settings', clock, stop.signal)
   async function readChannels(): Promise<void> {
     stored = await reader.channels()
   }
 
+  /** Returns why the alert has to stay although the database is writable, or null. */
+  async function whyStalled(): Promise<string | null> {
+    if (stalledOf === null) return null
+    const names = new Set(configuration.settings.clusters.map(({ name }) => name))
+    const recorded = (await reader.clusters()).filter(({ name }) => names.has(name))
+    const [first, ...others] = stalledOf(recorded, clock.nowMs())
+    if (first === undefined) return null
+    const more = others.length > 0 ? ` and ${others.length} more` : ''
+    return `The database is writable again, but the recording of ${first.name}${more} has not resumed.`
+  }
+
   async function check(): Promise<void> {
     const startedMs = clock.nowMs()
-    const cause = await reader.writeError('locks').catch(errorMessage)
+    const writeError = await reader.writeError('locks').catch(errorMessage)
+    const cause = writeError ?? (await whyStalled().catch(errorMessage))
     // The stored channels are cached, so that they can still be notified while the database cannot be read.
-    if (cause === null) await waker.runIfAnnounced(readChannels).catch(() => undefined)
+    if (writeError === null) await waker.runIfAnnounced(readChannels).catch(() => undefined)
     failingSinceMs = cause === null ? null : (failingSinceMs ?? startedMs)
     const firing: DirectAlert[] = []
+    if (cause === null) stalledOf = null
     if (failingSinceMs !== null && clock.nowMs() - failingSinceMs >= failingForMs) {
+      if (writeError !== null) stalledOf = trackStalledRecordings()
       firing.push({
         rule: 'etcdscopeStorageFailing',
         severity: 'critical',
