@@ -2,8 +2,8 @@ import postgres from 'postgres'
 import { beforeAll, beforeEach, inject, vi } from 'vitest'
 import { ownDatabasePrefix } from '../support/postgresql/postgresServer'
 
-/** Makes `emptyDatabase` return databases on the shared PostgreSQL server in this test file. */
-export function usePostgresql(): void {
+/** Makes `emptyDatabase` return databases on the shared PostgreSQL server in this test file. With `keepsDatabases`, they outlast a test. */
+export function usePostgresql({ keepsDatabases = false } = {}): void {
   beforeAll(() => {
     const { url, template } = inject('postgresql')
     vi.stubEnv('ETCDSCOPE_TEST_POSTGRESQL', url)
@@ -11,7 +11,7 @@ export function usePostgresql(): void {
     return () => void vi.unstubAllEnvs()
   })
   // A given server may be Citus, whose workers have their own copy of each database.
-  if (!process.env.POSTGRESQL_UNDER_TEST) dropFinishedDatabases()
+  if (!process.env.POSTGRESQL_UNDER_TEST && !keepsDatabases) dropFinishedDatabases()
 }
 
 /** Drops the databases that a test has created and closed. Together they would take several gigabytes. */

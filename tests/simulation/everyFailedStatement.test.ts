@@ -1,0 +1,5 @@
+// @module-tag exhaustive
+
+import { failEachStatement } from '../support/failingStore/failEachStatement'
+
+failEachStatement()

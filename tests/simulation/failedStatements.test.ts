@@ -1,0 +1,5 @@
+// @module-tag slow
+
+import { failEachStatement } from '../support/failingStore/failEachStatement'
+
+failEachStatement(4)
