@@ -42,6 +42,7 @@ export const sumCodes = [
  * - `epoch`, `named` (etcd's cluster ID), `gap`, `horizon` (what will be pruned) and `retention` record actions.
  * - `thinned` replaces links whose changes retention has pruned.
  * - `purge` holds the new digests of earlier links whose changes were redacted afterwards.
+ * - `repair` does the same for links whose changes a full disk has damaged, or records that their gap was filled.
  */
 export const linkCodes = [
   'epoch',
@@ -55,6 +56,7 @@ export const linkCodes = [
   'retention',
   'thinned',
   'purge',
+  'repair',
 ] as const
 export type LinkKind = (typeof linkCodes)[number]
 

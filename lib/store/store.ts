@@ -17,6 +17,7 @@ import type { MemberStateInput, MetricImporter } from './interfaces/metricImport
 import type { NotifyReader } from './interfaces/notify'
 import type { OperatorLogReader } from './interfaces/operatorLog'
 import type { RedactionReader } from './interfaces/redaction'
+import type { Repair, RepairWriter } from './interfaces/repair'
 import type { ResourceCursorWriter } from './interfaces/resourceCursors'
 import type { RetentionReader, RetentionWriter } from './interfaces/retention'
 import type {
@@ -46,6 +47,7 @@ import type { WorkloadReader, WorkloadWriter } from './interfaces/workloads'
 export type * from './interfaces/change'
 export type { ClusterRef, Ownership } from './interfaces/identity'
 export type { MemberStateInput } from './interfaces/metricImport'
+export type { RevisionRange } from './interfaces/repair'
 export type { ResourceCursor } from './interfaces/resourceCursors'
 export type * from './interfaces/rows'
 export type { SampleInput } from './interfaces/samples'
@@ -59,7 +61,7 @@ export type { SampleInput } from './interfaces/samples'
  * - Each change is stored once, keyed by (cluster, epoch, revision, ordinal). A key changes at most once per revision.
  *   The ordinal is the change's position within its revision, because one etcd transaction can change several keys.
  * - `append` commits all changes of a revision together with the cursor, which marks how far recording has got.
- * - Only retention (retention.ts) and a purge (purge.ts) modify changes, and both record that in the hash chain.
+ * - Only retention (retention.ts), a purge (purge.ts) and a repair (repair.ts) modify changes. The hash chain records each.
  * - Within an epoch, `atMs` never decreases as the revision increases, so a lookup by time is a binary search.
  */
 
@@ -132,6 +134,7 @@ export interface StatusDocumentInput {
 export interface StoreWriter
   extends MetricImporter,
     ResourceCursorWriter,
+    RepairWriter,
     ApiResourceWriter,
     AuthHistoryWriter,
     ClusterLifecycleWriter,
@@ -221,14 +224,14 @@ export interface StoreWriter
   /**
    * The most recently changed keys as of revision `through`, newest first. Scans the last 500 changes up to and
    * including that revision, and keeps the newest change of each key. Returns up to `count` live keys and up to `count`
-   * deleted keys.
+   * deleted keys. It stops at a gap whose keys have not been read, because that can hide a key's newest change.
    */
   lastChanged(cluster: ClusterRef, epoch: number, through: bigint, count: number): Promise<LastChange[]>
   /**
    * The newest stored version of each key. The collector compares an incoming change with it to describe what changed.
-   * Omits unknown and deleted keys.
+   * Omits unknown and deleted keys. With `through`, it ignores later revisions.
    */
-  newest(cluster: ClusterRef, epoch: number, keys: readonly Uint8Array[]): Promise<KeyVersion[]>
+  newest(cluster: ClusterRef, epoch: number, keys: readonly Uint8Array[], through?: bigint): Promise<KeyVersion[]>
 
   /**
    * Records a poll by extending each member's state interval. A new interval starts if the state, term or name has
@@ -480,6 +483,7 @@ export interface StoreReader
     firstBad: { epoch: number; revision: bigint; toRevision: bigint; key: Uint8Array | null; reason: string } | null
     /** Null if nothing was purged. */
     purged: { changes: number; lastMs: number } | null
+    repairs: readonly Repair[]
     /**
      * `head` is the newest link's hash in hex. `holdsKnownHead` is null when none was given. `mayBePruned` is set if
      * that head is missing, and an earlier release has replaced links without keeping their digests.

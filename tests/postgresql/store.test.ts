@@ -18,3 +18,4 @@ describe('unhashedRows', async () => void (await import('../unit/store/chain/unh
 describe('announcedJobs', async () => void (await import('../unit/collector/announcedJobs.test')))
 describe('seals', async () => void (await import('../unit/store/seals.test')))
 describe('failedTransactions', async () => void (await import('../unit/store/engine/failedTransactions.test')))
+describe('repair', async () => void (await import('../unit/store/chain/repair.test')))

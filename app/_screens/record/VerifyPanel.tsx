@@ -15,7 +15,7 @@ import { FailedState } from '@/app/_ui/States'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import { TimeInput } from '@/app/_ui/TimeInput'
 import type { VerifyResponse } from '@/lib/contract'
-import { objectHref } from '@/lib/contract/plain'
+import { objectHref, repairedText } from '@/lib/contract/plain'
 import { isHeadHash, verifyOutcome } from './prepareRecord'
 import { useVerification, type Verification } from './useVerification'
 import {
@@ -159,6 +159,16 @@ function VerifyResult({ cluster, result, head }: { cluster: string; result: Veri
         <dd>
           <Count value={result.chain.links} />
         </dd>
+        {result.repairs !== undefined && (
+          <>
+            <dt>Repaired</dt>
+            <dd>
+              {result.repairs.map((repair) => (
+                <div key={`${repair.epoch} ${repair.fromRevision}`}>Revisions {repairedText(repair)}.</div>
+              ))}
+            </dd>
+          </>
+        )}
         {result.firstBad === null && result.notChecked && (
           <>
             <dt>Not checked</dt>

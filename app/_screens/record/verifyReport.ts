@@ -1,5 +1,6 @@
 import { dateTimeField, readDateTimeField } from '@/app/_client/format'
 import type { VerifyResponse } from '@/lib/contract'
+import { repairedText } from '@/lib/contract/plain'
 import { verifyOutcome } from './prepareRecord'
 
 /** Formats a verification result as a text report for long-term storage. The output is deterministic. */
@@ -25,6 +26,7 @@ export function verifyReportText(result: VerifyResponse, cluster: string, expect
     `Values checked:  ${result.checkedValues}`,
     ...(result.checkedAuthors ? [`Authors checked: ${result.checkedAuthors}`] : []),
     ...(result.notChecked ? [`Not checked:     ${result.notChecked}`] : []),
+    ...(result.repairs ?? []).map((repair) => `Repaired:        revisions ${repairedText(repair)}`),
     `Links:           ${chain.links}`,
     `Head:            ${chain.head}`,
     ...(expectedHead === ''

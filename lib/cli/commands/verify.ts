@@ -1,5 +1,6 @@
 import type { Cluster, ResponseOf } from '../../contract'
 import { isMissing } from '../../contract/history/gaps'
+import { repairedText } from '../../contract/history/repairs'
 import { scopeText } from '../../core/cluster/recordingScope'
 import { AppError } from '../../core/errors'
 import { printKeyName } from '../../core/text/printedKey'
@@ -110,7 +111,7 @@ function auditLine({ audit, checkedAuthors = 0 }: Verified['record']): string[] 
 const counted = (count: number, noun: string) => `${count} ${noun}${count === 1 ? '' : 's'}`
 
 function linesOf({ cluster, record, etcd }: Verified, knownHead: string | undefined): string[] {
-  const { checkedChanges, checkedValues, chain, firstBad, purged } = record
+  const { checkedChanges, checkedValues, chain, firstBad, purged, repairs = [] } = record
   const { name, epoch, storedRevision } = cluster
   const gaps = cluster.gaps.filter(isMissing)
   // The hash chain does not cover the kind of a gap, so no kind may hide one.
@@ -126,6 +127,7 @@ function linesOf({ cluster, record, etcd }: Verified, knownHead: string | undefi
     ...(cluster.scope ? [`  scope: ${scopeText(cluster.scope)}`] : []),
     ...auditLine(record),
     ...(purged ? [`  purged: ${counted(purged.changes, 'change')}, most recently at ${purged.lastAt}`] : []),
+    ...repairs.map((repair) => `  repaired at ${repair.at}: revisions ${repairedText(repair)}`),
     ...gapLines('gap', gaps),
     ...gapLines('minor gap', cluster.minorGaps ?? []),
     ...gapLines(

@@ -1,13 +1,23 @@
-import { apiLimits, createApiClient, HeadReader, ResourceFailures, RestoredError } from '../../apiserver'
+import {
+  apiLimits,
+  createApiClient,
+  HeadReader,
+  isAboutResource,
+  ResourceFailures,
+  RestoredError,
+} from '../../apiserver'
 import { earlierScope } from '../../core/cluster/recordingScope'
+import { isNotCovered } from '../../core/errors'
 import { linkedAbort } from '../../core/time/linkedAbort'
 import { unreadableSentences, unreadableWarnings } from '../../format/unreadable'
 import type { RecordSource } from '../recording/recordSource'
 import { clusterIdOf, takeInventory, versionOf } from './apiInventory'
+import { apiPages } from './apiPages'
 import { withClockWitness } from './clockWitness'
 import { ClusterGuard } from './clusterGuard'
 import { initialSnapshot } from './initialSnapshot'
 import { lacksRecordedObjects } from './lacksRecordedObjects'
+import { prefixOf } from './resourceScope'
 import type { ApiSourceOptions, SourceContext } from './sourceContext'
 import { watchSession } from './watchSession'
 
@@ -57,6 +67,18 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
           const start = { epoch, revision: resumes ? resumesAfter : undefined }
           const snapshot = await initialSnapshot(source, inventory, start, context)
           return resumes ? { ...snapshot, gapKind: 'earlier-scope', gapReason: earlierScope } : snapshot
+        },
+        async *keysAt({ revision }) {
+          for (const resource of inventory.served.values()) {
+            const range = { resource, keyPrefix: prefixOf(settings, resource) }
+            try {
+              yield* apiPages(range, revision, { ...context, compareWith: inventory.head.read })
+            } catch (error) {
+              if (!isAboutResource(error) || isNotCovered(error)) throw error
+              // This rejects if the whole server fails. The watch lists an unreadable resource when it works again.
+              await inventory.head.read()
+            }
+          }
         },
         async *watch(cursor, until) {
           const etcdClusterId = clusterId ?? cursor.etcdClusterId

@@ -122,6 +122,16 @@ export function createEtcdSource(options: EtcdSourceOptions): RecordSource {
           const found = await missedAfter(revision, skipped, connectOptions)
           return found && { ...found, pages: pagesAt(found.revision, cursor, connectOptions) }
         },
+        canReplay: true,
+        async *keysAt(cursor) {
+          const { connection, header } = await connectToHealthyMember(connectOptions)
+          const recorded = { epoch: cursor.epoch, through: cursor.revision }
+          const divergence = await findDivergence(connection, header, recorded, options).finally(() =>
+            connection.close(),
+          )
+          if (divergence !== null) throw new AppError('NOT_COVERED', divergence)
+          yield* pagesAt(cursor.revision, cursor, connectOptions)
+        },
         async *watch(cursor, signal) {
           for await (const item of watch(cursor, signal, connectOptions)) {
             if (item.kind === 'connection') lastEndpoint = item.endpoint

@@ -1,7 +1,7 @@
 import type { Describer } from '../../applications'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import type { KeyEvent } from '../../etcd'
-import type { ClusterRef, Ownership, ResyncEnd, StoreWriter } from '../../store'
+import type { ClusterRef, Ownership, ResyncEnd, RevisionRange, StoreWriter } from '../../store'
 import type { Deriver } from '../../workloads/deriver'
 import { describeEvents, type EventTiming } from '../recording/describeEvents'
 import { createdKeys, createRecall } from './recall'
@@ -31,6 +31,8 @@ export interface ChangeWriter {
   ): Promise<TimestampState & { readonly changes: number }>
   /** Stores changes that arrived after later revisions were stored. Existing changes are not modified. */
   appendLate(target: WriteTarget, late: EventsToStore): Promise<void>
+  /** Stores what a gap of a repair lacks, from all events of its revisions. Returns false if the gap remains. */
+  fillGap(target: WriteTarget, gap: RevisionRange, events: readonly KeyEvent[]): Promise<boolean>
   /** Stages a page's differences from the recorded state. Returns the reason if the page contradicts that state. */
   appendPage(target: WriteTarget, page: PageToStore): Promise<string | null>
   /** Makes the staged pages part of the history, records the gap and moves the cursor. */
@@ -62,6 +64,17 @@ export function createChangeWriter(
       const changes = await describeEvents(events, timing, { ...target, writer, describer })
       await writer.appendResync({ ...target, changes })
       wakeDeriver?.()
+    },
+    async fillGap(target, gap, events) {
+      await recall.recallSeries(target, createdKeys(events))
+      const newest: StoreWriter['newest'] = (cluster, epoch, keys) =>
+        writer.newest(cluster, epoch, keys, gap.fromRevision - 1n)
+      // The store dates these changes by their neighbours.
+      const timing = { receivedAtMs: 0, lastAtMs: null, catchingUp: true }
+      const changes = await describeEvents(events, timing, { ...target, writer: { newest }, describer })
+      const isFilled = await writer.fillGap(target, gap, changes)
+      wakeDeriver?.()
+      return isFilled
     },
     appendPage: (target, page) => storePage(page, { ...target, writer, describer, recall, listProvisionally }),
     async finishResync({ cluster, epoch, ownership }, end) {

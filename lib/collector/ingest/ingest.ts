@@ -55,6 +55,7 @@ export function createIngest(writer: StoreWriter, clock: Clock): Ingest {
     deriveStored: (owned, fingerprintKey, signal) => deriverOf(owned, fingerprintKey, () => {}, signal).catchUp(),
     append: async (target, batch) => (await writerOf(target.cluster)).append(target, batch),
     appendLate: async (target, late) => (await writerOf(target.cluster)).appendLate(target, late),
+    fillGap: async (target, gap, events) => (await writerOf(target.cluster)).fillGap(target, gap, events),
     appendPage: async (target, page) => (await writerOf(target.cluster)).appendPage(target, page),
     finishResync: async (target, end) => (await writerOf(target.cluster)).finishResync(target, end),
   }

@@ -1,7 +1,7 @@
 import type { Describer } from '../../applications'
 import { byteText } from '../../core/text/byteText'
 import type { KeyEvent } from '../../etcd'
-import type { ChangeInput, ClusterRef, KeySpan, LiveKey, Ownership, StoreWriter } from '../../store'
+import type { ChangeInput, ClusterRef, KeySpan, LiveKey, Ownership, RevisionRange, StoreWriter } from '../../store'
 import type { Deriver } from '../../workloads/deriver'
 import { contradictionInSnapshot } from '../recording/contradictions'
 import { changeOf } from '../recording/describeEvents'
@@ -36,6 +36,8 @@ export interface PageToStore extends ResyncPage {
   readonly recordedThrough: bigint
   /** The latest time at which a key of the page can have been written. */
   readonly latestMs: number
+  /** If set, only the differences that a loss of these revisions explains are stored. */
+  readonly lost?: readonly RevisionRange[]
 }
 
 interface PageContext {
@@ -70,12 +72,17 @@ export async function storePage(page: PageToStore, context: PageContext): Promis
 }
 
 async function firstContradiction(
-  { kvs, unchanged = [], recordedThrough: revision }: PageToStore,
+  { kvs, unchanged = [], recordedThrough: revision, lost }: PageToStore,
   known: readonly LiveKey[],
   { writer, cluster, epoch }: PageContext,
 ): Promise<string | null> {
   if (revision === 0n) return null
   const byKey = new Map(known.map((own) => [byteText(own.key), own]))
+  // A history that lacks changes is contradicted only by an earlier version of a key.
+  if (lost !== undefined) {
+    const isEarlier = kvs.some(({ key, modRevision }) => modRevision < (byKey.get(byteText(key))?.modRevision ?? 0n))
+    return isEarlier ? 'a key is older than its recorded version' : null
+  }
   for (const kv of [...kvs, ...unchanged]) {
     const found = contradictionInSnapshot(kv, byKey.get(byteText(kv.key)), revision)
     if (found === null) continue
@@ -88,9 +95,14 @@ async function firstContradiction(
 
 async function pageChanges(page: PageToStore, known: readonly LiveKey[], context: PageContext): Promise<ChangeInput[]> {
   const byKey = new Map(known.map((k) => [byteText(k.key), k]))
-  const fresh = page.kvs.filter((kv) => byKey.get(byteText(kv.key))?.modRevision !== kv.modRevision)
+  const { lost } = page
+  const isWanted = ({ modRevision }: KeyEvent) =>
+    lost?.some(({ fromRevision, toRevision }) => fromRevision <= modRevision && modRevision <= toRevision) ?? true
+  const fresh = page.kvs.filter((kv) => byKey.get(byteText(kv.key))?.modRevision !== kv.modRevision && isWanted(kv))
+  /** The revision by which a vanished key was certainly deleted. */
+  const goneBy = lost?.at(-1)?.toRevision ?? page.pinned
   const alive = new Set([...page.kvs, ...(page.unchanged ?? [])].map((kv) => byteText(kv.key)))
-  const vanished = known.filter((k) => !alive.has(byteText(k.key)))
+  const vanished = known.filter((k) => !alive.has(byteText(k.key)) && (lost === undefined || k.modRevision < goneBy))
 
   // Nothing is stored before the first read.
   const added = page.recordedThrough === 0n ? [] : fresh.filter(({ key }) => !byKey.has(byteText(key)))
@@ -125,11 +137,13 @@ async function pageChanges(page: PageToStore, known: readonly LiveKey[], context
       // Pages are in key order, so `finishResync` later makes the times consistent with revision order.
       atMs: plausibleTimeMs(described.written, page.latestMs) ?? 0,
       atSource: 'bound',
+      // The store narrows this to the changes around it.
+      ...(lost && { writtenBetween: { fromMs: 0, toMs: page.latestMs } }),
       origin: 'resync',
     })
   }
 
-  const deleted = { value: EMPTY, modRevision: page.pinned, createRevision: 0n, version: 0n, leaseId: 0n }
+  const deleted = { value: EMPTY, modRevision: goneBy, createRevision: 0n, version: 0n, leaseId: 0n }
   const deletes = vanished.map(({ key }): KeyEvent => ({ type: 'delete', key, ...deleted }))
   const changes = await mapInSlices([...fresh, ...deletes], describe)
   return changes.sort((a, b) => Number(a.revision - b.revision))

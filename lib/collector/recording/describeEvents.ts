@@ -35,7 +35,7 @@ export interface EventTiming extends Bounds {
 export async function describeEvents(
   received: readonly KeyEvent[],
   timing: EventTiming,
-  context: { describer: Describer; writer: StoreWriter; cluster: ClusterRef; epoch: number },
+  context: { describer: Describer; writer: Pick<StoreWriter, 'newest'>; cluster: ClusterRef; epoch: number },
 ): Promise<ChangeInput[]> {
   const events = lastEventPerKey(received)
   const { catchingUp, following = [], receivedAtMs } = timing
@@ -158,7 +158,7 @@ function* chunksOf(events: readonly KeyEvent[]): Generator<KeyedEvent[]> {
 async function readPrevious(
   chunk: readonly KeyedEvent[],
   previous: Map<string, Previous | null>,
-  context: { writer: StoreWriter; cluster: ClusterRef; epoch: number },
+  context: { writer: Pick<StoreWriter, 'newest'>; cluster: ClusterRef; epoch: number },
 ): Promise<void> {
   const wanted: Uint8Array[] = []
   for (const { event, id } of chunk) {

@@ -27,6 +27,10 @@ export interface SourceContact {
    * `restored`, which starts a new epoch. It also ends if changes were missed, which the next `contact` identifies.
    */
   watch(cursor: Cursor, signal: AbortSignal): AsyncIterable<SessionItem>
+  /** Whether `missed` and `watch` also accept a cursor that the recording has passed. */
+  readonly canReplay?: boolean
+  /** Reads the keyspace at the cursor. Rejects with NOT_COVERED if the cluster lacks that part of the recorded history. */
+  keysAt?(cursor: Cursor): AsyncIterable<ResyncPage>
 }
 
 /** The keyspace at one revision, read after a gap. */

@@ -11,8 +11,10 @@ export function scopedSource(source: RecordSource, isRecorded: (key: Uint8Array)
   return {
     async contact(signal) {
       const contact = await source.contact(signal)
+      const { keysAt } = contact
       return {
         ...contact,
+        ...(keysAt && { keysAt: (cursor) => pagesOf(keysAt(cursor)) }),
         async missed(cursor) {
           const state = await contact.missed(cursor)
           return state && { ...state, pages: pagesOf(state.pages) }

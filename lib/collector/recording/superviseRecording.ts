@@ -4,6 +4,7 @@ import { AppError, isTransient } from '../../core/errors'
 import type { FailureLog } from '../../core/failureLog'
 import type { Log } from '../../core/log'
 import { createBackoff } from '../../core/time/backoff'
+import { linkedAbort } from '../../core/time/linkedAbort'
 import { isUnsettled, untilSettled } from '../../core/time/settledClock'
 import type { ClusterRef, Cursor, EpochCause, Ownership, StoreWriter } from '../../store'
 import type { CollectorStatus } from '../collectorStatus'
@@ -11,6 +12,7 @@ import type { ChangeWriter } from '../ingest/changeWriter'
 import type { ResyncPage } from '../ingest/storePage'
 import type { MemberWatch } from '../members/memberWatch'
 import { type BackfillThrottle, createBackfillThrottle } from './backfillThrottle'
+import { createGapFiller, type FillGaps } from './fillGaps'
 import { type RecorderContext, recordSession, type SessionEnd } from './recorder'
 import type { KeyspaceSnapshot, RecordSource, SourceContact } from './recordSource'
 import { resync } from './resync'
@@ -52,22 +54,24 @@ export const recordingFailed = 'recording failed'
 /** The retry delay for errors that an operator has to fix. */
 const permanentRetryMs = 5_000
 
-/** The head revision at the start of the last full read of the keyspace, by epoch. */
-type HeadsBeforeRead = Map<number, HeadAt>
+/** What one attempt leaves for the next. */
+interface Attempts {
+  /** The head revision at the start of the last full read of the keyspace, by epoch. */
+  readonly headsBeforeRead: Map<number, HeadAt>
+  readonly fillGaps: FillGaps
+}
 
 export async function superviseRecording(source: RecordSource, context: RecordingContext): Promise<void> {
   const { signal, clock, status, failureLog, cluster, lastRevision } = context
   const backoff = createBackoff({ firstMs: 200, limitMs: 10_000 })
   /** True if etcd compacted the revision of the last keyspace read before it ended. The retry is not throttled. */
   let wasCompacted = false
-  const headsBeforeRead: HeadsBeforeRead = new Map()
+  const attempts: Attempts = { headsBeforeRead: new Map(), fillGaps: createGapFiller() }
   while (!signal.aborted) {
     try {
       const before = await context.writer.cursor(cluster)
       const attemptContext: RecordingContext = wasCompacted ? { ...context, members: undefined } : context
-      const { epoch, revision } = await recordOnce(source, before, attemptContext, headsBeforeRead, () =>
-        backoff.reset(),
-      )
+      const { epoch, revision } = await recordOnce(source, before, attemptContext, attempts, () => backoff.reset())
       wasCompacted = false
       if (lastRevision !== undefined && revision >= lastRevision) return
       // Backs off after an attempt without progress, to avoid a busy loop.
@@ -96,7 +100,7 @@ async function recordOnce(
   source: RecordSource,
   known: Cursor,
   context: RecordingContext,
-  headsBeforeRead: HeadsBeforeRead,
+  { headsBeforeRead, fillGaps }: Attempts,
   onProgress: () => void,
 ): Promise<Cursor> {
   const { writer, cluster, status, lastRevision, clock } = context
@@ -120,7 +124,13 @@ async function recordOnce(
       ? writer.cursor(cluster)
       : openEpoch(clusterId, { kind: 'restored', reason: divergence }, context)
   }
-  const end = await session(contact, cursor, { ...context, earlierHead: headsBeforeRead.get(cursor.epoch) }, onProgress)
+  const endsAt = await fillGaps(contact, cursor, context)
+  const end = await session(
+    contact,
+    cursor,
+    { ...context, endsAt, earlierHead: headsBeforeRead.get(cursor.epoch) },
+    onProgress,
+  )
   if (end?.kind !== 'restored') return writer.cursor(cluster)
   return openEpoch(end.etcdClusterId, { kind: end.epochKind, fellTo: end.fellTo, reason: end.reason }, context)
 }
@@ -155,12 +165,13 @@ async function resolveEpoch(contact: SourceContact, cursor: Cursor, context: Rec
 async function session(
   contact: SourceContact,
   cursor: Cursor,
-  context: RecordingContext & Pick<RecorderContext, 'earlierHead'>,
+  context: RecordingContext & Pick<RecorderContext, 'earlierHead'> & { readonly endsAt: bigint | undefined },
   onProgress: () => void,
 ): Promise<SessionEnd> {
   const { status, failureLog, clock } = context
   let throttle: BackfillThrottle | null = null
-  return recordSession((signal) => contact.watch(cursor, signal), context.signal, cursor, {
+  const ended = linkedAbort(context.signal)
+  return recordSession((signal) => contact.watch(cursor, signal), ended.signal, cursor, {
     ...context,
     nowMs: () => clock.nowMs(),
     async pace({ through, catchingUp }) {
@@ -171,13 +182,14 @@ async function session(
       onProgress()
       failureLog.succeeded(recordingFailed)
       status.durable(progress)
+      if (context.endsAt !== undefined && progress.through >= context.endsAt) ended.abort()
     },
     onConnection(item) {
       // An open watch clears the logged failure only if there is no backlog. Otherwise, the next commit clears it.
       if (item.state === 'open' && contact.headRevision <= cursor.revision) failureLog.succeeded(recordingFailed)
       status.connection(item)
     },
-  })
+  }).finally(ended.release)
 }
 
 async function openEpoch(etcdClusterId: string | null, cause: EpochCause, context: RecordingContext): Promise<Cursor> {

@@ -19,6 +19,7 @@ export const operatorLogEntry = z.object({
     'cluster',
     'incident note',
     'unsealing',
+    'repair',
   ]),
   name: z.string(),
   note: z.string().nullable().describe('Details that are not visible in before and after.'),

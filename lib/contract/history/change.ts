@@ -15,7 +15,7 @@ import {
   time,
 } from '../api/common'
 import { changeGrouping } from './grouping'
-import { changeMarks } from './kindIds'
+import { changeMarks, repairOutcomes } from './kindIds'
 import { presetNames } from './presets'
 import { removedChanges, thinned } from './retention'
 
@@ -360,6 +360,18 @@ export const verifyResponse = z.object({
     .object({ changes: z.number().int(), lastAt: time })
     .optional()
     .describe('Present if a purge has replaced the values or summaries of changes.'),
+  repairs: z
+    .array(
+      z.object({
+        epoch: z.number().int(),
+        fromRevision: int64,
+        toRevision: int64,
+        at: time,
+        outcome: z.enum(repairOutcomes),
+      }),
+    )
+    .optional()
+    .describe('Present if the upgrade to 2.1 has repaired revisions that a full disk had damaged.'),
   audit: z
     .object({
       pages: z.number().int().describe('Number of verified pages of audit requests.'),

@@ -23,6 +23,10 @@ export type RestoreKind = (typeof restoreKinds)[number]
 export const epochKinds = ['first', ...restoreKinds, 'scope-changed', 'demo-reset'] as const
 export type EpochKind = (typeof epochKinds)[number]
 
+/** What became of damaged revisions (ADR 0240). `rewound` means that they were discarded before recording passed them. */
+export const repairOutcomes = ['gap', 'fetched', 'rewound'] as const
+export type RepairOutcome = (typeof repairOutcomes)[number]
+
 /** A change can have several marks. Their positions are part of the file format. PostgreSQL's column has 16 bits. */
 export const changeMarks = [
   // The write set `deletionTimestamp`. Every write to a terminating object that is redacted has this mark too.

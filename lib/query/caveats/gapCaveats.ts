@@ -101,6 +101,23 @@ export function gapsAround(cluster: ClusterRow, snapshot: RecordedSnapshot | nul
   return intervalCaveats('gap', spans, (when) => `The state of some resources ${when} is not recorded.`)
 }
 
+/** For a state after a gap of a repair, whose keys were read only later. Without a revision, it is the present. */
+export async function staleCaveats(scope: Scope, cluster: ClusterRow, { key }: AskedKeys, point?: RevisionAt) {
+  const newest = cluster.epochs.at(-1)
+  const { epoch, revision } = point ?? { epoch: newest?.epoch ?? 0, revision: newest?.storedRevision ?? 0n }
+  const gaps = cluster.gaps.filter(
+    (gap) => gap.epoch === epoch && gap.toRevision <= revision && revision < (gap.staleThrough ?? 0n),
+  )
+  if (gaps.length === 0) return []
+  const page = { order: 'desc', limit: 1, after: null } as const
+  const [last] =
+    key === undefined ? [] : await scope.reader.changes(cluster, { key, epoch, toRevision: revision }, page)
+  const spans = gaps
+    .filter((gap) => (last?.revision ?? 0n) <= gap.toRevision)
+    .map((gap) => spanOfGap(cluster, null, gap))
+  return intervalCaveats('gap', spans, (when) => `A key that was written ${when} can show an earlier version.`)
+}
+
 /** Before the first epoch, this is the start of the recording. */
 function endOfEpochMs(cluster: ClusterRow, snapshot: RecordedSnapshot | null, number: number): number {
   const epoch = cluster.epochs.findLast((one) => one.epoch <= number)
@@ -108,15 +125,15 @@ function endOfEpochMs(cluster: ClusterRow, snapshot: RecordedSnapshot | null, nu
   return lastSeenMs(epoch, snapshot) ?? epoch.startedMs
 }
 
-/** All keys are read again after a gap. A key that still had its earlier version was not written in the gap. */
+/** All keys are read again after a gap, except one of a repair. A key that still had its earlier version was not written in the gap. */
 async function withoutUntouched({ reader }: Scope, cluster: ClusterRow, key: Uint8Array | undefined, gaps: GapRow[]) {
   if (key === undefined || gaps.length > maxCheckedGaps) return gaps
   const page = { order: 'desc', limit: 1, after: null } as const
   const lastChanges = await Promise.all(
     gaps.map(({ epoch, toRevision }) => reader.changes(cluster, { key, epoch, toRevision }, page)),
   )
-  return gaps.filter(({ fromRevision }, at) => {
+  return gaps.filter(({ fromRevision, staleThrough }, at) => {
     const [last] = lastChanges[at] ?? []
-    return last === undefined || last.op === 'delete' || last.revision >= fromRevision
+    return staleThrough !== undefined || last === undefined || last.op === 'delete' || last.revision >= fromRevision
   })
 }

@@ -9,7 +9,7 @@ import type { Scope } from '../../history/common/scope'
 import type { Uncertainty } from '../../history/common/uncertainty'
 import type { ChangeFilter, ClusterRow } from '../../store/store'
 import { type AskedKeys, askedKeys, freshnessInputOf, type KeyFilter } from './askedKeys'
-import { gapCaveats, gapsAround } from './gapCaveats'
+import { gapCaveats, gapsAround, staleCaveats } from './gapCaveats'
 import { outdatedCaveats } from './outdatedCaveats'
 import { expiredCaveat, mayMatch, retentionCaveats } from './retentionCaveats'
 import { scopeCaveats, unreadableCaveats } from './scopeCaveats'
@@ -94,6 +94,7 @@ export async function readsState(
   scope.caveats.push(
     ...presentCaveats(scope, cluster, asked, { fromMs: atMs, toMs: atMs }, options, point && ofEpoch),
     ...(point ? gapsAround(cluster, snapshotOf(cluster, scope.nowMs), asked, point) : []),
+    ...(await staleCaveats(scope, cluster, asked, point)),
     ...(await unobservedCaveats(scope, cluster, keys, point?.uncertain ? [point.uncertain] : [])),
   )
 }

@@ -16,7 +16,7 @@ export async function verify(scope: Scope, input: InputOf<'verify'>): Promise<Re
   const result = await scope.reader
     .verify(cluster, scope.signal, input.head, async (share) => report(share))
     .finally(end)
-  const { checkedChanges, checkedValues, checkedAuthors, uncheckedAuthors, firstBad, chain, purged } = result
+  const { checkedChanges, checkedValues, checkedAuthors, uncheckedAuthors, firstBad, chain, purged, repairs } = result
   const audit = await scope.reader.verifyAudit(cluster)
   return {
     ok: firstBad === null && chain.holdsKnownHead !== false && audit.firstBad === null,
@@ -42,6 +42,14 @@ export async function verify(scope: Scope, input: InputOf<'verify'>): Promise<Re
     gaps: cluster.gaps.filter(isMissing).length,
     allGaps: cluster.gaps.length + (cluster.minorGaps?.length ?? 0),
     ...(purged && { purged: { changes: purged.changes, lastAt: timeOf(purged.lastMs) } }),
+    ...(repairs.length > 0 && {
+      repairs: repairs.map(({ fromRevision, toRevision, atMs, ...repair }) => ({
+        ...repair,
+        fromRevision: String(fromRevision),
+        toRevision: String(toRevision),
+        at: timeOf(atMs),
+      })),
+    }),
     ...(audit.pages === 0 && audit.firstBad === null ? {} : { audit }),
     ...(input.from === undefined
       ? {}

@@ -57,6 +57,8 @@ export interface GapInput {
   readonly atMs: number
   /** The prefixes of the keys whose changes are missing. If absent, the gap covers all keys. */
   readonly keyPrefixes?: readonly string[] | undefined
+  /** Set if the keys were not read at the gap's end. One that was written in the gap can be outdated up to this revision. */
+  readonly staleThrough?: bigint | undefined
 }
 
 export interface ResyncEnd {

@@ -12,6 +12,7 @@ export const operatorKinds = [
   'cluster',
   'incident note',
   'unsealing',
+  'repair',
 ] as const
 export type OperatorKind = (typeof operatorKinds)[number]
 

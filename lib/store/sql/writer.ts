@@ -47,6 +47,8 @@ import {
 import { checkAdvisoryLocks } from './engine/postgresql/checkAdvisoryLocks'
 import { createStatements } from './engine/statements'
 import { noteDefaults } from './purge/defaultsSince'
+import { fillGap } from './repair/fillGap'
+import { markGapsRead, unreadGaps } from './repair/unreadGaps'
 import { createRetentionWriter } from './retention/retentionWriter'
 import { createMemberWriter } from './samples/memberWriter'
 import { createMetricImporter } from './samples/metricImport'
@@ -308,10 +310,18 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
     liveKeys: async (cluster, epoch, spans) =>
       liveKeys(statements, cluster.id, epochs.current(cluster.id, epoch).id, spans),
     keysAround: async (cluster, wanted) => keysAround(statements, cluster.id, wanted),
+    unreadGaps: async (cluster, epoch) => unreadGaps(statements, epochs.current(cluster.id, epoch).id),
+    fillGap: async (...call) => write(() => fillGap(writeParts(), call, clock.nowMs())),
+    markGapsRead: async ({ cluster, epoch, ownership }, revision) =>
+      write(() => {
+        owners.check(cluster.id, ownership)
+        markGapsRead(statements, epochs.current(cluster.id, epoch).id, revision)
+        counters.bump(cluster.id, 'state')
+      }, cluster),
     lastChanged: async (cluster, epoch, through, count) =>
       lastChanged({ statements, values }, epochs.current(cluster.id, epoch), through, count),
-    newest: async (cluster, epoch, wanted) =>
-      newestVersions({ statements, keys, values }, cluster.id, epochs.current(cluster.id, epoch).id, wanted),
+    newest: async (cluster, epoch, wanted, through) =>
+      newestVersions({ statements, keys, values }, cluster.id, epochs.current(cluster.id, epoch).id, wanted, through),
 
     resourceCursors: async (cluster, epoch) => resources.read(cluster.id, epoch),
     saveResourceCursors: async (cluster, epoch, ownership, cursors, isPartial) =>

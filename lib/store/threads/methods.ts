@@ -92,6 +92,7 @@ export const writerMethods = methodTable<RemoteWriter>('writer')({
     'writeRetentionState', 'keepRawSamples', 'importSamples', 'importMemberStates', 'finishMetricImport',
     'firstSampleMs', 'derivation', 'derivationResumeState', 'objectChanges', 'writeDerived', 'rewindDerived',
     'checkpointPage', 'addProvisional', 'beginFirstRead', 'renewSeals', 'noteDefaults', 'authState', 'recordAuth',
+    'unreadGaps', 'fillGap', 'markGapsRead',
   ],
   general: [
     'ensureCluster', 'applyClusterList', 'eraseDeletedClusters', 'noteFingerprintKey', 'noteLostFingerprintKey', 'noteSealKey', 'sweepValues', 'uiPolicies',

@@ -23,6 +23,7 @@ function textOf(value: unknown): string | null {
 export function verbOf({ kind, note, before, after }: OperatorLogEntry): string {
   if (kind === 'channel' && /^(a )?test /.test(note ?? '')) return 'tested'
   if (kind === 'unsealing') return 'requested'
+  if (kind === 'repair') return 'completed'
   return before === null ? 'created' : after === null ? 'deleted' : 'changed'
 }
 

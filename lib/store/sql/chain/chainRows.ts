@@ -160,7 +160,7 @@ export function withReadAhead({ inOrder }: ChainRows): ChainRows['inOrder'] {
   }
 }
 
-const isAfter = (a: ChainPosition, b: ChainPosition) =>
+export const isAfter = (a: ChainPosition, b: ChainPosition) =>
   a.revision === b.revision ? a.ordinal > b.ordinal : a.revision > b.revision
 
 function corruptError(why: string): AppError {

@@ -9,7 +9,7 @@ export type ChainWriter = ReturnType<typeof createChainWriter>
 
 type Head = { readonly seq: number; readonly hash: Buffer }
 export type RowsKind = Extract<LinkKind, 'append' | 'resync'>
-export type ActionKind = Extract<LinkKind, 'epoch' | 'named' | 'gap' | 'horizon' | 'retention' | 'purge'>
+export type ActionKind = Extract<LinkKind, 'epoch' | 'named' | 'gap' | 'horizon' | 'retention' | 'purge' | 'repair'>
 export type LinkEpoch = Pick<EpochState, 'id' | 'epoch'>
 
 /** A link ends at the first revision boundary after this many changes, so a hash mismatch points to a small range. */

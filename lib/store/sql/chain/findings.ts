@@ -1,3 +1,4 @@
+import type { RepairEntry } from '../repair/repairEntry'
 import { checkPruning, initialPruningProgress, type PruningProgress } from '../retention/verifyPruning'
 import { epochEntry, gapIdentity, namedBody } from './chainActions'
 import type { EpochFacts } from './historyHead'
@@ -73,6 +74,13 @@ export function applyActionLink(
   }
   progress.isNamed = body === JSON.stringify(namedBody(progress.facts.identity.etcdClusterId ?? ''))
   return progress.isNamed ? null : "the epoch's etcd cluster ID differs from the ID in the hash chain"
+}
+
+export function applyRepairLink(progress: EpochProgress, { filled, ends }: RepairEntry): void {
+  if (filled !== undefined) progress.gaps.delete(filled)
+  if (ends === undefined) return
+  progress.firstRevision = ends.firstRevision === null ? null : BigInt(ends.firstRevision)
+  progress.lastMs = ends.lastMs
 }
 
 /** Finds rows that no link covers, and links whose rows are missing. */

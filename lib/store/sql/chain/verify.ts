@@ -64,8 +64,8 @@ export async function verify(
     ended.abort()
     await settled
   }
-  const { purged = null, ...chain } = seen ?? { links: 0, head: '', holdsKnownHead: null }
-  return { ...total, firstBad: finding, purged, chain }
+  const { purged = null, repairs = [], ...chain } = seen ?? { links: 0, head: '', holdsKnownHead: null }
+  return { ...total, firstBad: finding, purged, repairs, chain }
 }
 
 /** Divides the links into shares with equally many changes. */

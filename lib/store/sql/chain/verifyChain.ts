@@ -8,6 +8,7 @@ import { blob, int, int64, lazy, type RowOf, textOrNull, unchecked } from '../en
 import type { Statements } from '../engine/statements'
 import { isCorruption } from '../isCorruption'
 import { createPurgedDigests, type PurgeEntry, readPurgeEntry } from '../purge/purgeEntry'
+import { type RepairEntry, readRepairEntry } from '../repair/repairEntry'
 import { positionAt } from '../retention/linkRuns'
 import { readReplacedHeads } from '../retention/replacedHeads'
 import { type RetentionEntry, readRetentionEntry, readThinnedLink } from '../retention/retentionEntry'
@@ -24,6 +25,7 @@ import {
 } from './chainRows'
 import {
   applyActionLink,
+  applyRepairLink,
   type ChainFinding,
   checkEpoch,
   type EpochProgress,
@@ -61,6 +63,7 @@ export interface ChainWalk {
   readonly onLink: (hash: Buffer) => void
   readonly onRetention: (entry: RetentionEntry, replacedHeads: Buffer) => void
   readonly onPurge: (entry: PurgeEntry) => void
+  readonly onRepair: (entry: RepairEntry, epoch: number) => void
 }
 
 /**
@@ -117,10 +120,19 @@ function broken(progress: EpochProgress | undefined, reason: string): ChainFindi
   return { epoch: 0, revision: 0n, toRevision: 0n, key: null, reason }
 }
 
+interface LinkToRead {
+  readonly seq: number
+  readonly through: ChainPosition
+  readonly kind: LinkKind
+  readonly count: number
+  /** Whether a later link states which changes it has. It can then lack some of a revision. */
+  readonly isAmended: boolean
+}
+
 type LinkWalker = ReturnType<typeof createLinkWalker>
 
 function createLinkWalker(statements: Statements, walk: ChainWalk) {
-  const { cluster, share, signal, onChange, onLink, onRetention, onPurge } = walk
+  const { cluster, share, signal, onChange, onLink, onRetention, onPurge, onRepair } = walk
   const purgedDigestOf = createPurgedDigests(statements, cluster.id)
   const clusterNames = namesOf(statements, cluster)
   const hasher = createLinkHasher()
@@ -166,7 +178,7 @@ function createLinkWalker(statements: Statements, walk: ChainWalk) {
     const from = progress.through
     hasher.begin(previous)
     let changes = 0
-    /** If retention or a purge changed this link's rows, a later link stores their new hash. This is that hash. */
+    /** If retention, a purge or a repair changed this link's rows, a later link stores their new hash. This is that hash. */
     let statedDigest: string | null = null
     let lastPrunedMs: number | null = null
     let isSkipped = false
@@ -187,6 +199,12 @@ function createLinkWalker(statements: Statements, walk: ChainWalk) {
       const entry = readPurgeEntry(body)
       if (entry === null) return altered('contains an invalid purge entry')
       onPurge(entry)
+    } else if (kind === 'repair') {
+      const entry = readRepairEntry(body)
+      if (entry === null) return altered('contains an invalid repair entry')
+      readLastTime()
+      applyRepairLink(progress, entry)
+      onRepair(entry, progress.facts.epoch)
     } else {
       if (kind === 'thinned') {
         const declared = retentionEntryFor(statements, cluster.id, { seq, body, hash, previous })
@@ -204,7 +222,8 @@ function createLinkWalker(statements: Statements, walk: ChainWalk) {
       isSkipped = seq <= share.after
       if (!isSkipped) {
         readLastTime()
-        const read = await readRows(seq, through, kind, progress, checksums.byteLength / bytesPerChecksum)
+        const count = checksums.byteLength / bytesPerChecksum
+        const read = await readRows({ seq, through, kind, count, isAmended: statedDigest !== null }, progress)
         if (read.finding !== null || signal?.aborted) return read.finding
         changes = read.rows.length
         const bounds = kind === 'late' ? { from: 0n, through: progress.through } : { from, through: throughRevision }
@@ -238,7 +257,7 @@ function createLinkWalker(statements: Statements, walk: ChainWalk) {
   }
 
   /** Reads and hashes a link's changes. Stops at one more than `count`, which shows that a row was inserted. */
-  async function readRows(seq: number, through: ChainPosition, kind: LinkKind, progress: EpochProgress, count: number) {
+  async function readRows({ seq, through, kind, count, isAmended }: LinkToRead, progress: EpochProgress) {
     const here = { epochId: progress.facts.id, seq }
     const read: LinkedRow[] = []
     let disorder: ChainFinding | null = null
@@ -255,7 +274,7 @@ function createLinkWalker(statements: Statements, walk: ChainWalk) {
           const checksum = hasher.add(change)
           read.push({ checksum, revision, ordinal: last.ordinal, key: change.key })
           onChange(change)
-          const fault = kind === 'late' ? null : checkOrder(before, change, progress, kind === 'thinned')
+          const fault = kind === 'late' ? null : checkOrder(before, change, progress, isAmended)
           if (fault !== null) disorder ??= { ...place, reason: fault }
         } catch (error) {
           if (!isCorruption(error)) throw error
@@ -285,13 +304,13 @@ function checkOrder(
   before: ChainPosition,
   change: ChainedChange,
   progress: EpochProgress,
-  isPruned: boolean,
+  isAmended: boolean,
 ): string | null {
   const expected = change.revision === before.revision ? before.ordinal + 1 : 0
   progress.firstRevision ??= change.revision
   const floor = progress.lastMs
   progress.lastMs = change.atMs
-  if (!isPruned && change.origin === ORIGIN_WATCH && change.ordinal !== expected) {
+  if (!isAmended && change.origin === ORIGIN_WATCH && change.ordinal !== expected) {
     return `change ${expected} of this revision is missing: the next change is ${change.ordinal}`
   }
   return floor !== null && change.atMs < floor ? 'its timestamp is earlier than that of the previous revision' : null

@@ -1,4 +1,5 @@
 import { ORIGIN_RESYNC } from '../../codes'
+import type { Repair } from '../../interfaces/repair'
 import type { ClusterRef } from '../../store'
 import { hasClusterSchemas } from '../citus/schemas'
 import { int64 } from '../engine/columns'
@@ -70,6 +71,8 @@ async function checkLinks(
   let isKnown = false
   let hasLostHeads = false
   let purged = null as { changes: number; lastMs: number } | null
+  /** A later entry about the same revisions replaces the earlier one. */
+  const repairs = new Map<string, Repair>()
   const finding = await verifyChain(statements, {
     cluster,
     head,
@@ -83,6 +86,16 @@ async function checkLinks(
     onPurge: ({ changes, atMs }) => {
       purged = { changes: (purged?.changes ?? 0) + changes, lastMs: atMs }
     },
+    onRepair: ({ ranges, atMs }, epoch) => {
+      for (const { from, to, outcome } of ranges)
+        repairs.set(`${epoch} ${from} ${to}`, {
+          epoch,
+          fromRevision: BigInt(from),
+          toRevision: BigInt(to),
+          atMs,
+          outcome,
+        })
+    },
     onLink: (hash) => {
       isKnown ||= knownHead !== undefined && hash.toString('hex') === knownHead
     },
@@ -94,6 +107,7 @@ async function checkLinks(
   })
   const chain = {
     purged,
+    repairs: [...repairs.values()],
     links: head.links,
     head: head.hash?.toString('hex') ?? '',
     holdsKnownHead: knownHead === undefined ? null : isKnown,

@@ -46,8 +46,19 @@ export const gapWithTimes = {
     ORDER BY revision LIMIT 1)`),
 }
 const gapColumns = mapped(
-  { epoch: int('e.epoch'), kind: gapKindColumn, reason: text('g.reason'), ...gapWithTimes },
-  ({ keyPrefixes, kind, ...gap }): GapRow => ({ ...gap, ...(kind && { kind }), ...(keyPrefixes && { keyPrefixes }) }),
+  {
+    epoch: int('e.epoch'),
+    kind: gapKindColumn,
+    reason: text('g.reason'),
+    staleThrough: int64.orNull('g.stale_through'),
+    ...gapWithTimes,
+  },
+  ({ keyPrefixes, kind, staleThrough, ...gap }): GapRow => ({
+    ...gap,
+    ...(staleThrough !== null && { staleThrough }),
+    ...(kind && { kind }),
+    ...(keyPrefixes && { keyPrefixes }),
+  }),
 )
 
 const clusterColumns = {

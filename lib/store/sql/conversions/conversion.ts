@@ -1,3 +1,4 @@
+import type { Clock } from '@/lib/core/clock'
 import type { TableLocation } from '../citus/tables'
 import type { Statements } from '../engine/statements'
 
@@ -13,5 +14,5 @@ export interface Conversion {
    * Each step runs in its own transaction, and yields the fraction of the work that is done. A kill or another instance
    * can come between any two steps, so the work must be found in the data, and repeating it must change nothing.
    */
-  steps(statements: Statements): Iterator<number, void>
+  steps(statements: Statements, clock: Clock): Iterator<number, void>
 }

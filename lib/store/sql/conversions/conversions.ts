@@ -3,6 +3,7 @@ import { convertAlerts } from './alertTexts/convertAlerts'
 import { convertMessages } from './alertTexts/convertMessages'
 import type { Conversion } from './conversion'
 import { countChanges } from './countChanges'
+import { repairDamage } from './damage/repairDamage'
 import { fillIncidentNamespaces } from './fillIncidentNamespaces'
 import { fillKinds } from './fillKinds'
 import { fillMarks } from './fillMarks'
@@ -22,4 +23,5 @@ export const conversions: Readonly<Record<string, readonly Conversion[]>> = {
   // The messages come first, because they need the state of their alerts as it was.
   '20270116000001_move_earlier_texts': [convertMessages, convertAlerts],
   '20270117000001_count_changes': [countChanges],
+  '20270119000001_repair_damage': [repairDamage],
 }

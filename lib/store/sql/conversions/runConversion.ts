@@ -22,7 +22,7 @@ export async function runConversion(root: Database, conversion: Conversion, run:
   const parts = isDivided ? schemaIds(root).map((id) => root.ofCluster(id)) : [root]
   let reportedMs = clock.nowMs()
   for (const [at, db] of parts.entries()) {
-    const steps = conversion.steps(createStatements(db))
+    const steps = conversion.steps(createStatements(db), clock)
     for (;;) {
       const step = usingReserve(() => db.writeTransaction(() => (isApplied() ? undefined : steps.next())))
       if (step === undefined) return

@@ -1,7 +1,8 @@
 import { z } from 'zod'
-import { codeOf, linkCodes } from '../../codes'
-import { parseStored, unchecked } from '../engine/columns'
+import { linkCodes } from '../../codes'
+import { int, parseStored, unchecked } from '../engine/columns'
 import type { Cell, Statements } from '../engine/statements'
+import { readRepairEntry } from '../repair/repairEntry'
 
 /**
  * A purge redacts stored changes, but keeps the hash of each hash chain link, so the chain and saved hashes stay valid.
@@ -20,15 +21,19 @@ const pointerShape = z.object({ purgedBy: z.number().int() })
 
 export const readPurgeEntry = (body: Cell | undefined): PurgeEntry | null => parseStored(entryShape, body)
 
-/** Returns a function that finds the digest that a purge stored for a link, or null if the link was not purged. */
+/** Returns a function that finds the digest that a purge or a repair stored for a link, or null if neither did. */
 export function createPurgedDigests(statements: Statements, clusterId: number) {
-  const select = statements.select(unchecked('body')).from('chain_link WHERE cluster_id = ? AND seq = ? AND kind = ?')
-  let last: { seq: number; entry: PurgeEntry | null } | null = null
+  const select = statements.select({ kind: int, body: unchecked }).from('chain_link WHERE cluster_id = ? AND seq = ?')
+  let last: { seq: number; entry: Pick<PurgeEntry, 'digests'> | null } | null = null
   return ({ seq, body }: { readonly seq: number; readonly body: string | null }): string | null => {
     const by = parseStored(pointerShape, body)?.purgedBy
     if (by === undefined || by <= seq) return null
     if (last?.seq !== by) {
-      last = { seq: by, entry: readPurgeEntry(select.get(clusterId, by, codeOf(linkCodes, 'purge'))) }
+      const link = select.get(clusterId, by)
+      const kind = link && linkCodes[link.kind]
+      const entry =
+        kind === 'purge' ? readPurgeEntry(link?.body) : kind === 'repair' ? readRepairEntry(link?.body) : null
+      last = { seq: by, entry }
     }
     return last.entry?.digests[seq] ?? null
   }

@@ -5,7 +5,6 @@ import { describeKey, keyColumns } from '../changes/keys'
 import { createLabelReader } from '../clusters/labels'
 import { code, flag, int, int64, ofTable, optional, type RowOf, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import { isCorruption } from '../isCorruption'
 import { createValueReader } from '../values/valueReader'
 import { isEditSql } from './horizons'
 
@@ -52,14 +51,7 @@ export function createExpiringWrites(statements: Statements, epochId: number, se
     WHERE ${ofKey('e')} AND e.revision < c.revision ORDER BY e.revision DESC LIMIT 1)`
 
   /** A corrupt value counts as redacted. The verification before each removal reports it. */
-  function readValue(id: number | null | undefined): Uint8Array | null {
-    try {
-      return id == null ? null : values.read(id).raw
-    } catch (error) {
-      if (isCorruption(error)) return null
-      throw error
-    }
-  }
+  const readValue = (id: number | null | undefined) => (id == null ? null : (values.readUnlessCorrupt(id)?.raw ?? null))
 
   function seriesOfRow(row: Row): WriteSeries {
     const history = historyOf(row)

@@ -1,4 +1,5 @@
 import type { RetentionClass } from '@/lib/contract'
+import { AppError } from '@/lib/core/errors'
 import { classCodes, codeOf, linkCodes } from '../../codes'
 import type { Cutoffs, RemovalKind, RetainOptions, RetentionResult } from '../../interfaces/retention'
 import type { ClusterRef } from '../../store'
@@ -12,6 +13,7 @@ import type { OwnershipTable } from '../clusters/ownership'
 import { unchecked } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { dropIncidents } from '../incidents/incidentWriter'
+import { awaitsRepair } from '../repair/awaitsRepair'
 import { choosePrunable, type PrunableChange } from './choosePrunable'
 import { type Horizon, horizonBody, readHorizons, writeHorizon } from './horizons'
 import { createLinkRuns, type LinkRun } from './linkRuns'
@@ -63,6 +65,13 @@ export async function retain(parts: PassParts, cluster: ClusterRef, options: Ret
   try {
     for (const epoch of epochs.all(cluster.id)) {
       if (options.signal.aborted) return result('The run was stopped.')
+      if (awaitsRepair(parts.statements, cluster.id, epoch.id, options.nowMs())) {
+        // The error makes the collector try again soon, instead of in an hour.
+        throw new AppError(
+          'UNREACHABLE',
+          'Retention waits for up to ten minutes while damaged revisions are fetched again.',
+        )
+      }
       const moved = declareHorizons(parts, cluster, epoch, options, (atMs) => epochs.revisionAt(epoch, atMs))
       await pruneEpoch(parts, cluster, epoch, moved, options, total)
     }

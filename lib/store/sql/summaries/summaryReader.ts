@@ -89,7 +89,7 @@ export function createSummaryReader(statements: Statements) {
         fetched = read(epochId, wanted)
       } catch (error) {
         // A corrupt page is reported later, by `textOf` for one of its summaries.
-        if (!(error instanceof AppError && error.code === 'INTERNAL')) throw error
+        if (!(error instanceof CorruptSummaries)) throw error
       }
     },
     textOf(epochId: number, revision: bigint, id: number | null): string | null {
@@ -102,10 +102,14 @@ export function createSummaryReader(statements: Statements) {
 
 const cacheKey = (epochId: number, revision: bigint, id: number) => `${epochId} ${revision} ${id}`
 
+export class CorruptSummaries extends AppError {}
+
 export function unpackSummaryPage(texts: Buffer, revision: bigint): SummaryPage {
   try {
     return unpackSummaries(texts)
   } catch (error) {
-    throw new AppError('INTERNAL', `The change summaries at revision ${revision} are corrupt.`, { cause: error })
+    throw new CorruptSummaries('INTERNAL', `The change summaries at revision ${revision} are corrupt.`, {
+      cause: error,
+    })
   }
 }

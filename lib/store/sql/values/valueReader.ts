@@ -104,21 +104,32 @@ export function createValueReader(statements: Statements, cacheBytes: number) {
     return value
   }
 
+  /** Decodes a value and checks its hash. Throws INTERNAL if it is corrupt. */
+  function read(id: number): StoredValue {
+    try {
+      return readOnce(id)
+    } catch (error) {
+      if (!isCorruption(error)) throw error
+      // Retries once, because a sweep may have re-encoded the value and deleted its sources between two reads.
+      fetched = new Map()
+      return readOnce(id)
+    }
+  }
+
   return {
     // Fetches the values' own rows first. When reading in revision order, nearly all sources are already cached.
     /** Prefetches these values and their sources in two round trips. Does nothing on SQLite. */
     fetch: (ids: readonly number[]) => void fetchWith(closure, fetchWith(own, ids).flatMap(sourcesOf)),
     /** Like `fetch`, for a reader that goes through the history. It saves a statement for each value on SQLite too. */
     fetchInOrder: (ids: readonly number[]) => void fetchWith(closure, fetchWith(own, ids, true).flatMap(sourcesOf)),
-    /** Decodes a value and checks its hash. Throws INTERNAL if it is corrupt. */
-    read(id: number): StoredValue {
+    read,
+    /** For work that one corrupt value must not stop, such as recording. Verification reports that value. */
+    readUnlessCorrupt(id: number): StoredValue | null {
       try {
-        return readOnce(id)
+        return read(id)
       } catch (error) {
-        if (!isCorruption(error)) throw error
-        // Retries once, because a sweep may have re-encoded the value and deleted its sources between two reads.
-        fetched = new Map()
-        return readOnce(id)
+        if (isCorruption(error)) return null
+        throw error
       }
     },
   }

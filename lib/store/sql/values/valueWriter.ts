@@ -19,8 +19,8 @@ export interface ValueWriter {
   isCached(keyId: number): boolean
   /** Stores the value or finds an equal one, and returns its ID and hash. */
   put(value: Uint8Array, context: ValueContext): Pick<StoredValue, 'id' | 'hash'>
-  /** Decodes a key's newest value, and caches it as the base for the key's next change. */
-  newestOfKey(keyId: number, valueId: number): StoredValue
+  /** Decodes a key's newest value, and caches it as the base for the key's next change. Null if it is corrupt. */
+  newestOfKey(keyId: number, valueId: number): Uint8Array | null
   /** Evicts a deleted key's value, so that it is not used as a base. */
   forgetKey(keyId: number): void
   /** Clears the caches, which can contain IDs that no longer exist. */
@@ -119,7 +119,7 @@ export function createValueWriter(statements: Statements): ValueWriter {
     const cached = ofKey.get(context.keyId)
     if (cached !== undefined) return cached
     const id = context.previousId()
-    return id === null ? null : reader.read(id)
+    return id === null ? null : reader.readUnlessCorrupt(id)
   }
 
   function sourcesOf(
@@ -152,8 +152,8 @@ export function createValueWriter(statements: Statements): ValueWriter {
     const ids = fetched.get(hash) ?? byHash.all(hash)
     for (const id of ids.slice(0, candidateLimit)) {
       if (id <= sweptThrough) return null
-      const candidate = reader.read(id)
-      if (sameBytes(candidate.raw, value)) return candidate
+      const candidate = reader.readUnlessCorrupt(id)
+      if (candidate !== null && sameBytes(candidate.raw, value)) return candidate
     }
     return null
   }
@@ -206,10 +206,10 @@ export function createValueWriter(statements: Statements): ValueWriter {
     put,
     newestOfKey(keyId, valueId) {
       const cached = ofKey.get(keyId)
-      if (cached !== undefined && cached.id === valueId) return cached
-      const stored = reader.read(valueId)
-      keepForKey(keyId, stored)
-      return stored
+      if (cached !== undefined && cached.id === valueId) return cached.raw
+      const stored = reader.readUnlessCorrupt(valueId)
+      if (stored !== null) keepForKey(keyId, stored)
+      return stored?.raw ?? null
     },
     forgetKey: (keyId) => ofKey.delete(keyId),
     forgetAll() {

@@ -20,7 +20,6 @@ import { gapKindColumn } from '../clusters/kindColumns'
 import type { LabelReader } from '../clusters/labels'
 import { blob, code, int, int64, lazy, ofTable, type RowOf, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import { isCorruption } from '../isCorruption'
 import { sweepState } from '../retention/sweepLease'
 import type { ValueReader } from '../values/valueReader'
 import { epochIdOf } from './derivedWriter'
@@ -70,14 +69,7 @@ export function createDerivationReader(parts: {
   }
 
   /** A corrupt value is treated as unreadable, so that it does not block the others. Verification reports it. */
-  function readable(valueId: number): Uint8Array | null {
-    try {
-      return values.read(valueId).raw
-    } catch (error) {
-      if (isCorruption(error)) return null
-      throw error
-    }
-  }
+  const readable = (valueId: number) => values.readUnlessCorrupt(valueId)?.raw ?? null
 
   const newestSteps = statements
     .select(stepColumns(labels))

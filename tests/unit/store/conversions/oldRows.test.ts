@@ -85,6 +85,7 @@ it('resumes after each step, and serves no read until it is complete', async () 
       'the oldest changes',
       'the alerts',
       ...Array(2).fill('the index of changes'),
+      ...Array(3).fill('the check for damage from a full disk'),
     ].map((one) => `Upgrading ${one}: N%`),
   )
   expect(await meaningOf(databaseUrl, '1')).toBe(readByRelease[1])

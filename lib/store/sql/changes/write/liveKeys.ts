@@ -1,18 +1,19 @@
-import { minBigInt } from '@/lib/core/int64'
+import { maxInt64, minBigInt } from '@/lib/core/int64'
 import { OP_DELETE } from '../../../codes'
 import type { KeySpan, KeyVersion, LastChange, LiveKey } from '../../../store'
 import { blob, flag, int, int64, lazy, ofTable, type RowOf } from '../../engine/columns'
 import type { Dialect } from '../../engine/dialect'
 import type { Statements } from '../../engine/statements'
+import { unreadGaps } from '../../repair/unreadGaps'
 import type { ValueWriter } from '../../values/valueWriter'
 import { justAfter, keysPerPage, keysWithin } from '../keyRange'
 import type { Keyed, KeyWriter } from '../keys'
 
 /** The collector's reads of the newest state of keys. Only `lastChanged` ignores the rows of an unfinished resync. */
 
-/** Joins the newest change `c` of the key `k`. Binds the epoch ID twice. */
-const newestChange = (dialect: Dialect) => `c.key_id = k.id AND c.epoch_id = ? AND c.revision =
-  (SELECT max(revision) FROM change ${dialect.indexedBy('change_key')} WHERE key_id = k.id AND epoch_id = ?)`
+/** Joins the newest change `c` of the key `k`. Binds the epoch ID twice, and then what `only` needs. */
+const newestChange = (dialect: Dialect, only = '') => `c.key_id = k.id AND c.epoch_id = ? AND c.revision =
+  (SELECT max(revision) FROM change ${dialect.indexedBy('change_key')} WHERE key_id = k.id AND epoch_id = ? ${only})`
 
 /** Several spans are read in smaller pages, so that one round does not block the thread for long. */
 const keysPerSharedPage = 500
@@ -56,6 +57,7 @@ export function lastChanged(
   through: bigint,
   count: number,
 ): LastChange[] {
+  const unread = unreadGaps(parts.statements, epoch.id).findLast(({ fromRevision }) => fromRevision <= through)
   const rows = parts.statements
     .select({
       keyId: int('k.id'),
@@ -64,10 +66,10 @@ export function lastChanged(
       ...ofTable('c', { revision: int64, createRevision: int64, version: int64, valueBytes: int }),
       ...ofTable('c', { valueId: int.orNull, fingerprint: blob.orNull }),
     })
-    .from(`(SELECT * FROM change WHERE epoch_id = ? AND revision <= ?
+    .from(`(SELECT * FROM change WHERE epoch_id = ? AND revision > ? AND revision <= ?
              ORDER BY revision DESC, ordinal DESC LIMIT ${maxScannedChanges}) AS c
        ${parts.statements.dialect.lookupJoin('key', 'k', 'k.id = c.key_id')} ORDER BY c.revision DESC, c.ordinal DESC`)
-    .all(epoch.id, minBigInt(through, epoch.cursor))
+    .all(epoch.id, unread?.toRevision ?? -1n, minBigInt(through, epoch.cursor))
   const seen = new Set<number>()
   const taken = { live: 0, deleted: 0 }
   const found: LastChange[] = []
@@ -75,7 +77,7 @@ export function lastChanged(
     if (seen.has(keyId)) continue
     seen.add(keyId)
     if (taken[change.isDelete ? 'deleted' : 'live']++ >= count) continue
-    found.push({ ...change, value: valueId === null ? null : parts.values.newestOfKey(keyId, valueId).raw })
+    found.push({ ...change, value: valueId === null ? null : parts.values.newestOfKey(keyId, valueId) })
   }
   return found
 }
@@ -85,13 +87,14 @@ export function newestVersions(
   clusterId: number,
   epochId: number,
   keys: readonly Uint8Array[],
+  through?: bigint,
 ): KeyVersion[] {
   const { statements, values } = parts
   const found = parts.keys.find(
     clusterId,
     keys.map((key) => ({ key })),
   )
-  const rows = newestRows(statements, epochId, found)
+  const rows = newestRows(statements, epochId, found, through)
   const missing = [...rows].filter(([keyId]) => !values.isCached(keyId))
   values.fetch(
     [],
@@ -103,7 +106,7 @@ export function newestVersions(
     const row = keyId === null ? undefined : rows.get(keyId)
     if (keyId === null || row === undefined || row.op === OP_DELETE) continue
     const { revision, version, valueId, fingerprint, leaseId } = row
-    const value = valueId === null ? null : values.newestOfKey(keyId, valueId).raw
+    const value = valueId === null ? null : values.newestOfKey(keyId, valueId)
     newest.push({ key: item.key, modRevision: revision, version, value, fingerprint, leaseId: leaseId ?? 0n })
   }
   return newest
@@ -124,14 +127,15 @@ export function newestRows(
   statements: Statements,
   epochId: number,
   keys: readonly Keyed<unknown>[],
+  through = maxInt64,
 ): Map<number, RowOf<typeof newestColumns>> {
   const { dialect } = statements
   const ids = keys.map(({ key }) => key.id).filter((id) => id !== null)
   if (ids.length === 0) return new Map()
   const rows = statements
     .select(newestColumns)
-    .from(`key AS k ${dialect.lookupJoin('change', 'c', newestChange(dialect), 'change_key')}
+    .from(`key AS k ${dialect.lookupJoin('change', 'c', newestChange(dialect, 'AND revision <= ?'), 'change_key')}
        WHERE k.id ${dialect.inIntegers}`)
-    .all(epochId, epochId, JSON.stringify(ids))
+    .all(epochId, epochId, through, JSON.stringify(ids))
   return new Map(rows.map((row) => [row.keyId, row]))
 }

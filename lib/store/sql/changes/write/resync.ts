@@ -1,13 +1,10 @@
-import { minBigInt } from '@/lib/core/int64'
 import { OP_DELETE } from '../../../codes'
 import type { AppendBatch, ChangeInput } from '../../../store'
-import { reopenPages } from '../../audit/reopenPages'
 import { int, int64 } from '../../engine/columns'
 import type { KeyRow, KeyWriter } from '../keys'
-import { forgetCounts } from '../sums/changeCounts'
-import { saveLateRun } from '../unobserved'
 import type { WriteParts } from './append'
 import { newestRows } from './liveKeys'
+import { storeLate } from './storeLate'
 
 /**
  * Stores one page of a resync, which reads all keys again. Rows above the cursor (the last recorded revision) join the
@@ -17,33 +14,25 @@ export function appendResyncInTransaction(
   parts: WriteParts & { keys: KeyWriter },
   batch: Omit<AppendBatch, 'through'>,
 ): { appended: number } {
-  const { owners, epochs, rows, summaries, chain } = parts
+  const { owners, epochs, rows, summaries } = parts
   const clusterId = batch.cluster.id
   owners.check(clusterId, batch.ownership)
   const state = epochs.current(clusterId, batch.epoch)
   summaries.begin(state.id, state.cursor)
   const changes = notStored(parts, state.id, batch)
   const lastOrdinals = lastOrdinalsOf(parts, state.id, changes)
-  const lateTimes: number[] = []
-  for (const prepared of rows.prepare(clusterId, state.id, changes)) {
-    const change = prepared.item
+  const numbered = changes.map((change) => {
     const ordinal = (lastOrdinals.get(change.revision) ?? -1) + 1
     lastOrdinals.set(change.revision, ordinal)
-    // A newly found key can have a revision below the cursor. Its time must fit between the adjacent changes.
-    const atMs = change.revision > state.cursor ? change.atMs : placeInTime(parts, state.id, change)
-    rows.insert({ clusterId, epochId: state.id, atMs, ordinal }, prepared)
-    if (change.revision <= state.cursor) {
-      chain.markLate(clusterId, state, { revision: change.revision, ordinal })
-      lateTimes.push(atMs)
-    }
-  }
-  if (lateTimes.length > 0) {
-    forgetCounts(parts.statements, state.id, changes.map(({ revision }) => revision).reduce(minBigInt))
-    const hasReopened = reopenPages(parts.statements, clusterId, lateTimes, state.lastMs ?? 0)
-    chain.coverLate(clusterId, state)
-    parts.counters.bump(clusterId, 'changes', `${state.epoch}:${state.cursor}`)
-    if (hasReopened) parts.counters.bump(clusterId, 'audit')
-  }
+    return { ...change, ordinal }
+  })
+  // A newly found key can have a revision below the cursor.
+  const { late = [], staged = [] } = Object.groupBy(numbered, ({ revision }) =>
+    revision > state.cursor ? 'staged' : 'late',
+  )
+  storeLate(parts, clusterId, state, late)
+  for (const prepared of rows.prepare(clusterId, state.id, staged))
+    rows.insert({ clusterId, epochId: state.id, atMs: prepared.item.atMs, ordinal: prepared.item.ordinal }, prepared)
   if (changes.length > 0 && !state.resyncOpen) epochs.setResyncOpen(state.id, true)
   return { appended: changes.length }
 }
@@ -91,23 +80,4 @@ function lastOrdinalsOf({ statements }: WriteParts, epochId: number, changes: re
     .from(`${statements.dialect.jsonItems} AS wanted`)
     .all(epochId, `[${[...new Set(changes.map(({ revision }) => revision))].join()}]`)
   return new Map(rows.map(({ revision, ordinal }) => [revision, ordinal]))
-}
-
-/** Returns the time of a late change. Without a timestamp, it lies anywhere between its neighbours. */
-function placeInTime({ statements }: WriteParts, epochId: number, change: ChangeInput): number {
-  const before = statements
-    .select(int('at_ms'))
-    .from('change WHERE epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1')
-    .get(epochId, change.revision)
-  const after = statements
-    .select(int('at_ms'))
-    .from('change WHERE epoch_id = ? AND revision > ? ORDER BY revision LIMIT 1')
-    .get(epochId, change.revision)
-  const { revision, writtenBetween } = change
-  if (writtenBetween !== undefined && before !== undefined) {
-    const interval = { fromMs: before, toMs: after ?? writtenBetween.toMs }
-    saveLateRun(statements, epochId, { fromRevision: revision, toRevision: revision, ...interval, isReceipt: false })
-  }
-  if (change.atMs === 0 && before === undefined && after !== undefined) return after
-  return Math.min(after ?? Number.POSITIVE_INFINITY, Math.max(before ?? Number.NEGATIVE_INFINITY, change.atMs))
 }

@@ -1,0 +1,2 @@
+-- Its conversion in lib/store/sql/conversions has repaired what a full disk had damaged (ADR 0240).
+DELETE FROM "upkeep" WHERE "name" LIKE 'damage check %';
