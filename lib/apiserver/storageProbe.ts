@@ -4,6 +4,7 @@ import { withDeadline } from '../core/time/withDeadline'
 import type { ApiClient } from './apiClient'
 import { type ApiResource, pathOf } from './apiEvent'
 import { StatusError } from './callFailure'
+import { parseJson, revisionOf } from './parseObject'
 import type { SameConnection } from './sharedConnections'
 
 /** Two requests that show whether an API server can use etcd. A watch cannot, because the cache serves it (ADR 0070). */
@@ -22,10 +23,14 @@ const failedCheck = /^\[-\]etcd(-readiness)? failed/m
 const maxCheckBytes = 64 * 1024
 const metadataOnly = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json'
 
-/** A list without a resourceVersion needs etcd's current revision, even if the cache supplies the objects. */
-export async function readFromStorage(client: ApiClient, resource: ApiResource, context: ProbeContext): Promise<void> {
+/** Returns etcd's current revision. A list without a resourceVersion needs it, even if the cache supplies the objects. */
+export async function readFromStorage(
+  client: ApiClient,
+  resource: ApiResource,
+  context: ProbeContext,
+): Promise<bigint> {
   const query = { limit: '1', timeout: `${serverTimeoutS}s` }
-  await withDeadline(context, readDeadlineMs, (signal) =>
+  const list = await withDeadline(context, readDeadlineMs, (signal) =>
     client.text(pathOf(resource), query, signal, metadataOnly).catch((error: unknown) => {
       // The usual message has the path, whose namespace not every viewer of the cluster's status may see.
       if (error instanceof StatusError) throw new AppError(error.code, `A list returned status ${error.status}.`)
@@ -33,6 +38,7 @@ export async function readFromStorage(client: ApiClient, resource: ApiResource, 
       throw new AppError('UNREACHABLE', `The apiserver did not respond within ${readDeadlineMs / 1000} s.`)
     }),
   )
+  return revisionOf(parseJson(list, 'a list'))
 }
 
 /**

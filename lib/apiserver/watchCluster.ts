@@ -2,7 +2,7 @@ import { AppError, errorMessage } from '../core/errors'
 import { minBigInt } from '../core/int64'
 import { linkedAbort } from '../core/time/linkedAbort'
 import { Waker } from '../core/time/scheduler'
-import { type ObjectEvent, pathOf, resourceName } from './apiEvent'
+import { type ApiResource, type ObjectEvent, pathOf, resourceName } from './apiEvent'
 import { rolledBackError, StatusError } from './callFailure'
 import { createLimiter } from './concurrency'
 import { isAboutResource } from './failureCause'
@@ -31,11 +31,14 @@ export interface WatchClusterOptions extends Streams, ReadContext, Pick<FollowCo
   readonly rediscover: (watched: ReadonlyMap<string, ObjectStream>, absent: Position) => Promise<Streams>
   /** Whether the recorded history has a change at this revision. */
   readonly hasChangeAt: (revision: bigint) => Promise<boolean>
+  /** Called for each live event of a Lease as it arrives, before it waits for earlier revisions. */
+  readonly onLease?: ((event: ObjectEvent, receivedAtMs: number) => void) | undefined
   readonly random?: () => number
 }
 
 /** A change to one of these resources can add or remove other resources. */
 const definitions = new Set(['customresourcedefinitions', 'apiservices'])
+const isLease = ({ group, plural }: ApiResource) => plural === 'leases' && group === 'coordination.k8s.io'
 /** The resource that holds CRDs. Each CRD has the same name as the resource that it defines. */
 export const definitionsName = 'customresourcedefinitions.apiextensions.k8s.io'
 
@@ -150,6 +153,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
     const bytes = event.key.byteLength + event.value.byteLength
     merger.push(name, { ...event, receivedAtMs, catchingUp }, bytes, receivedAtMs)
     progress.noteEvent(name, event.modRevision, catchingUp, receivedAtMs)
+    if (!catchingUp && isLease(stream.resource)) options.onLease?.(event, receivedAtMs)
     if (stream.frontier > 0n) stream.knownAtMs = receivedAtMs
     if (event.modRevision > newest) newest = event.modRevision
     if (definitions.has(stream.resource.plural)) discoverIn(limits.discoverSoonMs)

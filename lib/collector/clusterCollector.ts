@@ -30,12 +30,14 @@ import type { Ingest } from './ingest/ingest'
 import { MemberSight } from './memberSight'
 import { type MembersView, startMembers } from './members'
 import { withLastKnown } from './members/lastKnown'
+import { intervalMsOf } from './members/memberWatch'
 import type { NamedMetrics } from './members/metrics/namedMetrics'
 import { followMissedElections } from './members/missedElections'
 import { withScrapedMembers } from './members/scraped/withScrapedMembers'
 import type { Overload } from './overload'
 import { createPeriodicWrites, writeIntervalMs } from './periodicWrites'
 import type { PrometheusSource, StartPrometheus } from './prometheusSource'
+import { HeadTimeline } from './recording/headTimeline'
 import { RenewalTracker } from './recording/renewalTracker'
 import { scopedSource } from './recording/scopedSource'
 import { superviseRecording } from './recording/superviseRecording'
@@ -140,11 +142,20 @@ async function collectOwned(
   if (stored?.prometheus && settings.prometheus === undefined) confirmations.forget('metrics')
   const silence = new WriteSilence(settings.kubernetesPrefixes, stored, settings.scope)
   const renewals = new RenewalTracker(settings.kubernetesPrefixes, () => void noteActivity(clock.nowMs()), silence)
+  const commitIntervalMs = settings.commitIntervalMs ?? clusterDefaults.commitIntervalMs
+  const heads = new HeadTimeline(clock)
+  const notePolled = (revision: bigint, fromMs: number) =>
+    heads.note({ revision, fromMs, toMs: clock.nowMs(), intervalMs: intervalMsOf('status', settings, overload) })
 
   const newClient = () => createApiClient({ settings: kubernetesOf(settings), clock, limits: apiLimits })
   const evidence =
     sourceOf(settings) === 'apiserver'
-      ? new ReadEvidence({ newClient, clock, log: (message, level) => log(`${settings.name}: ${message}`, level) })
+      ? new ReadEvidence({
+          newClient,
+          heads,
+          clock,
+          log: (message, level) => log(`${settings.name}: ${message}`, level),
+        })
       : undefined
   const guard =
     evidence &&
@@ -226,12 +237,16 @@ async function collectOwned(
       onView: () => {
         if (snapshot.hasChanged()) periodicWrites.now()
       },
+      onHead: notePolled,
       onAuthSigns: (signs) => auth.noteScrape(signs),
       slot: cluster.id,
       overload,
     })
   const freshness = createFreshnessEvidence({
     confirmations,
+    heads,
+    renewals,
+    commitIntervalMs,
     silence,
     status,
     members,
@@ -350,7 +365,9 @@ async function collectOwned(
       },
       durable(progress) {
         status.durable(progress)
-        if (progress.changes > 0 && !progress.catchingUp) freshness.noteChange(clock.nowMs() - progress.lagMs)
+        heads.forgetThrough(progress.through)
+        if (progress.changes > 0 && !progress.catchingUp && !progress.isLate)
+          freshness.noteChange(clock.nowMs() - progress.lagMs)
         if (progress.renewals === 'only') return
         periodicWrites.soon()
         // The evidence dates from the arrival of the events, because the member may have died before the commit.
@@ -362,15 +379,17 @@ async function collectOwned(
       ...owned,
       status: forwardingStatus,
       lastPause: overload.lastPause,
-      knownUntil: () => ({ atMs: confirmations.atMs('keys'), isOverdue: confirmations.isOverdue('keys') }),
+      knownUntilMs: () => confirmations.atMs('keys'),
+      heads,
       members,
       changeWriter: ingest,
       hold: new WatchHold(),
     }
     const { headRevision, newestRevision, hasDiverged } = members
+    const headObserver = { note: notePolled, untilDueMs: () => heads.untilDueMs() }
     const source =
       api === null || evidence === undefined || guard === undefined
-        ? createEtcdSource({ ...recording, membership, headRevision, newestRevision, hasDiverged })
+        ? createEtcdSource({ ...recording, membership, headRevision, newestRevision, hasDiverged, headObserver })
         : evidence.observe(
             guard.observe(
               createApiSource({
@@ -379,6 +398,8 @@ async function collectOwned(
                 kubernetes: kubernetesOf(settings),
                 client: guard.client,
                 onHeadRead: evidence.headWasRead,
+                onHead: evidence.noteHead,
+                onLease: evidence.noteLease,
                 unreadableBefore: api.view()?.unreadable ?? stored?.unreadable,
               }),
             ),
@@ -389,7 +410,7 @@ async function collectOwned(
       {
         ...recording,
         scope,
-        commitIntervalMs: settings.commitIntervalMs ?? clusterDefaults.commitIntervalMs,
+        commitIntervalMs,
         // A configured interval applies to renewals too.
         renewals: { tracker: renewals, clock, canWait: settings.commitIntervalMs === undefined },
       },

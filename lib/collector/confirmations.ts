@@ -8,7 +8,6 @@ import {
   type UnreadableResource,
 } from '../contract'
 import { timeOf } from '../core/time/instant'
-import type { CollectorView } from './collectorStatus'
 
 type Part = 'keys' | 'members' | 'metrics'
 type Stored = Pick<ClusterSnapshot, 'confirmed' | 'outdatedResources' | 'lastSeen' | 'unreadable'>
@@ -28,12 +27,6 @@ export class Confirmations {
   #listed: ReadonlySet<string> | null = null
   /** Until when the other resources are known. */
   #watchedMs: number | undefined
-  /** A head revision that is not stored yet. A busy cluster's newest one never is. */
-  #awaited: { readonly revision: bigint; readonly atMs: number } | null = null
-  #hasSeenHead = false
-  #hasLostHead = false
-  /** The period in which changes have kept arriving although the polls get no head revision. */
-  #unpolled: { readonly fromMs: number; readonly toMs: number } | null = null
 
   constructor(
     private readonly nowMs: () => number,
@@ -81,35 +74,6 @@ export class Confirmations {
   isOverdue(part: Part): boolean {
     const atMs = this.#atMs.get(part)
     return atMs !== undefined && this.nowMs() - atMs > this.maxAgeMs(part)
-  }
-
-  /**
-   * A change keeps a recording current, but cannot make it so, because it may have waited in a socket all night. If
-   * the polls fail, a steady flow of changes takes their place.
-   */
-  noteChange(receivedMs: number): void {
-    const [flow, limitMs] = [this.#unpolled, this.maxAgeMs('keys')]
-    const fromMs = flow !== null && receivedMs - flow.toMs <= limitMs ? flow.fromMs : receivedMs
-    this.#unpolled = this.#hasLostHead ? { fromMs, toMs: receivedMs } : null
-    if (!this.isOverdue('keys') || receivedMs - fromMs > limitMs) this.confirm('keys', receivedMs)
-  }
-
-  /** etcd's keys are known until the start of the last poll whose head revision is stored. */
-  notePoll(view: Pick<CollectorView, 'state' | 'headRevision' | 'storedRevision'>, polledMs: number | null): void {
-    const { state, headRevision: head, storedRevision: stored } = view
-    this.#hasSeenHead ||= head !== null
-    this.#hasLostHead = head === null
-    if ((state !== 'live' && state !== 'backfilling') || stored === null || polledMs === null) {
-      this.#awaited = null
-      return
-    }
-    if (this.#awaited !== null && stored >= this.#awaited.revision) {
-      this.confirm('keys', this.#awaited.atMs)
-      this.#awaited = null
-    }
-    // If no member has ever reported a revision, the open watch is the only evidence that there can be.
-    if (head === null ? !this.#hasSeenHead && state === 'live' : stored >= head) this.confirm('keys', polledMs)
-    else if (head !== null) this.#awaited ??= { revision: head, atMs: polledMs }
   }
 
   /** A resource is known until its watch had caught up, and no longer than the API server could read etcd. */

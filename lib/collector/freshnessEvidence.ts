@@ -1,26 +1,36 @@
 import type { LostSight } from '../contract'
 import type { Clock } from '../core/clock'
 import { limits } from '../core/cluster/limits'
+import { timeOf } from '../core/time/instant'
+import type { ReadEvidence } from './apiserver/readEvidence'
 import type { WatchGuard } from './apiserver/watchGuard'
-import type { CollectorStatus, SourceEvidence } from './collectorStatus'
+import type { CollectorStatus, CollectorView } from './collectorStatus'
 import type { Confirmations } from './confirmations'
 import type { MemberSight } from './memberSight'
 import type { MembersView, MemberWatch } from './members'
+import { exactWithinMs, type HeadTimeline } from './recording/headTimeline'
+import type { RenewalTracker } from './recording/renewalTracker'
 import type { WriteSilence } from './recording/writeSilence'
 import { recordingSamples, seesRenewals, sightSamples, silenceSamples } from './recordingSamples'
 
 /** A silence that an earlier collector reported had lasted at least this long. */
 const minSilenceMs = limits.writeSilenceSeconds.warning * 1000
 
+/** A change needs this long from its arrival to its commit, besides the commit interval. */
+const storingMs = 1_000
+
 interface Parts {
   readonly confirmations: Confirmations
+  readonly heads: HeadTimeline
+  readonly renewals: Pick<RenewalTracker, 'completeThrough'>
+  readonly commitIntervalMs: number
   readonly silence: WriteSilence
   readonly status: Pick<CollectorStatus, 'view'>
   readonly members: Pick<MemberWatch, 'view' | 'headRevision' | 'polledMs' | 'scrapedMs'>
   /** Absent on a direct connection. */
   readonly guard: Pick<WatchGuard, 'reopen'> | undefined
   /** Absent on a direct connection. */
-  readonly evidence: SourceEvidence | undefined
+  readonly evidence: Pick<ReadEvidence, 'readMs' | 'hasBacklog'> | undefined
   readonly sight: MemberSight
   readonly lostInPrometheus: () => LostSight | null
   readonly clock: Clock
@@ -28,7 +38,7 @@ interface Parts {
 
 /** Gathers the fields of the status document from which `freshnessOf` answers, and the matching samples. */
 export function createFreshnessEvidence(parts: Parts) {
-  const { confirmations, silence, status, members, guard, evidence, sight, clock } = parts
+  const { confirmations, heads, renewals, silence, status, members, guard, evidence, sight, clock } = parts
   if (members.polledMs === undefined && confirmations.atMs('members') !== undefined) {
     confirmations.forget('members')
     confirmations.forget('metrics')
@@ -46,13 +56,34 @@ export function createFreshnessEvidence(parts: Parts) {
     return { members: view?.members.map(({ name, id }) => name || id) ?? [], cause }
   }
 
+  /** Until when the history is complete, if a working recording would be further. */
+  function behindSinceMs({ storedRevision, lagMs }: CollectorView): number | undefined {
+    if (storedRevision === null) return undefined
+    const graceMs = parts.commitIntervalMs + storingMs
+    // No watch of an API server has every revision, so one that is missing proves a backlog only with other signs.
+    const knownMs = confirmations.atMs('keys')
+    const isStored = lagMs === null || lagMs <= exactWithinMs + graceMs || clock.nowMs() - (knownMs ?? 0) < lagMs
+    const isComplete = evidence?.hasBacklog === false && isStored
+    const through = isComplete ? undefined : renewals.completeThrough(storedRevision)
+    if (heads.knownUntilMs(through) !== undefined) return heads.behindSinceMs(through, graceMs)
+    // This collector has not yet reached the first revision that it saw.
+    return knownMs !== undefined && clock.nowMs() - knownMs > exactWithinMs + graceMs ? knownMs : undefined
+  }
+
   function toStored() {
     const [recording, view] = [status.view(members.headRevision()), members.view()]
     const [nowMs, polledMs] = [clock.nowMs(), members.polledMs?.() ?? null]
     // The first read of a cluster is its own evidence.
     if (recording.state === 'live' && confirmations.atMs('keys') === undefined)
       confirmations.confirm('keys', recording.sinceMs)
-    if (guard === undefined) confirmations.notePoll(recording, polledMs)
+    const isRecording = recording.state === 'live' || recording.state === 'backfilling'
+    const { storedRevision, headRevision } = recording
+    if (guard === undefined && isRecording && storedRevision !== null) {
+      const areOnlyWaiting = headRevision !== null && headRevision <= storedRevision
+      const through = areOnlyWaiting ? renewals.completeThrough(storedRevision) : storedRevision
+      confirmations.confirm('keys', heads.knownUntilMs(through))
+    }
+    const behindMs = isRecording ? behindSinceMs(recording) : undefined
     for (const { id, observed, healthy } of view?.members ?? []) {
       if (observed || healthy) confirmations.confirm('members', polledMs)
       confirmations.confirm('metrics', members.scrapedMs(id))
@@ -62,7 +93,6 @@ export function createFreshnessEvidence(parts: Parts) {
     if (confirmations.hasLostPermissions && !hadLostPermissions) guard?.reopen()
     hadLostPermissions = confirmations.hasLostPermissions
 
-    const isRecording = recording.state === 'live' || recording.state === 'backfilling'
     const reachedMs = evidence === undefined ? nowMs : evidence.readMs
     const seen = sight.check({
       nowMs,
@@ -78,7 +108,12 @@ export function createFreshnessEvidence(parts: Parts) {
     if (sinceMs !== null && stopped === null) guard?.reopen()
     const seenMs = isCurrent ? nowMs : (stopped?.seenMs ?? confirmations.atMs('keys') ?? nowMs)
     stopped = sinceMs === null ? null : { sinceMs, seenMs: Math.max(seenMs, sinceMs + minSilenceMs) }
-    return { ...stored, ...seen, ...silence.toStored() }
+    return {
+      ...stored,
+      ...seen,
+      ...silence.toStored(),
+      ...(behindMs !== undefined && { behindSince: timeOf(behindMs) }),
+    }
   }
 
   return {
@@ -94,7 +129,6 @@ export function createFreshnessEvidence(parts: Parts) {
     /** Takes note of a new change. A backlog does not count. */
     noteChange(receivedMs: number): void {
       writtenMs = receivedMs
-      confirmations.noteChange(receivedMs)
     },
     /** The API server's own metrics are no substitute for those of known members. */
     noteApiScrape(atMs: number): void {

@@ -17,6 +17,7 @@ export { type AccessSurvey, isAuthError, surveyAccess } from './reads/surveyAcce
 export { surveyLeases } from './reads/surveyLeases'
 export { historyTooLarge } from './watch/historyTooLarge'
 export { isUnconfirmed, type MajorityOptions, majorityRevision, unconfirmedError } from './watch/majority'
+export type { HeadObserver } from './watch/watchEndpoint'
 export { WatchHold } from './watch/watchHold'
 export type { WatchItem } from './watch/watchItem'
 export type { WatchLimits } from './watch/watchLimits'

@@ -9,6 +9,7 @@ import { shortOrLong } from '../support/longRun'
 import { freshDatabase } from '../unit/store/testDatabase'
 import { openApiWorlds } from './support/api/apiWorld'
 import { openSharedDatabase, runWorld, type SharedDatabase } from './support/runWorld'
+import { checkDelays } from './support/times/checkDelays'
 import { violationsOf } from './support/times/oracle'
 import { apiSource, etcdSource, type Played, play } from './support/times/play'
 
@@ -101,3 +102,7 @@ it.each([
   }
   expect(Math.min(...Object.values(totals))).toBeGreaterThan(5)
 })
+
+it('dates no change falsely in hangs and backlogs of 1 to 40 seconds', { timeout: 600_000 }, () =>
+  checkDelays({ source: 'etcd', exactMs: 3_000 }, [1_000, 8_000, 40_000]),
+)

@@ -6,8 +6,8 @@ import type { ClusterRow } from '../../store'
 const stuckAfterMs = 30_000
 
 /**
- * Gives rules the server's freshness answer, with one exception: a recording that lags but keeps advancing holds
- * nothing. A flood of writes would otherwise mute the very rules that report it.
+ * Gives rules the server's freshness answer, with one exception: a recording that lags briefly or keeps advancing
+ * holds nothing. A flood of writes would otherwise mute the very rules that report it.
  */
 export class RuleFreshness {
   #lag: { readonly sinceMs: number; asOf: string; advancedMs: number; seenMs: number } | null = null
@@ -17,8 +17,10 @@ export class RuleFreshness {
     if (!row?.snapshot) return null
     const freshness = freshnessOf(row, nowMs)
     const { keys, ...others } = freshness
-    if (keys?.reason !== 'behind' || nowMs - (this.#lag?.seenMs ?? nowMs) > stuckAfterMs) this.#lag = null
+    const isLong = keys?.reason === 'behind' && nowMs - Date.parse(keys.asOf) >= stuckAfterMs
+    if (!isLong || nowMs - (this.#lag?.seenMs ?? nowMs) > stuckAfterMs) this.#lag = null
     if (keys?.reason !== 'behind') return freshness
+    if (!isLong) return others
     this.#lag ??= { sinceMs: nowMs, asOf: keys.asOf, advancedMs: nowMs, seenMs: nowMs }
     const lag = this.#lag
     if (keys.asOf > lag.asOf) lag.advancedMs = nowMs

@@ -44,9 +44,11 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
   return {
     async contact(signal) {
       const unguarded = { client, limits, clock, signal }
+      const sentMs = clock.nowMs()
       const found = await takeInventory(settings, unguarded)
       options.onHeadRead?.(found.head.candidates)
       const head = found.head.latest
+      options.onHead?.(head, sentMs)
       const destination = client.destination()
       const readId = () => clusterIdOf({ ...unguarded, compareWith: found.head.read })
       const guard = new ClusterGuard(client, async () => !hasReadId || (await readId()) === clusterId)

@@ -1,15 +1,17 @@
 import type { ApiClient, ApiResource } from '../../apiserver'
+import type { ObjectEvent } from '../../apiserver/apiEvent'
 import { isDeniedOrMissing } from '../../apiserver/callFailure'
 import { readFromStorage, storageCheck } from '../../apiserver/storageProbe'
 import { storageFailureMessage } from '../../contract'
 import type { Clock } from '../../core/clock'
 import { errorMessage } from '../../core/errors'
 import type { Log } from '../../core/log'
+import { Waker } from '../../core/time/scheduler'
 import type { SourceEvidence } from '../collectorStatus'
+import { exactWithinMs, type HeadTimeline } from '../recording/headTimeline'
 import type { RecordSource } from '../recording/recordSource'
+import { LeaseClocks, probeIntervalMs } from './leaseClocks'
 
-/** A probe starts after this long without a change. Controllers renew their Leases every two seconds. */
-const quietMs = 10_000
 /** Before a failure is reported, this many further connections must fail too. Each may reach another API server. */
 const otherConnections = 8
 /** One broken resource must not be taken for a broken cluster. */
@@ -26,11 +28,12 @@ const namespaces: ApiResource = {
 
 interface Options {
   readonly newClient: () => ApiClient
+  readonly heads: HeadTimeline
   readonly clock: Clock
   readonly log: Log
 }
 
-/** Tracks when an API server last proved that it can read etcd, and probes it if the watches are silent (ADR 0070). */
+/** Tracks when an API server last proved that it can read etcd, and probes it if a reading of its revision is due (ADR 0070). */
 export class ReadEvidence implements SourceEvidence {
   /** The watches must use this client. Their connections can be the only ones that a load balancer still serves. */
   readonly client: ApiClient
@@ -39,9 +42,16 @@ export class ReadEvidence implements SourceEvidence {
   storageFailsSinceMs: number | null = null
   /** The one that is probed comes first. */
   #resources: readonly ApiResource[] = [namespaces]
+  readonly #leases: LeaseClocks
+  #waker: Waker | undefined
+  /** When the next probe is planned, unless the last one has failed. */
+  #dueMs = Number.NEGATIVE_INFINITY
+  #receivedMs = Number.NEGATIVE_INFINITY
+  #lateMs = Number.NEGATIVE_INFINITY
 
   constructor(private readonly options: Options) {
     this.client = options.newClient()
+    this.#leases = new LeaseClocks(options.heads)
   }
 
   /** Takes note of a read of the head revision, and of the resources from which it can be read. */
@@ -50,9 +60,25 @@ export class ReadEvidence implements SourceEvidence {
     this.#confirm(this.options.clock.nowMs())
   }
 
+  readonly noteHead = (revision: bigint, sentMs: number): void => {
+    const { heads, clock } = this.options
+    heads.note({ revision, fromMs: sentMs, toMs: clock.nowMs(), intervalMs: this.#leases.intervalAt(sentMs) })
+  }
+
+  /** A renewal can shorten the time until the next reading is due. */
+  readonly noteLease = (event: ObjectEvent, receivedAtMs: number): void => {
+    this.#leases.note(event, receivedAtMs)
+    if (receivedAtMs + this.options.heads.untilDueMs() < this.#dueMs) this.#waker?.wake()
+  }
+
+  /** Whether the changes have been arriving late. */
+  get hasBacklog(): boolean {
+    return Math.abs(this.options.clock.nowMs() - this.#lateMs) < probeIntervalMs
+  }
+
   /** Takes note of a source's new changes. Bookmarks and a backlog prove nothing, because they come from the cache. */
   observe(source: RecordSource): RecordSource {
-    const confirm = (atMs: number) => this.#confirm(atMs)
+    const noteChange = (revision: bigint, receivedMs: number) => this.#noteChange(revision, receivedMs)
     return {
       async contact(signal) {
         const contact = await source.contact(signal)
@@ -60,7 +86,7 @@ export class ReadEvidence implements SourceEvidence {
           ...contact,
           async *watch(cursor, until) {
             for await (const item of contact.watch(cursor, until)) {
-              if (item.kind === 'events' && !item.catchingUp) confirm(item.receivedAtMs)
+              if (item.kind === 'events' && !item.catchingUp) noteChange(item.through, item.receivedAtMs)
               yield item
             }
           },
@@ -70,16 +96,28 @@ export class ReadEvidence implements SourceEvidence {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { clock } = this.options
-    for (let waitMs = quietMs; !signal.aborted;) {
-      await clock.sleep(waitMs, signal)
-      if (!signal.aborted && this.#untilQuietMs() <= 0) await this.#probe(signal)
-      waitMs = this.#untilQuietMs() > 0 ? Math.min(quietMs, this.#untilQuietMs()) : quietMs
+    const { clock, heads } = this.options
+    const waker = new Waker(clock, signal)
+    this.#waker = waker
+    await clock.sleep(probeIntervalMs, signal)
+    while (!signal.aborted) {
+      const [knownMs, waitMs] = [heads.knownUntilMs(), heads.untilDueMs()]
+      this.#dueMs = waitMs > 0 ? clock.nowMs() + waitMs : Number.NEGATIVE_INFINITY
+      if (waitMs > 0) await waker.sleep(waitMs)
+      else {
+        await this.#probe(signal)
+        if (heads.knownUntilMs() === knownMs) await waker.sleep(probeIntervalMs)
+      }
     }
   }
 
-  #untilQuietMs(): number {
-    return this.readMs === null ? 0 : this.readMs + quietMs - this.options.clock.nowMs()
+  #noteChange(revision: bigint, receivedMs: number): void {
+    const { atMs, fromMs } = this.options.heads.timeOf(revision, receivedMs)
+    if (fromMs === undefined) this.#confirm(atMs)
+    this.#lateMs = fromMs === undefined ? Number.NEGATIVE_INFINITY : receivedMs
+    // A link that has hung works again, so a failed probe is worth repeating now.
+    if (fromMs !== undefined && receivedMs - this.#receivedMs > exactWithinMs) this.#waker?.wake()
+    this.#receivedMs = receivedMs
   }
 
   /** One failure proves nothing, because a server may be restarting, or this process may have been paused. */
@@ -93,7 +131,7 @@ export class ReadEvidence implements SourceEvidence {
     const read = async (resource: ApiResource) => {
       const atMs = clock.nowMs()
       try {
-        await readFromStorage(client, resource, context)
+        this.noteHead(await readFromStorage(client, resource, context), atMs)
         this.#confirm(atMs)
         return { isDenied: false }
       } catch (error) {

@@ -1,4 +1,5 @@
 import type { ApiClient, ApiLimits, ApiResource, ResourceFailures } from '../../apiserver'
+import type { ObjectEvent } from '../../apiserver/apiEvent'
 import type { ClusterSettings, KubernetesSettings } from '../../config/settings'
 import type { UnreadableResource } from '../../contract'
 import type { Clock } from '../../core/clock'
@@ -23,6 +24,9 @@ export interface ApiSourceOptions {
   readonly client?: ApiClient
   /** Called at each contact. The resource that was read comes first. */
   readonly onHeadRead?: (candidates: readonly ApiResource[]) => void
+  /** Called with the cluster's revision, and the time at which it was requested. */
+  readonly onHead?: (revision: bigint, sentMs: number) => void
+  readonly onLease?: (event: ObjectEvent, receivedAtMs: number) => void
 }
 
 export interface SourceContext extends ApiSourceOptions {

@@ -114,9 +114,11 @@ export async function* watchSession(
       return reader.latest
     },
     async read() {
+      const sentMs = clock.nowMs()
       const revision = await reader.read()
       const bump = revisionBump(source.status.lastSeen().get(cursor.epoch), revision, clock.nowMs())
       if (bump !== null) throw new RestoredError(bump)
+      source.onHead?.(revision, sentMs)
       return revision
     },
   }
@@ -128,6 +130,7 @@ export async function* watchSession(
     streams,
     gone,
     failures,
+    onLease: source.onLease,
     async hasChangeAt(revision) {
       const [newest] = await writer.lastChanged(cluster, cursor.epoch, revision, 1)
       return newest?.revision === revision && !newest.isDelete

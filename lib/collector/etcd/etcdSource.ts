@@ -8,6 +8,7 @@ import {
   connectMember,
   findCompactRevision,
   foreignCluster,
+  type HeadObserver,
   historyTooLarge,
   isUnconfirmed,
   linearizableRead,
@@ -38,6 +39,7 @@ export interface EtcdSourceOptions extends Pick<MajorityOptions, 'newestRevision
   /** Supplies the URLs of discovered members. Without it, only the configured endpoints are used. */
   readonly membership?: Membership
   readonly hold?: WatchHold
+  readonly headObserver?: HeadObserver
   /** Returns the newest revision that a majority of members has reached, or null if it is unknown. */
   readonly headRevision: () => bigint | null
   readonly clock: Clock
@@ -199,6 +201,7 @@ async function* watch(
     newestRevision,
     hasDiverged,
     hold: options.hold,
+    heads: options.headObserver,
     async continues(connection, header, through, ended) {
       // Wait until `through` is stored or the watch ends. With one watch per prefix, `through` may never be stored.
       while (!ended.aborted && (await writer.cursor(cluster)).revision < through) await clock.sleep(cursorPollMs, ended)

@@ -33,6 +33,7 @@ import { MetricsScraper } from './metrics/metricsScraper'
 import { type NamedMetrics, noNamedMetrics } from './metrics/namedMetrics'
 import { quorumSamples } from './metrics/quorumSamples'
 import { stallSample, statusSamples } from './metrics/statusSamples'
+import { headOfMajority, reportingReads } from './polledHeads'
 import { degradationOf } from './polling/degradation'
 import { expireHealth } from './polling/expireHealth'
 import type { KnownMember } from './polling/knownMembers'
@@ -74,6 +75,8 @@ export interface MemberWatchOptions {
   readonly membership?: Membership
   readonly namedMetrics?: () => NamedMetrics
   readonly onView: (view: MembersView) => void
+  /** Called with the cluster's revision, and the time at which it was requested. */
+  readonly onHead?: (revision: bigint, sentMs: number) => void
   readonly onAuthSigns?: (signs: AuthSigns) => void
   /** An integer that offsets this cluster's polls and scrapes from those of other clusters. See `untilSlotMs`. */
   readonly slot?: number
@@ -113,6 +116,16 @@ export interface MemberWatch {
 /** At most this many sample writes wait for the database. Further samples are dropped, leaving a gap in the charts. */
 const maxPendingSamples = 120
 
+/** The present interval of polls or scrapes. One that the user has set does not adapt. */
+export function intervalMsOf(
+  job: 'status' | 'metrics',
+  settings: ClusterSettings,
+  overload: Pick<Overload, 'pollSlowdown' | 'intervalFactor'>,
+): number {
+  const factor = job === 'status' ? overload.pollSlowdown() : overload.intervalFactor()
+  return (settings.fixedIntervals?.includes(job) ? 1 : factor) * settings[`${job}IntervalMs`]
+}
+
 export function startMembers(options: MemberWatchOptions): MemberWatch {
   const { settings, cluster, writer, clock, onView, membership, namedMetrics = () => noNamedMetrics } = options
   const { slot, overload = { pollSlowdown: () => 1, intervalFactor: () => 1 } } = options
@@ -130,7 +143,13 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     isOverloaded: () => slowdown() > 1,
   }
   const transport = options.transport ?? etcdTransport(settings, clock, namedMetrics, timing.isOverloaded)
-  const routes = new MemberRoutes(settings.endpoints, transport)
+  const routes = new MemberRoutes(
+    settings.endpoints,
+    reportingReads(transport, timing.nowMs, (header, sentMs) => {
+      const clusterId = membership?.clusterId ?? lastClusterId
+      if (options.onHead && header.clusterId === clusterId) options.onHead(header.revision, sentMs)
+    }),
+  )
   const pausedAfterMs = () => slowdown() * Math.max(pausedAfterMinMs, settings.statusIntervalMs * pausedAfterIntervals)
   const recorder = new MemberRecorder(cluster, writer, { pausedAfterMs, intervalFactor }, failureLog)
   const vitals = new VitalsTracker(transport, settings.metricsUrls, clock)
@@ -157,9 +176,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
 
   /** Returns the time until a periodic job is due again. `fromMs` is when its last run started. */
   function untilDueMs(interval: 'status' | 'metrics', fromMs: number): number {
-    const factorOf = interval === 'status' ? slowdown : intervalFactor
-    const factor = settings.fixedIntervals?.includes(interval) ? 1 : factorOf()
-    const intervalMs = factor * settings[`${interval}IntervalMs`]
+    const intervalMs = intervalMsOf(interval, settings, overload)
     const tookMs = timing.elapsedMs() - fromMs
     if (slot === undefined || tookMs >= intervalMs) return intervalMs - tookMs
     return untilSlotMs(clock.nowMs() - tookMs, intervalMs, slot) - tookMs
@@ -189,6 +206,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
       timing,
       responseTimeoutMs,
       pausedAfterMs,
+      intervalMs: () => intervalMsOf('status', settings, overload),
       resumed: await resumed(),
     })
     let fastPolls = 0
@@ -254,6 +272,8 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
       log(`cluster ID mismatch: ${endpoint} belongs to cluster ${found}, expected ${clusterId}`, 'warn')
     }
     latest = result
+    const head = result.read?.ok && result.leader?.readMs != null ? null : headOfMajority(result.observed)
+    if (head !== null) options.onHead?.(head.revision, head.sentMs)
     const voters = result.observed.members.filter(({ isLearner }) => !isLearner)
     if (voters.length > 0) hashChecker.noteMembers(voters.map(({ id }) => id))
     if (result.read?.ok) quickestReadMs = Math.min(quickestReadMs, result.read.latencyMs)

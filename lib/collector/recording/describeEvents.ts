@@ -5,6 +5,7 @@ import type { KeyEvent } from '../../etcd'
 import type { Described } from '../../kubernetes'
 import type { ChangeInput, ClusterRef, StoreWriter } from '../../store'
 import { mapInSlices, nextTurn } from '../ingest/slices'
+import type { WriteTime } from './headTimeline'
 import { backfillTimes, receivedLate } from './unobservedTimes'
 import { type Bounds, observedTime } from './writeTimes'
 
@@ -21,8 +22,10 @@ export interface EventTiming extends Bounds {
   readonly catchingUp: boolean
   /** Every write up to this time was stored before these events. */
   readonly knownUntilMs?: number | undefined
-  /** True if live events can have waited since `knownUntilMs`, as in the socket of a sleeping machine. */
-  readonly mayHaveWaited?: boolean | undefined
+  /** True if a reading of the cluster's revision proves `knownUntilMs`. */
+  readonly isPolled?: boolean
+  /** The live revisions whose arrival is not their time. */
+  readonly writeTimes?: ReadonlyMap<bigint, WriteTime>
   /** The system clock has just jumped, so the current time may be wrong. */
   readonly hasPendingJump?: boolean
   /** Overrides `receivedAtMs` for the revisions that it contains. */
@@ -67,11 +70,13 @@ export async function describeEvents(
   return events.map((event, i) => {
     ordinal = event.modRevision === revision ? ordinal + 1 : 0
     revision = event.modRevision
-    const observed = observedTime(receivedAt(event), lastAtMs, timing.hasPendingJump)
+    const { atMs = receivedAt(event), fromMs } = timing.writeTimes?.get(revision) ?? {}
+    const observed = observedTime(atMs, lastAtMs, timing.hasPendingJump)
     lastAtMs = observed.atMs
     const d = described[i] as Described
-    const mayHaveWaited = timing.mayHaveWaited && observed.atMs > (timing.knownUntilMs ?? 0)
-    const time = times?.[i] ?? (mayHaveWaited ? receivedLate(observed.atMs, timing.knownUntilMs) : observed)
+    const time =
+      times?.[i] ??
+      (fromMs === undefined ? observed : receivedLate(observed.atMs, { knownUntilMs: fromMs, isPolled: true }))
     return changeOf(event, d, { ordinal, origin: 'watch', ...time })
   })
 }

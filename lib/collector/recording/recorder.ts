@@ -11,6 +11,7 @@ import type { ClusterRef, Cursor, GapInput, Ownership } from '../../store'
 import type { ChangeWriter, TimestampState, WriteTarget } from '../ingest/changeWriter'
 import type { EventTiming } from './describeEvents'
 import { batchLimits, catchUpGatherMs, mergeDeliveries, transactionsOf, type WatchDelivery } from './eventBatch'
+import { exactWithinMs, type HeadTimeline, type WriteTime } from './headTimeline'
 import { createInbox } from './inbox'
 import { type RenewalTracker, renewalCommitMs } from './renewalTracker'
 import { type LookaheadItem, withLookahead } from './withLookahead'
@@ -28,6 +29,8 @@ export interface DurableProgress {
   /** The time from the arrival of the changes to their commit. The planned wait of renewals does not count. */
   readonly lagMs: number
   readonly catchingUp: boolean
+  /** True if the last change can have been written long before it arrived. */
+  readonly isLate?: boolean
   /** Set if the transaction began with renewals that waited, and says whether it stored anything else. */
   readonly renewals?: 'only' | 'first' | undefined
 }
@@ -53,8 +56,10 @@ export interface RecorderContext {
   readonly notAfterMs?: number | undefined
   /** The head revision and time before the last full keyspace read. Later revisions are dated at or after that time. */
   readonly earlierHead?: HeadAt | undefined
-  /** Until when every write is known to be stored, and whether that is longer ago than in a working recording. */
-  readonly knownUntil?: (() => { readonly atMs: number | undefined; readonly isOverdue: boolean }) | undefined
+  /** Until when every write is known to be stored. */
+  readonly knownUntilMs?: (() => number | undefined) | undefined
+  /** Without it, a live event is dated by its arrival. */
+  readonly heads?: Pick<HeadTimeline, 'timeOf' | 'knownUntilMs'> | undefined
   readonly lastPause?: (() => TimeSpan | null) | undefined
 }
 
@@ -73,8 +78,6 @@ export type SessionEnd = Extract<WatchItem, { kind: 'missing' | 'compacted' | 'r
 /** The capacity for events that arrive during one transaction. The stream is paused when it is full. */
 const inboxLimitBytes = 16 * 1024 * 1024
 
-/** A watch that has just opened is live before a poll has confirmed the recording. */
-const maxLiveDelayMs = 15_000
 /** What has waited in the socket during a pause of the process is read within this time. */
 const drainMs = 2_000
 
@@ -133,18 +136,6 @@ export async function recordSession(
   let timestamps: TimestampState = { lastAtMs: cursor.lastAtMs, hasTimestamps: false }
   let through = cursor.revision
   const target = (): WriteTarget => ({ cluster: context.cluster, epoch: cursor.epoch, ownership: context.ownership() })
-  let openedMs = context.nowMs()
-  function evidenceFor({ catchingUp, receivedAtMs, revisionTimes }: WatchDelivery) {
-    const { atMs, isOverdue = false } = context.knownUntil?.() ?? {}
-    if (catchingUp) return { knownUntilMs: atMs }
-    // A live event is newer than its watch.
-    const knownUntilMs = Math.max(atMs ?? 0, openedMs)
-    if (isOverdue && receivedAtMs - knownUntilMs > maxLiveDelayMs) return { knownUntilMs, mayHaveWaited: true }
-    const pause = context.lastPause?.()
-    const firstMs = revisionTimes?.values().next().value ?? receivedAtMs
-    const followsPause = pause && receivedAtMs > pause.fromMs && firstMs <= pause.toMs + drainMs
-    return followsPause ? { knownUntilMs: pause.fromMs, mayHaveWaited: true } : {}
-  }
   try {
     for (;;) {
       const items = await inbox.take()
@@ -163,22 +154,13 @@ export async function recordSession(
       }
       for (const item of deliveriesOf(items.map((one) => withCorrectedTime(one, context)))) {
         if ('kind' in item) {
-          if (item.kind === 'connection' && item.state === 'open') openedMs = context.nowMs()
           if (item.kind === 'connection') context.onConnection(item)
           else if (item.kind === 'missing' || item.kind === 'compacted' || item.kind === 'restored') end = item
           else await storeOutOfBand(item, through, timestamps, target(), context)
         } else {
           for (const transaction of transactionsOf(item)) {
             if (transaction.through <= through) continue
-            timestamps = await write(
-              transaction,
-              through,
-              timestamps,
-              target(),
-              context,
-              evidenceFor(transaction),
-              waited,
-            )
+            timestamps = await write(transaction, through, timestamps, target(), context, waited)
             through = transaction.through
             written += transaction.events.length
             catchingUp = transaction.catchingUp
@@ -264,13 +246,13 @@ function write(
   timestamps: TimestampState,
   target: WriteTarget,
   context: RecorderContext,
-  evidence: Pick<EventTiming, 'knownUntilMs' | 'mayHaveWaited'>,
   waited?: { readonly untilMs: number; readonly renewals: DurableProgress['renewals'] },
 ): Promise<TimestampState> {
   const attributes = { 'etcdscope.cluster': target.cluster.name, 'etcdscope.events': events.length }
   return traced('record batch', { attributes }, async () => {
     const hasPendingJump = (context.clock?.jumps?.pendingMs() ?? 0) !== 0
     const { notAfterMs, earlierHead } = context
+    const evidence = evidenceFor(delivery, events, context)
     const timing = { ...delivery, ...timestamps, notAfterMs, earlierHead, hasPendingJump, ...evidence }
     const { changes, ...next } = await context.changeWriter.append(target, {
       events,
@@ -281,9 +263,36 @@ function write(
     })
     const receivedMs = delivery.revisionTimes?.values().next().value ?? delivery.receivedAtMs
     const lagMs = changes === 0 ? 0 : context.nowMs() - Math.max(receivedMs, waited?.untilMs ?? 0)
-    context.onDurable({ through, changes, lagMs, catchingUp: delivery.catchingUp, renewals: waited?.renewals })
+    const isLate = evidence.writeTimes?.get(events.at(-1)?.modRevision ?? 0n)?.fromMs !== undefined
+    const { catchingUp } = delivery
+    context.onDurable({ through, changes, lagMs, catchingUp, renewals: waited?.renewals, ...(isLate && { isLate }) })
     return next
   })
+}
+
+function evidenceFor(
+  { catchingUp, receivedAtMs, revisionTimes }: Omit<WatchDelivery, 'events' | 'through'>,
+  events: readonly KeyEvent[],
+  { heads, knownUntilMs, lastPause }: RecorderContext,
+): Pick<EventTiming, 'knownUntilMs' | 'isPolled' | 'writeTimes'> {
+  if (catchingUp) {
+    const polledMs = heads?.knownUntilMs((events[0]?.modRevision ?? 0n) - 1n)
+    return polledMs === undefined ? { knownUntilMs: knownUntilMs?.() } : { knownUntilMs: polledMs, isPolled: true }
+  }
+  if (heads === undefined) return {}
+  const pause = lastPause?.()
+  const writeTimes = new Map<bigint, WriteTime>()
+  for (const { modRevision: revision } of events) {
+    const arrivedMs = revisionTimes?.get(revision) ?? receivedAtMs
+    let time = heads.timeOf(revision, arrivedMs)
+    // A pause of this process is known even if it lies between two readings.
+    if (time.fromMs === undefined && pause && arrivedMs > pause.fromMs && arrivedMs <= pause.toMs + drainMs) {
+      const fromMs = Math.max(pause.fromMs, heads.knownUntilMs(revision - 1n) ?? 0)
+      if (arrivedMs - fromMs > exactWithinMs) time = { fromMs, atMs: arrivedMs }
+    }
+    if (time.fromMs !== undefined || time.atMs !== arrivedMs) writeTimes.set(revision, time)
+  }
+  return { writeTimes }
 }
 
 function weightOf(item: SessionItem): number {

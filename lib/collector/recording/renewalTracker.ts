@@ -19,6 +19,8 @@ export class RenewalTracker {
   #run: { readonly after: bigint; readonly through: bigint } | null = null
   /** The revision before the renewals that are waiting. Null if none is waiting. */
   #waitingAfter: bigint | null = null
+  /** The latest run that has renewals. It outlasts `#run`, because they are still unstored when another write ends it. */
+  #renewed: { readonly after: bigint; readonly through: bigint } | null = null
 
   constructor(prefixes: readonly string[], onRenewal = () => {}, silence?: Pick<WriteSilence, 'note'>) {
     this.#recognizer = new RenewalRecognizer(prefixes)
@@ -44,6 +46,7 @@ export class RenewalTracker {
         : null
     if (item.kind === 'events' && run !== null && renewals?.length && renewals.length === item.events.length) {
       this.#run = { after: run.after, through: item.through }
+      this.#renewed = this.#run
       this.#waitingAfter ??= run.through
       this.#onRenewal()
       return true
@@ -51,6 +54,7 @@ export class RenewalTracker {
     // The keys can have changed in revisions that were not examined.
     if (renewals === null && item.kind !== 'progress') this.#recognizer.forget()
     const isLive = item.kind === 'progress' || (item.kind === 'events' && !item.catchingUp)
+    if (!isLive) this.#renewed = null
     this.#run = isLive ? { after: item.through, through: item.through } : null
     this.release()
     return false
@@ -64,6 +68,11 @@ export class RenewalTracker {
   /** True if the watch has delivered every revision in (after, through], and each was a renewal. */
   areAll(after: bigint, through: bigint): boolean {
     return this.#run !== null && this.#run.after <= after && through <= this.#run.through
+  }
+
+  /** Returns the revision up to which the history lacks nothing but renewals. */
+  completeThrough(stored: bigint): bigint {
+    return this.#renewed !== null && this.#renewed.after <= stored ? maxBigInt(stored, this.#renewed.through) : stored
   }
 
   /** Returns the revision that the history should have reached. Renewals count only once they are due. */

@@ -15,7 +15,7 @@ export interface ResyncContext {
   readonly nowMs: () => number
   /** For an archive, the latest time at which its contents can have been written. */
   readonly notAfterMs?: number | undefined
-  readonly knownUntil?: (() => { readonly atMs: number | undefined }) | undefined
+  readonly knownUntilMs?: (() => number | undefined) | undefined
 }
 
 /**
@@ -32,7 +32,7 @@ export async function resync(
 ): Promise<string | null> {
   const { changeWriter, cluster, ownership } = context
   const target = { cluster, epoch: cursor.epoch, ownership }
-  const knownUntilMs = context.knownUntil?.().atMs
+  const knownUntilMs = context.knownUntilMs?.()
   let fromKey: Uint8Array = new Uint8Array(0)
 
   for await (const page of pages) {

@@ -39,7 +39,8 @@ export interface RecordingContext {
   readonly commitIntervalMs?: number | undefined
   readonly renewals?: RecorderContext['renewals']
   readonly hold?: RecorderContext['hold']
-  readonly knownUntil?: RecorderContext['knownUntil']
+  readonly knownUntilMs?: RecorderContext['knownUntilMs']
+  readonly heads?: RecorderContext['heads']
   readonly lastPause?: RecorderContext['lastPause']
   /** If omitted, a backfill is never throttled. */
   readonly members?: Pick<MemberWatch, 'readLatency' | 'headRevision'> | undefined

@@ -8,11 +8,16 @@ type Time = Pick<ChangeInput, 'atMs' | 'atSource' | 'writtenBetween'>
 /** The timestamps of Kubernetes have whole seconds. */
 const resolutionMs = 1_000
 
-/** The time of a change about which only its receipt is known. */
-export const receivedLate = (atMs: number, knownUntilMs = 0): Time => ({
+interface Known {
+  readonly knownUntilMs?: number | undefined
+  readonly isPolled?: boolean
+}
+
+/** The time of a change about which only its latest possible time is known. */
+export const receivedLate = (atMs: number, { knownUntilMs = 0, isPolled }: Known): Time => ({
   atMs,
   atSource: 'bound',
-  writtenBetween: { fromMs: knownUntilMs, toMs: atMs },
+  writtenBetween: { fromMs: knownUntilMs, toMs: atMs, ...(isPolled && { isPolled }) },
 })
 
 /** A timestamp that the API server did not set for this write can be older, unless no earlier write had it. */
@@ -23,10 +28,10 @@ function isDated({ written }: TimedChange, atMs: number, beforeMs: number | null
 
 export function backfillTimes(
   changes: readonly (TimedChange & Pick<ChangeInput, 'significance'>)[],
-  bounds: Bounds & { readonly knownUntilMs?: number | undefined },
+  bounds: Bounds & Known,
 ): Time[] {
   const times = estimateWriteTimes(changes, bounds)
-  if (!usesTimestamps(changes, bounds)) return times.map((atMs) => receivedLate(atMs, bounds.knownUntilMs))
+  if (!usesTimestamps(changes, bounds)) return times.map((atMs) => receivedLate(atMs, bounds))
   const dated = new Set<bigint>()
   for (const [at, change] of changes.entries())
     if (isDated(change, times[at] ?? 0, times[at - 1] ?? bounds.lastAtMs)) dated.add(change.revision)

@@ -56,6 +56,8 @@ export const clusterSnapshot = z.object({
     .optional(),
   /** The evidence from which `freshnessOf` answers. Each collector continues that of its predecessor. */
   confirmed: confirmations.optional(),
+  /** Set as soon as the keys are known for less long than in a working recording. */
+  behindSince: time.optional(),
   /** The recorded resources that are known for less long than the other keys. */
   outdatedResources: z.array(outdatedResource).optional(),
   backfill: backfill.optional(),

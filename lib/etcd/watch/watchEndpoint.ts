@@ -29,6 +29,17 @@ const emptyRevision = 1n
 
 const progressEveryMs = 500
 
+/** Dates the events of a watch by reads of the cluster's revision. */
+export interface HeadObserver {
+  /** The time until the watch has to read the revision itself, because nothing else has. */
+  untilDueMs(): number
+  note(revision: bigint, sentMs: number): void
+}
+
+/** A poll that is due at the same time gets this long to make the watch's own read unnecessary. */
+const pollFirstMs = 300
+const minReadIntervalMs = 500
+
 export interface WatchAttempt extends Pick<RangeOutput, 'progress' | 'late'> {
   readonly connection: MemberConnection
   /** If undefined, the whole keyspace is watched. */
@@ -41,6 +52,7 @@ export interface WatchAttempt extends Pick<RangeOutput, 'progress' | 'late'> {
   readonly signal: AbortSignal
   /** Access to the other members, so that the watch can follow the majority. */
   readonly majority: MajorityOptions
+  readonly heads?: HeadObserver | undefined
   /** Returns null if this member continues the recorded history. */
   contradiction(header: ResponseHeader): Promise<Contradiction | null>
   /** True if no majority confirms this member's history up to the header's revision, and another member can be used. */
@@ -78,10 +90,12 @@ export async function watchAt(attempt: WatchAttempt): Promise<AttemptEnd> {
   const opened = { value: false }
   try {
     // The read is linearizable, so that a lagging or partitioned member cannot make the revision appear to decrease.
+    const sentMs = attempt.clock.nowMs()
     const header = await linearizableRead(connection, { signal })
     const contradiction = await attempt.contradiction(header)
     if (contradiction?.kind === 'restored') return contradiction
     if (contradiction) return { kind: 'failed', error: contradiction.error, opened: false }
+    attempt.heads?.note(header.revision, sentMs)
     return await runStream(attempt, header, opened)
   } catch (error) {
     if (signal.aborted) return { kind: 'aborted' }
@@ -157,6 +171,7 @@ async function runStream(
   try {
     assembly.start(header.revision)
     if (attempt.range) void requestProgress(stream, opened, clock, watchdog.signal)
+    readHeads(attempt, header.clusterId, watchdog.signal).catch(fail)
     detectStall({ attempt, stream, assembly, header, opened, silence, signal: watchdog.signal }).then(
       failed,
       (error) => {
@@ -179,6 +194,22 @@ async function requestProgress(stream: WatchStream, opened: { value: boolean }, 
     // Request no progress while the stream is paused. The queued responses would arrive together, and `RangeWatcher`
     // would count them as confirmations of each other.
     if (opened.value && !stream.paused) stream.send({ progress: true })
+  }
+}
+
+/** An open watch can outlive the polls, as when only new connections fail. Its own connection then replaces them. */
+async function readHeads({ heads, connection, clock }: WatchAttempt, clusterId: string, signal: AbortSignal) {
+  while (heads !== undefined && !signal.aborted) {
+    await clock.sleep(Math.max(minReadIntervalMs, heads.untilDueMs() + pollFirstMs), signal)
+    if (signal.aborted || heads.untilDueMs() > 0) continue
+    const sentMs = clock.nowMs()
+    try {
+      const header = await linearizableRead(connection, { signal })
+      if (header.clusterId === clusterId) heads.note(header.revision, sentMs)
+    } catch (error) {
+      // The stream and `detectStall` decide whether the watch has failed.
+      if (!signal.aborted && !(error instanceof AppError)) throw error
+    }
   }
 }
 

@@ -12,7 +12,7 @@ import type { ResponseHeader } from '../wire/header'
 import { defaultFragmentPlan, noFragments, planAfterFailure } from './fragments'
 import { ItemQueue } from './itemQueue'
 import { isUnconfirmed, type MajorityOptions, unconfirmedError } from './majority'
-import { type AttemptEnd, type Contradiction, type WatchAttempt, watchAt } from './watchEndpoint'
+import { type AttemptEnd, type Contradiction, type HeadObserver, type WatchAttempt, watchAt } from './watchEndpoint'
 import type { WatchHold } from './watchHold'
 import type { WatchItem } from './watchItem'
 import { defaultWatchLimits, type WatchLimits } from './watchLimits'
@@ -55,6 +55,7 @@ export interface WatchKeyspaceOptions extends Pick<MajorityOptions, 'headRevisio
   ) => Promise<string | null>
   readonly limits?: Partial<WatchLimits>
   readonly hold?: WatchHold | undefined
+  readonly heads?: HeadObserver | undefined
 }
 
 export async function* watchKeyspace(options: WatchKeyspaceOptions): AsyncGenerator<WatchItem, void, undefined> {
@@ -170,6 +171,7 @@ class WatchSession {
       clock,
       signal,
       majority: this.#majority,
+      heads: this.#options.heads,
       contradiction: (header) => this.#contradiction(connection, header),
       shouldSwitchMember: (header) => this.#shouldSwitchMember(endpoint, header),
       onOpen: (header) => {

@@ -12,8 +12,8 @@ import { stateCoverage } from './coverage'
 import { logSourceState } from './logSourceState'
 import { type RecordedSnapshot, snapshotOf, stalenessMessage } from './recordedSnapshot'
 
-/** A shorter backlog is shown only as the lag. */
-const maxCurrentLagMs = 30_000
+/** A log can be silent for this long. */
+const maxLogSilenceMs = 30_000
 
 /**
  * The one answer to "until when is this known?" (ADR 0074). It reads nothing. Without `logSources`, the logs are
@@ -64,13 +64,12 @@ const reasons = {
 function keysOf(row: ClusterRow, snapshot: RecordedSnapshot | null, state: keyof typeof reasons): Outdated | undefined {
   const reason = reasons[state]
   const confirmed = snapshot?.document.confirmed?.keys
-  const lagMs = snapshot?.document.lagMs ?? 0
-  if (reason === 'behind' && lagMs < maxCurrentLagMs && !confirmed?.isOverdue) return undefined
+  const behindSince = snapshot?.document.behindSince
+  if (reason === 'behind' && behindSince === undefined && !confirmed?.isOverdue) return undefined
   // An import, an archive and the status document of an earlier release have no confirmation.
   const knownMs = confirmed ? Date.parse(confirmed.at) : (stateCoverage(row, snapshot).at(-1)?.toMs ?? null)
   if (knownMs === null) return undefined
-  const storedMs = reason === 'behind' && snapshot !== null ? snapshot.atMs - lagMs : knownMs
-  return { asOf: timeOf(Math.min(knownMs, storedMs)), reason }
+  return { asOf: timeOf(Math.min(knownMs, behindSince === undefined ? knownMs : Date.parse(behindSince))), reason }
 }
 
 /** A resource that the cluster fails to serve, or that is not listed yet, counts even if it was never recorded, because its objects are missing. */
@@ -97,7 +96,7 @@ function logsOf(sources: readonly LogSourceRow[], nowMs: number, cutOff: Outdate
     if (error !== null) return lastLineMs === null ? [] : [lastLineMs]
     if (type !== 'pod' || cutOff === undefined) return []
     const heardMs = Math.max(lastLineMs ?? 0, Date.parse(cutOff.asOf))
-    return nowMs - heardMs < maxCurrentLagMs ? [] : [heardMs]
+    return nowMs - heardMs < maxLogSilenceMs ? [] : [heardMs]
   }
   // A source that has stopped while others are read belongs to a replaced Pod or an earlier configuration.
   const interruptedMs = running.flatMap(knownMs)

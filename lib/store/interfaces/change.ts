@@ -25,8 +25,8 @@ export interface ChangeInput {
   readonly leaseId: bigint
   readonly atMs: number
   readonly atSource: 'observed' | 'bound'
-  /** Set if the write was not observed and has no timestamp. The store narrows it to the known times before it. */
-  readonly writtenBetween?: TimeSpan | undefined
+  /** Set if the write was not observed and has no timestamp. The store narrows it to the known times before it, unless it is polled. */
+  readonly writtenBetween?: (TimeSpan & { readonly isPolled?: true }) | undefined
   readonly origin: 'watch' | 'resync'
   readonly resource: string | null
   readonly namespace: string | null

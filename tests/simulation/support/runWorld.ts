@@ -10,6 +10,7 @@ import { openReader, openWriter, type StoreReader, type StoreWriter } from '@/li
 import { clusterSettings } from '../../support/collector/collectorHarness'
 import { seededRandom } from '../../support/generators/seededRandom'
 import { FaultInjector } from './faultInjector'
+import { type Link, startLink } from './times/slowLink'
 import { installVirtualTime, type VirtualTime } from './virtualTime'
 
 /** One simulation: a simulated etcd and the production collector, running in virtual time. */
@@ -19,6 +20,8 @@ export interface World {
   readonly random: () => number
   /** The fault injector of each member, keyed by member name. */
   readonly faultInjectors: ReadonlyMap<string, FaultInjector>
+  /** The link to each member, if the plan has them. */
+  readonly links: readonly Link[]
   readonly recorder: Recorder
   readonly store: StoreFaults
   /** Adds a line to the log that is shown if the seed fails. */
@@ -36,6 +39,12 @@ export interface Recorder {
 export interface WorldPlan {
   readonly version?: string
   readonly isProxy?: boolean
+  /** The one prefix that `reader` may read. By default, it may read every key. */
+  readonly readable?: string
+  /** The collector also records the same etcd under this many other names. */
+  readonly otherClusters?: number
+  readonly limitMs?: number
+  readonly hasLinks?: boolean
   readonly fragmentBytes?: number
   readonly user?: 'reader' | 'root'
   /** The names of the members whose endpoints the collector is given. By default it is given all of them. */
@@ -119,7 +128,13 @@ export async function runWorld<T>(
       ...(plan.fragmentBytes === undefined ? {} : { fragmentBytes: plan.fragmentBytes }),
       faultsOf: (name) => faultInjectors.get(name) ?? new FaultInjector(random, false),
     })
-    if (plan.user !== undefined) enableAuth(etcd)
+    if (plan.user !== undefined) enableAuth(etcd, plan.readable)
+    const links = plan.hasLinks
+      ? await Promise.all(etcd.endpoints.map((url) => startLink(Number(new URL(url).port))))
+      : []
+    const endpoints = plan.hasLinks ? links.map(({ port }) => `http://127.0.0.1:${port}`) : etcd.endpoints
+    // The members advertise their links, or the collector would discover a way around them.
+    for (const [at, { config }] of etcd.cluster.members.entries()) Object.assign(config, { clientUrl: endpoints[at] })
     const store = { isFull: false, slowMs: 0 }
     const faultyWriter = withStoreFaults(database.writer, store)
     const recorder = createRecorder(
@@ -128,23 +143,25 @@ export async function runWorld<T>(
       cluster,
       note,
       {
-        ...clusterSettings(etcd.endpoints.filter((_, i) => plan.configured?.includes(memberNames[i] ?? '') ?? true)),
+        ...clusterSettings(endpoints.filter((_, i) => plan.configured?.includes(memberNames[i] ?? '') ?? true)),
         statusIntervalMs: 1_000,
         metricsIntervalMs: 10_000,
         auth: plan.user === undefined ? null : { user: plan.user, password: 'secret' },
         ...plan.settings,
       },
+      plan.otherClusters,
     )
     recorder.start()
     try {
-      return await scenario({ etcd, time, random, faultInjectors, recorder, store, note })
+      return await scenario({ etcd, time, random, faultInjectors, links, recorder, store, note })
     } finally {
       await recorder.stop()
+      await Promise.all(links.map((link) => link.stop()))
       await etcd.close()
     }
   }
   try {
-    return { result: await time.run(inWorld(), limitMs), cluster, log }
+    return { result: await time.run(inWorld(), plan.limitMs ?? limitMs), cluster, log }
   } catch (error) {
     throw new Error(`seed ${seed}: ${error instanceof Error ? error.stack : error}\n${log.join('\n')}`)
   } finally {
@@ -158,12 +175,16 @@ function createRecorder(
   name: string,
   log: (message: string) => void,
   settings: ClusterSettings,
+  otherClusters = 0,
 ): Recorder {
   let collector: Collector | null = null
   return {
     start() {
       collector ??= startCollector({
-        clusters: [{ ...settings, name }],
+        clusters: [name, ...Array.from({ length: otherClusters }, (_, at) => `${name}-${at}`)].map((one) => ({
+          ...settings,
+          name: one,
+        })),
         writer,
         fingerprintKey: Buffer.alloc(32, 7),
         secretKey: Buffer.alloc(32, 8),
@@ -218,9 +239,9 @@ export function beforeWrites(writer: StoreWriter, before: () => Promise<void> | 
 }
 
 /** Enables authentication with two users: `root`, and the read-only `reader` that the manual recommends. */
-function enableAuth({ auth }: SimulatedEtcd): void {
-  const everything = new Uint8Array(1)
-  auth.roles.set('reads', [{ type: 0, key: new Uint8Array(0), rangeEnd: everything }])
+function enableAuth({ auth }: SimulatedEtcd, prefix = ''): void {
+  const rangeEnd = prefix === '' ? new Uint8Array(1) : Buffer.from(prefix.replace(/\/$/, '0'))
+  auth.roles.set('reads', [{ type: 0, key: Buffer.from(prefix), rangeEnd }])
   auth.users.set('root', { password: 'secret', roles: new Set(['root']) })
   auth.users.set('reader', { password: 'secret', roles: new Set(['reads']) })
   auth.enable()

@@ -28,8 +28,6 @@ function collector() {
       snapshot: liveStatus(clock.nowMs(), { ...self.confirmations.toStored(fields.unreadable), ...fields }),
     }),
     answer: (fields = {}, logs = []) => freshnessOf(self.row(fields), clock.nowMs(), logs),
-    poll: (headRevision: bigint | null, storedRevision: bigint, atMs = clock.nowMs()) =>
-      self.confirmations.notePoll({ state: 'live', headRevision, storedRevision }, atMs),
     report(caughtUp: Record<string, boolean>, stalled = new Map(), readMs = clock.nowMs()) {
       const watches = Object.entries(caughtUp).map(([name, hasCaughtUp]) => ({ name, path: name, hasCaughtUp }))
       self.confirmations.noteWatches({ atMs: clock.nowMs(), watches }, stalled, readMs)
@@ -40,26 +38,6 @@ function collector() {
   }
   return self
 }
-
-it('keeps the time of the evening until a head revision of the morning is stored', () => {
-  const { clock, startMs, confirmations, row, answer, poll } = collector()
-  poll(10n, 10n)
-  expect(answer()).toEqual({})
-  const evening = row()
-  clock.skipTime(nightMs)
-  expect(freshnessOf(evening, clock.nowMs()).keys).toEqual({ asOf: timeOf(startMs), reason: 'not-recording' })
-  for (const step of [
-    () => poll(10n, 10n, startMs),
-    () => confirmations.noteChange(clock.nowMs()),
-    () => poll(null, 11n),
-    () => poll(500n, 499n),
-  ]) {
-    step()
-    expect(answer().keys).toEqual({ asOf: timeOf(startMs), reason: 'behind' })
-  }
-  poll(510n, 505n)
-  expect(answer()).toEqual({})
-})
 
 it('confirms each resource by itself after sleep, and none without a read of etcd', () => {
   const { clock, startMs, answer, report } = collector()
@@ -112,28 +90,6 @@ it.each(['removed', 'other-etcd'])('tells only the readers of a resource that it
   expect([knownUntilMs(found, 'objects'), knownUntilMs(found, { resources: ['events'] })]).toEqual([null, startMs])
 })
 
-it('follows a steady flow of changes while the polls fail', () => {
-  const { clock, confirmations, answer, poll } = collector()
-  poll(10n, 10n)
-  const reasons = [60_000, nightMs, 20_000, 20_000].map((ms) => {
-    clock.skipTime(ms)
-    poll(null, 10n)
-    confirmations.noteChange(clock.nowMs())
-    return answer().keys?.reason
-  })
-  expect(reasons).toEqual(['behind', 'behind', 'behind', undefined])
-})
-
-it('advances during a backfill that never reaches the head', () => {
-  const { clock, startMs, confirmations, answer, poll } = collector()
-  poll(10n, 10n)
-  for (const storedRevision of [10n, 900n]) {
-    clock.skipTime(120_000)
-    confirmations.notePoll({ state: 'backfilling', headRevision: storedRevision + 500n, storedRevision }, clock.nowMs())
-  }
-  expect(knownUntilMs(answer(), 'keys')).toBe(startMs + 120_000)
-})
-
 it('continues the status document of release 1.3', () => {
   const { clock, startMs, answer, report, forbidden, restart } = collector()
   const stored = forbidden('pods')
@@ -153,14 +109,14 @@ it('names no other namespace to a limited viewer', () => {
 })
 
 it('answers separately for members, metrics and logs', () => {
-  const { clock, startMs, confirmations, answer, poll } = collector()
+  const { clock, startMs, confirmations, answer } = collector()
   for (const part of ['keys', 'members', 'metrics']) confirmations.confirm(part, startMs)
   clock.skipTime(nightMs)
   const unobserved = { asOf: timeOf(startMs), reason: 'not-observed' }
   const silent = { type: 'pod', error: null, lastLineMs: startMs, updatedMs: clock.nowMs() }
   const withLogs = (...sources: object[]) => answer({ readsLog: true }, sources)
   expect(withLogs(silent)).toMatchObject({ members: unobserved, metrics: unobserved, logs: unobserved })
-  poll(1n, 1n)
+  confirmations.confirm('keys', clock.nowMs())
   confirmations.confirm('members', clock.nowMs())
   const replaced = { ...silent, updatedMs: startMs }
   expect(withLogs(silent, replaced)).toEqual({ metrics: unobserved })

@@ -2,6 +2,8 @@ import { expect, it } from 'vitest'
 import { Confirmations } from '@/lib/collector/confirmations'
 import { createFreshnessEvidence } from '@/lib/collector/freshnessEvidence'
 import { MemberSight } from '@/lib/collector/memberSight'
+import { HeadTimeline } from '@/lib/collector/recording/headTimeline'
+import { RenewalTracker } from '@/lib/collector/recording/renewalTracker'
 import { WriteSilence } from '@/lib/collector/recording/writeSilence'
 import { FakeClock } from '../../support/fakes/fakeClock'
 
@@ -52,6 +54,9 @@ it.each([
   const freshness = createFreshnessEvidence({
     clock,
     confirmations: new Confirmations(clock.nowMs, () => 30_000),
+    heads: new HeadTimeline(clock),
+    renewals: new RenewalTracker([]),
+    commitIntervalMs: 500,
     silence: new WriteSilence([]),
     sight: new MemberSight(undefined, clock.nowMs()),
     status: { view: () => ({ state: 'live', sinceMs: 0, headRevision: 1n, storedRevision: 1n }) },

@@ -2,6 +2,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { StatusError } from '@/lib/apiserver/callFailure'
 import { ReadEvidence } from '@/lib/collector/apiserver/readEvidence'
 import { createCollectorStatus } from '@/lib/collector/collectorStatus'
+import { HeadTimeline } from '@/lib/collector/recording/headTimeline'
 import { recordingSamples } from '@/lib/collector/recordingSamples'
 import { storageFailureMessage, storageFailureMetric } from '@/lib/contract'
 import { AppError } from '@/lib/core/errors'
@@ -14,10 +15,12 @@ const failWith = (path: string, status: number, body = '') => Promise.reject(new
 const failedChecks =
   '[+]ping ok\n[+]log ok\n[-]etcd failed: reason withheld\n[-]etcd-readiness failed: reason withheld\n'
 
-const healthy: Server = async () => 'ok'
+const list = '{"metadata":{"resourceVersion":"10"}}'
+const healthy: Server = async (path) => (path === '/readyz' ? 'ok' : list)
 const withoutEtcd: Server = (path) => (path === '/readyz' ? failWith(path, 500, failedChecks) : failWith(path, 504))
 const refusing: Server = () => Promise.reject(new AppError('UNREACHABLE', 'The apiserver cannot be reached.'))
 const frozen: Server = (_path, signal) => new Promise((_, reject) => signal.addEventListener('abort', reject))
+const renewal = { kind: 'events', catchingUp: false }
 const resource = (plural: string) => ({ group: '', version: 'v1', plural })
 
 /** `serverOf` returns the server that a client reaches. Client 0 is that of the watches. */
@@ -29,17 +32,22 @@ async function recording({ hasConnected = true } = {}) {
     const index = clients++
     const text = (path: string, _query: object, signal: AbortSignal) => {
       network.requests++
-      return network.serverOf(index)(path, signal)
+      return network
+        .serverOf(index)(path, signal)
+        .then((body) => body.replace('10', String(through)))
     }
     return { text }
   }
-  const evidence = new ReadEvidence({ newClient, clock, log: () => undefined })
+  const heads = new HeadTimeline(clock)
+  let through = 10n
+  const evidence = new ReadEvidence({ newClient, heads, clock, log: () => undefined })
   const status = createCollectorStatus(clock.nowMs, () => undefined, undefined, [], evidence)
   const stop = new AbortController()
   onTestFinished(() => stop.abort())
   void evidence.run(stop.signal)
   if (hasConnected) {
     evidence.headWasRead(['namespaces', 'pods', 'deployments'].map(resource))
+    evidence.noteHead(10n, clock.nowMs())
     status.reached(10n, 10n)
     status.connection({ kind: 'connection', state: 'open', endpoint: 'apiserver', error: null, etcdClusterId: null })
   }
@@ -51,7 +59,14 @@ async function recording({ hasConnected = true } = {}) {
     async after(seconds: number, item?: object) {
       for (let passed = 0; passed < seconds; passed += 2) {
         await clock.advance(2_000)
-        const watch = () => (item ? [{ ...item, receivedAtMs: clock.nowMs() }] : [])
+        if (item === renewal) {
+          const value = Buffer.from(JSON.stringify({ spec: { renewTime: new Date(clock.nowMs()) } }))
+          evidence.noteLease(
+            { type: 'put', key: Buffer.from('scheduler'), value, modRevision: ++through },
+            clock.nowMs(),
+          )
+        }
+        const watch = () => (item ? [{ ...item, through, receivedAtMs: clock.nowMs() }] : [])
         const contact = await evidence.observe({ contact: async () => ({ watch }) }).contact(stop.signal)
         for await (const _ of contact.watch());
         status.view(10n)
@@ -61,9 +76,11 @@ async function recording({ hasConnected = true } = {}) {
   }
 }
 
-it('sends no probe while changes arrive', async () => {
+it('sends no probe while a Lease is renewed, once the clock of its holder is known', async () => {
   const { after, network, lastSeenMs, clock } = await recording()
-  expect(await after(120, { kind: 'events', catchingUp: false })).toMatchObject({ state: 'live' })
+  await after(30, renewal)
+  network.requests = 0
+  expect(await after(120, renewal)).toMatchObject({ state: 'live' })
   expect([network.requests, lastSeenMs()]).toEqual([0, clock.nowMs()])
 })
 
@@ -72,7 +89,7 @@ it.each([
   ['nothing', 'nothing', 'reconnecting'],
 ])('judges an idle cluster whose narrowed role allows %s', async (_, allowed, state) => {
   const { after, network } = await recording()
-  network.serverOf = () => async (path) => (path === '/readyz' || path.endsWith(allowed) ? 'ok' : failWith(path, 403))
+  network.serverOf = () => async (path) => (path === '/readyz' || path.endsWith(allowed) ? list : failWith(path, 403))
   expect(await after(64)).toMatchObject({ state })
   if (state === 'live') expect(network.requests).toBe(2 + 6)
 })

@@ -58,6 +58,7 @@ export interface PollerOptions {
   /** The response timeout. If null, it is derived from recent latencies. */
   readonly responseTimeoutMs: number | null
   readonly pausedAfterMs: () => number
+  readonly intervalMs?: () => number
   readonly resumed: LeaderState | null
 }
 
@@ -163,6 +164,7 @@ export class StatusPoller {
       readPrompt: read && isPrompt(read, atMs - startedMs),
       disconnect: this.#options.leaderConnection?.disconnect ?? null,
       revision: headOf(members),
+      intervalMs: this.#options.intervalMs?.(),
       unobservedMs: stalledMs - this.#stalledMs,
     }
     this.#stalledMs = stalledMs

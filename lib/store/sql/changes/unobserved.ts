@@ -47,7 +47,7 @@ export function recordUnobserved(statements: Statements, epoch: EpochState, chan
   for (const { revision, atMs, writtenBetween } of changes) {
     if (writtenBetween !== undefined) {
       const { toMs } = writtenBetween
-      const fromMs = Math.min(toMs, Math.max(writtenBetween.fromMs, knownMs))
+      const fromMs = Math.min(toMs, Math.max(writtenBetween.fromMs, writtenBetween.isPolled ? 0 : knownMs))
       const end = { toRevision: revision, toMs, isReceipt: atMs >= toMs }
       open =
         open !== undefined && fromMs - open.fromMs < resolutionMs

@@ -11,6 +11,7 @@ import { clusterSettings } from '../../../support/collector/collectorHarness'
 import { seededRandom } from '../../../support/generators/seededRandom'
 import { makeCertificates } from '../../../support/network/certificates'
 import { openSharedDatabase } from '../runWorld'
+import { type Link, startLink } from '../times/slowLink'
 import { installVirtualTime } from '../virtualTime'
 import { type Balancer, startBalancer } from './balancer'
 import { Objects } from './objects'
@@ -20,6 +21,8 @@ export interface ApiWorld {
   readonly objects: Objects
   readonly server: FakeApiserver
   readonly balancer: Balancer
+  /** Between the balancer and the server. It is used only with `hasLink`. */
+  readonly link: Link
   readonly random: () => number
   readonly reader: StoreReader
   /** The cluster's name in the store. */
@@ -37,7 +40,7 @@ export async function openApiWorlds(databaseUrl?: string) {
   const { serverCertFile, serverKeyFile, caFile } = await makeCertificates(folder)
   const tls = { cert: await readFile(serverCertFile), key: await readFile(serverKeyFile), rejectUnauthorized: false }
 
-  async function run<T>(seed: number, scenario: (world: ApiWorld) => Promise<T>, more = {}) {
+  async function run<T>(seed: number, scenario: (world: ApiWorld) => Promise<T>, { hasLink = false, ...more } = {}) {
     const log: string[] = []
     const random = seededRandom(seed)
     const cluster = `seed-${seed}`
@@ -45,7 +48,9 @@ export async function openApiWorlds(databaseUrl?: string) {
     const note = (line: string) => void log.push(`${(time.elapsedMs() / 1_000).toFixed(3)} ${line}`)
     const objects = new Objects(random)
     const server = await startApiserver(objects.model, { tls, hasTimers: true })
-    const balancer = await startBalancer(Number(new URL(server.url).port))
+    const port = Number(new URL(server.url).port)
+    const link = await startLink(port)
+    const balancer = await startBalancer(hasLink ? link.port : port)
     const url = `https://127.0.0.1:${balancer.port}`
     const kubernetes = await kubeconfigFor(folder, url, { cluster: { 'certificate-authority': caFile } })
     const settings = clusterSettings([], {
@@ -57,7 +62,7 @@ export async function openApiWorlds(databaseUrl?: string) {
     })
     let collector: Collector | null = null
     const world: ApiWorld = {
-      ...{ objects, server, balancer, random, cluster, note },
+      ...{ objects, server, balancer, link, random, cluster, note },
       reader: database.reader,
       startRecording() {
         const { writer } = database
@@ -82,6 +87,7 @@ export async function openApiWorlds(databaseUrl?: string) {
       throw new Error(`seed ${seed}: ${error instanceof Error ? error.stack : error}\n${log.join('\n')}`)
     } finally {
       await balancer.stop()
+      await link.stop()
       await server.stop()
       time.end()
     }

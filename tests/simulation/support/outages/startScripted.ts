@@ -10,6 +10,8 @@ import { maxEvidenceAgeMs } from '@/lib/collector/evidenceAge'
 import { createFreshnessEvidence } from '@/lib/collector/freshnessEvidence'
 import { MemberSight } from '@/lib/collector/memberSight'
 import { startMembers } from '@/lib/collector/members'
+import { HeadTimeline } from '@/lib/collector/recording/headTimeline'
+import { RenewalTracker } from '@/lib/collector/recording/renewalTracker'
 import { WriteSilence } from '@/lib/collector/recording/writeSilence'
 import type { Settings } from '@/lib/config/settings'
 import { systemClock as clock } from '@/lib/core/clock'
@@ -73,9 +75,15 @@ async function collect(context, transport: ScriptedMembers) {
   const membership = new Membership(settings.endpoints, stored)
   membership.follow('c1')
   const status = createCollectorStatus(nowMs, () => {})
-  const members = startMembers({ ...context, membership, transport, slot: cluster.id, onView() {} })
+  const heads = new HeadTimeline(clock)
+  const onHead = (revision: bigint, fromMs: number) =>
+    heads.note({ revision, fromMs, toMs: nowMs(), intervalMs: 1_000 })
+  const members = startMembers({ ...context, membership, transport, slot: cluster.id, onHead, onView() {} })
   const freshness = createFreshnessEvidence({
     confirmations: new Confirmations(nowMs, (part) => maxEvidenceAgeMs(part, settings, unloaded), stored),
+    heads,
+    renewals: new RenewalTracker([]),
+    commitIntervalMs: 500,
     silence: new WriteSilence([], stored),
     sight: new MemberSight(stored?.lostSight, nowMs()),
     lostInPrometheus: () => null,

@@ -14,6 +14,10 @@ const iso = (ms: number) => new Date(ms).toISOString()
 export interface Strictness {
   /** If false, doubt may begin with the last write before a stop, and end with the first one after it. */
   readonly knowsPolls: boolean
+  /** The totals also count writes that the model does not have. */
+  readonly hasOtherWrites?: boolean
+  /** The spans between a write and its exact time. No question is asked about them. */
+  readonly blurs?: readonly { fromMs: number; toMs: number }[]
   /** The key that the scope leaves out. */
   readonly excluded?: string
   /** Retention has removed the edits before this time. */
@@ -24,7 +28,7 @@ export async function violationsOf(
   reader: StoreReader,
   played: Played,
   random: () => number,
-  { knowsPolls, excluded, prunedMs = 0 }: Strictness,
+  { knowsPolls, excluded, prunedMs = 0, hasOtherWrites, blurs = [] }: Strictness,
 ) {
   const { cluster, prefix, stops } = played
   const writes = played.writes.filter(({ key }) => key !== excluded)
@@ -60,7 +64,8 @@ export async function violationsOf(
     // A history begins with its first stored write.
     const fromMs = writes.find(isObserved).atMs
     const ms = Math.round(fromMs + random() * (played.toMs - fromMs))
-    return writes.some(({ atMs }) => Math.abs(atMs - ms) < slackMs) ? someTime() : ms
+    const isNearWrite = writes.some(({ atMs }) => Math.abs(atMs - ms) < slackMs)
+    return isNearWrite || blurs.some((blur) => isWithin(ms, blur)) ? someTime() : ms
   }
 
   const spanOf = ({ from, to }) => ({
@@ -250,7 +255,7 @@ export async function violationsOf(
     await checkComparison(ms, other)
     const range = { fromMs: Math.min(ms, other), toMs: Math.max(ms, other) }
     await checkRange(range)
-    await checkCounts(range)
+    if (!hasOtherWrites) await checkCounts(range)
   }
 
   if (excluded !== undefined) {

@@ -1,0 +1,51 @@
+// @module-tag exhaustive
+
+import { expect, it } from 'vitest'
+import { shortOrLong } from '../support/longRun'
+import { checkDelays, type Setup, withDelays } from './support/times/checkDelays'
+import { wrongTimes } from './support/times/delays'
+
+/** The hangs and backlogs of `exactTimes`, through every source and at every interval, and their opposite case. */
+
+const slowPolls = { statusIntervalMs: 20_000, fixedIntervals: ['status'] }
+const setups: Record<string, Setup> = {
+  directly: { source: 'etcd', exactMs: 3_000 },
+  'with a poll every 20 seconds': { source: 'etcd', exactMs: 20_000, settings: slowPolls },
+  'through the API server of a control plane': { source: 'apiserver', exactMs: 3_000, hasLeases: true },
+  'through an API server without Leases': { source: 'apiserver', exactMs: 10_000 },
+}
+const lengthsMs = shortOrLong(
+  [2_000, 4_000, 5_000, 12_000, 25_000],
+  [1, 2, 3, 4, 5, 6, 8, 10, 12, 15, 20, 25, 30, 40].map((s) => s * 1_000),
+)
+
+it.each(Object.entries(setups))('dates no change falsely in hangs and backlogs, %s', { timeout: 600_000 }, (_, setup) =>
+  checkDelays(setup, lengthsMs),
+)
+
+const scope = { include: ['/app/'], exclude: [], namespaces: [], excludeNamespaces: [] }
+const healthySetups: Record<string, Setup> = {
+  ...setups,
+  'with one member as its endpoint': { ...setups.directly, plan: { configured: ['m2'] } },
+  'in a fleet': { ...setups.directly, plan: { otherClusters: 20 } },
+  'as a user who may read one prefix': {
+    ...setups.directly,
+    settings: { scope },
+    plan: { user: 'reader', readable: '/app/' },
+  },
+}
+
+it.each(
+  Object.entries(healthySetups).flatMap(([name, setup]) => [
+    [`busy, ${name}`, setup, 300],
+    [`quiet, ${name}`, setup, 70_000],
+  ]),
+)('keeps a healthy recording exact and without a caveat: %s', { timeout: 600_000 }, async (_, setup, writeEveryMs) => {
+  const { reader, played } = await withDelays(setup, [], {
+    writeEveryMs,
+    calmMs: writeEveryMs > 1_000 ? 180_000 : 45_000,
+  })
+  expect(await wrongTimes(reader, played, 300)).toMatchObject({ wrong: [], intervals: 0 })
+  expect(played.writes.length).toBeGreaterThan(2)
+  expect(played.presents.filter(({ hasCaveat }) => hasCaveat)).toEqual([])
+})
