@@ -1,5 +1,6 @@
 import type { LeaderChange, Operation } from '@/lib/contract'
 import { leaderChangeId } from '@/lib/contract/plain'
+import { leaderChangeWhen } from '@/lib/format/leaderChangeText'
 import { leaderMoveText } from '@/lib/format/leaderMove'
 import { formatClock } from '../_client/format'
 import { leaderChangeLabel, leaderlessText, termText } from './leaderChangeLabels'
@@ -107,7 +108,7 @@ export function leaderMarks(changes: readonly LeaderChange[]): readonly ChartMar
       id: `leader-${leaderChangeId(change)}`,
       ms,
       kind: mark,
-      label: `${title}, ${formatClock(ms)}: ${leaderMoveText(change)}, ${termText(change)}, ${leaderlessText(change)}`,
+      label: `${title}, ${change.earliestAt ? leaderChangeWhen(change, formatClock) : formatClock(ms)}: ${leaderMoveText(change)}, ${termText(change)}, ${leaderlessText(change)}`,
     }
   })
 }

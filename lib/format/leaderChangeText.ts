@@ -39,6 +39,17 @@ export function leaderChangeType(change: LeaderChange): string {
 /** For a change imported from Prometheus, the election count is a lower bound, because samples can miss elections. */
 export const electionsText = ({ elections, imported }: LeaderChange) => `${imported ? '≥ ' : ''}${elections}`
 
+type Timed = Pick<LeaderChange, 'at' | 'earliestAt'>
+
+/** Formats "at 10:05", or "between 10:00 and 10:05" if the change was not observed. */
+export function leaderChangeWhen({ at, earliestAt }: Timed, format: (ms: number) => string): string {
+  const seen = format(Date.parse(at))
+  return earliestAt === undefined ? `at ${seen}` : `between ${format(Date.parse(earliestAt))} and ${seen}`
+}
+
+export const unobservedElectionText = (change: Timed, format: (ms: number) => string) =>
+  `This leader change was not observed. It happened ${leaderChangeWhen(change, format)}.`
+
 /** The time without a leader is an upper bound. */
 export function leaderlessText({ classification, planned, leaderlessMs }: LeaderChange): string {
   if (classification !== 'unplanned') return planned ? 'None seen' : 'Unknown'

@@ -12,12 +12,13 @@ interface MissedChange {
 /** The log uses the member's clock. */
 const maxSkewMs = 60_000
 /** If no leader was seen for longer than this, a change is dated only by the end of that gap. */
-const minGapMs = 20_000
+export const minGapMs = 20_000
 /** A stored time that is this close to the logged one is right. */
 const sameTimeMs = 5_000
 
 const gapOf = ({ atMs, leaderlessMs }: LeaderChangeInput): TimeSpan => ({ fromMs: atMs - leaderlessMs, toMs: atMs })
-const followsGap = (row: LeaderChangeInput) => row.transition === 'unobserved' || row.leaderlessMs > minGapMs
+const followsGap = (row: LeaderChangeInput) =>
+  row.earliestMs !== undefined || row.transition === 'unobserved' || row.leaderlessMs > minGapMs
 
 /** Both lists must be in order, and from one epoch. */
 export function missedChanges(

@@ -1,4 +1,5 @@
 import type { LeaderChangeInput } from '../store'
+import { minGapMs } from './missedChanges'
 import type { Response } from './observations'
 
 export interface RoleReport extends Pick<Response, 'atMs' | 'state' | 'changesSeen'> {
@@ -38,8 +39,10 @@ export function scrapedChanges(reports: readonly RoleReport[], transition: 'metr
         ? !isSameLeader
         : before.state !== 'leader' || counted > 0 || counted < 0 || (previous.size > 1 && hasRestarted(before, report))
     if (isElected) {
+      const earliestMs = before?.atMs ?? leader?.atMs ?? atMs
       changes.push({
         atMs,
+        ...(atMs - earliestMs > minGapMs && { earliestMs }),
         term: 0n,
         fromMemberId: leader?.member.id ?? null,
         fromName: leader?.member.name ?? null,

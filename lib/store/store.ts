@@ -104,6 +104,8 @@ export interface AppendResult {
 
 export interface LeaderChangeInput {
   readonly atMs: number
+  /** Set if the change was not observed. It then happened between this time and `atMs`. */
+  readonly earliestMs?: number
   readonly term: bigint
   readonly fromMemberId: string | null
   readonly fromName: string | null
@@ -456,7 +458,13 @@ export interface StoreReader
     },
   ): Promise<SeriesPoints[]>
   memberStates(cluster: ClusterRef, fromMs: number, toMs: number): Promise<(MemberStateInput & TimeSpan)[]>
-  leaderChanges(cluster: ClusterRef, fromMs: number, toMs: number): Promise<LeaderChangeInput[]>
+  /** `orUnobserved` adds the changes that were seen after the range, but can have happened in it. */
+  leaderChanges(
+    cluster: ClusterRef,
+    fromMs: number,
+    toMs: number,
+    options?: { readonly orUnobserved: boolean },
+  ): Promise<LeaderChangeInput[]>
 
   /**
    * Verifies a cluster's history:

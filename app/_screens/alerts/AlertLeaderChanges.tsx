@@ -6,7 +6,7 @@ import { formatTimestamp } from '@/app/_client/format'
 import { useLeaderChanges } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { Button } from '@/app/_ui/Button'
-import { Time } from '@/app/_ui/Figures'
+import { LeaderChangeTime } from '@/app/_ui/LeaderChangeTime'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { StatusMark } from '@/app/_ui/StatusMark'
@@ -52,7 +52,7 @@ export function AlertLeaderChanges({ alert, windowMs }: { alert: Alert; windowMs
                       {leaderMoveText(change)}. {labelledCause(change.causes[0])}
                     </a>
                   </b>
-                  <Time value={change.at} as="moment" nowMs={nowMs} />
+                  <LeaderChangeTime change={change} nowMs={nowMs} />
                 </div>
                 <p className="alert-summary">{change.causes[0]?.evidence}</p>
                 <small>

@@ -14,6 +14,7 @@ import { queryState } from '@/app/_ui/States'
 import { WithCode } from '@/app/_ui/WithCode'
 import type { IncidentCause, IncidentDetail } from '@/lib/contract'
 import { incidentHref, leaderChangeHref, leaderChangeId, recoveryHref, screenHref } from '@/lib/contract/plain'
+import { estimatedMark } from '@/lib/format/estimatedTime'
 import { hasUnseenEnd, incidentChartSpan, incidentDuration, noteHeading } from '@/lib/format/incident'
 import { leaderMoveText } from '@/lib/format/leaderMove'
 import { presentStep } from '@/lib/format/presentStep'
@@ -107,9 +108,10 @@ function Incident({ cluster, incident }: { cluster: string; incident: IncidentDe
         {incident.leaderChanges.length > 0 && (
           <Panel title="Leader changes" note={incident.leaderChanges.length}>
             <ul className="text-sm">
-              {incident.leaderChanges.map(({ term, at, fromName, toName, classification, isPresumed }) => (
+              {incident.leaderChanges.map(({ term, at, earliestAt, fromName, toName, classification, isPresumed }) => (
                 <li key={at}>
                   <a className="link underline" href={leaderChangeHref(cluster, leaderChangeId({ term, at }))}>
+                    {earliestAt && estimatedMark}
                     {formatTimestamp(Date.parse(at), nowMs)}
                   </a>{' '}
                   {leaderChangeLabel({ classification, isPresumed }).title}: {leaderMoveText({ fromName, toName })},{' '}

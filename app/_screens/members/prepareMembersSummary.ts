@@ -79,7 +79,7 @@ export function leaderSince(cluster: SteadyCluster, changes: readonly LeaderChan
   const election = (raftTerm === null ? latest : changes.filter(({ term }) => term === raftTerm)).find(
     ({ toMemberId, at }) => toMemberId === leader.memberId && Date.parse(at) >= earliestMs,
   )
-  return election?.at ?? null
+  return election === undefined || election.earliestAt ? null : election.at
 }
 
 function describeLeader({ cluster, since, nowMs }: MembersSummaryInput): MembersSummary['leader'] {

@@ -59,6 +59,7 @@ export function RevisionsChart({ cluster, otherTracks }: { cluster: string; othe
         ...part,
         points: centred(part.points, countedStepMs, untilMs),
       })),
+      counted.data?.maxTotal,
     )
   }, [counted.data, untilMs])
   const hasRate = measured.data?.series.length !== 0

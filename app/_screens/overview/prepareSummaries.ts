@@ -2,13 +2,14 @@ import { classificationCounts } from '@/app/_charts/leaderChangeLabels'
 import { formatShare, formatTimestamp, plural } from '@/app/_client/format'
 import type { LeaderChange, MemberState } from '@/lib/contract'
 import type { TimeSpan } from '@/lib/core/time/timeSpan'
+import { leaderChangeWhen } from '@/lib/format/leaderChangeText'
 import { leaderMoveText } from '@/lib/format/leaderMove'
 import type { ActivitySeries } from '../revisions/prepareActivity'
 
 /** The sentences above the charts. Each describes the selected range. */
 
 /** Adds to each part of the stack its share of the changes, and names the largest. */
-export function withShares(parts: readonly ActivitySeries[]) {
+export function withShares(parts: readonly ActivitySeries[], maxTotal?: number) {
   const total = parts.reduce((sum, part) => sum + part.total, 0)
   const stack = parts.map((part) => ({
     ...part,
@@ -17,7 +18,7 @@ export function withShares(parts: readonly ActivitySeries[]) {
   }))
   const [largest] = stack
   if (total === 0 || largest === undefined) return { stack: [], summary: undefined }
-  const summary = `Most written in this range: ${largest.name}, ${largest.note} of ${plural(total, 'recorded change')}`
+  const summary = `Most written in this range: ${largest.name}, ${largest.note} of ${maxTotal ? 'up to ' : ''}${plural(maxTotal ?? total, 'recorded change')}`
   return { stack, summary }
 }
 
@@ -41,11 +42,11 @@ function changesSummary(
 ): string {
   // While another range loads, both lists are still those of the previous one.
   const changes = all
-    .filter(({ at }) => Date.parse(at) >= span.fromMs && Date.parse(at) <= span.toMs)
+    .filter(({ at, earliestAt = at }) => Date.parse(at) >= span.fromMs && Date.parse(earliestAt) <= span.toMs)
     .sort((a, b) => Date.parse(a.at) - Date.parse(b.at))
   const last = changes.at(-1)
   if (last !== undefined) {
-    const move = `${leaderMoveText(last)} at ${formatTimestamp(Date.parse(last.at), nowMs)}`
+    const move = `${leaderMoveText(last)} ${leaderChangeWhen(last, (ms) => formatTimestamp(ms, nowMs))}`
     return `${classificationCounts(changes).join(', ')} in this range. Last: ${move}`
   }
   const seen = states.filter(({ from, to }) => Date.parse(from) <= span.toMs && Date.parse(to) >= span.fromMs)

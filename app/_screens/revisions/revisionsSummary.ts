@@ -78,6 +78,12 @@ export function revisionsSummary(input: {
     : isPartial
       ? `the recorded ${formatRoundedDuration(recordedMs)}`
       : 'this range'
+  const { maxTotal } = changes
+  if (maxTotal !== undefined) {
+    const reasons =
+      'Some have no exact time, and can lie outside of it. The charts and tables show an even share of those.'
+    return { sentence: `Up to ${plural(maxTotal, 'change')} in ${period}`, reasons }
+  }
   if (total === 0) return { sentence: `Nothing was written in ${period}`, reasons: '' }
   const countedMs = Math.max(Math.min(minCountedMs, spanMs), recordedMs)
   const seconds = countedMs / 1000

@@ -84,11 +84,14 @@ export function groupResults(
         })),
       ),
       group('Leader changes', ({ cluster, search }) =>
-        (search?.incidents ?? []).map(({ term, at, fromName, toName, ...type }) => ({
+        (search?.incidents ?? []).map(({ term, at, earliestAt, fromName, toName, ...type }) => ({
           id: `incident ${cluster} ${leaderChangeId({ term, at })}`,
           icon: 'members',
           label: `${leaderChangeLabel(type).title}, ${leaderMoveText({ fromName, toName })}`,
-          note: note(cluster, [termText({ term }), `${formatSpan(nowMs - Date.parse(at))} ago`]),
+          note: note(cluster, [
+            termText({ term }),
+            `${earliestAt ? 'at least ' : ''}${formatSpan(nowMs - Date.parse(at))} ago`,
+          ]),
           href: leaderChangeHref(cluster, leaderChangeId({ term, at })),
         })),
       ),

@@ -1,8 +1,15 @@
 import { hasMemberData, type LeaderChange } from '../../contract'
 import { AppError } from '../../core/errors'
 import { estimatedMark } from '../../format/estimatedTime'
-import { causeTitle, electionsText, leaderChangeType, leaderlessText } from '../../format/leaderChangeText'
+import {
+  causeTitle,
+  electionsText,
+  leaderChangeType,
+  leaderChangeWhen,
+  leaderlessText,
+} from '../../format/leaderChangeText'
 import { leaderMoveText } from '../../format/leaderMove'
+import { formatTimestamp } from '../../format/units'
 import { timeColumn } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { limitOption } from '../pages'
@@ -50,6 +57,9 @@ export const leaderChanges = queryCommand(
 
 const importedNote = `${estimatedMark} The change was derived from metrics. It happened at this time or before, and more elections are possible.`
 
+const unobservedNote = (change: LeaderChange) =>
+  `${estimatedMark} The change to ${change.toName} was not observed. It happened ${leaderChangeWhen(change, (ms) => formatTimestamp(ms, Date.now()))}.`
+
 function causeText({ causes: [cause] }: LeaderChange): string {
   return cause === undefined || cause.kind === 'unknown' ? causeTitle(cause) : `${causeTitle(cause)}: ${cause.evidence}`
 }
@@ -57,8 +67,8 @@ function causeText({ causes: [cause] }: LeaderChange): string {
 const columns: readonly TerminalColumn<LeaderChange>[] = [
   {
     head: timeColumn.head,
-    text: ({ at, imported }) => `${imported ? estimatedMark : ''}${timeColumn.text({ at })}`,
-    note: ({ imported }) => (imported ? importedNote : null),
+    text: ({ at, imported, earliestAt }) => `${imported || earliestAt ? estimatedMark : ''}${timeColumn.text({ at })}`,
+    note: (change) => (change.earliestAt ? unobservedNote(change) : change.imported ? importedNote : null),
   },
   {
     head: 'TYPE',

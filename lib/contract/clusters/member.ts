@@ -131,6 +131,9 @@ export const causeConfidence = {
 
 export const leaderChange = z.object({
   at: time.describe('When the new leader was first seen.'),
+  earliestAt: time
+    .optional()
+    .describe('Present if the change was not observed. It happened between this time and `at`.'),
   term: int64.describe('The new Raft term. 0 if the change is imported, because no metric reports the term.'),
   imported: z
     .object({

@@ -28,6 +28,13 @@ export const seriesResponse = z.object({
   series: z.array(z.object({ labels: z.record(z.string(), z.string()), points: z.array(point) })),
   total: z.number().int().optional().describe('Total number of labels, if only the top ones are listed.'),
   counted: counted.optional(),
+  maxTotal: z
+    .number()
+    .optional()
+    .describe(
+      'Only for counts of writes, if the range ends among writes that were not observed: the most that can lie in it. ' +
+        'The list of changes has all of them, and `series` has their share.',
+    ),
   recordedMs: z
     .number()
     .optional()

@@ -32,6 +32,9 @@ export const searchResponse = z.object({
       z.object({
         term: int64,
         at: time,
+        earliestAt: time
+          .optional()
+          .describe('Present if the change was not observed, and happened between this time and `at`.'),
         fromName: z.string().nullable(),
         toName: z.string(),
         planned: z.boolean(),

@@ -6,6 +6,7 @@ import type { LeaderChangeInput } from '../../store/store'
 export function leaderChangeItem(row: LeaderChangeInput): Omit<LeaderChange, 'causes'> {
   return {
     at: timeOf(row.atMs),
+    ...(row.earliestMs !== undefined && { earliestAt: timeOf(row.earliestMs) }),
     term: String(row.term),
     ...((row.transition === 'prometheus' || row.transition === 'metrics') && {
       imported: { source: row.transition, earliestAt: timeOf(row.atMs - row.leaderlessMs) },

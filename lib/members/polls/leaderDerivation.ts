@@ -26,6 +26,8 @@ export interface LeaderPoll {
   readonly revision: bigint | null
   /** How long the collector was stalled since the previous poll. */
   readonly unobservedMs: number
+  /** The time between two polls. */
+  readonly intervalMs?: number | undefined
   /** How the connection to the last known leader ended, if it has. */
   readonly disconnect: Disconnect | null
 }
@@ -33,11 +35,13 @@ export interface LeaderPoll {
 export interface LeaderState {
   readonly leader: TermLeader
   readonly name: string
-  /** When it was first seen as leader. Null if it was already the leader at the first poll. */
+  /** When it was first seen as leader. Null if its election was not observed. */
   readonly sinceMs: number | null
   /** The last time at which it is known to have been the leader. */
   readonly lastLedMs: number
   readonly polledMs: number
+  /** The start of the last poll that would have shown a successor, and showed none. */
+  readonly checkedMs: number
   /** The start time of the last poll, if its linearizable read succeeded promptly. Otherwise it is null. */
   readonly readMs: number | null
   /** The last time at which a prompt linearizable read confirmed this leader. */
@@ -57,6 +61,8 @@ interface Successor {
   readonly leader: TermLeader
   /** When a member first reported this successor. */
   readonly atMs: number
+  /** Set if the polls before that could not have seen it. It was elected after this time. */
+  readonly earliestMs: number | undefined
   readonly revision: bigint | null
   /** True if polling was paused just before the successor was first seen, so that interval is unobserved. */
   readonly afterPause: boolean
@@ -77,6 +83,10 @@ const maxElectionTimeoutMs = 10_000
 /** The maximum leaderless time that is reported across a polling pause. The pause itself is shown as unobserved. */
 export const unobservedLeaderlessMs = 60_000
 
+/** A change is exact if the polls before and after it are this close, or follow each other with this delay. */
+const exactWithinMs = 3_000
+const pollDelayMs = 1_000
+
 /** An unconfirmed successor is accepted after this long, so that a silent old leader cannot block the change. */
 const settledAfterMs = 5_000
 /** A leader that is this much slower than another member may have missed enough heartbeats to be replaced. */
@@ -90,6 +100,7 @@ export function resumeLeader(newest: { term: bigint; memberId: string; lastSeenM
     sinceMs: null,
     lastLedMs: newest.lastSeenMs,
     polledMs: newest.lastSeenMs,
+    checkedMs: newest.lastSeenMs,
     servedMs: null,
     readMs: null,
     unobservedMs: 0,
@@ -106,8 +117,10 @@ export function currentLeader(
 ): { readonly leader: TermLeader; readonly sinceMs: number | null } | null {
   if (state === null || !state.isLeading) return null
   const { successor } = state
-  return successor === null ? state : { leader: successor.leader, sinceMs: successor.atMs }
+  return successor === null ? state : { leader: successor.leader, sinceMs: electedMs(successor) }
 }
+
+const electedMs = ({ atMs, earliestMs }: Successor) => (earliestMs === undefined ? atMs : null)
 
 /** If polls are more than `pausedAfterMs` apart, the time between them counts as unobserved, not as leaderless. */
 export function deriveLeader(known: LeaderState | null, poll: LeaderPoll, pausedAfterMs: number): DerivedLeader {
@@ -140,12 +153,12 @@ export function deriveLeader(known: LeaderState | null, poll: LeaderPoll, paused
     return done({ ...previous, unobservedMs, polledMs: poll.atMs, isLeading: true, successor })
   }
   const change = changeOf({ ...previous, unobservedMs }, successor, poll)
-  return done(observe(newLeaderState(successor.leader, poll, successor.atMs), poll), [change])
+  return done(observe(newLeaderState(successor.leader, poll, electedMs(successor)), poll), [change])
 }
 
 /** Returns the successor of the known leader that this poll or an earlier one has seen. */
 function successorOf(
-  { leader, successor, polledMs }: LeaderState,
+  { leader, successor, polledMs, checkedMs, lastLedMs }: LeaderState,
   reported: TermLeader | null,
   poll: LeaderPoll,
   pausedAfterMs: number,
@@ -164,10 +177,17 @@ function successorOf(
   // Use the time of the first response that names the successor, because a slow old leader can delay the poll's end.
   const responsesMs = poll.members.flatMap((m) => (reportsLeader(m, reported) ? (m.respondedMs ?? []) : []))
   const atMs = Math.min(poll.atMs, Math.max(polledMs + 1, Math.min(...responsesMs)))
+  const earliestMs = Math.max(checkedMs, lastLedMs)
+  // A later poll can replace a successor that was not confirmed.
+  const isExact =
+    successor?.earliestMs === undefined &&
+    atMs - (successor === null ? earliestMs : polledMs) <=
+      Math.max(exactWithinMs, 1.5 * (poll.intervalMs ?? 0) + pollDelayMs)
   return {
     leader: reported,
     atMs,
-    revision: poll.revision,
+    earliestMs: isExact ? undefined : earliestMs,
+    revision: isExact ? poll.revision : null,
     afterPause,
     stalled: poll.readPrompt === false,
     wasOldLate: wasLate(leader.memberId, poll),
@@ -216,6 +236,7 @@ function newLeaderState(leader: TermLeader, poll: LeaderPoll, sinceMs: number | 
     sinceMs,
     lastLedMs: poll.startedMs,
     polledMs: poll.atMs,
+    checkedMs: poll.startedMs,
     readMs: null,
     servedMs: null,
     unobservedMs: 0,
@@ -249,6 +270,7 @@ function observe(state: LeaderState, poll: LeaderPoll): LeaderState {
     ...before,
     name: itself?.name || state.name,
     polledMs: poll.atMs,
+    checkedMs: Math.max(state.checkedMs, checkedMsOf(poll)),
     lastLedMs: Math.max(state.lastLedMs, ledMs),
     readMs: poll.readPrompt === true ? poll.startedMs : null,
     servedMs: leadership !== 'confirmed' || poll.readPrompt === true ? (provenMs ?? state.servedMs) : state.servedMs,
@@ -263,12 +285,20 @@ function observe(state: LeaderState, poll: LeaderPoll): LeaderState {
   }
 }
 
+/** One member without a leader can be cut off from an election. A majority cannot, nor can one that has a leader. */
+function checkedMsOf({ members, startedMs }: LeaderPoll): number {
+  const voters = members.filter((m) => !m.isLearner)
+  const responding = voters.filter((m) => m.reachable === true)
+  const isConclusive = responding.length >= quorumSize(voters.length) || responding.some((m) => m.hasLeader)
+  return isConclusive ? Math.max(...responding.map((m) => m.requestedMs ?? startedMs)) : 0
+}
+
 /** True if the leader stopped leading within its term, because it restarted, stepped down or is handing over. */
 const hasSteppedDown = (itself: MemberLeaderView, { term }: TermLeader) =>
   itself.reachable === true && itself.term === term && !itself.hasLeader
 
 function changeOf(previous: LeaderState, next: Successor, poll: LeaderPoll): LeaderChangeInput {
-  const { leader, atMs, revision, afterPause } = next
+  const { leader, atMs, earliestMs, revision, afterPause } = next
   const elections = Number(leader.term - previous.leader.term)
   const old = poll.members.find((m) => m.memberId === previous.leader.memberId)
   // A leadership transfer can also stall one read. Count the stall as a hang only if the old leader stopped responding.
@@ -295,6 +325,7 @@ function changeOf(previous: LeaderState, next: Successor, poll: LeaderPoll): Lea
   const observedMs = Math.max(0, atMs - workedMs - previous.unobservedMs)
   return {
     atMs,
+    ...(earliestMs !== undefined && { earliestMs: Math.floor(earliestMs) }),
     term: leader.term,
     fromMemberId: previous.leader.memberId,
     fromName: nameOf(previous.leader.memberId, poll.members) || previous.name || null,

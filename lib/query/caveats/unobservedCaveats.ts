@@ -1,13 +1,14 @@
 import type { Caveat } from '../../contract'
-import type { TimeSpan } from '../../core/time/timeSpan'
+import { chained, hullOf, lengthOf, type TimeSpan } from '../../core/time/timeSpan'
 import { formatUtc } from '../../format/units'
 import { caveat } from '../../history/common/caveats'
 import type { Scope } from '../../history/common/scope'
 import type { Uncertainty } from '../../history/common/uncertainty'
 import type { ChangeFilter, ClusterRow } from '../../store/store'
-import { between } from './gapCaveats'
+import { between, intervalCaveats } from './gapCaveats'
 
 const maxRuns = 10
+const maxChartRuns = 2_000
 
 function unobservedCaveat(span: TimeSpan): Caveat {
   const when = span.fromMs > 0 ? between(span) : `before ${formatUtc(span.toMs)}`
@@ -22,14 +23,33 @@ export async function intervalsAtEnds({ reader, nowMs }: Scope, cluster: Cluster
   return (await Promise.all(found)).flat()
 }
 
+/** For an answer that counts changes per step. An interval that crosses an end of the span has its own caveat. */
+export async function readsChart(
+  scope: Scope,
+  cluster: ClusterRow,
+  filter: ChangeFilter,
+  { stepMs, fromMs, toMs }: TimeSpan & { readonly stepMs: number },
+): Promise<void> {
+  if (scope.caveats === undefined) return
+  const runs = (await scope.reader.unobserved(cluster, { fromMs, toMs }, maxChartRuns))
+    .filter((run) => lengthOf(run) > stepMs && run.fromMs >= fromMs && run.toMs <= toMs)
+    .sort((a, b) => lengthOf(b) - lengthOf(a))
+  const found = await withMatches(scope, cluster, filter, runs.slice(0, maxRuns), true)
+  const text = (when: string) => `Changes ${when} have no exact time, so their rate in that time is an estimate.`
+  scope.caveats.push(...intervalCaveats('unobserved', chained(found, 0).map(hullOf), text))
+}
+
+export const unobservedCaveats = async (...question: Parameters<typeof withMatches>): Promise<Caveat[]> =>
+  (await withMatches(...question)).map(unobservedCaveat)
+
 /** An interval matters only if it has a change that can match. `outlivesChanges` also counts those that have expired. */
-export async function unobservedCaveats(
+async function withMatches(
   { reader }: Scope,
   cluster: ClusterRow,
   { key, keyRange, resources, notResources, namespaces, name, significances, routine }: ChangeFilter,
   intervals: readonly Uncertainty[],
   outlivesChanges = false,
-): Promise<Caveat[]> {
+): Promise<TimeSpan[]> {
   const filter = {
     ...(key && { key }),
     ...(keyRange && { keyRange }),
@@ -44,7 +64,7 @@ export async function unobservedCaveats(
     const found = await reader.changes(cluster, { ...filter, epoch, fromRevision, toRevision }, page)
     const isPruned = async () =>
       (await reader.horizons(cluster)).some((one) => one.epoch === epoch && one.revision >= fromRevision)
-    return found.length > 0 || (outlivesChanges && (await isPruned())) ? [unobservedCaveat(span)] : []
+    return found.length > 0 || (outlivesChanges && (await isPruned())) ? [span] : []
   })
   return (await Promise.all(matches)).flat()
 }

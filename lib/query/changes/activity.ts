@@ -1,7 +1,7 @@
 import type { AnswerOf, InputOf } from '../../contract'
 import { prefixOf } from '../../core/text/keyBytes'
 import { parseRange } from '../../core/time/instant'
-import { intersect, type TimeSpan } from '../../core/time/timeSpan'
+import { hullOf, intersect, lengthOf, type TimeSpan } from '../../core/time/timeSpan'
 import {
   activityGrainMs,
   checkPrefix,
@@ -17,6 +17,7 @@ import { clusterOf, type Scope } from '../../history/common/scope'
 import type { ClusterRow } from '../../store/store'
 import { keysUnder } from '../caveats/askedKeys'
 import { readsCounts } from '../caveats/readsCounts'
+import { readsChart } from '../caveats/unobservedCaveats'
 import { bucketsOf, type TimeGrid, timeGrid } from '../common/timeGrid'
 import { withPrunedKeys } from './withPrunedKeys'
 
@@ -71,6 +72,7 @@ export async function activityOf(
   const needsTotals = lacksChanges && hasTotals && by === 'key'
   const counted = await countedRange(scope, cluster, range, { fromChanges: ofKeys && !needsTotals, stepMs })
   await readsCounts(scope, cluster, keysUnder(input), counted, ofKeys)
+  await readsChart(scope, cluster, keysUnder(input), { ...counted, stepMs })
   // Nothing follows the present, so the last bucket can be read from whole totals.
   const query = { metric, stepMs, ...counted, ...(range.toMs >= scope.nowMs && { toMs: grid.toMs }) }
   const { series: stored, labels } = await scope.reader.activity(cluster, {
@@ -81,6 +83,10 @@ export async function activityOf(
   })
   const totals = needsTotals ? (await scope.reader.activity(cluster, { ...query, by: 'op', top: 3 })).series : null
   const series = lacksChanges && by === 'key' ? withPrunedKeys(stored, totals, grid, thinned) : stored
+  const possible = hullOf([counted, ...counted.spread.filter(({ isLeftOut }) => !isLeftOut)])
+  const whole = { ...query, ...possible, stepMs: coarseGrainMs, by, prefix: prefixOf(input), top }
+  const widest = lengthOf(possible) > lengthOf(counted) ? await scope.reader.activity(cluster, whole) : null
+  const maxTotal = widest?.series.flatMap(({ points }) => points).reduce((sum, [, count]) => sum + (count ?? 0), 0)
   const recordedMs = createRecordedMs(scope, cluster)
   const partialBuckets = [...bucketsOf(grid)]
     .map((ms): [number, number] => [ms, recordedMs(intersect({ fromMs: ms, toMs: ms + stepMs }, counted))])
@@ -94,6 +100,7 @@ export async function activityOf(
     stepMs,
     total: labels,
     counted: countedItem(counted),
+    ...(maxTotal && { maxTotal }),
     recordedMs: recordedMs(counted),
     // A bucket without recorded time is null anyway, unless a change has an estimated time in it.
     partialBuckets: partialBuckets.filter(([ms, partMs]) => partMs > 0 || busy.has(ms) || !unknown.has(ms)),

@@ -5,6 +5,7 @@ import { findChanges } from '../../history/changes/findChanges'
 import { changeItem } from '../../history/common/changeItem'
 import { clusterOf, type Scope } from '../../history/common/scope'
 import { readsChanges } from '../caveats/readsChanges'
+import { readsChart } from '../caveats/unobservedCaveats'
 import { timeGrid } from '../common/timeGrid'
 import { spreadCounts } from './spreadCounts'
 
@@ -14,7 +15,10 @@ const maxChanges = 1_000
 export async function changeTimes(scope: Scope, input: InputOf<'changeTimes'>): Promise<AnswerOf<'changeTimes'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const filter = await changeFilter(scope, cluster, input)
+  const range = { fromMs: filter.fromMs ?? cluster.epochs[0]?.firstMs ?? scope.nowMs, toMs: filter.toMs ?? scope.nowMs }
+  const { stepMs } = timeGrid(range, input.step, { points: 1, minStepMs: 1_000 })
   await readsChanges(scope, cluster, filter)
+  await readsChart(scope, cluster, filter, { ...range, stepMs })
   const { rows, unsearched } = await findChanges(scope, cluster, filter, {
     order: 'desc',
     limit: maxChanges + 1,
@@ -29,8 +33,6 @@ export async function changeTimes(scope: Scope, input: InputOf<'changeTimes'>): 
     })
     return { items, truncated: rows.length > maxChanges || unsearched !== undefined }
   }
-  const range = { fromMs: filter.fromMs ?? cluster.epochs[0]?.firstMs ?? scope.nowMs, toMs: filter.toMs ?? scope.nowMs }
-  const { stepMs } = timeGrid(range, input.step, { points: 1, minStepMs: 1_000 })
   const counts = await spreadCounts(scope, cluster, filter, { ...range, stepMs })
   const newestFirst = counts.sort((a, b) => b.atMs - a.atMs)
   return { items: newestFirst.map(({ atMs, ...count }) => ({ at: timeOf(atMs), ...count })), truncated: false }

@@ -111,9 +111,10 @@ async function incidentsOf(
     )
     .sort((a, b) => b.atMs - a.atMs)
     .slice(0, maxIncidents)
-    .map(({ term, atMs, fromName, toName, planned, ...change }) => ({
+    .map(({ term, atMs, earliestMs, fromName, toName, planned, ...change }) => ({
       term: String(term),
       at: timeOf(atMs),
+      ...(earliestMs !== undefined && { earliestAt: timeOf(earliestMs) }),
       fromName,
       toName,
       planned,

@@ -9,7 +9,7 @@ export async function leaderChanges(scope: Scope, input: InputOf<'leaderChanges'
   const cluster = await clusterOf(scope, input.cluster)
   const { fromMs, toMs } = parseRange(input, scope.nowMs)
   await readsMembers(scope, cluster, { fromMs, toMs })
-  const rows = await scope.reader.leaderChanges(cluster, fromMs, toMs)
+  const rows = await scope.reader.leaderChanges(cluster, fromMs, toMs, { orUnobserved: true })
   if (rows.length === 0) return { items: [], nextCursor: null }
   // Every screen asks for the leader changes, and most ranges have none. Loading the analysis would delay the first page.
   const [{ Analyzer }, { causesOf }] = await Promise.all([

@@ -16,7 +16,7 @@ import {
   unhedgedTitle,
 } from '../../format/incident'
 import { faultTimeline } from '../../format/incidentFaults'
-import { classificationText } from '../../format/leaderChangeText'
+import { classificationText, leaderChangeWhen } from '../../format/leaderChangeText'
 import { leaderMoveText } from '../../format/leaderMove'
 import { link, md } from '../../format/markdown'
 import { ruleTitle } from '../../format/ruleTitle'
@@ -85,9 +85,10 @@ function incidentMoments(incident: IncidentDetail): Moment[] {
     ...faults.flatMap(faultTimeline),
     ...leaderChanges.map((change) => {
       const { at, classification, leaderlessMs } = change
+      const when = change.earliestAt && `, not observed, ${leaderChangeWhen(change, formatUtc)}`
       const pause = leaderlessMs > 0 ? `, at most ${formatDuration(leaderlessMs)} without a leader` : ''
       const type = classification === 'unknown' ? '' : ` (${classificationText(change)})`
-      return { at, text: `Leader change${type}: ${leaderMoveText(change)}${pause}` }
+      return { at, text: `Leader change${type}: ${leaderMoveText(change)}${when ?? pause}` }
     }),
     ...(to === null ? [] : [{ at: to, text: end }]),
   ].map(({ at, text }) => ({ atMs: Date.parse(at), text }))

@@ -87,7 +87,9 @@ async function readReport(
     isMasked,
     mask,
     members: current,
-    leaderChanges: (await scope.reader.leaderChanges(row, span.fromMs, span.toMs)).map(leaderChangeItem),
+    leaderChanges: (await scope.reader.leaderChanges(row, span.fromMs, span.toMs, { orUnobserved: true })).map(
+      leaderChangeItem,
+    ),
     operations: await operations(scope, range),
     version: scope.version,
     nowMs: scope.nowMs,

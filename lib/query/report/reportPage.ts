@@ -21,10 +21,10 @@ import {
   unexplainedText,
 } from '../../format/incident'
 import { factLines, factsHeading } from '../../format/incidentFacts'
-import { classificationText } from '../../format/leaderChangeText'
+import { classificationText, unobservedElectionText } from '../../format/leaderChangeText'
 import { logGroupsHeading, logGroupText, unquotedLogGroups } from '../../format/logGroup'
 import { presentStep } from '../../format/presentStep'
-import { formatBytes, formatDuration, plural } from '../../format/units'
+import { formatBytes, formatDuration, formatUtc, plural } from '../../format/units'
 import { fileSections, limitsOfInput, noIncidentIn, type ReportInput } from './fileSections'
 import { Html, html, list, table, withCode } from './html'
 import type { Mask } from './maskNames'
@@ -216,9 +216,9 @@ ${check && html`<p><b>To confirm:</b> ${withCode(mask(check))}</p>`}
 
 function events({ leaderChanges, operations, mask }: ReportData): Html | null {
   const rows = [
-    ...leaderChanges.map(({ at, fromName, toName, term, ...type }) => ({
+    ...leaderChanges.map(({ at, earliestAt, fromName, toName, term, ...type }) => ({
       at,
-      text: `${fromName === toName ? `${toName} was re-elected` : `The leader changed from ${fromName ?? 'an unknown member'} to ${toName}`} ${term === '0' ? `(${type.planned ? `${classificationText(type)}, ` : ''}from metrics)` : `in term ${term} (${classificationText(type)})`}.`,
+      text: `${fromName === toName ? `${toName} was re-elected` : `The leader changed from ${fromName ?? 'an unknown member'} to ${toName}`} ${term === '0' ? `(${type.planned ? `${classificationText(type)}, ` : ''}from metrics)` : `in term ${term} (${classificationText(type)})`}.${earliestAt ? ` ${unobservedElectionText({ at, earliestAt }, formatUtc)}` : ''}`,
     })),
     ...operations.items.map(({ from, summary }) => ({ at: from, text: summary })),
   ].sort((a, b) => Date.parse(a.at) - Date.parse(b.at))

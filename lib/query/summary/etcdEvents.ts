@@ -20,7 +20,7 @@ export async function etcdEvents({ scope, cluster, span }: Source): Promise<Happ
   const { reader, nowMs } = scope
   const [found, elections, analyzing] = await Promise.all([
     checkedIncidents(scope, cluster, span, maxIncidents),
-    reader.leaderChanges(cluster, span.fromMs, span.toMs),
+    reader.leaderChanges(cluster, span.fromMs, span.toMs, { orUnobserved: true }),
     isAnalyzing(scope, cluster, span),
   ])
   if (analyzing) addCaveat(scope, 'unfinished', analyzingText)
@@ -39,12 +39,12 @@ export async function etcdEvents({ scope, cluster, span }: Source): Promise<Happ
   const changes: Happening = {
     kind: 'leader-change',
     cluster: cluster.name,
-    fromMs: first.atMs,
+    fromMs: first.earliestMs ?? first.atMs,
     toMs: last.atMs,
     severity: 'warning',
     isOpen: false,
     count: others.length,
-    spans: others.slice(-maxSpans).map(({ atMs }) => ({ fromMs: atMs, toMs: atMs })),
+    spans: others.slice(-maxSpans).map(({ atMs, earliestMs = atMs }) => ({ fromMs: earliestMs, toMs: atMs })),
     title: plural(others.length, isUnplanned ? 'unplanned leader change' : 'leader change'),
     outcome: isUnplanned ? 'Over' : 'Not known to be planned',
     href:
@@ -52,7 +52,9 @@ export async function etcdEvents({ scope, cluster, span }: Source): Promise<Happ
         ? leaderChangeHref(cluster.name, leaderChangeId(newest))
         : screenHref(cluster.name, 'members', rangeAround(first.atMs, last.atMs, nowMs)),
     covers: ({ leaderChangeTerm }) => others.some(({ term }) => term === leaderChangeTerm),
-    describe: async () => ({ detail: `${first === last ? 'Leader' : 'The last'}: ${leaderMoveText(newest)}` }),
+    describe: async () => ({
+      detail: `${first === last ? 'Leader' : 'The last'}: ${leaderMoveText(newest)}${newest.earliestAt ? ', at a time that was not observed' : ''}`,
+    }),
   }
   return [...incidents, changes]
 }

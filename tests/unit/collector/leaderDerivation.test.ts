@@ -372,3 +372,24 @@ describe('member states', () => {
     expect(printedStates.slice(1, 3)).toEqual(['a follower, c follower', 'a follower, b leader, c follower'])
   })
 })
+
+describe('the time of a change', () => {
+  const [before, after] = ['a:5>a b:5>a c:5>a', 'a:6>b b:6>b c:6>b']
+  const everySecond = (line: string) => Array.from({ length: 8 }, (_, at) => `${2_000 + at * 1_000} ${line}`)
+  it.each([
+    ['the polls saw it', everySecond(before), undefined],
+    ['the polls saw a long time without a leader', everySecond('a:x b:5>- c:5>-'), undefined],
+    ['nothing was polled', [], 1_000],
+    ['no member responded', everySecond('a:x b:x c:x'), 1_000],
+    ['only a member that was cut off responded', everySecond('a:x b:x c:5>-'), 1_000],
+  ])('is an interval unless it was observed: %s', (_, between, earliestMs) => {
+    const { changes, state } = run([`1000 ${before}`, ...between, `10000 ${after}`])
+    expect(changes.map((one) => [one.earliestMs, one.atMs])).toEqual([[earliestMs, 10_005]])
+    expect(state.sinceMs).toBe(earliestMs === undefined ? 10_005 : null)
+  })
+
+  it('begins with the last stored state after a restart', () => {
+    const { changes } = run([`60000 ${after}`], resumeLeader({ term: 5n, memberId: 'a', lastSeenMs: 1_000 }))
+    expect(changes).toMatchObject([{ earliestMs: 1_000, atMs: 60_005, revision: null }])
+  })
+})

@@ -1,6 +1,10 @@
 // @module-tag slow
 
 import { expect, it } from 'vitest'
+import { countsRange } from '@/app/_screens/history/log/prepareHistogram'
+import { withShares } from '@/app/_screens/overview/prepareSummaries'
+import { prepareActivity } from '@/app/_screens/revisions/prepareActivity'
+import { revisionsSummary } from '@/app/_screens/revisions/revisionsSummary'
 import { ratesOfCounts } from '@/lib/format/countRates'
 import { ask, scopeOf } from '../../simulation/support/times/ask'
 import { seededRandom } from '../../support/generators/seededRandom'
@@ -76,6 +80,35 @@ it('spreads the writes of a stop over it, and leaves the observed ones in place'
   const { series } = await count('activity', at(0), at(150), { step: '10s' })
   expect(series[0].points.map(([, changes]) => changes)).toEqual([1, 0, 10, ...Array(9).fill(20), 10, 0, 3])
   expect(totalOf(await count('activity', at(50), at(60)))).toBe(20)
+})
+
+it('says that the writes of a stop are spread, and how many can lie in a part of it', async () => {
+  const at = (seconds: number) => startMs + seconds * 1_000
+  const received = { atMs: at(106), atSource: 'bound', writtenBetween: { fromMs: at(20), toMs: at(106) } }
+  const count = await recorded([
+    { key: '/app/a', atMs: at(1) },
+    ...Array.from({ length: 500 }, (_, index) => ({ key: `/app/missed/${index}`, ...received })),
+    { key: '/app/seen/a', atMs: at(301) },
+  ])
+  const unobserved = ({ caveats }) =>
+    caveats.filter(({ kind }) => kind === 'unobserved').map(({ from, to }) => [from, to])
+  const stop = [[iso(at(20)), iso(at(106))]]
+  for (const name of ['activity', 'changeTimes']) {
+    const keys = name === 'activity' ? { by: 'prefix' } : {}
+    expect(unobserved(await count(name, at(0), at(300), { step: '10s' })), name).toEqual(stop)
+    expect(unobserved(await count(name, at(0), at(300), { step: '10m' })), name).toEqual([])
+    expect(unobserved(await count(name, at(0), at(300), { step: '10s', prefix: '/app/seen/', ...keys })), name).toEqual(
+      [],
+    )
+  }
+  expect(await count('activity', at(0), at(300))).not.toHaveProperty('maxTotal')
+
+  const [part, listed] = [await count('activity', at(50), at(60)), await count('changeTimes', at(50), at(60))]
+  expect([part.maxTotal, listed.items.length, unobserved(part)]).toEqual([500, 500, stop])
+  expect(withShares(prepareActivity(part, 'resource'), part.maxTotal).summary).toContain('of up to 500 recorded')
+  expect(revisionsSummary({ changes: part, bytes: part, spanMs: 10_000 }).sentence).toMatch(/^Up to 500 changes/)
+  expect(countsRange(part, 10_000)).toBe(false)
+  expect((await count('activity', at(0), at(60))).maxTotal).toBe(501)
 })
 
 it('spreads more unobserved changes than a list has over their interval', async () => {

@@ -1,7 +1,7 @@
 import { leaderChangeLabel, leaderlessText, termText } from '@/app/_charts/leaderChangeLabels'
 import { gapLabel } from '@/app/_charts/Overlays'
 import { serverNowMs } from '@/app/_client/serverClock'
-import { Time } from '@/app/_ui/Figures'
+import { LeaderChangeTime } from '@/app/_ui/LeaderChangeTime'
 import { MarkTag } from '@/app/_ui/MarkTag'
 import { leaderChangeId } from '@/lib/contract/plain'
 import { leaderMoveText } from '@/lib/format/leaderMove'
@@ -16,7 +16,7 @@ export function SpanningRow({ row, membersHref }: { row: LogRow; membersHref: (t
       <span className="log-between">
         <MarkTag kind={leaderChangeLabel(leader).mark} />
         <b>
-          {leaderChangeLabel(leader).title}, <Time value={leader.at} as="moment" />
+          {leaderChangeLabel(leader).title}, <LeaderChangeTime change={leader} />
         </b>
         <span className="mid">
           <span className="mono">{leaderMoveText(leader)}</span>, {termText(leader)}, {leaderlessText(leader)}

@@ -32,6 +32,8 @@ export interface ChangeHistogram {
   readonly complete: boolean
   /** True if it counts writes, and not the rows of the list. Those also have the keys that a resync found. */
   readonly isRounded?: boolean
+  /** True if the range ends among changes that were not observed. All of them are counted. */
+  readonly isUpperBound?: boolean
   readonly fromMs: number
 }
 
@@ -139,12 +141,18 @@ const sumOf = (points: readonly (readonly [number, number | null])[]) =>
 
 const noise: ReadonlySet<string> = new Set(['status', 'heartbeat', 'none'])
 
-/** Whether the server's totals count the requested range. Retention can remove them, or leave only wider buckets. */
+/**
+ * Whether the server's totals count the requested range. Retention can remove them, or leave only wider buckets.
+ * They also have only a share of the changes that were not observed at an end of the range.
+ */
 export const countsRange = (
   activity: ResponseOf<'activity'> | undefined,
   spanMs: number,
 ): activity is ResponseOf<'activity'> =>
-  activity !== undefined && !hasCaveat(activity, 'expired') && widenedRange(activity, spanMs) === null
+  activity !== undefined &&
+  activity.maxTotal === undefined &&
+  !hasCaveat(activity, 'expired') &&
+  widenedRange(activity, spanMs) === null
 
 /** Counts the writes that the default view hides. */
 export function countHiddenNoise(activity: ResponseOf<'activity'> | undefined, spanMs: number): number | null {
@@ -159,8 +167,9 @@ export function formatTotal({
   total,
   complete,
   isRounded,
-}: Pick<ChangeHistogram, 'total' | 'complete' | 'isRounded'>): string {
-  return `${isRounded ? 'About ' : ''}${formatCount(total)}${complete ? '' : '+'} ${total === 1 && complete ? 'change' : 'changes'}`
+  isUpperBound,
+}: Pick<ChangeHistogram, 'total' | 'complete' | 'isRounded' | 'isUpperBound'>): string {
+  return `${isUpperBound && complete && total > 0 ? 'Up to ' : isRounded ? 'About ' : ''}${formatCount(total)}${complete ? '' : '+'} ${total === 1 && complete ? 'change' : 'changes'}`
 }
 
 function formatCategoryCount(category: ChangeCategory, count: number, isPlainKey = false): string {

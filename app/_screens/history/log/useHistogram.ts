@@ -56,7 +56,7 @@ export function useHistogram(
     { cluster, ...params, step: `${stepMs}ms` },
     { enabled: needsTimes, isAuxiliary: true },
   ).data
-  const histogram = useMemo(() => {
+  const found = useMemo(() => {
     const buckets = { stepMs, fromMs, toMs }
     if (log === undefined) return null
     if (log.nextCursor === null) return histogramOfChanges(log.items, buckets, true)
@@ -64,5 +64,7 @@ export function useHistogram(
     if (times?.truncated === false) return histogramOfChanges(times.items, buckets, true)
     return totals ?? histogramOfChanges(times?.items ?? log.items, buckets, false)
   }, [log, needsTimes, counted, totals, stepMs, fromMs, toMs])
+  const isUpperBound = activity.data?.maxTotal !== undefined
+  const histogram = useMemo(() => found && { ...found, isUpperBound }, [found, isUpperBound])
   return { histogram, hiddenNoise: isClusterWide(filters) ? countHiddenNoise(activity.data, spanMs) : null, stepMs }
 }

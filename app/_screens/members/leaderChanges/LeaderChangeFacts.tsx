@@ -28,6 +28,12 @@ export function LeaderChangeFacts({ change }: { change: LeaderChange }) {
           <dd>{electionsText(change)}</dd>
         </div>
       </dl>
+      {change.earliestAt && !change.imported && (
+        <p className="incident-none">
+          This change was not observed. It happened between <Time value={change.earliestAt} /> and{' '}
+          <Time value={change.at} />.
+        </p>
+      )}
       {change.imported && (
         <p className="incident-none">
           This change was derived from{' '}

@@ -4,7 +4,7 @@ import { leaderChangeLabel, termText } from '@/app/_charts/leaderChangeLabels'
 import { formatClock } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { LinkButton } from '@/app/_ui/Button'
-import { Time } from '@/app/_ui/Figures'
+import { LeaderChangeTime } from '@/app/_ui/LeaderChangeTime'
 import { MarkTag } from '@/app/_ui/MarkTag'
 import { SidePanel } from '@/app/_ui/SidePanel'
 import { FailedState, LoadingState, UnknownState } from '@/app/_ui/States'
@@ -58,7 +58,7 @@ function Incident({ cluster, change, onClose }: { cluster: string; change: Leade
         <span className="incident-title">
           <MarkTag kind={mark} />
           <span>
-            {title}, <Time value={change.at} as="moment" nowMs={nowMs} />
+            {title}, <LeaderChangeTime change={change} nowMs={nowMs} />
           </span>
         </span>
       }

@@ -14,6 +14,7 @@ import { FailedState, LoadingState, UnknownState } from '@/app/_ui/States'
 import { WithCode } from '@/app/_ui/WithCode'
 import type { LeaderChange } from '@/lib/contract'
 import { leaderChangeHref, leaderChangeId, screenHref } from '@/lib/contract/plain'
+import { leaderChangeWhen } from '@/lib/format/leaderChangeText'
 import { LeaderPanel } from '../LeaderPanel'
 import { namedMember, sortMembers } from '../memberNames'
 import { BusiestSections } from './BusiestSections'
@@ -72,7 +73,7 @@ function LeaderChangeDetails({ cluster, change }: { cluster: string; change: Lea
     <div className="stack members">
       <Headline
         tone={tone}
-        sentence={`${title} ${formatTimestamp(atMs, nowMs)}, ${leaderlessText(change)}`}
+        sentence={`${title} ${change.earliestAt ? leaderChangeWhen(change, (ms) => formatTimestamp(ms, nowMs)) : formatTimestamp(atMs, nowMs)}, ${leaderlessText(change)}`}
         reasons={
           cause === undefined ? (
             'The recorded data shows no cause.'

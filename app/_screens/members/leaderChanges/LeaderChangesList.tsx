@@ -6,8 +6,9 @@ import { leaderChangeLabel } from '@/app/_charts/leaderChangeLabels'
 import { formatDuration, plural } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
-import { Duration, Revision, Time } from '@/app/_ui/Figures'
+import { Duration, Revision } from '@/app/_ui/Figures'
 import { Icon } from '@/app/_ui/Icon'
+import { LeaderChangeTime } from '@/app/_ui/LeaderChangeTime'
 import { MarkTag } from '@/app/_ui/MarkTag'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
@@ -78,7 +79,7 @@ function changeColumns(nowMs: number): readonly Column<LeaderChange>[] {
       head: 'Time',
       width: 'minmax(128px, 0.8fr)',
       sort: (change) => change.at,
-      cell: (change) => <Time value={change.at} as="moment" nowMs={nowMs} />,
+      cell: (change) => <LeaderChangeTime change={change} nowMs={nowMs} />,
     },
     {
       id: 'kind',

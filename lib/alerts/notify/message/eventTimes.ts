@@ -35,8 +35,11 @@ export async function eventTimes(
   }
   if (!countsLeaderChanges(measure)) return {}
   const changes = await reader.leaderChanges(cluster, activeMs - windowMsOf(measure), endsMs ?? startsMs)
-  const times = changes.filter(({ planned }) => !planned || measure.state === 'leader-changes').map(({ atMs }) => atMs)
-  return times.length === 0 ? {} : { event: { fromMs: Math.min(...times), toMs: firing ? null : Math.max(...times) } }
+  const counted = changes.filter(({ planned }) => !planned || measure.state === 'leader-changes')
+  const times = counted.map(({ atMs }) => atMs)
+  // A change that was not observed has no time to state.
+  if (times.length === 0 || counted[0]?.earliestMs !== undefined) return {}
+  return { event: { fromMs: Math.min(...times), toMs: firing ? null : Math.max(...times) } }
 }
 
 /** A message is dated by the fault that its title names, which can have begun long after the incident's first one. */

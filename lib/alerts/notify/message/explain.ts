@@ -5,10 +5,11 @@ import { defragmentAdvice, formatHealth, formatQuotaUsage, quotaProblems } from 
 import { withVariableHint } from '../../../format/commandVariables'
 import { likelyCauseLabel, unhedgedTitle } from '../../../format/incident'
 import { factsHeading } from '../../../format/incidentFacts'
-import { classificationText, classificationTexts } from '../../../format/leaderChangeText'
+import { classificationText, classificationTexts, leaderChangeWhen } from '../../../format/leaderChangeText'
 import { formatBytes } from '../../../format/units'
 import { mainPrefix } from '../../../history/members/quota'
 import { causesOf } from '../../../incidents/elections/causesOf'
+import { leaderChangeItem } from '../../../incidents/elections/leaderChangeItem'
 import type { ElectionCause } from '../../../incidents/elections/rankElection'
 import { findIncidents } from '../../../incidents/findIncidents'
 import type { ClusterRow, LeaderChangeInput, StoreReader } from '../../../store'
@@ -183,7 +184,8 @@ async function firstCause({ reader, row, nowMs }: ExplainInput, change: LeaderCh
 const causeText = ({ fact, evidence }: ElectionCause) =>
   `${fact ? `${factsHeading}: ${fact.text} ` : ''}${likelyCauseLabel}: ${evidence}.`
 
-function describeLeaderChange({ fromName, toName, atMs }: LeaderChangeInput, clock: TimeFormat): string {
+function describeLeaderChange(change: LeaderChangeInput, clock: TimeFormat): string {
+  const { fromName, toName } = change
   const event = fromName === null || fromName === toName ? 'was elected' : `replaced ${fromName} as`
-  return `${toName} ${event} leader at ${clock(atMs)}.`
+  return `${toName} ${event} leader ${leaderChangeWhen(leaderChangeItem(change), clock)}.`
 }

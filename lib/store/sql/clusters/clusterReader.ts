@@ -81,9 +81,13 @@ const leaderChangeColumns = mapped(
     elections: int,
     revision: int64.orNull,
     transition: text.orNull,
+    earliestMs: int.orNull,
   },
-  ({ transition, ...change }): LeaderChangeInput =>
-    isLeaderTransition(transition) ? { ...change, transition } : change,
+  ({ transition, earliestMs, ...change }): LeaderChangeInput => ({
+    ...change,
+    ...(isLeaderTransition(transition) && { transition }),
+    ...(earliestMs !== null && { earliestMs }),
+  }),
 )
 
 const memberStates = ['leader', 'follower', 'learner', 'no-leader', 'down'] as const
@@ -144,10 +148,11 @@ export function createClusterReader(statements: Statements, statementsOf?: (id: 
         .from('member_state WHERE cluster_id = ? AND to_ms >= ? AND from_ms <= ? ORDER BY member_id, from_ms, id')
       return statements.together(select, cluster.id, Math.floor(fromMs), Math.ceil(toMs))
     },
-    async leaderChanges(cluster, fromMs, toMs) {
+    async leaderChanges(cluster, fromMs, toMs, options) {
+      const start = options?.orUnobserved ? 'coalesce(earliest_ms, at_ms)' : 'at_ms'
       const select = statements
         .select(leaderChangeColumns)
-        .from('leader_change WHERE cluster_id = ? AND at_ms >= ? AND at_ms <= ? ORDER BY at_ms, id')
+        .from(`leader_change WHERE cluster_id = ? AND at_ms >= ? AND ${start} <= ? ORDER BY at_ms, id`)
       return statements.together(select, cluster.id, Math.floor(fromMs), Math.ceil(toMs))
     },
   }

@@ -25,7 +25,7 @@ export function createMemberWriter(statements: Statements, counters: ChangeCount
   const begin = statements.insert('member_state', 'cluster_id, member_id, name, state, term, from_ms, to_ms')
   const insertChange = statements.insert(
     'leader_change',
-    'cluster_id, at_ms, term, from_member_id, from_name, to_member_id, to_name, leaderless_ms, planned, elections, revision, transition',
+    'cluster_id, at_ms, term, from_member_id, from_name, to_member_id, to_name, leaderless_ms, planned, elections, revision, transition, earliest_ms',
     // Later evidence can show that a change was a handover, or may have been one.
     `ON CONFLICT (cluster_id, term, to_member_id) DO UPDATE
      SET planned = excluded.planned, transition = excluded.transition
@@ -67,10 +67,10 @@ export function createMemberWriter(statements: Statements, counters: ChangeCount
     observe,
     recordLeaderChange(clusterId: number, c: LeaderChangeInput, replacedMs?: number): void {
       if (replacedMs !== undefined) removeChange.run(clusterId, replacedMs, c.toMemberId)
-      const { planned, transition = null } = c
+      const { planned, transition = null, earliestMs = null } = c
       // Leader changes are unique by term and leader. An imported one has no term, so `-atMs` is stored as its term.
       const term = transition === 'prometheus' || transition === 'metrics' ? -c.atMs : c.term
-      const { changes } = insertChange.save({ ...c, clusterId, term, planned: Number(planned), transition })
+      const { changes } = insertChange.save({ ...c, clusterId, term, planned: Number(planned), transition, earliestMs })
       if (changes > 0 || replacedMs !== undefined) counters.bump(clusterId, 'leader')
     },
     newestLeader(clusterId: number): { term: bigint; memberId: string; lastSeenMs: number } | null {
