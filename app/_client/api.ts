@@ -1,8 +1,10 @@
 import type { z } from 'zod'
 import {
   buildHeader,
+  completeText,
   type EndpointName,
   type endpoints,
+  InterruptedBody,
   preloadedRoutes,
   type ResponseOf,
   type Route,
@@ -11,7 +13,7 @@ import {
 } from '@/lib/contract/plain'
 import { withBasePath } from '@/lib/core/basePath'
 import { parseExactJson } from '@/lib/core/json/exactJson'
-import { NO_RESPONSE, problemOf, signInNeeded, unreachable } from './apiProblem'
+import { interrupted, NO_RESPONSE, problemOf, signInNeeded, unreachable } from './apiProblem'
 import { withBrowserKey } from './browserKey'
 import { readOptions, takeEarlyResponse } from './earlyRequests'
 import { connectivity } from './live/connectivity'
@@ -144,7 +146,10 @@ export async function requestText<N extends EndpointName>(
     throw problem
   }
   connectivity.markConnected()
-  return response.text()
+  return completeText(response).catch((error: unknown) => {
+    signal?.throwIfAborted()
+    throw error instanceof InterruptedBody ? interrupted(error) : error
+  })
 }
 
 function observeServer(headers: Headers, elapsedMs: number): void {

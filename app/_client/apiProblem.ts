@@ -1,4 +1,5 @@
 import type { Problem } from '@/lib/contract'
+import type { InterruptedBody } from '@/lib/contract/plain'
 
 /** Status 0 means that there was no response, because the server or the network is down. */
 export const NO_RESPONSE = 0
@@ -46,6 +47,10 @@ export async function problemOf(response: Response): Promise<ApiProblem> {
     code: 'INTERNAL',
     detail: `The server responded with ${response.status} ${response.statusText}`.trim(),
   })
+}
+
+export function interrupted({ problem, message }: InterruptedBody): ApiProblem {
+  return new ApiProblem(isProblem(problem) ? problem : { status: NO_RESPONSE, code: 'UNREACHABLE', detail: message })
 }
 
 const gatewayStatuses: ReadonlySet<number> = new Set([502, 503, 504])

@@ -35,6 +35,13 @@ const sessionMaxMs = dayMs
 
 const maxLogCharacters = 1_500
 
+/** The page to return to is in a cookie and in a Location header, and nginx allows 4 kB for all headers. */
+const maxTargetBytes = 1_200
+
+/** A page whose filters are too long opens without them. */
+const boundedTarget = (to: string) =>
+  [to, to.replace(/\?.*/s, '')].find((one) => Buffer.byteLength(JSON.stringify(one)) <= maxTargetBytes) ?? '/'
+
 const attemptSchema = z.object({ state: z.string(), nonce: z.string(), verifier: z.string(), to: z.string() })
 
 export function createProvider(options: {
@@ -112,7 +119,7 @@ export function createProvider(options: {
         state: oidc.randomState(),
         nonce: oidc.randomNonce(),
         verifier: oidc.randomPKCECodeVerifier(),
-        to,
+        to: boundedTarget(to),
       }
       const location = oidc.buildAuthorizationUrl(config, {
         redirect_uri: `${baseUrlOf(request)}${callbackPath}`,

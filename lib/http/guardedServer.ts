@@ -59,6 +59,8 @@ export function createGuardedServer(guards: Guards, handle: RequestHandler): Ser
     response.once('close', () => responding.delete(request.socket))
     // Discard what a handler left unread, because it would block the next request on this connection.
     response.once('finish', () => request.removeAllListeners('data').removeAllListeners('readable').resume())
+    // Older versions of nginx send HTTP/1.0 but read chunks. Without chunks, a response that was cut off looks complete.
+    if (request.headers['x-forwarded-for'] !== undefined) response.useChunkedEncodingByDefault = true
     readForwarded(request)
     const policy = contentSecurityPolicy(dev)
     // Next.js reads the script nonce from this request header.
@@ -106,7 +108,7 @@ function invalidPathProblem(): Problem {
 function fail(response: ServerResponse, error: unknown): void {
   const problem = problemOf(error)
   if (problem.status >= 500) console.error(error)
-  if (response.headersSent) response.end()
+  if (response.headersSent) response.destroy()
   else sendProblem(response, problem, retryAfterOf(error))
 }
 

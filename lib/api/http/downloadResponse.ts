@@ -2,6 +2,7 @@ import { setTimeout } from 'node:timers/promises'
 import { type Caveat, caveatsHeader } from '../../contract'
 import { AppError } from '../../core/errors'
 import type { Export } from '../../query/restore/exportSource'
+import { encodedCaveats } from './encodedCaveats'
 
 /** Small pieces are joined into chunks of about this size, to reduce the number of writes. */
 const chunkBytes = 64 * 1024
@@ -52,18 +53,23 @@ export function downloadResponse(
   isAuthorized: () => Promise<boolean>,
 ): Response {
   const response = fileResponse(pieceStream(pieces, isAuthorized), fileName, mediaType)
-  // A proxy rejects long headers, and a text can quote an error.
-  const listed = caveats.slice(0, 5).map((one) => ({ ...one, text: one.text.slice(0, 300) }))
-  response.headers.set(caveatsHeader, encodeURIComponent(JSON.stringify(listed)))
+  response.headers.set(caveatsHeader, encodedCaveats(caveats))
   return response
 }
 
 export function fileResponse(body: BodyInit, fileName: string, mediaType: string): Response {
-  return new Response(body, {
-    headers: {
-      'content-type': mediaType,
-      'content-disposition': `attachment; filename="${fileName}"`,
-      'cache-control': 'no-store',
-    },
-  })
+  return new Response(body, { headers: fileHeaders(fileName, mediaType) })
+}
+
+/** A name can repeat parts of the request. Its end has the time or the revision, and the extension. */
+const keptOfName = { start: 180, end: 60 }
+
+export function fileHeaders(fileName: string, mediaType: string): Record<string, string> {
+  const { start, end } = keptOfName
+  const name = fileName.length > start + end ? fileName.slice(0, start) + fileName.slice(-end) : fileName
+  return {
+    'content-type': mediaType,
+    'content-disposition': `attachment; filename="${name}"`,
+    'cache-control': 'no-store',
+  }
 }

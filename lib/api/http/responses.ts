@@ -27,9 +27,14 @@ export function problemResponse(problem: Problem, headers: Record<string, string
 
 /** Converts any error to a problem response. Internal errors are logged, without request data or recorded values. */
 export function errorResponse(error: unknown, endpoint: string): Response {
+  const problem = loggedProblem(error, endpoint)
+  return problemResponse(problem, headersOf(problem, error))
+}
+
+export function loggedProblem(error: unknown, endpoint: string): Problem {
   const problem = problemOf(error)
   if (problem.status >= 500 && problem.code === 'INTERNAL' && !isClientAbort(error)) logInternalError(error, endpoint)
-  return problemResponse(problem, headersOf(problem, error))
+  return problem
 }
 
 function headersOf({ status }: Problem, error: unknown): Record<string, string> {

@@ -3,6 +3,7 @@ import { type Caller, checkPermissions } from '../../access'
 import { type ApiEndpoint, type EndpointName, endpoints, type InputOf, type RequiredPermissions } from '../../contract'
 import { browserKeyParameter, idempotencyHeader, recentAnswer } from '../../contract/api/constants'
 import { type Route, routes } from '../../contract/api/routes'
+import { systemClock } from '../../core/clock'
 import { stringifyExactJson } from '../../core/json/exactJson'
 import type { Method } from '../../core/sharedRouter'
 import { traced } from '../../core/tracing'
@@ -19,11 +20,13 @@ import {
 } from '../../query/service/serverContext'
 import { type Handlers, handlers } from '../handlers'
 import { isValueEndpoint } from '../valueEndpoints'
+import { keptAlive } from './keptAlive'
+import { openingOf } from './openings'
 import { parseBody } from './parseBody'
 import { parsePath, parseQuery } from './parseRequest'
 import { type RawHandler, type RawName, rawHandlers } from './rawHandlers'
 import { releaseWhenSent } from './releaseWhenSent'
-import { errorResponse, jsonResponse, jsonTextResponse, problemResponse } from './responses'
+import { errorResponse, jsonResponse, jsonTextResponse, loggedProblem, problemResponse } from './responses'
 import { checkWrite } from './writeGuard'
 
 type Handler = (request: Request, pathParams: Record<string, string>) => Promise<Response>
@@ -100,7 +103,11 @@ function endpointHandler<N extends EndpointName>(name: N, respond: RawHandler<N>
     if (endpoint.slotPool === undefined) return respond(services, input, request)
     const release = services.admission.acquire(endpoint.slotPool, limitKeyOf(services.caller, request))
     try {
-      return releaseWhenSent(await respond(services, input, request), request, release)
+      const responding = respond(services, input, request)
+      const opening = request.method === 'HEAD' ? null : openingOf(name, input)
+      const describe = (error: unknown) => loggedProblem(error, name)
+      const response = opening === null ? responding : keptAlive(responding, { clock: systemClock, opening, describe })
+      return releaseWhenSent(await response, request, release)
     } catch (error) {
       release()
       throw error

@@ -8,9 +8,11 @@ import {
   changedFrame,
   endpoints,
   majorVersionHeader,
+  type Problem,
   problem,
   type ResponseOf,
 } from '../../contract'
+import { completeBody, completeText, InterruptedBody } from '../../contract/api/lateFailure'
 import { systemClock } from '../../core/clock'
 import { AppError, type ErrorCode, errorCodes, isTransient } from '../../core/errors'
 import { parseExactJson } from '../../core/json/exactJson'
@@ -44,8 +46,8 @@ export function openServerSource(server: Server): Source {
       const sent = 'body' in parameters ? String(parameters.body) : undefined
       const response = await send(server, requestPath(name, parameters), 'application/json', server.signal, sent)
       const schema: z.ZodType = endpoints[name].response
-      const body = response.text().then(parseExactJson)
-      const parsed = schema.safeParse(await body.catch(() => null))
+      const text = await completeText(response).catch((error: unknown) => rethrowInterruption(server, error))
+      const parsed = schema.safeParse(await Promise.try(parseExactJson, text).catch(() => null))
       // The cast is safe because ResponseOf is inferred from the same schema.
       if (parsed.success) return parsed.data as ResponseOf<N>
       throw new AppError(
@@ -57,7 +59,11 @@ export function openServerSource(server: Server): Source {
       checkedInput(name, parameters)
       const response = await send(server, requestPath(name, parameters), '*/*', server.signal)
       onCaveats?.(caveatList.parse(JSON.parse(decodeURIComponent(response.headers.get(caveatsHeader) ?? '[]'))))
-      if (response.body !== null) yield* response.body
+      try {
+        yield* completeBody(response)
+      } catch (error) {
+        rethrowInterruption(server, error)
+      }
     },
     notifications: (cluster, signal) => notificationsOf(server, cluster, signal),
     compareWithEtcd: async () => null,
@@ -123,14 +129,26 @@ async function send(server: Server, path: string, accept: string, signal: AbortS
       `${url} returned HTTP ${response.status}, and the response is not from etcdscope.`,
     )
   }
-  const { code, detail, parameter, nearest, choice, caveats } = parsedProblem.data
   if (response.status === 401 && token === null) {
     throw new AppError('UNAUTHENTICATED', `${url} requires authentication. Set ETCDSCOPE_TOKEN to an API token.`)
   }
-  throw new AppError(codeOf(code, response.status), detail, {
+  throw errorOf(parsedProblem.data)
+}
+
+function errorOf({ status, code, detail, parameter, nearest, choice, caveats }: Problem): AppError {
+  return new AppError(codeOf(code, status), detail, {
     ...(parameter !== undefined && { subject: parameter }),
     ...((nearest ?? choice ?? caveats) !== undefined && { detail: { nearest, choice, caveats } }),
   })
+}
+
+function rethrowInterruption({ url, signal }: Server, error: unknown): never {
+  if (!(error instanceof InterruptedBody)) throw error
+  signal.throwIfAborted()
+  const reason = problem.safeParse(error.problem).data
+  if (reason !== undefined) throw errorOf(reason)
+  const message = `The response from ${url} ended before it was complete. See the logs of the server and its proxy.`
+  throw new AppError('UNREACHABLE', message, { cause: error })
 }
 
 /** Another major version has other fields and defaults, so even a response that parses can be misread. */

@@ -93,7 +93,7 @@ export const sessionResponse = z.object({
 export type SessionResponse = z.infer<typeof sessionResponse>
 
 export const providerQuery = z.object({
-  to: z.string().max(2_000).default('/').describe('The etcdscope page to return to after sign-in.'),
+  to: z.string().default('/').describe('The etcdscope page to return to after sign-in.'),
 })
 
 export const signInInput = z.strictObject({ name: z.string().trim().min(1).max(200), password: z.string().max(200) })

@@ -3,6 +3,7 @@ import { stringifyExactJson } from '../../core/json/exactJson'
 import { csvLine } from '../../core/text/csv'
 import { estimatedTimeText } from '../../format/estimatedTime'
 import type { ChangedFields } from '../../history/values/changedFields'
+import { csvColumns, csvStart } from './csvColumns'
 import type { limitationsOf } from './limitations'
 
 /** The header of an export of changes. docs/reference/auditing.md describes the CSV and NDJSON formats. */
@@ -45,14 +46,9 @@ const ndjson: Format = {
   footer: (totals) => ndjsonLine('end', totals),
 }
 
-const columns = [
-  ...['type', 'time', 'time_estimated', 'epoch', 'revision', 'operation', 'resource', 'namespace', 'name', 'summary'],
-  ...['user', 'impersonated_user', 'client', 'confidence', 'candidates', 'field_manager', 'key', 'fields', 'note'],
-] as const
-
 /** Formats a CSV row. The export's header, warnings and totals are rows too, because CSV has no comments. */
-const row = (cells: Partial<Record<(typeof columns)[number], string | null | undefined>>) =>
-  `${csvLine(columns.map((column) => cells[column] ?? ''))}\r\n`
+const row = (cells: Partial<Record<(typeof csvColumns)[number], string | null | undefined>>) =>
+  `${csvLine(csvColumns.map((column) => cells[column] ?? ''))}\r\n`
 
 const csv: Format = {
   mediaType: 'text/csv; charset=utf-8',
@@ -70,8 +66,7 @@ const csv: Format = {
     warnings,
   }) =>
     [
-      // Excel needs the byte order mark to read UTF-8.
-      `\ufeff${csvLine(columns)}\r\n`,
+      csvStart,
       row({
         type: 'export',
         time: exportedAt,

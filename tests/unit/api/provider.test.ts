@@ -107,6 +107,16 @@ describe('single sign-on', () => {
     expect(logged.at(-1)).toContain('the authorization code exchange failed')
   })
 
+  it.each([
+    [`/c/prod/history?q=${'x'.repeat(5_000)}`, '/c/prod/history'],
+    [`/${'x'.repeat(5_000)}`, '/'],
+  ])('keeps its cookie and its redirect small for a long address', async (to, shortened) => {
+    provider.groupsOf.set('ada', ['platform'])
+    const { headers, finished } = await signIn('ada', to)
+    expect(headers.cookie.length).toBeLessThan(2_000)
+    expect(finished.headers.get('location')).toBe(shortened)
+  })
+
   it.each(['https://evil.example/', '//evil.example', '/\\evil.example', 'http://own.invalid//evil.example', 'x:y'])(
     'never redirects to %s',
     async (to) => {

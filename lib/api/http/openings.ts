@@ -1,0 +1,42 @@
+import { type ApiEndpoint, caveatsHeader, type EndpointName, endpoints, type InputOf } from '../../contract'
+import { caveat } from '../../history/common/caveats'
+import { csvStart } from '../../query/evidence/csvColumns'
+import type { DownloadName } from '../handlers'
+import { fileHeaders } from './downloadResponse'
+import { encodedCaveats } from './encodedCaveats'
+import type { Opening } from './keptAlive'
+
+/** What each slow endpoint can send before its answer is ready. */
+
+const json: Opening = {
+  headers: { 'content-type': 'application/json', 'cache-control': 'no-store' },
+  start: { filler: ' ' },
+}
+
+/** etcdctl gives a meaning to an empty line, and YAML and Markdown to an indentation. */
+const files: Readonly<
+  Record<InputOf<Exclude<DownloadName, 'reportOfAll'>>['format'], [extension: string, type: string, Opening['start']]>
+> = {
+  csv: ['csv', 'text/csv', { known: csvStart }],
+  ndjson: ['ndjson', 'application/x-ndjson', { filler: ' ' }],
+  yaml: ['yaml', 'application/yaml', { filler: '\n' }],
+  txn: ['txn', 'text/plain', { filler: ' ' }],
+  'txn-script': ['sh', 'text/plain', { filler: '\n' }],
+  html: ['html', 'text/html', { filler: '\n' }],
+  markdown: ['md', 'text/markdown', { filler: '\n' }],
+}
+
+const unknownCaveats = [caveat('limit', 'The download began before its caveats were known. See the notes in the file.')]
+
+const isFormat = (format: unknown): format is keyof typeof files => Object.hasOwn(files, String(format))
+
+/** Returns null for an endpoint that has a deadline, and for a write, whose status must say whether it was done. */
+export function openingOf(name: EndpointName, input: object): Opening | null {
+  const { slotPool, response }: Pick<ApiEndpoint, 'slotPool'> & { response: unknown } = endpoints[name]
+  if (slotPool !== 'costly' || name === 'connect') return null
+  if (response !== null) return json
+  const [extension, type, start] = files['format' in input && isFormat(input.format) ? input.format : 'markdown']
+  const stem = `${'cluster' in input && typeof input.cluster === 'string' ? input.cluster : 'etcdscope'}-download`
+  const headers = fileHeaders(`${stem}.${extension}`, `${type}; charset=utf-8`)
+  return { headers: { ...headers, [caveatsHeader]: encodedCaveats(unknownCaveats) }, start }
+}
