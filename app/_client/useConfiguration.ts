@@ -13,6 +13,10 @@ export function useConfiguration() {
   return useApi(
     'configuration',
     {},
-    { enabled: hasSession && isAllowed, refetchInterval: ({ state }) => (state.data?.file === null ? false : pollMs) },
+    {
+      enabled: hasSession && isAllowed,
+      refetchInterval: ({ state }) =>
+        state.data?.file === null && state.data.undecidedRetention.length === 0 ? false : pollMs,
+    },
   ).data
 }

@@ -47,7 +47,7 @@ export const flagOfSetting = (key: string) => `--${flags[key] ?? key}`
 export async function installationOf(given: NodeJS.ProcessEnv) {
   const { readSettings } = await import('../runtime/readSettings')
   const { settings, env } = readSettings({ ...given, ETCDSCOPE_DEMO: '1' })
-  return { dataDir: settings.dataDir, env }
+  return { dataDir: settings.dataDir, databaseUrl: settings.savedClustersDatabaseUrl ?? settings.databaseUrl, env }
 }
 
 /** Returns the entry of a configuration file that the flags describe. */

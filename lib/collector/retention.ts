@@ -1,5 +1,8 @@
 import { keepAll, retentionPolicy } from '../contract'
+import { AppError } from '../core/errors'
 import { FailureLog } from '../core/failureLog'
+import { undecidedRetentionText } from '../format/undecidedRetention'
+import { effectivePolicy } from '../store/interfaces/effectivePolicy'
 import { isReplacedByFile } from '../store/interfaces/retention'
 import { JobWaker } from '../store/jobWaker'
 import { type ClusterPolicy, type RetentionOptions, RetentionRun } from './retentionRun'
@@ -37,7 +40,11 @@ export async function superviseRetention(options: RetentionOptions): Promise<voi
       return null
     }
   }
+  const warned = new Map<number, string | undefined>()
   async function start(due: ClusterPolicy) {
+    const { cluster, warning } = due
+    if (warning !== undefined && warned.get(cluster.id) !== warning) log(`${cluster.name}: ${warning}`, 'warn')
+    warned.set(cluster.id, warning)
     const run = new RetentionRun(due, options)
     return signal.aborted ? null : attempt(run, () => run.applyAges())
   }
@@ -94,16 +101,26 @@ export async function superviseRetention(options: RetentionOptions): Promise<voi
 const isSameList = (a: readonly unknown[], b: readonly unknown[]) =>
   a.length === b.length && a.every((item, at) => item === b[at])
 
-/** Returns the policy of each cluster. */
+/** Returns the policy of each cluster. A class that the file names is decided, even if the file omits it again later. */
 async function policiesOf({ clusters, writer }: RetentionOptions): Promise<ClusterPolicy[]> {
   const configured = new Map(clusters.map((settings) => [settings.name, settings]))
   const due: ClusterPolicy[] = []
-  for (const { cluster, policy: uiPolicy, setMs } of await writer.uiPolicies()) {
+  for (const { cluster, policy: uiPolicy, setMs, undecided: before } of await writer.uiPolicies()) {
     const settings = configured.get(cluster.name)
-    const policy = settings?.retention ?? retentionPolicy.safeParse(uiPolicy).data ?? (settings && keepAll)
-    if (policy === undefined) continue
+    const [file, saved] = [settings?.retention, retentionPolicy.safeParse(uiPolicy).data]
+    const undecided = (before ?? []).filter((name) => file === undefined || file.omitted?.includes(name))
+    if (undecided.length < (before?.length ?? 0))
+      await writer.setUndecidedClasses(cluster.id, undecided).catch(unlessUnwritable)
+    const effective = effectivePolicy({ file, saved, undecided }) ?? (settings && { policy: keepAll, undecided: [] })
+    if (effective === undefined) continue
     if (settings === undefined && isReplacedByFile(setMs, await writer.snapshotDocument(cluster))) continue
-    due.push({ cluster, policy })
+    const warning = effective.undecided.length > 0 && undecidedRetentionText(effective.undecided, file !== undefined)
+    due.push({ cluster, policy: effective.policy, ...(warning && { warning }) })
   }
   return due
+}
+
+/** Naming a period is how an admin frees a full disk, so retention must run even if that cannot be noted yet. */
+function unlessUnwritable(error: unknown): void {
+  if (!(error instanceof AppError && error.code === 'STORE_UNWRITABLE')) throw error
 }

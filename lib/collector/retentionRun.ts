@@ -28,6 +28,8 @@ export interface RetentionOptions {
 export interface ClusterPolicy {
   readonly cluster: ClusterRef
   readonly policy: RetentionPolicy
+  /** What an admin has to decide about the policy. */
+  readonly warning?: string
 }
 
 const storedState = z.object({ rare: z.object({ epoch: z.number(), through: z.string().regex(/^\d+$/) }) })

@@ -105,7 +105,10 @@ export function loadSettings(
     fingerprintKey: fingerprintKey(env, cwd),
     role: readChoice(env, 'ETCDSCOPE_ROLE', roles) ?? content?.role ?? 'all',
     ...database,
-    ...(isDemoApart && { databaseUrl: `file:${join(dataDir, 'demo.db')}` }),
+    ...(isDemoApart && {
+      databaseUrl: `file:${join(dataDir, 'demo.db')}`,
+      savedClustersDatabaseUrl: database.databaseUrl,
+    }),
   }
 }
 

@@ -1,4 +1,4 @@
-import type { AlertRuleInput, ChannelInput, ProfileInput } from '../contract'
+import type { AlertRuleInput, ChannelInput, ProfileInput, RoutineClass } from '../contract'
 import type { LinkTemplate } from '../contract/clusters/linkTemplate'
 import type { HeartbeatRule } from '../contract/history/heartbeats'
 import type { HealthRule, HealthScript } from '../core/cluster/healthRule'
@@ -169,6 +169,8 @@ export interface RetentionSettings {
   readonly statusMs: number | null
   readonly configurationMs: number | null
   readonly maxDatabaseBytes: number | null
+  /** These classes have their default periods. Absent if the file names them all. */
+  readonly omitted?: readonly RoutineClass[]
 }
 
 export interface AlertSettings {
@@ -222,6 +224,8 @@ export interface Settings {
   readonly role: 'all' | 'web' | 'collector'
   /** A `file:` URL with an absolute path, or a PostgreSQL URL. */
   readonly databaseUrl: string
+  /** Set if the demo has a database of its own. */
+  readonly savedClustersDatabaseUrl?: string
   /** The absolute path of the directory for the database file, the keys and the demo's files. */
   readonly dataDir: string
 }

@@ -75,7 +75,9 @@ export interface Cursor {
   readonly lastAtMs: number | null
   /** Absent if the epoch records the whole cluster. */
   readonly scope?: RecordingScope
-  /** Set after a change of scope. The previous epoch has the history up to this revision. */
+  /** The earlier epoch of the same cluster, after a change of scope or a return from another cluster. */
+  readonly continues?: number
+  /** The continued epoch has the history up to this revision. */
   readonly resumesAfter?: bigint
 }
 
@@ -179,6 +181,10 @@ export interface StoreWriter
   heartbeatCollector(owner: string, ttlMs: number, nowMs: number, listId?: string): Promise<number>
 
   cursor(cluster: ClusterRef): Promise<Cursor>
+  /** The cursors of all epochs, oldest first. */
+  cursors(cluster: ClusterRef): Promise<Cursor[]>
+  /** Lets the current epoch, which must be empty, continue an earlier one. Returns its cursor. */
+  continueEpoch(cluster: ClusterRef, ownership: Ownership, earlier: Pick<Cursor, 'epoch' | 'revision'>): Promise<Cursor>
   /** Sets `firstReadThrough` of the current epoch, unless it is set. */
   beginFirstRead(cluster: ClusterRef, ownership: Ownership, through: bigint): Promise<void>
   /** Sets the etcd cluster ID of the current epoch, unless it already has one. */

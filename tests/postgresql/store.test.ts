@@ -19,3 +19,5 @@ describe('announcedJobs', async () => void (await import('../unit/collector/anno
 describe('seals', async () => void (await import('../unit/store/seals.test')))
 describe('failedTransactions', async () => void (await import('../unit/store/engine/failedTransactions.test')))
 describe('repair', async () => void (await import('../unit/store/chain/repair.test')))
+describe('repeatedRows', async () => void (await import('../unit/store/changes/repeatedRows.test')))
+describe('omittedRetention', async () => void (await import('../unit/collector/omittedRetention.test')))

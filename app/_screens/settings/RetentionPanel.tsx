@@ -13,6 +13,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { Select } from '@/app/_ui/Select'
 import type { RetentionPolicy, RetentionResponse } from '@/lib/contract'
 import { recommendedRetention } from '@/lib/contract/plain'
+import { undecidedRetentionText } from '@/lib/format/undecidedRetention'
 import { keepsAll, limitOf, optionValueOf, retentionClassInfos, sizeOptions } from './prepareRetention'
 import { RetentionClassRow } from './RetentionClassRow'
 import { SaveRetention } from './SaveRetention'
@@ -36,6 +37,8 @@ export function RetentionPanel({ cluster, retention }: { cluster: string; retent
   })
   const freed = changed ? preview.data : undefined
   const total = retention.classes.reduce((sum, { bytes }) => sum + bytes, 0)
+  const { undecided, source } = retention
+  const undecidedText = undecided.length === 0 ? null : undecidedRetentionText(undecided, source === 'file')
   return (
     <Panel
       title="Retention"
@@ -48,9 +51,9 @@ export function RetentionPanel({ cluster, retention }: { cluster: string; retent
       }
       foot={
         isReadOnly ? (
-          <p>{refusal ?? 'This policy is set in the configuration file.'}</p>
+          <p>{undecidedText ?? refusal ?? 'This policy is set in the configuration file.'}</p>
         ) : (
-          <SaveRetention form={form} preview={preview} />
+          <SaveRetention form={form} preview={preview} undecidedText={undecidedText} />
         )
       }
     >

@@ -2,6 +2,7 @@
 
 import type { UseQueryResult } from '@tanstack/react-query'
 import { problemMessage } from '@/app/_client/apiProblem'
+import { Button } from '@/app/_ui/Button'
 import { ConfirmButton } from '@/app/_ui/ConfirmButton'
 import { DiscardButton, FormStatus, SubmitButton } from '@/app/_ui/form/Form'
 import type { DraftForm } from '@/app/_ui/form/useDraftForm'
@@ -11,10 +12,12 @@ import { describeRetentionPreview } from './prepareRetention'
 export interface SaveRetentionProps {
   readonly form: DraftForm<RetentionPolicy>
   readonly preview: UseQueryResult<RetentionPreview>
+  /** Set if saving the policy as it is would settle a question. */
+  readonly undecidedText: string | null
 }
 
 /** Previews and saves a draft policy. If the policy would remove changes, which is permanent, the user must confirm. */
-export function SaveRetention({ form, preview }: SaveRetentionProps) {
+export function SaveRetention({ form, preview, undecidedText }: SaveRetentionProps) {
   const estimate = preview.isPlaceholderData ? undefined : preview.data
   const text =
     estimate === undefined
@@ -27,8 +30,9 @@ export function SaveRetention({ form, preview }: SaveRetentionProps) {
       {form.isChanged ? (
         <p role="status">{text}</p>
       ) : (
-        <p className="mid">Change a retention period to preview how much space it frees.</p>
+        <p className="mid">{undecidedText ?? 'Change a retention period to preview how much space it frees.'}</p>
       )}
+      {!form.isChanged && undecidedText !== null && <Button onClick={form.submit}>Keep these periods</Button>}
       {form.isChanged && (
         <div className="retention-buttons">
           <DiscardButton form={form} />

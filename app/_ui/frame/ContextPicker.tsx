@@ -8,7 +8,8 @@ import type { ResponseOf } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
 import { Button } from '../Button'
 import { CopyButton } from '../CopyButton'
-import { FieldError } from '../FormParts'
+import { errorForField, FieldError } from '../FormParts'
+import { ConfirmOtherCluster } from './ConfirmOtherCluster'
 
 /** A full page load drops everything that was cached for the demo. */
 export const openConnected = ({ name, snippet }: ResponseOf<'connect'>) =>
@@ -37,6 +38,7 @@ export function ContextPicker({ explainsAbsence = false }: { explainsAbsence?: b
     mutationFn: (context: string) => write('connect', { body: { context } }),
     onSuccess: openConnected,
   })
+  const finding = errorForField(connecting.error, 'otherCluster')
   if (data === undefined) return null
   if (data.items.length === 0) {
     return (
@@ -59,7 +61,16 @@ export function ContextPicker({ explainsAbsence = false }: { explainsAbsence?: b
         ))}
       </div>
       {connecting.isPending && <p role="status">Connecting…</p>}
-      {connecting.error !== null && <FieldError>{problemMessage(connecting.error)}</FieldError>}
+      {finding === null ? (
+        connecting.error !== null && <FieldError>{problemMessage(connecting.error)}</FieldError>
+      ) : (
+        <ConfirmOtherCluster
+          finding={finding}
+          action={() =>
+            write('connect', { body: { context: connecting.variables, otherCluster: true } }).then(openConnected)
+          }
+        />
+      )}
       <ConnectSnippet result={connecting.data} />
     </div>
   )

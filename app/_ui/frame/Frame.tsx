@@ -34,6 +34,7 @@ import { ScreenCaveats } from './ScreenCaveats'
 import { SectionTabs } from './SectionTabs'
 import { Sidebar } from './Sidebar'
 import { Tour } from './Tour'
+import { UndecidedRetentionNote } from './UndecidedRetentionNote'
 import { UpgradeNote } from './UpgradeNote'
 import { usePrefetch } from './usePrefetch'
 
@@ -113,6 +114,7 @@ export function Frame() {
               <OfflineBanner />
               <UpgradeNote />
               <ConfigurationNote />
+              <UndecidedRetentionNote />
               <RefusedRangeNote />
               {cluster !== null && <ProgressNote cluster={cluster} />}
               <main id="main" tabIndex={-1}>

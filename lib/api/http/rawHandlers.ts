@@ -38,7 +38,8 @@ export const rawHandlers: { readonly [N in RawName]: RawHandler<N> } = {
   report: download('report'),
   reportOfAll: download('reportOfAll'),
   about: async (context, _, { signal }) => jsonResponse(await about(scopeOf(context, signal), context)),
-  configuration: async (context) => jsonResponse(configurationStatus(context)),
+  configuration: async (context, _, { signal }) =>
+    jsonResponse(await configurationStatus(scopeOf(context, signal), context)),
   async openapi({ version }) {
     const { openapiDocument } = await import('../../contract/api/openapi')
     if (openapi?.version !== version) openapi = { version, document: openapiDocument(version) }

@@ -27,6 +27,7 @@ export const connect = command(
         completes: 'file',
         help: "API server's audit log to follow, for the authors of changes",
       },
+      'other-cluster': { help: 'confirm that the history of this name continues with another cluster' },
       'no-serve': { help: 'do not start the dashboard' },
       ...browserOption,
     },
@@ -44,7 +45,7 @@ export const connect = command(
     const { connectCluster } = await import('../../runtime/connect/connectCluster')
     const { runningInstance } = await import('../../runtime/connect/runningInstance')
     const { readSaved, savedWithContext } = await import('../../runtime/connect/savedFile')
-    const { dataDir, env } = await installationOf(processEnv)
+    const { dataDir, databaseUrl, env } = await installationOf(processEnv)
     if (given.endpoints !== undefined && !given.name && !given.context)
       throw badRequest('name', '--endpoints needs --name.')
     const wanted = await wantedCluster(given, env)
@@ -76,6 +77,8 @@ export const connect = command(
     const { summary, notes, snippet } = await connectCluster(wanted, {
       name: given.name,
       dataDir,
+      databaseUrl,
+      otherCluster: given['other-cluster'],
       env,
       terminal,
       apiOnly: given['api-only'],

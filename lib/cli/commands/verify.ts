@@ -130,10 +130,12 @@ function linesOf({ cluster, record, etcd }: Verified, knownHead: string | undefi
     ...repairs.map((repair) => `  repaired at ${repair.at}: revisions ${repairedText(repair)}`),
     ...gapLines('gap', gaps),
     ...gapLines('minor gap', cluster.minorGaps ?? []),
-    ...gapLines(
-      'scope change',
-      cluster.gaps.filter((gap) => !isMissing(gap)),
-    ),
+    ...cluster.gaps
+      .filter((gap) => !isMissing(gap))
+      .flatMap((gap) => {
+        const isScope = cluster.epochs.some((one) => one.epoch === gap.epoch && one.kind === 'scope-changed')
+        return gapLines(isScope ? 'scope change' : 'return', [gap])
+      }),
     ...(firstBad === null
       ? [
           `  intact: ${counted(chain.links, 'link')}, head ${chain.head}`,

@@ -6,15 +6,16 @@ import {
   ResourceFailures,
   RestoredError,
 } from '../../apiserver'
-import { earlierScope } from '../../core/cluster/recordingScope'
 import { isNotCovered } from '../../core/errors'
 import { linkedAbort } from '../../core/time/linkedAbort'
 import { unreadableSentences, unreadableWarnings } from '../../format/unreadable'
+import { withContinuedGap } from '../recording/continuedEpoch'
 import type { RecordSource } from '../recording/recordSource'
 import { clusterIdOf, takeInventory, versionOf } from './apiInventory'
 import { apiPages } from './apiPages'
 import { withClockWitness } from './clockWitness'
 import { ClusterGuard } from './clusterGuard'
+import { hasHistoryOf } from './hasHistoryOf'
 import { initialSnapshot } from './initialSnapshot'
 import { lacksRecordedObjects } from './lacksRecordedObjects'
 import { prefixOf } from './resourceScope'
@@ -33,10 +34,10 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
   })
   failures.resume(options.unreadableBefore ?? [])
   /**
-   * After a scope change, the first list uses the last revision that the old scope recorded. That revision may have
-   * expired, so it is tried only once. Later attempts list at the head.
+   * The first list of an epoch that continues another uses the last revision of that one. That revision may have
+   * expired, so each epoch tries it only once. Later attempts list at the head.
    */
-  let hasResumed = false
+  let resumedEpoch: number | null = null
   /** A user who is limited to namespaces cannot read the ID. Repeating that request would fill the audit log. */
   let hasReadId = false
   /** Where the last watch session found the recorded cluster. */
@@ -61,14 +62,15 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
       return {
         clusterId,
         headRevision: head,
+        hasHistoryOf: (cursor) => hasHistoryOf(source, { ...inventory, clusterId }, cursor, context),
         // Only a new epoch needs a full list here. Later, the stream of each resource detects and reports its own gaps.
-        async missed({ epoch, revision, resumesAfter }) {
+        async missed(cursor) {
+          const { epoch, revision, resumesAfter } = cursor
           if (revision > 0n) return null
-          const resumes = !hasResumed && resumesAfter !== undefined && resumesAfter <= head
-          hasResumed = true
+          const resumes = resumedEpoch !== epoch && resumesAfter !== undefined && resumesAfter <= head
+          resumedEpoch = epoch
           const start = { epoch, revision: resumes ? resumesAfter : undefined }
-          const snapshot = await initialSnapshot(source, inventory, start, context)
-          return resumes ? { ...snapshot, gapKind: 'earlier-scope', gapReason: earlierScope } : snapshot
+          return withContinuedGap(await initialSnapshot(source, inventory, start, context), cursor)
         },
         async *keysAt({ revision }) {
           for (const resource of inventory.served.values()) {

@@ -1,7 +1,7 @@
 import { isAboutResource, keyTail, listResource, type ReadContext } from '../../apiserver'
 import { AppError } from '../../core/errors'
 import { minBigInt } from '../../core/int64'
-import type { Cursor } from '../../store'
+import type { Cursor, StoreWriter } from '../../store'
 import type { ApiInventory } from './apiInventory'
 import { resourceSpan } from './apiPages'
 import { prefixOf } from './resourceScope'
@@ -15,7 +15,11 @@ const stableResources = ['namespaces', 'serviceaccounts', 'configmaps']
  * All Pods or Leases can also change in the same cluster, so they suffice only if the server or CA has changed too.
  */
 export async function lacksRecordedObjects(
-  { writer, cluster, settings }: SourceContext,
+  {
+    writer,
+    cluster,
+    settings,
+  }: Pick<SourceContext, 'cluster' | 'settings'> & { writer: Pick<StoreWriter, 'liveKeys'> },
   { served, head }: ApiInventory,
   { epoch, revision }: Cursor,
   hasMoved: boolean,

@@ -17,7 +17,7 @@ interface Context extends ReadContext {
 }
 
 /** This many live objects are compared, and as many deleted ones. The newest few are usually Leases. */
-const comparedObjects = 8
+export const comparedObjects = 8
 /** An API server that has just started rejects some requests while its caches fill. */
 const attempts = 5
 

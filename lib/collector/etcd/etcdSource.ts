@@ -25,9 +25,11 @@ import {
 import { scopeFilter } from '../../kubernetes'
 import type { ClusterRef, Cursor, KeySpan, StoreWriter } from '../../store'
 import type { ResyncPage } from '../ingest/storePage'
+import { withContinuedGap } from '../recording/continuedEpoch'
 import type { KeyspaceSnapshot, RecordSource } from '../recording/recordSource'
 import { findDivergence } from './findDivergence'
 import { firstReadPages } from './firstReadPages'
+import { hasHistoryOf } from './hasHistoryOf'
 import { identifyCluster } from './identifyCluster'
 import { Membership } from './membership'
 import { resumedPages } from './resumedPages'
@@ -114,6 +116,12 @@ export function createEtcdSource(options: EtcdSourceOptions): RecordSource {
       return {
         clusterId: header.clusterId,
         headRevision: header.revision,
+        async hasHistoryOf(cursor) {
+          const member = await connectToHealthyMember(connectOptions)
+          return hasHistoryOf(member.connection, member.header, cursor, options).finally(() =>
+            member.connection.close(),
+          )
+        },
         async missed(cursor) {
           const { epoch, revision, resumesAfter = 0n } = cursor
           const through = omitted?.epoch === epoch ? omitted.through : 0n
@@ -122,7 +130,7 @@ export function createEtcdSource(options: EtcdSourceOptions): RecordSource {
               ? { through: resumesAfter, kind: 'earlier-scope', reason: earlierScope }
               : { through, kind: 'lost', reason: 'left out by every watch, though later ones came' }
           const found = await missedAfter(revision, skipped, connectOptions)
-          return found && { ...found, pages: pagesAt(found.revision, cursor, connectOptions) }
+          return found && { ...withContinuedGap(found, cursor), pages: pagesAt(found.revision, cursor, connectOptions) }
         },
         canReplay: true,
         async *keysAt(cursor) {

@@ -3,7 +3,7 @@ import type { ClusterRef, LastChange, StoreWriter } from '../../store'
 import { contradictionAtRevision } from '../recording/contradictions'
 
 /** Each connection checks this many recently changed live keys, and as many deleted keys. */
-const comparedKeys = 4
+export const comparedKeys = 4
 
 /**
  * Returns why the member's history differs from the recorded one, or null if there is no evidence of that. It reads the

@@ -12,6 +12,7 @@ import type { ChangeWriter } from '../ingest/changeWriter'
 import type { ResyncPage } from '../ingest/storePage'
 import type { MemberWatch } from '../members/memberWatch'
 import { type BackfillThrottle, createBackfillThrottle } from './backfillThrottle'
+import { continueEarlierEpoch, sinceContinuedEpoch } from './continuedEpoch'
 import { createGapFiller, type FillGaps } from './fillGaps'
 import { type RecorderContext, recordSession, type SessionEnd } from './recorder'
 import type { KeyspaceSnapshot, RecordSource, SourceContact } from './recordSource'
@@ -100,14 +101,16 @@ function retryAfterMsOf(error: unknown): number {
 async function recordOnce(
   source: RecordSource,
   known: Cursor,
-  context: RecordingContext,
+  given: RecordingContext,
   { headsBeforeRead, fillGaps }: Attempts,
   onProgress: () => void,
 ): Promise<Cursor> {
-  const { writer, cluster, status, lastRevision, clock } = context
+  const { writer, cluster, status, lastRevision, clock } = given
   const atMs = clock.nowMs()
-  const contact = await source.contact(context.signal)
-  const cursor = await resolveEpoch(contact, await applyScopeChange(known, context), context)
+  const contact = await source.contact(given.signal)
+  const resolved = await resolveEpoch(contact, await applyScopeChange(known, given), given)
+  const cursor = await continueEarlierEpoch(contact, resolved, given)
+  const context = sinceContinuedEpoch(contact, cursor, given)
   if (cursor.revision === 0n)
     await writer.beginFirstRead(cluster, context.ownership(), cursor.resumesAfter ?? contact.headRevision)
   status.reached(cursor.revision, contact.headRevision, cursor.epoch)

@@ -166,12 +166,12 @@ const kubernetes = z.strictObject({
   ),
 })
 
-const keptFor = (what: string, byDefault = 'forever, or 100y with `maxDatabaseSize`') =>
+const keptFor = (what: string, byDefault: string) =>
   optionalKey(quantity, `How long to keep ${what}, from 1h to 100y, or forever.`, byDefault)
 export const retention = z.strictObject({
-  heartbeats: keptFor('heartbeats, such as Lease renewals and no-op writes'),
-  events: keptFor('Kubernetes Events'),
-  status: keptFor('status changes, the endpoints of Services and other routine work'),
+  heartbeats: keptFor('heartbeats, such as Lease renewals and no-op writes', '7d'),
+  events: keptFor('Kubernetes Events', '30d'),
+  status: keptFor('status changes, the endpoints of Services and other routine work', '90d'),
   configuration: keptFor('configuration changes', 'forever'),
   maxDatabaseSize: optionalKey(
     quantity,

@@ -78,6 +78,10 @@ export const aggregationsOf: Readonly<Record<'gauge' | 'counter' | 'histogram', 
 }
 type Aggregation = 'avg' | 'min' | 'max' | 'last' | 'sum' | 'rate' | 'p50' | 'p90' | 'p99'
 
+/** The classes of changes that expire by default. */
+export const routineClasses = ['heartbeats', 'events', 'status'] as const
+export type RoutineClass = (typeof routineClasses)[number]
+
 /** The retention policy that a new database starts with. */
 export const recommendedRetention = {
   heartbeatsMs: 7 * dayMs,
@@ -86,6 +90,10 @@ export const recommendedRetention = {
   configurationMs: null,
   maxDatabaseBytes: null,
 }
+
+/** The settings that name the default periods, such as `events: 30d, status: 90d`. */
+export const defaultPeriodsText = (classes: readonly RoutineClass[]): string =>
+  classes.map((name) => `${name}: ${recommendedRetention[`${name}Ms`] / dayMs}d`).join(', ')
 
 /** Derived from the node_exporter on a member's host, if Prometheus has its metrics. */
 export const hostMetrics = {

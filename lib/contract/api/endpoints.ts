@@ -68,7 +68,7 @@ import {
   operationsResponse,
   whatChangedResponse,
 } from '../clusters/incidentRecord'
-import { clusterChanged, configurationStatus, deleteClusterQuery, renameClusterInput } from '../clusters/lifecycle'
+import { clusterChanged, configurationResponse, deleteClusterQuery, renameClusterInput } from '../clusters/lifecycle'
 import {
   clusterConnection,
   connectInput,
@@ -999,7 +999,7 @@ export const endpoints = {
     routes.configuration,
     'Get the result of the last configuration reload',
     none,
-    configurationStatus,
+    configurationResponse,
   ),
   about: jsonEndpoint(routes.about, 'Get the etcdscope version and database location', none, aboutResponse),
 } as const satisfies Record<string, ApiEndpoint<z.ZodObject, z.ZodObject, z.ZodType | null>>

@@ -96,6 +96,10 @@ export const connectInput = z.strictObject({
   name: z.string().max(100).optional().describe('Name of the new cluster. Required with `endpoints`.'),
   context: z.string().max(1000).optional().describe('A context of the local kubeconfig. Set this or `endpoints`.'),
   replace: z.boolean().optional().describe('Replaces the connection of the saved cluster with this name.'),
+  otherCluster: z
+    .boolean()
+    .optional()
+    .describe('Confirms that the history of this name continues with another cluster. Without it, that is rejected.'),
   ...connectionInput.pick({ endpoints: true, user: true, password: true, include: true }).shape,
 })
 export type ConnectInput = z.infer<typeof connectInput>

@@ -8,7 +8,7 @@ interface Gap {
   readonly toRevision: string | bigint
 }
 
-/** Whether a gap means lost history. A gap from a scope change does not, because the previous epoch covers it. */
+/** Whether a gap means lost history. The first gap of an epoch that continues another does not. */
 export const isMissing = (gap: Pick<Gap, 'kind'>): boolean => gap.kind !== 'earlier-scope'
 
 export const isMinorGap = (gap: Pick<Gap, 'kind'>): boolean => gap.kind === 'minor'

@@ -6,7 +6,7 @@ import type { RecordedText } from '../../core/text/recordedText'
  * - `lost`: any change of the gap's keys can be missing.
  * - `minor`: all changes are recorded for every object that existed at the start or at the end of the gap.
  * - `first-list`: the resources had never been listed, so no recording was interrupted.
- * - `earlier-scope`: the previous epoch covers these revisions with another scope.
+ * - `earlier-scope`: an earlier epoch covers these revisions, before a change of scope or a return to its cluster.
  */
 export const gapKinds = ['lost', 'minor', 'first-list', 'earlier-scope'] as const
 export type GapKind = (typeof gapKinds)[number]

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { dayMs, hourMs } from '../../core/time/lengths'
 import { int64, time } from '../api/common'
+import { routineClasses } from '../api/constants'
 
 /** The classes of changes that retention distinguishes, least important first. The size limit prunes in this order. */
 export const retentionClass = z
@@ -115,8 +116,13 @@ const tellsFreed = z.boolean().optional().describe('False if the database cannot
 const spaceUse = z.enum(['changes', 'chain', 'audit', 'counts', 'workloads', 'metrics', 'logs', 'alerts', 'other'])
 export type SpaceUse = z.infer<typeof spaceUse>
 
+export const undecidedClasses = z
+  .array(z.enum(routineClasses))
+  .describe('The classes that have no period, and are kept for longer than their default until an admin names one.')
+
 export const retentionResponse = z.object({
   policy: retentionPolicy,
+  undecided: undecidedClasses,
   source: z
     .enum(['file', 'screen', 'default'])
     .describe('Where the policy is set. A policy from the configuration file can only be changed there.'),

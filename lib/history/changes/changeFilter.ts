@@ -40,7 +40,7 @@ function filterOf(input: FilterParams, nowMs: number): MutableFilter {
   if (key && input.prefix !== undefined) {
     throw badRequest('prefix', 'Specify either key or prefix, not both.')
   }
-  const filter: MutableFilter = { orUnobserved: true }
+  const filter: MutableFilter = { orUnobserved: true, withoutRepeats: true }
   if (key) filter.key = key
   const prefix = prefixOf(input)
   if (prefix.length > 0) filter.keyRange = prefixRange(prefix)

@@ -89,14 +89,14 @@ function epochOf(row: ClusterRow, wanted: number | undefined): EpochRow {
 }
 
 /**
- * Finds the epoch that contains a revision. A change of the recorded scope starts a new epoch, but revision numbers
- * continue. A revision from before such a change therefore belongs to an earlier epoch than `epoch`.
+ * Finds the epoch that contains a revision. A change of scope or a return to a cluster starts a new epoch, but revision
+ * numbers continue. A revision from before that therefore belongs to an earlier epoch than `epoch`.
  */
 function epochWith(row: ClusterRow, epoch: EpochRow, revision: bigint): EpochRow {
   const isEarlier = row.gaps.some(
     (gap) => gap.epoch === epoch.epoch && gap.kind === 'earlier-scope' && revision < gap.toRevision,
   )
-  const previous = row.epochs[row.epochs.indexOf(epoch) - 1]
+  const previous = row.epochs.find((one) => one.epoch === epoch.continues)
   return isEarlier && previous !== undefined ? epochWith(row, previous, revision) : epoch
 }
 

@@ -1,12 +1,4 @@
-import type {
-  Caveat,
-  ConnectInput,
-  ConnectionInput,
-  DemoStep,
-  KubernetesProblem,
-  ResponseOf,
-  RetentionPolicy,
-} from '../../contract'
+import type { Caveat, ConnectInput, ConnectionInput, DemoStep, KubernetesProblem, ResponseOf } from '../../contract'
 import type { RecordingScope } from '../../core/cluster/recordingScope'
 import type { RedactionRules } from '../../core/cluster/redactionRule'
 import { AppError } from '../../core/errors'
@@ -14,6 +6,7 @@ import type { JsonObject } from '../../core/json/jsonObject'
 import type { PathStep } from '../../core/json/jsonPath'
 import type { Facts } from '../../doctor/facts'
 import type { RejectedBatches } from '../../http/rejectedBatches'
+import type { FilePolicy } from '../../store/interfaces/effectivePolicy'
 import type { ClusterRef, ClusterRow, StoreReader, ValueRow } from '../../store/store'
 
 /** The context of every query: the database reader, the current time and an abort signal. Queries are stateless. */
@@ -27,7 +20,7 @@ export interface Scope {
   /** Collects what the answer lacks. It is set by `withCaveats`. */
   readonly caveats?: Caveat[] | undefined
   /** Retention policies from the configuration file, by cluster. They are read-only in the UI. */
-  readonly filePolicies?: Readonly<Record<string, RetentionPolicy>>
+  readonly filePolicies?: Readonly<Record<string, FilePolicy>>
   /** The configured redaction rules, by cluster. */
   readonly redacted?: Readonly<Record<string, RedactedCluster>>
   /** The status of the audit webhook. Absent in a process that serves no HTTP. */

@@ -88,9 +88,12 @@ export async function gapCaveats(
 }
 
 const spanOfGap = (cluster: ClusterRow, snapshot: RecordedSnapshot | null, gap: GapRow): TimeSpan => ({
-  fromMs: gap.beforeMs ?? endOfEpochMs(cluster, snapshot, gap.epoch - 1),
+  fromMs: gap.beforeMs ?? endOfEpochMs(cluster, snapshot, epochBefore(cluster, gap.epoch)),
   toMs: gap.atMs,
 })
+
+const epochBefore = ({ epochs }: ClusterRow, epoch: number) =>
+  epochs.find((one) => one.epoch === epoch)?.continues ?? epoch - 1
 
 /** For the state at a revision. Only a gap of some resources can contain it, because any other refuses the request. */
 export function gapsAround(cluster: ClusterRow, snapshot: RecordedSnapshot | null, asked: AskedKeys, at: RevisionAt) {

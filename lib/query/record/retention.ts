@@ -1,20 +1,13 @@
-import {
-  type InputOf,
-  keepAll,
-  type ResponseOf,
-  type RetentionClass,
-  retentionClass,
-  retentionPolicy,
-  retentionRun,
-} from '../../contract'
+import { type InputOf, type ResponseOf, type RetentionClass, retentionClass, retentionRun } from '../../contract'
 import { AppError } from '../../core/errors'
-import { timeOf, timeOrNull } from '../../core/time/instant'
+import { timeOrNull } from '../../core/time/instant'
 import { horizonItem } from '../../history/common/pruned'
 import { snapshotOf } from '../../history/common/recordedSnapshot'
 import { clusterOf, type Scope } from '../../history/common/scope'
-import { type ClassCost, type Cutoffs, cutoffsOf, isReplacedByFile, mayRemove } from '../../store/interfaces/retention'
+import { type ClassCost, type Cutoffs, cutoffsOf, mayRemove } from '../../store/interfaces/retention'
 import type { ClusterRow } from '../../store/store'
 import type { WriteScope } from '../common/writeScope'
+import { policyOf } from './policyOf'
 
 const noCutoffs: Cutoffs = { heartbeats: null, events: null, status: null, configuration: null }
 
@@ -35,7 +28,7 @@ export async function setRetention(
     )
   }
   await scope.operator.setRetentionPolicy(cluster, input.body, scope.nowMs)
-  return describeRetention(scope, cluster)
+  return describeRetention(scope, { ...cluster, undecidedClasses: [] })
 }
 
 /** Estimates what a policy would remove from the current history, without changing anything. */
@@ -104,21 +97,16 @@ function oldestKept(
 }
 
 async function describeRetention(scope: Scope, cluster: ClusterRow): Promise<ResponseOf<'retention'>> {
-  const [cost, usage, horizons, uiPolicy, state, usedBy] = await Promise.all([
+  const [cost, usage, horizons, policy, state, usedBy] = await Promise.all([
     scope.reader.retentionCost(cluster, noCutoffs, scope.signal),
     scope.reader.usage(),
     scope.reader.horizons(cluster),
-    scope.reader.uiPolicy(cluster),
+    policyOf(scope, cluster),
     scope.reader.retentionState(cluster),
     scope.reader.usedSpace(),
   ])
-  const fromFile = scope.filePolicies?.[cluster.name]
-  const isLapsed = uiPolicy === null || isReplacedByFile(uiPolicy.setMs, cluster.snapshot?.document)
-  const fromUi = isLapsed ? undefined : retentionPolicy.safeParse(uiPolicy.policy).data
   return {
-    policy: fromFile ?? fromUi ?? keepAll,
-    source: fromFile !== undefined ? 'file' : fromUi !== undefined ? 'screen' : 'default',
-    setAt: fromFile === undefined && fromUi !== undefined && uiPolicy !== null ? timeOf(uiPolicy.setMs) : null,
+    ...policy,
     archived: snapshotOf(cluster, scope.nowMs)?.document.state === 'archived',
     classes: retentionClass.options.map((name) => ({
       class: name,

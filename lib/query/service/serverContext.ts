@@ -1,6 +1,6 @@
 import { type ELDHistogram, monitorEventLoopDelay } from 'node:perf_hooks'
 import { type Access, actorOf, type Caller, limitedOperator, limitedReader } from '../../access'
-import type { ConfigurationStatus, DemoStep, Grant, RetentionPolicy } from '../../contract'
+import type { ConfigurationStatus, DemoStep, Grant } from '../../contract'
 import { mayUnseal } from '../../contract/access/permissions'
 import { AppError } from '../../core/errors'
 import { steadyClock } from '../../core/time/steadyClock'
@@ -17,6 +17,7 @@ import type { HostPolicy } from '../../http/hostPolicy'
 import { SharedAnswers } from '../../http/sharedAnswers'
 import { LiveHub } from '../../live'
 import type { AuditStore } from '../../store'
+import type { FilePolicy } from '../../store/interfaces/effectivePolicy'
 import type { OperatorWriter } from '../../store/interfaces/operator'
 import type { StoreReader } from '../../store/store'
 import type { ServerStores } from '../../store/threads/serverStores'
@@ -65,7 +66,7 @@ export interface ConfiguredClusterInfo extends RedactedCluster {
   /** The endpoint URLs, without credentials. */
   readonly endpoints: readonly string[]
   /** The retention policy from the configuration file, if it sets one. */
-  readonly retention?: RetentionPolicy | undefined
+  readonly retention?: FilePolicy | undefined
 }
 
 export interface ServerContext extends ServerContextInput {

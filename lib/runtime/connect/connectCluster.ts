@@ -11,6 +11,7 @@ import { scopeText } from '../../core/cluster/recordingScope'
 import { badRequest } from '../../core/errors'
 import { clusterOfEntry, type EntryOptions } from './clusterOfEntry'
 import { findEtcdSources } from './findEtcdSources'
+import { isOtherCluster } from './isOtherCluster'
 import { readSaved, savedWithContext, writeSaved } from './savedFile'
 import { requestSignIn } from './signInRequests'
 import { testConnection } from './testConnection'
@@ -23,6 +24,9 @@ export interface ConnectOptions extends EntryOptions {
   readonly isManaged: boolean
   /** The clusters that are already recorded. */
   readonly taken: readonly string[]
+  readonly databaseUrl: string
+  /** Whether the user has confirmed that the name's history continues with another cluster. */
+  readonly otherCluster?: boolean | undefined
   readonly apiOnly?: boolean
   /** Shows the prompt of a credential plugin. */
   readonly terminal?: PluginContext['terminal']
@@ -41,6 +45,8 @@ export async function connectCluster(
   const scoped = (kept.scope || wanted.scope) && { scope: { ...kept.scope, ...wanted.scope } }
   const cluster = clusterOfEntry({ name, ...wanted, ...scoped }, options)
   const { failures, context } = await testConnection(cluster, options.terminal)
+  if (!isManaged && !options.otherCluster && (await isOtherCluster(cluster, options.databaseUrl, options.terminal)))
+    throw otherClusterError(name, options)
   await requestSignIn(dataDir)
   const { kubernetes, endpoints, metricsUrls } = cluster
   const isDirect = endpoints.length > 0
@@ -67,6 +73,13 @@ export async function connectCluster(
     notes: [...failures, ...(sources?.notes ?? []), ...environmentNotes(context, env)],
     snippet: isManaged ? stringify({ clusters: [{ ...entry, auth }] }) : null,
   }
+}
+
+function otherClusterError(name: string, { origin }: ConnectOptions) {
+  const found = `This is not the cluster that ${name} has been recording, or it was restored. Recording it as ${name} starts a new epoch in the same history, and opens an incident. To keep the histories apart, connect it under another name.`
+  return origin === 'flags'
+    ? badRequest('other-cluster', `${found} To continue, add --other-cluster.`)
+    : badRequest('otherCluster', found)
 }
 
 /** The variables with which the common credential plugins choose an account. */

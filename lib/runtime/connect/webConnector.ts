@@ -62,8 +62,8 @@ export function webConnector(
         return { items: [], problem: errorMessage(error) }
       }
     },
-    async connect({ name, context, replace, ...form }) {
-      const { dataDir, clusters, role } = configuration.settings
+    async connect({ name, context, replace, otherCluster, ...form }) {
+      const { dataDir, databaseUrl, clusters, role } = configuration.settings
       if (readFlag(env, 'ETCDSCOPE_DEMO'))
         throw badRequest('context', 'Start etcdscope without ETCDSCOPE_DEMO to connect a cluster.')
       if (!context === !form.endpoints) throw badRequest('endpoints', 'Set either a context or endpoints.')
@@ -80,6 +80,8 @@ export function webConnector(
       const result = await connectCluster(wanted, {
         name,
         dataDir,
+        databaseUrl,
+        otherCluster,
         env,
         subjectOf: fieldOfSetting,
         origin: 'form',

@@ -1,4 +1,4 @@
-import type { ChangeOp, RetentionClass, RetentionPolicy, Significance, SpaceUse } from '../../contract'
+import type { ChangeOp, RetentionClass, RetentionPolicy, RoutineClass, Significance, SpaceUse } from '../../contract'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { ClusterRef, Ownership } from './identity'
 
@@ -150,7 +150,11 @@ export interface RetentionWriter {
   ): Promise<{ bytes: number; isComplete: boolean }>
   usage(): Promise<StoreUsage>
   /** Every cluster with the policy that was set in the UI. `policy` and `setMs` are null if none was set. */
-  uiPolicies(): Promise<{ cluster: ClusterRef; policy: unknown; setMs: number | null }[]>
+  uiPolicies(): Promise<
+    { cluster: ClusterRef; policy: unknown; setMs: number | null; undecided: RoutineClass[] | null }[]
+  >
+  /** Stores which classes are still undecided. It takes an ID, because on Citus the row is not among the cluster's tables. */
+  setUndecidedClasses(clusterId: number, classes: readonly RoutineClass[]): Promise<void>
   /** Finds the next oldest data of a kind that takes about `bytes`, or less. Null if none is older than `untilMs`. */
   nextRemoval(cluster: ClusterRef, request: RemovalRequest): Promise<SizedStep | null>
   /**

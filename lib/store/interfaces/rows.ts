@@ -1,4 +1,4 @@
-import type { ChangeOp, Significance } from '../../contract'
+import type { ChangeOp, RoutineClass, Significance } from '../../contract'
 import type { AuthorFilter } from '../../contract/history/authors'
 import type { ChangeMark, EpochKind, IndexedMark } from '../../contract/history/kindIds'
 import type { RecordingScope } from '../../core/cluster/recordingScope'
@@ -47,6 +47,8 @@ export interface EpochRow {
   readonly reason: string | null
   readonly kind: EpochKind
   readonly fellTo?: bigint
+  /** The earlier epoch whose history this one continues. */
+  readonly continues?: number
   /** Absent if the epoch records the whole cluster. */
   readonly scope?: RecordingScope
   readonly storedRevision: bigint
@@ -76,6 +78,8 @@ export interface ClusterRow extends ClusterRef {
   readonly archivedMs?: number | null
   /** After a rename, the name that the configuration still uses. */
   readonly renamedFrom?: string | null
+  /** See `effectivePolicy`. */
+  readonly undecidedClasses?: readonly RoutineClass[]
   /** Why the cluster's Citus worker is unreadable. Epochs and gaps are then unknown. Set only by `clusters()`. */
   readonly storageError?: string
   /** Newest last. Empty only with a `storageError`. */
@@ -159,6 +163,8 @@ export interface ChangeFilter {
   readonly toMs?: number
   /** Also matches the changes that were not observed, and can have been written between `fromMs` and `toMs`. It adds `writtenBetween` to the rows. */
   readonly orUnobserved?: boolean
+  /** Leaves out what the first read of an epoch found again, although the epoch that it continues has that write. */
+  readonly withoutRepeats?: boolean
   readonly fromRevision?: bigint
   readonly toRevision?: bigint
 }

@@ -37,6 +37,7 @@ function createRetentionOperator({ change }: LoggedChanges): RetentionOperator {
       return change({ kind: 'retention', describe }, async (db, announce) => {
         const data = { clusterId, policy: JSON.stringify(policy), setMs }
         await db.retentionPolicy.upsert({ where: { clusterId }, update: data, create: data })
+        await db.cluster.update({ where: { id: clusterId }, data: { undecidedClasses: null } })
         announce('state', clusterId)
       })
     },

@@ -254,6 +254,16 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
       return (_, { id }) => cursorOf(newestOf(id))
     }),
 
+    cursors: async (cluster) => epochs.all(cluster.id).map(cursorOf),
+    continueEpoch: async (cluster, ownership, earlier) =>
+      write(() => {
+        owners.check(cluster.id, ownership)
+        const state = epochs.newest(cluster.id)
+        if (state.cursor > 0n) throw new AppError('INTERNAL', `Epoch ${state.epoch} already has a history of its own.`)
+        if (state.resyncOpen) dropStagedRows(writeParts(), state)
+        epochs.setContinued(cluster.id, earlier)
+        return cursorOf(epochs.newest(cluster.id))
+      }),
     beginFirstRead: async (cluster, ownership, through) =>
       write(() => {
         owners.check(cluster.id, ownership)
@@ -277,7 +287,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
         if (ended.resyncOpen) dropStagedRows(writeParts(), ended)
         const next = ended.epoch + 1
         insertEpoch(cluster, next, epoch.etcdClusterId, epoch.atMs, epoch)
-        if (ended.scope !== null) epochs.setScope(cluster.id, ended.scope, null)
+        if (ended.scope !== null) epochs.setScope(cluster.id, ended.scope)
         counters.bump(cluster.id, 'changes', `${next}:0`)
         return cursorOf(epochs.newest(cluster.id))
       }),
@@ -287,10 +297,11 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
         owners.check(cluster.id, ownership)
         const ended = epochs.newest(cluster.id)
         if (ended.resyncOpen) dropStagedRows(writeParts(), ended)
-        const isEmpty = ended.cursor === 0n
-        if (!isEmpty)
+        if (ended.cursor > 0n) {
           insertEpoch(cluster, ended.epoch + 1, ended.etcdClusterId, atMs, { kind: 'scope-changed', reason })
-        epochs.setScope(cluster.id, scope, isEmpty ? ended.resumesAfter : ended.cursor)
+          epochs.setContinued(cluster.id, cursorOf(ended))
+        }
+        epochs.setScope(cluster.id, scope)
         const cursor = cursorOf(epochs.newest(cluster.id))
         counters.bump(cluster.id, 'changes', `${cursor.epoch}:0`)
         return cursor
@@ -308,7 +319,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
         end,
       ),
     liveKeys: async (cluster, epoch, spans) =>
-      liveKeys(statements, cluster.id, epochs.current(cluster.id, epoch).id, spans),
+      liveKeys(statements, cluster.id, epochs.numbered(cluster.id, epoch).id, spans),
     keysAround: async (cluster, wanted) => keysAround(statements, cluster.id, wanted),
     unreadGaps: async (cluster, epoch) => unreadGaps(statements, epochs.current(cluster.id, epoch).id),
     fillGap: async (...call) => write(() => fillGap(writeParts(), call, clock.nowMs())),
@@ -319,7 +330,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
         counters.bump(cluster.id, 'state')
       }, cluster),
     lastChanged: async (cluster, epoch, through, count) =>
-      lastChanged({ statements, values }, epochs.current(cluster.id, epoch), through, count),
+      lastChanged({ statements, values }, epochs.numbered(cluster.id, epoch), through, count),
     newest: async (cluster, epoch, wanted, through) =>
       newestVersions({ statements, keys, values }, cluster.id, epochs.current(cluster.id, epoch).id, wanted, through),
 

@@ -92,11 +92,11 @@ export const writerMethods = methodTable<RemoteWriter>('writer')({
     'writeRetentionState', 'keepRawSamples', 'importSamples', 'importMemberStates', 'finishMetricImport',
     'firstSampleMs', 'derivation', 'derivationResumeState', 'objectChanges', 'writeDerived', 'rewindDerived',
     'checkpointPage', 'addProvisional', 'beginFirstRead', 'renewSeals', 'noteDefaults', 'authState', 'recordAuth',
-    'unreadGaps', 'fillGap', 'markGapsRead',
+    'unreadGaps', 'fillGap', 'markGapsRead', 'cursors', 'continueEpoch',
   ],
   general: [
     'ensureCluster', 'applyClusterList', 'eraseDeletedClusters', 'noteFingerprintKey', 'noteLostFingerprintKey', 'noteSealKey', 'sweepValues', 'uiPolicies',
-    'maintainSamples', 'usage', 'underived', 'removableBytes',
+    'setUndecidedClasses', 'maintainSamples', 'usage', 'underived', 'removableBytes',
   ],
 })
 

@@ -16,6 +16,7 @@ import { testClusterName } from '../../support/collector/collectorHarness'
 import { FakeClock } from '../../support/fakes/fakeClock'
 import { allChanges, recordedCluster } from '../../support/history/readHistory'
 import { makeCertificates } from '../../support/network/certificates'
+import { runCli } from '../../support/product/runCli'
 import { until } from '../../support/until'
 
 const root = mkdtempSync(path.join(tmpdir(), 'etcdscope-changed-'))
@@ -93,6 +94,43 @@ describe.each([
     old.endWatches(paths.pods)
     expect(await epochsAt(next.model.head)).toEqual(twoEpochs(reason))
     await expect.poll(() => old.openWatches).toEqual([])
+  })
+
+  it('connects another cluster under its name only with a confirmation', async () => {
+    const [old, next] = [await serve(smallCluster(), hasId), await serveAnother(hasId)]
+    const { recording } = await record(old)
+    async function connect(server: FakeApiserver, ...flags: string[]) {
+      const { kubeconfig } = await kubeconfigFor(mkdtempSync(path.join(root, 'own-')), server.url, { cluster })
+      const line = ['connect', `--kubeconfig=${kubeconfig}`, `--name=${testClusterName}`, '--api-only', '--no-serve']
+      return runCli([...line, ...flags], { env: { DATABASE_URL: recording.databaseUrl } })
+    }
+    expect(await connect(await serve(old.model, hasId))).toMatchObject({ code: 0 })
+    expect(await connect(next)).toMatchObject({ code: 2, err: expect.stringContaining('--other-cluster') })
+    expect(await connect(next, '--other-cluster')).toMatchObject({ code: 0 })
+  })
+
+  it.each([false, true])('repeats nothing after a return (expired meanwhile: %s)', async (isExpired) => {
+    const [old, next] = [await serve(smallCluster(), hasId), await serveAnother(hasId)]
+    const { recording, moveTo, epochsAt } = await record(old)
+    await moveTo(next)
+    old.endWatches(paths.pods)
+    await epochsAt(next.model.head)
+    old.model.write(paths.pods, 'ADDED', pod('meanwhile'))
+    old.model.write(paths.pods, 'ADDED', pod('later'))
+    old.publishThrough(old.model.head)
+    if (isExpired) old.expireBelow(old.model.head, 'status')
+    await moveTo(old)
+    next.endWatches(paths.pods)
+    const stored = () => recordedCluster(recording.reader, testClusterName)
+    await expect.poll(async () => (await stored()).epochs[2]?.storedRevision).toBe(old.model.head)
+    const exported = await runCli(['export-changes', '--all', '--format=ndjson', '--resource=pods'], {
+      env: { DATABASE_URL: recording.databaseUrl },
+    })
+    const changes = exported.out.trimEnd().split('\n').slice(1, -1).map(JSON.parse)
+    expect(changes.map(({ name }) => name)).toEqual(['old', 'first', 'foreign', 'meanwhile', 'later'])
+    const gaps = (await stored()).gaps.filter(({ epoch }) => epoch === 3)
+    expect(gaps.map(({ kind }) => kind)).toEqual([isExpired ? 'lost' : 'earlier-scope'])
+    expect((await recording.reader.verify(await stored())).firstBad).toBeNull()
   })
 })
 

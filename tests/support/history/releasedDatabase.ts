@@ -16,8 +16,16 @@ export function unpackDatabase(version: string, into: string): { folder: string;
   return { folder, databaseUrl: `file:${path.join(folder, 'etcdscope.db')}` }
 }
 
+/** Removes what this migration added, so that it runs again. */
+export function undoUndecidedClasses(tables: DatabaseTables): void {
+  tables.run('ALTER TABLE cluster DROP COLUMN undecided_classes')
+  tables.run("DELETE FROM _prisma_migrations WHERE migration_name = '20270119000300_undecided_classes'")
+}
+
 /** Turns a database whose alerts quote nothing back into format 19. */
 export function undoWordings(tables: DatabaseTables): void {
+  undoUndecidedClasses(tables)
+  tables.run('ALTER TABLE epoch DROP COLUMN continues')
   tables.run('ALTER TABLE alert DROP COLUMN wordings')
   tables.run('ALTER TABLE alert_transition DROP COLUMN wording')
   tables.run('DROP TABLE earlier_text')

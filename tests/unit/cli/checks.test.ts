@@ -60,16 +60,16 @@ it('validates a file without its secrets only on request, and still finds its er
   expect(await lint(withoutKey)).toMatchObject({ code: 1, err: expect.stringContaining('without its key') })
 })
 
-it('names the routine classes that a retention policy omits, and that are therefore not removed', async () => {
+it('names the routine classes that a retention policy omits, with their defaults', async () => {
   const cluster = { name: 'a', endpoints: ['http://a.test:2379'] }
   const notesOf = async (config: object) =>
     (await runCli(['check-config', saved({ clusters: [cluster], ...config })])).err
   expect(await notesOf({ retention: { configuration: '90d' } })).toMatch(
-    /retention.* omits heartbeats, events and status, which are therefore kept forever.*heartbeats: 7d, events: 30d, status: 90d/,
+    /retention.* uses the default of heartbeats: 7d, events: 30d, status: 90d.*keeps them until you name their period/,
   )
   const retention = { heartbeats: '1d', status: 'forever', maxDatabaseSize: '1GiB' }
   expect(await notesOf({ clusters: [{ ...cluster, retention }] })).toMatch(
-    /clusters\[0\]\.retention.* omits events, which are therefore kept until the size limit/,
+    /clusters\[0\]\.retention.* uses the default of events: 30d\./,
   )
   expect(await notesOf({ retention: { ...retention, events: 'forever' } })).toBe('')
   expect(await notesOf({})).toBe('')

@@ -439,10 +439,10 @@ role: collector
     expect(loadYaml(`${cluster('')}secretKeyFile: secret.keys\n`).secretKeys).toHaveLength(2)
   })
 
-  it('opens an omitted routine class to the size limit, but not one that is kept forever, or configuration', () => {
+  it('gives an omitted class its default period', () => {
     const yaml = 'clusters: [{ name: a, endpoints: [a:1], retention: { status: forever, maxDatabaseSize: 1GiB } }]'
     expect(loadYaml(yaml).clusters[0].retention).toMatchObject({
-      heartbeatsMs: expect.any(Number),
+      heartbeatsMs: 7 * 86_400_000,
       statusMs: null,
       configurationMs: null,
     })
@@ -475,11 +475,18 @@ role: collector
     expect(a?.retention).toEqual({
       ...forEver,
       heartbeatsMs: 7 * dayMs,
-      eventsMs: 100 * 366 * dayMs,
+      eventsMs: 30 * dayMs,
+      omitted: ['events'],
       statusMs: 28 * dayMs,
       maxDatabaseBytes: 20 * 2 ** 30,
     })
-    expect(b?.retention).toEqual({ ...forEver, eventsMs: dayMs / 2 })
+    expect(b?.retention).toEqual({
+      ...forEver,
+      heartbeatsMs: 7 * dayMs,
+      eventsMs: dayMs / 2,
+      statusMs: 90 * dayMs,
+      omitted: ['heartbeats', 'status'],
+    })
   })
 
   it('loads the identity provider and group roles from the file or the environment', () => {

@@ -4,6 +4,7 @@ import { AppError } from '../../../core/errors'
 import type { ClusterRow, EpochRow, GapRow, LeaderChangeInput, StoreReader } from '../../store'
 import { flag, int, int64, json, mapped, ofTable, optional, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
+import { undecidedColumn } from '../retention/undecidedColumn'
 import { scopeColumn } from './epochs'
 import { epochKindColumn, gapKindColumn } from './kindColumns'
 
@@ -18,13 +19,15 @@ const epochFields = {
   derivedFromMs: int.orNull('e.derived_from_ms'),
   fineFromMs: int.orNull('e.fine_from_ms'),
   kind: epochKindColumn,
+  continues: int.orNull('e.continues'),
   fellTo: int64.orNull('e.fell_to'),
   scope: scopeColumn('e.scope'),
 }
 const epochColumns = mapped(
   epochFields,
-  ({ scope, firstReadThrough, derivedFromMs, fineFromMs, fellTo, ...epoch }): EpochRow => ({
+  ({ scope, firstReadThrough, derivedFromMs, fineFromMs, fellTo, continues, ...epoch }): EpochRow => ({
     ...epoch,
+    ...(continues !== null && { continues }),
     ...(fellTo !== null && { fellTo }),
     ...(scope !== null && { scope }),
     ...(firstReadThrough !== null && { firstReadThrough }),
@@ -61,11 +64,16 @@ const gapColumns = mapped(
   }),
 )
 
-const clusterColumns = {
+const clusterFields = {
   ...ofTable('c', { id: int, name: text, demo: flag, archivedMs: int.orNull, renamedFrom: text.orNull }),
   source: mapped(text('c.source'), (source): ClusterRow['source'] => (source === 'apiserver' ? source : 'etcd')),
   snapshot: optional(ofTable('s', { document: json, atMs: int })),
+  undecidedClasses: undecidedColumn,
 }
+const clusterColumns = mapped(clusterFields, ({ undecidedClasses, ...cluster }) => ({
+  ...cluster,
+  ...(undecidedClasses !== null && { undecidedClasses }),
+}))
 
 const leaderChangeColumns = mapped(
   {

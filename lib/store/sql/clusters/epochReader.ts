@@ -8,6 +8,7 @@ export interface EpochBounds {
   readonly epoch: number
   readonly cursor: bigint
   readonly lastMs: number | null
+  readonly resumesAfter: bigint | null
 }
 
 export type EpochReader = ReturnType<typeof createEpochReader>
@@ -22,6 +23,7 @@ export function createEpochReader(statements: Statements) {
       epoch: int,
       cursor: int64('cursor_revision'),
       lastMs: int.orNull,
+      resumesAfter: int64.orNull,
     })
     .from('epoch WHERE cluster_id = ? ORDER BY epoch')
   const first = statements

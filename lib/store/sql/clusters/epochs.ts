@@ -17,6 +17,7 @@ const stateColumns = {
   lastMs: int.orNull,
   resyncOpen: flag,
   scope: scopeColumn('scope'),
+  continues: int.orNull,
   resumesAfter: int64.orNull,
 }
 export type EpochState = Readonly<RowOf<typeof stateColumns>>
@@ -41,6 +42,16 @@ export function createEpochTable(statements: Statements) {
 
   return {
     newest,
+    all: (clusterId: number): EpochState[] => ofClusters.all(JSON.stringify([clusterId])).map(({ state }) => state),
+    /** For reads, which may concern an ended epoch. */
+    numbered(clusterId: number, epoch: number): EpochState {
+      const state = statements
+        .select(stateColumns)
+        .from('epoch WHERE cluster_id = ? AND epoch = ?')
+        .get(clusterId, epoch)
+      if (state === undefined) throw new AppError('INTERNAL', `Cluster ${clusterId} has no epoch ${epoch}.`)
+      return state
+    },
     /** Reads with one statement, and returns a lookup by cluster ID. */
     newestOfEach(clusterIds: readonly number[]): (clusterId: number) => EpochState {
       const found = new Map(ofClusters.all(JSON.stringify(clusterIds)).map((row) => [row.clusterId, [row.state]]))
@@ -58,10 +69,16 @@ export function createEpochTable(statements: Statements) {
       void move.run(to, first?.revision ?? null, first?.ms ?? null, lastMs, id),
     setResyncOpen: (id: number, open: boolean) => void setOpen.run(open ? 1 : 0, id),
     /** Sets the scope of the newest epoch. */
-    setScope(clusterId: number, scope: RecordingScope | null, resumesAfter: bigint | null): void {
+    setScope(clusterId: number, scope: RecordingScope | null): void {
       statements
-        .run('UPDATE epoch SET scope = ?, resumes_after = ? WHERE id = ?')
-        .run(scope && JSON.stringify(scope), resumesAfter, newest(clusterId).id)
+        .run('UPDATE epoch SET scope = ? WHERE id = ?')
+        .run(scope && JSON.stringify(scope), newest(clusterId).id)
+    },
+    /** Lets the newest epoch continue an earlier one. */
+    setContinued(clusterId: number, earlier: Pick<Cursor, 'epoch' | 'revision'>): void {
+      statements
+        .run('UPDATE epoch SET continues = ?, resumes_after = ? WHERE id = ?')
+        .run(earlier.epoch, earlier.revision, newest(clusterId).id)
     },
   }
 }
@@ -73,6 +90,7 @@ export function cursorOf(state: EpochState): Cursor {
     etcdClusterId: state.etcdClusterId,
     lastAtMs: state.lastMs,
     ...(state.scope !== null && { scope: state.scope }),
+    ...(state.continues !== null && { continues: state.continues }),
     ...(state.resumesAfter !== null && { resumesAfter: state.resumesAfter }),
   }
 }

@@ -7,6 +7,7 @@ import type { CountedHours } from './rareWrites'
 import { removableBytes } from './removableBytes'
 import type { RetainParts } from './retain'
 import { type SweepParts, sweepValues } from './sweepValues'
+import { undecidedColumn } from './undecidedColumn'
 import { storeUsedSpace } from './usedSpace'
 
 /** The writer's retention methods. Each batch is one short transaction on the connection that records history. */
@@ -37,9 +38,19 @@ export function createRetentionWriter(
     sweepValues: (options) => sweepValues(parts, options),
     uiPolicies: async () =>
       statements
-        .select({ cluster: { id: int, name: text }, policy: json("COALESCE(policy, 'null')"), setMs: int.orNull })
+        .select({
+          cluster: { id: int, name: text },
+          policy: json("COALESCE(policy, 'null')"),
+          setMs: int.orNull,
+          undecided: undecidedColumn,
+        })
         .from('cluster LEFT JOIN retention_policy ON cluster.id = cluster_id WHERE NOT deleted ORDER BY name')
         .all(),
+    setUndecidedClasses: async (clusterId, classes) =>
+      write(() => {
+        const stored = classes.length === 0 ? null : JSON.stringify(classes)
+        statements.run('UPDATE cluster SET undecided_classes = ? WHERE id = ?').run(stored, clusterId)
+      }),
     nextRemoval: (...args) => nextRemoval(statements, ...args),
     writeRetentionState: async (cluster, state, atMs) =>
       write(() => {

@@ -5,6 +5,7 @@ import type { Statements } from '../../engine/statements'
 import { createYielder } from '../../engine/yielder'
 import type { ReadParts } from '../changeColumns'
 import { changeColumns, changeOfRow, type StoredChange, withSummaries } from '../changeColumns'
+import { withoutRepeatedRows } from '../repeatedRows'
 import { revisionsPossiblyWithin, withIntervals } from '../unobserved'
 import { candidateRanges } from './candidateRanges'
 import { type FilterSql, filterSql, hasText, indexedParts, withMark, withSignificances } from './changeFilters'
@@ -74,7 +75,8 @@ export function createChangesReader(parts: ReadParts): ChangesReader {
       const here = after !== null && after.epoch === epoch.epoch ? after : null
       if (here !== null && order === 'desc' && here.revision < to) to = here.revision
       if (here !== null && order === 'asc' && here.revision > from) from = here.revision
-      for (const range of committedRanges(statements, epoch, filter.committed)) {
+      const ranges = committedRanges(statements, epoch, filter.committed)
+      for (const range of filter.withoutRepeats ? ranges.flatMap((one) => withoutRepeatedRows(one, epoch)) : ranges) {
         const span = { ...range, epoch, from: maxBigInt(from, range.from), to: minBigInt(to, range.to), after: here }
         if (span.from <= span.to) spans.push(span)
       }

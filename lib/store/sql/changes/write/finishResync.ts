@@ -8,6 +8,7 @@ import { int, int64 } from '../../engine/columns'
 import type { Statements } from '../../engine/statements'
 import { createYielder, type Yielder } from '../../engine/yielder'
 import { changesPerSummaryPage } from '../../summaries/summaryWriter'
+import { copyOriginalTimes } from '../repeatedRows'
 import { forgetSumsOfOverlap } from '../sums/periodSums'
 import { recordUnobserved, saveLateRun } from '../unobserved'
 import type { WriteParts } from './append'
@@ -38,7 +39,11 @@ export async function finishResync(
       parts.owners.check(cluster.id, ownership)
       return work(parts)
     })
-  const begun = transactAsOwner(({ epochs }) => epochs.current(cluster.id, epoch))
+  const begun = transactAsOwner(({ epochs }) => {
+    const state = epochs.current(cluster.id, epoch)
+    if (state.cursor === 0n && state.continues !== null) copyOriginalTimes(statements, state.id)
+    return state
+  })
   if (end.through < begun.cursor) {
     throw new AppError('INTERNAL', `A resync through revision ${end.through} ends before the cursor ${begun.cursor}.`)
   }
@@ -67,6 +72,15 @@ export async function finishResync(
         } as const
         const ends = [staged.first.revision, end.through].map((revision) => ({ ...found, revision }))
         recordUnobserved(statements, state, ends)
+      }
+      if (state.cursor === 0n && state.resumesAfter !== null && end.through > state.resumesAfter && end.atMs) {
+        const revisions = { fromRevision: state.resumesAfter + 1n, toRevision: end.through }
+        saveLateRun(statements, state.id, {
+          ...revisions,
+          fromMs: end.knownUntilMs ?? 0,
+          toMs: end.atMs,
+          isReceipt: false,
+        })
       }
       summaries.begin(state.id, state.cursor)
       // Pack only the first summaries into pages here. Later appends pack the rest.
