@@ -23,6 +23,17 @@ it.each(Object.entries(setups))('dates no change falsely in hangs and backlogs, 
   checkDelays(setup, lengthsMs),
 )
 
+it.each(Object.entries(setups))(
+  'bounds the changes of a growing backlog, %s',
+  { timeout: 600_000 },
+  async (_, setup) => {
+    const { reader, played } = await withDelays(setup, [30_000], { grows: true, writeEveryMs: 1_000, calmMs: 16_000 })
+    const { wrong, intervals } = await wrongTimes(reader, played, setup.exactMs)
+    expect(wrong).toEqual([])
+    expect(intervals).toBeGreaterThan(30)
+  },
+)
+
 const scope = { include: ['/app/'], exclude: [], namespaces: [], excludeNamespaces: [] }
 const healthySetups: Record<string, Setup> = {
   ...setups,

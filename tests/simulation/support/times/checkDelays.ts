@@ -21,7 +21,11 @@ export interface Setup {
 }
 
 /** Records with each kind of delay for each of the lengths. */
-export async function withDelays({ source, hasLeases, settings, plan }: Setup, lengthsMs: number[], pace: object) {
+export async function withDelays(
+  { source, hasLeases, settings, plan }: Setup,
+  lengthsMs: number[],
+  { grows = false, ...pace },
+) {
   const scheduleOf = (kinds) => ({
     ...pace,
     delays: Object.entries(kinds).flatMap(([name, run]) => lengthsMs.map((ms) => ({ name, ms, run }))),
@@ -35,7 +39,12 @@ export async function withDelays({ source, hasLeases, settings, plan }: Setup, l
       seed,
       { hasLinks: true, settings, limitMs: 3 * 3_600_000, ...plan },
       (world) =>
-        playDelays(etcdSource(world), reader, `seed-${seed}`, scheduleOf(etcdDelays(world, reader, `seed-${seed}`))),
+        playDelays(
+          etcdSource(world),
+          reader,
+          `seed-${seed}`,
+          scheduleOf(etcdDelays(world, reader, `seed-${seed}`, grows)),
+        ),
     )
     return { reader, played: result }
   }
@@ -45,7 +54,7 @@ export async function withDelays({ source, hasLeases, settings, plan }: Setup, l
     const done = new AbortController()
     const writer = apiSource(world)
     const renewing = hasLeases && renewLeases(world, done.signal)
-    const played = await playDelays(writer, world.reader, world.cluster, scheduleOf(apiDelays(world)))
+    const played = await playDelays(writer, world.reader, world.cluster, scheduleOf(apiDelays(world, grows)))
     done.abort()
     await renewing
     return played

@@ -11,13 +11,23 @@ import type { Played, Source, Stop, Write } from './play'
 /** Delays the events for this long, and resolves when that is over. */
 export type Delay = (ms: number) => Promise<void>
 
-const lasting = (set: (ms: number) => void) => async (ms: number) => {
+/** A delay that grows leaves no silence, so the watch never moves to another member. */
+const lasting = (set: (ms: number) => void, grows: boolean) => async (ms: number) => {
+  for (let delayMs = 500; grows && delayMs < ms; delayMs += 500) {
+    set(delayMs)
+    await systemClock.sleep(1_000)
+  }
   set(ms)
   await systemClock.sleep(ms + 8_000)
   set(0)
 }
 
-export function etcdDelays({ links, etcd }: World, reader: StoreReader, cluster: string): Record<string, Delay> {
+export function etcdDelays(
+  { links, etcd }: World,
+  reader: StoreReader,
+  cluster: string,
+  grows: boolean,
+): Record<string, Delay> {
   async function watched() {
     const { endpoint } = (await reader.cluster(cluster)).snapshot.document
     return links.findIndex(({ port }) => endpoint.endsWith(`:${port}`))
@@ -31,24 +41,24 @@ export function etcdDelays({ links, etcd }: World, reader: StoreReader, cluster:
     'frozen member': async (ms) => hang([links[await watched()]], ms),
     'slow link': lasting((ms) => {
       for (const link of links) link.delay(ms)
-    }),
+    }, grows),
     async backlog(ms) {
       const { members } = etcd.cluster
       const member = members[await watched()]
       // The writes go through the leader, and must not wait.
       if (etcd.cluster.leader === member) etcd.cluster.moveLeader(members.find((one) => one !== member))
-      await lasting((lagMs) => member.setLag(lagMs))(ms)
+      await lasting((lagMs) => member.setLag(lagMs), grows)(ms)
     },
   }
 }
 
-export function apiDelays({ link, server }: ApiWorld): Record<string, Delay> {
+export function apiDelays({ link, server }: ApiWorld, grows: boolean): Record<string, Delay> {
   return {
     hang(ms) {
       link.hang(ms)
       return systemClock.sleep(ms)
     },
-    backlog: lasting(link.delay),
+    backlog: lasting(link.delay, grows),
     async 'stalled watch'(ms) {
       server.stall(builtIn[3].path, true)
       await systemClock.sleep(ms)
