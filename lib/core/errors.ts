@@ -57,8 +57,6 @@ export function isTransient(error: unknown): boolean {
   return error instanceof AppError && error.code === 'UNREACHABLE'
 }
 
-export const isNotCovered = (error: unknown): boolean => error instanceof AppError && error.code === 'NOT_COVERED'
-
 /** Returns the message for a log line or a status field, without the stack. */
 export function errorMessage(error: unknown): string {
   if (error instanceof Error) return error.message

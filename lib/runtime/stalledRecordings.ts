@@ -2,20 +2,24 @@ import { snapshotOf } from '../history/common/recordedSnapshot'
 import type { ClusterRow } from '../store'
 
 /**
- * A writable disk does not show that recording has resumed. After a failure of the database, this tracks the clusters
- * that have neither stored a change since, nor reported that none is waiting.
+ * A writable disk does not show that recording has resumed. This returns the clusters that keep the alert about a failure
+ * at `failedMs` open. One has resumed if it has stored a change since, or has reported that none is waiting.
  */
-export function trackStalledRecordings() {
-  /** The position of each cluster at the first look. Null once it has resumed. */
-  const positions = new Map<number, string | null>()
-  return (clusters: readonly ClusterRow[], nowMs: number): ClusterRow[] =>
-    clusters.filter((cluster) => {
+export function trackStalledRecordings(failedMs: number) {
+  const firstPositions = new Map<number, string>()
+  const resumed = new Set<number>()
+  return (clusters: readonly ClusterRow[], nowMs: number): ClusterRow[] => {
+    const stalled = clusters.flatMap((cluster) => {
       const { epoch, storedRevision = 0n } = cluster.epochs.at(-1) ?? {}
       const position = `${epoch}:${storedRevision}`
       const snapshot = snapshotOf(cluster, nowMs)
-      const isComplete = snapshot?.fresh === true && BigInt(snapshot.document.revision ?? 0) <= storedRevision
-      const hasResumed = isComplete || (positions.has(cluster.id) && positions.get(cluster.id) !== position)
-      positions.set(cluster.id, hasResumed ? null : position)
-      return !hasResumed
+      // Null if the cluster is unreachable, and undefined if its collector is silent.
+      const head = snapshot !== null && snapshot.atMs > failedMs ? snapshot.document.revision : undefined
+      const isComplete = head != null && BigInt(head) <= storedRevision
+      if (isComplete || firstPositions.getOrInsert(cluster.id, position) !== position) resumed.add(cluster.id)
+      return resumed.has(cluster.id) ? [] : [{ cluster, isUnreachable: head === null }]
     })
+    // An unreachable cluster has nothing to store. It counts only while no other shows that the database works.
+    return stalled.filter(({ isUnreachable }) => !isUnreachable || resumed.size === 0).map(({ cluster }) => cluster)
+  }
 }

@@ -54,7 +54,7 @@ export function watchStorage({ configuration, reader, clock, log }: Options): ()
   async function whyStalled(): Promise<string | null> {
     if (stalledOf === null) return null
     const names = new Set(configuration.settings.clusters.map(({ name }) => name))
-    const recorded = (await reader.clusters()).filter(({ name }) => names.has(name))
+    const recorded = (await reader.clusters()).filter(({ name, archivedMs }) => names.has(name) && archivedMs == null)
     const [first, ...others] = stalledOf(recorded, clock.nowMs())
     if (first === undefined) return null
     const more = others.length > 0 ? ` and ${others.length} more` : ''
@@ -71,7 +71,7 @@ export function watchStorage({ configuration, reader, clock, log }: Options): ()
     const firing: DirectAlert[] = []
     if (cause === null) stalledOf = null
     if (failingSinceMs !== null && clock.nowMs() - failingSinceMs >= failingForMs) {
-      if (writeError !== null) stalledOf = trackStalledRecordings()
+      if (writeError !== null) stalledOf = trackStalledRecordings(clock.nowMs())
       firing.push({
         rule: 'etcdscopeStorageFailing',
         severity: 'critical',

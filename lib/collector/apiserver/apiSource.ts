@@ -1,12 +1,13 @@
 import {
   apiLimits,
+  causeOf,
   createApiClient,
   HeadReader,
   isAboutResource,
+  isSpecific,
   ResourceFailures,
   RestoredError,
 } from '../../apiserver'
-import { isNotCovered } from '../../core/errors'
 import { linkedAbort } from '../../core/time/linkedAbort'
 import { unreadableSentences, unreadableWarnings } from '../../format/unreadable'
 import { withContinuedGap } from '../recording/continuedEpoch'
@@ -78,9 +79,8 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
             try {
               yield* apiPages(range, revision, { ...context, compareWith: inventory.head.read })
             } catch (error) {
-              if (!isAboutResource(error) || isNotCovered(error)) throw error
-              // This rejects if the whole server fails. The watch lists an unreadable resource when it works again.
-              await inventory.head.read()
+              // The watch names a resource with such a cause, and lists it when it works again.
+              if (!isAboutResource(error) || !isSpecific(causeOf(error))) throw error
             }
           }
         },

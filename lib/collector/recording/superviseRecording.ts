@@ -13,7 +13,7 @@ import type { ResyncPage } from '../ingest/storePage'
 import type { MemberWatch } from '../members/memberWatch'
 import { type BackfillThrottle, createBackfillThrottle } from './backfillThrottle'
 import { continueEarlierEpoch, sinceContinuedEpoch } from './continuedEpoch'
-import { createGapFiller, type FillGaps } from './fillGaps'
+import { createGapFiller, type EndsAt, type FillGaps } from './fillGaps'
 import { type RecorderContext, recordSession, type SessionEnd } from './recorder'
 import type { KeyspaceSnapshot, RecordSource, SourceContact } from './recordSource'
 import { resync } from './resync'
@@ -169,7 +169,7 @@ async function resolveEpoch(contact: SourceContact, cursor: Cursor, context: Rec
 async function session(
   contact: SourceContact,
   cursor: Cursor,
-  context: RecordingContext & Pick<RecorderContext, 'earlierHead'> & { readonly endsAt: bigint | undefined },
+  context: RecordingContext & Pick<RecorderContext, 'earlierHead'> & { readonly endsAt: EndsAt | undefined },
   onProgress: () => void,
 ): Promise<SessionEnd> {
   const { status, failureLog, clock } = context
@@ -186,7 +186,7 @@ async function session(
       onProgress()
       failureLog.succeeded(recordingFailed)
       status.durable(progress)
-      if (context.endsAt !== undefined && progress.through >= context.endsAt) ended.abort()
+      if (context.endsAt?.(progress.through)) ended.abort()
     },
     onConnection(item) {
       // An open watch clears the logged failure only if there is no backlog. Otherwise, the next commit clears it.

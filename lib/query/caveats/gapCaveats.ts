@@ -105,11 +105,11 @@ export function gapsAround(cluster: ClusterRow, snapshot: RecordedSnapshot | nul
 }
 
 /** For a state after a gap of a repair, whose keys were read only later. Without a revision, it is the present. */
-export async function staleCaveats(scope: Scope, cluster: ClusterRow, { key }: AskedKeys, point?: RevisionAt) {
+export async function staleCaveats(scope: Scope, cluster: ClusterRow, key: Uint8Array | undefined, point?: RevisionAt) {
   const newest = cluster.epochs.at(-1)
   const { epoch, revision } = point ?? { epoch: newest?.epoch ?? 0, revision: newest?.storedRevision ?? 0n }
   const gaps = cluster.gaps.filter(
-    (gap) => gap.epoch === epoch && gap.toRevision <= revision && revision < (gap.staleThrough ?? 0n),
+    (gap) => gap.epoch === epoch && gap.fromRevision <= revision && revision < (gap.staleThrough ?? 0n),
   )
   if (gaps.length === 0) return []
   const page = { order: 'desc', limit: 1, after: null } as const

@@ -94,7 +94,7 @@ export async function readsState(
   scope.caveats.push(
     ...presentCaveats(scope, cluster, asked, { fromMs: atMs, toMs: atMs }, options, point && ofEpoch),
     ...(point ? gapsAround(cluster, snapshotOf(cluster, scope.nowMs), asked, point) : []),
-    ...(await staleCaveats(scope, cluster, asked, point)),
+    ...(await staleCaveats(scope, cluster, asked.key, point)),
     ...(await unobservedCaveats(scope, cluster, keys, point?.uncertain ? [point.uncertain] : [])),
   )
 }

@@ -8,6 +8,7 @@ import type { Scope } from '../../history/common/scope'
 import { requireCertain, type Uncertainty } from '../../history/common/uncertainty'
 import type { ClusterRow } from '../../store/store'
 import { keysUnder } from '../caveats/askedKeys'
+import { staleCaveats } from '../caveats/gapCaveats'
 import { readsKeysAt, readsState } from '../caveats/reads'
 import { versionAt } from '../values/value'
 import { type ExportTarget, namespaceSelections } from './exportTarget'
@@ -48,12 +49,14 @@ export async function planTransaction(scope: Scope, cluster: ClusterRow, input: 
   // The current state must be fully recorded too. Otherwise, keys that are not recorded yet would count as absent.
   await resolveCoveredPoint(scope, cluster, 'now', { range })
   await readsState(scope, cluster, key === null ? keysUnder(input) : { key })
+  const stale = await staleCaveats(scope, cluster, key ?? undefined, point)
+  scope.caveats?.push(...stale)
   const plan = await planRollback(scope, cluster, { range, to: point, isOneKey: key !== null })
   const [undone] = key === null || plan.writes.length === 0 ? [] : await editsAfter(scope, cluster, { key, ...point })
   const discarded = undone && (await discardedEdits(scope, cluster, undone))
   const heading = [
     `etcdscope ${scope.version} rollback of cluster ${cluster.name}: review it before use`,
-    ...[scopeNotice(cluster, point.epoch) ?? [], discarded ?? []].flat(),
+    ...[scopeNotice(cluster, point.epoch) ?? [], discarded ?? [], stale.map(({ text }) => text)].flat(),
   ]
   return { plan, heading, what: nameOf(range.from), point }
 }

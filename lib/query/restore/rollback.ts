@@ -34,6 +34,7 @@ import { restorableObject } from '../../kubernetes/restore/restorableObject'
 import { restoreRank } from '../../kubernetes/restore/restoreOrder'
 import type { ChangeRow, ClusterRow, ValueRow } from '../../store/store'
 import { deletionRequestOf } from '../audit/deletionRequestOf'
+import { staleCaveats } from '../caveats/gapCaveats'
 import { unifiedDiff } from '../values/unifiedDiff'
 import { checkedCommands, replaceCommandOf, revertOf, type Written } from './checkedCommands'
 import { epochHistory } from './epochHistory'
@@ -251,7 +252,9 @@ async function undoWrite(
   const advice = isUpdate
     ? adviceOf('manifest', ...(change.origin === 'watch' ? [] : [gapWarning]))
     : await laterChangesAdvice(scope, cluster, change)
-  return { ...found, undone: undone.object, advice: [...found.advice, ...advice] }
+  const stale = await staleCaveats(scope, cluster, key, { epoch, revision: replacing.revision - 1n })
+  const doubts = adviceOf('manifest', ...stale.map(({ text }) => text))
+  return { ...found, undone: undone.object, advice: [...found.advice, ...doubts, ...advice] }
 }
 
 const requestsDeletion = ({ marks }: ChangeRow) => marks?.includes('deletion-requested') === true

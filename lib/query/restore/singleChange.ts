@@ -18,6 +18,7 @@ import { needsRecreation } from '../../kubernetes/restore/immutableFields'
 import { obstacleOfPatch } from '../../kubernetes/restore/obstacles'
 import { undoPatch } from '../../kubernetes/restore/undoPatch'
 import type { ChangeRow, ClusterRow } from '../../store/store'
+import { staleCaveats } from '../caveats/gapCaveats'
 import { epochHistory } from './epochHistory'
 import { latestStateOf } from './exportTarget'
 import { overwriteWarnings } from './overwriteWarnings'
@@ -91,7 +92,9 @@ export async function patchFor(
   const { key, revision, name } = change
   if (name === null) return noPatch('The key is not a Kubernetes object.')
   if (change.op !== 'update') return noPatch(`The change is a ${change.op === 'create' ? 'creation' : 'deletion'}.`)
-  if (change.origin !== 'watch') return noPatch('The change was found after a gap, so it can consist of several edits.')
+  const stale = await staleCaveats(scope, cluster, key, { epoch: change.epoch, revision: revision - 1n })
+  if (change.origin !== 'watch' || stale.length > 0)
+    return noPatch('The change was found after a gap, so it can consist of several edits.')
   const { rows, before, after } = await versionsAround(scope, cluster, change)
   if (rows.some((row) => !row)) return noPatch('The version before or after the change is not recorded.')
   const { isExisting, object: live } = await latestStateOf(scope, { cluster }, change)

@@ -1,11 +1,7 @@
-import { copyFileSync, mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import path from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { seededRandom } from '../generators/seededRandom'
-import { emptyDatabase } from '../history/emptyDatabase'
 import { report } from '../longRun'
-import { createDatabase, runSql } from '../postgresql/postgresServer'
+import { Databases } from './databases'
 import { expectHistory } from './expectHistory'
 import { eventsOf, scriptedTransactions } from './scriptedCluster'
 import { openScriptedRecorder } from './scriptedRecorder'
@@ -37,6 +33,7 @@ export function failEachStatement(casesPerStage = Number.POSITIVE_INFINITY): voi
 
   it.each(Object.keys(stages))('loses nothing if a statement of the %s fails', { timeout: 3_600_000 }, async (name) => {
     const { statements } = await withoutFault(name)
+    if (stages[name].failsFrom) expect(statements.join()).toContain('INSERT INTO summary_page')
     const random = seededRandom(Number(process.env.SIMULATION_SEED ?? 1))
     const first = statements.findIndex((sql) => stages[name].failsFrom?.test(sql) ?? true)
     const all = statements.flatMap((_, at) => (at < first ? [] : faultModes.map((mode) => ({ at, ...mode }))))
@@ -44,15 +41,15 @@ export function failEachStatement(casesPerStage = Number.POSITIVE_INFINITY): voi
       .map((fault) => ({ fault, order: random() }))
       .sort((a, b) => a.order - b.order)
       .slice(0, casesPerStage)
+    const start = await databases.save(await startOf(stages[name]))
     const failed: string[] = []
     let reached = 0
     for (const { fault } of cases) {
-      const url = await startOf(stages[name])
+      const url = await databases.reset(start)
       const ran = await runStage(url, stages[name], fault).catch((error) => {
         failed.push(`${JSON.stringify(fault)} ${statements[fault.at].slice(0, 60)}: ${error.message.slice(0, 300)}`)
       })
       if (ran && ran.length > fault.at) reached++
-      await databases.remove(url)
     }
     report(`${name}: ${failed.length} of ${cases.length} cases failed`)
     expect(failed).toEqual([])
@@ -80,27 +77,4 @@ async function runStage(databaseUrl: string, stage: Stage, fault: Fault | null):
   } finally {
     await recorder.close()
   }
-}
-
-class Databases {
-  readonly #folder = mkdtempSync(path.join(tmpdir(), 'etcdscope-faults-'))
-  #copies = 0
-
-  empty = () => emptyDatabase(this.#folder)
-
-  async copy(url: string): Promise<string> {
-    const server = process.env.ETCDSCOPE_TEST_POSTGRESQL
-    if (server !== undefined) return createDatabase(server, new URL(url).pathname.slice(1))
-    const file = path.join(this.#folder, `${++this.#copies}.db`)
-    copyFileSync(url.slice('file:'.length), file)
-    return `file:${file}`
-  }
-
-  async remove(url: string): Promise<void> {
-    const server = process.env.ETCDSCOPE_TEST_POSTGRESQL
-    if (server !== undefined) await runSql(server, `DROP DATABASE ${new URL(url).pathname.slice(1)} WITH (FORCE)`)
-    else rmSync(url.slice('file:'.length))
-  }
-
-  removeAll = () => rmSync(this.#folder, { recursive: true, force: true })
 }

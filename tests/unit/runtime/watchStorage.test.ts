@@ -76,12 +76,12 @@ describe('after the disk has room again', () => {
     onTestFinished(watchStorage({ configuration: { settings: { ...settings, alerts } }, reader, clock, log: () => {} }))
     await database.append([change({ revision: 5n })])
     /** Runs whole checks. With `head`, the collector reports that revision of the cluster before each. */
-    async function check(times: number, head?: bigint) {
+    async function check(times: number, head?: bigint | null) {
       for (const last = checks + times + 1; checks < last; await setTimeout(1)) {
-        if (head)
+        if (head !== undefined)
           await database.writer.writeStatusDocument(
             database.cluster,
-            liveStatus(clock.nowMs(), { revision: `${head}` }),
+            liveStatus(clock.nowMs(), { revision: head?.toString() ?? null }),
           )
         await clock.advance(2_000)
       }
@@ -99,9 +99,10 @@ describe('after the disk has room again', () => {
     expect(await check(1, 95n)).toEqual(['firing', 'resolved'])
   })
 
-  it('keeps the alert while the collector is silent, and ends it if there is nothing to store', async () => {
+  it('keeps the alert while the collector is silent or the cluster is unreachable, and ends it if there is nothing to store', async () => {
     const { check } = await firing()
     expect(await check(6)).toEqual(['firing'])
+    expect(await check(6, null)).toEqual(['firing'])
     expect(await check(1, 5n)).toEqual(['firing', 'resolved'])
   })
 })

@@ -1,6 +1,7 @@
 import { codeOf, linkCodes } from '../../codes'
 import type { RepairWriter } from '../../interfaces/repair'
 import type { ChangeInput } from '../../store'
+import { hashOf } from '../../value/encoding'
 import { gapBody, gapColumns, gapIdentity } from '../chain/chainActions'
 import type { WriteParts } from '../changes/write/append'
 import { storeLate } from '../changes/write/storeLate'
@@ -31,10 +32,20 @@ export function fillGap(
 
   const missing = new Map(changes.map((change) => [identityOf(change), change]))
   const stored = statements
-    .select({ ...ofTable('c', { revision: int64, ordinal: int, version: int64 }), key: blob('k.key') })
+    .select({
+      ...ofTable('c', { revision: int64, ordinal: int, version: int64 }),
+      key: blob('k.key'),
+      hash: int64.orNull('(SELECT hash FROM value WHERE id = c.value_id AND c.fingerprint IS NULL)'),
+    })
     .from('change AS c JOIN key AS k ON k.id = c.key_id WHERE c.epoch_id = ? AND c.revision >= ? AND c.revision <= ?')
     .all(state.id, fromRevision, toRevision)
-  if (!stored.every((row) => missing.delete(identityOf(row)))) return false
+  for (const row of stored) {
+    const own = missing.get(identityOf(row))
+    // The rules may have changed, so only values without redactions are compared.
+    const isComparable = row.hash !== null && own?.fingerprint === null && own.value !== null
+    if (own === undefined || (isComparable && hashOf(own.value) !== row.hash)) return false
+    missing.delete(identityOf(row))
+  }
 
   const { atMs } = gap.hashed
   const fromMs = gap.beforeMs ?? atMs

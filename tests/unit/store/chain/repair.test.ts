@@ -9,7 +9,7 @@ import { expectHistory } from '../../../support/failingStore/expectHistory'
 import { eventsOf, leaseKey, menuKey, scriptedTransactions } from '../../../support/failingStore/scriptedCluster'
 import { fingerprintKey, openScriptedRecorder, secretKey } from '../../../support/failingStore/scriptedRecorder'
 import { openTables } from '../../../support/history/databaseTables'
-import { recordedCluster } from '../../../support/history/readHistory'
+import { allChanges, recordedCluster } from '../../../support/history/readHistory'
 import { runCli } from '../../../support/product/runCli'
 import { freshDatabase } from '../testDatabase'
 
@@ -77,6 +77,20 @@ describe('the upgrade', () => {
     await expectHistory(recorder, { head: 70n, gaps: [] })
   })
 
+  it('keeps a change that has lost only its summary', async () => {
+    const { recorder, reader, cluster, outcomes } = await repaired([
+      'DELETE FROM summary_fresh WHERE id = (SELECT summary_id FROM change WHERE revision = 59)',
+    ])
+    expect(await outcomes()).toEqual(['51-60 gap'])
+    await recorder.record(served(70n, 60n))
+    expect((await reader.valueAt(cluster, 1, Buffer.from(menuKey), 60n)).revision).toBe(59n)
+    expect((await allChanges(reader, cluster, 1)).find(({ revision }) => revision === 59n)).toMatchObject({
+      origin: 'watch',
+      summary: null,
+    })
+    await expectHistory(recorder, { head: 70n, gaps: [[51n, 60n]] })
+  })
+
   it('keeps the changes whose page of summaries is corrupt, and verify reports them', async () => {
     const statements = ['UPDATE summary_page SET texts = zeroblob(9)', 'DELETE FROM change WHERE revision = 600']
     const { verify, databaseUrl } = await repaired(statements, { head: 600n, revisionsPerBatch: 1_000 })
@@ -110,6 +124,35 @@ describe('a gap of the repair', () => {
     expect(await caveatsAt(databaseUrl, menuKey, 31)).toHaveLength(1)
     expect(await caveatsAt(databaseUrl, menuKey, 32)).toEqual([])
     expect((await recorder.reader.valueAt(recorder.cluster, 1, Buffer.from(menuKey), 31n)).revision).toBe(27n)
+  })
+
+  it('warns of an undo that would restore the version before a lost one', async () => {
+    const written = events.filter(({ key }) => String(key) === '/app/k0').map(({ modRevision }) => modRevision)
+    const [lost, next] = [written.findLast((at) => at <= 30n), written.find((at) => at > 30n)]
+    const { recorder, databaseUrl } = await repaired([losesMenu, `DELETE FROM change WHERE revision = ${lost}`], {
+      head: 40n,
+    })
+    const doubts = async (key: string, revision: bigint) => {
+      const { out, err } = await runCli(['rollback', key, `--undo=${revision}`, '--dry-run'], {
+        env: { DATABASE_URL: databaseUrl },
+      })
+      expect(out).toMatch(/kubectl|etcdctl|^\+/m)
+      return `${out}${err}`.includes('can show an earlier version')
+    }
+    expect([await doubts(menuKey, 35n), await doubts('/app/k0', next)]).toEqual([true, true])
+    await recorder.record(served(41n))
+    expect([await doubts(menuKey, 35n), await doubts('/app/k0', next)]).toEqual([false, false])
+  })
+
+  it('keeps its doubt, and lets the recording go on, while it cannot be filled', async () => {
+    const { recorder, databaseUrl, outcomes } = await repaired([losesMenu], { head: 32n })
+    const { fillGap } = recorder.writer
+    recorder.writer.fillGap = () => Promise.reject(new Error('It fails.'))
+    await recorder.record({ ...served(34n), revisionsPerBatch: 20 })
+    expect(await caveatsAt(databaseUrl, menuKey, 34)).toHaveLength(1)
+    recorder.writer.fillGap = fillGap
+    await recorder.record(served(40n))
+    expect(await outcomes()).toEqual(['21-30 fetched'])
   })
 
   it('is not filled with the changes of another history', async () => {

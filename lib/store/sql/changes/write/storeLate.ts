@@ -4,6 +4,7 @@ import { reopenPages } from '../../audit/reopenPages'
 import type { EpochState } from '../../clusters/epochs'
 import { int } from '../../engine/columns'
 import { forgetCounts } from '../sums/changeCounts'
+import { forgetSums } from '../sums/periodSums'
 import { saveLateRun } from '../unobserved'
 import type { WriteParts } from './append'
 
@@ -20,6 +21,12 @@ export function storeLate(parts: WriteParts, clusterId: number, state: EpochStat
     timesMs.push(atMs)
   }
   forgetCounts(statements, state.id, changes.map(({ revision }) => revision).reduce(minBigInt))
+  forgetSums(
+    statements,
+    clusterId,
+    timesMs.reduce((a, b) => Math.min(a, b)),
+    timesMs.reduce((a, b) => Math.max(a, b)),
+  )
   const hasReopened = reopenPages(statements, clusterId, timesMs, state.lastMs ?? 0)
   chain.coverLate(clusterId, state)
   counters.bump(clusterId, 'changes', `${state.epoch}:${state.cursor}`)

@@ -13,8 +13,10 @@ export interface AmendedLink {
   readonly to: { readonly revision: bigint; readonly ordinal: number | null }
   readonly checksums: readonly number[]
   readonly digest: string
-  /** The changes that match no checksum. Their key, value or summary is missing, or is that of another change. */
+  /** The changes that match no checksum. Their key or value is missing, or is that of another change. */
   readonly discarded: readonly ChainPosition[]
+  /** These have lost their summary, so no checksum can match. They stay without one, but lie in a gap. */
+  readonly withoutSummary: readonly ChainPosition[]
 }
 
 /** The collector keeps the changes of a gap in memory while it fetches them. */
@@ -25,16 +27,19 @@ export function amendLinks(statements: Statements, clusterId: number, links: rea
   // A batch that was stored twice has two links, and either can have the checksum of a change.
   const written = new Set(links.flatMap(checksumsOf))
   const amended = links.map((link): AmendedLink => {
-    const [checksums, discarded]: [number[], ChainPosition[]] = [[], []]
+    const [checksums, discarded, withoutSummary]: [number[], ChainPosition[], ChainPosition[]] = [[], [], []]
     hasher.begin(link.previous)
-    for (const { change, checksum, ...position } of changesOf(rows, clusterId, link)) {
-      if (change !== null && checksum !== null && written.has(checksum)) checksums.push(hasher.add(change))
+    for (const { change, checksum, hasSummaryId, ...position } of changesOf(rows, clusterId, link)) {
+      const lacksSummary = hasSummaryId && change?.summary === null
+      if (lacksSummary) withoutSummary.push(position)
+      if (change !== null && checksum !== null && (lacksSummary || written.has(checksum)))
+        checksums.push(hasher.add(change))
       else discarded.push(position)
     }
     const to = endOf(link)
     const end = { throughRevision: to.revision, throughOrdinal: to.ordinal, changes: checksums.length, body: null }
     const digest = hasher.end({ kind: codeOf(linkCodes, link.kind), epoch: link.epoch.epoch, ...end }).toString('hex')
-    return { link, to, checksums, digest, discarded }
+    return { link, to, checksums, digest, discarded, withoutSummary }
   })
   return { amended, lost: lostRanges(amended) }
 }
@@ -69,9 +74,9 @@ function lostRanges(amended: readonly AmendedLink[]): RevisionRange[] {
   return joined.map(({ fromRevision, toRevision }) => ({ fromRevision, toRevision }))
 }
 
-/** Only an `append` link was hashed from other than the stored rows, so any other has lost only what is discarded. */
-function rangeOf({ link: { kind, after, through }, discarded }: AmendedLink): RevisionRange {
-  const revisions = discarded.map(({ revision }) => revision)
+/** Only an `append` link was hashed from other than the stored rows, so any other has lost only what no longer matches. */
+function rangeOf({ link: { kind, after, through }, discarded, withoutSummary }: AmendedLink): RevisionRange {
+  const revisions = [...discarded, ...withoutSummary].map(({ revision }) => revision)
   if (kind !== 'append' && revisions.length > 0)
     return { fromRevision: revisions.reduce(minBigInt), toRevision: revisions.reduce(maxBigInt) }
   return { fromRevision: maxBigInt(1n, after.revision + (isWhole(after) ? 1n : 0n)), toRevision: through.revision }

@@ -1,3 +1,4 @@
+import { AppError } from '@/lib/core/errors'
 import { bytesPerChecksum, type ChainedChange, createLinkHasher, genesisHash } from '../../../chain/linkHasher'
 import { linkCodes } from '../../../codes'
 import {
@@ -14,7 +15,6 @@ import {
 import { newestSeq } from '../../chain/historyHead'
 import { blob, code, int, int64, ofTable, type RowOf, text } from '../../engine/columns'
 import type { Statements } from '../../engine/statements'
-import { isCorruption } from '../../isCorruption'
 import { positionAt } from '../../retention/linkRuns'
 import { CorruptSummaries } from '../../summaries/summaryReader'
 
@@ -119,8 +119,10 @@ function differs(rows: ChainRows, clusterId: number, link: DamagedLink): boolean
 export const checksumsOf = ({ checksums }: Link): number[] =>
   Array.from({ length: checksums.length / bytesPerChecksum }, (_, at) => checksums.readUInt32BE(at * bytesPerChecksum))
 
-export type StoredChange = ChainPosition &
-  ({ readonly change: ChainedChange; readonly checksum: number } | { readonly change: null; readonly checksum: null })
+export type StoredChange = ChainPosition & { readonly hasSummaryId: boolean } & (
+    | { readonly change: ChainedChange; readonly checksum: number }
+    | { readonly change: null; readonly checksum: null }
+  )
 
 /** The stored changes of a link. One whose key or value cannot be read has no checksum. */
 export function* changesOf(
@@ -134,7 +136,8 @@ export function* changesOf(
       ? pagesAfter(beforeAll, (from) => rows.late(link, from))
       : pagesAfter(after, (from) => rows.inOrder(link, from, through))
   for (const page of pages)
-    for (const row of page) yield { ...positionOf(row), ...hashed(() => rows.read(row, clusterId)) }
+    for (const row of page)
+      yield { ...positionOf(row), hasSummaryId: row.summaryId !== null, ...hashed(() => rows.read(row, clusterId)) }
 }
 
 function hashed(read: () => ChainedChange) {
@@ -143,7 +146,8 @@ function hashed(read: () => ChainedChange) {
     hasher.begin(genesisHash)
     return { change, checksum: hasher.add(change) }
   } catch (error) {
-    if (error instanceof CorruptSummaries || !isCorruption(error)) throw error
+    // A failed write leaves a reference that leads nowhere, and no cell of the wrong type.
+    if (!(error instanceof AppError && error.code === 'INTERNAL') || error instanceof CorruptSummaries) throw error
     return { change: null, checksum: null }
   }
 }

@@ -14,6 +14,7 @@ import { recordRepair } from '../../repair/recordRepair'
 import type { RepairEntry } from '../../repair/repairEntry'
 import { pruneSummaries } from '../../retention/pruneSummaries'
 import { unsweptMark } from '../../retention/sweepLease'
+import { unlessCorrupt } from '../unlessCorrupt'
 import { type AmendedLink, amendLinks } from './amendLinks'
 import { changesOf, type DamagedLink } from './findDamage'
 
@@ -38,11 +39,12 @@ export function repairEpoch(
   damaged: readonly DamagedLink[],
   nowMs: number,
 ): void {
-  const strayThrough = dropStrayRows(statements, cluster, epoch)
-  if (damaged.length === 0 && strayThrough === null) return
+  // Corruption of another kind stays for `verify`, and must not stop the upgrade.
+  const strayThrough = unlessCorrupt(() => dropStrayRows(statements, cluster, epoch)) ?? null
+  const { amended = [], lost = [] } = unlessCorrupt(() => amendLinks(statements, cluster.id, damaged)) ?? {}
+  if (amended.length === 0 && strayThrough === null) return
   const chain = createChainWriter(statements)
-  const { amended, lost } = amendLinks(statements, cluster.id, damaged)
-  const claimed = damaged.map(({ throughRevision }) => throughRevision).reduce(maxBigInt, strayThrough ?? 0n)
+  const claimed = amended.map(({ link }) => link.throughRevision).reduce(maxBigInt, strayThrough ?? 0n)
   const rewound = claimed > epoch.cursor ? [{ fromRevision: epoch.cursor + 1n, toRevision: claimed }] : []
   const ranges: RepairEntry['ranges'] = [...lost, ...rewound].map((range) => ({
     from: String(range.fromRevision),
@@ -96,11 +98,11 @@ function discard(
   const here = 'WHERE epoch_id = ? AND revision = ? AND ordinal = ?'
   const remove = statements.returning({ revision: int64, summaryId: int.orNull }, `DELETE FROM change ${here}`)
   const positions = amended.flatMap(({ discarded }) => discarded)
-  pruneSummaries(
-    statements,
-    id,
-    statements.each(positions, ({ revision, ordinal }) => [remove, id, revision, ordinal]).flat(),
-  )
+  const removed = statements.each(positions, ({ revision, ordinal }) => [remove, id, revision, ordinal]).flat()
+  // The next summary could get the same ID.
+  for (const { revision, ordinal } of amended.flatMap(({ withoutSummary }) => withoutSummary))
+    statements.run(`UPDATE change SET summary_id = NULL ${here}`).run(id, revision, ordinal)
+  unlessCorrupt(() => pruneSummaries(statements, id, removed))
   const orphans = { marked_change: true, late_change: true, audit_match: false }
   for (const { fromRevision, toRevision } of lost) {
     for (const [table, hasOrdinal] of Object.entries(orphans)) {
