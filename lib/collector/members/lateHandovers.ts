@@ -3,6 +3,7 @@ import { asSlowTransfer, type Handover, mayBeSlowTransfer, wasHandover } from '.
 import { loggedChanges } from '../../members/loggedChanges'
 import { countsHandovers } from '../../members/readScrape'
 import type { AsyncReader, ClusterRef, LeaderChangeInput, SampleInput } from '../../store'
+import { nullIfStoreFails } from '../../store/storeFailure'
 import { withLines } from '../logs/readLines'
 
 /** A counter or a log line can arrive this long after the leader change that it explains. */
@@ -45,7 +46,7 @@ export class LateHandovers {
     if (first === undefined) return []
     const span = { fromMs: first.atMs - first.leaderlessMs - awaitedMs, toMs: nowMs }
     const listed = members.map(({ id, name }) => ({ name, ids: [id], scrapes: [] }))
-    const read = await (this.reader && withLines(listed, this.reader, this.cluster, span).catch(() => null))
+    const read = await (this.reader && withLines(listed, this.reader, this.cluster, span).catch(nullIfStoreFails))
     const logged = loggedChanges(read?.members ?? [])
     const corrected = this.#open.flatMap((one): LeaderChangeInput[] => {
       const { transition = 'transfer' } = logged.find(({ term }) => term === one.term) ?? {}

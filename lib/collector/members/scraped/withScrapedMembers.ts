@@ -7,6 +7,7 @@ import { timeOf } from '../../../core/time/instant'
 import { describeCluster } from '../../../members/describeCluster'
 import type { RoleReport } from '../../../members/scrapedChanges'
 import type { StoreWriter } from '../../../store'
+import { nullIfStoreFails } from '../../../store/storeFailure'
 import { withLines } from '../../logs/readLines'
 import { scrapedFamilies } from '../etcdTransport'
 import type { MembersView } from '../membersView'
@@ -104,7 +105,7 @@ export function withScrapedMembers(api: MemberWatch, context: Context): MemberWa
     const changesMs = plain.changes.filter(described.isNew).map(({ atMs, leaderlessMs }) => atMs - leaderlessMs)
     const span = { fromMs: Math.min(nowMs - windowMs, ...gapsMs, ...changesMs), toMs: nowMs }
     // The scrapes must be judged even if the database fails.
-    const read = await withLines(members.all, reader, cluster, span).catch(() => null)
+    const read = await withLines(members.all, reader, cluster, span).catch(nullIfStoreFails)
     if (read === null) return plain
     const logged = { ...read.logged, fromMs: Math.max(read.logged.fromMs, firstMsOf(members.all)) }
     return describeCluster(read.members, { ...known, logged })
