@@ -29,7 +29,7 @@ const operation = 'failed to finish the repair of the history'
 const maxReplayMs = 30_000
 
 /**
- * Finishes the repair of a history that a full disk has damaged (ADR 0240). It fetches the changes of the repair's gaps
+ * Finishes the repair of a history that a full disk has damaged (ADR 0250). It fetches the changes of the repair's gaps
  * if the cluster still has them. Otherwise it reads the keys, so that none keeps a value from before a gap. Whatever
  * happens, recording goes on. What is left is tried again once it has caught up, and then at growing intervals.
  */

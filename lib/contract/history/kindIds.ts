@@ -23,7 +23,7 @@ export type RestoreKind = (typeof restoreKinds)[number]
 export const epochKinds = ['first', ...restoreKinds, 'scope-changed', 'demo-reset'] as const
 export type EpochKind = (typeof epochKinds)[number]
 
-/** What became of damaged revisions (ADR 0240). `rewound` means that they were discarded before recording passed them. */
+/** What became of damaged revisions (ADR 0250). `rewound` means that they were discarded before recording passed them. */
 export const repairOutcomes = ['gap', 'fetched', 'rewound'] as const
 export type RepairOutcome = (typeof repairOutcomes)[number]
 

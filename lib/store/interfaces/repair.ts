@@ -2,7 +2,7 @@ import type { RepairOutcome } from '../../contract/history/kindIds'
 import type { ChangeInput, GapInput } from './change'
 import type { ClusterRef, Ownership } from './identity'
 
-/** The second half of a repair, which needs the cluster. The upgrade has done the first (ADR 0240). */
+/** The second half of a repair, which needs the cluster. The upgrade has done the first (ADR 0250). */
 
 export type RevisionRange = Pick<GapInput, 'fromRevision' | 'toRevision'>
 

@@ -5,7 +5,7 @@ import type { Cell } from '../engine/statements'
 
 const revision = z.string().regex(/^\d+$/)
 
-/** The body of a `repair` link. Like a purge, a repair keeps the hashes of the links that it amends (ADR 0240). */
+/** The body of a `repair` link. Like a purge, a repair keeps the hashes of the links that it amends (ADR 0250). */
 const entryShape = z.strictObject({
   atMs: z.number(),
   ranges: z.array(z.strictObject({ from: revision, to: revision, outcome: z.enum(repairOutcomes) })),

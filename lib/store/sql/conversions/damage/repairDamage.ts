@@ -14,7 +14,7 @@ import { epochColumns, repairEpoch } from './repairEpoch'
 const maxChangesToRead = 1_000_000
 const done = -1
 
-/** Repairs what releases up to 2.0 stored after a failed write (ADR 0240). */
+/** Repairs what releases up to 2.0 stored after a failed write (ADR 0250). */
 export const repairDamage: Conversion = {
   subject: 'the check for damage from a full disk',
   tables: 'cluster',
