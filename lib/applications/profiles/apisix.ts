@@ -12,9 +12,10 @@ const isApisix = ({ text, type, isKubernetesKey }: RedactionSubject, value: Buff
   apisixKey.test(text) &&
   (value === null || /apisix[^/]*\//.test(text) || value.includes('"update_time"') || value.includes('"plugins"'))
 
-/** Other gateways have routes with plugins too, and APISIX writes only JSON. */
+/** Other programs have plugins or an `update_time` too, and APISIX writes only JSON. */
 const isCertain = ({ text }: RedactionSubject, value: Buffer) =>
-  (/apisix[^/]*\//.test(text) || value.includes('"update_time"')) && parseContainer(value.toString()) !== undefined
+  (/apisix[^/]*\//.test(text) || (value.includes('"update_time"') && value.includes('"plugins"'))) &&
+  parseContainer(value.toString()) !== undefined
 
 const resources = `routes stream_routes services upstreams consumers consumer_groups ssls global_rules plugin_configs
   plugin_metadata protos`.split(/\s+/)

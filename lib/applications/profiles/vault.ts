@@ -1,4 +1,3 @@
-import { plainText } from '../../kubernetes/decode/plainText'
 import type { RedactionSubject } from '../../kubernetes/redact/subject'
 import type { KeyRule, Profile } from '../profile'
 
@@ -20,8 +19,11 @@ function isVaultValue(subject: RedactionSubject): boolean {
 
 const usualKey = new RegExp(`^/?vault/(${areas.join('|')})/`)
 
-/** Vault encrypts its entries. A text under another root or directory can belong to any program with such a name. */
-const isCertain = ({ text }: RedactionSubject, value: Buffer) => usualKey.test(text) || plainText(value) === null
+/** Vault's ciphertext starts with the number of its key in four bytes, followed by the version of its format. */
+const isCiphertext = (value: Buffer) => value[0] === 0 && value[1] === 0 && (value[4] === 1 || value[4] === 2)
+
+/** Another value under another root or directory can belong to any program with such a name. */
+const isCertain = ({ text }: RedactionSubject, value: Buffer) => usualKey.test(text) || isCiphertext(value)
 
 const status = (area: string): KeyRule => ({ key: `${area}/{name...}`, root, resource: 'internal', type: 'status' })
 const entries = (area: string): KeyRule => ({

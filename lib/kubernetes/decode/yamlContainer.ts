@@ -1,19 +1,47 @@
-import { isCollection, isScalar, parseDocument, visit } from 'yaml'
+import { isCollection, isScalar, Lexer, parseDocument, visit } from 'yaml'
 
-/** The parser needs about a second for a megabyte, and the text comes from any client of the cluster. */
+/** The parser can need a second for this much text, which comes from any client of the cluster. */
 const maxLength = 256 * 1024
+/** The library searches all earlier anchors for each alias. */
+const maxAliases = 1000
+
+export const yamlDocumentsOf = (text: string): string[] => text.split(/^---(?=\s|$)/m)
 
 /**
- * Parses one YAML mapping or sequence, with strings as its scalars. Returns undefined for anything else, for a large text,
- * and if a part of the text would be lost, as under a repeated key.
+ * Parses one YAML mapping or sequence, with strings as its scalars. Returns undefined for anything else, and if a part of
+ * the text would be lost, as under a repeated key.
  */
-export function parseYamlContainer(text: string): unknown {
-  if (text.length > maxLength) return undefined
+export type YamlParser = (document: string) => unknown
+
+/** Creates the parser for one value. It returns undefined for the documents that exceed their common limit. */
+export function createYamlParser(): YamlParser {
+  let left = maxLength
+  // An applied object has each of its texts twice.
+  const parsed = new Map<string, unknown>()
+  return (document) =>
+    parsed.getOrInsertComputed(document, () => {
+      if (document.length > left) return undefined
+      left -= costOf(document)
+      return left < 0 ? undefined : parse(document)
+    })
+}
+
+/** A short document, or one with little but punctuation, costs more than its length suggests. */
+function costOf(document: string): number {
+  const tokens = new Lexer().lex(document).reduce((count) => count + 1, 0)
+  return Math.max(256, document.length, 4 * tokens)
+}
+
+function parse(text: string): unknown {
   try {
     // The library's own check for repeated keys takes quadratic time.
     const document = parseDocument(text, { schema: 'failsafe', merge: true, uniqueKeys: false, prettyErrors: false })
     let isComplete = document.errors.length === 0 && isCollection(document.contents)
+    let aliases = 0
     visit(document, {
+      Alias() {
+        isComplete &&= ++aliases <= maxAliases
+      },
       Map(_, { items }) {
         // Text that was pasted from a web page can be indented with spaces that YAML takes for a part of the key.
         const names = items.flatMap(({ key }) => (isScalar(key) && !/^\s/.test(String(key.value)) ? [key.value] : []))

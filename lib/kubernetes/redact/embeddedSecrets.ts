@@ -10,7 +10,7 @@ import { decodeStored } from '../decode/decodedObjectCache'
 import { bufferOf, isJsonObject, isKubernetesProtobuf, type JsonObject } from '../decode/decodeObject'
 import type { ObjectType } from '../decode/objectType'
 import { parseContainer, recogniseValue } from '../decode/recogniseValue'
-import { parseYamlContainer } from '../decode/yamlContainer'
+import { createYamlParser, type YamlParser, yamlDocumentsOf } from '../decode/yamlContainer'
 import { isPlaceholder, placeholderOf } from './placeholder'
 
 export type Certainty = 'certain' | 'possible'
@@ -48,11 +48,26 @@ export function embeddedSecretIn(value: Uint8Array, type: ObjectType | null): Ce
     // Decoding is expensive, so skip values that only have "Secret" in a field name. ConfigMaps are always decoded.
     const mayContain = type?.kind === 'ConfigMap' || kindField.test(bytes.toString('latin1'))
     if (!mayContain && type?.kind !== 'Secret') return null
-    const { object } = decodeStored(bytes)
-    return object === null ? 'possible' : strongestOf(findingsIn(object, 0))
+    return verdictOf(bytes, (parseYaml) => {
+      const { object } = decodeStored(bytes)
+      return object === null ? 'possible' : strongestOf(findingsIn(object, 0, parseYaml))
+    })
   }
   const text = bytes.toString()
-  return dataWord.test(text) || kindField.test(text) ? inText(text, 0) : null
+  if (!dataWord.test(text) && !kindField.test(text)) return null
+  return verdictOf(bytes, (parseYaml) => inText(text, 0, parseYaml))
+}
+
+/** Parsing YAML is slow, and every read of a value asks again. The keys are digests, so that no Secret is kept. */
+const verdicts = createBoundedCache<string, Certainty | null>(1024 * 1024)
+
+function verdictOf(value: Buffer, find: (parseYaml: YamlParser) => Certainty | null): Certainty | null {
+  const id = hash('sha256', value, 'base64')
+  const known = verdicts.get(id)
+  if (known !== undefined) return known
+  const verdict = find(createYamlParser())
+  verdicts.set(id, verdict, id.length)
+  return verdict
 }
 
 /**
@@ -64,7 +79,7 @@ export function hidePossibleSecrets(value: Buffer, type: ObjectType | null, key:
   const recognised = recogniseValue(value)
   if (recognised.encoding !== 'kubernetes' && recognised.encoding !== 'json') return 'whole'
   try {
-    const findings = [...findingsIn(recognised.object, 0)]
+    const findings = [...findingsIn(recognised.object, 0, createYamlParser())]
     for (const { holder, name } of findings) Reflect.set(holder, name, placeholderOf(Reflect.get(holder, name), key))
     return findings.length === 0 ? 'whole' : Buffer.from(stringifyExactJson(recognised.object))
   } catch (error) {
@@ -91,14 +106,14 @@ function strongestOf(findings: Iterable<Pick<Finding, 'certainty'>>): Certainty 
 }
 
 /** A loop instead of recursion, because a value can be nested thousands of levels deep. */
-function* findingsIn(root: unknown, depth: number): Generator<Finding> {
+function* findingsIn(root: unknown, depth: number, parseYaml: YamlParser): Generator<Finding> {
   // The aliases of YAML can repeat an object, even within itself.
   const objects = new Set([root])
   for (const holder of objects) {
     if (typeof holder !== 'object' || holder === null) continue
-    if (isJsonObject(holder)) yield* contentOf(holder)
+    if (isJsonObject(holder)) yield* [...contentOf(holder), ...strayContentOf(holder)]
     for (const [name, part] of Object.entries(holder)) {
-      const certainty = typeof part === 'string' ? inText(part, depth + 1) : null
+      const certainty = typeof part === 'string' ? inText(part, depth + 1, parseYaml) : null
       if (certainty !== null) yield { holder, name, certainty }
       else if (typeof part === 'object') objects.add(part)
     }
@@ -134,16 +149,32 @@ function contentOf(holder: JsonObject): Finding[] {
     })
 }
 
+/**
+ * The values of a Secret in another place than a manifest has them: under the name that Python's client uses, one level
+ * too deep, or in a patch of Kustomize, which names its kind beside it.
+ */
+function strayContentOf(holder: JsonObject): Finding[] {
+  const { kind, metadata, spec, template, target, patch } = holder
+  const possible = (within: JsonObject, names: readonly string[]) =>
+    names
+      .filter((name) => name in within && !isPlaceholder(within[name]))
+      .map((name): Finding => ({ holder: within, name, certainty: 'possible' }))
+  if (kind === 'Secret') {
+    const parts = [metadata, spec, template].filter(isJsonObject)
+    return [...possible(holder, ['string_data']), ...parts.flatMap((part) => possible(part, dataFields))]
+  }
+  const isPatch = isJsonObject(target) && target.kind === 'Secret' && typeof patch === 'string'
+  return isPatch && dataWord.test(patch) ? possible(holder, ['patch']) : []
+}
+
 /** The limit on documents nested in strings, such as a manifest in an annotation. Deeper ones are not parsed. */
 const maxDepth = 4
 
-function inText(text: string, depth: number): Certainty | null {
+function inText(text: string, depth: number, parseYaml: YamlParser): Certainty | null {
   if (!text.includes('Secret')) return null
   if (depth > maxDepth) return mayBeSecret(text) ? 'possible' : null
   const json = parseContainer(text)
-  if (json !== undefined) return strongestOf(findingsIn(json, depth))
-  const documents = text.split(/^---(?=\s|$)/m).filter(mayBeSecret)
-  return strongestOf(documents.values().flatMap((document) => inYaml(document, depth)))
+  return strongestOf(json === undefined ? inYaml(text, depth, parseYaml) : findingsIn(json, depth, parseYaml))
 }
 
 /** The values of a chart often have a Secret in a comment, as an example. */
@@ -152,17 +183,10 @@ function mayBeSecret(text: string): boolean {
   return kindField.test(active) && dataField.test(active)
 }
 
-/** Parsing YAML is slow, and every read of a value asks again. The keys are digests, so that no Secret is kept. */
-const verdicts = createBoundedCache<string, readonly Pick<Finding, 'certainty'>[]>(1024 * 1024)
-
 /** A document that does not parse, such as a template or a script, can be anything. */
-function inYaml(document: string, depth: number): readonly Pick<Finding, 'certainty'>[] {
-  const id = `${depth} ${hash('sha256', document, 'base64')}`
-  const known = verdicts.get(id)
-  if (known !== undefined) return known
-  const parsed = parseYamlContainer(document)
-  const certainty = parsed === undefined ? 'possible' : strongestOf(findingsIn(parsed, depth))
-  const verdict = certainty === null ? [] : [{ certainty }]
-  verdicts.set(id, verdict, id.length)
-  return verdict
+function* inYaml(text: string, depth: number, parseYaml: YamlParser): Generator<Pick<Finding, 'certainty'>> {
+  for (const document of yamlDocumentsOf(text).filter(mayBeSecret)) {
+    const parsed = parseYaml(document)
+    yield* parsed === undefined ? [{ certainty: 'possible' } as const] : findingsIn(parsed, depth, parseYaml)
+  }
 }

@@ -11,9 +11,11 @@ const webKeyField = new RegExp(
   'g',
 )
 
-/** Replaces the private parameters of JSON Web Keys in JSON or YAML. The public ones stay readable. */
-export function replaceWebKeys(text: string, replace: (secret: string) => string): string {
-  return webKeyType.test(text) ? text.replace(webKeyField, (_, name, secret) => name + replace(secret)) : text
+export const mentionsWebKey = (text: string): boolean => webKeyType.test(text)
+
+/** Replaces what can be a private parameter of a JSON Web Key, wherever the text has it. The public ones stay readable. */
+export function replacePossibleWebKeys(text: string, replace: (secret: string) => string): string {
+  return mentionsWebKey(text) ? text.replace(webKeyField, (_, name, secret) => name + replace(secret)) : text
 }
 
 /** How the base64 of a DER key begins. Certificates and public keys lack the version number that these encode. */

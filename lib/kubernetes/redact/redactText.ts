@@ -1,5 +1,6 @@
+import { replaceCertainWebKeys } from './certainWebKeys'
 import { looksLikeToken, notAPathValue } from './credentials'
-import { replaceDerKeys, replaceWebKeys } from './keyForms'
+import { mentionsWebKey, replaceDerKeys, replacePossibleWebKeys } from './keyForms'
 import { inlinePlaceholder } from './placeholder'
 
 /**
@@ -12,6 +13,8 @@ export interface TextPattern {
   /** A quick check on the raw bytes. False means that `redact` would change nothing. */
   mayMatch(bytes: Buffer): boolean
   redact(text: string, fingerprintKey: Uint8Array): string
+  /** Whether `redact` can miss something in the raw bytes of protobuf that it finds in the decoded object. */
+  needsDecoding?(latin1: string): boolean
 }
 
 /** Decodes JSON escapes. The lookbehind keeps the time linear by matching a run of backslashes only from its start. */
@@ -130,7 +133,7 @@ function encodesKey(encoded: string, depth: number, hasKey: KeyTest): boolean {
   // Try all four alignments, because unrelated characters may precede the base64 text.
   return [0, 1, 2, 3].some((offset) => {
     const text = Buffer.from(compact.slice(offset), 'base64').toString('latin1')
-    if (hasKey(text) || replaceWebKeys(text, () => '') !== text) return true
+    if (hasKey(text)) return true
     return depth > 0 && replaceEncodedKeys(text, depth - 1, hasKey, () => '') !== text
   })
 }
@@ -155,21 +158,26 @@ function hasBase64Line(bytes: Buffer): boolean {
   return false
 }
 
-function redactKeys(text: string, key: Uint8Array): string {
+type WebKeyReplacer = typeof replacePossibleWebKeys
+
+function redactKeys(text: string, key: Uint8Array, replaceWebKeys: WebKeyReplacer): string {
   const placeholder = (secret: string) => inlinePlaceholder(unescaped(secret).replace(/\s/g, ''), key)
   return replaceDerKeys(replaceWebKeys(redactPem(text, key), placeholder), placeholder)
 }
 
 const [privateKey, webKeyType] = [Buffer.from('PRIVATE'), Buffer.from('kty')]
 
-const keyPattern = (hasKey: (decoded: string, key: Uint8Array) => boolean): TextPattern => ({
+const keyPattern = (
+  replaceWebKeys: WebKeyReplacer,
+  hasPem: (decoded: string, key: Uint8Array) => boolean,
+): TextPattern => ({
   mayMatch: (bytes) => bytes.includes(privateKey) || bytes.includes(webKeyType) || hasBase64Line(bytes),
   // Decode up to two layers of base64: a kubeconfig contains base64 keys and can itself be base64-encoded.
   redact: (text, key) =>
     replaceEncodedKeys(
-      redactKeys(text, key),
+      redactKeys(text, key, replaceWebKeys),
       1,
-      (decoded) => hasKey(decoded, key),
+      (decoded) => hasPem(decoded, key) || replaceWebKeys(decoded, () => '') !== decoded,
       (run) => {
         const [, content = '', after = ''] = /^(.*?)((?:\s|\\+[nr]){0,200})$/s.exec(run.slice(-200)) ?? []
         return inlinePlaceholder(unescaped(run.slice(0, -200) + content).replace(/\s/g, ''), key) + after
@@ -177,9 +185,12 @@ const keyPattern = (hasKey: (decoded: string, key: Uint8Array) => boolean): Text
     ),
 })
 
-export const privateKeys = keyPattern((decoded, key) => redactPem(decoded, key) !== decoded)
-/** Also matches base64 that only mentions a key, such as a script, or that has a damaged one. */
-export const possiblePrivateKeys = keyPattern((decoded) => decoded.includes('PRIVATE KEY'))
+export const privateKeys: TextPattern = {
+  ...keyPattern(replaceCertainWebKeys, (decoded, key) => redactPem(decoded, key) !== decoded),
+  needsDecoding: mentionsWebKey,
+}
+/** Also matches base64 that only mentions a key or has a damaged one, and the fields of a web key that are not in one mapping. */
+export const possiblePrivateKeys = keyPattern(replacePossibleWebKeys, (decoded) => decoded.includes('PRIVATE KEY'))
 
 /** Matches variable references, templates and example passwords from documentation. */
 const notAPassword =

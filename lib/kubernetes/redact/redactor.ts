@@ -1,7 +1,7 @@
 import type { RedactionDefault, RedactionRules } from '../../core/cluster/redactionRule'
 import { stringifyExactJson } from '../../core/json/exactJson'
 import { cborAsJson, isCbor } from '../decode/cbor'
-import { bufferOf, isJsonObject, isKubernetesProtobuf } from '../decode/decodeObject'
+import { bufferOf, isJsonObject, isKubernetesProtobuf, type JsonObject } from '../decode/decodeObject'
 import { objectTypeOf } from '../decode/objectType'
 import {
   isSecretKeyText,
@@ -196,8 +196,11 @@ function redactPatterns(patterns: readonly TextPattern[], value: Buffer, key: Ui
   const text = plainText(value)
   if (text === null) {
     const raw = value.toString('latin1')
-    if (apply(raw) === raw) return null
-    return isKubernetesProtobuf(value) ? redactProtobuf(value, apply, key) : 'whole'
+    const isMatch = apply(raw) !== raw
+    const needsObject = isKubernetesProtobuf(value) && (isMatch || patterns.some((one) => one.needsDecoding?.(raw)))
+    const recognised = needsObject ? recogniseValue(value) : null
+    if (recognised?.encoding === 'kubernetes') return redactProtobuf(raw, recognised.object, apply, key)
+    return isMatch ? 'whole' : null
   }
   const redacted = apply(text)
   if (redacted === text) return null
@@ -206,10 +209,8 @@ function redactPatterns(patterns: readonly TextPattern[], value: Buffer, key: Ui
 }
 
 /** Replacing text would break protobuf's length prefixes, so the redacted object is stored as JSON. */
-function redactProtobuf(value: Buffer, apply: (text: string) => string, key: Uint8Array): Redacted {
-  const recognised = recogniseValue(value)
-  if (recognised.encoding !== 'kubernetes') return 'whole'
-  const json = stringifyExactJson(recognised.object)
+function redactProtobuf(raw: string, object: JsonObject, apply: (text: string) => string, key: Uint8Array): Redacted {
+  const json = stringifyExactJson(object)
   // Fields of type bytes are base64 in JSON, so they are decoded and checked separately.
   const redacted = apply(json).replace(base64Field, (field, encoded) => {
     const bytes = Buffer.from(encoded, 'base64').toString('latin1')
@@ -217,6 +218,6 @@ function redactProtobuf(value: Buffer, apply: (text: string) => string, key: Uin
   })
   if (redacted !== json) return parseContainer(redacted) === undefined ? 'whole' : Buffer.from(redacted)
   // A match in the raw bytes can run on into the next field, which makes `password=$(NAME)` look like a password.
-  const separated = withSeparateFields(value.toString('latin1'), recognised.object)
+  const separated = withSeparateFields(raw, object)
   return apply(separated) === separated ? null : 'whole'
 }

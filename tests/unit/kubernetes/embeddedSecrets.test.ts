@@ -51,6 +51,8 @@ const places: Record<string, (text: string) => [string, string | Buffer]> = {
 }
 
 const secret = { apiVersion: 'v1', kind: 'Secret', metadata, stringData: { license: canary } }
+const empty = { apiVersion: 'v1', kind: 'Secret', metadata }
+const entries = { license: canary }
 const values = { tls: { certificateRefs: [{ kind: 'Secret', name: 'web' }] }, persistence: { data: { class: canary } } }
 const flow = (object: unknown) => stringify(object, { collectionStyle: 'flow', lineWidth: 0 })
 const layouts = (name: string, object: unknown) => ({
@@ -62,6 +64,11 @@ const layouts = (name: string, object: unknown) => ({
   [`${name} among documents`]: `a: 1\n---\n${stringify(object)}--- # next\n{{ include "b" . }}\nb: 2\n`,
 })
 
+const keyPart = `${canary}-0123456789`
+const publicKey = { kty: 'EC', crv: 'P-256', x: 'x'.repeat(43), y: 'y'.repeat(43) }
+const privateKey = { ...publicKey, d: keyPart }
+const base64 = (text: string) => Buffer.from(text).toString('base64')
+
 const texts = {
   readable: {
     ...layouts('a reference', values),
@@ -71,6 +78,8 @@ const texts = {
     'a Secret without values': JSON.stringify([{ apiVersion: 'v1', kind: 'Secret', metadata }, { data: canary }]),
     'a reference under an anchor': `a: &a\n  kind: Secret\nb: *a\ndata: ${canary}\n`,
     'an example in a comment': `# - kind: Secret\n#   data:\n#     a: b\nmode: ${canary}\n`,
+    'the labels of a Secret without values': JSON.stringify([{ ...empty, type: canary }, { data: {} }]),
+    'a patch for another kind': stringify([values, { target: { kind: 'Pod' }, patch: 'data: {}' }]),
     'another kind': `kind: SecretStore\ndata:\n  a: ${canary}\n`,
   },
   sealed: {
@@ -83,9 +92,19 @@ const texts = {
     'lines of JSON': `{"kind":"Pod"}\n${JSON.stringify(secret)}\n`,
     'truncated JSON': JSON.stringify([secret]).slice(0, -2),
     'manifests without a separator': `${stringify(secret)}kind: Pod\nstringData: {}\n`,
+    ...layouts("a Secret as Python's client has it", { kind: 'Secret', metadata, data: null, string_data: entries }),
+    ...layouts('a Secret with a spec', [{ ...empty, spec: { data: entries } }]),
+    ...layouts('a Secret with wrong indentation', [{ ...empty, metadata: { ...metadata, stringData: entries } }]),
+    ...layouts('a reference around data', { kind: 'Secret', name: 'a', template: { data: entries } }),
+    ...layouts('a patch for a Secret', { target: { kind: 'Secret' }, patch: stringify({ stringData: entries }) }),
     ...layouts('a Secret of another API group', { ...secret, apiVersion: 'example.io/v1' }),
+    ...layouts('a public web key and another field d', { keys: [publicKey], shard: { d: keyPart } }),
+    ...layouts('a public web key with a field of another type', { ...publicKey, k: keyPart }),
+    'a web key in a template': `{{- if .Values.on }}\n${stringify(privateKey)}{{- end }}\n`,
   },
   destroyed: {
+    ...layouts('a private web key', { keys: [privateKey] }),
+    'a private web key in a command': `echo '${JSON.stringify(privateKey)}' > key.json`,
     ...layouts('a Secret', secret),
     'a Secret after a reference': stringify([values, secret]).replace(canary, 'fast'),
     'a Secret that merges its kind': `base: &base\n  kind: Secret\nown:\n  <<: *base\n  data:\n    a: ${canary}\n`,
@@ -108,16 +127,36 @@ it('seals only the entry of a ConfigMap that might be a Secret', () => {
   expect([fateOf(configMapKey, value), fateOf(configMapKey, value, 'fast')]).toEqual(['sealed', 'altered'])
 })
 
+it('reads a large chart beside its applied copy, and seals only the charts that exceed the limit', () => {
+  const chart = (name: string) => `name: ${name}\n${stringify(values)}${'# The default of a setting.\n'.repeat(7_000)}`
+  const applied = configMap({ data: { file: chart('first-chart') } })
+  expect(fateOf(configMapKey, encodeObject({ ...applied, ...lastApplied(applied) }))).toBe('readable')
+  const two = encodeObject(configMap({ data: { a: chart('first-chart'), b: chart('second-chart') } }))
+  expect(['first-chart', 'second-chart'].map((name) => fateOf(configMapKey, two, name))).toEqual(['altered', 'sealed'])
+})
+
 it('seals the content of a custom resource whose kind is called Secret, and its applied copy', () => {
   const applied = { apiVersion: 'example.io/v1', kind: 'Secret', metadata, spec: { license: canary } }
   const value = JSON.stringify({ ...applied, ...lastApplied(applied) })
   expect(fateOf('/registry/example.io/secrets/shop/x', value)).toBe('sealed')
 })
 
-const base64 = (text: string) => Buffer.from(text).toString('base64')
 const script = base64(`#!/bin/sh\n${'echo starting\n'.repeat(10)}grep -q "PRIVATE KEY" tls.key\n`)
+const [mixed, webKey] = [{ keys: [publicKey], d: keyPart }, privateKey].map((one) => base64(JSON.stringify(one)))
+const inBytes = (text: string) => encodeObject(configMap({ binaryData: { file: base64(text) } }))
 
 it.each([
+  ['sealed', 'a public web key and another field d in base64', '/app/init', `keys: ${mixed}\n`, mixed],
+  ['destroyed', 'a private web key in base64', '/app/init', `a: b\nkeys: ${webKey}\nnext: 1\n`, webKey],
+  ['destroyed', 'a private web key in binaryData', configMapKey, inBytes(stringify(privateKey))],
+  ['sealed', 'other bytes under a root that is named like Vault', '/keyvault-sync/auth/config', `\b\x01\x12${canary}`],
+  ['sealed', 'the token of a service with a timestamp', '/shop/services/1', `{"update_time":1,"token":"${canary}"}`],
+  [
+    'destroyed',
+    "APISIX's token under another root",
+    '/gateway/routes/1',
+    `{"update_time":1,"plugins":{"a":{"token":"${canary}"}}}`,
+  ],
   ['sealed', 'base64 that mentions a private key', '/app/init', `userData: ${script}\n`, script],
   ['destroyed', 'a private key in base64', '/app/init', `userData: ${base64(pemOf())}\n`, base64(pemOf())],
   ['sealed', 'a setting under a root that is named like Vault', '/keyvault-sync/auth/config', canary],
