@@ -71,6 +71,8 @@ async function conflictOf(
   { live, permanent }: { live: ValueRow | null; permanent: ChangeRow | undefined },
 ): Promise<string | null> {
   if (permanent !== undefined) {
+    if (live !== null && live.createRevision !== permanent.createRevision)
+      return `it has been created again at revision ${live.createRevision}`
     const last = (await lastPermanentVersion(scope, cluster, change.key)) ?? permanent
     const isSame = last.epoch === permanent.epoch && last.revision === permanent.revision
     return isSame ? null : `it got another permanent value at revision ${last.revision}`

@@ -189,6 +189,20 @@ it('reports a conflict instead of overwriting a later permanent value, or removi
   expect(await live(key)).toEqual(['3', '0'])
 })
 
+it('reports a conflict instead of taking over the key that another client has created since', async () => {
+  const key = '/conflict/lock'
+  await put(key, 'free')
+  const [first, second] = [await grant(), await grant()]
+  const gained = await put(key, 'ada', first)
+  await revoke(first)
+  await put(key, 'ben', second)
+  expect(await rollBack(key, '--undo', gained)).toMatchObject({ code: 4, commands: [] })
+  expect(await live(key)).toEqual(['ben', second])
+  await revoke(second)
+  await rollBack(key, '--undo', gained)
+  expect(await live(key)).toEqual(['free', '0'])
+})
+
 it('never writes a leased version back, and names the permanent one before it', async () => {
   const [lease, other] = [await grant(), await grant()]
   const permanent = await put('/never/setting', 'a')
