@@ -76,7 +76,8 @@ export function createChangeMasker(
     // Keep the "written outside the apiserver" prefix. Such a write can be detected only while it is recorded.
     const wasOutside = hasMark(change, 'outside-write') && !now.marks?.includes('outside-write')
     const note = change.summary?.endsWith(busyNote) ? busyNote : ''
-    const summary = note && now.summary ? `${now.summary}${note}` : now.summary
+    // The describer counts each read as a write, so only the stored summary says whether the key became busy.
+    const summary = now.summary && `${now.summary.replace(busyNote, '')}${note}`
     return {
       value: now.value,
       // Prefer the stored fingerprint, because it was computed from the original value in etcd.

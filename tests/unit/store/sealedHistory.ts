@@ -70,7 +70,7 @@ export async function sealedHistory(first: Installation = {}) {
       running = await start(next)
     },
     /** Returns the revision as text. */
-    async put(key: string, content: string | object) {
+    async put(key: string, content: string | object, leaseId = 0n) {
       const value = Buffer.from(
         typeof content === 'string' || content instanceof Uint8Array ? content : JSON.stringify(content),
       )
@@ -78,7 +78,7 @@ export async function sealedHistory(first: Installation = {}) {
       revision++
       const { createRevision = revision, version = 0n } = live.get(key) ?? {}
       live.set(key, { createRevision, version: version + 1n })
-      const event = { type: 'put', key: Buffer.from(key), value, modRevision: revision, leaseId: 0n, ...live.get(key) }
+      const event = { type: 'put', key: Buffer.from(key), value, modRevision: revision, leaseId, ...live.get(key) }
       const timing = { catchingUp: false, receivedAtMs: Date.now(), lastAtMs: null }
       await running.changes.append(
         { cluster, epoch: 1, ownership },
