@@ -36,7 +36,8 @@ export function OverviewScreen() {
   const isOld = query.data?.some(({ firstTime }) => nowMs - Date.parse(firstTime ?? '') > defaultRangeMs)
   const hasRange = useScreenDefaultRange(isOld ? { kind: 'relative', duration: '24h' } : null)
   const selection = { ...params, label: labelFilters }
-  const summary = useApi('summary', { ...selection, limit }, { enabled: isSettled && hasRange, isAuxiliary: true })
+  const options = { enabled: isSettled && hasRange, isAuxiliary: true }
+  const summary = useApi('summary', { ...selection, limit }, options)
   const factsOf = useClusterFacts()
   const labelled = withLabels(query.data ?? [], labelFilters)
   const open = new Set(summary.data?.lanes.flatMap(({ cluster, worst }) => (worst?.state === 'open' ? cluster : [])))
@@ -44,6 +45,9 @@ export function OverviewScreen() {
     (cluster) => open.has(cluster.name) || attentionReasons(cluster, factsOf(cluster.name), nowMs).length > 0,
   )
   const clusters = need === '1' ? needingAttention : labelled
+  // The server applies this filter, so that the limit, the counts of omitted events and the report agree with it.
+  const shown = need === '1' ? { ...selection, cluster: clusters.map(({ name }) => name) } : selection
+  const shownSummary = useApi('summary', clusters.length === 0 ? null : { ...shown, limit }, options)
   const mayReadGrowth = useDenialReason('growth') === null
   const state = queryState(query, { failed: 'The clusters could not be loaded' })
   if (state !== null) return <section className="panel">{state}</section>
@@ -72,12 +76,13 @@ export function OverviewScreen() {
         reasons={[reasons, totals && `In this range: ${totals}.`].filter(Boolean).join(' ') || undefined}
       />
       <ClusterBar clusters={query.data ?? []} attentionCount={needingAttention.length} />
-      <SummaryPanel
-        query={summary}
-        clusters={new Set(clusters.map(({ name }) => name))}
-        report={need === '1' ? { ...selection, cluster: clusters.map(({ name }) => name) } : selection}
-        onMore={limit < limits.most ? () => setLimit(limits.most) : undefined}
-      />
+      {clusters.length > 0 && (
+        <SummaryPanel
+          query={shownSummary}
+          report={shown}
+          onMore={limit < limits.most ? () => setLimit(limits.most) : undefined}
+        />
+      )}
       <Deferred>
         <ClusterTable clusters={clusters} factsOf={factsOf} />
         {mayReadGrowth && fullest !== null && <GrowthPanel cluster={fullest} named={clusters.length > 1} />}

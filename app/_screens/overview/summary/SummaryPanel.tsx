@@ -15,21 +15,17 @@ import './summary.css'
 
 interface SummaryPanelProps {
   readonly query: UseQueryResult<Summary>
-  /** The clusters to show. The summary can have more. */
-  readonly clusters: ReadonlySet<string>
   readonly report: Input<'reportOfAll'>
   /** Undefined if the server lists no more events. */
   readonly onMore: (() => void) | undefined
 }
 
 /** Tells what happened in the range: a lane for each cluster, and below them one list. */
-export function SummaryPanel({ query, clusters, report, onMore }: SummaryPanelProps) {
+export function SummaryPanel({ query, report, onMore }: SummaryPanelProps) {
   const { copy, feedback } = useCopyMarkdown('reportOfAll', report)
   const summary = query.data
-  const items = summary?.items.filter((item) => item.clusters.some((name) => clusters.has(name))) ?? []
-  const lanes = summary?.lanes.filter(({ cluster }) => clusters.has(cluster))
   // Archived clusters are not summarized, so an empty list would say nothing about them.
-  if (lanes?.length === 0) return null
+  if (summary?.lanes.length === 0) return null
   return (
     <Panel
       title="In this range"
@@ -44,11 +40,11 @@ export function SummaryPanel({ query, clusters, report, onMore }: SummaryPanelPr
       {queryState(query, { failed: 'The summary could not be loaded' }) ??
         (summary && (
           <>
-            <ClusterLanes {...summary} lanes={lanes ?? []} />
-            {items.length === 0 ? (
+            <ClusterLanes {...summary} />
+            {summary.items.length === 0 ? (
               <p className="summary-quiet">{quietText}.</p>
             ) : (
-              <EventList items={items} omitted={summary.omitted} onMore={onMore} />
+              <EventList items={summary.items} omitted={summary.omitted} onMore={onMore} />
             )}
             {/* The lanes draw the gaps, and the frame says what is outdated. */}
             <QueryCaveats

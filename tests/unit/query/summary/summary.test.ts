@@ -174,6 +174,25 @@ it('finds an edit behind the heartbeats of an application, and keeps a key that 
   ])
 })
 
+it('reports as many events as the screen can list, and counts the others', async () => {
+  const keys = Array.from({ length: 203 }, (_, at) => `/app/setting-${at}`)
+  const writes = keys.map((key, at) => ({ atMs: startMs + (at + 1) * 6 * minuteMs, key, value: Buffer.from('on') }))
+  const day = await replayedCluster({ startMs, writes, rules: [] })
+  await day.runUntil(startMs + 21 * hourMs, 7 * hourMs)
+  const keysIn = (text: string) => text.match(/(?<=Created )\/app\/setting-\d+/g)
+  const { items, omitted } = await day.request('summary', { limit: '200' })
+  const listed = keysIn(items.map(({ title }) => title).join())
+  expect([listed, omitted.routine]).toEqual([keys.slice(3).reverse(), 3])
+  for (const text of [
+    await textOf(day, 'reportOfAll', {}),
+    await textOf(day, 'report', { from: '-24h', format: 'markdown' }),
+  ]) {
+    expect(keysIn(text)).toEqual(listed)
+    expect(text).toContain('And 3 more')
+  }
+  expect(keysIn(await textOf(day, 'report', { from: '-24h' }))).toEqual(expect.arrayContaining(listed))
+})
+
 it('does not say "Rolled out" of a command that was partly undone, or whose Pods then crash', async () => {
   const write = (second: number, name: string, generation: number, tag: string, ready: number, more = {}) => ({
     atMs: startMs + second * 1_000,
