@@ -93,7 +93,8 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
   const { settings, apply, signal, onProgress } = request
   const database = { databaseUrl: settings.databaseUrl, clock: systemClock }
   await upgradeDatabase({ ...database, log: onProgress })
-  const [reader, purger] = [await openReader({ ...database, waitMs: 0 }), await openPurger(database)]
+  const reader = await openReader({ ...database, waitMs: 0 })
+  const purger = await openPurger(database).catch((error) => reader.close().then(() => Promise.reject(error)))
   try {
     const clusters = (await reader.clusters()).filter(({ name }) => (request.cluster ?? name) === name)
     if (request.cluster !== undefined && clusters.length === 0) {

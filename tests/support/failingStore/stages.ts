@@ -116,6 +116,22 @@ async function attribute(recorder: ScriptedRecorder, faulty) {
   expect((await reader.verifyAudit(cluster)).firstBad).toBeNull()
 }
 
+/** A sweep whose end could not be stored keeps its lease for three minutes, which a repeated attempt skips. */
+function retrySweep(recorder: ScriptedRecorder, work: () => Promise<unknown>) {
+  let attempts = 0
+  return recorder.retry(async () => {
+    if (attempts++ > 0) {
+      const tables = openTables(recorder.databaseUrl)
+      try {
+        tables.run("UPDATE upkeep SET value = 0 WHERE name = 'sweep until'")
+      } finally {
+        tables.close()
+      }
+    }
+    return work()
+  })
+}
+
 async function prune(recorder: ScriptedRecorder, faulty) {
   const { writer, cluster, ownership, clock } = recorder
   const cutoffs = { heartbeats: clock.nowMs(), events: null, status: null, configuration: null }
@@ -123,9 +139,7 @@ async function prune(recorder: ScriptedRecorder, faulty) {
   await faulty(async () => {
     await recorder.retry(() => writer.takeCensus(cluster, ownership, pause, signal))
     expect((await recorder.retry(() => writer.retain(cluster, options))).problem).toBeNull()
-    // A sweep whose end was not stored keeps its lease for three minutes.
-    const wait = async () => clock.skipTime(60_000)
-    await recorder.retry(() => writer.sweepValues({ pause: wait, signal }))
+    await retrySweep(recorder, () => writer.sweepValues({ pause, signal }))
   })
   const kept = (await changesOf(recorder, leaseKey)).map(({ revision }) => revision)
   expect(kept.at(-1)).toBe(64n)
@@ -137,7 +151,7 @@ async function purge(recorder: ScriptedRecorder, faulty) {
   const redact = redactOf({ redact: { paths: [{ resource: 'configmaps', path: '.data.recipe' }] } }, () => 'redact')
   const settings = { databaseUrl, clusters: [clusterSettings([], { name: cluster.name, redact })] }
   const request = { settings, fingerprintKey, secretKeys: [secretKey], apply: true, signal }
-  await faulty(() => recorder.retry(() => purgeHistory(request)))
+  await faulty(() => retrySweep(recorder, () => purgeHistory(request)))
   const changes = await changesOf(recorder, menuKey)
   expect(changes).toHaveLength(6)
   for (const { key, revision, summary } of changes) {
