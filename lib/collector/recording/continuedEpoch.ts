@@ -41,6 +41,13 @@ export async function continueEarlierEpoch(
   return cursor
 }
 
+/** A connection can change together with its scope. An epoch without a first read has no change to show that. */
+export async function contradictsContinued(contact: SourceContact, cursor: Cursor, { writer, cluster }: Context) {
+  if (cursor.revision > 0n || cursor.continues === undefined || contact.clusterId === null) return false
+  const earlier = (await writer.cursors(cluster)).find(({ epoch }) => epoch === cursor.continues)
+  return earlier?.etcdClusterId === contact.clusterId && (await contact.hasHistoryOf?.(earlier)) === false
+}
+
 /** Gives a first read the cause of its gap, if the epoch continues another. */
 export function withContinuedGap<S extends Pick<KeyspaceSnapshot, 'revision' | 'gapKind' | 'gapReason'>>(
   read: S,

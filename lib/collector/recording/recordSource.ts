@@ -17,8 +17,8 @@ export interface SourceContact {
   /** The hex cluster ID, or null if the cluster does not report one. */
   readonly clusterId: string | null
   readonly headRevision: bigint
-  /** Whether the cluster continues the history of an ended epoch. A source that cannot tell omits this. */
-  hasHistoryOf?(cursor: Cursor): Promise<boolean>
+  /** Whether the cluster continues the history of an ended epoch. Null if there is no evidence either way. */
+  hasHistoryOf?(cursor: Cursor): Promise<boolean | null>
   /**
    * Returns the keyspace to read in full if changes after the cursor are unavailable: at the start of an epoch, after a
    * compaction, or if no watch delivers them. Returns null if the watch can deliver all of them.

@@ -12,7 +12,7 @@ import type { ChangeWriter } from '../ingest/changeWriter'
 import type { ResyncPage } from '../ingest/storePage'
 import type { MemberWatch } from '../members/memberWatch'
 import { type BackfillThrottle, createBackfillThrottle } from './backfillThrottle'
-import { continueEarlierEpoch, sinceContinuedEpoch } from './continuedEpoch'
+import { continueEarlierEpoch, contradictsContinued, sinceContinuedEpoch } from './continuedEpoch'
 import { createGapFiller, type EndsAt, type FillGaps } from './fillGaps'
 import { type RecorderContext, recordSession, type SessionEnd } from './recorder'
 import type { KeyspaceSnapshot, RecordSource, SourceContact } from './recordSource'
@@ -148,14 +148,14 @@ async function applyScopeChange(cursor: Cursor, context: RecordingContext): Prom
   return writer.changeScope(cluster, context.ownership(), { scope, reason, atMs: clock.nowMs() })
 }
 
-/** Returns the cursor to continue from. A different cluster ID or a revision bump starts a new epoch. */
+/** Returns the cursor to continue from. A different cluster ID, history or a revision bump starts a new epoch. */
 async function resolveEpoch(contact: SourceContact, cursor: Cursor, context: RecordingContext): Promise<Cursor> {
   const { writer, cluster, status, clock } = context
   const { clusterId, headRevision } = contact
   if (clusterId === null || cursor.etcdClusterId === clusterId) {
     const bump = revisionBump(status.lastSeen().get(cursor.epoch), headRevision, clock.nowMs())
-    if (bump === null) return cursor
-    const reason = `restored from a backup: ${bump}`
+    if (bump === null && !(await contradictsContinued(contact, cursor, context))) return cursor
+    const reason = `restored from a backup: ${bump ?? `the history differs from that of epoch ${cursor.continues}`}`
     return openEpoch(cursor.etcdClusterId, { kind: 'restored', reason }, context)
   }
   if (cursor.etcdClusterId !== null) {

@@ -93,11 +93,12 @@ function epochOf(row: ClusterRow, wanted: number | undefined): EpochRow {
  * numbers continue. A revision from before that therefore belongs to an earlier epoch than `epoch`.
  */
 function epochWith(row: ClusterRow, epoch: EpochRow, revision: bigint): EpochRow {
-  const isEarlier = row.gaps.some(
-    (gap) => gap.epoch === epoch.epoch && gap.kind === 'earlier-scope' && revision < gap.toRevision,
-  )
   const previous = row.epochs.find((one) => one.epoch === epoch.continues)
-  return isEarlier && previous !== undefined ? epochWith(row, previous, revision) : epoch
+  if (previous === undefined || revision > previous.storedRevision) return epoch
+  const isEarlier = row.gaps.some(
+    (gap) => gap.epoch === epoch.epoch && gap.fromRevision <= 1n && revision < gap.toRevision,
+  )
+  return isEarlier ? epochWith(row, previous, revision) : epoch
 }
 
 function pointAtRevision(

@@ -50,6 +50,7 @@ async function twoClusters(args: string[]) {
   return { a, b, harness, cli, exported, record, caughtUp }
 }
 
+const scope = (...include: string[]) => ({ scope: { include, exclude: [], namespaces: [], excludeNamespaces: [] } })
 const changesIn = (lines) => lines.filter(({ type }) => type === 'change')
 const named = (lines) => changesIn(lines).map(({ epoch, revision, op, key }) => `${epoch} ${revision} ${op} ${key}`)
 const firstEpoch = ['1 2 create /a/kept', '1 3 create /a/edited', '1 4 update /a/edited', '1 5 create /a/deleted']
@@ -128,11 +129,77 @@ it('records all of a third cluster that has the ID and the keys of the first', a
 
 it('lists only the added keys after a change of scope', async () => {
   const { a, exported, record } = await twoClusters([])
-  const scope = (...include: string[]) => ({ scope: { include, exclude: [], namespaces: [], excludeNamespaces: [] } })
   await record(a, 2, scope('/a/'))
   await a.etcdctl('put', '/c/outside', '1')
   await a.etcdctl('put', '/a/inside', '1')
   await record(a, 2, scope('/a/'))
   await record(a, 3, scope('/a/', '/c/'))
   expect(named(await exported())).toEqual([...firstEpoch, '2 7 create /a/inside', '3 6 create /c/outside'])
+})
+
+it('lists no write again when a key returns to the scope', async () => {
+  const { a, exported, record } = await twoClusters([])
+  const before = changesIn(await exported())
+  await record(a, 2, scope('/a/kept'))
+  await a.etcdctl('put', '/a/deleted', '2')
+  await a.etcdctl('put', '/a/kept', '2')
+  await record(a, 2, scope('/a/kept'))
+  await record(a, 3)
+  const lines = await exported()
+  expect(named(lines)).toEqual([...firstEpoch, '2 7 update /a/kept', expect.stringMatching(/^3 6 \w+ \/a\/deleted$/)])
+  expect(changesIn(lines).slice(0, 4)).toEqual(before)
+})
+
+it('hides nothing of a cluster with the same ID if the scope changes with the connection', async () => {
+  const { b, exported, harness } = await twoClusters(sameId)
+  for (const key of ['edited', 'edited', 'deleted']) await b.etcdctl('put', `/a/${key}`, '9')
+  await harness.stop()
+  await harness.start({ endpoints: b.endpoints, ...scope('/a/') })
+  const again = firstEpoch.slice(1).map((line) => line.replace('1', '3'))
+  await expect.poll(async () => named(await exported())).toEqual([...firstEpoch, ...again])
+})
+
+it('asks about a cluster with the same ID that is further ahead and compacted', async () => {
+  const { a, b, cli, harness } = await twoClusters(sameId)
+  const connect = (etcd: EtcdCluster) =>
+    cli('connect', '--no-serve', `--name=${testClusterName}`, `--endpoints=${etcd.endpoints[0]}`)
+  for (const key of [1, 2, 3, 4]) await a.etcdctl('put', `/a/job/${key}`, '1')
+  await harness.stop()
+  await harness.start({ endpoints: a.endpoints })
+  await expect.poll(async () => (await cli('get', '/a/job/4')).code).toBe(0)
+  await harness.stop()
+  for (let value = 0; value < 10; value++) await b.etcdctl('put', '/b/own', String(value))
+  await b.etcdctl('compact', '12')
+  expect(await connect(b)).toMatchObject({ code: 2, err: expect.stringContaining('add --other-cluster') })
+  // The recorded cluster has lost its newest keys too, but still has the older ones.
+  await a.etcdctl('del', '--prefix', '/a/job/')
+  await a.etcdctl('put', '/a/kept', '2')
+  await a.etcdctl('compact', '11')
+  expect(await connect(a)).toMatchObject({ code: 0 })
+})
+
+it('answers rightly or with a caveat about a key that was deleted in a compacted absence', async () => {
+  const { a, b, cli, harness, record } = await twoClusters([])
+  await harness.stop()
+  const awayMs = Date.now()
+  await a.etcdctl('del', '/a/deleted')
+  const deletedMs = Date.now()
+  await a.etcdctl('put', '/a/edited', '3')
+  await a.etcdctl('put', '/a/edited', '4')
+  await a.etcdctl('compact', '8')
+  await record(b, 2)
+  await record(a, 3)
+  const warning = expect.stringContaining('can be missing')
+  const during = [`--from=${new Date(awayMs).toISOString()}`, `--to=${new Date(deletedMs).toISOString()}`]
+  expect.soft(await cli('get', '/a/deleted')).toMatchObject({ out: '' })
+  expect.soft(await cli('history', '/a/deleted')).toMatchObject({ err: warning })
+  expect.soft(await cli('changes', '--op=delete')).toMatchObject({ err: warning })
+  expect.soft(await cli('changes', ...during)).toMatchObject({ err: warning })
+  expect.soft(await cli('get', '/a/deleted', '--at=5')).toMatchObject({ code: 0, out: expect.stringMatching(/^1/) })
+  expect.soft(await cli('get', '/a/edited', '--at=3')).toMatchObject({ code: 0, out: expect.stringMatching(/^1/) })
+  expect.soft(await cli('get', '/a/edited', '--at=7')).toMatchObject({ out: '', err: expect.stringContaining('gap') })
+  expect.soft(await cli('get', '/a/deleted', `--at=${new Date(deletedMs).toISOString()}`)).toMatchObject({ out: '' })
+  const undo = expect.stringContaining('put -- "/a/deleted" "1"\nput -- "/a/edited" "2"\n\n')
+  expect.soft(await cli('export', '/a/', '--at=5', '--format=txn')).toMatchObject({ code: 0, out: undo })
+  expect.soft(await cli('compare', '--from=5')).toMatchObject({ out: expect.stringContaining('/a/deleted') })
 })
