@@ -5,7 +5,7 @@ import { AppError } from '../../core/errors'
 
 /**
  * Keeps a slow response from being silent, because proxies and clients give up on one (ADR 0240). Nothing is added
- * after the content has begun, and a failure aborts the transfer, so a part cannot be mistaken for the whole.
+ * within the content, and a failure aborts the transfer, so a part cannot be mistaken for the whole.
  */
 
 /** nginx waits 60 seconds, and OpenShift's router 30. */
@@ -19,6 +19,8 @@ export interface Opening {
   readonly headers: Readonly<Record<string, string>>
   /** A character that readers ignore at the start, or the text with which the content is known to begin. */
   readonly start: { readonly filler: ' ' | '\n' } | { readonly known: string }
+  /** Returns what follows the content, to make up for the response's own headers if they were replaced. */
+  readonly end?: (own: Headers) => Promise<string>
 }
 
 interface Options {
@@ -41,7 +43,8 @@ export async function keptAlive(responding: Promise<Response>, options: Options)
   const reading = responding.then(({ body }) => (body ?? new Blob().stream()).getReader())
   // The stream reports the failure, unless its client has left.
   reading.catch(() => {})
-  const chunks = pacedChunks(reading, silence, options)
+  const ending = async () => (ready === null && (await options.opening.end?.((await responding).headers))) || ''
+  const chunks = pacedChunks(reading, ending, silence, options)
   const body = new ReadableStream<Uint8Array>(
     {
       async pull(controller) {
@@ -62,6 +65,7 @@ export async function keptAlive(responding: Promise<Response>, options: Options)
 
 async function* pacedChunks(
   reading: Promise<ReadableStreamDefaultReader<Uint8Array>>,
+  ending: () => Promise<string>,
   silence: Silence,
   { clock, opening: { start }, describe }: Options,
 ): AsyncGenerator<Uint8Array, void> {
@@ -89,6 +93,7 @@ async function* pacedChunks(
       }
       if (next !== null) pending = read()
     }
+    reserve = Buffer.concat([reserve, Buffer.from(await ending())])
     if (reserve.length > 0) yield reserve
   } catch (error) {
     const problem = describe(error)

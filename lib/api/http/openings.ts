@@ -1,4 +1,11 @@
-import { type ApiEndpoint, caveatsHeader, type EndpointName, endpoints, type InputOf } from '../../contract'
+import {
+  type ApiEndpoint,
+  caveatsHeader,
+  decodedCaveats,
+  type EndpointName,
+  endpoints,
+  type InputOf,
+} from '../../contract'
 import { caveat } from '../../history/common/caveats'
 import { csvStart } from '../../query/evidence/csvColumns'
 import type { DownloadName } from '../handlers'
@@ -35,8 +42,14 @@ export function openingOf(name: EndpointName, input: object): Opening | null {
   const { slotPool, response }: Pick<ApiEndpoint, 'slotPool'> & { response: unknown } = endpoints[name]
   if (slotPool !== 'costly' || name === 'connect') return null
   if (response !== null) return json
-  const [extension, type, start] = files['format' in input && isFormat(input.format) ? input.format : 'markdown']
+  const format = 'format' in input && isFormat(input.format) ? input.format : 'markdown'
+  const [extension, type, start] = files[format]
   const stem = `${'cluster' in input && typeof input.cluster === 'string' ? input.cluster : 'etcdscope'}-download`
   const headers = fileHeaders(`${stem}.${extension}`, `${type}; charset=utf-8`)
-  return { headers: { ...headers, [caveatsHeader]: encodedCaveats(unknownCaveats) }, start }
+  const opening = { headers: { ...headers, [caveatsHeader]: encodedCaveats(unknownCaveats) }, start }
+  // The other downloads always have their caveats in the file.
+  if (name !== 'export') return opening
+  const end = async (own: Headers) =>
+    (await import('../../query/restore/exportLines')).caveatLines(decodedCaveats(own), format)
+  return { ...opening, end }
 }

@@ -3,9 +3,8 @@ import type { z } from 'zod'
 import { version } from '../../config/version'
 import {
   buildHeader,
-  caveats as caveatList,
-  caveatsHeader,
   changedFrame,
+  decodedCaveats,
   endpoints,
   majorVersionHeader,
   type Problem,
@@ -58,7 +57,7 @@ export function openServerSource(server: Server): Source {
     async *download(name, parameters, onCaveats) {
       checkedInput(name, parameters)
       const response = await send(server, requestPath(name, parameters), '*/*', server.signal)
-      onCaveats?.(caveatList.parse(JSON.parse(decodeURIComponent(response.headers.get(caveatsHeader) ?? '[]'))))
+      onCaveats?.(decodedCaveats(response.headers))
       try {
         yield* completeBody(response)
       } catch (error) {

@@ -26,3 +26,7 @@ export const caveats = z.array(caveat).describe('What this answer lacks. A compl
 
 /** A download has its caveats in this header too, as percent-encoded JSON. */
 export const caveatsHeader = 'etcdscope-caveats'
+
+/** Reads the caveats of a download. */
+export const decodedCaveats = (headers: Headers): Caveat[] =>
+  caveats.parse(JSON.parse(decodeURIComponent(headers.get(caveatsHeader) ?? '[]')))

@@ -1,4 +1,4 @@
-import type { RetentionHorizon } from '../../contract'
+import type { Caveat, RetentionHorizon } from '../../contract'
 import { stringifyExactJson } from '../../core/json/exactJson'
 import { isEqualJson } from '../../core/json/isEqualJson'
 import { keyFieldsOf } from '../../core/text/keyBytes'
@@ -160,6 +160,12 @@ export function uncertainLine(key: Uint8Array): string {
 /** Stands for the keys under a prefix whose whole history has expired. It has the fields of `unknownLine`. */
 export function thinnedLine(prefix: Uint8Array, thinned: readonly RetentionHorizon[]): string {
   return `${JSON.stringify({ ...keyFieldsOf(prefix), unknown: 'keys may be missing because retention removed changes', thinned })}\n`
+}
+
+/** Ends an export whose caveats came too late for its header. In NDJSON, it has the fields of `unknownLine`. */
+export function caveatLines(caveats: readonly Caveat[], format: string): string {
+  if (format !== 'ndjson' || caveats.length === 0) return caveats.map(({ text }) => comment(`caveat: ${text}`)).join('')
+  return `${JSON.stringify({ ...keyFieldsOf(new Uint8Array()), unknown: 'the export has caveats', caveats })}\n`
 }
 
 export function unknownPart(key: Uint8Array): YamlPart {

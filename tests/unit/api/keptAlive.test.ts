@@ -7,12 +7,14 @@ import { completeText } from '@/lib/contract/api/lateFailure'
 import { AppError } from '@/lib/core/errors'
 import { problemOf } from '@/lib/http/problem'
 import { csvStart } from '@/lib/query/evidence/csvColumns'
+// A late export loads this module, which takes real time.
+import '@/lib/query/restore/exportLines'
 import { FakeClock } from '../../support/fakes/fakeClock'
 
 const minuteMs = 60_000
 
 /** Responds after `waits[0]`, and sends each piece after the next wait. Returns what a client saw, and when. */
-async function served(name: string, input: object, waits: number[], pieces: (string | Error)[]) {
+async function served(name: string, input: object, waits: number[], pieces: (string | Error)[], found = []) {
   const clock = new FakeClock()
   async function* body() {
     for (const [at, piece] of pieces.entries()) {
@@ -23,7 +25,9 @@ async function served(name: string, input: object, waits: number[], pieces: (str
   }
   const responding = clock.sleep(waits[0]).then(() => {
     if (pieces[0] instanceof Error) throw pieces[0]
-    return new Response(ReadableStream.from(body()), { headers: { own: 'yes' } })
+    return new Response(ReadableStream.from(body()), {
+      headers: { own: 'yes', [caveatsHeader]: encodedCaveats(found) },
+    })
   })
   const times = [clock.nowMs()]
   const seen = keptAlive(responding, { clock, opening: openingOf(name, input), describe: problemOf })
@@ -63,6 +67,16 @@ it('adds nothing to a CSV file that begins late and pauses twice for an hour', a
   expect(silenceMs).toBe(20_000)
   expect(headers.get('content-disposition')).toBe('attachment; filename="prod-download.csv"')
   expect(JSON.parse(decodeURIComponent(headers.get(caveatsHeader)))).toMatchObject([{ kind: 'limit' }])
+})
+
+it.each(['yaml', 'txn', 'txn-script', 'ndjson'])('ends a late export as %s with its caveats', async (format) => {
+  const found = [{ kind: 'outdated', from: null, to: null, text: 'Recording has stopped.\nrm x' }]
+  const late = await served('export', { format }, [minuteMs], ['{}\n'], found)
+  const [content, note, ...rest] = late.text.trim().split('\n')
+  expect([content, rest]).toEqual(['{}', []])
+  if (format === 'ndjson') expect(JSON.parse(note)).toMatchObject({ caveats: found })
+  else expect(note).toMatch(/^# .*Recording has stopped/)
+  expect((await served('export', { format }, [0], ['{}\n'], found)).text).toBe('{}\n')
 })
 
 it('leaves a prompt answer and a prompt failure as they are', async () => {
