@@ -1,15 +1,20 @@
 // @module-tag etcd
 // @module-tag browser
 
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
+import { createApiRecording, kubeconfigFor } from '../support/apiserver/apiRecording'
+import { startApiserver } from '../support/apiserver/fakeApiserver'
+import { paths, smallCluster } from '../support/apiserver/smallCluster'
 import { seriousFindings } from '../support/browser/axe'
 import { launchBrowser } from '../support/browser/browser'
 import { fieldIn } from '../support/browser/savingForms'
+import { testClusterName } from '../support/collector/collectorHarness'
 import { type EtcdCluster, startEtcd } from '../support/etcd/etcdServer'
 import { openTables } from '../support/history/databaseTables'
 import { undoUndecidedClasses } from '../support/history/releasedDatabase'
+import { makeCertificates } from '../support/network/certificates'
 import { startProduct } from '../support/product/product'
 import { until, untilValue } from '../support/until'
 
@@ -88,4 +93,62 @@ it('shows which retention periods to name after an upgrade, until a reload names
   await page.reload()
   await page.getByText('This policy is set in the configuration file.').waitFor()
   expect(await page.getByText('Retention needs a decision.').count()).toBe(0)
+})
+
+it('keeps the periods of an upgraded cluster with one click, which ends the notice', async () => {
+  const etcd = await startEtcd({ version: '3.5', members: 1 })
+  onTestFinished(etcd.stop)
+  await etcd.etcdctl('put', '/first', '1')
+  const file = `${etcd.folder}/etcdscope.yaml`
+  writeFileSync(file, JSON.stringify({ clusters: [{ name: 'prod', endpoints: etcd.endpoints }] }))
+  const { product, get } = await start({ ETCDSCOPE_CONFIG: file })
+  await product.stop()
+  // Before the upgrade, a section in the file had replaced the policy from Settings.
+  const tables = openTables(product.databaseUrl)
+  tables.run(`UPDATE snapshot SET document = json_set(document, '$.hasFileRetention', json('true'))`)
+  undoUndecidedClasses(tables)
+  tables.close()
+  await product.start()
+  const forever = { heartbeatsMs: null, eventsMs: null, statusMs: null }
+  await expect.poll(() => get('retention')).toMatchObject({ policy: forever, undecided: { length: 3 } })
+
+  await page.goto(`${product.address}/c/prod/overview`)
+  await page.getByRole('link', { name: 'See what to set' }).click()
+  await page.getByRole('button', { name: 'Keep these periods' }).waitFor()
+  expect(await seriousFindings(page)).toEqual([])
+  await page.getByRole('button', { name: 'Keep these periods' }).click()
+  await expect.poll(() => get('retention')).toMatchObject({ policy: forever, undecided: [] })
+  await page.getByText('Retention needs a decision.').waitFor({ state: 'detached' })
+  expect(await page.getByRole('button', { name: 'Keep these periods' }).count()).toBe(0)
+})
+
+it('asks before a context records another cluster under the name of an earlier one', async () => {
+  const { serverKeyFile, serverCertFile, caFile } = await makeCertificates(second.folder)
+  const tls = { key: readFileSync(serverKeyFile), cert: readFileSync(serverCertFile), rejectUnauthorized: false }
+  const cluster = { 'certificate-authority': caFile }
+  const model = smallCluster()
+  model.changes.length = 0
+  const metadata = { name: 'kube-system', uid: 'bbbbbbbb-bbbb-4bbb-8000-000000000000' }
+  model.write(paths.namespaces, 'ADDED', { kind: 'Namespace', apiVersion: 'v1', metadata })
+  const [old, next] = await Promise.all([smallCluster(), model].map((one) => startApiserver(one, { tls })))
+  const recording = await createApiRecording(old.url, { cluster })
+  onTestFinished(() => recording.dispose().finally(() => Promise.all([old.stop(), next.stop()])))
+  recording.start()
+  await recording.recorded(old.model.head)
+  await recording.stop()
+  const { kubeconfig } = await kubeconfigFor(recording.folder, next.url, { cluster })
+  writeFileSync(kubeconfig, readFileSync(kubeconfig, 'utf8').replaceAll('"test"', `"${testClusterName}"`))
+  const product = await startProduct({ DATABASE_URL: recording.databaseUrl, KUBECONFIG: kubeconfig })
+  onTestFinished(product.dispose)
+  const origin = async () =>
+    (await (await fetch(`${product.address}/api/v1/clusters/${testClusterName}/connection`)).json()).origin
+
+  await page.goto(product.address)
+  await page.getByRole('button', { name: `${testClusterName} (current)` }).click()
+  await page.getByText(`This is not the cluster that ${testClusterName} has been recording`).waitFor()
+  expect(await origin()).not.toBe('saved')
+  expect(await seriousFindings(page)).toEqual([])
+  await page.getByRole('button', { name: 'Record the other cluster' }).click()
+  await page.waitForURL(new RegExp(`/c/${testClusterName}/overview`))
+  expect(await origin()).toBe('saved')
 })

@@ -26,7 +26,11 @@ export function RetentionPanel({ cluster, retention }: { cluster: string; retent
     stored: async () => (await request('retention', { cluster })).policy,
     send: (body) => write('setRetention', { cluster, body }),
     draftOf: ({ policy }) => policy,
-    onSaved: (response) => client.setQueryData(apiQuery('retention', { cluster }).queryKey, response),
+    onSaved(response) {
+      client.setQueryData(apiQuery('retention', { cluster }).queryKey, response)
+      // Saving ends the notice that asks for a decision.
+      void client.invalidateQueries({ queryKey: apiQuery('configuration', {}).queryKey })
+    },
   })
   const { draft, change } = form
   const refusal = useDenialReason('setRetention')

@@ -4,12 +4,14 @@ import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import { superviseRetention } from '@/lib/collector/retention'
+import { retentionOf } from '@/lib/config/clusters/retentionSettings'
 import { loadSettings } from '@/lib/config/loadSettings'
 import { keepAll, type RetentionPolicy, recommendedRetention } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import { retention } from '@/lib/query/record/retention'
 import { configurationStatus } from '@/lib/query/service/about'
 import { openOperatorWriter, upgradeDatabase } from '@/lib/store'
+import { effectivePolicy } from '@/lib/store/interfaces/effectivePolicy'
 import { openTables } from '../../support/history/databaseTables'
 import { storedChanges } from '../../support/history/prunedHistory'
 import { undoUndecidedClasses } from '../../support/history/releasedDatabase'
@@ -52,7 +54,7 @@ async function installation(before?: { hasFileRetention: boolean; saved?: Retent
   }
 
   /** Runs retention once with this configuration. */
-  async function run(config: { retention?: object }, own: object = {}) {
+  async function run(config: { retention?: object }, own: object = {}, isListed = true) {
     const file = path.join(temporaryFolder(), 'etcdscope.yaml')
     writeFileSync(file, JSON.stringify({ ...config, clusters: [{ name: 'prod', endpoints: ['a:1'], ...own }] }))
     const settings = loadSettings({ ETCDSCOPE_CONFIG: file }, { cwd: path.dirname(file) })
@@ -64,6 +66,7 @@ async function installation(before?: { hasFileRetention: boolean; saved?: Retent
     }
     const parts = { writer, owner: 'test', log: (line: string) => void lines.push(line), signal: abort.signal }
     await superviseRetention({ ...parts, clusters: settings.clusters, clock: { nowMs: () => nowMs, sleep } })
+    if (!isListed) return undefined
     const scope = { reader, nowMs, filePolicies: { prod: settings.clusters[0].retention } }
     const shown = await retention(scope, { cluster: 'prod' })
     const { undecidedRetention } = await configurationStatus(scope, { settings, startedAtMs: 0 })
@@ -72,7 +75,11 @@ async function installation(before?: { hasFileRetention: boolean; saved?: Retent
     const kept = kinds.map(({ resource }) => rows.filter((row) => row.resource === resource).length)
     return { kept, undecided: shown.undecided, policy: shown.policy, log: lines.join('\n') }
   }
-  return { run, save }
+  /** Runs retention while the configuration does not list the cluster, as during a rename or after archiving. */
+  async function runUnlisted() {
+    await run({ retention: { heartbeats: '1h', events: '1h', status: '1h' } }, { name: 'other' }, false)
+  }
+  return { run, save, runUnlisted }
 }
 
 /** Each class keeps the writes of its period, and the one that was current at its start. The Node keeps its first too. */
@@ -127,4 +134,24 @@ it.each([
   const { run } = await installation(before)
   expect(await run({})).toMatchObject({ ...everything, undecided: [] })
   expect(await run(onlyLimit)).toMatchObject(everything)
+})
+
+it('keeps an upgraded cluster undecided while it is renamed or archived', async () => {
+  const { run, runUnlisted } = await installation({ hasFileRetention: true, saved: recommendedRetention })
+  await runUnlisted()
+  expect(await run(onlyLimit)).toMatchObject(everything)
+})
+
+it('gives an upgraded cluster the policy of version 2.0 with every file, so the size limit removes the same', () => {
+  for (let named = 0; named < 16; named++) {
+    const settings = [...classes, 'maxDatabaseSize'].filter((_, at) => named & (1 << at))
+    const written = Object.fromEntries(settings.map((name) => [name, name === 'maxDatabaseSize' ? '1GiB' : '2d']))
+    const omittedMs = written.maxDatabaseSize ? 100 * 366 * dayMs : null
+    const periods = classes.map((name) => [`${name}Ms`, written[name] ? 2 * dayMs : omittedMs])
+    const maxDatabaseBytes = written.maxDatabaseSize ? 2 ** 30 : null
+    for (const saved of [undefined, keepAll, { ...recommendedRetention, maxDatabaseBytes: 2 ** 25 }]) {
+      const { policy } = effectivePolicy({ file: retentionOf(written, String), saved, undecided: classes })
+      expect(policy).toEqual({ ...Object.fromEntries(periods), configurationMs: null, maxDatabaseBytes })
+    }
+  }
 })
