@@ -93,6 +93,7 @@ const known = {
   20: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
   21: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
   22: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
+  23: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
 }
 
 /** A new installation enables only the first. An upgrade must not disable the others. */
@@ -119,6 +120,9 @@ describe('databases written by released versions', () => {
         firstBad: null,
         chain: { holdsKnownHead: true },
       })
+      // No cluster of a fixture is damaged, so the upgrade must repair none.
+      const logged = await reader.operatorLog({ limit: 1_000, beforeSeq: null })
+      expect(logged.filter(({ kind, name }) => kind === 'repair' && name !== 'with-repair')).toEqual([])
       expect(cluster.epochs.at(-1)?.storedRevision).toBe(expected.revision)
       const [newest] = await reader.changes(cluster, {}, { order: 'desc', limit: 1, after: null })
       expect(newest?.revision).toBe(expected.revision)
@@ -409,6 +413,22 @@ describe('databases written by released versions', () => {
       runCli(['get', '/app/route', '--at', at, '--cluster', 'with-a-stop'], { env: { DATABASE_URL: databaseUrl } })
     expect((await valueAt('2027-01-04T09:30:00Z')).out).toContain('monday')
     expect((await valueAt('2027-01-04T10:03:00Z')).err).toContain('Choose a revision instead of the time: 2, 3, 4.')
+  })
+
+  it('keeps the repairs of format 23', async () => {
+    const { databaseUrl } = unpackDatabase('23', temporaryFolder())
+    await upgradeDatabase({ databaseUrl, clock: systemClock })
+    const reader = await openReader({ databaseUrl, waitMs: 0 })
+    onTestFinished(() => reader.close())
+    const cluster = await reader.cluster('with-repair')
+    expect(cluster.gaps).toMatchObject([{ fromRevision: 21n, toRevision: 30n, staleThrough: 60n }])
+    expect(await reader.verify(cluster)).toMatchObject({
+      firstBad: null,
+      repairs: [
+        { fromRevision: 21n, outcome: 'gap' },
+        { fromRevision: 41n, outcome: 'fetched' },
+      ],
+    })
   })
 
   it("keeps the history of etcd's users of format 22", async () => {
