@@ -1,4 +1,4 @@
-import { intersect, overlaps, type TimeSpan } from '../../core/time/timeSpan'
+import { hullOf, intersect, overlaps, type TimeSpan } from '../../core/time/timeSpan'
 import type { Attribution, StoredRequest } from '../../store'
 import { type Candidates, candidatesOf } from './candidates'
 import type { Evidence } from './evidence'
@@ -72,9 +72,11 @@ async function decide(
 ): Promise<Attribution[]> {
   const { writes } = sequence
   let { steps } = sequence
-  let recorded = steps.map(({ version: { change, recorded } }) =>
-    shift(recorded, change.atSource === 'observed' ? offsetMs : 0),
-  )
+  let recorded = steps.map(({ version: { change, recorded } }) => {
+    if (change.atSource === 'observed') return shift(recorded, offsetMs)
+    // The ends of an interval can come from either clock.
+    return change.writtenBetween ? hullOf([recorded, shift(recorded, offsetMs)]) : recorded
+  })
   let possible = firstPass
   let prompt = candidatesOf(steps, writes, recorded)
   let evidence: Evidence[] = []

@@ -57,7 +57,7 @@ export function createAttributor(options: AttributorOptions): Attributor {
     let first = 0
     for (;;) {
       const page = { order: 'asc', limit: rowsPerRead, after: changes.at(-1) ?? null } as const
-      const rows = await reader.changes(cluster, { epoch, fromRevision }, page)
+      const rows = await reader.changes(cluster, { epoch, fromRevision, orUnobserved: true }, page)
       for (const row of rows) {
         // Read past the end of the interval: after a pause, a change can be recorded long after it was written.
         if (row.atMs > toMs + toleranceMs) pastEndMs = Math.min(pastEndMs, row.atMs + toleranceMs)

@@ -19,6 +19,7 @@ export type RecordedChange = Pick<
   | 'atMs'
   | 'atSource'
   | 'origin'
+  | 'writtenBetween'
 >
 
 /** A change to a Kubernetes object, with the intervals in which it could have been written. */
@@ -65,7 +66,10 @@ export function versionsOf<Change extends RecordedChange>(changes: readonly Chan
     else if (change.op !== 'update') terminating.delete(object)
 
     const isObserved = change.atSource === 'observed'
-    const earliestMs = Math.max(changes[earlier]?.atMs ?? atMs, atMs - maxPauseMs)
+    // A change that arrived late has the end of its interval as its time, and a backfilled one the start.
+    const between = change.origin === 'watch' ? change.writtenBetween : undefined
+    const fromMs = Math.min(atMs, between?.fromMs ?? atMs)
+    const earliestMs = Math.max(Math.min(fromMs, changes[earlier]?.atMs ?? atMs), atMs - maxPauseMs)
     const latestMs = isObserved ? atMs : Math.min(changes[later]?.atMs ?? Number.POSITIVE_INFINITY, atMs + maxPauseMs)
     versions.push({
       change,
@@ -73,7 +77,7 @@ export function versionsOf<Change extends RecordedChange>(changes: readonly Chan
       possible: { fromMs: earliestMs - toleranceMs, toMs: latestMs + toleranceMs },
       recorded: isObserved
         ? { fromMs: atMs - promptMs.before, toMs: atMs + promptMs.after }
-        : { fromMs: atMs - inferredMs, toMs: latestMs + inferredMs },
+        : { fromMs: fromMs - inferredMs, toMs: Math.min(latestMs, between?.toMs ?? latestMs) + inferredMs },
     })
   }
   return versions

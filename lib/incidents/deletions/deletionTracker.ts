@@ -1,7 +1,7 @@
 import { type CommandTarget, commandTargetOf } from '../../contract'
 import { prefixRange } from '../../core/text/keyBytes'
 import type { TimeSpan } from '../../core/time/timeSpan'
-import type { ChangeFilter, ChangeRow, ClusterRef, StoreReader } from '../../store/store'
+import type { ChangeFilter, ChangeRow, ClusterRef, EpochRow, StoreReader } from '../../store/store'
 import { type Burst, burstsOf, minBurstKeys, namespaceOf } from './bursts'
 import { configurationFilter, countConfiguration, hasFewKeys, isTestNamespace } from './configuration'
 import { type Request, requestOf } from './requestOf'
@@ -28,8 +28,12 @@ const maxRows = 100_000
 const lastingMs = 3_600_000
 /** In a history that is younger than `lastingMs`, all keys are that recent, so only these count as temporary. */
 const youngMs = 10 * 60_000
-/** The first backfill gives old deletions the time at which it read them. It is over within this time. */
+/** If an epoch does not say where its first backfill ended, that is over within this time. */
 const firstBackfillMs = 3_600_000
+
+/** The first backfill gives old changes the time at which it read them. */
+const isInFirstBackfill = ({ startedMs, firstReadThrough }: EpochRow, { atSource, atMs, revision }: ChangeRow) =>
+  atSource === 'bound' && atMs < startedMs + firstBackfillMs && revision <= (firstReadThrough ?? revision)
 
 /** Follows the deleted configuration keys of a period. Each read covers only the revisions that are new (ADR 0034). */
 export class DeletionTracker {
@@ -49,14 +53,14 @@ export class DeletionTracker {
   async read(): Promise<boolean> {
     const { reader, cluster, span } = this
     const known = this.#rows.length
-    for (const { epoch, storedRevision, startedMs, lastMs } of (await reader.cluster(cluster.name))?.epochs ?? []) {
+    for (const stored of (await reader.cluster(cluster.name))?.epochs ?? []) {
+      const { epoch, storedRevision, lastMs } = stored
       const through = this.#through.get(epoch) ?? 0n
       if (storedRevision <= through || (lastMs ?? 0) < span.fromMs) continue
       const filter = { ...span, epoch, fromRevision: through + 1n, toRevision: storedRevision }
       for (const row of await this.#changes({ ...filter, ops: ['delete'] }, maxRows - this.#rows.length)) {
-        const isOld = row.atSource === 'bound' && row.atMs < startedMs + firstBackfillMs
         // A key that is missing after a gap was deleted at an unknown time.
-        if (row.origin === 'watch' && !isOld) this.#rows.push(row)
+        if (row.origin === 'watch' && !isInFirstBackfill(stored, row)) this.#rows.push(row)
       }
       this.#through.set(epoch, storedRevision)
     }
@@ -122,15 +126,20 @@ export class DeletionTracker {
     }
   }
 
-  /** Counts the deleted keys whose creation was seen live shortly before. A first read or a backfill shows no age. */
+  /** Counts the deleted keys that are known to have been created shortly before. A first read shows no age. */
   async #young(rows: readonly ChangeRow[], prefix: string): Promise<number> {
     const [first] = rows
-    if (first === undefined) return 0
+    const epoch = (await this.reader.cluster(this.cluster.name))?.epochs.find((one) => one.epoch === first?.epoch)
+    if (first === undefined || epoch === undefined) return 0
     const recently = { epoch: first.epoch, fromMs: first.atMs - youngMs, toRevision: first.revision - 1n }
     const keyRange = prefixRange(Buffer.from(prefix))
-    const created = await this.#changes({ ...recently, keyRange, ops: ['create'] }, maxRows)
+    const created = await this.#changes({ ...recently, keyRange, ops: ['create'], orUnobserved: true }, maxRows)
     const nameOf = ({ key }: ChangeRow) => Buffer.from(key).toString('latin1')
-    const seen = new Set(created.filter((row) => row.origin === 'watch' && row.atSource !== 'bound').map(nameOf))
+    const isRecent = (row: ChangeRow) =>
+      (row.atSource === 'observed' ? row.atMs : (row.writtenBetween?.fromMs ?? 0)) >= recently.fromMs
+    const seen = new Set(
+      created.filter((row) => row.origin === 'watch' && !isInFirstBackfill(epoch, row) && isRecent(row)).map(nameOf),
+    )
     return rows.filter((row) => seen.delete(nameOf(row))).length
   }
 

@@ -66,8 +66,11 @@ export async function readWitnesses(
 
   /** Returns the last pause of all renewals before a time, unless etcdscope slept through it together with the cluster. */
   async function pauseBefore(atMs: number): Promise<TimeSpan[]> {
-    const filter = { ...controlPlaneLeases, fromMs: atMs - takeoverMs - maxPauseMs, toMs: atMs }
-    const renewals = (await read(filter, 'desc', maxWritesBefore)).filter(({ atSource }) => atSource === 'observed')
+    const filter = { ...controlPlaneLeases, fromMs: atMs - takeoverMs - maxPauseMs, toMs: atMs, orUnobserved: true }
+    // The first writes after a stall have an interval, which ends with it. A backfilled renewal has none.
+    const renewals = (await read(filter, 'desc', maxWritesBefore)).filter(
+      (row) => row.atMs <= atMs && (row.atSource === 'observed' || (row.origin === 'watch' && row.writtenBetween)),
+    )
     const pause = intervalsOf(renewals).findLast((one) => lengthOf(one) >= minPauseMs && one.toMs >= atMs - takeoverMs)
     if (pause === undefined) return []
     const near = {

@@ -40,10 +40,11 @@ async function itemOf(use: ConfigUse, pod: ValueRow, prefix: string, versions: C
   const namespace = pod.namespace ?? ''
   const key = `${prefix}${use.kind === 'ConfigMap' ? 'configmaps' : 'secrets'}/${namespace}/${use.name}`
   const startedMs = Date.parse(use.startedAt)
-  // If `atSource` is `bound`, `atMs` is only a lower bound on the time of the write. Such a write counts as preceding
-  // the container's start only if its revision is lower than the Pod's.
-  const precedesStart = (row: ChangeRow) =>
-    row.atMs <= startedMs && (row.atSource !== 'bound' || row.revision < pod.revision)
+  // If `atSource` is `bound`, `atMs` can be only a lower bound on the time of the write. Such a write counts as preceding
+  // the container's start only if its whole interval does, or if its revision is lower than the Pod's.
+  const precedesStart = ({ atMs, atSource, revision, writtenBetween }: ChangeRow) =>
+    atMs <= startedMs &&
+    (atSource !== 'bound' || revision < pod.revision || (writtenBetween?.toMs ?? Infinity) <= startedMs)
   const rows = await versions.of(key, precedesStart)
   const [current, atStart] = [rows[0], rows.find(precedesStart)]
   const existing = current === undefined || current.op === 'delete' ? null : current
@@ -73,7 +74,7 @@ async function stalenessOf(
   if (atStart.op === 'delete')
     return { stale: current !== null, reason: 'It did not exist when the container started.' }
   if (current === null) return { stale: true, reason: 'It has been deleted since the container started.' }
-  const derived = atStart.atSource === 'bound' ? ' (its timestamp is a lower bound)' : ''
+  const derived = atStart.atSource === 'bound' ? ' (its time is an estimate)' : ''
   const from = `Inferred from timestamps: revision ${atStart.revision}${derived} was the latest when the container started`
   if (atStart.revision === current.revision) return { stale: false, reason: `${from}, and still is.` }
   if (use.way === 'imagePullSecrets') return { stale: false, reason: `${from}; it is only used to pull the image.` }
@@ -123,7 +124,7 @@ export class ConfigVersions {
     const { epoch, revision } = this.#point
     const rows = this.#scope.reader.changes(
       this.#cluster,
-      { key: Buffer.from(key), epoch, toRevision: revision },
+      { key: Buffer.from(key), epoch, toRevision: revision, orUnobserved: true },
       { order: 'desc', limit, after: null, withoutSummaries: true },
     )
     this.#rows.set(`${limit} ${key}`, rows)

@@ -6,6 +6,7 @@ import { replayChanges } from '@/lib/alerts/evaluation/replayChanges'
 import { changes } from '@/lib/query/changes/changes'
 import { changeFeed } from '@/lib/query/changes/feed/changeFeed'
 import { eachChangeRule, feedHistory } from '../../support/history/feedHistory'
+import { liveStatus } from '../../support/history/liveStatus'
 
 const [hourMs, dayMs] = [3_600_000, 86_400_000]
 const plain = { resource: null, namespace: null, name: null, manager: null }
@@ -53,6 +54,17 @@ it('sends neither a first read nor a backfill whose time is unknown', async () =
   await edit('new')
   await history.evaluate()
   expect(await names()).toEqual(['new'])
+})
+
+it('sends a change of a plain key that waited in a hanging link', async () => {
+  const { history, edit } = await watching()
+  await edit('', { ...plain, atMs: history.nowMs - 1_000 })
+  await history.writer.writeStatusDocument(history.cluster, liveStatus(history.nowMs))
+  await history.evaluate()
+  const writtenBetween = { fromMs: history.nowMs, toMs: history.nowMs + 8_000, isPolled: true }
+  await edit('', { ...plain, atMs: writtenBetween.toMs, atSource: 'bound', writtenBetween })
+  await history.evaluate(10_000)
+  expect(await history.fired()).toHaveLength(1)
 })
 
 it('leaves the first read out of a preview too', async () => {

@@ -64,6 +64,29 @@ it.each<[string, Step[], number?]>([
   expect(authors.map((one) => [one.request, ...one.alternatives].map(({ user }) => user).sort())).toEqual(expected)
 })
 
+it.each([
+  ['a hang of 8 seconds', 8_000],
+  ['a backlog of 60 seconds', 60_000],
+])('credits a change that waited in %s to its author, and not to a later no-op', async (_name, lateMs) => {
+  const { reader, cluster, databaseUrl, append } = await testDatabase()
+  const store = await openAuditStore({ databaseUrl, clock: systemClock })
+  onTestFinished(() => store.close())
+  const [writtenMs, toMs] = [startMs + 100_000, startMs + 100_000 + lateMs]
+  const late = (atMs: number) => ({ atMs, atSource: 'bound', writtenBetween: { fromMs: writtenMs - 900, toMs: atMs } })
+  const other = { key: Buffer.from('/registry/configmaps/shop/other'), name: 'other', version: 1n }
+  await append([
+    changes[0],
+    { ...changes[1], ...other, ...late(toMs - 6_000) },
+    { ...changes[2], version: 2n, ...late(toMs) },
+    { ...changes[3], ...other, atMs: toMs + 20_000 },
+  ])
+  const patch = (user: string, atMs: number) => configMapRequest({ user, verb: 'patch', agent: 'kubectl', atMs })
+  await store.append(cluster, [requests[0], patch('otto', writtenMs), patch('robot', toMs + 5_000)])
+  await createAttributor({ reader, store, cluster, signal }).run()
+  const authors = await reader.authorsOf(cluster, [{ epoch: 1, revision: 3n }])
+  expect(authors.flatMap((one) => [one.request, ...one.alternatives].map(({ user }) => user))).toEqual(['otto'])
+})
+
 it('attributes changes again after an upgrade from database format 5, and keeps both hash chains intact', async () => {
   const { databaseUrl, folder } = unpackDatabase('5', temporaryFolder())
   await upgradeDatabase({ databaseUrl, clock: systemClock })

@@ -26,6 +26,8 @@ async function history() {
     cluster,
     databaseUrl,
     scopeAt,
+    /** The revisions so far were in etcd before the recording began. */
+    endFirstRead: () => writer.beginFirstRead(cluster, ownership, revision),
     /** Writes one revision. */
     async write(seconds: number, op: 'create' | 'delete', writes: readonly Write[]) {
       revision++
@@ -104,6 +106,24 @@ it.each([
     all.map((one) => ({ ...one, ...how })),
   )
   await write(0, 'delete', all)
+  expect(await listAt(20)).toEqual([`${severity}: Deletion of 200 keys under /a/`])
+})
+
+const lateAt = (seconds: number) => (one: Write) => ({
+  ...one,
+  atSource: 'bound',
+  writtenBetween: { fromMs: startMs + (seconds - 8) * 1000, toMs: startMs + seconds * 1000, isPolled: true },
+})
+
+it.each([
+  ['deletion', (one) => one, -1_800, lateAt(0), 'critical'],
+  ['creation', lateAt(-120), -120, (one) => one, 'info'],
+])('in the first hour, a %s that waited in a backlog counts', async (_, created, createdAt, deleted, severity) => {
+  const { write, listAt, endFirstRead } = await history()
+  const all = keys('/a/', 200)
+  await endFirstRead()
+  await write(createdAt, 'create', all.map(created))
+  await write(0, 'delete', all.map(deleted))
   expect(await listAt(20)).toEqual([`${severity}: Deletion of 200 keys under /a/`])
 })
 

@@ -231,6 +231,20 @@ describe('through an API server alone', () => {
     ])
   })
 
+  it.each([
+    ['lost it', 0.2],
+    ['lost and took it', 2],
+  ])('finds them if the writes that %s have no exact time', async (_case, lateSeconds) => {
+    const writes = scheduler(fourTimes).map((one) => {
+      const stall = fourTimes.find(([, to]) => one.atMs >= at(to) && one.atMs < at(to + lateSeconds))
+      const writtenBetween = stall && { fromMs: at(stall[0] - 1), toMs: one.atMs, isPolled: true }
+      return stall ? { ...one, atSource: 'bound', writtenBetween } : one
+    })
+    expect(await incidentsOf({ members: [], writes })).toMatchObject([
+      { severity: 'critical', title: 'Suspected: etcd or the API server stalled 4 times' },
+    ])
+  })
+
   const others = seconds(2).map((second) => lease(second, 'kube-controller-manager'))
   it.each([
     ['a laptop slept together with its cluster', { asleep: once }],
@@ -238,5 +252,14 @@ describe('through an API server alone', () => {
     ['the API server restarted', { more: [lease(129.9, 'apiserver-x', { from: holder(7), to: holder(8) })] }],
   ])('accuses nobody if %s', async (_case, { more = [], ...story }) => {
     expect(await incidentsOf({ members: [], writes: [...scheduler(once), ...more], ...story })).toEqual([])
+  })
+
+  it('accuses nobody if the scheduler stopped while the link hung', async () => {
+    const writtenBetween = { fromMs: at(100), toMs: at(130), isPolled: true }
+    const writes = delayed([...scheduler(once), ...others], once).map((one) =>
+      one.atMs === at(130) ? { ...one, atSource: 'bound', writtenBetween } : one,
+    )
+    const incidents = await incidentsOf({ members: [], writes })
+    expect(incidents.filter(({ severity }) => severity !== 'info')).toEqual([])
   })
 })

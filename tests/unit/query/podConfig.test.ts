@@ -152,3 +152,16 @@ it.each([
   expect(response).toMatchObject({ items: [], pods: 1 })
   expect(caveatsText(response, 'gap')).toContain('1 Pod ')
 })
+
+it.each([
+  ['before', 1, { revisionAtStart: '2', stale: false }],
+  ['after', 0, { revisionAtStart: null, stale: null }],
+])('places a version whose interval ends %s the restart of a container', async (_name, seconds, expected) => {
+  const writtenBetween = { fromMs: atMs(1), toMs: atMs(9), isPolled: true }
+  const steps: Step[] = [
+    ['pod', pod(8 + seconds)],
+    ['config', configMap('fast')],
+  ]
+  const configTime = { atMs: atMs(9), atSource: 'bound', writtenBetween }
+  expect((await responseAfter(steps, { configTime })).items).toMatchObject([expected])
+})
