@@ -12,6 +12,7 @@ import { toServerMs } from '@/app/_client/serverClock'
 import { useHasKubernetes } from '@/app/_client/useContents'
 import { queryState } from '@/app/_ui/States'
 import { bridgeShortGaps, isUnmeasured, medianPoints } from '../members/prepareMemberSeries'
+import { noWritesTitle } from '../revisions/noWritesTitle'
 import { prepareActivity } from '../revisions/prepareActivity'
 import { overviewQueries, revisionsStepMs } from './overviewQueries'
 import { centred } from './prepareRates'
@@ -98,7 +99,7 @@ export function RevisionsChart({ cluster, otherTracks }: { cluster: string; othe
                 failed: 'The write rate could not be loaded',
                 isEmpty: true,
                 empty: {
-                  title: summary ? 'The first interval is not complete yet' : 'No writes are stored for this range',
+                  title: summary ? 'The first interval is not complete yet' : noWritesTitle(counted.data),
                 },
               })
             : null

@@ -11,6 +11,7 @@ import { Segmented } from '@/app/_ui/Segmented'
 import { Select } from '@/app/_ui/Select'
 import { queryState } from '@/app/_ui/States'
 import { ActivityTable } from './ActivityTable'
+import { noWritesTitle } from './noWritesTitle'
 import { formatShownCount, prepareActivity } from './prepareActivity'
 import { chartStepMs, revisionsQueries } from './revisionsQueries'
 import { byOptions, metricOptions, topOptions, useActivityChoice } from './useActivityChoice'
@@ -60,7 +61,7 @@ export function ActivityPanel({ cluster }: { cluster: string }) {
               plot: true,
               failed: 'The activity could not be loaded',
               isEmpty: series.every((one) => one.total === 0),
-              empty: { title: 'No writes are stored for this range' },
+              empty: { title: noWritesTitle(query.data) },
             })}
           />
         </div>

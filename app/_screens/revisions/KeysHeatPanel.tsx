@@ -10,6 +10,7 @@ import { useActivity } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
+import { noWritesTitle } from './noWritesTitle'
 import { prunedUntilMs } from './prepareActivity'
 
 const rowsShown = 16
@@ -42,7 +43,7 @@ export function KeysHeatPanel({ cluster }: { cluster: string }) {
       {queryState(query, {
         failed: 'The keys could not be loaded',
         isEmpty: rows.length === 0,
-        empty: { title: 'No writes are stored for this range' },
+        empty: { title: noWritesTitle(query.data) },
       }) ?? (
         <HeatMap
           label="Changes of the busiest keys over time"

@@ -15,6 +15,7 @@ import { queryState } from '@/app/_ui/States'
 import type { LedgerRow } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
 import { widenedRange } from '@/lib/format/countRates'
+import { noWritesTitle } from './noWritesTitle'
 import { prunedUntilMs } from './prepareActivity'
 import { periodText } from './revisionsSummary'
 import { useActivityChoice } from './useActivityChoice'
@@ -51,7 +52,7 @@ export function WritersPanel({ cluster }: { cluster: string }) {
       {queryState(query, {
         failed: 'The writers could not be loaded',
         isEmpty: query.data?.items.length === 0,
-        empty: { title: 'No writes are stored for this range' },
+        empty: { title: noWritesTitle(query.data) },
       }) ?? (
         <DataTable
           id="writers"

@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest'
 import { countsRange } from '@/app/_screens/history/log/prepareHistogram'
 import { withShares } from '@/app/_screens/overview/prepareSummaries'
+import { noWritesTitle } from '@/app/_screens/revisions/noWritesTitle'
 import { prepareActivity } from '@/app/_screens/revisions/prepareActivity'
 import { revisionsSummary } from '@/app/_screens/revisions/revisionsSummary'
 import { ratesOfCounts } from '@/lib/format/countRates'
@@ -109,6 +110,34 @@ it('says that the writes of a stop are spread, and how many can lie in a part of
   expect(revisionsSummary({ changes: part, bytes: part, spanMs: 10_000 }).sentence).toMatch(/^Up to 500 changes/)
   expect(countsRange(part, 10_000)).toBe(false)
   expect((await count('activity', at(0), at(60))).maxTotal).toBe(501)
+})
+
+it('spreads the keys of a stop over it, although each was written once', async () => {
+  const at = (seconds: number) => startMs + seconds * 1_000
+  const received = { atMs: at(120), atSource: 'bound', writtenBetween: { fromMs: at(20), toMs: at(120) } }
+  const count = await recorded([
+    { key: '/app/a', atMs: at(1) },
+    ...Array.from({ length: 500 }, (_, index) => ({ key: `/app/missed/${index}`, ...received })),
+    { key: '/app/seen/a', atMs: at(301) },
+  ])
+  for (const second of [30, 65, 100]) {
+    const { total } = await count('activity', at(second), at(second + 10), { by: 'key' })
+    expect(Math.abs(total - 50), `${total} keys`).toBeLessThan(5)
+  }
+  expect(totalOf(await count('activity', at(10), at(130), { by: 'key' }))).toBe(500)
+})
+
+it('does not deny the only write of a stop in any part of it', async () => {
+  const at = (seconds: number) => startMs + seconds * 1_000
+  const count = await recorded([
+    { key: '/app/a', atMs: at(1) },
+    { key: '/app/b', atMs: at(120), atSource: 'bound', writtenBetween: { fromMs: at(20), toMs: at(120) } },
+    { key: '/app/a', atMs: at(301) },
+  ])
+  for (const name of ['activity', 'ledger']) {
+    expect(noWritesTitle(await count(name, at(30), at(31), { by: 'key' }))).toMatch(/^No write is known/)
+    expect(noWritesTitle(await count(name, at(200), at(210), { by: 'key' }))).toMatch(/^No writes are stored/)
+  }
 })
 
 it('spreads more unobserved changes than a list has over their interval', async () => {
