@@ -29,9 +29,9 @@ export async function eventFamilies(scope: Scope): Promise<Family[]> {
     family(
       leaderChangeMetric,
       'gauge',
-      `Time of each leader change in the last 10 minutes (the newest ${maxEvents} per cluster).`,
+      `Time of each leader change in the last 10 minutes (the newest ${maxEvents} per cluster). If it was not observed, this is the latest possible time.`,
       leaderChanges.flat(),
-      ['cluster', 'term', 'leader', 'planned', 'type'],
+      ['cluster', 'term', 'leader', 'planned', 'type', 'time'],
     ),
     family(
       rolloutMetric,
@@ -45,16 +45,18 @@ export async function eventFamilies(scope: Scope): Promise<Family[]> {
 
 async function recentLeaderChanges({ reader, nowMs }: Scope, cluster: ClusterRow): Promise<ExportedSample[]> {
   const changes = (await ifAllowed(reader.leaderChanges(cluster, nowMs - windowMs, nowMs))) ?? []
-  const samples = changes.map(({ term, toName, toMemberId, atMs, ...change }) => ({
-    labels: {
+  const samples = changes.map(({ term, toName, toMemberId, atMs, ...change }) => {
+    const isImported = change.transition === 'prometheus' || change.transition === 'metrics'
+    const labels = {
       cluster: cluster.name,
       term: String(term),
       leader: listedName(toName, toMemberId) || toMemberId,
       planned: String(change.planned),
       type: classificationText(classified(change)),
-    },
-    value: atMs / 1000,
-  }))
+      time: isImported || change.earliestMs !== undefined ? 'at the latest' : 'exact',
+    }
+    return { labels, value: atMs / 1000 }
+  })
   // Remove duplicate series. A Raft term can repeat after a restore, and imported leader changes have no term.
   const byLabels = new Map(samples.map((sample) => [JSON.stringify(sample.labels), sample]))
   return [...byLabels.values()].sort((a, b) => b.value - a.value).slice(0, maxEvents)

@@ -14,7 +14,7 @@ const annotations: Readonly<Record<string, object>> = {
     name: 'Leader changes',
     iconColor: 'orange',
     titleFormat: '{{leader}} became the leader',
-    textFormat: 'Term {{term}}, type: {{type}}',
+    textFormat: 'Term {{term}}, type: {{type}}, time: {{time}}',
     tagKeys: 'cluster',
   },
   [rolloutMetric]: {

@@ -53,3 +53,14 @@ it.each([
   for (const [place, text] of Object.entries(texts))
     expect.soft(/(possibly )?planned/.exec(text.toLowerCase())?.[0], place).toBe(expected)
 })
+
+it.each([
+  ['observed', {}, 'exact'],
+  ['not observed', { earliestMs: 0 }, 'at the latest'],
+  ['imported', { transition: 'prometheus' }, 'at the latest'],
+])('the metric of a leader change that was %s says how exact its time is', async (_, how, time) => {
+  const history = await feedHistory()
+  const row = { ...move, atMs: history.nowMs - 1_000, term: 7n, revision: null, planned: false, ...how }
+  await history.writer.recordLeaderChange(history.cluster, row)
+  expect((await eventFamilies(history.scope()))[0].samples).toMatchObject([{ labels: { time } }])
+})
