@@ -34,6 +34,19 @@ it.each(Object.entries(setups))(
   },
 )
 
+it('dates no change falsely if the Leases get a holder with another clock in a backlog', async () => {
+  const setup = { source: 'apiserver', exactMs: 3_000, hasLeases: true, takeoverMs: 75_000 } as const
+  const { reader, played } = await withDelays(setup, [30_000], {
+    only: 'backlog',
+    grows: true,
+    writeEveryMs: 1_000,
+    calmMs: 16_000,
+  })
+  const { wrong, intervals } = await wrongTimes(reader, played, setup.exactMs)
+  expect(wrong).toEqual([])
+  expect(intervals).toBeGreaterThan(30)
+})
+
 const scope = { include: ['/app/'], exclude: [], namespaces: [], excludeNamespaces: [] }
 const healthySetups: Record<string, Setup> = {
   ...setups,
@@ -43,6 +56,27 @@ const healthySetups: Record<string, Setup> = {
     ...setups.directly,
     settings: { scope },
     plan: { user: 'reader', readable: '/app/' },
+  },
+  'with writes outside its scope': { ...setups.directly, settings: { scope }, noise: 'edits' },
+  'with writes that its user may not read': {
+    ...setups.directly,
+    settings: { scope },
+    plan: { user: 'reader', readable: '/app/' },
+    noise: 'edits',
+  },
+  'with such writes on etcd 3.4': {
+    ...setups.directly,
+    settings: { scope },
+    plan: { user: 'reader', readable: '/app/', version: '3.4.20' },
+    noise: 'edits',
+  },
+  'with renewals and slow polls': { ...setups['with a poll every 20 seconds'], noise: 'renewals' },
+  'with renewals outside its scope': { ...setups.directly, settings: { scope }, noise: 'renewals' },
+  'with a commit every ten seconds': { ...setups.directly, settings: { commitIntervalMs: 10_000 }, noise: 'edits' },
+  'through an API server, without kube-system': {
+    ...setups['through an API server without Leases'],
+    hasLeases: true,
+    settings: { scope: { ...scope, include: [], excludeNamespaces: ['kube-system'] } },
   },
 }
 
@@ -58,5 +92,5 @@ it.each(
   })
   expect(await wrongTimes(reader, played, 300)).toMatchObject({ wrong: [], intervals: 0 })
   expect(played.writes.length).toBeGreaterThan(2)
-  expect(played.presents.filter(({ hasCaveat }) => hasCaveat)).toEqual([])
+  expect(played.presents.flatMap(({ caveats }) => caveats)).toEqual([])
 })

@@ -20,11 +20,15 @@ const fastIntervalMs = 2_500
 const earlierMs = 250
 /** More readings would make no time more exact. */
 const minSpacingMs = 250
+/** A holder's renewals are regular to within this time. */
+const jitterMs = 1_000
 const cacheBytes = 256 * 1024
 const renewTime = /"renewTime":\s*"([^"]+)"/
 
 interface Holder {
   readonly renewedMs: number
+  /** The time between its last two renewals, or 0 if that is unknown. */
+  readonly periodMs: number
   /** Our clock is at least this far ahead of the holder's. */
   readonly offsetMs: number
 }
@@ -49,14 +53,15 @@ export class LeaseClocks {
     if (Number.isNaN(renewedMs) || knownMs === undefined) return
     const name = bufferOf(key).toString()
     const before = this.#holders.get(name)
-    const periodMs = renewedMs - (before?.renewedMs ?? Number.NEGATIVE_INFINITY)
-    // After a pause, the Lease can have another holder, with another clock.
-    const expectedMs = before !== undefined && periodMs < 6 * probeIntervalMs ? renewedMs + before.offsetMs : knownMs
+    const periodMs = renewedMs - (before?.renewedMs ?? renewedMs)
+    // What looks like a pause can be a clock that was set, or that of another holder.
+    const isRegular = before !== undefined && periodMs <= Math.min(before.periodMs, 6 * probeIntervalMs) + jitterMs
+    const expectedMs = isRegular ? renewedMs + before.offsetMs : knownMs
     const fromMs = Math.min(receivedAtMs, Math.max(knownMs, expectedMs))
-    this.#holders.set(name, { renewedMs, offsetMs: fromMs - renewedMs }, name.length)
+    this.#holders.set(name, { renewedMs, periodMs, offsetMs: fromMs - renewedMs }, name.length)
     if (periodMs > 0 && periodMs < fastIntervalMs) this.#fastUntilMs = fromMs + fastIntervalMs
     if (fromMs - knownMs < minSpacingMs) return
-    const followsProbe = knownMs >= this.#notedMs + fastIntervalMs
+    const followsProbe = knownMs > this.#notedMs
     if (followsProbe) this.#probes++
     const intervalMs = this.intervalAt(fromMs) - (followsProbe && this.#probes % 2 === 0 ? earlierMs : 0)
     this.heads.note({ revision, fromMs, toMs: receivedAtMs, intervalMs })

@@ -99,7 +99,8 @@ export class ReadEvidence implements SourceEvidence {
     const { clock, heads } = this.options
     const waker = new Waker(clock, signal)
     this.#waker = waker
-    await clock.sleep(probeIntervalMs, signal)
+    this.#dueMs = clock.nowMs() + probeIntervalMs
+    await waker.sleep(probeIntervalMs)
     while (!signal.aborted) {
       const [knownMs, waitMs] = [heads.knownUntilMs(), heads.untilDueMs()]
       this.#dueMs = waitMs > 0 ? clock.nowMs() + waitMs : Number.NEGATIVE_INFINITY

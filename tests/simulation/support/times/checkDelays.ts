@@ -2,7 +2,7 @@ import { expect, onTestFinished } from 'vitest'
 import { seededRandom } from '../../../support/generators/seededRandom'
 import { openApiWorlds } from '../api/apiWorld'
 import { openSharedDatabase, runWorld } from '../runWorld'
-import { apiDelays, etcdDelays, playDelays, renewLeases, wrongTimes } from './delays'
+import { apiDelays, etcdDelays, playDelays, renewLeases, writeNoise, wrongTimes } from './delays'
 import { violationsOf } from './oracle'
 import { apiSource, etcdSource } from './play'
 
@@ -16,19 +16,25 @@ export interface Setup {
   /** How wrong an exact time can be: three seconds, or the interval of the polls. */
   readonly exactMs: number
   readonly hasLeases?: boolean
+  /** When another host takes over the Leases. */
+  readonly takeoverMs?: number
+  /** What another client of etcd writes every second. */
+  readonly noise?: 'edits' | 'renewals'
   readonly settings?: object
   readonly plan?: object
 }
 
 /** Records with each kind of delay for each of the lengths. */
 export async function withDelays(
-  { source, hasLeases, settings, plan }: Setup,
+  { source, hasLeases, takeoverMs, noise, settings, plan }: Setup,
   lengthsMs: number[],
-  { grows = false, ...pace },
+  { grows = false, only = '', ...pace },
 ) {
   const scheduleOf = (kinds) => ({
     ...pace,
-    delays: Object.entries(kinds).flatMap(([name, run]) => lengthsMs.map((ms) => ({ name, ms, run }))),
+    delays: Object.entries(kinds)
+      .filter(([name]) => name.includes(only))
+      .flatMap(([name, run]) => lengthsMs.map((ms) => ({ name, ms, run }))),
   })
   if (source === 'etcd') {
     const database = await openSharedDatabase()
@@ -38,13 +44,15 @@ export async function withDelays(
       database,
       seed,
       { hasLinks: true, settings, limitMs: 3 * 3_600_000, ...plan },
-      (world) =>
-        playDelays(
-          etcdSource(world),
-          reader,
-          `seed-${seed}`,
-          scheduleOf(etcdDelays(world, reader, `seed-${seed}`, grows)),
-        ),
+      async (world) => {
+        const [cluster, done] = [`seed-${seed}`, new AbortController()]
+        const writing = noise && writeNoise(world, noise, done.signal)
+        const schedule = scheduleOf(etcdDelays(world, reader, cluster, grows))
+        const played = await playDelays(etcdSource(world), reader, cluster, schedule)
+        done.abort()
+        await writing
+        return played
+      },
     )
     return { reader, played: result }
   }
@@ -53,7 +61,7 @@ export async function withDelays(
   const scenario = async (world) => {
     const done = new AbortController()
     const writer = apiSource(world)
-    const renewing = hasLeases && renewLeases(world, done.signal)
+    const renewing = hasLeases && renewLeases(world, done.signal, takeoverMs)
     const played = await playDelays(writer, world.reader, world.cluster, scheduleOf(apiDelays(world, grows)))
     done.abort()
     await renewing

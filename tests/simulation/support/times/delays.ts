@@ -68,16 +68,37 @@ export function apiDelays({ link, server }: ApiWorld, grows: boolean): Record<st
 }
 
 /** Renews two Leases as a control plane does. The clocks of their holders are wrong. */
-export async function renewLeases({ objects: { model }, server }: ApiWorld, signal: AbortSignal) {
+export async function renewLeases(
+  { objects: { model }, server }: ApiWorld,
+  signal: AbortSignal,
+  takeoverMs = Infinity,
+) {
+  const startMs = Date.now()
   for (let type = 'ADDED'; !signal.aborted; type = 'MODIFIED') {
+    const [holderIdentity, aheadMs] = Date.now() - startMs < takeoverMs ? ['node', 0] : ['other', 25_000]
     for (const [name, skewMs] of Object.entries({ 'kube-controller-manager': 90_000, 'kube-scheduler': -45_000 })) {
-      const renewTime = new Date(Date.now() + skewMs).toISOString()
-      const spec = { holderIdentity: 'node', leaseDurationSeconds: 15, renewTime }
+      const renewTime = new Date(Date.now() + skewMs + aheadMs).toISOString()
+      const spec = { holderIdentity, leaseDurationSeconds: 15, renewTime }
       const metadata = { name, namespace: 'kube-system', uid: name }
       model.write(builtIn[5].path, type, { kind: 'Lease', apiVersion: 'coordination.k8s.io/v1', metadata, spec })
     }
     server.publishThrough(model.head)
     await systemClock.sleep(2_010, signal)
+  }
+}
+
+/** Writes a key outside `/app/` every second. A renewal repeats its value. */
+export async function writeNoise({ etcd: { cluster } }: World, noise: 'edits' | 'renewals', signal: AbortSignal) {
+  while (await systemClock.sleep(1_000, signal).then(() => !signal.aborted)) {
+    if (cluster.leader === null) continue
+    const [key, value] = [
+      Buffer.from('/other/key'),
+      Buffer.from(noise === 'edits' ? String(Math.sin(Date.now())) : 'up'),
+    ]
+    await cluster.propose(cluster.leader, ({ keyspace }) => ({
+      commit: keyspace.write((transaction) => void transaction.put(key, value, 0n)) ?? null,
+      response: null,
+    }))
   }
 }
 
@@ -94,7 +115,7 @@ export async function playDelays(source: Source, reader: StoreReader, cluster: s
   const writes: Write[] = []
   const stops: (Stop & { name: string })[] = []
   /** Every second, whether a comparison with the present has a caveat, and since when it lacks a write. */
-  const presents: { atMs: number; hasCaveat: boolean; missingSinceMs: number | undefined }[] = []
+  const presents: { atMs: number; caveats: object[]; hasCaveat: boolean; missingSinceMs: number | undefined }[] = []
   const done = new AbortController()
 
   async function write() {
@@ -107,7 +128,7 @@ export async function playDelays(source: Source, reader: StoreReader, cluster: s
     const { caveats } = await ask(scopeOf(reader, atMs), 'compare', { cluster, prefix, from, to: 'now' })
     const [newest] = (await ask(scopeOf(reader, atMs), 'changes', { cluster, prefix, limit: 1 })).items
     const missingSinceMs = writes.find(({ revision }) => revision > BigInt(newest.revision))?.atMs
-    presents.push({ atMs, hasCaveat: caveats.some(({ kind }) => kind === 'outdated'), missingSinceMs })
+    presents.push({ atMs, caveats, hasCaveat: caveats.some(({ kind }) => kind === 'outdated'), missingSinceMs })
   }
   async function repeat(work: () => Promise<void>, pauseMs: () => number) {
     while (await systemClock.sleep(pauseMs(), done.signal).then(() => !done.signal.aborted)) await work()

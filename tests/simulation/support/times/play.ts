@@ -33,8 +33,13 @@ export interface Source {
 export function etcdSource({ etcd: { cluster }, recorder, random }: World): Source {
   const propose = async (work) => {
     while (cluster.leader === null) await systemClock.sleep(100)
-    await cluster.propose(cluster.leader, ({ keyspace }) => ({ commit: work(keyspace) ?? null, response: null }))
-    return cluster.leader.state.keyspace.revision
+    let revision = 0n
+    await cluster.propose(cluster.leader, ({ keyspace }) => {
+      const commit = work(keyspace) ?? null
+      revision = keyspace.revision
+      return { commit, response: null }
+    })
+    return revision
   }
   return {
     ...recorder,
