@@ -33,6 +33,7 @@ export function undoWordings(tables: DatabaseTables): void {
   tables.run('DROP TABLE auth_change')
   tables.run('DROP TABLE auth_state')
   tables.run('ALTER TABLE gap DROP COLUMN stale_through')
+  tables.run('ALTER TABLE leader_change DROP COLUMN earliest_ms')
   tables.run("DELETE FROM _prisma_migrations WHERE migration_name >= '20270116'")
 }
 
