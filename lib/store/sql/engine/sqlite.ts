@@ -52,9 +52,12 @@ export function openSqlite(path: string, { readOnly = false, busyTimeoutMs }: Op
       if (guard.isOpen || db.isTransaction) return work()
       db.exec('BEGIN')
       try {
-        return work()
+        const result = work()
+        db.exec('COMMIT')
+        return result
       } finally {
-        if (db.isTransaction) db.exec('COMMIT')
+        // A transaction that stayed open would keep its snapshot, and show no later commit.
+        if (db.isTransaction) db.exec('ROLLBACK')
       }
     },
     lock: () => undefined,
