@@ -7,7 +7,7 @@ import { clusterOption } from '../chosenCluster'
 import { chosenKey, type KeyArgument, keyArgument, namespaceOption } from '../objectKey'
 import { firstItems, limitOption } from '../pages'
 import { queryCommand } from '../queryCommand'
-import { quietly, type Source } from '../source/source'
+import type { Source } from '../source/source'
 import { Table, type TerminalColumn, writeRows } from '../terminal/table'
 
 export const history = queryCommand(
@@ -57,7 +57,7 @@ async function versionsOf(source: Source, parameters: KeyArgument & { cluster: s
   if (all) return newest(count)
   const { first } = await newest(1)
   const filter = { ...parameters, significance: 'spec,metadata' }
-  const significant = await firstItems((page) => quietly(source).request('changes', { ...filter, ...page }), count)
+  const significant = await firstItems((page) => source.request('changes', { ...filter, ...page }), count)
   return significant.items.length === 0 ? newest(count) : { ...significant, first }
 }
 

@@ -126,6 +126,14 @@ describe('a gap of the repair', () => {
     expect((await recorder.reader.valueAt(recorder.cluster, 1, Buffer.from(menuKey), 31n)).revision).toBe(27n)
   })
 
+  it("is named in a key's history, although the newest version is later", async () => {
+    const { recorder, databaseUrl } = await repaired([losesMenu])
+    const warnings = async () => (await runCli(['history', menuKey], { env: { DATABASE_URL: databaseUrl } })).err
+    expect((await warnings()).match(/Changes between .* can be missing/g)).toHaveLength(1)
+    await recorder.record(served(70n))
+    expect(await warnings()).not.toContain('can be missing')
+  })
+
   it('warns of an undo that would restore the version before a lost one', async () => {
     const written = events.filter(({ key }) => String(key) === '/app/k0').map(({ modRevision }) => modRevision)
     const [lost, next] = [written.findLast((at) => at <= 30n), written.find((at) => at > 30n)]
