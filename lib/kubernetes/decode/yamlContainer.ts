@@ -34,8 +34,14 @@ function costOf(document: string): number {
 
 function parse(text: string): unknown {
   try {
-    // The library's own check for repeated keys takes quadratic time.
-    const document = parseDocument(text, { schema: 'failsafe', merge: true, uniqueKeys: false, prettyErrors: false })
+    // The library's own check for repeated keys takes quadratic time. Its warnings would print parts of the value.
+    const document = parseDocument(text, {
+      schema: 'failsafe',
+      merge: true,
+      uniqueKeys: false,
+      prettyErrors: false,
+      logLevel: 'error',
+    })
     let isComplete = document.errors.length === 0 && isCollection(document.contents)
     let aliases = 0
     visit(document, {

@@ -212,10 +212,11 @@ it.each([
   '.pgpass "a:1:b:',
   `userlist '"a" """`,
 ])('takes linear time on a megabyte of %j', (unit) => {
+  // The time of the process would include its garbage collector, whose work depends on the earlier tests.
   const costOf = (bytes: number) => {
-    const [text, cpu] = [unit.repeat(bytes / unit.length), process.cpuUsage()]
+    const [text, cpu] = [unit.repeat(bytes / unit.length), process.threadCpuUsage()]
     stored(text)
-    return process.cpuUsage(cpu).user
+    return process.threadCpuUsage(cpu).user
   }
   // Quadratic time would take 64 times as long.
   expect(costOf(1_000_000)).toBeLessThan(30 * Math.max(costOf(125_000), 20_000))

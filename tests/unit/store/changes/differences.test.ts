@@ -37,7 +37,8 @@ function differencesOf(model: HistoryModel, { from, to, prefix }: Probe): string
     .sort()
     .flatMap((key) => {
       const [old, now] = [before.get(key), after.get(key)]
-      if (old && now && Buffer.compare(old.value ?? noEnd, now.value ?? noEnd) === 0) return []
+      const hasSameLifetime = (old?.leaseId === 0n) === (now?.leaseId === 0n)
+      if (old && now && hasSameLifetime && Buffer.compare(old.value ?? noEnd, now.value ?? noEnd) === 0) return []
       const writes = model.changes.filter(
         (one) => text(one.key) === key && one.revision > from && one.revision <= to,
       ).length
