@@ -5,6 +5,7 @@ import {
   type EndpointName,
   type endpoints,
   InterruptedBody,
+  pendingHeader,
   preloadedRoutes,
   type ResponseOf,
   type Route,
@@ -146,9 +147,11 @@ export async function requestText<N extends EndpointName>(
     throw problem
   }
   connectivity.markConnected()
-  return completeText(response).catch((error: unknown) => {
+  // Chromium reports some responses that are read as a stream as aborted, so only those that can state a failure are.
+  const text = response.headers.has(pendingHeader) ? completeText(response) : response.text()
+  return text.catch((error: unknown) => {
     signal?.throwIfAborted()
-    throw error instanceof InterruptedBody ? interrupted(error) : error
+    throw interrupted(error instanceof InterruptedBody ? error : new InterruptedBody(null, error))
   })
 }
 

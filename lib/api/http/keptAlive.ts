@@ -1,5 +1,5 @@
 import type { Problem } from '../../contract'
-import { lateFailureMark } from '../../contract/api/lateFailure'
+import { lateFailureMark, pendingHeader } from '../../contract/api/lateFailure'
 import { type Clock, startTimer } from '../../core/clock'
 import { AppError } from '../../core/errors'
 
@@ -60,7 +60,7 @@ export async function keptAlive(responding: Promise<Response>, options: Options)
     },
     { highWaterMark: 0 },
   )
-  return new Response(body, ready ?? { headers: options.opening.headers })
+  return new Response(body, ready ?? { headers: { ...options.opening.headers, [pendingHeader]: '1' } })
 }
 
 async function* pacedChunks(

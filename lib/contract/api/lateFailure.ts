@@ -3,6 +3,9 @@
 /** It precedes the problem document. The line is a comment in YAML and in a shell, and is not valid JSON. */
 export const lateFailureMark = '# failed: '
 
+/** Marks a response whose status was sent before its answer was known. */
+export const pendingHeader = 'etcdscope-pending'
+
 /** A body that ended before it was complete. */
 export class InterruptedBody extends Error {
   /** `problem` is what the server gave as the reason, not validated. It is null if the server gave none. */

@@ -3,7 +3,7 @@ import { encodedCaveats } from '@/lib/api/http/encodedCaveats'
 import { keptAlive } from '@/lib/api/http/keptAlive'
 import { openingOf } from '@/lib/api/http/openings'
 import { caveat, caveats, caveatsHeader, endpoints } from '@/lib/contract'
-import { completeText } from '@/lib/contract/api/lateFailure'
+import { completeText, pendingHeader } from '@/lib/contract/api/lateFailure'
 import { AppError } from '@/lib/core/errors'
 import { problemOf } from '@/lib/http/problem'
 import { csvStart } from '@/lib/query/evidence/csvColumns'
@@ -66,6 +66,7 @@ it('adds nothing to a CSV file that begins late and pauses twice for an hour', a
   expect(`\ufeff${text}`).toBe(pieces.join(''))
   expect(silenceMs).toBe(20_000)
   expect(headers.get('content-disposition')).toBe('attachment; filename="prod-download.csv"')
+  expect(headers.has(pendingHeader)).toBe(true)
   expect(JSON.parse(decodeURIComponent(headers.get(caveatsHeader)))).toMatchObject([{ kind: 'limit' }])
 })
 
@@ -82,6 +83,7 @@ it.each(['yaml', 'txn', 'txn-script', 'ndjson'])('ends a late export as %s with 
 it('leaves a prompt answer and a prompt failure as they are', async () => {
   const { text, headers, timers } = await served('verify', {}, [19_000], ['{}'])
   expect([text, headers.get('own'), timers]).toEqual(['{}', 'yes', 0])
+  expect(headers.has(pendingHeader)).toBe(false)
   const error = new AppError('NOT_FOUND', 'No such key.')
   expect(await served('verify', {}, [19_000], [error])).toMatchObject({ error, timers: 0 })
 })
