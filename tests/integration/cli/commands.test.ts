@@ -142,8 +142,10 @@ it('prints each change once with --follow across a server restart, and exits sil
   for (const { child, keys, ended } of followers) {
     expect(keys).toEqual(['load/first', ...written])
     child.kill('SIGINT')
-    // A follower that reads the database during the stop says so once.
-    const complaint = expect.stringMatching(/^(Warning: The cluster is not being recorded\..*\n)?$/)
+    // A follower that reads the database during the stop says so once, and once while the recording catches up.
+    const complaint = expect.stringMatching(
+      /^(Warning: The cluster is not being recorded\..*\n)?(Warning: Recording is behind\..*\n)?$/,
+    )
     expect(await ended).toEqual({ code: 130, complaint })
   }
 })

@@ -31,7 +31,8 @@ it.each([80, 300])(
     const load = (async () => {
       for (let dueMs = performance.now(); isWriting; dueMs += 1_000 / rate) {
         head = await writeToEtcd(client, script.next().value)
-        if (dueMs > performance.now()) await sleep(dueMs - performance.now())
+        const waitMs = dueMs - performance.now()
+        if (waitMs > 0) await sleep(waitMs)
       }
     })()
     onTestFinished(async () => {

@@ -9,9 +9,9 @@ import { epochColumns, repairEpoch } from './repairEpoch'
 
 /**
  * Nothing is recorded during an upgrade, and Kubernetes compacts after five minutes. A history with more changes than this
- * is therefore read in full only if its rows show a loss.
+ * is therefore read in full only if its rows show a loss. On PostgreSQL, only a copy of an SQLite file can be damaged.
  */
-const maxChangesToRead = 1_000_000
+const maxChangesToRead = { sqlite: 1_000_000, postgresql: 100_000 }
 const done = -1
 
 /** Repairs what releases up to 2.0 stored after a failed write (ADR 0250). */
@@ -70,13 +70,12 @@ function inOneStep<T>(steps: Iterator<unknown, T>): T {
   }
 }
 
-/** PostgreSQL has refused the statements after a failed one, so only a copy of an SQLite file can be damaged there. */
 function needsReading(statements: Statements, clusterId: number): boolean {
   const links = statements
     .select({ bytes: int('CAST(coalesce(sum(length(checksums)), 0) AS BIGINT)') })
     .from('chain_link WHERE cluster_id = ?')
   const hashed = (links.get(clusterId)?.bytes ?? 0) / bytesPerChecksum
-  return (!statements.isRemote && hashed <= maxChangesToRead) || showsLoss(statements, clusterId, hashed)
+  return hashed <= maxChangesToRead[statements.db.engine] || showsLoss(statements, clusterId, hashed)
 }
 
 /** Whether a change is missing, or refers to a key or value that is missing or has another length. */
