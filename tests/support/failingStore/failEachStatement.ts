@@ -53,9 +53,8 @@ export function failEachStatement(casesPerStage = Number.POSITIVE_INFINITY): voi
     }
     report(`${name}: ${failed.length} of ${cases.length} cases failed`)
     expect(failed).toEqual([])
-    // The loops of the alert engine need 180 to 270 statements, so a small sample can lie past the end of a short run.
-    const alertsReached = cases.length < 20 ? 0 : cases.length / 2
-    expect(reached).toBeGreaterThanOrEqual(name === 'alert' ? alertsReached : Math.floor(0.75 * cases.length))
+    // The loops of the alert engine can need a few statements less than in the first run.
+    expect(reached).toBeGreaterThanOrEqual(Math.floor(0.75 * cases.length))
   })
 }
 
