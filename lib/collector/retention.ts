@@ -107,7 +107,8 @@ async function policiesOf({ clusters, writer }: RetentionOptions): Promise<Clust
   const due: ClusterPolicy[] = []
   for (const { cluster, policy: uiPolicy, setMs, undecided: before } of await writer.uiPolicies()) {
     const settings = configured.get(cluster.name)
-    const [file, saved] = [settings?.retention, retentionPolicy.safeParse(uiPolicy).data]
+    const file = settings?.retention
+    const saved = retentionPolicy.safeParse(uiPolicy).data
     const undecided = (before ?? []).filter((name) => file === undefined || file.omitted?.includes(name))
     if (undecided.length < (before?.length ?? 0))
       await writer.setUndecidedClasses(cluster.id, undecided).catch(unlessUnwritable)

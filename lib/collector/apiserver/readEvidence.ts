@@ -102,7 +102,8 @@ export class ReadEvidence implements SourceEvidence {
     this.#dueMs = clock.nowMs() + probeIntervalMs
     await waker.sleep(probeIntervalMs)
     while (!signal.aborted) {
-      const [knownMs, waitMs] = [heads.knownUntilMs(), heads.untilDueMs()]
+      const knownMs = heads.knownUntilMs()
+      const waitMs = heads.untilDueMs()
       this.#dueMs = waitMs > 0 ? clock.nowMs() + waitMs : Number.NEGATIVE_INFINITY
       if (waitMs > 0) await waker.sleep(waitMs)
       else {

@@ -61,7 +61,8 @@ function contradictsNow(change: LastChange, found: KeyEvent, through: bigint): b
 async function hasOlderKey(connection: MemberConnection, { epoch, scope }: Cursor, { writer, cluster }: Recorded) {
   const zero = Uint8Array.of(0)
   const { from, to } = prefixRange(scope?.include[0] ?? '')
-  const [key, rangeEnd] = [from.length > 0 ? from : zero, to.length > 0 ? to : zero]
+  const key = from.length > 0 ? from : zero
+  const rangeEnd = to.length > 0 ? to : zero
   const request = { key, rangeEnd, keysOnly: true, limit: sampledKeys }
   const kvs = (await connection.range(request).catch(nullIfDenied))?.kvs ?? []
   const spans = kvs.map(({ key }) => ({ fromKey: key, toKey: Buffer.concat([key, zero]) }))

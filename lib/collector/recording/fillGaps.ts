@@ -34,7 +34,8 @@ const maxReplayMs = 30_000
  * happens, recording goes on. What is left is tried again once it has caught up, and then at growing intervals.
  */
 export function createGapFiller(): FillGaps {
-  let [dueMs, pauseMs] = [0, 0]
+  let dueMs = 0
+  let pauseMs = 0
   return async (contact, cursor, context) => {
     const { writer, cluster, clock, failureLog, signal } = context
     const gaps = await writer.unreadGaps(cluster, cursor.epoch)

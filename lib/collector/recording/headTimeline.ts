@@ -43,7 +43,8 @@ export class HeadTimeline {
     // The clock was set back.
     if ((this.#readings.at(-1)?.fromMs ?? 0) > toMs) this.#readings = this.#readings.map((one) => before(one, fromMs))
     const at = this.#indexOf(revision)
-    const [earlier, rest] = [this.#readings.slice(0, at), this.#readings.slice(at)]
+    const earlier = this.#readings.slice(0, at)
+    const rest = this.#readings.slice(at)
     const same = rest[0]?.revision === revision ? rest.shift() : undefined
     const own = { ...newer(reading, same ?? earlier.at(-1)), toMs: Math.min(toMs, same?.toMs ?? toMs) }
     // A revision that was seen before this request and is now gone belongs to the history before a restore.

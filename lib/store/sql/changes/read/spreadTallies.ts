@@ -33,7 +33,8 @@ export async function* spreadTallies(
       yield [...totals.values()].flatMap(({ label, changes, bytes, meaningless }) => {
         // Rounding the running total keeps every count whole, and their sum exact. The bytes go with their writes.
         const until = (ms: number) => Math.floor(changes * partAt(ms) + phaseOf(label))
-        const [from, to] = [until(bucket.fromMs), until(bucket.toMs)]
+        const from = until(bucket.fromMs)
+        const to = until(bucket.toMs)
         if (from === to) return []
         const share = (total: number) => Math.round((total * to) / changes) - Math.round((total * from) / changes)
         return { label, startMs, changes: to - from, bytes: share(bytes), meaningless: share(meaningless) }

@@ -23,7 +23,8 @@ export interface AmendedLink {
 const maxChangesPerGap = 5_000
 
 export function amendLinks(statements: Statements, clusterId: number, links: readonly DamagedLink[]) {
-  const [rows, hasher] = [createChainRows(statements), createLinkHasher()]
+  const rows = createChainRows(statements)
+  const hasher = createLinkHasher()
   // A batch that was stored twice has two links, and either can have the checksum of a change.
   const written = new Set(links.flatMap(checksumsOf))
   const amended = links.map((link): AmendedLink => {

@@ -56,7 +56,9 @@ export function* findDamage(
   const rows = { ...stored, inOrder: withReadAhead(stored) }
   const head = newestSeq(statements, clusterId)
   const damaged: DamagedLink[] = []
-  let [previous, after, read] = [genesisHash, beforeAll, 0]
+  let previous = genesisHash
+  let after = beforeAll
+  let read = 0
   let followsMissing = false
   for (const link of linksOf(statements, clusterId, head)) {
     if (link.kind === 'epoch') after = beforeAll
