@@ -34,14 +34,13 @@ interface Environment {
 
 /** Returns null if the values are equal or only generated objects exist. What always differs counts as routine. */
 export function describeBetween(
-  key: string,
   environments: Environments,
   before: ClusterSide | null,
   after: ClusterSide | null,
 ): NetDescription | null {
   const sides = [before, after].filter((side) => side !== null)
   if (sides.every(({ isObject, object }) => isObject && object === null)) return null
-  const described = differenceOf(key, environments, before, after)
+  const described = differenceOf(environments, before, after)
   if (before !== null && after !== null && !before.isObject && before.isLeased !== after.isLeased) {
     const lease = `has a lease only in ${environments[before.isLeased ? 0 : 1].name}`
     return { summary: described === null ? lease : `${lease}; ${described.summary}`, significance: 'spec' }
@@ -52,7 +51,6 @@ export function describeBetween(
 }
 
 function differenceOf(
-  key: string,
   environments: Environments,
   before: ClusterSide | null,
   after: ClusterSide | null,
@@ -76,7 +74,7 @@ function differenceOf(
     return { summary: `made by its owner in ${generatedIn}, written by people in ${writtenIn}`, significance: 'spec' }
   }
   if (before.value === null || after.value === null || Buffer.compare(before.value, after.value) === 0) return null
-  return unknown ?? { summary: plainUpdate(key, before.value, after.value).summary, significance: 'spec' }
+  return unknown ?? { summary: plainUpdate(before.value, after.value).summary, significance: 'spec' }
 }
 
 /** An image or a branch that is named after its environment is other code. */

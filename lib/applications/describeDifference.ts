@@ -15,7 +15,7 @@ export function describeDifference(
     const values = [now, old].filter((value) => value !== null)
     const found = recognize(profiles, { key: subject.key, leaseId: subject.leaseId, values })
     if (old !== null && now !== null) {
-      const { significance, summary } = describeUpdate(subject.key, old, now, found, subject.leaseId)
+      const { significance, summary } = describeUpdate(old, now, found, subject.leaseId)
       return { significance, summary }
     }
     const type = found?.rule.type

@@ -61,7 +61,7 @@ export class PlainDescriber {
         ? this.#createdOrDeleted({ change, op, key, found, holder, isLeased: leaseId !== 0n, redacted })
         : redacted
           ? redactedUpdate(redacted, found, leaseId !== 0n)
-          : describeUpdate(key, change.previous, change.value, found, leaseId)
+          : describeUpdate(change.previous, change.value, found, leaseId)
     return {
       op,
       resource: resource ?? plainResourceOfText(key),
@@ -162,14 +162,13 @@ function ruleSummary(found: Recognized | null, value: Uint8Array): string | null
 
 /** Describes an update of a plain key. `before` and `after` can also be several writes apart. */
 export function describeUpdate(
-  key: string,
   before: Uint8Array | null,
   after: Uint8Array,
   found: Recognized | null,
   leaseId: bigint,
 ): Classification & { readonly summary: string } {
   if (before !== null && bufferOf(before).equals(after)) return { significance: 'none', summary: rewrittenSummary }
-  const update = plainUpdate(key, before, after, found?.rule.noise)
+  const update = plainUpdate(before, after, found?.rule.noise)
   const significance = significanceOf(update, found?.rule, leaseId !== 0n)
   const { marks } = update
   if (significance === 'none') return { significance, marks, summary: `saved without a change: ${update.summary}` }

@@ -47,6 +47,9 @@ export function createDescriber(
 
   const emptyFingerprint = fingerprintOf(fingerprintKey, new Uint8Array(), null)
 
+  /** A version before this one can be from a release that recognized fewer credentials. */
+  let firstRevision: bigint | undefined
+
   function isEmpty(change: ChangeToDescribe, value: Uint8Array): boolean {
     const { previousFingerprint } = change
     if (previousFingerprint === null || !wasRedacted(change)) return value.length === 0
@@ -70,7 +73,7 @@ export function createDescriber(
       const found = routine.classify({ ...redacted, key: printable, resource: resource ?? '', writer, object: null })
       return { ...redacted, ...withClass(redacted.marks, found) }
     }
-    const hidden = redactor.hideGuesses(subject, kept ?? valueForType)
+    const hidden = redactor.hideGuesses(subject, kept ?? valueForType, change.isPreviousSealed ? change.previous : null)
     const stored = hidden ?? kept
     const previous = redactedPrevious(subject, change, stored !== null)
     const describeBetween = (before: Uint8Array | null, value: Uint8Array) => {
@@ -108,10 +111,12 @@ export function createDescriber(
    */
   function redactedPrevious(
     subject: KeySubject,
-    { previous }: ChangeToDescribe,
+    { previous, previousRevision = 0n, position }: ChangeToDescribe,
     isRedacted: boolean,
   ): Uint8Array | null {
-    if (previous === null || !(isRedacted || redactor.covers(subject))) return previous
+    firstRevision ??= position?.revision
+    const isOwn = firstRevision !== undefined && previousRevision >= firstRevision
+    if (previous === null || (isOwn && !isRedacted && !redactor.covers(subject))) return previous
     const kept = redactor.redact(subject, previous)
     return typeof kept === 'string' ? null : (kept ?? previous)
   }

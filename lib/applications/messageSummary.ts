@@ -7,7 +7,7 @@ import { changeOfObject } from '../kubernetes/describe/objectChange'
 import { createSummary, joinPhrases, updateSummary } from '../kubernetes/describe/objectSummary'
 import { arrow, desiredPhrase, jsonPhrase, oneLineJsonChange } from '../kubernetes/describe/phrases'
 import { isHarmless, withoutValues } from '../kubernetes/describe/withheldValues'
-import { mayQuote } from '../kubernetes/redact/credentials'
+import { isRiskyName } from '../kubernetes/redact/credentials'
 import { forMessage } from '../kubernetes/redact/forMessage'
 import { maxDifferences, parseJson } from './plainSummary'
 
@@ -41,7 +41,7 @@ export function plainMessageSummary(key: string, before: Uint8Array, after: Uint
   const versions = [parseJson(before), parseJson(after)]
   if (!versions.includes(undefined)) {
     const found = differences(versions[0], versions[1], [], maxDifferences)
-    const phrases = found.map((one) => jsonPhrase(key, withoutValues(one, versions, null)))
+    const phrases = found.map((one) => jsonPhrase(withoutValues(one, versions, null, key)))
     return joinPhrases(phrases, found.length >= maxDifferences)
   }
   const [old, fresh] = [plainText(before), plainText(after)]
@@ -49,7 +49,9 @@ export function plainMessageSummary(key: string, before: Uint8Array, after: Uint
 }
 
 const harmlessArrow = (name: string, before: string | null, after: string | null) =>
-  before !== null && after !== null && isHarmless(before) && isHarmless(after) ? arrow(name, before, after) : null
+  before !== null && after !== null && isHarmless(before) && isHarmless(after) && !isRiskyName(name)
+    ? arrow(before, after)
+    : null
 
 const isFile = (text: unknown): text is string =>
   typeof text === 'string' && text.length <= maxFileLength && text.includes('\n')
@@ -62,9 +64,9 @@ const withoutTokens = (path: string) =>
 
 /** Names the changed settings of a file. A name must be in both versions, because a password can look like a setting. */
 function settingsSummary(name: string, before: unknown, after: unknown): string | null {
-  if (!mayQuote(`${name} line`, '')) return null
+  if (isRiskyName(name)) return null
   const { versions, found } = oneLineJsonChange(before, after)
-  if (found.length > 0) return joinPhrases(found.map((one) => jsonPhrase(name, withoutValues(one, versions, null))))
+  if (found.length > 0) return joinPhrases(found.map((one) => jsonPhrase(withoutValues(one, versions, null))))
   if (!isFile(before) || !isFile(after)) return null
   const { removed, added } = changedLines(before, after)
   const oldValues = new Map(removed.map(({ path, value }) => [path, value]))
@@ -73,7 +75,7 @@ function settingsSummary(name: string, before: unknown, after: unknown): string 
     if (!old || !value) return []
     // Another line says what `value` means. Among lines with the same name, the old value is ambiguous.
     const isClear = !/value$/i.test(path) && oldValues.size === removed.length && old !== value
-    return `${withoutTokens(path)} ${(isClear && harmlessArrow(`${path} line`, old, value)) || 'changed'}`
+    return `${withoutTokens(path)} ${(isClear && harmlessArrow(path, old, value)) || 'changed'}`
   })
   if (phrases.length === 0) return null
   const hasOthers = Math.max(removed.length, added.length) > phrases.length

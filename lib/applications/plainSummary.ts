@@ -11,7 +11,6 @@ import { type Difference, differences } from '../kubernetes/describe/differences
 import { joinPhrases, truncateSummary } from '../kubernetes/describe/objectSummary'
 import { arrow, dotted, jsonPhrase } from '../kubernetes/describe/phrases'
 import { sizeText } from '../kubernetes/describe/sizeText'
-import { mayQuote } from '../kubernetes/redact/credentials'
 
 /** Larger values are described by their size, because parsing both versions is too expensive. */
 const maxJsonBytes = 64 * 1024
@@ -30,20 +29,11 @@ export interface PlainUpdate {
 export const isNoisePath = (path: string, noise: readonly string[]): boolean =>
   noise.some((field) => path === field || path.startsWith(`${field}.`) || path.startsWith(`${field}[`))
 
-/** `name` is the key, which determines whether the value may be quoted. `before` is null if it is unknown. */
-export function plainUpdate(
-  name: string,
-  before: Uint8Array | null,
-  after: Uint8Array,
-  noise: readonly string[] = [],
-): PlainUpdate {
+/** `before` is null if it is unknown. */
+export function plainUpdate(before: Uint8Array | null, after: Uint8Array, noise: readonly string[] = []): PlainUpdate {
   const opaque = (summary: string) => ({ summary, differences: null, isNoise: false, marks: textMarks(before, after) })
   if (before === null) return opaque(`changed, ${sizeOf(after)}; the value before is not known`)
-  return (
-    jsonUpdate(name, before, after, noise) ??
-    textUpdate(name, before, after) ??
-    opaque(linesSummary(name, before, after))
-  )
+  return jsonUpdate(before, after, noise) ?? textUpdate(before, after) ?? opaque(linesSummary(before, after))
 }
 
 export function plainCreateSummary(value: Uint8Array): string {
@@ -62,14 +52,14 @@ function sizes(before: Uint8Array, after: Uint8Array): string {
   return from === to ? `changed, ${to}` : `${from} → ${to}`
 }
 
-function jsonUpdate(name: string, before: Uint8Array, after: Uint8Array, noise: readonly string[]): PlainUpdate | null {
+function jsonUpdate(before: Uint8Array, after: Uint8Array, noise: readonly string[]): PlainUpdate | null {
   const old = parseJson(before)
   const fresh = old === undefined ? undefined : parseJson(after)
   if (fresh === undefined) return null
   const all = differences(old, fresh, [], maxDifferences)
   const significant = noise.length === 0 ? all : all.filter(({ path }) => !isNoisePath(dotted(path), noise))
   const isNoise = significant.length === 0 && all.length > 0 && all.length < maxDifferences
-  const phrases = (significant.length === 0 ? all : significant).map((difference) => jsonPhrase(name, difference))
+  const phrases = (significant.length === 0 ? all : significant).map(jsonPhrase)
   const summary = joinPhrases(phrases, all.length >= maxDifferences) ?? 'laid out differently, same JSON'
   const marks: ChangeMark[] = all.some(({ after }) => (after ?? '') === '') ? ['value-removed'] : []
   return { summary, marks, differences: all.length < maxDifferences ? significant : null, isNoise }
@@ -93,20 +83,20 @@ function textMarks(before: Uint8Array | null, after: Uint8Array): ChangeMark[] {
   return after.length === 0 || bufferOf(after).includes('""') ? ['value-removed'] : []
 }
 
-function textUpdate(name: string, before: Uint8Array, after: Uint8Array): PlainUpdate | null {
+function textUpdate(before: Uint8Array, after: Uint8Array): PlainUpdate | null {
   if (before.length > maxShownBytes || after.length > maxShownBytes) return null
   const [old, fresh] = [plainText(before), plainText(after)]
   if (old === null || fresh === null) return null
-  const shown = arrow(name, old, fresh)
-  const summary = shown === null ? linesSummary(name, before, after) : truncateSummary(shown)
+  const shown = arrow(old, fresh)
+  const summary = shown === null ? linesSummary(before, after) : truncateSummary(shown)
   const marks: ChangeMark[] = isInteger(old) && isInteger(fresh) ? ['number-changed'] : textMarks(before, after)
   return { summary, marks, differences: [{ path: [], before: old, after: fresh }], isNoise: false }
 }
 
-/** Names the changed settings of a text file. Other lines are only counted, because they could be credentials. */
-function linesSummary(name: string, before: Uint8Array, after: Uint8Array): string {
+/** Names the changed settings of a text file. Other lines are only counted. */
+function linesSummary(before: Uint8Array, after: Uint8Array): string {
   const isFile = Math.max(before.length, after.length) <= maxLinesBytes && bufferOf(after).includes(0x0a)
-  const [old, fresh] = isFile && mayQuote(name, '') ? [plainText(before), plainText(after)] : [null, null]
+  const [old, fresh] = isFile ? [plainText(before), plainText(after)] : [null, null]
   if (old === null || fresh === null) return sizes(before, after)
   const { removed, added } = changedLines(old, fresh)
   const [from, to] = [removed, added].map((lines) =>
@@ -118,9 +108,9 @@ function linesSummary(name: string, before: Uint8Array, after: Uint8Array): stri
   const phrases = [...new Set([...(to?.keys() ?? []), ...(from?.keys() ?? [])])].map((path) => {
     const [was = [], is = []] = [from?.get(path), to?.get(path)]
     if (is.length === 0) return `${path} removed`
-    // Another line says what `value` means, and an inline table or a comment can contain anything.
-    const isPlain = !/value$/i.test(path) && [...was, ...is].every(({ value }) => !/[\s{[]/.test(value ?? ''))
-    const shown = isPlain && was.length <= 1 && is.length === 1 ? arrow(path, was[0]?.value, is[0]?.value) : null
+    // An inline table or a comment is not the value of one setting.
+    const isPlain = [...was, ...is].every(({ value }) => !/[\s{[]/.test(value ?? ''))
+    const shown = isPlain && was.length <= 1 && is.length === 1 ? arrow(was[0]?.value, is[0]?.value) : null
     return `${path} ${shown ?? (was.length === 0 ? 'added' : 'changed')}`
   })
   const others = Math.max(...[removed, added].map((lines) => lines.filter(({ value }) => value === null).length))

@@ -1,7 +1,7 @@
 import { bufferOf } from '../kubernetes/decode/decodeObject'
 import { plainText } from '../kubernetes/decode/plainText'
 import { parseContainer } from '../kubernetes/decode/recogniseValue'
-import { mayQuote } from '../kubernetes/redact/credentials'
+import { mayBeCredential } from '../kubernetes/redact/credentials'
 import { isPlaceholder } from '../kubernetes/redact/placeholder'
 import { compilePattern, escapeRegExp, type KeyPattern, literalOf, type PatternMatch } from './keyPattern'
 import { fieldOf, type KeyRule, type Profile } from './profile'
@@ -101,7 +101,7 @@ function nameTextOf(rule: KeyRule, value: Uint8Array | null): string {
 /** Returns the value or its name field, if that is a short text that does not look like a credential. */
 export function nameInValue(rule: KeyRule, value: Uint8Array | null): string | null {
   const name = nameTextOf(rule, value)
-  return name !== '' && name.length <= maxNameLength && !name.includes('\n') && mayQuote('', name) ? name : null
+  return name !== '' && name.length <= maxNameLength && !name.includes('\n') && !mayBeCredential(name) ? name : null
 }
 
 const usualNameFields = ['holderIdentity', 'holder', 'leader', 'name', 'Name', 'id', 'ID', 'address', 'addr', 'host']

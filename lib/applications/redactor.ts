@@ -6,7 +6,8 @@ import { type Redactor, type RedactorOptions, redactorOf } from '../kubernetes/r
 import { type PathSegments, segmentsOf, segmentsOfName } from '../kubernetes/redact/redactPaths'
 import type { RoutineSettings } from '../kubernetes/routine/routineWork'
 import { builtInProfiles } from './profiles'
-import { patternOf } from './recognize'
+import { conventions } from './profiles/conventions'
+import { patternOf, recognize } from './recognize'
 
 export interface DescriberOptions extends RedactorOptions, RoutineSettings {
   readonly heartbeats?: readonly HeartbeatRule[] | undefined
@@ -14,10 +15,16 @@ export interface DescriberOptions extends RedactorOptions, RoutineSettings {
   readonly profiles?: readonly ProfileInput[] | undefined
 }
 
+const applications = builtInProfiles.filter((profile) => profile !== conventions)
+
+/** A stored value is redacted again without its lease, so both cases are tried. */
+const hasKnownLayout = (key: string, value: Uint8Array) =>
+  [0n, 1n].some((leaseId) => recognize(applications, { key, leaseId, values: [value] }) !== null)
+
 /** Built-in redaction rules still apply when a user's profile replaces the built-in profile. */
 export function createRedactor(options: DescriberOptions): Redactor {
   const userRules = (options.profiles ?? []).flatMap(({ keys }) => keys)
-  return redactorOf(options, [
+  const rules = [
     ...builtInProfiles.flatMap(({ redaction = [] }) => redaction),
     ...userRules.flatMap((rule): DefaultRule[] => {
       const { secret } = rule
@@ -25,7 +32,8 @@ export function createRedactor(options: DescriberOptions): Redactor {
       const applies: DefaultRule['applies'] = ({ text }) => patternOf(rule)(text, null) !== null
       return [secret === true ? { applies, whole: true } : { applies, paths: secret.flatMap(meaningsOf) }]
     }),
-  ])
+  ]
+  return redactorOf(options, rules, hasKnownLayout)
 }
 
 /** Whether a user's profile redacts any part of this key's value. */

@@ -39,7 +39,7 @@ export function currentMaskers(
       const masker = Promise.all([
         redactionForReading(reader, clusters, cluster.name),
         reader.firstFingerprintKey(),
-        reader.sealingSinceMs(),
+        reader.sealingSinceMs(cluster),
       ]).then(([redaction, first, sinceMs]) =>
         createMasker(reader, cluster, redaction, keyForDatabase(fingerprintKey, first), sinceMs),
       )

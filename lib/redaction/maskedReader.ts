@@ -56,7 +56,7 @@ export function maskedReader(
     for (let { after, limit } = page; ; limit = Math.max(limit, Math.min(limit * 4, maxRefetchedRows))) {
       const rows = await reader.changes(cluster, filter, { ...page, limit, after })
       const pairs = await mapInBatches(rows, async (row) => {
-        const isUnchecked = row.op === 'update' && !row.isSealed && mayQuoteGuess(row.key, row.summary, row.atMs)
+        const isUnchecked = row.op === 'update' && mayQuoteGuess(row.key, row.summary, row.atMs)
         return { row, masked: await maskChange(cluster, row, isUnchecked || covers(row.key)) }
       })
       for (const { row, masked } of pairs) {

@@ -17,14 +17,18 @@ export interface Masker extends MessageMasker, NameMasker {
   readonly mask: ChangeMasker
   /** Whether a redaction rule covers this key. If so, the summaries of its changes may quote redacted text. */
   covers(key: Uint8Array): boolean
-  /** Whether a summary from before sealing began can quote a credential that only its value shows to be one. */
+  /** Whether a summary from before today's detector can quote a credential that only its value shows to be one. */
   mayQuoteGuess(key: Uint8Array, summary: string | null, atMs: number): boolean
   /** Whether more than the defaults for every value can apply to a key. `example` is a value of the same resource. */
   mayMatch(key: Uint8Array, example: Uint8Array | null): boolean
   hidesEarlierText(text: EarlierText): Promise<boolean>
   maskValue(key: Uint8Array, value: Uint8Array): Uint8Array | null
-  /** What would be stored of a value today, and what its seal would restore. `original` is null without a seal. */
-  split(key: Uint8Array, value: Uint8Array): { value: Uint8Array | null; original: Uint8Array | null }
+  /** What would be stored of a value today, and what its seal would restore. `original` is null without a seal. What `stored` has sealed stays sealed. */
+  split(
+    key: Uint8Array,
+    value: Uint8Array,
+    stored?: Uint8Array | null,
+  ): { value: Uint8Array | null; original: Uint8Array | null }
   /** Whether a rule names a part that is already a placeholder. */
   namesPlaceholder(key: Uint8Array, value: Uint8Array): boolean
 }
@@ -37,7 +41,7 @@ export function createMasker(
   cluster: ClusterRef,
   redaction: ClusterRedaction,
   fingerprintKey: Uint8Array,
-  sealingSinceMs: number | null = null,
+  sealingSinceMs = Number.POSITIVE_INFINITY,
 ): Masker {
   const { redact, kubernetesPrefixes, profiles } = redaction
   const options = { prefixes: kubernetesPrefixes, redact, profiles, fingerprintKey }
@@ -49,7 +53,7 @@ export function createMasker(
     value && redactor.redact(redactor.subjectOf(key, value), value)
 
   function mayQuoteGuess(key: Uint8Array, summary: string | null, atMs: number): boolean {
-    if (summary === null || atMs >= (sealingSinceMs ?? Number.POSITIVE_INFINITY)) return false
+    if (summary === null || atMs >= sealingSinceMs) return false
     // The summary of a file quotes its changed lines, without the name above them. Others name their field.
     const { parsed } = redactor.subjectOf(key, null)
     return parsed === null || parsed.resource === 'configmaps' || findHints(Buffer.from(summary)).length > 0
@@ -88,11 +92,11 @@ export function createMasker(
       return redactor.covers({ ...subject, type: types.get(example) ?? null })
     },
     mayQuoteGuess,
-    split(key, value) {
+    split(key, value, stored) {
       const subject = redactor.subjectOf(key, value)
       const kept = redactor.destroy(subject, value) ?? value
       if (typeof kept === 'string') return { value: null, original: null }
-      const hidden = redactor.hideGuesses(subject, kept)
+      const hidden = redactor.hideGuesses(subject, kept, stored)
       return hidden === null ? { value: kept, original: null } : { value: hidden, original: kept }
     },
     namesPlaceholder(key, value) {

@@ -1,5 +1,6 @@
 import type { Settings } from '../config/settings'
 import { systemClock } from '../core/clock'
+import { defaultsInUse } from '../core/cluster/redactionRule'
 import { AppError } from '../core/errors'
 import { groupBy } from '../core/groupBy'
 import { accountName } from '../core/system/accountName'
@@ -22,6 +23,7 @@ import {
   upgradeDatabase,
 } from '../store'
 import type { EarlierText } from '../store/interfaces/alerts'
+import type { DefaultsInUse } from '../store/interfaces/purge'
 import { idOfName } from '../store/interfaces/redaction'
 import { createSealPurge } from './purgeSeal'
 
@@ -121,7 +123,7 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
         count: redaction.redact?.rules.length ?? 0,
         warnings: checked.rules.flatMap(({ typed, remark }) => (remark === null ? [] : { rule: typed, text: remark })),
       })
-      const masker = createMasker(reader, cluster, redaction, fingerprintKey, await reader.sealingSinceMs())
+      const masker = createMasker(reader, cluster, redaction, fingerprintKey, await reader.sealingSinceMs(cluster))
       const messagePurge = { messages: masker, apply, signal, by: `${accountName()} (command line)` }
       const renames = await renamesOf(masker, signal)
       // These come first, because the original changes show what they can quote.
@@ -138,7 +140,7 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
       const changes = await purgeCluster(purger, cluster, masker, {
         ...request,
         renames,
-        hasAllDefaults: !redaction.redact?.disabledDefaults?.length,
+        inUse: defaultsInUse(redaction.redact),
         withSeal: await createSealPurge(reader, cluster, masker, request),
       })
       resources.push(...changes.resources)
@@ -223,7 +225,7 @@ async function purgeCluster(
   masker: Masker,
   request: PurgeRequest & {
     readonly renames: ReadonlyMap<string, string>
-    readonly hasAllDefaults: boolean
+    readonly inUse: DefaultsInUse
     withSeal: Awaited<ReturnType<typeof createSealPurge>>
   },
 ) {
@@ -238,7 +240,7 @@ async function purgeCluster(
     by: `${accountName()} (command line)`,
     // A name is stored once for all changes of its key, so those must be read too.
     mayMatch: renames.size > 0 ? undefined : masker.mayMatch,
-    hasAppliedDefaults: () => request.hasAllDefaults && uncheckedCount === 0,
+    appliedDefaults: () => (uncheckedCount === 0 ? request.inUse : { defaults: false, credentials: false }),
     onProgress: report,
     async replace(change) {
       const masked = await masker.mask(change)

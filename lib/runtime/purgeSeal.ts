@@ -29,7 +29,7 @@ export async function createSealPurge(
     const seal = fingerprint === null ? null : await reader.sealOf(cluster, change)
     // A seal without its key cannot be edited, so it is deleted.
     const source = (seal && seals.open(stored, seal)) ?? stored
-    const { value, original } = masker.split(key, source)
+    const { value, original } = masker.split(key, source, seal && stored)
     const isSame = seal === null || (original !== null && source !== stored && Buffer.compare(original, source) === 0)
     if (!isRewritten && isSame) return fields
     if (apply && secretKeys.length === 0 && value !== null && (seal ?? original) !== null)

@@ -16,6 +16,7 @@ import type { LogReader } from './interfaces/logs'
 import type { MemberStateInput, MetricImporter } from './interfaces/metricImport'
 import type { NotifyReader } from './interfaces/notify'
 import type { OperatorLogReader } from './interfaces/operatorLog'
+import type { DefaultsInUse } from './interfaces/purge'
 import type { RedactionReader } from './interfaces/redaction'
 import type { Repair, RepairWriter } from './interfaces/repair'
 import type { ResourceCursorWriter } from './interfaces/resourceCursors'
@@ -170,8 +171,11 @@ export interface StoreWriter
   noteLostFingerprintKey(): Promise<void>
   /** Notes the ID of the key under which the collector seals, so that a purge can use the same one. */
   noteSealKey(id: number): Promise<void>
-  /** Notes whether the changes from now on pass all default redactions, so that a purge knows which it can skip. */
-  noteDefaults(cluster: ClusterRef, areAllOn: boolean): Promise<void>
+  /**
+   * Notes which default redactions the changes from now on pass, so that reads and purges know which they can skip.
+   * Returns true once if the history so far can have credentials that are now recognized.
+   */
+  noteDefaults(cluster: ClusterRef, inUse: DefaultsInUse): Promise<boolean>
   /** Encrypts the seals that need one of the other keys with the first one, and returns their number. */
   renewSeals(cluster: ClusterRef, secretKeys: readonly Uint8Array[]): Promise<number>
   /**

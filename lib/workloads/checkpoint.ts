@@ -4,7 +4,7 @@ import type { ObjectFacts } from '../kubernetes/kinds/facts'
 import type { CheckpointPage, ObjectRow } from '../store'
 
 /** Raise this when `factsOf` returns something else for the same object. Older checkpoints are then ignored. */
-export const factsVersion = 4
+export const factsVersion = 5
 
 /** A cluster with fewer objects has no checkpoint, because it is decoded in about a second. */
 const objectsPerPage = 2_000

@@ -6,6 +6,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { FailedState, LoadingState } from '@/app/_ui/States'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { RedactionRuleItem } from '@/lib/contract'
+import { earlierCredentialsAdvice } from '@/lib/format/earlierCredentials'
 import { describeDefaultRedaction, describeRedactionRule, unpurgedWarning } from './prepareRedaction'
 
 /** Lists the redaction rules with the number of keys that each matches, so that a rule without matches stands out. */
@@ -26,6 +27,11 @@ export function RedactionPanel({ cluster }: { cluster: string }) {
         ) : undefined
       }
     >
+      {data?.mayHaveEarlierCredentials && (
+        <p className="redaction-advice">
+          <StatusMark tone="warn" /> {earlierCredentialsAdvice}
+        </p>
+      )}
       {data === undefined ? (
         isError ? (
           <FailedState title="The rules could not be loaded" error={error} onRetry={refetch} />

@@ -12,7 +12,7 @@ import { mapInBatches } from '../../history/common/mapInBatches'
 import { subjectOf, symptomOf } from '../../history/explain/explainAt'
 import { withNamespace } from '../../history/problems/candidate'
 import { isHarmless } from '../../kubernetes/describe/withheldValues'
-import { mayQuote } from '../../kubernetes/redact/credentials'
+import { isRiskyName } from '../../kubernetes/redact/credentials'
 import { forMessage } from '../../kubernetes/redact/forMessage'
 import { fieldForMessage } from '../evaluation/fieldForMessage'
 import { gainsOf } from '../evaluation/rbacChanges'
@@ -100,4 +100,4 @@ async function changesOf({ reader, cluster }: QuoteContext, sources: readonly { 
 }
 
 const hasHarmlessSides = ({ title, desired, actual }: ApplicationCheck) =>
-  [desired, actual].every((side) => isHarmless(side) && mayQuote(title, side))
+  [desired, actual].every((side) => isHarmless(side) && !isRiskyName(title))

@@ -35,9 +35,10 @@ export function createIngest(writer: StoreWriter, clock: Clock): Ingest {
 
   return {
     async follow(owned, options, log, signal) {
-      const deriver = deriverOf(owned, options.fingerprintKey, (...entry) => void log(entry), signal)
+      const logLine: Log = (...entry) => void log(entry)
+      const deriver = deriverOf(owned, options.fingerprintKey, logLine, signal)
       const prepare = async () => {
-        const describer = await createRecordingDescriber(writer, owned.cluster, options)
+        const describer = await createRecordingDescriber(writer, owned.cluster, options, logLine)
         return createChangeWriter(writer, describer, deriver.wake, deriver.listProvisionally)
       }
       let prepared: Promise<ChangeWriter> | undefined

@@ -1,5 +1,8 @@
 import { createDescriber, type Describer } from '../../applications'
 import type { DescriberOptions } from '../../applications/redactor'
+import { defaultsInUse } from '../../core/cluster/redactionRule'
+import type { Log } from '../../core/log'
+import { earlierCredentialsAdvice } from '../../format/earlierCredentials'
 import { checkOfKey, keyForDatabase } from '../../kubernetes/redact/fingerprintKey'
 import type { ClusterRef, StoreWriter } from '../../store'
 import { createSeals } from '../../store/value/seal'
@@ -14,9 +17,10 @@ export async function createRecordingDescriber(
   writer: StoreWriter,
   cluster: ClusterRef,
   { secretKey, ...options }: RecordingOptions,
+  log?: Log,
 ): Promise<Describer> {
   const { first } = await writer.noteFingerprintKey(checkOfKey(options.fingerprintKey))
-  await writer.noteDefaults(cluster, !options.redact?.disabledDefaults?.length)
+  if (await writer.noteDefaults(cluster, defaultsInUse(options.redact))) log?.(earlierCredentialsAdvice, 'warn')
   const fingerprintKey = keyForDatabase(options.fingerprintKey, first)
   return createDescriber({ ...options, fingerprintKey }, createSeals([secretKey], cluster.id).seal)
 }

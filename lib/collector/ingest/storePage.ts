@@ -128,6 +128,7 @@ async function pageChanges(page: PageToStore, known: readonly LiveKey[], context
       leaseId: event.leaseId,
       previous: before?.value ?? null,
       previousFingerprint: before?.fingerprint ?? null,
+      isPreviousSealed: before?.isSealed,
       previousLeaseId: before?.leaseId,
       isSnapshot: true,
     })

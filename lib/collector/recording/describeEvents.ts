@@ -15,6 +15,8 @@ interface Previous {
   readonly value: Uint8Array | null
   readonly fingerprint: Uint8Array | null
   readonly leaseId: bigint
+  readonly modRevision: bigint
+  readonly isSealed?: boolean
 }
 
 export interface EventTiming extends Bounds {
@@ -191,11 +193,15 @@ function describeOne(
     leaseId: event.leaseId,
     previous: before?.value ?? null,
     previousFingerprint: before?.fingerprint ?? null,
+    isPreviousSealed: before?.isSealed,
+    previousRevision: before?.modRevision,
     previousLeaseId: before?.leaseId,
     position: { epoch, revision: event.modRevision },
     observedMs,
   })
+  const { leaseId, modRevision } = event
+  const { value, fingerprint, seal } = described
   if (event.type === 'delete') previous.set(id, null)
-  else previous.set(id, { value: described.value, fingerprint: described.fingerprint, leaseId: event.leaseId })
+  else previous.set(id, { value, fingerprint, leaseId, modRevision, isSealed: seal !== undefined })
   return described
 }

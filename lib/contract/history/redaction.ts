@@ -25,6 +25,9 @@ export type RedactionRuleItem = z.infer<typeof redactionRule>
 export const redactionResponse = z.object({
   disabledDefaults: z.array(z.string()).describe('Built-in rules that the configuration turns off.'),
   credentialConfigMaps: z.boolean().describe('Whether ConfigMaps that appear to contain credentials are redacted.'),
+  mayHaveEarlierCredentials: z
+    .boolean()
+    .describe('Whether changes were recorded before the present detector of credentials, and were not purged since.'),
   rules: z.array(redactionRule).describe('Additional rules. Secrets are always redacted.'),
 })
 export type RedactionResponse = z.infer<typeof redactionResponse>

@@ -38,3 +38,8 @@ export interface RedactionRules {
   readonly credentialConfigMaps: boolean
   readonly disabledDefaults?: readonly RedactionDefault[]
 }
+
+/** Whether all defaults are on, and whether the detector of credentials is. */
+export function defaultsInUse({ disabledDefaults = [] }: Pick<RedactionRules, 'disabledDefaults'> = {}) {
+  return { defaults: disabledDefaults.length === 0, credentials: !disabledDefaults.includes('credentials') }
+}

@@ -6,6 +6,9 @@
 export const placeholderPattern = String.raw`redacted, (\d+) B, fingerprint (?:([0-9a-f]{4})-[0-9a-f]{11}|[0-9a-f]{16})`
 const placeholders = new RegExp(placeholderPattern, 'g')
 
+const withBrackets = new RegExp(String.raw`\[?${placeholderPattern}\]?`, 'g')
+export const withoutPlaceholders = (text: string): string => text.replace(withBrackets, '…')
+
 /** The tag of a part that already had a placeholder in it. Its fingerprint is not the original's, and its length can lack escapes. */
 export const secondHandTag = '0000'
 

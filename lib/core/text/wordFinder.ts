@@ -21,12 +21,15 @@ export function wordFinder(words: readonly string[]): (bytes: Uint8Array) => num
   )
   const firstMatch = states.findIndex(endsWord) * letters.length
 
-  return (bytes) => {
-    const offsets: number[] = []
-    for (let at = 0, row = 0; at < bytes.length; at++) {
-      row = next[row + (columns[bytes[at] as number] as number)] as number
-      if (row >= firstMatch) offsets.push(at)
-    }
-    return offsets
+  return (bytes) => offsetsIn(bytes, bytes.length, next, columns, firstMatch)
+}
+
+/** Once this is inlined, V8 would call a builtin for `bytes.length` at every byte, which takes ten times as long. */
+function offsetsIn(bytes: Uint8Array, length: number, next: Uint16Array, columns: Uint8Array, firstMatch: number) {
+  const offsets: number[] = []
+  for (let at = 0, row = 0; at < length; at++) {
+    row = next[row + (columns[bytes[at] as number] as number)] as number
+    if (row >= firstMatch) offsets.push(at)
   }
+  return offsets
 }

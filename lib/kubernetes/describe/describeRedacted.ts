@@ -105,7 +105,7 @@ function entriesChanged(before: Uint8Array, after: Uint8Array): string | null {
 function helmSummary(before: ParsedFingerprint, after: ParsedFingerprint): string | null {
   if (after.secret?.type !== 'helm.sh/release.v1') return null
   const [from, to] = [before, after].map(({ secret }) => secret?.metadata.labels?.status)
-  const shown = from !== undefined && to !== undefined && from !== to ? arrow('status', from, to) : null
+  const shown = from !== undefined && to !== undefined && from !== to ? arrow(from, to) : null
   return shown === null ? null : `Helm release status ${shown}`
 }
 

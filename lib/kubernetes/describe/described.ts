@@ -16,6 +16,8 @@ export interface ChangeToDescribe {
   /** The previous stored value. Null if it is unknown or redacted. */
   readonly previous: Uint8Array | null
   readonly previousFingerprint: Uint8Array | null
+  readonly isPreviousSealed?: boolean | undefined
+  readonly previousRevision?: bigint | undefined
   /** The lease of the previous version, if there is a known one. Delete events do not include a lease. */
   readonly previousLeaseId?: bigint | undefined
   /** Absent if the change did not come from a watch. */

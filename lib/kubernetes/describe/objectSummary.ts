@@ -1,8 +1,8 @@
 /** Builds the one-line summary of a change to a Kubernetes object. */
 
+import { withoutPlaceholders } from '../../core/text/placeholderText'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { controllerOf } from '../decode/identity'
-import { withoutAssignedCredentials } from '../redact/credentials'
 import { type Difference, differences } from './differences'
 import type { ObjectDifferences } from './objectChange'
 import { desiredPhrase, metadataPhrase, statusPhrase } from './phrases'
@@ -160,7 +160,7 @@ function eventText(event: JsonObject): string {
   const message = event.message ?? event.note
   const series = isJsonObject(event.series) ? event.series.count : event.count
   const times = typeof series === 'number' && series > 1 ? ` (×${series})` : ''
-  const messageSuffix = message === undefined ? '' : `: ${withoutAssignedCredentials(String(message)).slice(0, 200)}`
+  const messageSuffix = message === undefined ? '' : `: ${withoutPlaceholders(String(message)).slice(0, 200)}`
   return `${String(event.type ?? 'Normal')} ${String(event.reason ?? 'Event')}${subject}${messageSuffix}${times}`
 }
 

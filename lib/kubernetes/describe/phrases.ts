@@ -2,24 +2,28 @@
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { parseContainer } from '../decode/recogniseValue'
 import { isUndecodedName } from '../decode/undecoded'
-import { mayQuote, mayQuoteArgument, mayQuoteChanged } from '../redact/credentials'
 import { type Difference, differences, reorderedSegment } from './differences'
 
 const maxQuoted = 60
 
-/** Formats a scalar for a summary. Returns null for objects, long text, and text with line breaks or tabs. */
+/** This also finds a placeholder whose fingerprint was removed as not comparable. */
+const isHidden = (text: string) => text.includes(' B, fingerprint ')
+
+/**
+ * Formats a scalar for a summary. Returns null for objects, long text, text with line breaks or tabs, and what is sealed
+ * or redacted. The values have passed the redactor, so a summary shows nothing that the diff does not.
+ */
 function quote(value: unknown): string | null {
   if (value === undefined || value === null) return 'unset'
   if (typeof value === 'object') return null
   const text = value === '' ? '""' : String(value)
-  return text.length > maxQuoted || /[\n\r\t]/.test(text) ? null : text
+  return text.length > maxQuoted || /[\n\r\t]/.test(text) || isHidden(text) ? null : text
 }
 
-/** Formats `3 → 5`. Returns null if `quote` rejects a value, or if a value or `name` looks like a credential. */
-export function arrow(name: string, before: unknown, after: unknown): string | null {
+/** Formats `3 → 5`. Returns null if `quote` rejects a value. */
+export function arrow(before: unknown, after: unknown): string | null {
   const [from, to] = [quote(before), quote(after)]
-  if (from === null || to === null) return null
-  return mayQuoteChanged(name, from) && mayQuoteChanged(name, to) ? `${from} → ${to}` : null
+  return from === null || to === null ? null : `${from} → ${to}`
 }
 
 function verb({ before, after }: Difference): string {
@@ -30,21 +34,13 @@ function bare(segment: string): string {
   return segment.startsWith('[') && segment.endsWith(']') ? segment.slice(1, -1) : segment
 }
 
-/** Formats a path as `a.b[c].d`. A string list element appears by value, unless it may be a credential. */
+/** Formats a path as `a.b[c].d`. A string list element appears by value, unless it is hidden or has several lines. */
 export function dotted(path: readonly string[]): string {
   return path.reduce((text, part) => {
     if (!part.startsWith('[')) return text === '' ? part : `${text}.${part}`
-    const isList = /^\[\d+\]$/.test(part)
-    const isSafe =
-      isList ||
-      (isArgument.test(text)
-        ? mayQuoteArgument(bare(part))
-        : mayQuote(text.slice(text.lastIndexOf('.') + 1), bare(part)))
-    return text + (isSafe ? part : '[…]')
+    return text + (/[\n\r]/.test(part) || isHidden(part) ? '[…]' : part)
   }, '')
 }
-
-const isArgument = /(args|command|arguments|argv|cmd)(\[[^\]]*\])?$/i
 
 /** Describes a reordered list or an undecoded field, whose values are never quoted. Null for other differences. */
 function unquotedPhrase(difference: Difference): string | null {
@@ -54,32 +50,27 @@ function unquotedPhrase(difference: Difference): string | null {
   return last < 0 ? null : `undecoded field ${dotted(path.slice(0, last + 1))} ${verb(difference)}`
 }
 
-/** Formats `a → b` for the field with this label. Returns null if either value must not or cannot be quoted. */
-export function arrowAt(label: string, { path, before, after }: Difference): string | null {
-  if (typeof before === 'object' || typeof after === 'object') return null
-  const isHidden = (value: unknown) => value !== undefined && !mayQuoteArgument(String(value))
-  if (isArgument.test(dotted(path)) && (isHidden(before) || isHidden(after))) return null
-  return arrow(`${label} ${bare(path.at(-1) ?? '')}`, before, after)
-}
+/** Formats `a → b` for a field. Returns null if either value cannot be quoted. */
+const arrowAt = ({ before, after }: Difference) =>
+  typeof before === 'object' || typeof after === 'object' ? null : arrow(before, after)
 
 /** Examples: `label x added`, `replicas 3 → 5`, `env A of web changed`. */
 function labelledPhrase(label: string, difference: Difference, separator = ' '): string {
   const one = difference.before === undefined || difference.after === undefined
-  const shown = one && difference.path.at(-1)?.startsWith('[') ? null : arrowAt(label, difference)
+  const shown = one && difference.path.at(-1)?.startsWith('[') ? null : arrowAt(difference)
   return shown === null ? `${label} ${verb(difference)}` : `${label}${separator}${shown}`
 }
 
-/** Formats a difference between two JSON documents. `name` determines whether its values may be quoted. */
-export function jsonPhrase(name: string, difference: Difference): string {
-  const { before, after } = difference
+/** Formats a difference between two JSON documents. */
+export function jsonPhrase(difference: Difference): string {
+  const { path, before, after } = difference
   const isContent = (part: string) => /^\[(?!\d+\]$)/.test(part)
-  const path = mayQuote(name, '') ? difference.path : difference.path.map((part) => (isContent(part) ? '[…]' : part))
   if (path.at(-1) === reorderedSegment) return `${dotted(path.slice(0, -1)) || 'document'} reordered`
   const label = dotted(path) || 'document'
   const isWhole = typeof (before ?? after) === 'object' || isContent(path.at(-1) ?? '')
   if (isWhole && path.at(-1)?.startsWith('[') && (before === undefined || after === undefined))
     return `${label} ${verb(difference)}`
-  const shown = arrowAt(`${name} ${label}`, { ...difference, before: before ?? undefined })
+  const shown = arrowAt({ ...difference, before: before ?? undefined })
   return shown === null ? `${label} changed` : `${label} ${shown}`
 }
 
@@ -153,10 +144,6 @@ function imagePhrase({ before, after }: Difference, container: string): string {
   return `image ${container}: ${fullName(old)} → ${fullName(fresh)}`
 }
 
-/** Another field says what `value` means. No phrase quotes an object. */
-const withoutBareValue = (one: Difference): Difference =>
-  /value$/i.test(one.path.at(-1) ?? '') ? { ...one, before: {}, after: {} } : one
-
 /** Describes a changed ConfigMap entry. If only one line of a file changed, the phrase quotes that line. */
 function entryPhrase(difference: Difference): string {
   const name = difference.path[1]
@@ -165,27 +152,24 @@ function entryPhrase(difference: Difference): string {
   if (before === undefined || after === undefined) return `key ${name} ${verb(difference)}`
   if (difference.path[0] === 'binaryData') return `key ${name} changed`
   const { found } = oneLineJsonChange(before, after)
-  if (found.length > 0 && mayQuoteChanged(name, '') && [before, after].every((text) => mayQuote('', String(text))))
-    return `key ${name}: ${found.map((one) => jsonPhrase(name, withoutBareValue(one))).join(', ')}`
-  const shown = arrow(name, before, after)
+  if (found.length > 0) return `key ${name}: ${found.map(jsonPhrase).join(', ')}`
+  const shown = arrow(before, after)
   if (shown !== null) return `${name} ${shown}`
   const line = changedLine(String(before), String(after))
   if (line === null) return `key ${name} changed`
-  const quoted = arrow(`${name} ${line.neighbours} ${line.before} ${line.after} line`, line.before, line.after)
+  const quoted = arrow(line.before, line.after)
   return quoted === null ? `key ${name} changed` : `key ${name}: ${quoted}`
 }
 
 /** Returns the only changed line, or null if the line counts differ or several lines changed. */
-function changedLine(before: string, after: string): { before: string; after: string; neighbours: string } | null {
+function changedLine(before: string, after: string): { before: string; after: string } | null {
   if (before.length > maxFileLength || after.length > maxFileLength) return null
   const [old, fresh] = [before.split('\n'), after.split('\n')]
   if (old.length < 2 || old.length !== fresh.length) return null
   const changed = old.flatMap((line, i) => (line === fresh[i] ? [] : [i]))
   const [at] = changed
   if (at === undefined || changed.length > 1) return null
-  // An adjacent line, such as `name: DB_PASSWORD`, says what `value` means.
-  const neighbours = /^\W*value\b/i.test(fresh[at] ?? '') ? `${fresh[at - 1] ?? ''} ${fresh[at + 1] ?? ''}` : ''
-  return { before: (old[at] ?? '').trim(), after: (fresh[at] ?? '').trim(), neighbours }
+  return { before: (old[at] ?? '').trim(), after: (fresh[at] ?? '').trim() }
 }
 
 /** The phrase for a removed entry of these maps and lists has only the entry's name. */
@@ -247,7 +231,7 @@ function metadataEntry(noun: string, name: string, difference: Difference): stri
   if (difference.before !== undefined && difference.after !== undefined)
     return labelledPhrase(`${noun} ${name}`, difference)
   const { after } = difference
-  const value = noun === 'label' && after && mayQuote(name, String(after)) ? quote(after) : null
+  const value = noun === 'label' && after ? quote(after) : null
   return `${noun} ${name}${value === null ? '' : `=${value}`} ${verb(difference)}`
 }
 
@@ -283,7 +267,7 @@ function conditionPhrase({ before, after }: Difference, type: string, rest: read
     const state = (condition: unknown) => quote((condition as { status?: unknown } | undefined)?.status) ?? 'added'
     return after === undefined ? `condition ${type} removed` : `condition ${type} ${state(after)}`
   }
-  if (rest[0] === 'status') return `condition ${type} ${arrow('', before, after) ?? 'changed'}`
+  if (rest[0] === 'status') return `condition ${type} ${arrow(before, after) ?? 'changed'}`
   return rest[0] === 'reason' && after !== undefined ? `${type}: ${quote(after) ?? 'changed'}` : null
 }
 

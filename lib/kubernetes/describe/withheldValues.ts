@@ -1,9 +1,8 @@
 /**
- * Removes the values that a notification must not quote from a difference, before any phrase is built (ADR 0092). The
- * phrases then apply their own check for credentials to what is left.
+ * Removes the values that a notification must not quote from a difference, before any phrase is built (ADR 0092).
  */
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
-import { mayQuote } from '../redact/credentials'
+import { isRiskyName } from '../redact/credentials'
 import { forMessage, hidden } from '../redact/forMessage'
 import type { Difference } from './differences'
 
@@ -95,16 +94,16 @@ function shownPath(path: readonly string[], versions: readonly unknown[]): strin
   })
 }
 
-/** `versions` are the compared documents. `object` is one of them if they are Kubernetes objects. */
+/** `versions` are the compared documents. `object` is one of them if they are Kubernetes objects, and `key` is their key. */
 export function withoutValues(
   difference: Difference,
   versions: readonly unknown[],
   object: JsonObject | null,
+  key = '',
 ): Difference {
   const path = shownPath(difference.path, versions)
   const values = [difference.before, difference.after]
-  // A hidden segment can be the only sign that the value is a credential.
-  const isSuspect = difference.path.slice(0, -1).some((segment, at) => segment !== path[at] && !mayQuote(segment, ''))
+  const isSuspect = [key, ...difference.path].some(isRiskyName)
   const [before, after] = values.map((value) =>
     isSuspect && value !== undefined ? withheld : shownValue(object, difference.path, value),
   )

@@ -1,5 +1,6 @@
-import { placeholderPattern } from '../../core/text/placeholderText'
-import { looksLikeToken, mayQuote, mayQuoteChanged } from './credentials'
+import { withoutPlaceholders } from '../../core/text/placeholderText'
+import { isMixedToken, mayBeCredential } from './credentials'
+import { looksLikeToken } from './detect/tokenFormats'
 import { knownPartsOf } from './knownErrors'
 
 /**
@@ -9,13 +10,14 @@ import { knownPartsOf } from './knownErrors'
  * - `error`: the free text of a controller, a container or a webhook.
  * - `words`: a field manager or a reason, or etcdscope's own words around such names. `context` is the name of the
  *   object that the words are about, which is kept whatever it looks like.
+ * - `summary`: the summary of a change with its values, for a channel that quotes them.
  * - `symptom`: such words, and after the first colon an error.
  */
-export type RecordedKind = 'name' | 'image' | 'grant' | 'error' | 'words' | 'symptom'
+export type RecordedKind = 'name' | 'image' | 'grant' | 'error' | 'words' | 'summary' | 'symptom'
 
 /** Returns the part of a recorded text that a notification may contain. All such text passes through here (ADR 0092). */
 export function forMessage(kind: RecordedKind, recorded: string, context = ''): string {
-  const text = recorded.replace(placeholders, hidden)
+  const text = withoutPlaceholders(recorded)
   switch (kind) {
     case 'name':
       return isHarmlessName(text) && !credentialMap.test(context) ? text : hidden
@@ -27,6 +29,10 @@ export function forMessage(kind: RecordedKind, recorded: string, context = ''): 
       return withoutTokens(knownPartsOf(text), context)
     case 'words':
       return withoutTokens(text, context)
+    case 'summary':
+      return text.replace(/[\w+/-]{24,}={0,2}/g, (word) =>
+        isMixedToken(word) || /^[\da-f]{32}$/i.test(word) ? hidden : word,
+      )
     case 'symptom': {
       const [words = '', error] = text.split(/: (.*)/s)
       return withoutTokens(words, context) + (error === undefined ? '' : `: ${forMessage('error', error, context)}`)
@@ -35,7 +41,6 @@ export function forMessage(kind: RecordedKind, recorded: string, context = ''): 
 }
 
 export const hidden = '…'
-const placeholders = new RegExp(String.raw`\[?${placeholderPattern}\]?`, 'g')
 
 /** In a custom resource, a field named `image` can also be a download URL with a token. */
 const imageReference = /^(?!.*:\/\/)[\w.:/+-]+(@sha\d+:[\da-f]+)?$/
@@ -59,7 +64,7 @@ function isShortToken(word: string): boolean {
 }
 
 const isHarmlessName = (name: string) =>
-  mayQuoteChanged('', name) &&
+  !mayBeCredential(name) &&
   !uuid.test(name) &&
   !looksRandom(name) &&
   !hasToken(name) &&
@@ -70,7 +75,7 @@ function withoutTokens(text: string, objectName: string): string {
   return text.replace(/[^\s"'(),;]+/g, (word) => {
     if (word.includes('://') || /:[^/]*@(?!sha\d+:)/.test(word)) return hidden
     if (/:\w/.test(word) && isImage(word)) return word
-    const isShown = (part: string) => part === objectName || (mayQuote('', part) && !hasToken(part))
+    const isShown = (part: string) => part === objectName || (!mayBeCredential(part) && !hasToken(part))
     return word.replace(/[^/]*[^/.:]/g, (part) => (isShown(part) ? part : hidden))
   })
 }

@@ -1,5 +1,6 @@
 import { replaceCertainWebKeys } from './certainWebKeys'
-import { looksLikeToken, notAPathValue } from './credentials'
+import { looksLikeToken } from './detect/tokenFormats'
+import { isReference } from './detect/values'
 import { mentionsWebKey, replaceDerKeys, replacePossibleWebKeys } from './keyForms'
 import { inlinePlaceholder } from './placeholder'
 
@@ -192,19 +193,26 @@ export const privateKeys: TextPattern = {
 /** Also matches base64 that only mentions a key or has a damaged one, and the fields of a web key that are not in one mapping. */
 export const possiblePrivateKeys = keyPattern(replacePossibleWebKeys, (decoded) => decoded.includes('PRIVATE KEY'))
 
-/** Matches variable references, templates and example passwords from documentation. */
-const notAPassword =
-  /^(\$[A-Z_][A-Z0-9_]*|\$\{.*\}|\$\(.*\)|\{\{.*|\{\w*\}|%.?[sv]|<.*>|\[redacted.*|\[.*\]|\*+|pass|passwd|password|pwd)$/
+/** Matches the start of a template or a placeholder, and example passwords from documentation. */
+const example = /^(?:\{\{.*|\[redacted.*|\[[a-z_ -]*\]|\*+|pass|passwd|password|pwd)$/
+const isNoPassword = (text: string) => example.test(text) || isReference(text, 'text')
 const escapes = String.raw`\\+u00[0-9a-f]{2}`
 const slash = String.raw`\\*/`
-/** Matches the password in `://user:password@`. It can contain `@`, and also `/` unless it looks like `port/path`. */
+const withSlashes = String.raw`(?:[^\s"\\@:]|\\+/|${escapes})+`
+/** `host:port/path@` looks like a password that begins with digits and a slash. These signs show that it is a port. */
+const isPort = [
+  String.raw`(?<=(?:https?|wss?|oci):\\{0,8}/\\{0,8}/(?:[\w.-]{0,128}\.[\w-]{1,63}|localhost):|[)}]:)`,
+  String.raw`[^\s"@]{0,200}?(?:/@|[?&][\w.-]{1,40}=)`,
+  String.raw`\$[({]|%[sdv]|\{|\\{0,8}/\\{0,8}/`,
+].join('|')
+/** Matches the password in `://user:password@`. It can contain `@` or `/`. */
 const userInfo = new RegExp(
-  String.raw`(:${slash}${slash}[^\s"\\/:[]{0,128}:)((?!\d+[?#])(?:[^\s"\\/]|${escapes}){1,512}|(?!\d*[\\/?#]|[$%{])(?:[^\s"\\@:]|\\+/|${escapes}){1,512})(?=@(?!sha(?:256|512):)[\w[$%/{(])`,
+  String.raw`(:${slash}${slash}[^\s"\\/:[]{0,128}:)((?!\d+[?#])(?:[^\s"\\/]|${escapes})+|(?:(?!\d*[\\/?#]|[$%{])|(?!${isPort}))${withSlashes})(?=@(?!sha(?:256|512):)[\w[$%/{(])`,
   'g',
 )
 const parameter = (names: string) =>
   new RegExp(
-    String.raw`((?:[?&;]|\\u0026)(?:amp;)?(?:${names})=)(\{(?:[^"}]|\}\}){1,512}\}(?!\})|(?:[^\s"'\\&;<,]|<(?!\\*/)|,(?![\w.-]{1,40}=)|${slash}){1,512})`,
+    String.raw`((?:[?&;]|\\u0026)(?:amp;)?(?:${names})=)(\{(?:(?!=\{)[^"}]|\}\})+\}(?!\})|(?:[^\s"'\\&;<,]|<(?!\\*/)|,(?![\w.-]{1,40}=)|${slash})+)`,
     'gi',
   )
 const queryPassword = parameter(
@@ -212,24 +220,26 @@ const queryPassword = parameter(
 )
 /** The names are listed, because `page_token` and the like are positions in a list. */
 const queryToken = parameter('(?:(?:access|api|auth|bearer|id|private|refresh)[_-]?)?token|api[_-]?key|client_secret')
-/** No token starts like a variable, so this matches more than `notAPassword` can. */
+/** No token starts like a variable, so this matches more than `isNoPassword` does. */
 const notAToken = /^([$<{[:#*]|%.?[sv]$|[A-Z_]+$|(true|false|null|none|token|\d{1,3})$)/
 
 /** Matches a user name without a password, or in front of a redacted one. Other schemes have IDs in this place. */
-const httpUser = new RegExp(String.raw`(https?:${slash}${slash})([\w.~+=-]{14,512})(?=:?@|:\[redacted, )`, 'gi')
+const httpUser = new RegExp(String.raw`(https?:${slash}${slash})([\w.~+=-]{14,})(?=:?@|:\[redacted, )`, 'gi')
 
+/** Rejects an `@/` that starts a value, as in `alias:path=@/lib`. Bundlers and curl write paths that way. */
+const notAPathValue = String.raw`(?!(?=@\\*/)(?<=:[a-z][a-z_.-]{2,40}=|[:=(,]'))`
 const goHost = String.raw`\([\w.:$(){}[\]-]{2,260}\)${slash}`
 const goDatabase = String.raw`${slash}(?:\?|\$[({]?)?\w{2}(?![\w-]{0,64}(?:\.|${slash}))`
 /** The less an address has, the more text must precede it, because random bytes have `@/` too. */
 const beforeGoAddress = new RegExp(
   [
     String.raw`(?=@(?:tcp[46]?|unix)\()`,
-    String.raw`(?=@(?:${goHost}|${goDatabase}))${notAPathValue}(?<=[\w)}]{2}:[!-~]{3,512})`,
+    String.raw`(?=@(?:${goHost}|${goDatabase}))${notAPathValue}(?<=[\w)}]{2}:[!-~]{3,512}|[!-?A-~]{512})`,
     String.raw`(?=@${slash}(?![\w.-]{2}))${notAPathValue}(?<=[\w)}]{3}:[!-~]{6,512})`,
   ].join('|'),
 )
 /** Reads backward from `lastIndex` to the start of a word. Control characters separate the fields of protobuf. */
-const lastWord = /(?<=((?:\\{1,8}(?:\/|u00[0-9a-f]{2})|[!#-[\]-\uffff]){0,512}))/y
+const lastWord = /(?<=((?:\\{1,8}(?:\/|u00[0-9a-f]{2})|[!#-[\]-\uffff])*))/y
 /** The colon must not belong to a scheme, a port or a shell variable's default, and no variable may follow it. */
 const goPassword = new RegExp(
   String.raw`([\w)}]:)(?!(?<=\$\{\w{1,128}:)|${slash}${slash}|(?<=@\w{0,4}\(\S{1,260}:)\d+\)|\$[{(])(.+)`,
@@ -246,10 +256,10 @@ function redactGoPasswords(text: string, key: Uint8Array): string {
   return redacted.join('') + parts.at(-1)
 }
 
-const oraclePassword = /(jdbc:oracle:\w{1,10}:[^\s"\\/@]{1,128}\\*\/)([^\s@]{1,512})(?=@)/g
+const oraclePassword = /(jdbc:oracle:\w{1,10}:[^\s"\\/@]{1,128}\\*\/)([^\s@]{1,512}|(?:(?!jdbc:)[^\s@])+)(?=@)/g
 
 const replacePassword = (key: Uint8Array) => (match: string, before: string, password: string) =>
-  notAPassword.test(unescaped(password)) ? match : before + inlinePlaceholder(unescaped(password), key)
+  isNoPassword(unescaped(password)) ? match : before + inlinePlaceholder(unescaped(password), key)
 
 const replaceToken = (key: Uint8Array) => (match: string, before: string, token: string) =>
   notAToken.test(unescaped(token)) ? match : before + inlinePlaceholder(unescaped(token), key)
@@ -277,7 +287,7 @@ export const urlPasswords: TextPattern = {
         looksLikeToken(user) ? before + inlinePlaceholder(user, key) : match,
       )
       // A placeholder has spaces, and does not end its URL.
-      .replace(/:\\*\/\\*\/(?:\[redacted, \d+ B, fingerprint |[^\s"]){1,4096}/g, (url) =>
+      .replace(/:\\*\/\\*\/(?:\[redacted, \d+ B, fingerprint |[^\s"])+/g, (url) =>
         url.replace(queryPassword, replacePassword(key)).replace(queryToken, replaceToken(key)),
       )
     return redactGoPasswords(inUrls, key)
@@ -286,10 +296,10 @@ export const urlPasswords: TextPattern = {
 
 /** A parameter of a URL is left to `urlPasswords`. */
 const postgresqlOption =
-  /((?<![?&]|u0026)\b(?:ldapbindpasswd|radiussecrets?|\w*password|\w*secret_access_key|\w*_secret_key|\w*_access_key)=(?:\\+"|')?)((?<=["'])[^"'\\]{1,512}|[^\s"'\\]{1,512})/gi
+  /((?<![?&]|u0026)\b(?:ldapbindpasswd|radiussecrets?|\w*password|\w*secret_access_key|\w*_secret_key|\w*_access_key)=(?:\\+"|')?)((?<=["'])[^"'\\]+|[^\s"'\\]+)/gi
 
 const passwordFlag =
-  /((?<=[\s"])--[\w-]{0,40}(?:(?<!no-)password|passphrase|secret|token|(?:secret|access|account|cipher)-(?:key|pass))[ =]{1,8}(?:\\+"|')?)((?<=["'])[^"'\\]{1,512}|(?![-[])[^\s"'\\]{1,512})/gi
+  /((?<=[\s"])--[\w-]{0,40}(?:(?<!no-)password|passphrase|secret|token|(?:secret|access|account|cipher)-(?:key|pass))[ =]{1,8}(?:\\+"|')?)((?<=["'])[^"'\\]+|(?![-[])[^\s"'\\]+)/gi
 
 /** Passwords in `pg_hba` lines, connection strings and archive commands. */
 export const postgresqlPasswords: TextPattern = {

@@ -10,8 +10,9 @@ import { keyPrefixes } from '../decode/parseKey'
 import { matchesObjectType, matchesResource } from '../decode/typedResource'
 import { podTemplateCopies, statusCopies } from './copies'
 import { originFinder } from './copyOrigin'
-import { mayQuote } from './credentials'
+import { isRiskyName, mayBeCredential } from './credentials'
 import { type DefaultRule, defaultRules } from './defaultRules'
+import { isCredential } from './detect/values'
 import { pathsInCopy } from './pathsInCopy'
 import { type PathSegments, segmentsOf, segmentsOfName } from './redactPaths'
 import type { TextPattern } from './redactText'
@@ -191,8 +192,11 @@ function containsCredential(value: Uint8Array): boolean {
   const annotations = isJsonObject(metadata) && isJsonObject(metadata.annotations) ? metadata.annotations : {}
   const texts = Object.entries({ ...(isJsonObject(data) ? data : {}), '': annotations[lastApplied] })
   return (
-    texts.some(([name, text]) => typeof text === 'string' && !mayQuote(name, text)) ||
+    texts.some(
+      ([name, text]) =>
+        typeof text === 'string' && (isRiskyName(name) || isCredential(name, text, 'value') || mayBeCredential(text)),
+    ) ||
     // For binary entries, check only the names. Their base64 values would all look like random tokens.
-    (isJsonObject(binaryData) && Object.keys(binaryData).some((name) => !mayQuote(name, '')))
+    (isJsonObject(binaryData) && Object.keys(binaryData).some(isRiskyName))
   )
 }

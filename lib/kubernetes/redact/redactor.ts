@@ -55,8 +55,11 @@ export interface Redactor {
   redact(subject: KeySubject, value: Uint8Array): Redacted
   /** Removes what must never be recovered: Secrets, private keys, and what a rule names. */
   destroy(subject: KeySubject, value: Uint8Array): Redacted
-  /** Replaces what only looks like a credential or a Secret. The caller seals the original. Null if there is nothing. */
-  hideGuesses(subject: KeySubject, value: Uint8Array): Uint8Array | null
+  /**
+   * Replaces what only looks like a credential or a Secret. The caller seals the original. Null if there is nothing.
+   * What the stored version `previous` has sealed stays sealed.
+   */
+  hideGuesses(subject: KeySubject, value: Uint8Array, previous?: Uint8Array | null): Uint8Array | null
   /** Whether a rule selects this key by its prefix, resource or kind. Patterns for every value do not count. */
   covers(subject: KeySubject): boolean
   /** Like `covers`, but without the defaults and the profiles. */
@@ -69,6 +72,7 @@ export interface Redactor {
 export function redactorOf(
   { fingerprintKey, ...options }: RedactorOptions,
   profileRules: readonly DefaultRule[],
+  hasKnownLayout: (key: string, value: Uint8Array) => boolean,
 ): Redactor {
   const prefixes = keyPrefixes(options.prefixes)
   const rules = compileRules(options.redact ?? noRules, prefixes, profileRules)
@@ -97,7 +101,14 @@ export function redactorOf(
     return hidePossibleSecrets(bufferOf(byRule ?? value), subject.type, fingerprintKey) ?? byRule
   }
 
-  function hideGuesses(subject: KeySubject, stored: Uint8Array): Uint8Array | null {
+  /** The folders of a known application name its instances, such as a Patroni cluster `auth`, whose state must stay readable. */
+  function nameOfPlainKey(key: string, value: Uint8Array): string {
+    const name = nameOfKey(key)
+    const last = key.slice(key.lastIndexOf('/') + 1)
+    return name !== last && hasKnownLayout(key, value) ? last : name
+  }
+
+  function hideGuesses(subject: KeySubject, stored: Uint8Array, previous: Uint8Array | null = null): Uint8Array | null {
     const { type, isKubernetesKey, printable } = subject
     const value = bufferOf(asJsonIfCbor(stored) ?? stored)
     const hidden = hideDoubts(subject, value)
@@ -105,9 +116,9 @@ export function redactorOf(
       const text = plainText(value) ?? value.toString('latin1')
       return isPlaceholder(text) ? null : Buffer.from(placeholderOf(text, fingerprintKey))
     }
-    const name = isKubernetesKey || type !== null ? '' : nameOfKey(printable)
+    const name = isKubernetesKey || type !== null ? '' : nameOfPlainKey(printable, value)
     const { inValue } = type?.kind === 'CustomResourceDefinition' ? schemaHider : hider
-    return inValue(bufferOf(hidden ?? value), name) ?? hidden
+    return inValue(bufferOf(hidden ?? value), name, previous && bufferOf(previous)) ?? hidden
   }
 
   return {

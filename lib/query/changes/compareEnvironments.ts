@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { describeBetween } from '../../applications/betweenEnvironments'
 import type { AnswerOf, CompareItem, InputOf } from '../../contract'
-import { keyFieldsOf, prefixRange, textOfBytes } from '../../core/text/keyBytes'
+import { keyFieldsOf, prefixRange } from '../../core/text/keyBytes'
 import { timeOrNull } from '../../core/time/instant'
 import { releasePrefix } from '../../explain/rules/release'
 import { addCaveat, ofCluster } from '../../history/common/caveats'
@@ -186,9 +186,7 @@ async function itemOf(
   if (app !== undefined && !isUnknown && known !== null && !isOfApp(known, app)) return null
   const key = keys[pair.from === undefined ? 1 : 0]
   const named = before ?? after ?? parseKey(key, kubernetesPrefixesOf(scope, sides[0].cluster))
-  const described = isUnknown
-    ? unknownDifference
-    : describeBetween(textOfBytes(key) ?? '', sides, sideOf(before), sideOf(after))
+  const described = isUnknown ? unknownDifference : describeBetween(sides, sideOf(before), sideOf(after))
   if (described === null) return null
   return {
     ...keyFieldsOf(key),

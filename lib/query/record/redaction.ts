@@ -1,6 +1,6 @@
 import { nearestName } from '../../config/file/nearestName'
 import type { InputOf, RedactionRuleItem, ResponseOf } from '../../contract'
-import type { RedactionRule } from '../../core/cluster/redactionRule'
+import { defaultsInUse, type RedactionRule } from '../../core/cluster/redactionRule'
 import { pathText } from '../../core/json/jsonPath'
 import type { ResourceSelector } from '../../core/parse/selectors'
 import { bytesOfText, prefixRange } from '../../core/text/keyBytes'
@@ -28,9 +28,12 @@ export async function redactionOf(scope: Scope, cluster: ClusterRow): Promise<Re
   const known = rules.length === 0 ? [] : await scope.reader.resourcesOf(cluster)
   const items: RedactionRuleItem[] = []
   for (const rule of rules) items.push(await ruleItem(scope, cluster, rule, known, kubernetesPrefixes))
+  const sinceMs = await scope.reader.sealingSinceMs(cluster)
   return {
     disabledDefaults: [...(redact?.disabledDefaults ?? [])],
     credentialConfigMaps: redact?.credentialConfigMaps ?? false,
+    mayHaveEarlierCredentials:
+      defaultsInUse(redact).credentials && cluster.epochs.some(({ firstMs }) => firstMs !== null && firstMs < sinceMs),
     rules: items,
   }
 }

@@ -24,8 +24,8 @@ export interface PurgeOptions {
    * keys are skipped if this version has recorded them with all defaults, or has purged them.
    */
   readonly mayMatch?: ((key: Uint8Array, example: Uint8Array | null) => boolean) | undefined
-  /** Called at the end. Returns whether `replace` has removed all that the defaults find. */
-  readonly hasAppliedDefaults?: () => boolean
+  /** Called at the end. Returns the defaults of which `replace` has removed every finding. */
+  readonly appliedDefaults?: () => DefaultsInUse
   readonly onProgress?: (share: number) => void
   /** The new names of objects, by `idOfName`. A name stays if it is written again during the purge. */
   readonly renames?: ReadonlyMap<string, string>
@@ -75,4 +75,11 @@ export interface Purger {
   /** Deletes unused values and, on SQLite, rewrites the file. False if the write-ahead log could not be emptied. */
   erase(signal: AbortSignal): Promise<boolean>
   close(): Promise<void>
+}
+
+export interface DefaultsInUse {
+  /** Every default redaction is on. */
+  readonly defaults: boolean
+  /** The detector of credentials is on. */
+  readonly credentials: boolean
 }

@@ -15,6 +15,7 @@ export interface KeyVersion {
   readonly fingerprint: Uint8Array | null
   /** 0n without a lease. */
   readonly leaseId: bigint
+  readonly isSealed?: true
 }
 
 export interface FoundKey {

@@ -7,6 +7,6 @@ export interface SealReader {
   sealKeyIds(cluster: ClusterRef): Promise<number[]>
   /** The ID of the key under which a collector last sealed. Null if none has run. */
   lastSealKey(): Promise<number | null>
-  /** When a collector first sealed. Earlier changes can have credentials in clear text. Null if none has run. */
-  sealingSinceMs(): Promise<number | null>
+  /** Changes before this time can have credentials in clear text that are now recognized. It can be 0 or Infinity. */
+  sealingSinceMs(cluster: ClusterRef): Promise<number>
 }

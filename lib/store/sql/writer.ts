@@ -229,8 +229,8 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
     },
     noteFingerprintKey: async (check) => noteKeyCheck(statements, write, check),
     noteLostFingerprintKey: async () => noteLostKey(statements, write),
-    noteSealKey: async (id) => noteSealKey(statements, write, id, clock.nowMs()),
-    noteDefaults: async (cluster, areAllOn) => write(() => noteDefaults(statements, cluster.id, areAllOn)),
+    noteSealKey: async (id) => noteSealKey(statements, write, id),
+    noteDefaults: async (cluster, inUse) => write(() => noteDefaults(statements, cluster.id, inUse)),
     renewSeals: (cluster, secretKeys) => renewSeals(statements, write, cluster, secretKeys),
     async heartbeatCollector(owner, ttlMs, nowMs, listId = '') {
       if (db.engine === 'sqlite') return 1

@@ -7,7 +7,7 @@ const open = (readCluster) =>
     {
       cluster: readCluster,
       firstFingerprintKey: async () => null,
-      sealingSinceMs: async () => null,
+      sealingSinceMs: async () => Number.POSITIVE_INFINITY,
       valueWritten: async () => Buffer.from('a'),
     },
     [],

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import { plainUpdate } from '@/lib/applications/plainSummary'
+import { stored } from '../../support/redactedText'
 
 it.each([
   ['limit: 10\na: b\n', 'limit: 99\na: b\n', 'limit 10 → 99'],
@@ -21,5 +22,5 @@ it.each([
   ['db = {pw="hunter1"}\n', 'db = {pw="hunter2"}\n', 'db changed'],
   ['aHVudGVyMQ==\n', 'aHVudGVyMg==\n', '1 line changed'],
 ])('summarizes the change from %j to %j', (before, after, summary) => {
-  expect(plainUpdate('/app/config', Buffer.from(before), Buffer.from(after)).summary).toBe(summary)
+  expect(plainUpdate(stored(before), stored(after)).summary).toBe(summary)
 })

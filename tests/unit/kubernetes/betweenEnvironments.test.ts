@@ -38,8 +38,6 @@ describe('describeBetween', () => {
       'made by its owner in east, written by people in west',
     ],
   ])('%s', (_, before, after, summary) => {
-    expect(
-      describeBetween('/registry/configmaps/shop/x', [{ name: 'east' }, { name: 'west' }], before, after)?.summary,
-    ).toBe(summary)
+    expect(describeBetween([{ name: 'east' }, { name: 'west' }], before, after)?.summary).toBe(summary)
   })
 })

@@ -59,7 +59,7 @@ describe('default rules', () => {
     ['/app/d', 'The key starts with -----BEGIN PRIVATE KEY----- and ends with -----END PRIVATE KEY-----.'],
     ['/app/e', pemOf('', 'CERTIFICATE')],
     ['/app/f', Buffer.from(pemOf('', 'CERTIFICATE')).toString('base64')],
-    ['/app/routes/1', { key: 'a', salt: 'b' }],
+    ['/app/routes/1', { key: 'remote_addr', iv: 'b' }],
     ['/apisix/routes/', 'init_dir'],
     [
       '/apisix/routes/1',

@@ -9,17 +9,7 @@ import { credentialForms, fileForms, marker, textForms } from '../../support/gen
 import { protobufOf } from '../../support/generators/plantedCredentials'
 import { seededRandom } from '../../support/generators/seededRandom'
 import { readRecordedHistory } from '../../support/history/recordedHistory'
-
-const fingerprintKey = Buffer.alloc(32, 7)
-const redactor = createRedactor({ prefixes: [], fingerprintKey })
-const placeholder = /\[redacted, \d+ B, fingerprint [0-9a-f]{16}\]|redacted, \d+ B, fingerprint [0-9a-f]{16}/g
-
-function stored(value: string | object, key = '/app/a', by = redactor): Buffer {
-  const bytes = Buffer.from(typeof value === 'string' || value instanceof Uint8Array ? value : JSON.stringify(value))
-  return Buffer.from(by.redact(by.subjectOf(Buffer.from(key), bytes), bytes) ?? bytes)
-}
-/** Shows each placeholder as `%`. */
-const shown = (...input: Parameters<typeof stored>) => String(stored(...input)).replace(placeholder, '%')
+import { fingerprintKey, redactor, shown, stored } from '../../support/redactedText'
 
 describe('a recognized credential', () => {
   it.each(textForms)('is the only part of %j that is replaced, also as a string in JSON', (form) => {
@@ -193,31 +183,4 @@ it('replaces exactly the planted values of random YAML and JSON, and nothing on 
       expect(stored(stored(text))).toEqual(stored(text))
     }
   }
-})
-
-it.each([
-  'pass',
-  'password=',
-  'password: |\n ',
-  '"token":"',
-  'mysql ',
-  'curl -u ',
-  'api_keys:\n- ',
-  'eyJ',
-  'sk-',
-  '{"a":',
-  'Bearer ',
-  '--token ',
-  'token="',
-  '.pgpass "a:1:b:',
-  `userlist '"a" """`,
-])('takes linear time on a megabyte of %j', (unit) => {
-  // The time of the process would include its garbage collector, whose work depends on the earlier tests.
-  const costOf = (bytes: number) => {
-    const [text, cpu] = [unit.repeat(bytes / unit.length), process.threadCpuUsage()]
-    stored(text)
-    return process.threadCpuUsage(cpu).user
-  }
-  // Quadratic time would take 64 times as long.
-  expect(costOf(1_000_000)).toBeLessThan(30 * Math.max(costOf(125_000), 20_000))
 })

@@ -97,9 +97,11 @@ const notAPassword =
   /^(\$[A-Z_][A-Z0-9_]*|\$\{.*\}|\$\(.*\)|\{\{.*|\{\w*\}|%.?[sv]|<.*>|\[.*|\*+|pass|passwd|password|pwd)$/
 const escapes = String.raw`\\+u00[0-9a-f]{2}`
 const slash = String.raw`\\*/`
-/** Matches the password in `://user:password@`. It can contain `@`, and also `/` unless it looks like `port/path`. */
+/** A path that ends with `/@`, a query, a template, or a second scheme. The texts have no host with a port. */
+const isPort = String.raw`[^\s"@]*(?:/@|[?&][\w.-]+=)|\$[({]|%[sdv]|\{|${slash}${slash}`
+/** Matches the password in `://user:password@`. It can contain `@` or `/`. */
 const userInfo = new RegExp(
-  String.raw`(:${slash}${slash}[^\s"\\/:[]{0,128}:)((?!\d+[?#])(?:[^\s"\\/]|${escapes}){1,512}|(?!\d*[\\/?#]|[$%{])(?:[^\s"\\@:]|${slash}|${escapes}){1,512})(?=@(?!sha(?:256|512):)[\w[$%/{(])`,
+  String.raw`(:${slash}${slash}[^\s"\\/:[]{0,128}:)((?!\d+[?#])(?:[^\s"\\/]|${escapes})+|(?!(?=\d*[\\/?#]|[$%{])(?:${isPort}))(?:[^\s"\\@:]|${slash}|${escapes})+)(?=@(?!sha(?:256|512):)[\w[$%/{(])`,
   'g',
 )
 const queryPassword = new RegExp(

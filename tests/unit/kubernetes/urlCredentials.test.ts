@@ -2,7 +2,8 @@
 
 import { expect, it } from 'vitest'
 import { createRedactor } from '@/lib/applications'
-import { looksLikeToken, mayQuote } from '@/lib/kubernetes/redact/credentials'
+import { mayBeCredential } from '@/lib/kubernetes/redact/credentials'
+import { looksLikeToken } from '@/lib/kubernetes/redact/detect/tokenFormats'
 import { protobufOf } from '../../support/generators/plantedCredentials'
 import { seededRandom } from '../../support/generators/seededRandom'
 
@@ -126,7 +127,7 @@ it.each([
   ['shop:cGVhcnM=@/shop', false],
   ['shop:pear=@(db:3306)/shop', false],
 ])('takes %s for a value without a credential: %s', (text, expected) => {
-  expect(mayQuote('address', text)).toBe(expected)
+  expect(!mayBeCredential(text)).toBe(expected)
 })
 
 it.each([

@@ -5,11 +5,12 @@ import { createRecordingDescriber } from '@/lib/collector/ingest/recordingDescri
 import { redactOf } from '@/lib/config/clusters/redactSettings'
 import { endpoints } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
+import { fingerprintOf } from '@/lib/kubernetes/redact/fingerprint'
 import { maskedReader } from '@/lib/redaction/maskedReader'
 import { sealOpener } from '@/lib/redaction/sealOpener'
 import { purgeHistory } from '@/lib/runtime/purgeHistory'
 import { openOperatorWriter } from '@/lib/store'
-import { sealKeyId } from '@/lib/store/value/seal'
+import { createSeals, sealKeyId } from '@/lib/store/value/seal'
 import { createDeriver } from '@/lib/workloads/deriver'
 import { openTables } from '../../support/history/databaseTables'
 import { testDatabase } from './testDatabase'
@@ -21,6 +22,8 @@ export interface Installation {
   readonly fingerprintKey?: Uint8Array
   readonly secretKeys?: readonly Uint8Array[]
   readonly redact?: object
+  /** What release 2.0 has stored for each of the next writes. */
+  readonly storedBefore?: { summary: string; stored: string }[]
 }
 
 /** Release 1.6 stored what this detector finds in clear text. */
@@ -34,13 +37,29 @@ export async function sealedHistory(first: Installation = {}) {
   const tables = openTables(databaseUrl)
   onTestFinished(() => operator.close().then(tables.close))
   const live = new Map<string, { createRevision: bigint; version: bigint }>()
+  const logged: string[] = []
   let revision = 1n
 
-  async function start({ fingerprintKey = keyOf(1), secretKeys = [keyOf(2)], redact: typed }: Installation) {
+  async function start({
+    fingerprintKey = keyOf(1),
+    secretKeys = [keyOf(2)],
+    redact: typed,
+    storedBefore,
+  }: Installation) {
     const redact = redactOf({ redact: typed }, String)
     const options = { prefixes: ['/registry'], redact, fingerprintKey, secretKey: secretKeys[0] ?? keyOf(9) }
     await writer.noteSealKey(sealKeyId(options.secretKey))
-    const changes = createChangeWriter(writer, await createRecordingDescriber(writer, cluster, options))
+    const describer = await createRecordingDescriber(writer, cluster, options, (line) => logged.push(line))
+    if (storedBefore !== undefined) tables.run("DELETE FROM upkeep WHERE name LIKE '% of cluster %'")
+    function describeAsBefore(change) {
+      const { summary, stored } = storedBefore.shift()
+      const value = Buffer.from(stored, 'latin1')
+      const isSealed = !value.equals(change.value)
+      const seal = isSealed ? createSeals([options.secretKey], cluster.id).seal(value, change.value) : undefined
+      const fingerprint = isSealed ? fingerprintOf(fingerprintKey, change.value, null) : null
+      return { ...describer.describe(change), summary, value, seal, fingerprint }
+    }
+    const changes = createChangeWriter(writer, storedBefore ? { ...describer, describe: describeAsBefore } : describer)
     const clusters = [{ name: 'prod', kubernetesPrefixes: ['/registry'], redact }]
     return { changes, clusters, fingerprintKey, secretKeys }
   }
@@ -65,6 +84,7 @@ export async function sealedHistory(first: Installation = {}) {
   return {
     ...database,
     tables,
+    logged,
     request,
     async restart(next: Installation) {
       running = await start(next)

@@ -163,7 +163,7 @@ describe('a credential that an earlier release stored', () => {
       }
     }
     for (const mode of ['fast', 'slow']) await history.put('/app/mode', mode)
-    history.tables.run("DELETE FROM upkeep WHERE name = 'sealing since'")
+    history.tables.run("DELETE FROM upkeep WHERE name LIKE 'credentials of cluster %'")
     await history.restart({})
     const leaks = (rows) => rows.map(({ summary }) => summary).filter((text) => text?.includes(marker))
     const stored = () => history.reader.changes(history.cluster, {}, { order: 'asc', limit: 9999, after: null })

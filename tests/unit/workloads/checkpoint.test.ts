@@ -137,5 +137,5 @@ it('has a new factsVersion whenever the facts of the recorded objects change', (
   expect(new Set(facts.map(({ kind }) => kind)).size).toBeGreaterThan(8)
   const digest = createHash('sha256').update(JSON.stringify(facts)).digest('hex').slice(0, 12)
   // If the digest changes, raise `factsVersion` too. An upgrade would otherwise load facts in the old form.
-  expect(`${factsVersion} ${digest}`).toBe('4 65be6623cd6f')
+  expect(`${factsVersion} ${digest}`).toBe('5 65be6623cd6f')
 })

@@ -7,8 +7,13 @@ export interface Field {
   readonly parent: string
   /** Whether the object that has the field is an element of a list. */
   readonly isInElement?: boolean
-  /** The preceding element of a list, which can be a flag. */
-  readonly previous: string
+  /** Whether `name` is the user's choice, as for a variable, and not a part of a schema. */
+  readonly isLabelled?: boolean
+  /** The name of the nearest object or list around `parent` that has a hint. */
+  readonly outer?: string
+  readonly isNumber?: boolean
+  /** The preceding elements of a list, from the first that has a hint. Those of `args` follow those of `command`. */
+  readonly previous: readonly string[]
 }
 
 /** Returns the text with placeholders for its credentials. */
@@ -17,6 +22,10 @@ export type Hide = (text: string, field: Field) => string
 /** The sorted offsets at which a credential or its name can be. A string without one is not even decoded. */
 export class Hints {
   constructor(private readonly offsets: readonly number[]) {}
+
+  get isEmpty(): boolean {
+    return this.offsets.length === 0
+  }
 
   areWithin(start: number, end: number): boolean {
     let [low, high] = [0, this.offsets.length]

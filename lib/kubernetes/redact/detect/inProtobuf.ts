@@ -21,6 +21,7 @@ type MessageType = readonly (FieldType | undefined)[]
 
 /** The type of a map's entries is this prefix, followed by the type of its values. */
 const entryOf = 'entry of '
+const mapKey: FieldType = { name: 'key', isList: false, type: 'string' }
 const messageTypes = new Map<string, MessageType>()
 
 function messageType(message: string): MessageType {
@@ -28,7 +29,7 @@ function messageType(message: string): MessageType {
   if (known !== undefined) return known
   const fields: (FieldType | undefined)[] = []
   if (message.startsWith(entryOf)) {
-    fields[1] = { name: 'key', isList: false, type: 'string' }
+    fields[1] = mapKey
     fields[2] = { name: 'value', isList: false, type: message.slice(entryOf.length) }
   } else if (wellKnown[message] === undefined) {
     for (const [name, { id, type, rule, keyType }] of Object.entries(fieldsOf(message) ?? {})) {
@@ -55,8 +56,9 @@ export function hideInProtobuf(bytes: Buffer, hints: Hints, hide: Hide): Buffer 
     if (depth > maxDepth) throw new ProtobufError('nested too deeply')
     const cursor = new WireCursor(bytes, from, true)
     const edits: Edit[] = []
-    /** The preceding field, if it is a string with a hint. The API server writes `name` or `key` right before `value`. */
+    /** The preceding field, if it is a string that was read. The API server writes `name` or `key` right before `value`. */
     let before: { field: FieldType; text: string } | null = null
+    let previous: string[] = []
     while (cursor.at < to) {
       const tag = cursor.varint32()
       if ((tag & 7) !== 2) {
@@ -71,15 +73,18 @@ export function hideInProtobuf(bytes: Buffer, hints: Hints, hide: Hide): Buffer 
       const field = fields[tag >>> 3]
       const hasHint = hints.areWithin(start, end)
       const label = field?.name === 'value' && before !== null && isLabel(before.field) ? before.text : null
-      const previous = field?.isList && before?.field === field ? before.text : ''
+      if (previous.length > 0 && !continuesList(before?.field, field)) previous = []
       before = null
-      if (!hasHint && label === null && previous === '') continue
+      if (!hasHint && label === null && previous.length === 0) continue
       let content: Buffer | null = null
       if (field?.type === 'string') {
         const text = bytes.toString('utf8', start, end)
-        const hidden = hide(text, { name: label ?? field.name, parent: own, previous })
+        // In JSON, the key of a map's entry is no value of a field.
+        const name = field.name === 'key' && fields[1] === mapKey ? '' : field.name
+        const hidden = hide(text, { name: label ?? name, isLabelled: label !== null, parent: own, previous })
         if (hidden !== text) content = Buffer.from(hidden)
-        if (hasHint) before = { field, text }
+        if (field.isList) previous.push(text)
+        if (hasHint || field.isList) before = { field, text }
       } else if (field?.name !== 'fieldsV1') {
         const inner = field === undefined ? [] : messageType(field.type)
         if (field === undefined || inner.length === 0) throw new NotAString()
@@ -104,6 +109,9 @@ export function hideInProtobuf(bytes: Buffer, hints: Hints, hide: Hide): Buffer 
     throw error
   }
 }
+
+const continuesList = (before: FieldType | undefined, field: FieldType | undefined) =>
+  before === field || (before?.name === 'command' && field?.name === 'args')
 
 const isLabel = ({ name }: FieldType) => name === 'name' || name === 'key'
 

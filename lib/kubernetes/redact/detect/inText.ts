@@ -1,44 +1,21 @@
-import { looksLikeToken } from '../credentials'
+import { passwordsInCommands, wordGap } from './commands'
 import type { Span } from './field'
-import { isCollection, isCredential, kindOfName, nameHints } from './names'
+import { credentialsInYamlGroups } from './inYamlGroups'
+import { isCollection, nameHints, Suspicion, suspicionOf } from './names'
 import { passwordsInFile } from './passwordFiles'
+import { isWords, looksRandom } from './randomText'
+import { tokensInText } from './tokenFormats'
+import { isCredential } from './values'
 
 /**
  * Finds credentials in files, command lines and connection strings: well-known token formats, and the value after a
- * credential's name. The text is untrusted, so every step is bounded or moves forward.
+ * suspect name. The text is untrusted, so every step is bounded or moves forward.
  */
 
-const maxValue = 8192
+/** A cleared value can contain further names and values. Once these have read the text this often, none is cleared. */
+const maxReadings = 4
 
-/** Every match of `formats` contains one of these. */
-export const formatHints = [
-  ...'eyJ AKIA ASIA ghp_ gho_ ghu_ ghs_ ghr_ github_pat_ glpat- gldt- glptt- glrt- sk- sk_ rk_ hvs. hvs_ hvs-'.split(
-    ' ',
-  ),
-  ...'xoxa- xoxb- xoxp- xoxr- xoxs- hooks.slack /webhooks mysql redis-cli'.split(' '),
-  ...['Bearer ', 'Basic ', 'curl ', 'IDENTIFIED ', 'stats auth'],
-]
-
-/** A word of a command line, without its quotes, unless it has a variable. */
-const argument = String.raw`["']?((?<=')[^'$\n]+|(?<=")[^"$\n]+|(?<!["'])[^\s$"'[][^\s"']*)`
-
-/** Each alternative has one group, which ends the match and is the credential. */
-const formats = new RegExp(
-  [
-    String.raw`(?<![\w-])(eyJ[\w-]{8,}\.[\w-]{2,}(?:\.[\w-]+)?)`,
-    String.raw`\b((?:AKIA|ASIA)[A-Z\d]{12,}\b|(?:gh[pousr]_|github_pat_|gl(?:pat|dt|ptt|rt)-|xox[abprs]-|[sr]k_(?:live|test)_)[\w-]{10,})`,
-    // Names such as `sk-learn-server` have these prefixes too, but no capitals and no long random part.
-    String.raw`(?<![\w-])((?:sk[-_]|hvs[._-])(?=[\w-]{0,200}?(?:[A-Z]|[a-z\d]{20}))[\w-]{10,})`,
-    String.raw`hooks\.slack\.com/services/([\w/]{10,})`,
-    String.raw`\b(?:Bearer|Basic) ((?=[\w+/.-]{0,200}?(?:[\d=]|[a-z][A-Z]\w?[A-Z]))[\w+/=.~-]{12,})`,
-    String.raw`discord\w{0,3}\.com/api/webhooks/\d{1,30}/([\w-]{10,})`,
-    String.raw`(?:\bmysql\w* [^\n]{0,200}?(?<= )-p|\bredis-cli [^\n]{0,200}?(?<= )-a |\bIDENTIFIED (?:WITH \w{1,40} )?BY (?=["']))${argument}`,
-    String.raw`(?:\bcurl [^\n]{0,200}?(?<= )(?:-u|--user) ["']?|\bstats auth )[\w.@-]{1,100}:([^\s$"'[{<][^\s"']*)`,
-  ].join('|'),
-  'g',
-)
-
-const nameHint = new RegExp(nameHints.join('|').replaceAll('.', '\\.'), 'gi')
+const nameHint = new RegExp(nameHints.join('|'), 'gi')
 const nameStart = /(?<=([\w.-]{0,100}))/y
 const nameEnd = /[\w.-]{0,100}/y
 
@@ -47,24 +24,41 @@ const nameEnd = /[\w.-]{0,100}/y
  * is punctuation.
  */
 export function credentialsInText(text: string, isProse: boolean, fileName = ''): Span[] {
-  const spans = passwordsInFile(fileName, text)
-  for (const match of text.matchAll(formats)) {
-    const [found = ''] = match.slice(1).filter((group) => group !== undefined)
-    const end = match.index + match[0].length
-    if (!found.startsWith('[redacted, ')) spans.push([end - found.length, end])
-  }
+  const spans = [
+    ...passwordsInFile(fileName, text),
+    ...tokensInText(text),
+    ...passwordsInCommands(text),
+    ...credentialsInYamlGroups(text),
+  ]
+  let allowance = maxReadings * text.length
   nameHint.lastIndex = 0
   for (let hint = nameHint.exec(text); hint !== null; hint = nameHint.exec(text)) {
     const start = hint.index - (matchAt(nameStart, text, hint.index)?.[1]?.length ?? 0)
     const end = hint.index + (matchAt(nameEnd, text, hint.index)?.[0].length ?? 0)
     const name = text.slice(start, end)
-    const value = kindOfName(name) === null ? null : valueAfter(text, [start, end], isProse)
-    const isFound = value !== null && isCredential(name, text.slice(...value))
-    if (isFound) spans.push(value)
-    nameHint.lastIndex = isFound ? value[1] : end
+    const span = suspicionOf(name) === Suspicion.none ? null : valueAfter(text, [start, end], isProse)
+    const value = span === null ? '' : text.slice(...span)
+    allowance -= value.length
+    const isFound =
+      span !== null && value !== '' && (allowance < 0 || (isValue(text, span) && isCredential(name, value, 'text')))
+    if (isFound) spans.push(span)
+    nameHint.lastIndex = isFound ? span[1] : end
   }
   return merged(spans)
 }
+
+const expression =
+  /^[A-Za-z_][\w.]*(?:[([]["']|\([\w., =]*\)|\($)|^(?:self|this|args|os|process|config|request)\.[\w.]+$/
+
+/** Rejects the start of a placeholder, a call or an index in a script, and a flag after a flag. */
+function isValue(text: string, [start, end]: Span): boolean {
+  const value = text.slice(start, end)
+  if (value.endsWith('[redacted') || value.endsWith('[redacted,') || isFlag(value)) return false
+  return /["']/.test(text[start - 1] ?? '') || !expression.test(value) || looksRandom(value)
+}
+
+/** A password can begin with a hyphen too. */
+export const isFlag = (word: string): boolean => /^--?[A-Za-z]|^--?$/.test(word) && isWords(word.split('=', 1)[0] ?? '')
 
 function merged(spans: Span[]): Span[] {
   const result: Span[] = []
@@ -86,7 +80,14 @@ const entryStart = /(?<=[{,;(] ?|["'])/y
 const variableName = /(?<=\b(?:name|key)\\{0,8}["']?: {0,8}\\{0,8}["']?)/iy
 
 /** How a value follows its name. A form gives the text between the two, and where the name must stand. */
-const forms: readonly { readonly between: RegExp; readonly after?: RegExp; readonly inProse?: true }[] = [
+interface Form {
+  readonly between: RegExp
+  readonly after?: RegExp
+  readonly inProse?: true
+  readonly isXml?: true
+}
+
+const forms: readonly Form[] = [
   // password=x
   { between: /=(?![=~>\s])/y, inProse: true },
   // "password": "x", and password = "x"
@@ -103,20 +104,21 @@ const forms: readonly { readonly between: RegExp; readonly after?: RegExp; reado
   // define('PASSWORD', 'x'), and <add key="password" value="x"/>
   { between: /["'], ?(?=["'])/y, after: /(?<=\w\( ?["'])/y },
   { between: /["'] {1,8}value=(?=["'])/y, after: /(?<=\b(?:name|key)=["'])/y },
+  // <name>password</name><value>x</value>, and <entry key="password">x</entry>
+  { between: /<\/(?:name|key)>\s{0,200}<(?:value|string)>/y, after: /(?<=<(?:name|key)>)/y, isXml: true },
+  { between: /["']>/y, after: /(?<=\b(?:name|key)=["'])/y, isXml: true },
   // PASSWORD 'x' in SQL
   { between: /(?<=password) {1,8}(?=')/iy, after: /(?<=\b(?:WITH|LOGIN|ENCRYPTED) )/iy },
   // The default of a shell variable.
   { between: /:[-=]/y, after: /(?<=\$\{)/y, inProse: true },
   // A header in nginx, and a line of .netrc.
   { between: / {1,80}/y, after: /(?<=_header {1,8}|\bmachine \S{1,200} login \S{1,100} )/y },
-  // --password x
+  // --password x, also in a list
   {
-    between:
-      /(?<=(?:^|\s)--?[\w.-]{3,100})(?:[ \t]{1,8}|[ \t]{1,8}\\\n[ \t]{0,80})(?![-|&>;\\]|(?:is|was|must|and|or|flag|option) )/y,
+    between: new RegExp(String.raw`${wordGap}(?![|&>;\\]\s|[|&>;\\]{2}|-\s|(?:is|was|must|and|or|flag|option) )`, 'y'),
+    after: /(?<=^|[\s,]|[\s,[{]\\{0,8}["']|\[)--?\w/y,
     inProse: true,
   },
-  // The same in a YAML list.
-  { between: /(?<=- ["']?--[\w.-]{3,100})["']?\r?\n[ \t]{0,80}- (?!["']?-)/y },
   // requirepass x
   {
     between:
@@ -126,7 +128,7 @@ const forms: readonly { readonly between: RegExp; readonly after?: RegExp; reado
 ]
 
 const scheme = /(?:Bearer|Basic|Token) /y
-const element = new RegExp(`>([^<\\n]{1,${maxValue}})</`, 'y')
+const element = /([^<\n]+)<\//y
 /** The words of a YAML list, which become one placeholder. */
 const item = String.raw`[^\s#$[{]\S{0,500}(?<!:)(?=\r?\n|$)`
 const items = new RegExp(String.raw`:\r?\n( {0,80})- (${item}(?:\r?\n\1- ${item}){0,200})`, 'y')
@@ -135,13 +137,15 @@ function valueAfter(text: string, [start, end]: Span, isProse: boolean): Span | 
   const name = text.slice(start, end)
   const list = isCollection(name) ? matchAt(items, text, end) : null
   if (list !== null) return spanOf(list, 0)
-  if (text[start - 1] === '<') return spanOf(matchAt(element, text, end), 2)
-  for (const { between, after, inProse } of forms) {
+  if (text[start - 1] === '<') return text[end] === '>' ? spanOf(matchAt(element, text, end + 1), 2) : null
+  for (const { between, after, inProse, isXml } of forms) {
     const gap = isProse && !inProse ? null : matchAt(between, text, end)
     if (gap === null || (after !== undefined && matchAt(after, text, start) === null)) continue
+    if (isXml) return spanOf(matchAt(element, text, end + gap[0].length), 2)
     // A shell ends `PASSWORD=x` at the first space. Other files continue a value to the end of its line.
     const fillsLine =
-      after === variableName || (matchAt(lineStart, text, start) !== null && !/^[A-Z\d_]+=$/.test(name + gap[0]))
+      (after === variableName && gap[0].includes('\n')) ||
+      (matchAt(lineStart, text, start) !== null && !/^[A-Z\d_]+=$/.test(name + gap[0]))
     const at = end + gap[0].length
     return valueAt(
       text,
@@ -152,30 +156,33 @@ function valueAfter(text: string, [start, end]: Span, isProse: boolean): Span | 
   return null
 }
 
-const quoted = new RegExp(
-  String.raw`"((?:[^"\\\n]|\\.){0,${maxValue}})"|'((?:[^'\n]|''){0,${maxValue}})'|\\"([^"\n]{0,${maxValue}}?)\\"`,
-  'y',
-)
+const quoted = /"([^"\\\n]*(?:\\.[^"\\\n]*)*)"|'([^'\n]*(?:''[^'\n]*)*)'|\\"([^"\n]*?)\\"/y
 /** A YAML block scalar. Its lines are indented at least as much as the first. */
-const block = /[|>][+-]?[ \t]{0,8}\r?\n( {1,80})(\S[^\n]*(?:\n\1[^\n]*){0,200})/y
+const block = /[|>][+-]?[ \t]{0,8}\r?\n( {1,80})(?![[{]|[^\n]*: )(\S[^\n]*(?:\n\1[^\n]*)*)/y
 /** A word ends at a closing quote, and before the next setting of a connection string. */
-const word = String.raw`(?:(?!\\*["'](?![\w!@#$%^&*+=-])|[;&,](?:[\w .-]{1,30}=|\s|$))\S){1,${maxValue}}`
-const oneWord = new RegExp(word, 'y')
-const restOfLine = new RegExp(String.raw`${word}(?:,?[ \t]{1,8}(?![#|&\\-]|//|[\w.-]{1,60}[=:])${word}){0,40}`, 'y')
-/** A reference that has spaces, a call or index in a script, a nested structure, or a YAML anchor, alias or tag. */
-const notAValue = /\$?\{[{ "']|\$[({]|`|\[redacted, |[[{](?:\s|$|["'\]}])|[&*][a-z_-]+(?:\s|$)|![A-Za-z]+ |#(?:\s|$)/y
-const expression =
-  /^[A-Za-z_][\w.]*(?:[([]["']|\([\w., =]*\)|\($)|^(?:self|this|args|os|process|config|request)\.[\w.]+$/
+const wordEnd = /\s|\\{0,8}["'](?![\w!@#$%^&*+=-])|[;&,](?:[\w .-]{1,30}=|\s|$)|$/g
+const beforeNextWord = /,?[ \t]{1,8}(?![#|&\\-]|\/\/|[\w.-]{1,60}[=:])/y
+const maxWords = 40
+/** A reference that has spaces, a nested structure, an array of a shell, or a YAML block, anchor, alias or tag. */
+const notAValue =
+  /\$?\{[{ "']|\$[({]|`|\[redacted, |[[{](?:\s|$|["'\]}])|\([\s)"'-]|[|>][+-]?(?:\s|$)|[&*][a-z_-]+(?:\s|$)|![A-Za-z]+ |#(?:\s|$)/y
 
 function valueAt(text: string, at: number, fillsLine: boolean): Span | null {
   const inQuotes = matchAt(quoted, text, at)
   if (inQuotes !== null) return spanOf(inQuotes, text[at] === '\\' ? 2 : 1)
   const lines = matchAt(block, text, at)
-  if (lines !== null) return /^[[{]|: /.test(lines[2] ?? '') ? null : spanOf(lines, 0)
+  if (lines !== null) return spanOf(lines, 0)
   if (matchAt(notAValue, text, at) !== null) return null
-  const [found = ''] = matchAt(fillsLine ? restOfLine : oneWord, text, at) ?? []
-  const value = found.replace(found.includes('{') || found.includes('(') ? /$/ : /[})]{1,8}$/, '')
-  return value === '' || (expression.test(value) && !looksLikeToken(value)) ? null : [at, at + value.length]
+  const endOfWord = (start: number) => matchAt(wordEnd, text, start)?.index ?? start
+  let end = endOfWord(at)
+  for (let words = 0; fillsLine && end > at && words < maxWords; words++) {
+    const start = end + (matchAt(beforeNextWord, text, end)?.[0].length ?? 0)
+    const next = start === end ? start : endOfWord(start)
+    if (next === start) break
+    end = next
+  }
+  const found = text.slice(at, end)
+  return [at, /[{(]/.test(found) ? end : at + found.replace(/[})][\]})]{0,8}$/, '').length]
 }
 
 /** The span of a match's last group, which is followed by `closing` characters. */

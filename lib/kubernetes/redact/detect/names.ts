@@ -1,134 +1,113 @@
 import { createBoundedCache } from '../../../core/boundedCache'
-import { looksLikeToken } from '../credentials'
-import { hasPlaceholder } from '../placeholder'
 
-/**
- * Decides from a name and its value whether the value is a credential. A wrong guess is only sealed, while a miss is
- * stored in clear text, so a name counts unless something shows that it is a setting or a reference.
- */
+/** Decides how strongly a name suggests a credential. `values.ts` decides whether the value clears it (ADR 0101). */
 
-/** Every name that {@link kindOfName} accepts contains one of these, in any case. */
-export const nameHints = [
-  ...'pass pw secret token credential auth salt cookie honeycomb'.split(' '),
-  ...'api access account private encryption signing license master - _ .'.split(' ').map((word) => `${word}key`),
-]
+/** A name is suspect if it contains one of these, in any case. */
+export const nameHints =
+  'pass pw psw secret token cred key auth salt pepper cookie session signature licen webhook dsn honeycomb'.split(' ')
 
-/** These patterns read a name as lowercase words, separated by spaces. */
-const credentialWord =
-  '(?:(?:pass(?:word|wd|phrase)|secret|token|credential|(?:api|access|account|auth|private|encryption|signing|license|master|secret) ?key)s?\\d*|\\b(?:pass|pwd?)\\d*|(?:require|db|pg)pass|masterauth|honeycomb team|erlang cookie|(?:redis|rediscli|neo4j) auth|^authorization)'
-const hasCredentialWord = new RegExp(`${credentialWord}\\b`)
-const endsWithCredentialWord = new RegExp(`${credentialWord}$`)
-const anyOf = (words: string) => words.trim().split(/\s+/).join('|')
+/** From the weakest to the strongest. The stronger the suspicion, the fewer kinds of values clear it. */
+export const Suspicion = {
+  none: 0,
+  /** The name is about something else, as in `TOKEN_ISSUER` and `KEYCLOAK_USER`. */
+  mention: 1,
+  /** It is often that of a setting, as in `JOIN_KEY` and `auth`. */
+  doubtful: 2,
+  /** A credential's word has an unknown word after it, as in `TOKEN_PROD` and `TOKEN_EXPIRES_IN`. */
+  qualified: 3,
+  credential: 4,
+  password: 5,
+} as const
+export type Suspicion = (typeof Suspicion)[keyof typeof Suspicion]
 
-const endsWith = (words: string) => `\\b(?:${anyOf(words)})s?$`
+/** These patterns read a name as lowercase words, separated by spaces. A word can end with a hint, as in `sshpass`. */
+const anyOf = (words: string) => `(?:${words.trim().split(/\s+/).join('|')})`
 
-/** A name that ends with one of these describes a credential, such as its location or lifetime. */
+const hint = new RegExp(nameHints.join('|').replace('key', '(?<!val|mon)key(?!cloak|space|word|board)'))
+const passwordWord = String.raw`(?:pass(?:wo?r?d|phrase|code)|(?<!by|com)pass|pwd?|pswd?)s?\d*\b`
+const keyOwner = anyOf('api access account app auth encryption license master private secret shared signing')
+const credentialWord = String.raw`(?:secret|token|credential|\bcred|${keyOwner} ?key)s?\d*\b|(?:salt|pepper|(?:master|redis|rediscli|neo4j) ?auth|erlang cookie|honeycomb team|^authorization)$`
+const hasPassword = new RegExp(`(?!^pass )(?:${passwordWord})`)
+const hasCredential = new RegExp(credentialWord)
+const endsWithPassword = new RegExp(`(?:${passwordWord})$`)
+const endsWithCredential = new RegExp(`(?:${passwordWord}|${credentialWord})$`)
+
+/** These words say only how a credential is written. */
+const transparent = /(?: (?:value|base|b?ase64|b64|string|\d+))+$/
+/** A name that ends with one of these describes a credential. A list is needed only where the value is a word. */
 const describes = new RegExp(
-  `(?:name|ref|path|file|ttl)s?$|${endsWith(`
-    addr address age alg algorithm annotation arn at attempt attribute audience checksum claim class cmd command count
-    day dir directory disabled duration enable enabled encoding encryption endpoint expiration expire expiry field filter
-    folder format generation header holder hour id initialize interval issuer kind label leader len length level lifetime
-    limit location lock max message method min minute mode mount ms namespace option param parameter pattern period phase
-    policies policy port prefix prompt reason reference regex required retries rotation scope sec second selector size
-    state status stdin strategy suffix tag template time timeout timestamp type uid uri url validity var variable version
-    sh py js lua tpl tmpl
-  `)}`,
+  String.raw`(?:name|ref|path|file|ttl)s?$|\b${anyOf(`
+    age annotation audience backend claim class cmd command controller day driver field filter format header holder id issuer iteration
+    kind label leader length level lifetime manager message method minute mode namespace pattern phase policy prefix provider
+    reason regex scope second selector source state status stdin store strategy suffix template timeout type version
+  `)}s?$|^(?:no|ask|skip) \w+$`,
 )
-/** One of these can be the owner of a credential, as in `PASSWORD_USER`, or the subject, as in `SECRETS_BACKEND`. */
-const namesParty = new RegExp(
-  endsWith(`
-    account action auth backend bucket cache client config controller domain driver engine env generator group host image
-    manager operator owner plugin project provider region resource role server service source store user volume
-  `),
-)
-/** These words make a name that of a position, a quantity or a switch. */
-const qualifies =
-  /\b(?:initial(?: cluster)?|page|next|continue|continuation|resume|fencing|idempotency|max|min|num) tokens?$|^(?:no|ask|skip) \w+$|\bchecksum |secrets? hash$/
-/** Such a name usually holds the name of a Secret or of its entry, as in `tlsSecret` or `passwordKey`. */
+/** These hold the name of a Secret or of its entry. */
 const refers = new RegExp(
-  `^secrets?$|\\b(?:${anyOf('existing tls ssl pull ca cert certs certificate credentials')}) secrets?$|` +
-    '(?:password|credentials?|existing secret) key$',
+  String.raw`\b${anyOf('existing tls ssl pull ca certs? certificate credentials')} secrets?$|existing secret key$`,
 )
-const camelCaseReference =
-  /^(?!.*(?:client|app|shared|jwt|api|access|refresh|signing|session|cookie|consumer|hmac))[a-z].*(?:Secrets?|[tT]okenKey)$|^authorization$/
-
-/** Such a name usually holds a setting, as in `SORT_KEY` or `auth`. */
-const mayNameCredential = /(?<!pub|public|cache|idempotency)[-_.]key$|(?:auth|salt|cookie)$/i
-
-/** `doubtful` is a credential only if its value is not a name, and `unlikely` only if its value looks like one. */
-type NameKind = 'password' | 'credential' | 'doubtful' | 'unlikely' | null
+const isLookupKey = new RegExp(
+  `(?:^|${anyOf('password secret token label topology taint sort partition routing cache hash idempotency time message name id')} )keys?$`,
+)
+/** Their values look generated, but are no secret. Such a token is a position. */
+const isPublic = new RegExp(
+  String.raw`\bpub(?:lic)? ?keys?$|\b${anyOf('page next continue continuation resume fencing')} token$|initial cluster token$`,
+)
 
 const maxNameLength = 200
-const kinds = createBoundedCache<string, NameKind>(1024 * 1024)
+const suspicions = createBoundedCache<string, Suspicion>(1024 * 1024)
 
-export function kindOfName(name: string): NameKind {
-  if (name.length > maxNameLength) return null
-  const known = kinds.get(name)
+export function suspicionOf(name: string): Suspicion {
+  const end = name.slice(-maxNameLength)
+  const known = suspicions.get(end)
   if (known !== undefined) return known
-  const kind = classify(name)
-  kinds.set(name, kind, name.length)
-  return kind
+  const suspicion = classify(end)
+  suspicions.set(end, suspicion, end.length)
+  return suspicion
 }
 
-const wordsOf = (name: string) =>
+export const wordsOf = (name: string): string =>
   name
     .replace(/([a-z\d])(?=[A-Z])|([A-Z])(?=[A-Z][a-z]{2})/g, '$& ')
     .toLowerCase()
     .replace(/[^a-z\d]+/g, ' ')
     .trim()
 
-function classify(name: string): NameKind {
+function classify(name: string): Suspicion {
+  // A JSON patch does not say which variable it sets.
+  if (/\/env\/\d+\/value$/.test(name)) return Suspicion.qualified
   // The domain of an annotation names its owner, as in `external-secrets.io/managed`.
-  const own = name.startsWith('checksum/') ? '' : name.slice(name.lastIndexOf('/') + 1)
-  const words = wordsOf(own)
-  if (!hasCredentialWord.test(words)) return mayNameCredential.test(own) ? 'unlikely' : null
-  if (describes.test(words) || qualifies.test(words)) return null
-  if (/(pass(word|wd|phrase)?|pwd?)$/.test(words)) return 'password'
-  if (own !== name)
-    return endsWithCredentialWord.test(words) ? (/secrets?$/.test(words) ? 'doubtful' : 'credential') : null
-  if (namesParty.test(words)) return /password|s\.[^.]*$/i.test(name) ? 'credential' : 'doubtful'
-  return refers.test(words) || camelCaseReference.test(name) ? 'doubtful' : 'credential'
+  const own = name.slice(name.lastIndexOf('/') + 1)
+  const words = wordsOf(own).replace(transparent, '')
+  if (!hint.test(words) || isPublic.test(words)) return Suspicion.none
+  if (describes.test(words) || refers.test(words) || name.startsWith('checksum/')) return Suspicion.mention
+  // `ALLOW_EMPTY_PASSWORD=1` is a switch.
+  if (endsWithPassword.test(words)) return /\b(?:empty|random) /.test(words) ? Suspicion.credential : Suspicion.password
+  if (own !== name && /secrets?$/.test(words)) return Suspicion.mention
+  if (endsWithCredential.test(words)) return words.endsWith('tokens') ? Suspicion.qualified : Suspicion.credential
+  if (isLookupKey.test(words)) return Suspicion.mention
+  if (hasPassword.test(words)) return Suspicion.credential
+  if (hasCredential.test(words)) return Suspicion.qualified
+  return /(?:keys?|auth|cookie)$/.test(words) ? Suspicion.doubtful : Suspicion.mention
 }
 
 /** Whether each field of an object with this name is a credential, as in `passwords: {app: …}`. */
 export const isCollection = (name: string): boolean =>
-  /(?:password|token|key)s$/i.test(name) && kindOfName(name) === 'credential'
+  /(?:password|token|key|secret)s$/i.test(name) && suspicionOf(name) >= Suspicion.qualified
 
-/** The name of a plain key's value. A folder such as `/tokens/` names its keys, but `/token-service/` does not. */
+/** The name of a plain key's value. A folder such as `/tokens/` names the keys below it, at any depth. */
 export function nameOfKey(key: string): string {
-  const [folder = '', last = ''] = `/${key}`.split('/').slice(-2)
-  return endsWithCredentialWord.test(wordsOf(folder.slice(-maxNameLength))) ? `${folder}.${last}` : last
+  const folders = key.split('/')
+  const last = folders.pop() ?? ''
+  // Leader changes are read from the holder's name.
+  if (suspicionOf(last) >= Suspicion.credential || last === 'leader') return last
+  if (last === 'key') return `${folders.at(-1)}.key`
+  const folder = folders.findLast(
+    (one) => suspicionOf(one) >= Suspicion.qualified && endsWithCredential.test(wordsOf(one)),
+  )
+  if (folder !== undefined) return `${folder}.${last}`
+  return suspicionOf(last) === Suspicion.none && folders.some(suspicionOf) ? mentioningName : last
 }
 
-const setting =
-  /^(?:true|false|yes|no|on|off|none|null|nil|~|enabled|disabled|required|optional|auto|include|omit|same-origin|\*+|["']{2})$/i
-const quantity = /^-?\d{1,3}(?:\.\d+)?$|^(?:\d{1,6}(?:ms|s|m|h|d))+$|^\d{4}-\d\d-\d\d(?:T[\d:.Z+-]+)?$/
-const reference = new RegExp(
-  [
-    // Variables of shells, Kubernetes, Argo CD, Grafana and Spring, and templates.
-    String.raw`^\$(?:\(.*\)|\{.*\}|\$?[A-Z_][A-Z\d_]*|[a-z][\w-]*(?:[.:][\w.-]+)+|[a-z]+(?:_[a-z]+)+|\d|__\w+\{.*\})$`,
-    String.raw`^(?:\{\{.*\}\}|<.*>|%\(?\w*\)?[sv]|%\w+%|\{\w*\})$`,
-    // Locations.
-    String.raw`^(?:\$?[a-z][\w+]*://[^\s]*|(?:arn|vault|file|env):\S+|[a-z\d.-]+\.[a-z\d-]+:\d{2,5})$`,
-  ].join('|'),
-  's',
-)
-const path = /^(?:~|\.{1,2}|\$\{?\w+\}?)?(?:\/[\w.@*-]+)+\/?$/
-const objectName = /^[a-z\d][a-z\d._/:@-]*$|^[A-Z][a-z]*(?:[A-Z][a-z]*)*$|^[A-Z][A-Z_]*$/
-const userAndPassword = /^[\w.@-]{1,100}:(?![\d$]\d*$|\$)\S+$/
-
-export function isCredential(name: string, value: string): boolean {
-  const kind = kindOfName(name)
-  if (kind === null || value === '' || hasPlaceholder(value) || setting.test(value)) return false
-  // A key in base64 can start with a slash too, and so can a password.
-  const isLocation =
-    path.test(value) && !looksLikeToken(value) && (kind !== 'password' || name === 'PWD' || /.\//.test(value))
-  if (isLocation || reference.test(value) || isNameOfVariable(value) || (kind !== 'password' && quantity.test(value)))
-    return false
-  if (kind === 'unlikely') return looksLikeToken(value) || (/auth$/i.test(name) && userAndPassword.test(value))
-  return kind !== 'doubtful' || !objectName.test(value) || looksLikeToken(value)
-}
-
-/** As in `$token` and `YOUR_TOKEN`. */
-const isNameOfVariable = (value: string) =>
-  /^(?:\$[a-z]{1,40}|[A-Z][A-Z_]{0,60}_[A-Z]{1,20})$/.test(value) && endsWithCredentialWord.test(wordsOf(value))
+/** Stands for a name that is suspect only because of where it is. */
+export const mentioningName = 'key'

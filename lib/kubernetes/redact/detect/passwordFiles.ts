@@ -1,5 +1,5 @@
 import type { Span } from './field'
-import { isCredential } from './names'
+import { isCredential } from './values'
 
 /** Finds the passwords of files in which only their position marks them, also in a script that writes such a file. */
 
@@ -23,6 +23,6 @@ export function passwordsInFile(name: string, text: string): Span[] {
     .filter((file) => file.name.test(name) || file.name.test(text))
     .flatMap(({ line }) => [...text.matchAll(line)])
     .flatMap(({ 1: password = '', indices }) =>
-      indices?.[1] && isCredential('password', password) ? [indices[1]] : [],
+      indices?.[1] && isCredential('password', password, 'text') ? [indices[1]] : [],
     )
 }

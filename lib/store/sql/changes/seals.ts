@@ -1,10 +1,11 @@
 import type { ClusterRef } from '../../interfaces/identity'
 import type { SealReader } from '../../interfaces/seals'
 import { createSeals, keyIdOfSeal, sealKeyId } from '../../value/seal'
-import { lastSealKey, sealingSinceMs } from '../clusters/keyChecks'
+import { lastSealKey } from '../clusters/keyChecks'
 import { blob, int, int64 } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { createYielder } from '../engine/yielder'
+import { defaultsSinceMs } from '../purge/defaultsSince'
 
 /** The two columns of a change that hold its seal. The hash chain covers neither, so a seal can get a new key. */
 
@@ -18,7 +19,7 @@ const epochIdsOf = (statements: Statements, { id }: ClusterRef) =>
 export function createSealReader(statements: Statements): SealReader {
   return {
     lastSealKey: async () => lastSealKey(statements),
-    sealingSinceMs: async () => sealingSinceMs(statements),
+    sealingSinceMs: async ({ id }) => defaultsSinceMs(statements, id, 'credentials'),
     sealOf: async (cluster, { epoch, revision, ordinal }) =>
       statements
         .select(blob.orNull('seal'))

@@ -4,7 +4,6 @@ import type { Statements } from '../engine/statements'
 /** Recognizes keys by a short hash. The keys themselves are never in the database. */
 
 const [firstName, lastName, sealName] = ['fingerprint key', 'last fingerprint key', 'seal key']
-const sinceName = 'sealing since'
 
 const noteOnce = (statements: Statements, name: string, value: number) =>
   statements.run('INSERT INTO upkeep (name, value) VALUES (?, ?) ON CONFLICT DO NOTHING').run(name, value)
@@ -16,14 +15,8 @@ export const firstKeyCheck = (statements: Statements): number | null => checkNam
 
 export const lastSealKey = (statements: Statements): number | null => checkNamed(statements, sealName)
 
-export const sealingSinceMs = (statements: Statements): number | null => checkNamed(statements, sinceName)
-
-export function noteSealKey(statements: Statements, write: <T>(work: () => T) => T, id: number, nowMs: number): void {
-  if (lastSealKey(statements) === id && sealingSinceMs(statements) !== null) return
-  write(() => {
-    noteOnce(statements, sinceName, Math.ceil(nowMs))
-    statements.upsert('upkeep', 'name', 'value').run(sealName, id)
-  })
+export function noteSealKey(statements: Statements, write: <T>(work: () => T) => T, id: number): void {
+  if (lastSealKey(statements) !== id) write(() => statements.upsert('upkeep', 'name', 'value').run(sealName, id))
 }
 
 export function noteKeyCheck(statements: Statements, write: <T>(work: () => T) => T, check: number) {

@@ -163,7 +163,7 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
 
   async function purge(cluster: ClusterRef, options: PurgeOptions): Promise<void> {
     const end = options.renames?.size ? chainEndOf(statements, cluster.id) : null
-    const sinceMs = defaultsSinceMs(statements, cluster.id)
+    const sinceMs = defaultsSinceMs(statements, cluster.id, 'defaults')
     const candidates = await candidatesSql(statements, cluster.id, options, sinceMs)
     let total = 0
     for (let failedAt = 0; ;) {
@@ -186,8 +186,8 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
     }
     if (!options.apply) return
     if (end !== null) await finishRenames(cluster, end, options)
-    if (sinceMs < Infinity && options.hasAppliedDefaults?.())
-      write(() => noteDefaultsApplied(statements, cluster.id, sinceMs))
+    const applied = options.appliedDefaults?.()
+    if (applied !== undefined) write(() => noteDefaultsApplied(statements, cluster.id, applied, sinceMs))
     if (total > 0) announce(cluster, options.by, `Changes purged: ${total}.`)
   }
 

@@ -13,7 +13,7 @@ async function recorded() {
   const { writer, reader, cluster, databaseUrl } = history
   return {
     ...fixture,
-    noteDefaults: (areAllOn: boolean) => writer.noteDefaults(cluster, areAllOn),
+    noteDefaults: (areAllOn: boolean) => writer.noteDefaults(cluster, { defaults: areAllOn, credentials: true }),
     async append(...changes) {
       history.nowMs += 1_000
       await history.append(

@@ -105,9 +105,17 @@ export function newestVersions(
     const keyId = key.id
     const row = keyId === null ? undefined : rows.get(keyId)
     if (keyId === null || row === undefined || row.op === OP_DELETE) continue
-    const { revision, version, valueId, fingerprint, leaseId } = row
+    const { revision, version, valueId, fingerprint, leaseId, isSealed } = row
     const value = valueId === null ? null : values.newestOfKey(keyId, valueId)
-    newest.push({ key: item.key, modRevision: revision, version, value, fingerprint, leaseId: leaseId ?? 0n })
+    newest.push({
+      key: item.key,
+      modRevision: revision,
+      version,
+      value,
+      fingerprint,
+      leaseId: leaseId ?? 0n,
+      ...(isSealed && { isSealed }),
+    })
   }
   return newest
 }
@@ -120,6 +128,7 @@ const newestColumns = {
   valueId: int.orNull,
   fingerprint: blob.orNull,
   leaseId: int64.orNull,
+  isSealed: flag('c.seal_key IS NOT NULL'),
 }
 
 /** The newest change of each key that has one, by key ID, in one statement. */

@@ -1,0 +1,3 @@
+export const earlierCredentialsAdvice =
+  'Earlier changes can have credentials that were not recognized when they were recorded. Those are hidden, but still in the database. ' +
+  'Run etcdscope purge --keys to list them, and etcdscope purge --apply --unchecked to seal them. Then rotate them.'

@@ -1,0 +1,52 @@
+import type { Span } from './field'
+import { isCredential } from './values'
+
+/** Finds the passwords that only a program and its short option mark, whether the command is a string or a list. */
+
+const quote = String.raw`(?:\\{0,8}["'])?`
+/** Separates two words of a command: in a shell, in a list of YAML or JSON, or in Go's syntax. */
+export const wordGap = String.raw`(?:${quote},\s{0,80}|["']?\r?\n[ \t]{0,80}- |[ \t]{1,8}(?:\\\n[ \t]{0,80})?)`
+/** The other words of the same command. */
+const otherWords = String.raw`(?:(?!&&| \|)[^\n]|(?<=[\\,])\n|\n(?=[ \t]{0,80}- )){0,300}?`
+const user = String.raw`${quote}[\w.@-]{1,100}:`
+
+/** The text between a program's option and the password, by the words that name the programs. */
+const options: readonly (readonly [programs: string, option: string])[] = [
+  ['mysql mariadb', '-p'],
+  ['redis-cli valkey-cli keydb-cli', `-a${wordGap}`],
+  ['sshpass', `-p${wordGap}?`],
+  ['mongo cqlsh cypher-shell rabbitmqadmin login', `-p${wordGap}`],
+  ['sqlcmd mosquitto_ ipmitool', `-P${wordGap}?`],
+  ['ldap', `-w${wordGap}`],
+  ['curl etcdctl', `(?:-u|--user)(?:=|${wordGap})${user}`],
+  ['secret', String.raw`--from-literal(?:=|${wordGap})${quote}[\w.-]{1,100}=`],
+]
+
+/** Every match of `commands` contains one of these. */
+export const commandHints = [...options.flatMap(([programs]) => programs.split(' ')), 'IDENTIFIED ', 'stats auth']
+
+const beforePassword = [
+  ...options.map(
+    ([programs, option]) =>
+      String.raw`\b(?:${programs.replaceAll(' ', '|')})\w{0,20}(?=["'\\,\s])${otherWords}(?<=[\s,]|[\s,]\\{0,8}["'])${option}`,
+  ),
+  String.raw`\bIDENTIFIED (?:WITH \w{1,40} )?BY (?=["'])`,
+  String.raw`\bstats auth ${user}`,
+]
+const commands = new RegExp(
+  String.raw`(?:${beforePassword.join('|')})(?:'([^'\n]+)|\\{0,8}"([^"\n]*[^"\n\\])|(?!\$[({]|\{\{|\\\n|[,-]\s)([^\s"']+))`,
+  'g',
+)
+
+export function passwordsInCommands(text: string): Span[] {
+  const spans: Span[] = []
+  for (let match = commands.exec(text); match !== null; match = commands.exec(text)) {
+    const found = match.findLast((group) => group !== undefined) ?? ''
+    const start = commands.lastIndex - found.length
+    const isInList = match[3] !== undefined && /,\s*-/.test(match[0])
+    const password = isInList ? found.replace(/[,\]]$/, '') : found
+    if (!password.includes('[redacted,') && isCredential('password', password, 'text'))
+      spans.push([start, start + password.length])
+  }
+  return spans
+}
