@@ -16,6 +16,7 @@ import { firstViewOf, mainScreens } from '../support/browser/screenCost'
 import { smallCluster } from '../support/history/agedCluster'
 import { agedName, writeAgedHistory } from '../support/history/agedHistory'
 import { type Product, startProduct } from '../support/product/product'
+import { untilValue } from '../support/until'
 
 /** A commit that raises one of these numbers must say why. Lower a number when the work has become less. */
 const budgets = {
@@ -45,6 +46,9 @@ beforeAll(async () => {
   const config = join(folder, 'etcdscope.yaml')
   writeFileSync(config, 'clusters: []')
   product = await startProduct({ DATABASE_URL: databaseUrl, ETCDSCOPE_CONFIG: config })
+  // The collector archives the cluster after the server is ready. A page that sees this happen repeats its queries.
+  const stateOf = async () => (await (await fetch(`${product.address}/api/v1/clusters`)).json()).items[0].state
+  await untilValue('the cluster to be archived', stateOf, (state) => state === 'archived')
   browser = await launchBrowser()
   page = await browser.newPage({ viewport: { width: 1280, height: 720 } })
 }, 300_000)
