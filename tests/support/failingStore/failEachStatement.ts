@@ -53,7 +53,7 @@ export function failEachStatement(casesPerStage = Number.POSITIVE_INFINITY): voi
     }
     report(`${name}: ${failed.length} of ${cases.length} cases failed`)
     expect(failed).toEqual([])
-    // The loops of the alert engine can need a few statements less than in the first run.
+    // A case whose run ends before its statement has tested nothing.
     expect(reached).toBeGreaterThanOrEqual(Math.floor(0.75 * cases.length))
   })
 }

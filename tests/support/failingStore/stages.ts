@@ -18,6 +18,7 @@ import { allChanges } from '../history/readHistory'
 import { until } from '../until'
 import { leaseKey, menuKey } from './scriptedCluster'
 import { fingerprintKey, type ScriptedRecorder, secretKey } from './scriptedRecorder'
+import { stopRealTime } from './stopRealTime'
 
 /** The parts of a short life of a database. Each starts from a copy of an earlier one, with cold caches. */
 
@@ -163,7 +164,9 @@ async function purge(recorder: ScriptedRecorder, faulty) {
 
 /** The engine and the notifier run by themselves. The faults begin when the changes that they must report are stored. */
 async function alert(recorder: ScriptedRecorder, faulty) {
-  const { reader, cluster, databaseUrl, clock } = recorder
+  const { cluster, databaseUrl, clock } = recorder
+  using time = stopRealTime(clock, recorder.reader)
+  const { reader } = time
   const [store, writer] = [await openAlertStore({ databaseUrl, clock }), await openNotifyStore({ databaseUrl, clock })]
   const target = { kind: 'webhook', url: 'http://receiver.test/' }
   const channel = { ...channelInput.parse({ name: 'chat', target, groupWaitMs: 0 }), id: 'chat', fault: null }
@@ -205,13 +208,11 @@ async function alert(recorder: ScriptedRecorder, faulty) {
   })
   const advance = async (seconds: number, isDone = () => false) => {
     for (let at = 0; at < seconds && !isDone(); at++) {
-      for (let step = 0; step < 10; step++) await clock.advance(100)
-      if (reader.engine === 'postgresql') await reader.alertRules()
+      await time.advance(1_000)
       if (at % 5 === 4) recorder.onWait()
     }
   }
   try {
-    // Prisma reads the rules from PostgreSQL in real time.
     await until('the first evaluation', async () => {
       await advance(1)
       return (await reader.alertEngine())?.evaluatedMs != null
