@@ -71,7 +71,7 @@ export function startCollector(options: CollectorOptions): Collector {
   // Each background job listens to this signal, which Node would report as a leak.
   setMaxListeners(0, signal)
   const owner = ownerName()
-  const namedMetrics = followNamedMetrics(writer, clock, signal)
+  const namedMetrics = followNamedMetrics(writer, clock, signal, log)
   const { startPrometheus, reader } = options
   const shared = { namedMetrics, writer, reader, ingest, owner, clock, log, signal, startPrometheus }
   let list = clusterListOf(options.clusters)

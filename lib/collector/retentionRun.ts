@@ -7,6 +7,7 @@ import type { Log } from '../core/log'
 import { withLease } from '../core/time/withLease'
 import type { ClusterRef, Ownership, StoreWriter } from '../store'
 import { type Cutoffs, cutoffsOf, mayRemove } from '../store/interfaces/retention'
+import { nullIfStoreFails } from '../store/storeFailure'
 import { cleanupAt, cleanupCutoffs, isCleanupDue, lastCleanupIn, nearLimitShare } from './cleanup'
 import { createSeriesOf } from './writeSeries'
 
@@ -141,7 +142,15 @@ export class RetentionRun {
   /** Stores the error, unless the database is not writable either. The caller logs it. */
   async fail(error: unknown): Promise<void> {
     this.problem = errorMessage(error)
-    await this.#writeState().catch(() => {})
+    // Throwing here would skip the clusters that come after this one.
+    await this.#writeState()
+      .catch(nullIfStoreFails)
+      .catch((unexpected: unknown) =>
+        this.#options.log(
+          `${this.cluster.name}: failed to store the error of retention: ${errorMessage(unexpected)}`,
+          'warn',
+        ),
+      )
   }
 
   get #settings() {

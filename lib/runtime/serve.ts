@@ -95,7 +95,7 @@ export async function serve(options: ServeOptions): Promise<RunningServer> {
     // The `web` role has no local collector to announce commits, so it polls the database more often.
     const pollMs = settings.role === 'web' ? 250 : 1_000
     let isStarting = true
-    const opening = openServerStores({ databaseUrl: settings.databaseUrl, pollMs, isStarting: () => isStarting })
+    const opening = openServerStores({ databaseUrl: settings.databaseUrl, pollMs, isStarting: () => isStarting, log })
     // Next.js loads while the store threads start. The web server reports a failure to load it.
     if (settings.role !== 'collector') import('next').catch(() => {})
     const stores = await opening

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { AccessStore } from '../interfaces/access'
+import { nullIfStoreFails } from '../storeFailure'
 import { findLocalUser, findUser, foldCase, withGrant } from './accessRows'
 import { createMetadataClient, type Models, withTimes } from './client'
 
@@ -9,9 +10,9 @@ const touchWaitMs = 500
 export async function openAccessStore(options: { databaseUrl: string }): Promise<AccessStore> {
   const { read, write, close } = createMetadataClient(options.databaseUrl)
 
-  /** Stores a last-used time, and waits only briefly for the write. Errors are ignored, as a later request retries. */
+  /** Stores a last-used time, and waits only briefly for the write. If the database fails, a later request retries. */
   async function touch(work: (db: Models) => Promise<unknown>): Promise<void> {
-    await Promise.race([write(work).catch(() => undefined), sleep(touchWaitMs, undefined, { ref: false })])
+    await Promise.race([write(work).catch(nullIfStoreFails), sleep(touchWaitMs, undefined, { ref: false })])
   }
   const markSeen = (db: Models, id: string, seenMs: number) => db.user.updateMany({ where: { id }, data: { seenMs } })
 

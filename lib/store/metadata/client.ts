@@ -45,7 +45,7 @@ export function createMetadataClient(databaseUrl: string): MetadataClient {
     try {
       return await work(await connection)
     } catch (thrown) {
-      const error = engine === 'postgresql' ? unwrapped(thrown) : thrown
+      const error = unwrapped(thrown, engine)
       if (databaseErrorKindOf(error) !== 'busy') throw storeError(path, error)
       throw new AppError('UNREACHABLE', 'The database is busy; try again.', { cause: error })
     }
@@ -71,10 +71,11 @@ export function createMetadataClient(databaseUrl: string): MetadataClient {
   }
 }
 
-/** Rebuilds the adapter's PostgresError, which Prisma replaces with an error that has only the message and code. */
-function unwrapped(error: unknown): unknown {
+/** Restores the kind of an adapter's error, which Prisma replaces with one that has only the message, code and `meta`. */
+function unwrapped(error: unknown, engine: MetadataClient['engine']): unknown {
   if (!(error instanceof Error) || error.name !== 'PrismaClientKnownRequestError') return error
-  const { code } = error as Prisma.PrismaClientKnownRequestError
+  const { code, meta } = error as Prisma.PrismaClientKnownRequestError
+  if (engine === 'sqlite') return Object.assign(error, { databaseErrorKind: meta?.databaseErrorKind })
   return /^P\d{4}$/.test(code) ? error : new PostgresError(error.message.trim(), code, null)
 }
 

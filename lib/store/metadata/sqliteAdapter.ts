@@ -56,20 +56,29 @@ function begin(db: Database, mayRetry: boolean): boolean {
 
 function queryable(db: Database): SqlQueryable {
   const valuesOf = ({ args, argTypes }: SqlQuery) => args.map((value, at) => parameterOf(value, argTypes[at]))
+  const run = (query: SqlQuery) => Number(db.prepare(query.sql).run(...valuesOf(query)).changes)
+  function read(query: SqlQuery) {
+    const statement = db.prepare(query.sql, true)
+    const columns = statement.columns?.() ?? []
+    return {
+      rows: statement.all(...valuesOf(query)).map((row) => row.map(resultOf)),
+      columnNames: columns.map(({ name }) => name),
+      columnTypes: columns.map(({ type }) => columnTypeOf(type)),
+    }
+  }
   return {
     provider: 'sqlite',
     adapterName: 'etcdscope',
-    async queryRaw(query) {
-      const statement = db.prepare(query.sql, true)
-      const columns = statement.columns?.() ?? []
-      return {
-        rows: statement.all(...valuesOf(query)).map((row) => row.map(resultOf)),
-        columnNames: columns.map(({ name }) => name),
-        columnTypes: columns.map(({ type }) => columnTypeOf(type)),
-      }
-    },
-    executeRaw: async (query) => Number(db.prepare(query.sql).run(...valuesOf(query)).changes),
+    queryRaw: (query) => Promise.try(read, query).catch(withKind),
+    executeRaw: (query) => Promise.try(run, query).catch(withKind),
   }
+}
+
+/** Prisma replaces an error of the driver, and keeps only its message, its code and `meta`. */
+function withKind(error: unknown): never {
+  throw error instanceof Error
+    ? Object.assign(error, { meta: { databaseErrorKind: databaseErrorKindOf(error) } })
+    : error
 }
 
 /** Prisma passes large integers as text, and bytes as base64. */

@@ -1,7 +1,10 @@
 import { systemClock } from '../../core/clock'
+import { FailureLog } from '../../core/failureLog'
+import type { Log } from '../../core/log'
 import { every } from '../../core/time/scheduler'
 import { announceCommit, type CommitTopic } from '../commits'
 import type { StoreReader } from '../store'
+import { nullIfStoreFails } from '../storeFailure'
 
 /** The timeout for a trivial query. It is long enough that a busy machine is not mistaken for a hung database. */
 const hungAfterMs = 10_000
@@ -17,6 +20,7 @@ interface MonitorOptions {
   readonly pollMs: number
   readonly isOpening: () => boolean
   readonly onHung: () => void
+  readonly log: Log
   readonly signal: AbortSignal
 }
 
@@ -25,7 +29,9 @@ interface MonitorOptions {
  * Returns a function that reports whether a poll is overdue, which means that the database accepts connections but does
  * not respond.
  */
-export function monitorDatabase({ readCounters, pollMs, isOpening, onHung, signal }: MonitorOptions): () => boolean {
+export function monitorDatabase(options: MonitorOptions): () => boolean {
+  const { readCounters, pollMs, isOpening, onHung, log, signal } = options
+  const failureLog = new FailureLog(log)
   let seen: ReadonlyMap<CommitTopic, number> | null = null
   let isHung = false
 
@@ -42,15 +48,20 @@ export function monitorDatabase({ readCounters, pollMs, isOpening, onHung, signa
       onHung()
     }, hungAfterMs)
     // A database that fails quickly is not hung. Every other call reports that error itself.
-    const counters = await readCounters().catch(() => null)
-    clearInterval(timer)
-    isHung = false
+    const counters = await readCounters()
+      // Closing the stores ends the poll that is under way.
+      .catch((error: unknown) => (signal.aborted ? null : nullIfStoreFails(error)))
+      .finally(() => {
+        clearInterval(timer)
+        isHung = false
+      })
     if (counters === null) return
     const newest = new Map(counters.map(({ topic, seq }) => [topic, seq]))
     announceCommit([...newest.keys()].filter((topic) => newest.get(topic) !== seen?.get(topic)))
     seen = newest
   }
 
-  void poll().then(() => every(systemClock, pollMs, signal, poll))
+  const attempt = () => failureLog.run('cannot check the database for commits', poll)
+  void attempt().then(() => every(systemClock, pollMs, signal, attempt))
   return () => isHung
 }

@@ -2,6 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { setMaxListeners } from 'node:events'
 import { availableParallelism } from 'node:os'
 import type { MessagePort } from 'node:worker_threads'
+import type { Log } from '../../core/log'
 import { linkedAbort } from '../../core/time/linkedAbort'
 import { onCommit } from '../commits'
 import type { AccessStore } from '../interfaces/access'
@@ -72,10 +73,11 @@ interface ServerStoreOptions {
   readonly pollMs?: number
   /** While the server starts, its threads load code. A late response then does not mean that the database hangs. */
   readonly isStarting?: () => boolean
+  readonly log?: Log
 }
 
 export function openServerStores(options: ServerStoreOptions): Promise<ServerStores> {
-  const { databaseUrl, pollMs = 1_000, isStarting } = options
+  const { databaseUrl, pollMs = 1_000, isStarting, log = () => {} } = options
   const engine = isPostgres(databaseUrl) ? 'postgresql' : 'sqlite'
   const pool = new ThreadPool(
     () => new StoreThread(databaseUrl),
@@ -99,6 +101,7 @@ export function openServerStores(options: ServerStoreOptions): Promise<ServerSto
       pool.rejectAll(hung())
       for (const reject of waiting) reject(hung())
     },
+    log,
     signal: monitoring.signal,
   })
   const requests = new AsyncLocalStorage<RequestReads>()

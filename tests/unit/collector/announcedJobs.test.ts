@@ -7,6 +7,7 @@ import { followNamedMetrics } from '@/lib/collector/members/metrics/namedMetrics
 import { superviseRetention } from '@/lib/collector/retention'
 import { clusterDefaults } from '@/lib/config/clusters/clusterDefaults'
 import { keepAll } from '@/lib/contract'
+import { AppError } from '@/lib/core/errors'
 import { openAuditStore, openOperatorWriter } from '@/lib/store'
 import { FakeClock } from '../../support/fakes/fakeClock'
 import { readAuditRequests } from '../../support/history/recordedAudit'
@@ -118,10 +119,23 @@ it('has a counter of the settings that changes even if no cluster is left', asyn
 it('reads the metrics that rules name only after a rule was saved', async () => {
   const { writer, operator, clock, signal } = await setUp()
   const ruleDocuments = vi.fn(writer.ruleDocuments)
-  const named = followNamedMetrics({ ruleDocuments }, clock, signal)
+  const named = followNamedMetrics({ ruleDocuments }, clock, signal, () => {})
   await clock.advance(5 * minuteMs)
   expect([named().families.size, ruleDocuments.mock.calls.length]).toEqual([0, 1])
   const document = { measure: { kind: 'promql', expr: 'rate(go_memstats_frees_total[5m]) > 100' } }
   await operator.saveAlertRule({ id: 'frees', name: 'Frees', source: 'database', document })
   await until('the metric', () => named().families.has('go_memstats_frees_total'))
+})
+
+it.each([
+  ['a bug', new TypeError('broken'), [expect.stringContaining('broken'), expect.stringContaining('resolved')]],
+  ['no failure of the database', new AppError('STORE_UNWRITABLE', 'The disk is full.'), []],
+])('logs %s while it reads the metrics that rules name, and tries again', async (_, error, expected) => {
+  const { clock, signal } = await setUp()
+  const ruleDocuments = vi.fn(async () => []).mockRejectedValueOnce(error)
+  const lines: string[] = []
+  followNamedMetrics({ ruleDocuments }, clock, signal, (line) => lines.push(line))
+  await clock.advance(minuteMs)
+  expect(ruleDocuments).toHaveBeenCalledTimes(2)
+  expect(lines.filter((line) => line !== error.stack)).toEqual(expected)
 })

@@ -1,8 +1,11 @@
 import type { Clock } from '../../../core/clock'
+import { FailureLog } from '../../../core/failureLog'
+import type { Log } from '../../../core/log'
 import { metricKind, totalSuffix } from '../../../promql/exposedMetrics'
 import { metricsNamedBy } from '../../../promql/namedMetrics'
 import type { StoreWriter } from '../../../store'
 import { JobWaker } from '../../../store/jobWaker'
+import { nullIfStoreFails } from '../../../store/storeFailure'
 import type { ScrapedSeries } from './scrape'
 import { type WantedMetric, wantedMetric } from './wantedMetrics'
 
@@ -40,6 +43,7 @@ export function followNamedMetrics(
   writer: Pick<StoreWriter, 'ruleDocuments'>,
   clock: Clock,
   signal: AbortSignal,
+  log: Log,
 ): () => NamedMetrics {
   let named = noNamedMetrics
   let documents = ''
@@ -50,8 +54,11 @@ export function followNamedMetrics(
   }
   async function follow(): Promise<void> {
     const waker = new JobWaker('settings', clock, signal)
+    const failureLog = new FailureLog(log)
+    const attempt = () => waker.runIfAnnounced(reload).catch(nullIfStoreFails)
     // On failure the previous list stays in effect. The scrape's own writes report the database error.
-    for (; !signal.aborted; await waker.nextWork(retryMs)) await waker.runIfAnnounced(reload).catch(() => undefined)
+    for (; !signal.aborted; await waker.nextWork(retryMs))
+      await failureLog.run('cannot read the metrics that alert rules name', attempt)
   }
   void follow()
   return () => named

@@ -1,12 +1,13 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { AppError } from '@/lib/core/errors'
 import { onCommit } from '@/lib/store'
 import { monitorDatabase } from '@/lib/store/threads/databaseMonitor'
 import { until } from '../../../support/until'
 
-function monitor(readCounters: () => Promise<unknown>, onHung = () => {}) {
+function monitor(readCounters: () => Promise<unknown>, onHung = () => {}, log = (_: string) => {}) {
   const stop = new AbortController()
   onTestFinished(() => stop.abort())
-  return monitorDatabase({ readCounters, pollMs: 10, isOpening: () => false, onHung, signal: stop.signal })
+  return monitorDatabase({ readCounters, pollMs: 10, isOpening: () => false, onHung, log, signal: stop.signal })
 }
 
 it.each([
@@ -38,4 +39,15 @@ it('announces only the topics that another process changed, also after a failed 
   monitor(async () => polls.shift() ?? Promise.reject(new Error('connection lost')))
   await until('three announcements', () => announced.length === 3)
   expect(announced).toEqual(['changes,alerts', 'alerts', 'changes'])
+})
+
+it('logs an unexpected error once, leaves those of the database to other calls, and polls on', async () => {
+  const bug = new TypeError('broken')
+  const errors = [new AppError('UNREACHABLE', 'The database is busy.'), bug, bug]
+  const lines: string[] = []
+  const readCounters = vi.fn(async () => (errors.length > 0 ? Promise.reject(errors.shift()) : []))
+  monitor(readCounters, undefined, (line) => void lines.push(line))
+  await until('five polls', () => readCounters.mock.calls.length >= 5)
+  const message = 'cannot check the database for commits: broken'
+  expect(lines).toEqual([message, bug.stack, `resolved: ${message}`])
 })
