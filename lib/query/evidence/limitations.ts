@@ -1,4 +1,5 @@
 import { type Caveat, hasCaveat } from '../../contract'
+import { isMissing } from '../../contract/history/gaps'
 import { timeOf } from '../../core/time/instant'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import { caveatLine } from '../../format/caveats'
@@ -32,7 +33,7 @@ export async function limitationsOf(
     Math.max(atMs, afterMs ?? atMs) >= fromMs &&
     (beforeMs ?? toMs) <= toMs
   const gaps = [...cluster.gaps, ...(cluster.minorGaps ?? [])]
-    .filter(inRange)
+    .filter((gap) => isMissing(gap) && inRange(gap))
     .map((gap) => ({ ...rangeItem(gap), reason: gap.reason, keyPrefixes: gap.keyPrefixes ?? null }))
 
   const caveats: Caveat[] = []

@@ -94,7 +94,9 @@ describe.each([
     expect([Date.parse(from) <= awayMs, Date.parse(to) >= writtenMs]).toEqual([true, true])
     expect((await cli('get', '/a/kept')).out).toMatch(/^1\n?$/)
     const versions = JSON.parse((await cli('history', '/a/kept', '-o', 'json')).out)
-    expect(new Set((versions.items ?? versions).map(({ at }) => at))).toEqual(new Set([before[0].at]))
+    expect.soft(versions.items).toMatchObject([{ epoch: 1, at: before[0].at }])
+    expect.soft(lines[0].gaps).toEqual([])
+    expect.soft((await cli('export-changes', '--all', '--format=csv')).out).toContain('Gaps: 0.')
     expect(await cli('verify')).toMatchObject({ code: 0, out: expect.stringContaining(', 0 gaps') })
   })
 
@@ -114,6 +116,23 @@ describe.each([
     expect(Date.parse(changesIn(lines).at(-1).writtenBetween.from)).toBeLessThanOrEqual(awayMs)
     expect(await cli('verify')).toMatchObject({ code: 0, out: expect.stringContaining(', 1 gap\n') })
   })
+})
+
+it('lists a version again only if the other cluster had its own in between', async () => {
+  const { a, b, cli, record } = await twoClusters([])
+  await b.etcdctl('put', '/a/kept', 'other')
+  await record(b, 2)
+  await record(a, 3)
+  await a.etcdctl('put', '/a/edited', '3')
+  await record(a, 3)
+  async function versionsOf(key: string, limit: number) {
+    const { items, nextCursor } = JSON.parse((await cli('history', key, `--limit=${limit}`, '-o', 'json')).out)
+    return [...items.map(({ epoch, revision }) => `${epoch} ${revision}`), ...(nextCursor === null ? [] : ['more'])]
+  }
+  expect(await versionsOf('/a/edited', 1)).toEqual(['3 6', 'more'])
+  expect(await versionsOf('/a/edited', 2)).toEqual(['3 6', '1 4', 'more'])
+  expect(await versionsOf('/a/edited', 3)).toEqual(['3 6', '1 4', '1 3'])
+  expect(await versionsOf('/a/kept', 3)).toEqual(['3 2', '2 3', '1 2'])
 })
 
 it('records all of a third cluster that has the ID and the keys of the first', async () => {
