@@ -1,6 +1,7 @@
 import { hullOf, overlaps, widened } from '../../core/time/timeSpan'
 import { memberFailure } from '../explainedInputs'
 import { type Detector, partsOf, type Step, type Suspicion } from '../finding'
+import type { Restore } from '../timeline/restores'
 import { forcedClustersOf } from './forcedCluster'
 
 /** A restore takes no time, but its incident must stay open for long enough to notify and to be seen. */
@@ -36,6 +37,33 @@ const forcedRollback = ({ title, summary, nextStep, rivals }: Suspicion, loss: s
   nextStep: [partsOf(nextStep)[0], [partsOf(nextStep)[1], ...partsOf(next)].join(' ')] as const,
 })
 
+/** The recorded history goes on, so the advice for a restore would restart clients in vain. */
+const afterReturn = (title: string, summary: string) => ({
+  title,
+  suspectedTitle: title,
+  summary,
+  nextStep: [
+    'If only the connection of etcdscope changed, nothing needs to be done.',
+    'If clients used the other cluster too, restart those that watch or cache keys, and run `etcdscope export --lost` for what they wrote there.',
+  ] as const,
+})
+
+function returnTexts({ returnsTo, undoneMs }: Restore) {
+  if (returnsTo !== undefined)
+    return afterReturn(
+      `The cluster of epoch ${returnsTo.epoch} responds again`,
+      `etcd has the history of epoch ${returnsTo.epoch} again, and recording continues from its end.`,
+    )
+  if (undoneMs === undefined) return undefined
+  return afterReturn(
+    'Another cluster or history was recorded for a while',
+    'etcd did not continue the recorded history. The cluster with that history has since responded again.',
+  )
+}
+
+/** A return while the incident of the switch is open only ends that incident. */
+const opensIncident = ({ returnsTo }: Restore) => returnsTo === undefined || returnsTo.afterMs > openMs
+
 export const restore: Detector = {
   kind: 'restore',
   rivals: null,
@@ -46,7 +74,8 @@ export const restore: Detector = {
   isClusterWide: true,
   unprobedImpact: () => 'Clients may have lost writes, and their watches may miss changes.',
   detect: (timeline) =>
-    timeline.restores.map(({ atMs, how, fromRevision, toRevision, hasOldMembers, isThroughApi }) => {
+    timeline.restores.filter(opensIncident).map((found) => {
+      const { atMs, how, fromRevision, toRevision, hasOldMembers, isThroughApi, undoneMs = Infinity } = found
       const [subject, fact] = texts[how === 'replaced' && isThroughApi ? 'replacedBehindApi' : how]
       const lost = fromRevision - toRevision
       const title = lost > 0 && how !== 'diverged' ? `The revision fell from ${fromRevision} to ${toRevision}` : subject
@@ -55,7 +84,7 @@ export const restore: Detector = {
         lost > 0
           ? `The revision fell from ${fromRevision} to ${toRevision}. If this is the same cluster, acknowledged writes of at least ${count} are gone.`
           : `Any writes that the restored data lacks are gone. The revision was not seen to fall, so only a comparison with the history shows how many there are.`
-      const moment = { fromMs: atMs, toMs: Math.min(timeline.span.toMs, atMs + openMs) }
+      const moment = { fromMs: atMs, toMs: Math.min(timeline.span.toMs, atMs + openMs, undoneMs) }
       const outages = timeline.histories
         .flatMap((one) => one.outages)
         .filter((one) => overlaps(one, { fromMs: atMs - verifiedWithinMs, toMs: atMs }))
@@ -87,6 +116,7 @@ export const restore: Detector = {
         ],
         ...(forced && forcedRollback(forced, loss, nextStep)),
         ...(hasOldMembers && otherEtcd(fromRevision, toRevision)),
+        ...returnTexts(found),
       }
     }),
 }

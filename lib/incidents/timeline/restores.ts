@@ -16,6 +16,10 @@ export interface Restore {
   readonly hasOldMembers: boolean
   /** An API server does not show etcd's cluster ID. It identifies the Kubernetes cluster. */
   readonly isThroughApi: boolean
+  /** Set if the epoch continues an earlier one. `afterMs` is the time since the epoch before it began. */
+  readonly returnsTo?: { readonly epoch: number; readonly afterMs: number }
+  /** When a later epoch continued the history that ended here. */
+  readonly undoneMs?: number
 }
 
 /** The members are polled and the keys are read again within this time of a new epoch. */
@@ -49,6 +53,8 @@ export async function readRestores(reader: StoreReader, cluster: ClusterRef, spa
       .filter(({ metric }) => metric === metrics[1])
       .flatMap(({ samples }) => samples.find((one) => one.atMs >= atMs) ?? [])
     const keepsRevision = scraped.length > 0 && scraped.every(({ value }) => value >= fromRevision)
+    const undoing = epochs.find((later) => later.epoch > epoch && later.continues === before.epoch)
+    const { continues = before.epoch } = row
     restores.push({
       atMs,
       how: row.kind === 'diverged' ? 'diverged' : isSameCluster ? 'restored' : 'replaced',
@@ -56,6 +62,8 @@ export async function readRestores(reader: StoreReader, cluster: ClusterRef, spa
       toRevision,
       hasOldMembers: source === 'apiserver' && toRevision < fromRevision && keepsRevision,
       isThroughApi: source === 'apiserver',
+      ...(continues < before.epoch && { returnsTo: { epoch: continues, afterMs: atMs - before.startedMs } }),
+      ...(undoing && { undoneMs: undoing.startedMs }),
     })
   }
   return restores

@@ -141,6 +141,36 @@ it.each([
   expect(causes[0]).toMatchObject({ confidence, title: expect.stringMatching(title) })
 })
 
+/** Records one cluster, another from second 70, and the first again. */
+async function returnAt(seconds: number) {
+  const cluster = await db.addModel(() => undefined)
+  const ownership = await db.writer.acquire(cluster, 'test', 60_000, Date.now())
+  const replace = (etcdClusterId: string, atMs: number) =>
+    db.writer.openEpoch(cluster, ownership, { etcdClusterId, kind: 'replaced', reason: 'cluster id changed', atMs })
+  await db.writer.setEpochClusterId(cluster, ownership, 'a')
+  await db.writer.append({ cluster, epoch: 1, ownership, changes: [], through: 3112n })
+  await replace('b', at(70))
+  await db.writer.append({ cluster, epoch: 2, ownership, changes: [], through: 10n })
+  await replace('a', at(seconds))
+  await db.writer.continueEpoch(cluster, ownership, (await db.writer.cursors(cluster))[0])
+  return cluster
+}
+
+const afterReturn = { nextStep: expect.stringMatching(/^If only the connection of etcdscope changed, nothing/) }
+
+it('ends the incident of a switch to another cluster when the first one is back', async () => {
+  const incidents = await incidentsOf(await returnAt(90))
+  expect(incidents).toMatchObject([{ to: new Date(at(90)).toISOString(), causes: [afterReturn] }])
+})
+
+it('reports a late return to a cluster as a return, and not as a restore', async () => {
+  const incidents = await incidentsOf(await returnAt(400), at(0), at(410))
+  expect(incidents.toSorted((a, b) => a.from.localeCompare(b.from))).toMatchObject([
+    { title: 'Another cluster or history was recorded for a while', causes: [afterReturn] },
+    { title: 'The cluster of epoch 1 responds again', to: null, causes: [afterReturn] },
+  ])
+})
+
 /** Returns a gauge's scrapes, one every 5 seconds of a period. */
 const gauge = (metric: string, member: string, from: number, to: number) =>
   Array.from({ length: (to - from) / 5 + 1 }, (_, index) => ({
