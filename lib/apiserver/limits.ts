@@ -25,8 +25,12 @@ export interface ApiLimits {
   readonly noBookmarkWatchSeconds: number
   /** A watch that has been open for this long counts as working, even if it has delivered nothing. */
   readonly stableWatchMs: number
-  /** Bookmarks arrive every minute, so a watch that is silent for this long has a dead connection. */
-  readonly silenceMs: number
+  /** The API server sends a bookmark this often, if it sends any. */
+  readonly bookmarkSeconds: number
+  /** The duration of the watch that tests whether a silent resource is idle. */
+  readonly testWatchSeconds: number
+  /** How late a bookmark or the end of a watch may be. */
+  readonly overdueMs: number
   /** The discovery interval. A change of a CRD or an APIService triggers discovery earlier. */
   readonly discoverEveryMs: number
   /** The delay from a CRD or APIService change to discovery. It merges a burst of changes into one discovery. */
@@ -75,7 +79,9 @@ export const apiLimits: ApiLimits = {
   watchSeconds: 300,
   noBookmarkWatchSeconds: 60,
   stableWatchMs: 5_000,
-  silenceMs: 150_000,
+  bookmarkSeconds: 60,
+  testWatchSeconds: 5,
+  overdueMs: 10_000,
   discoverEveryMs: 60_000,
   discoverSoonMs: 500,
   rediscoverMs: 15_000,

@@ -98,6 +98,10 @@ export class ResourceFollower {
     return this.stream.resource.plural === 'events'
   }
 
+  get silentSinceMs(): number | undefined {
+    return this.#timeout.silentSinceMs
+  }
+
   remove(): void {
     this.isGone = true
     this.#removed.abort(null)

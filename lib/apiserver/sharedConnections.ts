@@ -30,6 +30,8 @@ export interface ApiResponse extends Readable {
 export interface SameConnection {
   /** `target` is the path and query of the URL. Resolves to null if the connection cannot take another request. */
   repeat(target: string, accept: string, signal: AbortSignal): Promise<ApiResponse | null>
+  /** Makes new requests use another connection. */
+  retire(): void
 }
 
 /** An unused connection is closed after this time. It is long enough for a series of requests. */
@@ -166,6 +168,10 @@ class Connection implements SameConnection {
   /** Further streams would wait for the end of a watch. */
   get #hasRoom(): boolean {
     return this.#streams < Math.max(1, this.#session?.remoteSettings.maxConcurrentStreams ?? 1)
+  }
+
+  retire(): void {
+    this.#isRetired = true
   }
 
   async repeat(target: string, accept: string, signal: AbortSignal): Promise<ApiResponse | null> {

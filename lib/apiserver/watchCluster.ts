@@ -234,10 +234,11 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
     const atMs = clock.nowMs()
     const watches = [...followers.values()]
       .filter(({ stream }) => stream.frontier > 0n)
-      .map(({ name, stream }) => ({
+      .map(({ name, stream, silentSinceMs }) => ({
         name,
         path: pathOf(stream.resource),
-        hasCaughtUp: progress.hasCaughtUp(name, through, atMs),
+        hasCaughtUp: silentSinceMs === undefined && progress.hasCaughtUp(name, through, atMs),
+        ...(silentSinceMs !== undefined && { silentSinceMs }),
       }))
     return { kind: 'frontiers', frontiers, report: { atMs, watches }, removed: removed.map(({ name }) => name) }
   }

@@ -40,5 +40,11 @@ export class WatchProgress {
 export interface WatchReport {
   readonly atMs: number
   /** Every resource that has been listed. `path` is that of its watch. */
-  readonly watches: readonly { readonly name: string; readonly path: string; readonly hasCaughtUp: boolean }[]
+  readonly watches: readonly {
+    readonly name: string
+    readonly path: string
+    readonly hasCaughtUp: boolean
+    /** Set while its watches open, but neither deliver nor end. */
+    readonly silentSinceMs?: number
+  }[]
 }

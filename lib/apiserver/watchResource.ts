@@ -2,7 +2,7 @@ import { startTimer } from '../core/clock'
 import { AppError } from '../core/errors'
 import { type ObjectEvent, pathOf } from './apiEvent'
 import { StatusError, transportFailure } from './callFailure'
-import { ResourceError } from './failureCause'
+import { endIfSilent } from './endIfSilent'
 import { linesOf } from './linesOf'
 import type { ObjectStream } from './objectStream'
 import { parseWatchLine, type WatchLine } from './parseObject'
@@ -24,8 +24,9 @@ export interface WatchSink {
  * - `timed-out`: the watch lasted as long, but had events, and more of them may be undelivered.
  * - `cut`: a working watch lost its stream or connection, as at the idle timeout of a proxy.
  * - `ended`: the server ended the watch early, which proves nothing about undelivered events.
+ * - `silent`: neither a bookmark nor the end came when it was due.
  */
-export type WatchEnd = 'complete' | 'timed-out' | 'cut' | 'ended'
+export type WatchEnd = 'complete' | 'timed-out' | 'cut' | 'ended' | 'silent'
 
 /** The server starts its timer before the response arrives. */
 const timeoutSlackMs = 2_000
@@ -49,29 +50,36 @@ export async function watchResource(
     if (!isProven) sink.proven()
     isProven = true
   }
-  response.setTimeout(limits.silenceMs, () => {
-    timeout.hasBookmarks = sawBookmark
-    response.destroy(new ResourceError('no-response', `The watch of ${path} timed out waiting for data.`))
-  })
+  const silence = endIfSilent(response, timeout.maxSilenceMs(seconds), clock)
   sink.opened()
   const cancelTimer = startTimer(clock, limits.stableWatchMs, prove)
   try {
     for await (const line of linesOf(response, limits.lineBytes)) {
       if ((await handleLine(line, stream, sink)) === 'BOOKMARK') sawBookmark = true
+      timeout.noteLife()
       heardMs = clock.nowMs()
       if (stream.frontier > from) prove()
     }
   } catch (error) {
     if (error instanceof AppError || signal.aborted) throw error
+    if (silence.hasEnded) {
+      timeout.noteSilence(heardMs, sawBookmark)
+      // Another connection can reach another API server.
+      if (timeout.silentSinceMs !== undefined) response.sameConnection?.retire()
+      return 'silent'
+    }
     if (!isProven) throw transportFailure(client.server() ?? path, error)
     timeout.noteCut(clock.nowMs() - heardMs)
     return 'cut'
   } finally {
     cancelTimer()
+    silence.cancel()
     response.destroy()
   }
-  if (clock.nowMs() - openedMs >= seconds * 1000 - timeoutSlackMs)
+  if (clock.nowMs() - openedMs >= seconds * 1000 - timeoutSlackMs) {
+    timeout.noteLife()
     return stream.frontier === from ? 'complete' : 'timed-out'
+  }
   if (!isProven) throw new AppError('UNREACHABLE', `The watch of ${path} ended at once.`)
   // Some proxies end a quiet stream as if the server had done so.
   timeout.noteCut(clock.nowMs() - heardMs)

@@ -10,27 +10,50 @@ const shortWatches = 20
  * resume revision would then never advance. In that case the watches are shortened, so that the server ends them.
  */
 export class WatchTimeout {
-  /** Events have no watch cache, so they get no bookmarks. Other resources get them until a watch times out without. */
-  hasBookmarks: boolean
+  /** Events have no watch cache, so they get no bookmarks. Other resources get them until a watch falls silent without. */
+  #hasBookmarks: boolean
+  #silence: { readonly sinceMs: number; readonly isTested: boolean } | null = null
   readonly #limits: ApiLimits
   readonly #random: () => number
   #cutAfterMs = Number.POSITIVE_INFINITY
   #shortLeft = 0
 
   constructor(hasBookmarks: boolean, limits: ApiLimits, random: () => number) {
-    this.hasBookmarks = hasBookmarks
+    this.#hasBookmarks = hasBookmarks
     this.#limits = limits
     this.#random = random
   }
 
   /** The timeout is randomized, so that the watches of a cluster do not all end at once. */
   nextSeconds(): number {
+    if (this.#silence !== null) return this.#limits.testWatchSeconds
     if (this.#shortLeft > 0) {
       this.#shortLeft--
       return Math.floor((this.#cutAfterMs / 1000) * (0.8 + 0.1 * this.#random()))
     }
-    const seconds = this.hasBookmarks ? this.#limits.watchSeconds : this.#limits.noBookmarkWatchSeconds
+    const seconds = this.#hasBookmarks ? this.#limits.watchSeconds : this.#limits.noBookmarkWatchSeconds
     return Math.ceil(seconds * (1 + this.#random()))
+  }
+
+  /** How long a working watch of this duration can be silent. */
+  maxSilenceMs(seconds: number): number {
+    const { bookmarkSeconds, overdueMs } = this.#limits
+    return (this.#hasBookmarks ? Math.min(seconds, bookmarkSeconds) : seconds) * 1000 + overdueMs
+  }
+
+  /** The last sign of life, once a second watch has confirmed the silence. The resource is unknown since then. */
+  get silentSinceMs(): number | undefined {
+    return this.#silence?.isTested ? this.#silence.sinceMs : undefined
+  }
+
+  /** An idle resource can lack bookmarks too, so the next watch is short. A working server ends it on time. */
+  noteSilence(heardMs: number, sawBookmark: boolean): void {
+    if (this.#silence === null) this.#hasBookmarks = sawBookmark
+    this.#silence = { sinceMs: this.#silence?.sinceMs ?? heardMs, isTested: this.#silence !== null }
+  }
+
+  noteLife(): void {
+    this.#silence = null
   }
 
   /** Notes that a watch ended early after it was silent for this long. */

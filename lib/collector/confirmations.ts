@@ -90,7 +90,10 @@ export class Confirmations {
     for (const watch of watches) {
       const knownMs = Math.min(this.#watchedMs ?? atMs, stalledSinceMs.get(watch.path) ?? atMs)
       if (current.has(watch)) this.#behind.delete(watch.name)
-      else if (!this.#behind.has(watch.name)) this.#behind.set(watch.name, { atMs: knownMs, reason: 'behind' })
+      else {
+        const known = this.#behind.get(watch.name) ?? { atMs: knownMs, reason: 'behind' }
+        this.#behind.set(watch.name, { ...known, atMs: Math.min(known.atMs, watch.silentSinceMs ?? known.atMs) })
+      }
     }
     this.#watchedMs = Math.min(atMs, readMs)
     this.confirm('keys', this.#watchedMs)

@@ -55,6 +55,8 @@ export interface FakeApiserver {
   staleLists(path: string, revision: bigint): void
   /** Pauses or resumes the delivery of events on the watches of the path. */
   stall(path: string, on: boolean): void
+  /** Stalls only the watches of the path that are open now. */
+  silence(path: string): void
   refuse(refusal: Refusal): void
   /** Accepts only this token. Null disables authentication. */
   expectToken(token: string | null): void
@@ -251,6 +253,9 @@ export async function startApiserver(
         watch.stalled = on
         flush(watch)
       }
+    },
+    silence(path) {
+      for (const watch of watches) watch.stalled ||= watch.kind.path === path
     },
     refuse: (refusal) => void refusals.push(refusal),
     expectToken(wanted) {
