@@ -57,6 +57,15 @@ const credentials = [
     (value) => ['DB_PASSWORD', value],
   ),
   ['VAULT_SECRET_ID', 'c3f1b2a4-7d9e-4c55-8a10-2b6f0e9d7c41'],
+  ['PASS_PHRASE', 'correct horse battery staple'],
+  ['passWord', 'changeme'],
+  ['PASS_DB', 'marmalade'],
+  ['JWT_TOKEN_KEY', 'supersecretkey'],
+  ['DB_PASSWORD_BACKEND', 'supersecret'],
+  ['PAYOS_CHECKSUM_KEY', 'f3a91c07be5d48e2a6c4d09b7e1f5a28'],
+  ['DIGEST_AUTH_PASSWORD', '123456'],
+  ['DB_PASSWORD', 'SUPER_SECRET'],
+  ['ALERT_WEBHOOK', 'https://hooks.example/hooks/catch/1234567/3bx9k2q/'],
   ['DB_PASSWORD_OLD', '123456'],
   ['JWT_SECRET', 'my-super-secret'],
   ['SECRET', 'my-super-secret'],
@@ -83,6 +92,17 @@ const settings = [
   ['author', 'Ada Lovelace'],
   ['Cookie', 'shop_session-id=x-readiness-probe'],
   ['sst_auth', 'backup:$(BACKUP_PASSWORD)'],
+  ['SECRETS_REGION', 'eu-west-1'],
+  ['TOKEN_SERVICE_HOST', 'token-service'],
+  ['VAULT_SECRET_MOUNT', 'kv'],
+  ['VAULT_SECRET_DB', 'secret/data/app/db'],
+  ['PASSWORD_RESET_URL', '/accounts/reset'],
+  ['PASSWORD_EXPIRY', '365'],
+  ['sshAuthorizedKeys', 'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoq'],
+  ['AUTH0_DOMAIN', 'dev-x7k2p9qa.us.auth0.com'],
+  ['auth.image.tag', '3f2a9c1'],
+  ['KAFKA_SSL_CLIENT_AUTH', 'requested'],
+  ['PRIMARY_KEY', 'id'],
   ['BYPASS', 'admin'],
 ]
 
@@ -109,6 +129,10 @@ describe('a suspect name', () => {
       'secrets:\n  db: %\n  prod:\n    stripe: "%"\n    mode: fast\nid: tango4711\n',
     ],
     ['/app/a', 'secrets:\n- name: tango4711\n  mount: data\n', 'secrets:\n- name: tango4711\n  mount: data\n'],
+    ['/passwords/manager', 'changeme', '%'],
+    ['/secrets/prod/backend', 'my-super-secret', '%'],
+    ['/auth/stripe', '{"live":"tango4711"}', '{"live":"%"}'],
+    ['/auth-service/election/694d77aa9e38260f', 'auth-7d9f8c6b5-x2k9q', 'auth-7d9f8c6b5-x2k9q'],
     ['/auth/mode', 'fast', 'fast'],
     ['/limits/tokens/acme', '50000', '50000'],
     ['/app/a', '{"secrets":{"prod":{"stripe":"tango4711"}}}', '{"secrets":{"prod":{"stripe":"%"}}}'],
@@ -121,6 +145,14 @@ describe('a suspect name', () => {
     const spec = { configSecret: 'shop-config', secret: 'shop-db' }
     expect(JSON.parse(shown({ apiVersion: 'shop.example/v1', kind: 'Shop', spec })).spec).toEqual(spec)
     expect(JSON.parse(shown(spec))).toEqual({ configSecret: '%', secret: '%' })
+    const values = { client_secret: 'my-oauth-secret', JWT_SECRET: 'my-super-secret' }
+    expect(shown({ apiVersion: 'shop.example/v1', kind: 'Shop', spec: values })).not.toContain('my-')
+    expect(storedObject(podWith({}, { secret: 'my-hook-secret' }))).not.toContain('my-')
+    const annotations = {
+      'vault.hashicorp.com/agent-inject-secret-db': 'secret/data/app/db',
+      'cert-manager.io/private-key-algorithm': 'ECDSA',
+    }
+    expect(storedObject(podWith({}, annotations))).not.toContain('redacted')
   })
 
   it('is quoted by a summary exactly if its value is stored', () => {
@@ -183,12 +215,16 @@ describe('a command', () => {
       expect(storedObject(podWith(container))).not.toMatch(/two|words/)
   })
 
-  it.each([...commands.map((one) => one.replace('%', '$(PW)')), 'mongod --fork && mkdir -p data', 'ls -a shop'])(
-    '%s stays as it is',
-    (command) => {
-      for (const text of spellings(command.split(' '))) expect(shown(text)).toBe(text)
-    },
-  )
+  it.each([
+    ...commands.map((one) => one.replace('%', '$(PW)')),
+    'mongod --fork && mkdir -p data',
+    'ls -a shop',
+    'mongodump --out /backup; mkdir -p daily',
+    'kubectl get deploy/ldap -w --timeout=60s',
+    'wait -h mongodb -p 27017',
+  ])('%s stays as it is', (command) => {
+    for (const text of spellings(command.split(' '))) expect(shown(text)).toBe(text)
+  })
 
   it.each([
     'kubectl set env deploy/web DB_PASSWORD=% --record=true',
@@ -250,6 +286,21 @@ it.each([
     ...(form.includes('office') ? [] : ['$ZQ31ABC', '12#ab']),
   ]
   for (const password of passwords) expect(shown(form.replace('%', password))).toBe(form)
+})
+
+it.each([
+  ['password: "%"', '-hunter-two'],
+  ['postgres://app:%@db/shop', 'SUPER_SECRET'],
+  // biome-ignore lint/suspicious/noTemplateCurlyInString: This is a default value in Spring.
+  ['password: ${DB_PASSWORD:%}', 's3cr3tPw9'],
+  ['mysql -e "select 1; select 2" -p%', 'marmalade'],
+])('%j does not keep %s', (form, password) => {
+  expect(shown(form.replace('%', password))).toBe(form)
+})
+
+it("takes a number in JSON for a password only under a password's name", () => {
+  const numbers = { DB_PASSWORD_PROD: 123456, passwordLength: 128, token: 123456 }
+  expect(JSON.parse(shown(numbers))).toEqual({ ...numbers, DB_PASSWORD_PROD: '%' })
 })
 
 it.each([

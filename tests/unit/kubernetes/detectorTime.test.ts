@@ -21,8 +21,14 @@ const knownUnits = [
     'key=',
   ],
 ]
+const knownPairs = [
+  ['', 'name="key">'],
+  ['--password -', 'Abc1'],
+  ['password=-', 'Abc1'],
+  ['postgres://a:$(B)', 'Abc1'],
+]
 const fragments = [
-  ...'token password key auth secret mysql redis-cli login curl sshpass --token -p -a -u user value name http x 12 A'.split(
+  ...'token password key auth secret mysql redis-cli login curl sshpass --token -p -a -u user value name http x 12 A Abc1'.split(
     ' ',
   ),
   ...String.raw`= : :// / @ ? & ; , . - _ " ' \" \ { } [ ] ( ) < > </ $ # | %s cGFz eyJ sk- @tcp(`.split(' '),
@@ -51,6 +57,10 @@ function isLinear(prefix: string, unit: string, bytes: number): boolean {
 
 it.each(knownUnits)('takes linear time on a megabyte of %j', (unit) => {
   expect(isLinear('', unit, 1_000_000)).toBe(true)
+})
+
+it.each(knownPairs)('takes linear time on %j and many times %j', (prefix, unit) => {
+  expect(isLinear(prefix, unit, 160_000)).toBe(true)
 })
 
 it('takes linear time on random repetitions', { timeout: 600_000 }, () => {

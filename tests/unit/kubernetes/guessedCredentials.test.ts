@@ -117,6 +117,7 @@ describe('a reference or a setting stays readable', () => {
     ['SECRETS_BACKEND', 'vault'],
     ['token-service', 'tokens.shop:8080'],
     ['PWD', '/app'],
+    ['PWD', '/workspace'],
     ['SORT_KEY', 'createdAt'],
     ['routing_key', 'orders.created'],
     ['SSH_PUBLIC_KEY', 'AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoq'],

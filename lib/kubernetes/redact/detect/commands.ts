@@ -1,4 +1,5 @@
 import type { Span } from './field'
+import { isWords } from './randomText'
 import { isCredential } from './values'
 
 /** Finds the passwords that only a program and its short option mark, whether the command is a string or a list. */
@@ -6,29 +7,36 @@ import { isCredential } from './values'
 const quote = String.raw`(?:\\{0,8}["'])?`
 /** Separates two words of a command: in a shell, in a list of YAML or JSON, or in Go's syntax. */
 export const wordGap = String.raw`(?:${quote},\s{0,80}|["']?\r?\n[ \t]{0,80}- |[ \t]{1,8}(?:\\\n[ \t]{0,80})?)`
-/** The other words of the same command. */
-const otherWords = String.raw`(?:(?!&&| \|)[^\n]|(?<=[\\,])\n|\n(?=[ \t]{0,80}- )){0,300}?`
+/** The other words of the same command. A semicolon ends it, unless it is in a quoted argument. */
+const otherWords = String.raw`(?:(?!&&| \||;["',]{0,2}\s(?![^\n"']{0,200}["'] -))[^\n]|(?<=[\\,])\n|\n(?=[ \t]{0,80}- )){0,300}?`
 const user = String.raw`${quote}[\w.@-]{1,100}:`
 
-/** The text between a program's option and the password, by the words that name the programs. */
+/** The text between a program's option and the password, by the names of the programs. `*` is any ending. */
 const options: readonly (readonly [programs: string, option: string])[] = [
-  ['mysql mariadb', '-p'],
+  ['mysql* mariadb*', '-p'],
   ['redis-cli valkey-cli keydb-cli', `-a${wordGap}`],
   ['sshpass', `-p${wordGap}?`],
-  ['mongo cqlsh cypher-shell rabbitmqadmin login', `-p${wordGap}`],
-  ['sqlcmd mosquitto_ ipmitool', `-P${wordGap}?`],
-  ['ldap', `-w${wordGap}`],
+  [
+    'mongo mongosh mongodump mongorestore mongoexport mongoimport cqlsh cypher-shell rabbitmqadmin login',
+    `-p${wordGap}`,
+  ],
+  ['sqlcmd mosquitto_* ipmitool', `-P${wordGap}?`],
+  ['ldapsearch ldapadd ldapmodify ldapwhoami', `-w${wordGap}`],
   ['curl etcdctl', `(?:-u|--user)(?:=|${wordGap})${user}`],
   ['secret', String.raw`--from-literal(?:=|${wordGap})${quote}[\w.-]{1,100}=`],
 ]
 
 /** Every match of `commands` contains one of these. */
-export const commandHints = [...options.flatMap(([programs]) => programs.split(' ')), 'IDENTIFIED ', 'stats auth']
+export const commandHints = [
+  ...options.flatMap(([programs]) => programs.replaceAll('*', '').split(' ')),
+  'IDENTIFIED ',
+  'stats auth',
+]
 
 const beforePassword = [
   ...options.map(
     ([programs, option]) =>
-      String.raw`\b(?:${programs.replaceAll(' ', '|')})\w{0,20}(?=["'\\,\s])${otherWords}(?<=[\s,]|[\s,]\\{0,8}["'])${option}`,
+      String.raw`\b(?:${programs.replaceAll(' ', '|').replaceAll('*', '[\\w-]{0,20}')})(?=["'\\,\s])${otherWords}(?<=[\s,]|[\s,]\\{0,8}["'])${option}`,
   ),
   String.raw`\bIDENTIFIED (?:WITH \w{1,40} )?BY (?=["'])`,
   String.raw`\bstats auth ${user}`,
@@ -37,6 +45,10 @@ const commands = new RegExp(
   String.raw`(?:${beforePassword.join('|')})(?:'([^'\n]+)|\\{0,8}"([^"\n]*[^"\n\\])|(?!\$[({]|\{\{|\\\n|[,-]\s)([^\s"']+))`,
   'g',
 )
+
+/** A password can begin with a hyphen too. */
+export const isFlag = (word: string): boolean =>
+  /^--?[A-Za-z]|^--?$/.test(word) && isWords(word.slice(0, 100).split('=', 1)[0] ?? '')
 
 export function passwordsInCommands(text: string): Span[] {
   const spans: Span[] = []

@@ -10,15 +10,22 @@ const selects =
 const fixedField =
   /^(?:secret(?:Name|Namespace|File)|(?:topology|matchLabel|mismatchLabel|capacity|kubeletConfig)Keys?|key(?:ring|Type|Path)|credentialBundlePath|gmsaCredentialSpec\w*|sessionAffinity)$/
 /** The fields of a reference, whatever contains it. */
-const identifies = /^(?:name|namespace|kind|uid|apiVersion|resourceVersion|fieldPath|path|audience)$/
+const identifies = /^(?:name|id|namespace|kind|uid|apiVersion|resourceVersion|fieldPath|path|audience)$/
+
+/** Whether a schema can have given the name. In these maps, the user has. */
+export const isOfSchema = ({ name, parent, isLabelled }: Field): boolean =>
+  !isLabelled &&
+  /^[a-z][A-Za-z]*$/.test(name) &&
+  !/^(?:annotations|options|parameters|volumeAttributes|binaryData)$/.test(parent)
 
 export const groupsCredentials = (name: string): boolean =>
   /(?:s|auth)$/i.test(name) && suspicionOf(name) >= Suspicion.doubtful
 
 /** Returns an empty name if the field is not suspect. In a Kubernetes object, a bare `key` usually names an entry. */
-export function judgedName({ name, parent, outer = '', isInElement, isLabelled }: Field, isObject: boolean): string {
+export function judgedName(field: Field, isObject: boolean): string {
+  const { name, parent, outer = '', isInElement } = field
   if (name === '' || selects.test(parent)) return ''
-  if (!isLabelled) {
+  if (isOfSchema(field)) {
     // An ExternalSecret lists the entries of its Secret under `data`, and a volume under `items`.
     const isEntry = (name === 'secretKey' && parent === 'data' && isInElement) || (name === 'key' && parent === 'items')
     if (isEntry || fixedField.test(name) || identifies.test(name)) return ''
@@ -30,6 +37,7 @@ export function judgedName({ name, parent, outer = '', isInElement, isLabelled }
     : isCollection(parent) || (name === 'key' && !isObject)
   if (isNamedByParent) return `${parent}.${name}`
   if (suspicionOf(name) !== Suspicion.none) return name
-  const isBelowKey = (one: string) => one.includes('.') && suspicionOf(one) >= Suspicion.qualified
+  const isBelowKey = (one: string) =>
+    one === mentioningName || (one.includes('.') && suspicionOf(one) >= Suspicion.qualified)
   return [parent, outer].some((one) => groupsCredentials(one) || isBelowKey(one)) ? mentioningName : ''
 }

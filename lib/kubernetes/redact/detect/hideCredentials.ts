@@ -7,13 +7,13 @@ import { recogniseValue } from '../../decode/recogniseValue'
 import { hasPlaceholder, inlinePlaceholder, placeholderOf } from '../placeholder'
 import { urlPasswords } from '../redactText'
 import { base64TextIn } from './base64Text'
-import { commandHints, passwordsInCommands } from './commands'
+import { commandHints, isFlag, passwordsInCommands } from './commands'
 import { createEarlierSeals, lacksPlaceholders } from './earlierSeals'
 import { type Field, type Hide, Hints, type Span } from './field'
-import { judgedName } from './fieldNames'
+import { isOfSchema, judgedName } from './fieldNames'
 import { hideInJson, jsonDocumentsIn } from './inJson'
 import { hideInProtobuf } from './inProtobuf'
-import { credentialsInText, isFlag } from './inText'
+import { credentialsInText } from './inText'
 import { nameHints, Suspicion, suspicionOf } from './names'
 import { fileHints, isPasswordFile } from './passwordFiles'
 import { formatHints } from './tokenFormats'
@@ -117,24 +117,25 @@ export function createCredentialHider(detectors: Detectors, key: Uint8Array) {
 
   function inString(text: string, field: Field, nesting: number, isObject = false): string {
     if (!detectors.credentials) return text
-    const { name, parent, previous, isLabelled, isNumber } = field
+    const { name, parent, previous, isNumber } = field
     const before = previous.at(-1) ?? ''
     const flag = /^--?[\w.-]+$/.test(before) && !isFlag(text) ? before : ''
     const ownName = judgedName(field, isObject)
     const judged = suspicionOf(flag) > suspicionOf(ownName) ? flag : ownName
     const suspicion = suspicionOf(judged)
     // A number in JSON is a setting, such as a lifetime, unless it is called a password.
-    if (isNumber && suspicion !== Suspicion.password) return text
+    if (isNumber && !(suspicion >= Suspicion.credential && /pass|pw/i.test(judged))) return text
     const nested = nesting < maxNesting && startsLikeJson.test(text) && inJson(Buffer.from(text), ownName, nesting + 1)
     if (nested) return nested.toString()
     const line = text.trim()
     // Several lines are a file, whose other settings must stay readable, unless they have none.
     const isFile = line.includes('\n') && (/[= ]/.test(line) || /\.\w+$/.test(name))
-    const place: Place = isObject && !isLabelled && parent !== 'data' ? 'object' : 'value'
+    const place: Place = isObject && isOfSchema(field) && parent !== 'data' ? 'object' : 'value'
     const isWhole = !isFile && isCredential(judged, line, place)
     if (isWhole && suspicion > Suspicion.mention) return placeholderOf(text, key)
     if (parent === 'binaryData' && encodesCredential(text, name, nesting)) return placeholderOf(text, key)
-    const hidden = inFile(previous.length === 0 ? text : inCommand(text, previous), name, nesting)
+    const mayBeArgument = previous.length > 0 && (before.startsWith('-') || text.startsWith('-'))
+    const hidden = inFile(mayBeArgument ? inCommand(text, previous) : text, name, nesting)
     // Where the credential is known to be a part, as in the URL of a webhook, the rest stays readable.
     return isWhole && hidden === text ? placeholderOf(text, key) : hidden
   }

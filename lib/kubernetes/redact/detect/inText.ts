@@ -1,9 +1,9 @@
-import { passwordsInCommands, wordGap } from './commands'
+import { isFlag, passwordsInCommands, wordGap } from './commands'
 import type { Span } from './field'
 import { credentialsInYamlGroups } from './inYamlGroups'
 import { isCollection, nameHints, Suspicion, suspicionOf } from './names'
 import { passwordsInFile } from './passwordFiles'
-import { isWords, looksRandom } from './randomText'
+import { looksRandom } from './randomText'
 import { tokensInText } from './tokenFormats'
 import { isCredential } from './values'
 
@@ -40,7 +40,9 @@ export function credentialsInText(text: string, isProse: boolean, fileName = '')
     const value = span === null ? '' : text.slice(...span)
     allowance -= value.length
     const isFound =
-      span !== null && value !== '' && (allowance < 0 || (isValue(text, span) && isCredential(name, value, 'text')))
+      span !== null &&
+      value !== '' &&
+      (allowance < 0 || (isValue(text, span, name) && isCredential(name, value, 'text')))
     if (isFound) spans.push(span)
     nameHint.lastIndex = isFound ? span[1] : end
   }
@@ -51,14 +53,12 @@ const expression =
   /^[A-Za-z_][\w.]*(?:[([]["']|\([\w., =]*\)|\($)|^(?:self|this|args|os|process|config|request)\.[\w.]+$/
 
 /** Rejects the start of a placeholder, a call or an index in a script, and a flag after a flag. */
-function isValue(text: string, [start, end]: Span): boolean {
+function isValue(text: string, [start, end]: Span, name: string): boolean {
   const value = text.slice(start, end)
-  if (value.endsWith('[redacted') || value.endsWith('[redacted,') || isFlag(value)) return false
+  if (value.endsWith('[redacted') || value.endsWith('[redacted,')) return false
+  if (name.startsWith('-') && text[start - 1] !== '=' && isFlag(value)) return false
   return /["']/.test(text[start - 1] ?? '') || !expression.test(value) || looksRandom(value)
 }
-
-/** A password can begin with a hyphen too. */
-export const isFlag = (word: string): boolean => /^--?[A-Za-z]|^--?$/.test(word) && isWords(word.split('=', 1)[0] ?? '')
 
 function merged(spans: Span[]): Span[] {
   const result: Span[] = []
@@ -111,6 +111,8 @@ const forms: readonly Form[] = [
   { between: /(?<=password) {1,8}(?=')/iy, after: /(?<=\b(?:WITH|LOGIN|ENCRYPTED) )/iy },
   // The default of a shell variable.
   { between: /:[-=]/y, after: /(?<=\$\{)/y, inProse: true },
+  // The same in Spring. A name without a separator is that of a source, as in `${secret:db}`.
+  { between: /(?<=[._-][A-Za-z]{1,100}):(?![?+:]|\d{1,2}[:}])/y, after: /(?<=\$\{)/y, inProse: true },
   // A header in nginx, and a line of .netrc.
   { between: / {1,80}/y, after: /(?<=_header {1,8}|\bmachine \S{1,200} login \S{1,100} )/y },
   // --password x, also in a list
@@ -128,7 +130,7 @@ const forms: readonly Form[] = [
 ]
 
 const scheme = /(?:Bearer|Basic|Token) /y
-const element = /([^<\n]+)<\//y
+const element = /((?:(?!["']>)[^<\n])+)<\//y
 /** The words of a YAML list, which become one placeholder. */
 const item = String.raw`[^\s#$[{]\S{0,500}(?<!:)(?=\r?\n|$)`
 const items = new RegExp(String.raw`:\r?\n( {0,80})- (${item}(?:\r?\n\1- ${item}){0,200})`, 'y')

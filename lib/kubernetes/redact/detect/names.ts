@@ -24,10 +24,10 @@ export type Suspicion = (typeof Suspicion)[keyof typeof Suspicion]
 const anyOf = (words: string) => `(?:${words.trim().split(/\s+/).join('|')})`
 
 const hint = new RegExp(nameHints.join('|').replace('key', '(?<!val|mon)key(?!cloak|space|word|board)'))
-const passwordWord = String.raw`(?:pass(?:wo?r?d|phrase|code)|(?<!by|com)pass|pwd?|pswd?)s?\d*\b`
+const passwordWord = String.raw`(?:pass ?(?:wo?r?d|phrase|code)|(?<!by|com)pass|pwd?|pswd?)s?\d*\b`
 const keyOwner = anyOf('api access account app auth encryption license master private secret shared signing')
-const credentialWord = String.raw`(?:secret|token|credential|\bcred|${keyOwner} ?key)s?\d*\b|(?:salt|pepper|(?:master|redis|rediscli|neo4j) ?auth|erlang cookie|honeycomb team|^authorization)$`
-const hasPassword = new RegExp(`(?!^pass )(?:${passwordWord})`)
+const credentialWord = String.raw`(?:secret|token|credential|^authorization|\bcred|${keyOwner} ?key)s?\d*\b|(?:salt|pepper|(?:master|redis|rediscli|neo4j) ?auth|erlang cookie|honeycomb team)$`
+const hasPassword = new RegExp(passwordWord)
 const hasCredential = new RegExp(credentialWord)
 const endsWithPassword = new RegExp(`(?:${passwordWord})$`)
 const endsWithCredential = new RegExp(`(?:${passwordWord}|${credentialWord})$`)
@@ -37,17 +37,21 @@ const transparent = /(?: (?:value|base|b?ase64|b64|string|\d+))+$/
 /** A name that ends with one of these describes a credential. A list is needed only where the value is a word. */
 const describes = new RegExp(
   String.raw`(?:name|ref|path|file|ttl)s?$|\b${anyOf(`
-    age annotation audience backend claim class cmd command controller day driver field filter format header holder id issuer iteration
-    kind label leader length level lifetime manager message method minute mode namespace pattern phase policy prefix provider
-    reason regex scope second selector source state status stdin store strategy suffix template timeout type version
+    age algorithm annotation audience claim class cmd command day dir env expiry field filter format header holder id
+    issuer iteration kind label leader length level lifetime message method minute mode namespace pattern phase policy
+    prefix reason regex scope second selector state status stdin strategy suffix template timeout type ur[il] version
   `)}s?$|^(?:no|ask|skip) \w+$`,
+)
+/** One of these can own a credential, as in `PASSWORD_BACKEND`, or be the subject, as in `SECRETS_BACKEND`. */
+const namesParty = new RegExp(
+  String.raw`\b${anyOf('backend controller driver host manager mount provider region service source store')}$`,
 )
 /** These hold the name of a Secret or of its entry. */
 const refers = new RegExp(
-  String.raw`\b${anyOf('existing tls ssl pull ca certs? certificate credentials')} secrets?$|existing secret key$`,
+  String.raw`\b${anyOf('existing tls ssl pull ca certs? certificate credentials')} secrets?$|existing secret .*key$`,
 )
 const isLookupKey = new RegExp(
-  `(?:^|${anyOf('password secret token label topology taint sort partition routing cache hash idempotency time message name id')} )keys?$`,
+  `(?:^|${anyOf('password label topology taint sort partition routing cache hash idempotency time message name id')} )keys?$`,
 )
 /** Their values look generated, but are no secret. Such a token is a position. */
 const isPublic = new RegExp(
@@ -87,7 +91,10 @@ function classify(name: string): Suspicion {
   if (endsWithCredential.test(words)) return words.endsWith('tokens') ? Suspicion.qualified : Suspicion.credential
   if (isLookupKey.test(words)) return Suspicion.mention
   if (hasPassword.test(words)) return Suspicion.credential
-  if (hasCredential.test(words)) return Suspicion.qualified
+  if (hasCredential.test(words)) {
+    const isInFolder = /s\.[^.]*$/.test(name)
+    return own !== name || (namesParty.test(words) && !isInFolder) ? Suspicion.mention : Suspicion.qualified
+  }
   return /(?:keys?|auth|cookie)$/.test(words) ? Suspicion.doubtful : Suspicion.mention
 }
 
@@ -110,4 +117,4 @@ export function nameOfKey(key: string): string {
 }
 
 /** Stands for a name that is suspect only because of where it is. */
-export const mentioningName = 'key'
+export const mentioningName = 'key in a folder'

@@ -15,6 +15,8 @@ export function looksRandom(text: string): boolean {
 /** The numbers in the names of algorithms and formats, such as `sha256`. */
 const technicalNumber = /^(?:\d|16|32|64|128|192|224|256|384|509|512|25519|1024|2048|4096)$/
 const maxAbbreviation = 5
+/** Kubernetes generates these parts from an alphabet without vowels. */
+const podSuffix = /(?<=[a-z])-[b-df-hj-np-tv-xz24-9]{6,10}-[b-df-hj-np-tv-xz24-9]{5}\b/
 
 function isWord(text: string): boolean {
   if (/^\d{1,13}$|^v\d(?:alpha|beta)\d$/.test(text)) return true
@@ -23,14 +25,14 @@ function isWord(text: string): boolean {
   return (
     letters.join('').length >= 3 * letters.length &&
     letters.every((piece) => piece.length <= 24 && !/[^aeiouy]{7}/i.test(piece)) &&
-    pieces.every((piece) => letters.includes(piece) || technicalNumber.test(piece)) &&
+    pieces.every((piece) => !/^\d/.test(piece) || technicalNumber.test(piece)) &&
     !/\d[a-z]{1,2}(?![a-z])/i.test(text)
   )
 }
 
 /** Whether a text evidently consists of words and numbers. Many texts are neither this nor {@link looksRandom}. */
 export function isWords(text: string): boolean {
-  const parts = text.match(/[a-z\d]+/gi) ?? []
+  const parts = text.replace(podSuffix, '').match(/[a-z\d]+/gi) ?? []
   // An abbreviation such as `k8s` says nothing, but a generated password with punctuation has little else.
   const others = parts.filter((part) => !isWord(part) && !/^[a-z]{1,2}$/i.test(part))
   return others.every(({ length }) => length <= maxAbbreviation) && others.length <= Math.ceil(parts.length / 3)

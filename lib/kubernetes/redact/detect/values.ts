@@ -19,14 +19,13 @@ const isSwitch = matches(
 const isTemplate = matches(
   /^(?:\$\(.*\)|\$\{.*\}|\$__\w+\{.*\}|\{\{.*\}\}|<%.*%>|%\(?\w*\)?[sv]|\$?[a-z][\w+]*:\/\/\S*|(?:arn|vault|file|FILE|env):\S+)$/s,
 )
-const variable = /^(?:\$\$?([\w.:-]+)|<([\w .-]+)>|%(\w+)%|\{(\w*)\}|([A-Z]+(?:_[A-Z]+)+))$/
+const variable = /^(?:\$\$?([\w.:-]+)|<([\w .-]+)>|%(\w+)%|\{(\w*)\}|(YOUR_[A-Z_]+))$/
 
 /** A password can begin with `$` or `<` too, so the rest must read like the name of a variable. */
 function isVariable(value: string, place: Place): boolean {
   const [, ofShell, ...others] = variable.exec(value) ?? []
   const name = ofShell ?? others.find((one) => one !== undefined)
   if (name === undefined || !isWords(name)) return false
-  if (name === value) return suspicionOf(name) >= Suspicion.credential
   const isOneCase = !/[a-z]/.test(name) || /^[a-z][^A-Z]*$/.test(name)
   return (
     name === '' ||
@@ -44,12 +43,16 @@ export const isReference = (value: string, place: Place): boolean =>
   isTemplate(value) || isVariable(value, place) || containsVariable(value, place)
 
 const isPath = (value: string) => /^(?:~|\.{1,2}|\$\{?\w+\}?)?(?:\/[\w.@*-]+)+\/?$/.test(value) && !looksRandom(value)
+/** As in Vault's `secret/data/shop`. */
+const isRelativePath = (value: string) => /^[\w.-]+(?:\/[\w.-]+)+$/.test(value) && isWords(value)
 /** A password can begin with a slash too. */
 const isUsualPath = (value: string) =>
   isPath(value) &&
   (/^(?:[~.$]|\/(?:etc|run|var|mnt|opt|home|tmp|app|data)\b)|\.[a-z]{2,5}$/.test(value) ||
     (isWords(value) && hasHint(value.slice(value.indexOf('/', 1)))))
 
+/** A key of SSH, or a certificate or public key as PEM in base64. */
+const isPublicKey = matches(/^(?:(?:ssh|ecdsa)-[\w-]+ AAAA|LS0tLS1CRUdJTiB(?:DRVJU|QVUJM))/)
 const isMeasure = matches(
   /^-?\d{1,2}(?:\.\d+)?$|^(?:\d{1,6}(?:ms|s|m|h|d))+$|^\d{1,6}[KMG]i?B?$|^\d{4}-\d\d-\d\d(?:T[\d:.Z+-]+)?$/,
 )
@@ -58,7 +61,7 @@ const isAddress = matches(
   /^(?:\d{1,3}(?:\.\d{1,3}){3}(?:\/\d{1,2})?,?)+$|^(?:[a-z\d-]+\.)+[a-z\d-]+:\d{2,5}$|^(?:[\w.+-]+@)?(?:[a-z\d-]+\.)+(?:com|org|net|io|local|svc|example)$/,
 )
 const isMechanism = matches(
-  /^(?:argon2(?:id?|d)?|[bs]crypt|pbkdf2|md5|(?:scram-|hmac-?)?sha-?\d{1,3}|[ehpr]s\d{3}|aes[\w-]{0,8}|rsa|jwt|oidc|oauth2?|ldap|kerberos|kubernetes|anonymous|basic|bearer|digest|plain|login|simple|sasl|m?tls)$/i,
+  /^(?:argon2(?:id?|d)?|[bs]crypt|pbkdf2|md5|(?:scram-|hmac-?)?sha-?\d{1,3}|[ehpr]s\d{3}|aes[\w-]{0,8}|rsa|jwt|oidc|oauth2?|ldap|kerberos|kubernetes|anonymous|basic|bearer|digest|plain|login|simple|sasl|m?tls|request(?:ed)?|id)$/i,
 )
 
 /** As in `createdAt` and `orders.created`, but not in `changeme` and `my-secret-key`. */
@@ -70,19 +73,20 @@ const isAssignment = (value: string) => /^[\w-]+=[\w-]+$/.test(value) && isWords
 
 /** A command or a sentence is also searched for the credentials in it. */
 const isReadable = (value: string) =>
-  /^(?:ssh-|ecdsa-|LS0tLS1CRUdJTiB(?:DRVJU|QVUJM))/.test(value) ||
-  (/\s/.test(value) ? !value.split(/\s/).some(looksRandom) : isWords(value) && !/^[a-z]{5,}\d$/i.test(value))
+  /\s/.test(value) ? !value.split(/\s/).some(looksRandom) : isWords(value) && !/^[a-z]{5,}\d$/i.test(value)
 
 /** What clears each suspicion, in addition to what clears the stronger ones. */
 const evidence: readonly (readonly [Suspicion, (value: string, place: Place) => boolean])[] = [
   [Suspicion.password, isSwitch],
   [Suspicion.password, isReference],
   [Suspicion.password, isUsualPath],
+  [Suspicion.credential, isPublicKey],
   [Suspicion.credential, isMeasure],
   [Suspicion.credential, isMechanism],
   [Suspicion.qualified, isNumeric],
   [Suspicion.qualified, isAddress],
   [Suspicion.qualified, isPath],
+  [Suspicion.qualified, isRelativePath],
   [Suspicion.doubtful, isIdentifier],
   [Suspicion.doubtful, isAssignment],
   [Suspicion.mention, isReadable],
@@ -95,21 +99,25 @@ export function isCredential(name: string, value: string, place: Place): boolean
   const suspicion = suspicionOf(name)
   if (suspicion === Suspicion.none || value === '' || hasPlaceholder(value)) return false
   if (value.length > maxSettingLength)
-    return suspicion > Suspicion.mention || !isReadable(value.slice(0, maxSettingLength))
+    return !isPublicKey(value) && (suspicion > Suspicion.mention || !isReadable(value.slice(0, maxSettingLength)))
   // Whoever knows the address of a webhook can post to it.
-  if (/^https?:/.test(value) && /webhook(?:.?ur[li])?s?$/i.test(name)) return value.split(/[/?=&@]/).some(looksRandom)
+  if (/^https?:/.test(value) && /webhook(?:.?ur[li])?s?$/i.test(name))
+    return !isWords(value.replace(/^.*?\/\/[^/]*/, ''))
   if (isExpectedReference(name, value, place)) return false
   return !evidence.some(([strongest, clears]) => suspicion <= strongest && clears(value, place))
 }
 
-/** A digest, or the name of a Secret in a custom resource, as in `configSecret: shop-config`. */
+/** A digest, a commit, the working directory, or the name of a Secret in a custom resource, as in `configSecret: shop-config`. */
 function isExpectedReference(name: string, value: string, place: Place): boolean {
-  if (/checksum|digest|fingerprint|secrets?.?(?:hash|sha|uid)|data-hash/i.test(name))
+  if (name === 'PWD') return isPath(value)
+  if (
+    /^checksum\/|(?:checksum|digest|fingerprint|(?:secrets?|data).?(?:hash|sha|uid)|tag|version|revision)$/i.test(name)
+  )
     return /^(?:\w+:)?[\da-f-]+$/i.test(value)
   return (
     place === 'object' &&
     /(?<!client|app|shared|jwt|api|session|cookie|hmac)(?:secrets?|secrets\.\w+|tokenKey)$/i.test(name) &&
-    /^[a-z\d]+(?:[./-][a-z\d]+)+$/.test(value) &&
+    /^[a-z\d]+(?:[./-][a-z\d]+)+$|^token$/.test(value) &&
     isWords(value)
   )
 }
