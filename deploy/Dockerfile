@@ -22,6 +22,6 @@ ENV MALLOC_ARENA_MAX=2
 USER 65532:65532
 VOLUME /data
 EXPOSE 4380
-# The start period allows for a long migration. It ends with the first success.
-HEALTHCHECK --start-period=6h CMD ["/nodejs/bin/node", "--eval", "process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0'; const url = `://127.0.0.1:${process.env.PORT}/readyz`; fetch(`http${url}`).catch(() => fetch(`https${url}`)).then(({ ok }) => process.exit(ok ? 0 : 1), () => process.exit(1))"]
+# The start period allows for a long migration. It ends with the first success. The check avoids `fetch`, which can use a proxy.
+HEALTHCHECK --start-period=6h CMD ["/nodejs/bin/node", "--eval", "const ask = (client) => events.once(client.get({ host: '127.0.0.1', port: process.env.PORT, path: '/readyz', agent: false, rejectUnauthorized: false }), 'response'); ask(http).catch(() => ask(https)).then(([{ statusCode }]) => process.exit(statusCode === 200 ? 0 : 1), () => process.exit(1))"]
 CMD ["node_modules/etcdscope/dist/etcdscope.js", "serve"]

@@ -13,10 +13,11 @@ import {
 } from '../../contract'
 import { completeBody, completeText, InterruptedBody } from '../../contract/api/lateFailure'
 import { systemClock } from '../../core/clock'
-import { AppError, type ErrorCode, errorCodes, isTransient } from '../../core/errors'
+import { AppError, type ErrorCode, errorCodes, errorMessage, isTransient } from '../../core/errors'
 import { parseExactJson } from '../../core/json/exactJson'
 import { connectionCause, isUntrustedCertificate } from '../../core/outbound/connectionCause'
 import { createBackoff } from '../../core/time/backoff'
+import { directRequest } from './directRequest'
 import { localOwnerToken } from './localOwnerToken'
 import { checkedInput } from './parameters'
 import type { ChangeNotification, Download, Parameters, QueryEndpoint, Source } from './source'
@@ -108,9 +109,9 @@ async function send(server: Server, path: string, accept: string, signal: AbortS
       ...(body && { 'content-type': accept }),
       ...(to.token !== null && { authorization: `Bearer ${to.token}` }),
     }
-    response = await fetch(`${to.url}${path}`, { headers, signal, ...(body && { method: 'POST', body }) }).catch(
+    response = await Promise.try(() => directRequest(new URL(`${to.url}${path}`), { headers, body, signal })).catch(
       (error: unknown) => {
-        if (signal.aborted) throw error
+        signal.throwIfAborted()
         throw new AppError('UNREACHABLE', `Cannot connect to ${url}${reasonOf(error)}.`, { cause: error })
       },
     )
@@ -122,16 +123,19 @@ async function send(server: Server, path: string, accept: string, signal: AbortS
     await systemClock.sleep(seconds * 1000, signal)
   }
   const parsedProblem = problem.safeParse(await response.json().catch(() => null))
-  if (!parsedProblem.success) {
-    throw new AppError(
-      'UNREACHABLE',
-      `${url} returned HTTP ${response.status}, and the response is not from etcdscope.`,
-    )
-  }
+  if (!parsedProblem.success) throw new AppError('UNREACHABLE', foreignResponseMessage(url, response))
   if (response.status === 401 && token === null) {
     throw new AppError('UNAUTHENTICATED', `${url} requires authentication. Set ETCDSCOPE_TOKEN to an API token.`)
   }
   throw errorOf(parsedProblem.data)
+}
+
+function foreignResponseMessage(url: string, { status, headers }: Response): string {
+  const location = headers.get('location')
+  const target = location === null ? null : URL.parse(location, url)
+  return target === null
+    ? `${url} returned HTTP ${status}, and the response is not from etcdscope.`
+    : `${url} redirects to ${target.origin}${target.pathname}. Use the URL at which etcdscope itself responds.`
 }
 
 function errorOf({ status, code, detail, parameter, nearest, choice, caveats }: Problem): AppError {
@@ -166,12 +170,9 @@ function codeOf(code: string, status: number): ErrorCode {
   return errorCodes.find((known) => known === code) ?? (status >= 500 ? 'UNREACHABLE' : 'PERMISSION_DENIED')
 }
 
-/** Node reports only "fetch failed", with the actual error in `cause`. */
 function reasonOf(error: unknown): string {
-  const cause = error instanceof Error && error.cause instanceof Error ? error.cause : null
-  if (cause === null) return ''
-  const advice = isUntrustedCertificate(cause) ? '. Add its CA to the file in NODE_EXTRA_CA_CERTS' : ''
-  return `: ${connectionCause(cause) ?? cause.message}${advice}`
+  const advice = isUntrustedCertificate(error) ? '. Add its CA to the file in NODE_EXTRA_CA_CERTS' : ''
+  return `: ${connectionCause(error) ?? errorMessage(error)}${advice}`
 }
 
 async function* notificationsOf(
