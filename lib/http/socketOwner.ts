@@ -2,7 +2,14 @@ import { accessSync, constants, readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { isIPv4, type Socket } from 'node:net'
 import { endianness } from 'node:os'
-import { isHeldByProxy, processesOf } from './proxyProcess'
+import {
+  hasSshSession,
+  isHeldByProxy,
+  isHeldVisibly,
+  type Processes,
+  processesOf,
+  seesAllProcesses,
+} from './proxyProcess'
 
 /** Finds the Unix account at the other end of a loopback connection, in the socket tables of Linux (ADR 0130). */
 
@@ -23,16 +30,17 @@ export function provableUid(): number | null {
 
 type Connection = Pick<Socket, 'localAddress' | 'localPort' | 'remoteAddress' | 'remotePort' | 'write' | 'writable'>
 
-type Owner = number | 'proxy' | null
+/** `proxy` and `unseen` are sockets of our own account. The process of an unseen one can be a proxy in another container. */
+type Owner = number | 'proxy' | 'unseen' | null
 
 /** The kernel prints a table in pieces, and can skip a row if another socket closes in between. */
 const maxSearches = 3
 
 /**
- * Returns a function that resolves to the UID of a connection's client, to `proxy` for a proxy of our own account, or to
- * null if it is unknown. Each connection is looked up once, and connections that arrive together share one read.
+ * Returns a function that resolves to the UID of a connection's client, or to null if it is unknown.
+ * Each connection is looked up once, and connections that arrive together share one read.
  */
-export function createSocketOwners(read = (path: string) => readFile(path, 'latin1')) {
+export function createSocketOwners(read = (path: string) => readFile(path, 'latin1'), seesAll = seesAllProcesses()) {
   const ownUid = process.getuid?.() ?? -1
   // A machine without IPv6 has no table for it.
   const table = (path: string) => sharedRead(() => read(path).catch(() => ''))
@@ -50,6 +58,14 @@ export function createSocketOwners(read = (path: string) => readFile(path, 'lati
     return (remoteAddress === '::1' ? null : rowOf(await ipv4(), row(12))) ?? rowOf(await ipv6(), row(0))
   }
 
+  async function hasVisibleHolder(inode: string, processes: Processes): Promise<boolean> {
+    if (isHeldVisibly(inode, processes)) return true
+    // An SSH session hides its sockets. So does a proxy in another container, but that one also has to listen.
+    if (!hasSshSession(processes)) return false
+    const listeners = listenersOf(`${await ipv4()}${await ipv6()}`, ownUid)
+    return listeners.every((listener) => isHeldVisibly(listener, processes))
+  }
+
   async function lookUp(socket: Connection): Promise<Owner> {
     for (let searches = 0; searches < maxSearches && socket.writable; searches++) {
       const row = await search(socket)
@@ -61,6 +77,7 @@ export function createSocketOwners(read = (path: string) => readFile(path, 'lati
         // A proxy could have closed the socket just before it was searched.
         if ((await search(socket))?.inode !== row.inode) continue
       }
+      if (processes !== null && !seesAll && !(await hasVisibleHolder(row.inode, processes))) return 'unseen'
       // After a reset, the row can be that of a new connection from the same port.
       return (await isConnected(socket)) ? row.uid : null
     }
@@ -95,6 +112,14 @@ function rowOf(table: string, addresses: string): { uid: number; inode: string }
   if (start < 0) return null
   const [, , , , , , , uid, , inode] = table.slice(start, table.indexOf('\n', start)).split(/ +/)
   return inode === undefined || inode === '0' ? null : { uid: Number(uid), inode }
+}
+
+/** Returns the inodes of an account's listening sockets (state 0A). */
+function listenersOf(tables: string, account: number): string[] {
+  return tables.split('\n').flatMap((row) => {
+    const [, , , state, , , , uid, , inode = ''] = row.trim().split(/ +/)
+    return state === '0A' && Number(uid) === account ? [inode] : []
+  })
 }
 
 /** An empty write sends nothing, but fails after a reset that Node.js has not read yet. */

@@ -92,6 +92,12 @@ const requirements = (): Requirement[] => [
     'sudo .ci/run (in a disposable machine)',
   ],
   [
+    'pidns',
+    'permission to create PID namespaces on Linux',
+    succeeds('unshare', '--pid', '--fork', '--mount-proc', 'true'),
+    'sudo .ci/run (in a disposable machine)',
+  ],
+  [
     'netns',
     'iproute2 and permission to create network namespaces on Linux',
     succeeds('unshare', '--net', 'ip', 'link', 'add', 'name', 'bridge0', 'type', 'bridge'),
