@@ -1,6 +1,17 @@
 import type { KubeContext } from '../config/clusters/mergedKubeconfig'
 import { AppError } from '../core/errors'
 import { isJsonObject } from '../core/json/jsonObject'
+import { permittedCommand } from './permittedCommand'
+
+/** Returns a user's `auth-provider` for the client library, which starts the program in its `config.exec` by itself. */
+export async function permittedProviderOf({ user }: KubeContext): Promise<unknown> {
+  const provider = user?.fields['auth-provider']
+  if (user === null || !isJsonObject(provider) || !isJsonObject(provider.config)) return provider
+  const { exec } = provider.config
+  if (!isJsonObject(exec)) return provider
+  const command = await permittedCommand(String(exec.command ?? ''), user.label)
+  return { ...provider, config: { ...provider.config, exec: { ...exec, command } } }
+}
 
 /**
  * Returns the stored token of a user with `auth-provider: oidc`. It is never renewed here, because a provider that

@@ -11,6 +11,7 @@ import { isJsonObject, type JsonObject } from '../core/json/jsonObject'
 import { logLine } from '../core/log'
 import { shortenError } from '../core/text/shortenError'
 import type { ApiLimits } from './limits'
+import { permittedCommand } from './permittedCommand'
 import { type Invocation, windowsCommand } from './windowsCommand'
 
 /** A credential plugin of a kubeconfig, as used by cloud providers and single sign-on. */
@@ -59,13 +60,19 @@ const promptAfterMs = 1_000
 export const pluginError = ({ command, owner }: Plugin, detail: string): AppError =>
   new AppError('UNAUTHENTICATED', `The credential plugin ${command} of ${owner} ${detail}`)
 
+function notFoundError(plugin: Plugin): AppError {
+  const hint =
+    plugin.installHint ?? hints[basename(plugin.command, '.exe')] ?? 'Install it, or add its directory to PATH.'
+  return pluginError(plugin, `was not found (ENOENT). ${hint}`)
+}
+
 /** Runs the plugin as kubectl does. Rejects with UNAUTHENTICATED and the plugin's last error line or install hint. */
 export async function runPlugin(plugin: Plugin, context: PluginContext): Promise<PluginCredential> {
-  const { code, stdout, stderr } = await runProcess(plugin, context).catch((error: unknown) => {
-    if (systemErrorCode(error) !== 'ENOENT') throw pluginError(plugin, `failed (${systemErrorCode(error)}).`)
-    const hint =
-      plugin.installHint ?? hints[basename(plugin.command, '.exe')] ?? 'Install it, or add its directory to PATH.'
-    throw pluginError(plugin, `was not found (ENOENT). ${hint}`)
+  const command = await permittedCommand(plugin.command, plugin.owner)
+  if (command === null) throw notFoundError(plugin)
+  const { code, stdout, stderr } = await runProcess({ ...plugin, command }, context).catch((error: unknown) => {
+    const cause = systemErrorCode(error)
+    throw cause === 'ENOENT' ? notFoundError(plugin) : pluginError(plugin, `failed (${cause}).`)
   })
   if (code !== 0) {
     const lastLine = masked(

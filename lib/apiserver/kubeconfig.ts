@@ -17,7 +17,7 @@ import { isJsonObject, type JsonObject } from '../core/json/jsonObject'
 import { bareHost } from '../core/outbound/proxyFor'
 import { tlsIdentity } from '../core/outbound/tlsIdentity'
 import { tunnelling } from '../core/outbound/tunnelling'
-import { oidcTokenOf } from './authProvider'
+import { oidcTokenOf, permittedProviderOf } from './authProvider'
 import type { Plugin, PluginCredential } from './execPlugin'
 import { systemCertificates } from './systemCertificates'
 
@@ -69,7 +69,7 @@ export async function contextLogin(context: KubeContext, credential: PluginCrede
         token,
         username: textOf(user, 'username') ?? (percentDecoded(url.username) || undefined),
         password: textOf(user, 'password') ?? percentDecoded(url.password),
-        authProvider: token === undefined ? user?.fields['auth-provider'] : undefined,
+        authProvider: token === undefined ? await permittedProviderOf(context) : undefined,
       }),
     },
   )
