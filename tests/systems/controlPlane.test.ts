@@ -256,7 +256,9 @@ describe('a real control plane', () => {
       expect(file).not.toContain('c4n4ry')
       expect((await plane.tryKubectl(['replace', '-f', '-'], file)).err).toBe('')
       const removal =
-        /#\s+KUBERC=off kubectl --context \S+ delete --raw '(\S+\/shop\/configmaps\/newcomer\?\S+)'\n/.exec(file)?.[1]
+        /#\s+kubectl --context \S+ delete --interactive=false --raw '(\S+\/shop\/configmaps\/newcomer\?\S+)'\n/.exec(
+          file,
+        )?.[1]
       await plane.kubectl(['delete', '--raw', removal])
       expect(await declaredObjects()).toEqual(before)
     })

@@ -58,7 +58,9 @@ it('deletes no Secret that was unreadable before a restore, and names an object 
 
   const { out, err } = await cli('export', '--lost')
   expect(out.match(/kubectl .* delete .*/g), err).toEqual([
-    expect.stringContaining("kubectl --context test delete --raw '/api/v1/namespaces/default/configmaps/legacy?uid="),
+    expect.stringContaining(
+      "kubectl --context test delete --interactive=false --raw '/api/v1/namespaces/default/configmaps/legacy?uid=",
+    ),
   ])
   expect(out).toMatch(/^# The lost writes to secrets are unknown/m)
   expect(out).toMatch(/^# needs a step of yours: configmaps default\/frozen: .*delete only this object/m)

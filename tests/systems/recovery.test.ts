@@ -154,7 +154,7 @@ it.each([
     }
 
     await operator.shell('etcdscope export --lost > lost.yaml')
-    const commands = (await operator.read('lost.yaml')).match(/(?<=^# {3})(KUBERC=off )?kubectl .*/gm)
+    const commands = (await operator.read('lost.yaml')).match(/(?<=^# {3})kubectl .*/gm)
     expect(commands).toHaveLength(3)
     await kubectl(`-n ${ns} label configmap flags later=edit`)
     await operator.shell(`${commands[0].replaceAll('FILE', 'lost.yaml')} || true`)

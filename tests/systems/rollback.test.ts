@@ -53,7 +53,7 @@ async function prepare(...args: string[]) {
   await settle()
   const { code, out, err } = await runCli(['rollback', ...args], { env: { DATABASE_URL: etcd.databaseUrl } })
   expect(code, err).toBe(0)
-  return { out, err, commands: out.match(/^(?:KUBERC=off )?kubectl .*/gm) ?? [] }
+  return { out, err, commands: out.match(/^kubectl .*/gm) ?? [] }
 }
 
 function run(command: string, kubeconfig = plane.kubeconfig): Promise<{ code?: number; stderr: string }> {
@@ -365,7 +365,7 @@ it('lists deletions in a manifest that spare a later object of the same name', a
   const { out } = await runCli(['export', '-n', 'later', '--at', at], { env: { DATABASE_URL: etcd.databaseUrl } })
   await plane.kubectl(['delete', 'configmap/taken', 'secret/taken', '-n', 'later'])
   await create('taken')
-  for (const command of out.match(/KUBERC=off kubectl .*/g)) await run(command)
+  for (const command of out.match(/kubectl --context \S+ delete .*/g)) await run(command)
   const left = await plane.kubectl(['get', 'configmaps,secrets', '-n', 'later', '-o', 'name'])
   expect(left.match(/.*\/(same|taken)/g)).toEqual(['configmap/taken', 'secret/taken'])
 })

@@ -25,7 +25,13 @@ const kuberc = {
   kind: 'Preference',
   defaults: [
     { command: 'apply', options: [{ name: 'server-side', default: 'true' }] },
-    { command: 'delete', options: [{ name: 'interactive', default: 'true' }] },
+    {
+      command: 'delete',
+      options: [
+        { name: 'interactive', default: 'true' },
+        { name: 'cascade', default: 'orphan' },
+      ],
+    },
   ],
 }
 
@@ -75,6 +81,8 @@ async function prepare(source: string, ...args: string[]) {
 
 async function apply({ file, commands }): Promise<string> {
   expect(commands).not.toEqual([])
+  // Turning the kuberc off would also suspend its policy for credential plugins.
+  expect(commands.join()).not.toContain('KUBERC')
   if (file !== null) writeFileSync(join(folder, file.name), file.text)
   return (await promisify(execFile)('sh', ['-ec', commands.join(' && ')], { cwd: folder, env })).stdout
 }

@@ -67,9 +67,9 @@ function commandOf(row: ValueRow, parsed: ParsedKey, target: ContextTarget): str
 
 /**
  * kubectl has no flag for a precondition, so the URL has it. The kuberc that Kubernetes suggests makes every deletion
- * interactive, which `--raw` rejects. Older versions of kubectl have no `--interactive=false`.
+ * interactive, which `--raw` rejects. KUBERC=off would also suspend the kuberc's policy for credential plugins.
  */
-const rawDelete = (target: ContextTarget) => sh`KUBERC=off ${kubectl(target)} delete --raw`
+const rawDelete = (target: ContextTarget) => sh`${kubectl(target)} delete --interactive=false --raw`
 
 /** Deletes exactly this version of a ConfigMap, and only if the file that creates it again can be read. */
 export function deleteBeforeCreationOf(configMap: JsonObject, fileName: string, target: ContextTarget): string {

@@ -354,7 +354,7 @@ describe('a rollback manifest', () => {
       '# left out: "/registry/jobs/bank/done", revision 22: it had finished and would run again if restored\n',
     )
     expect(text).toMatch(
-      /# {3}KUBERC=off kubectl --context \S+ delete --raw '\/api\/v1\/namespaces\/bank\/configmaps\/extra\?/,
+      /# {3}kubectl --context \S+ delete --interactive=false --raw '\/api\/v1\/namespaces\/bank\/configmaps\/extra\?/,
     )
     expect(text).toMatch(/# kubectl --context \S+ create -f FILE\n/)
     expect(text).not.toContain('replace -f')

@@ -42,7 +42,7 @@ it.each([
   ['clusterroles/--all', `${rbac}/clusterroles/--all`, `${uidFlag} -- clusterroles --all`],
 ])('deletes only the object %s', (key, url, lookup) => {
   expect(deletionOf(withheld(key), [], { context: 'prod' })).toEqual({
-    command: `KUBERC=off kubectl --context prod delete --raw '${url}?resourceVersion=7&propagationPolicy=Background&uid='"$(kubectl --context prod get ${lookup} || echo unknown)"`,
+    command: `kubectl --context prod delete --interactive=false --raw '${url}?resourceVersion=7&propagationPolicy=Background&uid='"$(kubectl --context prod get ${lookup} || echo unknown)"`,
   })
 })
 
