@@ -79,7 +79,10 @@ function jsonHandler<N extends JsonName>(name: N): Handler {
         async () => stringifyExactJson(await run(signal)),
         elsewhere,
       )
-    if (slotPool !== undefined || !sharedPaths.test(path)) return jsonTextResponse(await read(request.signal))
+    // Each opening of a seal needs its own entry in the operator log, and its answer must not be kept.
+    const opensSeals = 'unseal' in input && input.unseal !== undefined
+    if (slotPool !== undefined || opensSeals || !sharedPaths.test(path))
+      return jsonTextResponse(await read(request.signal))
     const shared = {
       id: `${JSON.stringify(caller)} ${request.url}`,
       signal: request.signal,

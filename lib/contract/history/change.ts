@@ -280,6 +280,10 @@ export const diffQuery = z.object({
   withKey: z.string().min(1).max(2000).optional().describe('Resolves `to` for this key.'),
   withKeyBase64: z.string().min(1).max(3000).optional().describe('Use instead of withKey if it is not valid UTF-8.'),
   epoch: epochParam,
+  unseal: z
+    .enum(['true', 'false'])
+    .optional()
+    .describe('Shows the sealed credentials of both sides. It needs an admin of their clusters, and is logged.'),
 })
 
 export const diffResponse = z.object({
@@ -288,6 +292,7 @@ export const diffResponse = z.object({
   to: z.object({ revision: int64.nullable(), at: time.nullable(), exists: z.boolean() }),
   unified: z.string().describe('Unified diff of the formatted values, with three lines of context.'),
   incomparable: z.boolean().optional().describe('True if it is unknown whether the redacted parts differ.'),
+  sealed: z.boolean().optional().describe('True if a side has a credential that is still sealed.'),
   lease: z
     .object({ before: leaseId.nullable(), after: leaseId.nullable() })
     .optional()

@@ -19,6 +19,7 @@ import { noiseOf, withoutNoise, withoutNoiseText } from '../applications/without
 import { keyInNamespace } from './counterparts'
 import { printForComparison, withSortedFields } from './printForComparison'
 import { type DiffSide, unifiedDiff } from './unifiedDiff'
+import { unsealedSides } from './unsealedSides'
 import { maxDisplayBytes, versionAt } from './value'
 import { withoutServerFields } from './withoutServerFields'
 
@@ -52,7 +53,11 @@ export async function diff(scope: Scope, input: InputOf<'diff'>): Promise<DiffRe
     [old, now].some(({ row }) => row?.isApproximate) ||
     (!isElsewhere && (await skipsPrunedWrites(scope, cluster, old.row, now.row)))
   const hidden = { serverFields: isElsewhere, status: isApproximate, noise }
-  const [from, to] = comparableVersions(old.row, now.row)
+  const rows =
+    input.unseal === 'true'
+      ? await unsealedSides(scope, { cluster, key, ...old }, { cluster: other ?? cluster, key: otherKey, ...now })
+      : ([old.row, now.row] as const)
+  const [from, to] = comparableVersions(...rows)
   const before = sideOf(from, hidden)
   const after = sideOf(to, hidden)
   const nameOf = ({ name }: ClusterRow, own: Uint8Array) =>
@@ -81,6 +86,7 @@ export async function diff(scope: Scope, input: InputOf<'diff'>): Promise<DiffRe
     language,
     changes,
     ...(lease && { lease }),
+    ...(rows.some((row) => row?.isSealed && row.op !== 'delete') && { sealed: true }),
     ...(to?.isIncomparable && { incomparable: true }),
     truncated,
   }
