@@ -198,11 +198,16 @@ it('has no planted credential in a file, a response, an export, a report, an ans
     for (const { name, inputSchema } of (await client.listTools()).tools) {
       const input = Object.fromEntries(Object.entries(object).filter(([one]) => one in inputSchema.properties))
       texts.set(`${cluster} ${name}`, JSON.stringify(await client.callTool({ name, arguments: input })))
-      texts.set(
-        `${cluster} ${name} asked`,
-        JSON.stringify(await client.callTool({ name, arguments: { ...input, unseal: field } })),
-      )
+      for (const unseal of [field, 'true', true])
+        texts.set(
+          `${cluster} ${name} asked for ${JSON.stringify(unseal)}`,
+          JSON.stringify(await client.callTool({ name, arguments: { ...input, unseal } })),
+        )
     }
+    expect(texts.get(`${cluster} diff asked for "true"`)).toContain('Unrecognized key')
+    const ofPasswords = JSON.stringify(await client.callTool({ name: 'diff', arguments: { ...object, from } }))
+    expect(ofPasswords).toContain('redacted, ')
+    texts.set(`${cluster} diff of passwords`, ofPasswords)
     expect(texts.get(`${cluster} value`)).toContain('/run/secrets/db')
     await client.close()
   }
@@ -275,8 +280,18 @@ describe.each(sources)('from the %s recording', (cluster) => {
     await rollBack(cluster, ['deploy/web', '-n', namespace, '--undo', ofPassword])
     expect(await contentOf(namespace)).toEqual(contentFrom(first))
 
+    const again = await edit('env', 'deploy/web', 'DB_PASSWORD=wrong')
+    await settle()
+    const key = `/registry/deployments/${namespace}/web`
+    const { patch } = await json(`clusters/${cluster}/rollback?key=${key}&undo=${again}&unseal=true`)
+    expect(patch.file.name).toBe(`undo-r${again}-with-credentials.json`)
+    writeFileSync(path.join(plane.etcd.folder, patch.file.name), patch.file.text)
+    await shell(patch.command)
+    expect(await contentOf(namespace)).toEqual(contentFrom(first))
+
     await plane.kubectl(['delete', 'deploy/web', 'configmap/web', '-n', namespace])
-    for (const object of ['deploy/web', 'configmap/web']) await rollBack(cluster, [object, '-n', namespace])
+    for (const object of ['deploy/web', 'configmap/web'])
+      expect((await rollBack(cluster, [object, '-n', namespace])).file.name).toMatch(/-with-credentials\.yaml$/)
     expect(await contentOf(namespace)).toEqual(contentFrom(first))
   })
 })

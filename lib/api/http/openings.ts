@@ -45,7 +45,8 @@ export function openingOf(name: EndpointName, input: object): Opening | null {
   const format = 'format' in input && isFormat(input.format) ? input.format : 'markdown'
   const [extension, type, start] = files[format]
   const stem = `${'cluster' in input && typeof input.cluster === 'string' ? input.cluster : 'etcdscope'}-download`
-  const headers = fileHeaders(`${stem}.${extension}`, `${type}; charset=utf-8`)
+  const warning = 'unseal' in input && input.unseal === 'true' ? '-may-have-credentials' : ''
+  const headers = fileHeaders(`${stem}${warning}.${extension}`, `${type}; charset=utf-8`)
   const opening = { headers: { ...headers, [caveatsHeader]: encodedCaveats(unknownCaveats) }, start }
   // The other downloads always have their caveats in the file.
   if (name !== 'export') return opening

@@ -90,8 +90,9 @@ export const exportKeys = sourceCommand(
     const summary = await source.request('lostWrites', selection)
     for (const line of lostWritesLines(summary)) terminal.note(line)
     if (summary.restore === null) return
-    const chosen = known ?? summary.formats[0]
-    const other = summary.formats.find((one) => (one === 'yaml') !== (chosen === 'yaml'))
+    const formats = [...summary.formats, ...((unseal && summary.sealedFormats) || [])]
+    const chosen = known ?? formats[0]
+    const other = formats.find((one) => (one === 'yaml') !== (chosen === 'yaml'))
     if (other !== undefined) terminal.note(`Some keys are not in this file. Export them with --format ${other}.`)
     await writeDownload(transactions ?? download(chosen), terminal, abort.signal)
   },

@@ -15,8 +15,7 @@ import { parseRevisionOrTime } from '../timeOptions'
 import { colorizeDiff } from './diff'
 
 const conflictCode = 4
-const unsealedNote =
-  'The file and the commands can contain credentials. The operator log records that they were opened.'
+const unsealedNote = 'The commands can contain credentials. The operator log records that they were opened.'
 
 /** Everyone but an admin gets the rollback of the other fields. */
 function unlessDenied(error: unknown): null {

@@ -122,6 +122,10 @@ export const lostWrites = z.object({
     )
     .describe('The first 100 keys of each outcome.'),
   formats: z.array(z.enum(['yaml', 'txn-script'])).describe('The exports that bring something back.'),
+  sealedFormats: z
+    .array(z.enum(['yaml', 'txn-script']))
+    .optional()
+    .describe('The exports that bring back more with `unseal`. Those keys count as `unavailable`.'),
   notes: z.array(z.string()),
   caveats,
 })

@@ -41,12 +41,15 @@ const advice = z.object({
 })
 export type RollbackAdvice = z.infer<typeof advice>
 
+const hasCredentials = z.boolean().optional().describe('True if it contains credentials. Its name and text say so too.')
+
 export const rollbackResponse = z.object({
   file: z
     .object({
       name: z.string(),
       text: z.string().nullable().describe('Null if the file is too large. Download it from the export endpoint.'),
       exportQuery: z.record(z.string(), z.string()).describe('The export parameters for a file that is too large.'),
+      hasCredentials,
     })
     .nullable()
     .describe(
@@ -83,7 +86,10 @@ export const rollbackResponse = z.object({
     .object({
       revision: int64,
       summary: z.string(),
-      file: z.object({ name: z.string(), text: z.string() }).nullable().describe('A JSON patch. Null with conflicts.'),
+      file: z
+        .object({ name: z.string(), text: z.string(), hasCredentials })
+        .nullable()
+        .describe('A JSON patch. Null with conflicts.'),
       command: z.string().nullable(),
       isLatest: z.boolean().optional().describe('True if the object has no later change that the patch would keep.'),
       conflicts: z.array(z.string()).describe('The JSON pointers of the fields that have changed again.'),

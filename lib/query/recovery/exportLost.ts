@@ -10,8 +10,10 @@ import { deletionOf } from '../../history/restore/deleteCommand'
 import { immutableFieldsRemark } from '../../kubernetes/restore/immutableFields'
 import { restoreRank } from '../../kubernetes/restore/restoreOrder'
 import type { ChangeRow, ClusterRow, ValueRow } from '../../store/store'
+import { streamedExport, transactionExport } from '../restore/exportFile'
 import { comment, pinnedText, restorePart } from '../restore/exportLines'
 import { latestStateOf } from '../restore/exportTarget'
+import { type FilePart, objectHasCredentials } from '../restore/openedCredentials'
 import { type RollbackPlan, type RollbackWrite, requireWithinLimits, writeOf } from '../restore/plainRollback'
 import { prefixOfInstances } from '../restore/prerequisites'
 import { waitCommandOf } from '../restore/restoreFile'
@@ -39,21 +41,12 @@ export async function exportLost(scope: Scope, cluster: ClusterRow, input: Input
     ...remarksOf(scope, point),
   ]
   const stem = `${cluster.name}-lost-e${point.before.epoch}`
-  if (format === 'yaml') {
-    const pieces = manifest(scope, point, range, heading)
-    return { fileName: `${stem}.yaml`, mediaType: 'application/yaml; charset=utf-8', pieces }
-  }
+  if (format === 'yaml') return streamedExport(scope, stem, format, () => manifest(scope, point, range, heading))
   const { plan, automatic } = await transactionPlan(scope, point, range)
   const notes = [...heading, ...automatic]
   const text =
     format === 'txn' ? txnFile(cluster, plan, notes) : txnScript(cluster, plan, notes, 'Applied the lost writes to')
-  return {
-    fileName: `${stem}.${format === 'txn' ? 'txn' : 'sh'}`,
-    mediaType: 'text/plain; charset=utf-8',
-    pieces: (async function* () {
-      yield text
-    })(),
-  }
+  return transactionExport(stem, format, plan, text)
 }
 
 const automaticLine = ({ change, reason }: LostChange) => `left to its owner: ${nameOf(change)}: ${reason}`
@@ -73,7 +66,7 @@ async function transactionPlan(scope: Scope, point: RestorePoint, range: KeyBoun
       leftOut.push({ key, reason: `${outcome === 'conflict' ? 'conflict: ' : ''}${reason}` })
     else if (isKubernetes) leftOut.push({ key, reason: 'a Kubernetes object, use the YAML format' })
     else {
-      writes.push(writeOf(key, earlier, now))
+      writes.push(writeOf(scope, key, earlier, now))
       bytes += earlier?.valueBytes ?? 0
     }
     requireWithinLimits(writes.length + leftOut.length, bytes)
@@ -87,7 +80,12 @@ function immutableRemarkOf({ earlier, now }: LostChange): string | null {
 }
 
 /** Values are read again as they are written, so that a lost cluster is never in memory as a whole. */
-async function* manifest(scope: Scope, point: RestorePoint, range: KeyBounds, heading: readonly string[]) {
+async function* manifest(
+  scope: Scope,
+  point: RestorePoint,
+  range: KeyBounds,
+  heading: readonly string[],
+): AsyncGenerator<FilePart> {
   const { cluster } = point
   const prefixes = kubernetesPrefixesOf(scope, cluster)
   const target = commandTargetOf(cluster)
@@ -109,7 +107,7 @@ async function* manifest(scope: Scope, point: RestorePoint, range: KeyBounds, he
     if (outcome === 'create' && earlier !== null && prefixOfInstances(change.key) !== null) definitions.push(earlier)
   }
   const wait = waitCommandOf(definitions, target)
-  yield [
+  const header = [
     ...heading,
     contextNote(target),
     'replace reports a conflict for an object that was written after this export, even its status, so then export again:',
@@ -120,25 +118,29 @@ async function* manifest(scope: Scope, point: RestorePoint, range: KeyBounds, he
     ...deletions,
     ...exceptions,
   ]
-    .map(comment)
-    .join('')
+  yield { text: header.map(comment).join('') }
   let objects = 0
   for (const { key, epoch, revision } of written.sort(
     (a, b) => restoreRank(a.key, prefixes) - restoreRank(b.key, prefixes),
   )) {
     const row = (await exactValueAt(scope.reader, cluster, epoch, key, revision)) ?? null
     if (row === null) {
-      yield comment(`cannot come back: ${Buffer.from(key)}: removed by retention`)
+      yield { text: comment(`cannot come back: ${Buffer.from(key)}: removed by retention`) }
       continue
     }
     const live = await latestStateOf(scope, { cluster }, row)
     const part = restorePart(row, live, false, target)
     objects += Number(part.kind === 'object')
-    yield pinnedText(part, live.revision ?? row.revision)
+    const hasCredentials = objectHasCredentials(scope, key, part.document ?? part.incomplete?.document)
+    yield { text: pinnedText(part, live.revision ?? row.revision), hasCredentials }
     // Such an object looks intact in the cluster, so nothing else shows that a change was lost.
     if (part.kind !== 'object' && live.isExisting)
-      yield comment('the restore brought back its old content, which stays until you repeat the change yourself')
+      yield {
+        text: comment('the restore brought back its old content, which stays until you repeat the change yourself'),
+      }
   }
-  for (const line of automatic) yield comment(line)
-  yield `# end: objects ${objects}, to delete ${deletions.length}, exceptions ${exceptions.length}, left to their owners ${automatic.length}\n`
+  for (const line of automatic) yield { text: comment(line) }
+  yield {
+    text: `# end: objects ${objects}, to delete ${deletions.length}, exceptions ${exceptions.length}, left to their owners ${automatic.length}\n`,
+  }
 }

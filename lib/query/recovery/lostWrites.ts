@@ -48,12 +48,15 @@ export async function lostWrites(scope: Scope, input: InputOf<'lostWrites'>): Pr
   const range = prefixRange(prefixOf(await withStoredKey(scope, cluster, input)))
   const items: LostWrites['items'] = []
   const formats = new Set<LostWrites['formats'][number]>()
+  const sealedFormats: typeof formats = new Set()
   let total = 0
-  for await (const { change, outcome, reason, isKubernetes } of lostChanges(scope, point, range)) {
+  for await (const { change, outcome, reason, isKubernetes, earlier } of lostChanges(scope, point, range)) {
     if (++total > maxKeys) break
     if (++counts[outcome] <= maxListed)
       items.push({ ...keyFieldsOf(change.key), name: nameOf(change), outcome, reason })
-    if (isExported(outcome)) formats.add(isKubernetes ? 'yaml' : 'txn-script')
+    const format = isKubernetes ? 'yaml' : 'txn-script'
+    if (isExported(outcome)) formats.add(format)
+    if (outcome === 'unavailable' && earlier?.isSealed && earlier.leaseId === 0n) sealedFormats.add(format)
   }
   const limits = await limitsOf(scope, point, range)
   if (total > maxKeys)
@@ -69,6 +72,7 @@ export async function lostWrites(scope: Scope, input: InputOf<'lostWrites'>): Pr
     counts,
     items: lostOutcomes.flatMap((outcome) => items.filter((one) => one.outcome === outcome)),
     formats: [...formats].sort().reverse(),
+    ...(sealedFormats.size > 0 && { sealedFormats: [...sealedFormats].sort().reverse() }),
     notes: remarksOf(scope, point),
   }
 }

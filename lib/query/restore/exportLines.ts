@@ -22,7 +22,7 @@ import type { ValueRow } from '../../store/store'
  */
 
 /** Formats a key as recorded, as one NDJSON line that includes the newline. */
-export function ndjsonLine(row: ValueRow): string {
+export function ndjsonLine(row: ValueRow, containsCredentials = false): string {
   const line = {
     ...keyFieldsOf(row.key),
     modRevision: String(row.revision),
@@ -30,6 +30,7 @@ export function ndjsonLine(row: ValueRow): string {
     version: String(row.version),
     leaseId: row.leaseId === 0n ? null : String(BigInt.asUintN(64, row.leaseId)),
     ...(row.isApproximate && { approximate: true }),
+    ...(containsCredentials && { containsCredentials }),
     ...contentOf(row),
   }
   return `${stringifyExactJson(line)}\n`
@@ -142,7 +143,7 @@ const unchangedNotes = [
   'the redacted values have not changed, so if etcdscope rollback prints a patch for this object, that is all it needs',
   'to apply this document instead, fill them in and uncomment it',
 ]
-const unsealHint = 'an admin gets the sealed credentials from etcdscope export with --unseal'
+const unsealHint = 'the sealed credentials need etcdscope export --unseal and the admin role'
 const rerunRemark = 'retention removed its status, so it may have finished and would run again if restored'
 
 const canFinish = ({ kind, spec }: JsonObject) =>

@@ -3,6 +3,7 @@ import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { AppError } from '../../core/errors'
 import { printKey } from '../../core/text/printedKey'
 import { txnCommand } from '../../format/clusterCommands'
+import { fileNameOf, sealedReason } from '../../format/credentialFiles'
 import type { Scope } from '../../history/common/scope'
 import { presentValue } from '../../kubernetes/decode/presentValue'
 import type { ChangeRow, ClusterRow, ValueRow } from '../../store/store'
@@ -10,7 +11,7 @@ import { printForComparison } from '../values/printForComparison'
 import { planTransaction } from './exportSource'
 import { latestRowOf } from './exportTarget'
 import { lastPermanentVersion, leasedAdvice, versionBeforeLease } from './permanentVersion'
-import { leasedReason, sealedReason } from './plainRollback'
+import { leasedReason } from './plainRollback'
 import { nothingToApply, type Plan } from './plan'
 import { noteLines, txnFile } from './txnFile'
 import { conflictAdvice } from './undoAdvice'
@@ -48,14 +49,15 @@ export async function plainKeyRollback(
   const live = await latestRowOf(scope, cluster, key)
   const conflict = upTo ? await conflictOf(scope, cluster, change, { live, permanent }) : null
   if (conflict !== null) return { ...base, notes: [], advice: conflictAdvice(change, conflict, plan.to.revision) }
-  const name = upTo ? `undo-r${undo}.txn` : 'rollback.txn'
+  const { hasCredentials = false } = write
+  const name = fileNameOf(upTo ? `undo-r${undo}` : 'rollback', 'txn', hasCredentials)
   const print = (value: Uint8Array | null) =>
     value ? printForComparison(presentValue(key, scope.hideOpened?.value(key, value) ?? value, 0n)).text : ''
   const action = write.value === null ? 'delete' : live === null ? 'create' : 'replace'
   const before = live?.value === null ? '(redacted)\n' : print(live?.value ?? null)
   return {
     ...base,
-    file: { name, text: txnFile(cluster, plan, heading), exportQuery: {} },
+    file: { name, text: txnFile(cluster, plan, heading), exportQuery: {}, ...(hasCredentials && { hasCredentials }) },
     commands: [txnCommand(commandTargetOf(cluster), name).text],
     objects: [{ title: printKey(key), action, before, after: print(write.value), input: 'objects' }],
     notes,

@@ -2,11 +2,13 @@ import { typeOf } from '../../applications/describePlain'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { badRequest } from '../../core/errors'
 import type { KeyBounds } from '../../core/text/keyBytes'
+import { sealedReason } from '../../format/credentialFiles'
 import { recordedIn } from '../../history/common/recordedScope'
 import type { Scope } from '../../history/common/scope'
 import { isKubernetesProtobuf } from '../../kubernetes/decode/decodeObject'
 import type { ClusterRow, DifferenceRow, RevisionAt, ValueRow } from '../../store/store'
 import { recognizeVersions } from '../applications/withoutNoise'
+import { valueHasCredentials } from './openedCredentials'
 
 /** Restores `value`, or deletes the key if `value` is null. `modRevision` is the key's current one, or 0n if absent. */
 export interface RollbackWrite {
@@ -15,6 +17,7 @@ export interface RollbackWrite {
   readonly modRevision: bigint
   /** Whether the key has a lease now, which the write removes. */
   readonly isLeased?: boolean
+  readonly hasCredentials?: boolean
 }
 
 export interface RollbackPlan {
@@ -62,7 +65,7 @@ export async function planRollback(
           ? skipReason(cluster, earlier, now, isOneKey)
           : 'outside the scope at one of the two times'
       if (reason !== null) leftOut.push({ key, reason })
-      else writes.push(writeOf(key, earlier, now))
+      else writes.push(writeOf(scope, key, earlier, now))
       isApproximate ||= reason === null && row.unknown === true
       bytes += reason === null ? (earlier?.valueBytes ?? 0) : 0
       requireWithinLimits(writes.length + leftOut.length, bytes)
@@ -72,12 +75,20 @@ export async function planRollback(
   return { from, to, writes, leftOut, isApproximate }
 }
 
-export const writeOf = (key: Uint8Array, earlier: ValueRow | null, now: ValueRow | null): RollbackWrite => ({
+export const writeOf = (
+  scope: Scope,
+  key: Uint8Array,
+  earlier: ValueRow | null,
+  now: ValueRow | null,
+): RollbackWrite => ({
   key,
   value: earlier?.value ?? null,
   modRevision: now?.revision ?? 0n,
   isLeased: now !== null && now.leaseId !== 0n,
+  hasCredentials: valueHasCredentials(scope, key, earlier?.value ?? null),
 })
+
+export const hasCredentials = ({ writes }: RollbackPlan): boolean => writes.some((write) => write.hasCredentials)
 
 export async function versionOf(
   scope: Scope,
@@ -92,9 +103,6 @@ export async function versionOf(
 export const applicationStateReason = 'state that the application maintains'
 
 export const leasedReason = 'leased'
-
-export const sealedReason =
-  'it has a sealed credential, which an admin gets from rollback, or from export with --unseal'
 
 export function skipReason(
   cluster: ClusterRow,

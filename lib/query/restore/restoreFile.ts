@@ -27,6 +27,7 @@ import {
   listKeysIn,
   readRow,
 } from './exportTarget'
+import { type FilePart, objectHasCredentials } from './openedCredentials'
 import { definitionsOfApp, deletedVersionOf, prefixOfInstances, prerequisiteKeysOf } from './prerequisites'
 import { titleOf } from './undoAdvice'
 
@@ -40,8 +41,7 @@ type Listed = { readonly key: Uint8Array } & (
 )
 
 /** A part of the file, with what a preview needs to know about it. */
-interface Piece {
-  readonly text: string
+interface Piece extends FilePart {
   /** The header of a file with preconditions, which has other commands. */
   readonly pinnedHeader?: string
   /** The recorded version that this part restores, and the current state of its key. */
@@ -59,19 +59,19 @@ interface Piece {
 }
 
 /**
- * Generates a rollback manifest, with dependencies first. Objects that should not be re-created are listed in comments
- * only. The last line contains the totals, so its absence shows that a download was truncated.
+ * Returns the generator of a rollback manifest, with dependencies first. Objects that should not be re-created are listed
+ * in comments only. The last line contains the totals, so its absence shows that a download was truncated.
  */
 export function restoreFile(
   scope: Scope,
   target: ExportTarget,
   { owned, pinned }: { owned: boolean; pinned?: string | undefined },
-): AsyncGenerator<string> {
+): () => AsyncGenerator<FilePart> {
   const cluster = pinned === undefined ? target.cluster : asPreviewed(target.cluster, pinned)
-  return (async function* () {
+  return async function* () {
     for await (const piece of restorePieces(scope, { ...target, cluster }, { owned, isRollback: pinned !== undefined }))
-      yield pinned === undefined ? plainTextOf(piece) : pinnedTextOf(piece)
-  })()
+      yield { ...piece, text: pinned === undefined ? plainTextOf(piece) : pinnedTextOf(piece) }
+  }
 }
 
 export const pinnedTextOf = ({ text, pinnedHeader = text, source }: Piece): string =>
@@ -148,7 +148,8 @@ export async function* restorePieces(
       counts[part.kind] += 1
       const caveat =
         row.isApproximate && part.kind === 'object' ? comment(`${row.name}: ${approximateUndoWarning}`) : ''
-      yield { text: part.text + caveat, source: { ...part, row, live, isUnchanged } }
+      const hasCredentials = objectHasCredentials(scope, row.key, document)
+      yield { text: part.text + caveat, hasCredentials, source: { ...part, row, live, isUnchanged } }
     }
   }
   for (const { key, name } of ofApp) {

@@ -11,6 +11,7 @@ import { isReverted } from '../../explain/suspects'
 import type { ObjectChange } from '../../explain/version'
 import { withBinaryDescribed } from '../../format/binaryData'
 import { type ContextTarget, kubectl } from '../../format/clusterCommands'
+import { credentialsNotice, fileNameOf } from '../../format/credentialFiles'
 import { latestLabel, outdatedWarnings } from '../../format/outdated'
 import { approximateUndoWarning, expiredObjectsWarning, unknownObjectsWarning } from '../../format/pruned'
 import { sh } from '../../format/shellQuote'
@@ -38,8 +39,10 @@ import { staleCaveats } from '../caveats/gapCaveats'
 import { unifiedDiff } from '../values/unifiedDiff'
 import { checkedCommands, replaceCommandOf, revertOf, type Written } from './checkedCommands'
 import { epochHistory } from './epochHistory'
+import { comment } from './exportLines'
 import { exportSourceOf, fileStem } from './exportSource'
 import { type ExportTarget, latestRowOf, latestStateOf } from './exportTarget'
+import { partsHaveCredentials } from './openedCredentials'
 import { overwriteWarnings } from './overwriteWarnings'
 import { plainKeyRollback } from './plainKeyRollback'
 import { nothingToApply, type Plan, type Preview } from './plan'
@@ -88,6 +91,8 @@ export async function rollback(given: Scope, typed: Input): Promise<RollbackResp
   const advice = [...outdated, ...scalings, ...found.advice, ...restarts]
   return {
     ...found,
+    // The notes of a transaction have the notice already.
+    file: notes ? found.file : withNotice(found.file),
     ...(related && { related }),
     ...(notes && { notes }),
     ...((plan.sealed || advice.some(({ kind }) => kind === 'sealed')) && { sealed: true }),
@@ -97,6 +102,9 @@ export async function rollback(given: Scope, typed: Input): Promise<RollbackResp
     ...(patch && { patch: { ...patch, advice: [...outdated, ...patch.advice] } }),
   }
 }
+
+const withNotice = (file: RollbackResponse['file']) =>
+  file?.hasCredentials && file.text !== null ? { ...file, text: comment(credentialsNotice) + file.text } : file
 
 async function prepare(scope: Scope, cluster: ClusterRow, input: Input): Promise<Plan> {
   if (input.undo !== undefined) return undo(scope, cluster, input, BigInt(input.undo))
@@ -138,10 +146,8 @@ async function undo(scope: Scope, cluster: ClusterRow, input: Input, revision: b
       const further = writes.filter((one) => one.key === write.key && one !== write).map(({ row }) => row)
       undone.set(write.key, await undoWrite(scope, cluster, selection, write, further))
     }
-    const plan = combined(
-      [...undone.values()],
-      `${fileStem(cluster.name, { what: 'rollback', point: { epoch: change.row.epoch, revision } })}.yaml`,
-    )
+    const stem = fileStem(cluster.name, { what: 'rollback', point: { epoch: change.row.epoch, revision } })
+    const plan = combined([...undone.values()], stem)
     found = { ...plan, related, advice: [...(await leftOutAdvice(history, change, writes)), ...plan.advice] }
   }
   const offer = await patchFor(scope, cluster, row, await operationAdvice(history, change))
@@ -163,7 +169,7 @@ const firstWrites = (writes: readonly ObjectChange[]) =>
   writes.filter((one) => one === writes.find(({ key }) => key === one.key))
 
 /** Joins the rollbacks of an operation's writes into one file and one list of commands. */
-function combined(parts: readonly Plan[], name: string): Plan {
+function combined(parts: readonly Plan[], stem: string): Plan {
   if (parts.length === 1 && parts[0] !== undefined) return parts[0]
   const inFile = parts.filter(({ file, commands, needsCompletion }) => file && (commands.length > 0 || needsCompletion))
   const files = inFile.flatMap(({ file }) => file ?? [])
@@ -172,6 +178,9 @@ function combined(parts: readonly Plan[], name: string): Plan {
       'undo',
       'This operation is too large for one file. Roll back each namespace or prefix to a time before it.',
     )
+  const hasCredentials = files.some((file) => file.hasCredentials)
+  const name = fileNameOf(stem, 'yaml', hasCredentials)
+  const text = files.map((file) => file.text).join('---\n')
   const lists = parts.map(({ commands }) => commands.map((one) => one.replace(/ -f \S+\.yaml$/, ` -f ${name}`)))
   // The longest list has the commands that must be repeated, in their order.
   const [longest = []] = lists.toSorted((a, b) => b.length - a.length)
@@ -180,7 +189,7 @@ function combined(parts: readonly Plan[], name: string): Plan {
   const isMixed = ['create', 'replace'].every((wanted) => objects.some(({ action }) => action === wanted))
   const advice = [...parts.flatMap((one) => one.advice), ...(isMixed ? adviceOf('manifest', mixedWarning) : [])]
   return {
-    file: files[0] === undefined ? null : { ...files[0], name, text: files.map(({ text }) => text).join('---\n') },
+    file: files[0] === undefined ? null : { ...files[0], name, text, ...(hasCredentials && { hasCredentials }) },
     commands,
     written: inFile.flatMap(({ written = [] }) => written),
     pinnedText: inFile.map(({ pinnedText }) => pinnedText).join('---\n'),
@@ -400,14 +409,13 @@ async function restore(
   const source = { ...(await exportSourceOf(scope, cluster, input)), undone }
   const isExtended = alsoKey !== undefined && input.namespace === undefined
   const target = isExtended ? { ...source, selections: [keyRange(alsoKey), ...source.selections] } : source
-  const { text, pinnedText, changed, unchanged, notes, unknown, sealed, toFillIn, definitions } = await readFile(
-    scope,
-    target,
-  )
+  const content = await readFile(scope, target)
+  const { text, pinnedText, changed, unchanged, notes, unknown, sealed, toFillIn, definitions, hasCredentials } =
+    content
   if (undone && text === null) throw badRequest('undo', 'This object is too large for a rollback.')
   const listed = changed.slice(0, maxObjects)
   // A file that is too large to inline is downloaded separately, so the commands must use the download's name.
-  const name = `${text === null ? fileStem(cluster.name, source) : shortStemOf(cluster.name, source)}.yaml`
+  const name = fileNameOf((text === null ? fileStem : shortStemOf)(cluster.name, source), 'yaml', hasCredentials)
   // A commented-out object that still exists gets no command, which would fail or seem to have restored it.
   const applied = [...changed, ...toFillIn.filter(({ isExisting }) => !isExisting)]
   const needs = (isExisting: boolean) => text === null || applied.some((object) => object.isExisting === isExisting)
@@ -431,8 +439,9 @@ async function restore(
       value === undefined ? [] : [[field, String(value)]],
     ),
   )
+  const file = { name, text, exportQuery, ...(hasCredentials && { hasCredentials }) }
   return {
-    file: commands.length === 0 && notes.length + unknown.length === 0 ? null : { name, text, exportQuery },
+    file: commands.length === 0 && notes.length + unknown.length === 0 ? null : file,
     commands,
     written: changed,
     pinnedText,
@@ -495,12 +504,16 @@ async function readFile(scope: Scope, target: ExportTarget) {
     /** Documents that the user must complete or apply by hand. */
     toFillIn: [] as { isExisting: boolean }[],
     definitions: [] as ValueRow[],
+    hasCredentials: false,
   }
-  for await (const piece of restorePieces(scope, target, { owned: false, isRollback: true })) {
+  const pieces = () => restorePieces(scope, target, { owned: false, isRollback: true })
+  for await (const piece of pieces()) {
+    if (piece.hasCredentials) found.hasCredentials = true
     if (piece.unknown !== undefined) found.unknown.push(piece.unknown)
     found.text += plainTextOf(piece)
     found.pinnedText += pinnedTextOf(piece)
-    if ((found.text?.length ?? 0) > maxFileChars) return { ...found, text: null, pinnedText: null }
+    if ((found.text?.length ?? 0) > maxFileChars)
+      return { ...found, text: null, pinnedText: null, hasCredentials: await partsHaveCredentials(scope, pieces) }
     found.definitions.push(...(piece.definitions ?? []))
     found.notes.push(...(piece.warnings ?? []))
     if (piece.source === undefined) continue

@@ -4,6 +4,7 @@ import { groupBy } from '../../core/groupBy'
 import { stringifyExactJson } from '../../core/json/exactJson'
 import { yamlSafeJson } from '../../core/text/printYaml'
 import { authorOf } from '../../format/author'
+import { credentialsNotice, fileNameOf } from '../../format/credentialFiles'
 import { approximateUndoWarning } from '../../format/pruned'
 import { sh } from '../../format/shellQuote'
 import { plural } from '../../format/units'
@@ -21,6 +22,7 @@ import type { ChangeRow, ClusterRow } from '../../store/store'
 import { staleCaveats } from '../caveats/gapCaveats'
 import { epochHistory } from './epochHistory'
 import { latestStateOf } from './exportTarget'
+import { patchHasCredentials } from './openedCredentials'
 import { overwriteWarnings } from './overwriteWarnings'
 import { patchCommandOf } from './patchCommand'
 import { adviceOf, isAppliedByHelm, restartWarnings } from './undoAdvice'
@@ -121,10 +123,14 @@ export async function patchFor(
     // The patch leaves later edits alone, so only the fields of this change can need a restart.
     ...(await restartWarnings(epochHistory(scope, cluster, key), [{ row: change, live: after, restored: before }])),
   ]
+  const hasCredentials = patchHasCredentials(scope, key, { before, after, live }, wanted)
+  // JSON has no comments, but RFC 6902 allows further members in an operation.
+  const lines = operations.map((one, at) => (hasCredentials && at === 0 ? { comment: credentialsNotice, ...one } : one))
   const file = {
-    name: `undo-r${revision}${change.ordinal === 0 ? '' : `-${change.ordinal}`}.json`,
+    name: fileNameOf(`undo-r${revision}${change.ordinal === 0 ? '' : `-${change.ordinal}`}`, 'json', hasCredentials),
+    ...(hasCredentials && { hasCredentials }),
     // kubectl reads a patch as YAML.
-    text: `[\n${operations.map((operation) => `  ${yamlSafeJson(stringifyExactJson(operation))}`).join(',\n')}\n]\n`,
+    text: `[\n${lines.map((operation) => `  ${yamlSafeJson(stringifyExactJson(operation))}`).join(',\n')}\n]\n`,
   }
   const command = sh`${patchCommandOf(live, commandTargetOf(cluster))} --patch-file ${file.name}`.text
   const later = changeOfObject(after, live)

@@ -1,12 +1,13 @@
 import { commandTargetOf } from '../../contract'
 import { badRequest } from '../../core/errors'
 import { txnCommand, txnScriptCommand } from '../../format/clusterCommands'
+import { credentialsNotice } from '../../format/credentialFiles'
 import { approximateUndoWarning } from '../../format/pruned'
 import { sh } from '../../format/shellQuote'
 import { plural } from '../../format/units'
 import type { ClusterRow } from '../../store/store'
 import { comment } from './exportLines'
-import type { RollbackPlan, RollbackWrite } from './plainRollback'
+import { hasCredentials, type RollbackPlan, type RollbackWrite } from './plainRollback'
 
 /** etcd's defaults for `--max-txn-ops` and `--max-request-bytes`. */
 const limits = { operations: 128, bytes: 1.5 * 1024 * 1024 } as const
@@ -60,7 +61,8 @@ export function noteLines(
   ]
 }
 
-const notes = (plan: RollbackPlan, heading: readonly string[]) => noteLines(plan, heading).map(comment).join('')
+const notes = (plan: RollbackPlan, heading: readonly string[]) =>
+  [...(hasCredentials(plan) ? [credentialsNotice] : []), ...noteLines(plan, heading)].map(comment).join('')
 
 /** Formats the input for `etcdctl txn`. The format has no comments, so the notes follow the part that etcdctl reads. */
 export function txnFile(cluster: ClusterRow, plan: RollbackPlan, heading: readonly string[]): string {

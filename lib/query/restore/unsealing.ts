@@ -22,12 +22,15 @@ export async function unsealedIfAsked(scope: Scope, cluster: ClusterRef, action:
 }
 
 /** `titles` name what the rollback cannot fully restore. */
-export function sealedAdvice({ hideOpened }: Scope, titles: readonly string[]): RollbackAdvice[] {
+export function sealedAdvice(scope: Scope, titles: readonly string[]): RollbackAdvice[] {
   if (titles.length === 0) return []
   const named = `${titles.slice(0, maxNamed).join(', ')}${titles.length > maxNamed ? ` and ${titles.length - maxNamed} more` : ''}`
-  const remedy =
-    hideOpened === undefined
-      ? 'An admin of the cluster can restore them.'
-      : 'They were sealed with another secret key. If you have it, add it to ETCDSCOPE_SECRET_KEY.'
-  return adviceOf('sealed', `The rollback does not restore the sealed credentials of ${named}. ${remedy}`)
+  return adviceOf('sealed', `Without the sealed credentials of ${named}, the rollback is incomplete.${remedyOf(scope)}`)
+}
+
+/** An admin's client offers the credentials by itself. */
+function remedyOf({ seals, hideOpened }: Scope): string {
+  if (hideOpened !== undefined)
+    return ' They were sealed with another secret key. If you have it, add it to ETCDSCOPE_SECRET_KEY.'
+  return seals === undefined ? ' An admin of the cluster can restore them.' : ''
 }

@@ -114,7 +114,7 @@ describeEachEtcd('plain keys on etcd %s', (version) => {
     expect(text.match(/# left out: .*/g)).toEqual([
       '# left out: "c/pem": redacted, the earlier value is not stored in full',
       '# left out: "c/session": leased',
-      '# left out: "c/url": it has a sealed credential, which an admin gets from rollback, or from export with --unseal',
+      '# left out: "c/url": it has a sealed credential, which needs export --unseal and the admin role',
     ])
     const before = await client.getAll().prefix('c/').strings()
     expect(apply('etcdctl txn <', text).stdout).toMatch(/^SUCCESS/)

@@ -65,11 +65,11 @@ export async function sealedHistory(first: Installation = {}) {
   }
   let running = await start(first)
 
-  async function request(name: string, query: object = {}, { isAdmin = true } = {}) {
+  function scope({ isAdmin = true } = {}) {
     const { clusters, fingerprintKey, secretKeys } = running
     const opener = sealOpener(reader, clusters, fingerprintKey, secretKeys)
     const seals = isAdmin ? { ...opener, record: operator.as('ada').recordUnsealing } : undefined
-    const scope = {
+    return {
       reader: maskedReader(reader, clusters, fingerprintKey),
       redacted: { prod: clusters[0] },
       seals,
@@ -77,8 +77,11 @@ export async function sealedHistory(first: Installation = {}) {
       nowMs: Date.now(),
       version: 'test',
     }
+  }
+
+  async function request(name: string, query: object = {}, caller = {}) {
     const input = { ...query, ...endpoints[name].query?.parse(query), cluster: 'prod' }
-    return endpoints[name].response.parse(await (await handlers[name]())(scope, input))
+    return endpoints[name].response.parse(await (await handlers[name]())(scope(caller), input))
   }
 
   return {
@@ -86,6 +89,7 @@ export async function sealedHistory(first: Installation = {}) {
     tables,
     logged,
     request,
+    scope,
     async restart(next: Installation) {
       running = await start(next)
     },
