@@ -47,8 +47,9 @@ it('leads from the notification of an outage to a recovered cluster with its los
   await etcdctl('put', '/app/flags', 'new')
   await etcdctl('del', '/app/legacy')
   await etcdctl('put', '/app/route', 'new')
-  await reported('m1', 6)
-  await reported('m2', 6)
+  await etcdctl('put', '/db/password', 'Tr0ub4dor')
+  await reported('m1', 7)
+  await reported('m2', 7)
   await Promise.all([m1, m2].map((member) => member.kill('SIGKILL')))
 
   const link = await until(
@@ -75,7 +76,7 @@ it('leads from the notification of an outage to a recovered cluster with its los
   respond()
   await expect
     .poll(async () => (await options())[0])
-    .toBe('Rebuild from m3. 3 known revisions are lost, judging by the last reports.')
+    .toBe('Rebuild from m3. 4 known revisions are lost, judging by the last reports.')
   await plan.locator('summary').first().click()
   await plan.locator('details[open] li').first().waitFor()
   expect(await seriousFindings(page)).toEqual([])
@@ -105,13 +106,20 @@ it('leads from the notification of an outage to a recovered cluster with its los
   )
   await page.goto(`${product.address}/c/prod/incidents/${id}`)
   const lost = page.getByRole('region', { name: 'Lost writes' })
-  await lost.getByText('The cluster lacks the last write to 3 keys.').waitFor()
-  const [download] = await Promise.all([
-    page.waitForEvent('download'),
-    lost.getByRole('button', { name: 'etcdctl script' }).click(),
+  await lost.getByText('The cluster lacks the last write to 4 keys.').waitFor()
+  async function downloaded(name: string) {
+    const [download] = await Promise.all([page.waitForEvent('download'), lost.getByRole('button', { name }).click()])
+    return download
+  }
+  const sealed = await downloaded('etcdctl script without them')
+  expect(await readFile(await sealed.path(), 'utf8')).toBe(await operator.read('lost.sh'))
+  const opened = await downloaded('etcdctl script with credentials')
+  expect([sealed, opened].map((one) => one.suggestedFilename())).toEqual([
+    'prod-lost-e1.sh',
+    'prod-lost-e1-with-credentials.sh',
   ])
-  expect(await readFile(await download.path(), 'utf8')).toBe(await operator.read('lost.sh'))
-  await operator.shell(`sh lost.sh --endpoints=${m1.endpoint}`)
+  await operator.shell(`sh ${await opened.path()} --endpoints=${m1.endpoint}`)
+  expect(await etcdctl('get', '/db/password', '--print-value-only')).toBe('Tr0ub4dor\n')
   expect(await etcdctl('get', '/app', '--prefix')).toBe('/app/flags\nnew\n/app/route\nnew\n')
   expect(errors).toEqual([])
 })

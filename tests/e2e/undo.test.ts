@@ -102,7 +102,7 @@ it('shows a sealed password, and includes it in an undo, only on request', async
   await plane.kubectl(['patch', 'cm/db', '-p', JSON.stringify({ data: { DB_PASSWORD: 'c0rrect-horse' } })])
   const key = '/registry/configmaps/default/db'
   const { page, dialog } = await openUndo('kube', key, 2, 0)
-  const include = dialog.getByRole('button', { name: 'Include sealed credentials' })
+  const include = dialog.getByRole('button', { name: 'Show the command with credentials' })
   await include.waitFor()
   expect(await page.content()).not.toMatch(/Tr0ub4dor|c0rrect-horse/)
   await include.click()

@@ -8,6 +8,7 @@ import type { CompareItem } from '@/lib/contract'
 import { keyParams, objectHref } from '@/lib/contract/plain'
 import { ChangeSummary, ObjectName } from '../history/change/ChangeParts'
 import { FieldList } from '../history/change/FieldList'
+import { ifPlaceholderDiffers, useRevealedDiff } from '../history/change/useRevealedDiff'
 import { objectTitle } from '../history/objectNames'
 
 interface EnvironmentDiffPanelProps {
@@ -23,8 +24,10 @@ export function EnvironmentDiffPanel({ clusters, names, item, between, onClose }
   const [cluster, other] = clusters
   const [here = item, there = item] = item.keys ?? []
   const second = { with: other, withKey: there.key, withKeyBase64: there.keyBase64 }
-  const diff = useDiff(cluster, { ...keyParams(here), ...second, ...between })
-  const result = diff.isPlaceholderData ? undefined : diff.data
+  const params = { ...keyParams(here), ...second, ...between }
+  const diff = useDiff(cluster, params)
+  const { revealed, control } = useRevealedDiff({ cluster, ...params }, ifPlaceholderDiffers(diff.data))
+  const result = revealed ?? (diff.isPlaceholderData ? undefined : diff.data)
   const sides = [
     { name: names[0], cluster, key: here, revision: item.op === 'create' ? null : item.fromRevision },
     { name: names[1], cluster: other, key: there, revision: item.op === 'delete' ? null : item.toRevision },
@@ -58,6 +61,7 @@ export function EnvironmentDiffPanel({ clusters, names, item, between, onClose }
           moreHref={item.op === 'create' ? objectHref(other, there, {}) : objectHref(cluster, here, {})}
         />
       )}
+      {control}
     </SidePanel>
   )
 }

@@ -1,9 +1,10 @@
 'use client'
 
 import { useMemo, useState } from 'react'
-import { endpointHref, type QueryParams } from '@/app/_client/api'
+import { endpointHref, type QueryParams, request } from '@/app/_client/api'
 import { plural } from '@/app/_client/format'
 import { useApi } from '@/app/_client/useApi'
+import { useUnsealing } from '@/app/_client/useUnsealing'
 import { Button } from '@/app/_ui/Button'
 import { download, saveFile } from '@/app/_ui/SaveButton'
 import { queryState } from '@/app/_ui/States'
@@ -15,9 +16,9 @@ import { noPatchText } from '@/lib/format/patchConflict'
 import { DiffTable } from '../history/object/DiffTable'
 import { parseUnified } from '../history/object/prepareLines'
 import { AdviceList } from './AdviceList'
+import { CredentialOffer, CredentialSwitch } from './CredentialSteps'
 import { PatchSteps } from './PatchSteps'
 import { Steps } from './Steps'
-import { UnsealButton } from './UnsealButton'
 
 /**
  * Shows the steps of a Kubernetes rollback, or of the undo of any change. The response normally contains the file to download. If the file is too
@@ -26,30 +27,24 @@ import { UnsealButton } from './UnsealButton'
 export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryParams<'rollback'> }) {
   const [withRelated, setWithRelated] = useState(false)
   const [isWhole, setWhole] = useState(false)
-  const [isUnsealed, setUnsealed] = useState(false)
+  const [isDeclined, setDeclined] = useState(false)
   const { undo, ...selection } = what
   const isUndo = undo !== undefined && !isWhole
   const point = undo === undefined ? {} : isWhole ? { at: String(BigInt(undo) - 1n) } : { undo }
-  const query = useApi(
-    'rollback',
-    {
-      cluster,
-      ...selection,
-      ...point,
-      related: withRelated ? 'true' : 'false',
-      unseal: isUnsealed ? 'true' : undefined,
-    },
-    {
-      gcTime: 0,
-      // Each such request is written to the operator log.
-      ...(isUnsealed && { staleTime: Number.POSITIVE_INFINITY }),
-      // Never show the manifest of another point in time.
-      placeholderData: () => undefined,
-    },
-  )
+  const input = { cluster, ...selection, ...point, related: withRelated ? 'true' : 'false' } as const
+  const query = useApi('rollback', input, {
+    gcTime: 0,
+    // Never show the manifest of another point in time.
+    placeholderData: () => undefined,
+  })
+  const unsealing = useUnsealing(input, () => request('rollback', { ...input, unseal: 'true' }))
   if (query.data === undefined) return queryState(query, { failed: 'The rollback could not be prepared' })
-  const { file, commands, objects, unchanged, truncated, advice, patch, commandTarget } = query.data
-  const { noPatchReason, related, notes, sealed } = query.data
+  const plan = unsealing.opened ?? query.data
+  const { file, commands, objects, unchanged, truncated, patch, commandTarget, noPatchReason, related, notes } = plan
+  const isOffered =
+    unsealing.isAllowed && !unsealing.opened && !isDeclined && plan.advice.some(({ kind }) => kind === 'sealed')
+  // The remarks on the manifest are about the file without credentials, such as how to fill them in.
+  const advice = isOffered ? plan.advice.filter(({ kind }) => kind !== 'manifest') : plan.advice
   const targetNote = commandTarget && (notes ? endpointNote : contextNote)(commandTarget)
   const isPatchSame = (isUndo || patch?.isLatest === true) && file !== null && objects.length === 1
   const isOptional = isFileOptional({ file, commands })
@@ -59,11 +54,25 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
     noPatchReason !== undefined &&
     notes === undefined &&
     (advice.some(({ kind }) => kind === 'later-changes') || (commands.length === 0 && unchanged === 0))
-  const offersPatch = !isWhole && !hasConflict
+  const offersPatch = !isWhole && !hasConflict && !isOffered
   const save = ({ name, text, exportQuery }: NonNullable<typeof file>) =>
     text === null ? download(endpointHref('export', { cluster, ...exportQuery })) : saveFile(name, text)
+  const needsFile = notes !== undefined || (commands.length > 0 && !isOptional)
+  const saveOpened = (opened: RollbackResponse) => {
+    if (needsFile && opened.file?.hasCredentials) save(opened.file)
+  }
   return (
     <Steps
+      offer={
+        isOffered && (
+          <CredentialOffer
+            unsealing={unsealing}
+            needsFile={needsFile}
+            onAccept={() => unsealing.open(saveOpened)}
+            onDecline={() => setDeclined(true)}
+          />
+        )
+      }
       isFileOptional={isOptional}
       onDownload={file === null ? null : () => save(file)}
       command={commands.join('\n')}
@@ -76,7 +85,9 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
         </p>
       )}
       <AdviceList label="Warnings" advice={advice} />
-      {(sealed || isUnsealed) && <UnsealButton isOn={isUnsealed} onChange={setUnsealed} />}
+      {!isOffered && (plan.sealed || unsealing.opened) && (
+        <CredentialSwitch unsealing={unsealing} onLeaveOut={() => setDeclined(true)} />
+      )}
       {related !== undefined && (
         <p>
           <Button onClick={() => setWithRelated(!withRelated)}>
@@ -103,9 +114,9 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
           isOpen={objects.length <= MAX_OPEN_PREVIEWS}
         />
       ))}
-      {notes !== undefined && notes.length > 0 && <pre>{notes.join('\n')}</pre>}
+      {!isOffered && notes !== undefined && notes.length > 0 && <pre>{notes.join('\n')}</pre>}
       {truncated && <p>The preview is incomplete. Read the file for the other objects.</p>}
-      {unchanged > 0 && (
+      {!isOffered && unchanged > 0 && (
         <p className="mid">
           {objects.length === 0 && !truncated
             ? 'Nothing to roll back. The current state already matches.'

@@ -2,18 +2,21 @@
 
 import { useQuery } from '@tanstack/react-query'
 import { type ReactNode, useMemo, useState } from 'react'
-import { requestText } from '@/app/_client/api'
+import { type Input, requestText } from '@/app/_client/api'
 import { ApiProblem } from '@/app/_client/apiProblem'
+import { plural } from '@/app/_client/format'
 import { useCluster, useDiff } from '@/app/_client/queries'
+import { useUnsealing } from '@/app/_client/useUnsealing'
 import { saveFile } from '@/app/_ui/SaveButton'
 import { FailedState, LoadingState, queryState } from '@/app/_ui/States'
 import { type KeyName, keyParams } from '@/lib/contract/plain'
 import { endpointNote, txnCommand, txnScriptCommand } from '@/lib/format/clusterCommands'
+import { credentialsNotice, fileNameOf, sealedReason } from '@/lib/format/credentialFiles'
 import { DiffTable } from '../history/object/DiffTable'
 import { parseUnified } from '../history/object/prepareLines'
+import { CredentialOffer, CredentialSwitch } from './CredentialSteps'
 import { ManifestSteps } from './ManifestSteps'
 import { Steps } from './Steps'
-import { UnsealButton } from './UnsealButton'
 import '../history/object/object.css'
 
 const MAX_NOTES_SHOWN = 24
@@ -84,36 +87,71 @@ interface TransactionProps {
  */
 function TransactionSteps({ cluster, what, at, epoch, file, children }: TransactionProps) {
   const target = useCluster(cluster).data?.commandTarget ?? { cluster, context: null, endpoint: null }
-  const [isUnsealed, setUnsealed] = useState(false)
+  const [isDeclined, setDeclined] = useState(false)
+  const input = { cluster, ...what, at, epoch }
   const query = useQuery({
-    queryKey: ['moment', cluster, 'rollback', what, at, epoch, isUnsealed],
+    queryKey: ['moment', cluster, 'rollback', what, at, epoch],
     gcTime: 0,
     staleTime: Number.POSITIVE_INFINITY,
-    queryFn: async ({ signal }) => {
-      const load = (format: 'txn' | 'txn-script') =>
-        requestText('export', { cluster, ...what, at, epoch, format, unseal: isUnsealed ? 'true' : undefined }, signal)
-      try {
-        return { isScript: false, text: await load('txn') }
-      } catch (error) {
-        if (!(error instanceof ApiProblem) || error.status !== 400) throw error
-        return { isScript: true, text: await load('txn-script') }
-      }
-    },
+    queryFn: ({ signal }) => loadTransaction(input, file, false, signal),
   })
+  const unsealing = useUnsealing(input, () =>
+    loadTransaction({ ...input, unseal: 'true' }, file, query.data?.isScript === true),
+  )
   if (query.data === undefined) return queryState(query, { failed: 'The rollback could not be prepared' })
-  const { isScript, text } = query.data
-  const name = `${file}.${isScript ? 'sh' : 'txn'}`
-  const notes = text.match(/(?<=^# ).*/gm) ?? []
+  const transaction = unsealing.opened ?? query.data
+  const { isScript, name, notes } = transaction
+  const sealedKeys = query.data.notes.filter((note) => note.endsWith(sealedReason)).length
+  const isOffered = unsealing.isAllowed && !unsealing.opened && !isDeclined && sealedKeys > 0
+  const save = (saved: Transaction) => saveFile(saved.name, new Blob([saved.text]))
   return (
     <Steps
-      onDownload={() => saveFile(name, new Blob([text]))}
+      offer={
+        isOffered && (
+          <CredentialOffer
+            unsealing={unsealing}
+            needsFile
+            onAccept={() => unsealing.open(save)}
+            onDecline={() => setDeclined(true)}
+          />
+        )
+      }
+      onDownload={() => save(transaction)}
       command={(isScript ? txnScriptCommand : txnCommand)(target, name).text}
       targetNote={endpointNote(target)}
     >
       {children}
-      <pre>{[...notes.slice(0, -1).slice(0, MAX_NOTES_SHOWN), ...notes.slice(-1)].join('\n')}</pre>
-      <UnsealButton isOn={isUnsealed} onChange={setUnsealed} />
-      <p>The transaction fails if one of its keys has changed since this dialog opened.</p>
+      {isOffered ? (
+        <p>The rollback needs the sealed credentials of {plural(sealedKeys, 'key')}.</p>
+      ) : (
+        <pre>{[...notes.slice(0, -1).slice(0, MAX_NOTES_SHOWN), ...notes.slice(-1)].join('\n')}</pre>
+      )}
+      {!isOffered && sealedKeys > 0 && <CredentialSwitch unsealing={unsealing} onLeaveOut={() => setDeclined(true)} />}
+      <p>The transaction fails if one of its keys has changed since this preview.</p>
     </Steps>
   )
+}
+
+interface Transaction {
+  readonly isScript: boolean
+  readonly name: string
+  readonly text: string
+  readonly notes: readonly string[]
+}
+
+/** The server rejects a single transaction that is too large. */
+async function loadTransaction(
+  input: Input<'export'>,
+  stem: string,
+  isScript: boolean,
+  signal?: AbortSignal,
+): Promise<Transaction> {
+  try {
+    const text = await requestText('export', { ...input, format: isScript ? 'txn-script' : 'txn' }, signal)
+    const notes: readonly string[] = text.match(/(?<=^# ).*/gm) ?? []
+    return { isScript, text, notes, name: fileNameOf(stem, isScript ? 'sh' : 'txn', notes.includes(credentialsNotice)) }
+  } catch (error) {
+    if (isScript || !(error instanceof ApiProblem) || error.status !== 400) throw error
+    return loadTransaction(input, stem, true, signal)
+  }
 }

@@ -13,17 +13,20 @@ interface StepsProps {
   readonly command: string
   /** Names the cluster that the command acts on. */
   readonly targetNote: string | undefined
+  /** Replaces the file and the command. */
+  readonly offer?: ReactNode
   readonly children: ReactNode
 }
 
 /** Lays out the steps of the rollback dialog: review, download and apply. */
-export function Steps({ onDownload, isFileOptional = false, command, targetNote, children }: StepsProps) {
+export function Steps({ onDownload, isFileOptional = false, command, targetNote, offer, children }: StepsProps) {
   const needsFile = onDownload !== null && !isFileOptional
   return (
     <div className="roll-back-steps">
       <h3>1. Review what changes</h3>
       <div className="roll-back-review">{children}</div>
-      {needsFile && (
+      {offer}
+      {!offer && needsFile && (
         <>
           <h3>2. Download the file</h3>
           <Button icon="download" tone="ink" onClick={onDownload}>
@@ -31,7 +34,7 @@ export function Steps({ onDownload, isFileOptional = false, command, targetNote,
           </Button>
         </>
       )}
-      {command !== '' && (
+      {!offer && command !== '' && (
         <>
           <h3>{needsFile ? '3. Read the file, then apply it' : '2. Run the command'}</h3>
           <p>

@@ -2,6 +2,7 @@
 
 import { endpointHref } from '@/app/_client/api'
 import { useCluster } from '@/app/_client/queries'
+import { useMayUnseal } from '@/app/_client/session'
 import { useApi } from '@/app/_client/useApi'
 import { Button } from '@/app/_ui/Button'
 import { Panel } from '@/app/_ui/Panel'
@@ -25,27 +26,45 @@ export function LostWritesPanel({ cluster, incident }: { cluster: string; incide
   const isLast = started === epochs.findLastIndex(beganWithRestore)
   const epoch = isLast ? undefined : epochs[started - 1]?.epoch
   const query = useApi('lostWrites', started < 1 ? null : { cluster, epoch })
+  const mayUnseal = useMayUnseal()
   if (started < 1) return null
   const lost = query.data
+  const sealedFormats = (mayUnseal && lost?.sealedFormats) || []
+  const save = (format: LostWrites['formats'][number], unseal?: 'true') =>
+    download(endpointHref('export', { cluster, lost: 'true', epoch, format, unseal }))
   return (
     <Panel
       title="Lost writes"
       note="compared with the cluster now"
-      actions={lost?.formats.map((format) => (
-        <Button
-          key={format}
-          icon="download"
-          onClick={() => download(endpointHref('export', { cluster, lost: 'true', epoch, format }))}
-        >
-          {formatLabels[format]}
-        </Button>
-      ))}
+      actions={lost?.formats
+        .filter((format) => !sealedFormats.includes(format))
+        .map((format) => (
+          <Button key={format} icon="download" onClick={() => save(format)}>
+            {formatLabels[format]}
+          </Button>
+        ))}
     >
       {lost === undefined ? (
         queryState(query, { failed: 'The lost writes could not be loaded' })
       ) : (
         <div className="maintenance">
           <b>{lostWritesSummary(lost)}</b>
+          {sealedFormats.length > 0 && (
+            <p>
+              The file with credentials also brings back the sealed keys under “{lostOutcomeLabels.unavailable}”. The
+              operator log records its download.
+            </p>
+          )}
+          {sealedFormats.map((format) => (
+            <div key={format} className="flex flex-wrap gap-2">
+              <Button icon="download" tone="ink" onClick={() => save(format, 'true')}>
+                {formatLabels[format]} with credentials
+              </Button>
+              <Button icon="download" onClick={() => save(format)}>
+                {formatLabels[format]} without them
+              </Button>
+            </div>
+          ))}
           {[...new Set(lost.items.map(({ outcome }) => outcome))].map((outcome) => (
             <Outcome key={outcome} cluster={cluster} lost={lost} outcome={outcome} />
           ))}

@@ -1,8 +1,8 @@
 'use client'
 
-import { useMutation } from '@tanstack/react-query'
 import { request } from '@/app/_client/api'
 import { useMayUnseal } from '@/app/_client/session'
+import { useUnsealing } from '@/app/_client/useUnsealing'
 import { Button } from '@/app/_ui/Button'
 import { CopyButton } from '@/app/_ui/CopyButton'
 import type { KeyName } from '@/lib/contract'
@@ -36,17 +36,14 @@ export function SealedFields({ fields, ...version }: Version & { readonly fields
   )
 }
 
-/** A mutation is never repeated or shared, and is forgotten with its component. */
 function Original({ cluster, name, revision, epoch, field }: Version & { readonly field: string }) {
-  const { data, error, isPending, mutate, reset } = useMutation({
-    mutationFn: () => request('value', { cluster, ...keyParams(name), at: revision, epoch, unseal: field }),
-    gcTime: 0,
-  })
-  const text = data?.unsealed
+  const input = { cluster, ...keyParams(name), at: revision, epoch, unseal: field }
+  const { opened, error, isPending, open, close } = useUnsealing(input, () => request('value', input))
+  const text = opened?.unsealed
   return (
     <>
       {text !== undefined && <CopyButton label="Copy" text={() => text} />}
-      <Button className="copy-button" disabled={isPending} onClick={() => (text === undefined ? mutate() : reset())}>
+      <Button className="copy-button" disabled={isPending} onClick={() => (text === undefined ? open() : close())}>
         {text === undefined ? 'Show' : 'Hide'}
       </Button>
       {text !== undefined && <pre>{text}</pre>}

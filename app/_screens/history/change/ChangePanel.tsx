@@ -25,6 +25,7 @@ import { ChangeSummary, ChangeTime, Manager, OpMark, unknownManagerReason } from
 import { FieldList } from './FieldList'
 import { GitopsRows } from './GitopsRows'
 import { UndoButton } from './UndoButton'
+import { ifPlaceholderDiffers, useRevealedDiff } from './useRevealedDiff'
 import './changePanel.css'
 
 interface ChangePanelProps {
@@ -89,8 +90,10 @@ function ChangeDetails({ cluster, change, newestEpoch, onClose }: ChangeDetailsP
   const { nowMs } = useRange()
   const shared = useSharedSearch()
   const before = String(BigInt(change.revision) - 1n)
-  const diff = useDiff(cluster, { ...keyParams(change), from: before, to: change.revision, epoch: change.epoch })
+  const params = { ...keyParams(change), from: before, to: change.revision, epoch: change.epoch }
+  const diff = useDiff(cluster, params)
   const result = diff.isPlaceholderData ? undefined : diff.data
+  const { revealed, control } = useRevealedDiff({ cluster, ...params }, ifPlaceholderDiffers(result))
   const { kind, name, where } = objectNameParts(change)
   const from = result?.from.revision ?? null
   const openDiff = objectHref(
@@ -105,7 +108,10 @@ function ChangeDetails({ cluster, change, newestEpoch, onClose }: ChangeDetailsP
   // The whole value of a creation or deletion comes last, or it would push the author out of sight.
   const content =
     result !== undefined ? (
-      <FieldList diff={result} moreHref={openDiff} />
+      <>
+        <FieldList diff={revealed ?? result} moreHref={openDiff} />
+        {control}
+      </>
     ) : diff.isError ? (
       renderDiffError(diff.error, () => void diff.refetch())
     ) : (

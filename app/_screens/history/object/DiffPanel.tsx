@@ -21,6 +21,7 @@ import { incomparableNote, leaseNote } from '@/lib/format/diffNotes'
 import { prepareEntries } from '../change/prepareEntries'
 import { redactedSizes } from '../change/prepareFields'
 import { RedactedEntries } from '../change/RedactedEntries'
+import { useRevealedDiff } from '../change/useRevealedDiff'
 import { BlameView } from './BlameView'
 import { DiffTable } from './DiffTable'
 import { serverManagedSections } from './prepareFolds'
@@ -57,17 +58,19 @@ export const DiffPanel = (props: DiffPanelProps) => (
 )
 
 function Comparison({ cluster, named, versions, selection, seeking }: DiffPanelProps) {
-  const { query, isOnlyVersion } = useObjectDiff(cluster, named, selection.compared)
+  const { query, params, isOnlyVersion } = useObjectDiff(cluster, named, selection.compared)
   const [viewParam, setViewParam] = useUrlParam('view')
   const [foldText, setFold] = useUrlParam('fold')
   const wide = useWide()
   const defaultMode: Mode = isOnlyVersion ? 'value' : wide ? 'split' : 'inline'
   const mode = modes.find(({ value }) => value === viewParam)?.value ?? defaultMode
   const fold = foldText !== '0'
-  const diff = query.data
+  const isDiffMode = mode === 'split' || mode === 'inline'
+  const isCurrent = isDiffMode && !query.isPlaceholderData && !selection.compared.missing
+  const { revealed, control } = useRevealedDiff({ cluster, ...params }, isCurrent ? query.data : undefined)
+  const diff = revealed ?? query.data
   const rows = useMemo(() => (diff === undefined ? [] : parseUnified(diff)), [diff])
   const yaml = diff?.language === 'yaml'
-  const isDiffMode = mode === 'split' || mode === 'inline'
   const counts = useMemo(() => countLines(rows, yaml ? serverManagedSections(rows) : []), [rows, yaml])
   const step = (to: 'older' | 'newer') => stepSpec(versions, selection.compared, to)
   const [older, newer] = [step('older'), step('newer')]
@@ -108,6 +111,7 @@ function Comparison({ cluster, named, versions, selection, seeking }: DiffPanelP
       </div>
       <ScopeCaveats />
       {isDiffMode && diff?.lease && <p className="diff-note">{leaseNote(diff.lease)}</p>}
+      {control && <div className="diff-note">{control}</div>}
       <div className="diff-body" data-old={query.isPlaceholderData}>
         {selection.compared.missing && !seeking ? (
           <UnknownState title="A version in the URL is not recorded">Choose a version from the list.</UnknownState>

@@ -8,8 +8,9 @@ import type { VersionPair } from './prepareVersions'
 /** Fetches the diff of the selected versions. If there is no older version, compares the newer one with itself. */
 export function useObjectDiff(cluster: string, named: KeyName, ends: VersionPair) {
   const { from, to, missing } = ends
-  const query = useDiff(cluster, { ...keyParams(named), ...diffParams(ends) }, { enabled: to !== null && !missing })
-  return { query, isOnlyVersion: from === null }
+  const params = { ...keyParams(named), ...diffParams(ends) }
+  const query = useDiff(cluster, params, { enabled: to !== null && !missing })
+  return { query, params, isOnlyVersion: from === null }
 }
 
 function diffParams({ from, to }: VersionPair): Pick<QueryParams<'diff'>, 'from' | 'to' | 'epoch'> {
