@@ -52,6 +52,8 @@ const startsLikeJson = /^\s{0,64}[[{]/
 const maxNesting = 4
 /** The words of a list that can make the next one a password. */
 const maxCommandLength = 320
+const maxRemembered = 500
+const maxRememberedLength = 200
 
 const replaced = (text: string, spans: readonly Span[], replace: (part: string) => string): string =>
   spans
@@ -64,8 +66,21 @@ export function createCredentialHider(detectors: Detectors, key: Uint8Array) {
   const inText = (text: string, isProse: boolean, fileName = '') =>
     replaced(text, credentialsInText(text, isProse, fileName), inline)
 
-  /** Also examines the JSON and the base64 in a text. */
+  /** Most strings with a hint are in every version of many objects, such as the path of a service account's token. */
+  const harmless = new Set<string>()
+
   function inFile(text: string, name: string, nesting: number): string {
+    if (text.length > maxRememberedLength || nesting > 0 || prose.test(name) || isPasswordFile(name))
+      return inUnknownFile(text, name, nesting)
+    if (harmless.has(text)) return text
+    const hidden = inUnknownFile(text, name, nesting)
+    if (harmless.size === maxRemembered) harmless.clear()
+    if (hidden === text) harmless.add(text)
+    return hidden
+  }
+
+  /** Also examines the JSON and the base64 in a text. */
+  function inUnknownFile(text: string, name: string, nesting: number): string {
     const hidden = inText(text, prose.test(name), name)
     if (nesting >= maxNesting) return hidden
     const withoutJson = replaced(

@@ -9,7 +9,7 @@ const entry =
   /^( {0,80})(- )?["']?([\w.-]{1,100})["']?:(?:[ \t]{0,8}\r?$|[ \t]{1,8}(?:"([^"\n]+)"|'([^'\n]+)'|([^\s"'[{|>&*!#]\S*)(?= {0,8}\r?$| {1,8}#)))/dgm
 
 export function credentialsInYamlGroups(text: string): Span[] {
-  if (!text.matchAll(groupHeader).some(([, name = '']) => groupsCredentials(name))) return []
+  if (!text.includes('\n') || !text.matchAll(groupHeader).some(([, name = '']) => groupsCredentials(name))) return []
   const spans: Span[] = []
   const around: { readonly indent: number; readonly name: string; isList: boolean }[] = []
   for (const match of text.matchAll(entry)) {
