@@ -58,8 +58,12 @@ function shownValue(object: JsonObject | null, path: readonly string[], value: u
     ]
     return Object.fromEntries(Object.keys(value).map(shownField))
   }
-  const flag = argumentList.test(path.at(-2) ?? '') ? flagOf(value) : undefined
-  if (flag?.[0] !== undefined && forMessage('name', flag[0]) === hidden) return withheld
+  const isArgument = argumentList.test(path.at(-2) ?? '')
+  const flag = isArgument ? flagOf(value) : undefined
+  // A bare argument can be the value of any flag before it.
+  if (isArgument && flag === undefined) return withheld
+  if (flag?.[0] !== undefined && (forMessage('name', flag[0]) === hidden || (flag[1] && isRiskyName(flag[0]))))
+    return withheld
   const text = flag === undefined ? String(value) : (flag[1] ?? '')
   return isHarmless(text) || (object !== null && isStructured(object, path, value)) ? value : withheld
 }

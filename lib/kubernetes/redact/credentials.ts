@@ -1,5 +1,5 @@
 import { credentialsInText } from './detect/inText'
-import { Suspicion, suspicionOf } from './detect/names'
+import { describesCredential, Suspicion, suspicionOf } from './detect/names'
 import { hasPlaceholder } from './placeholder'
 import { urlPasswords } from './redactText'
 
@@ -13,7 +13,8 @@ export const isMixedToken = (value: string): boolean =>
   /^[A-Za-z0-9+/_=-]{24,}$/.test(value) && /\d/.test(value) && /[a-z]/.test(value) && /[A-Z]/.test(value)
 
 /** Whether a name alone makes its value too risky for a message. */
-export const isRiskyName = (name: string): boolean => suspicionOf(name) > Suspicion.mention
+export const isRiskyName = (name: string): boolean =>
+  suspicionOf(name) !== Suspicion.none && !describesCredential(name) && !/enabled$/i.test(name)
 
 /** For what cannot be taken back or must never be stored, such as a message. It needs no name. */
 export function mayBeCredential(text: string): boolean {

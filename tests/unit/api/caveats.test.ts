@@ -31,6 +31,7 @@ const exceptions = {
     'alertRules',
     'backups',
     'recordCosts',
+    'redaction',
     'retention',
     'verify',
   ],

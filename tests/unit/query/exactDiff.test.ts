@@ -21,6 +21,7 @@ import { readRecordedLists } from '../../support/history/recordedHistory'
 import { replayedCluster } from '../../support/history/replayedCluster'
 import { scriptedWrites } from '../../support/history/scriptedWrites'
 import { applyJsonPatch } from '../../support/kubernetes/applyJsonPatch'
+import { stored } from '../../support/redactedText'
 
 /** Replays the changes from their indexes and values alone. */
 function applied(value, changes, depth = 0) {
@@ -179,8 +180,8 @@ it('keeps the content of an element out of a message', () => {
   expect(objectMessageSummary(flags({ mode: 'plum' }), flags({ mode: 'pear' }))).toBe('key flags.json: mode changed')
   const [before, after] = [['plum', 'pear'], ['pear']].map((list) => Buffer.from(JSON.stringify({ list })))
   expect(plainMessageSummary('/app/fruit', before, after)).toBe('list[…] removed')
-  expect(plainUpdate('/app/fruit', before, after).summary).toBe('list[plum] removed')
-  expect(plainUpdate('/app/passwords', before, after).summary).toBe('list[…] removed')
+  expect(plainUpdate(before, after).summary).toBe('list[plum] removed')
+  expect(plainUpdate(stored(before, '/app/passwords'), stored(after, '/app/passwords')).summary).toBe('list[…] removed')
 })
 
 it('aligns large lists, also beyond the limit of the library', () => {
@@ -286,7 +287,8 @@ it('marks a summary that names the elements of a removed list, so that a later r
 
 it('does not quote a value in a JSON document whose meaning is in another field', () => {
   const [before, after] = ['plum', 'pear'].map((Value) => flags([{ Name: 'DB_PASSWORD', Value }]))
-  expect(summaryOf(before, after)).toBe('key flags.json: [0].Value changed')
+  const sealed = (object) => JSON.parse(String(stored(object)))
+  expect(summaryOf(sealed(before), sealed(after))).toBe('key flags.json: [0].Value changed')
 })
 
 it.each([

@@ -98,6 +98,9 @@ function classify(name: string): Suspicion {
   return /(?:keys?|auth|cookie)$/.test(words) ? Suspicion.doubtful : Suspicion.mention
 }
 
+/** Whether a name has a hint, but says that its value is something else, such as a lifetime. */
+export const describesCredential = (name: string): boolean => describes.test(wordsOf(name.slice(-maxNameLength)))
+
 /** Whether each field of an object with this name is a credential, as in `passwords: {app: …}`. */
 export const isCollection = (name: string): boolean =>
   /(?:password|token|key|secret)s$/i.test(name) && suspicionOf(name) >= Suspicion.qualified

@@ -140,6 +140,8 @@ it.each([
   ['env TOKEN of web changed', (value) => deployment({ env: [{ name: 'TOKEN', value }] }), '1', '2'],
   ['web args[--db] changed', (text) => deployment({ args: [`--db=${text}`] }), 'a', 'b'],
   ['web args[--db] added, web args[--v=2] added', (args) => deployment({ args }), [], ['--db=a', '--v=2']],
+  ['web args[--auth-pin] changed', (text) => deployment({ args: [`--auth-pin=${text}`] }), '123', '124'],
+  ['env AUTH_PIN of web changed', (value) => deployment({ env: [{ name: 'AUTH_PIN', value }] }), '123', '124'],
   ['web args[1] changed', (text) => deployment({ args: ['--pin', text] }), '123', '124'],
   ['image web: 1.4 → 1.5', (image) => deployment({ image }), 'shop:1.4', 'shop:1.5'],
   ['image db:15 → db:16', (image) => custom({ spec: { image } }), 'db:15', 'db:16'],
@@ -171,10 +173,10 @@ it.each([
 it('keeps recognizable credentials out of the stored summary too', async () => {
   const { fired } = await recorded([
     ['Pear-Tree-70', 'Pear-Tree-71'].map(password),
-    ['a1', 'b2'].map((digits) => configMap({ payment: digits.repeat(16) })),
+    ['a1', 'b2'].map((digits) => configMap({ paymentKey: digits.repeat(16) })),
   ])
   expect((await fired()).map(({ summary }) => summary).sort()).toEqual([
-    'key payment changed',
+    'key paymentKey changed',
     'key values.yaml changed',
   ])
 })
