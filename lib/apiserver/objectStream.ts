@@ -37,6 +37,8 @@ export class ObjectStream {
   /** Set while the API of the resource is removed. That deletes no object, so their state is unknown. */
   isApiRemoved = false
   #frontier: bigint
+  /** A watch was quiet up to this revision, but no bookmark has confirmed that. */
+  #assumed = 0n
   /** The newest revision received. More events with that revision may follow. */
   #newest: bigint
   #lastChange = 0n
@@ -68,9 +70,21 @@ export class ObjectStream {
     this.#resource = resource
   }
 
-  /** The revision up to which the stream is complete. A watch that resumes here repeats at most one revision. */
+  /** The revision up to which the stream is complete. */
   get frontier(): bigint {
+    return maxBigInt(this.#frontier, this.#assumed)
+  }
+
+  /**
+   * A watch that resumes here repeats at most one revision. A server whose cache has stalled still ends its watches on
+   * time, and delivers the changes later, so only what it has sent counts.
+   */
+  get resumeAfter(): bigint {
     return this.#frontier
+  }
+
+  assumeQuiet(through: bigint): void {
+    this.#assumed = maxBigInt(this.#assumed, through)
   }
 
   get hasObjects(): boolean {

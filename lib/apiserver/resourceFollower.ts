@@ -207,7 +207,9 @@ export class ResourceFollower {
     try {
       const end = await watchResource(this.stream, sink, this.#timeout, this.#read)
       if (end === 'complete') {
-        this.stream.bookmark(openedAt)
+        // Events have no cache, and etcd would have to read all revisions since their last one for each watch.
+        if (this.#isEvents) this.stream.bookmark(openedAt)
+        else this.stream.assumeQuiet(openedAt)
         context.advanced(this)
       }
       this.#mayHaveMoved = this.#isEvents && (end === 'cut' || end === 'ended')
@@ -218,8 +220,12 @@ export class ResourceFollower {
     } catch (thrown) {
       const error = this.#asAppError(thrown)
       const isExpired = error.code === 'NOT_COVERED'
-      this.#update({ isOpen: false, step: isExpired ? 'list' : 'watch' })
+      const { frontier, resumeAfter } = this.stream
+      const canSkip = isExpired && resumeAfter < frontier
+      if (canSkip) this.stream.bookmark(frontier)
+      this.#update({ isOpen: false, step: isExpired && !canSkip ? 'list' : 'watch' })
       if (!isExpired) return error
+      if (canSkip) return null
       // An expired revision is routine, unless it is the one that was just listed.
       return this.#isJustListed ? this.#listExpired(error) : null
     }

@@ -21,7 +21,7 @@ export interface WatchSink {
 
 /**
  * - `complete`: the watch had nothing to deliver, and lasted until the server ended it at the requested timeout.
- * - `timed-out`: the watch lasted as long, but had events, and more of them may be undelivered.
+ * - `timed-out`: the watch lasted as long, but had events or opened late, and more of them may be undelivered.
  * - `cut`: a working watch lost its stream or connection, as at the idle timeout of a proxy.
  * - `ended`: the server ended the watch early, which proves nothing about undelivered events.
  * - `silent`: neither a bookmark nor the end came when it was due.
@@ -31,7 +31,7 @@ export type WatchEnd = 'complete' | 'timed-out' | 'cut' | 'ended' | 'silent'
 /** The server starts its timer before the response arrives. */
 const timeoutSlackMs = 2_000
 
-/** Runs one watch from the stream's frontier (the revision up to which it is complete), so no event is lost. */
+/** Runs one watch from where the stream's last one ended, so no event is lost. */
 export async function watchResource(
   stream: ObjectStream,
   sink: WatchSink,
@@ -39,9 +39,10 @@ export async function watchResource(
   { client, limits, clock, signal }: ReadContext,
 ): Promise<WatchEnd> {
   const path = pathOf(stream.resource)
-  const from = stream.frontier
+  const from = stream.resumeAfter
   const seconds = timeout.nextSeconds()
   const position = { resourceVersion: String(from), timeoutSeconds: String(seconds) }
+  const requestedMs = clock.nowMs()
   const response = await client.open(path, { watch: 'true', allowWatchBookmarks: 'true', ...position }, signal)
   const openedMs = clock.nowMs()
   let heardMs = openedMs
@@ -55,10 +56,11 @@ export async function watchResource(
   const cancelTimer = startTimer(clock, limits.stableWatchMs, prove)
   try {
     for await (const line of linesOf(response, limits.lineBytes)) {
-      if ((await handleLine(line, stream, sink)) === 'BOOKMARK') sawBookmark = true
-      timeout.noteLife()
+      const isBookmark = (await handleLine(line, stream, sink)) === 'BOOKMARK'
+      sawBookmark ||= isBookmark
+      timeout.noteLife(isBookmark)
       heardMs = clock.nowMs()
-      if (stream.frontier > from) prove()
+      if (stream.resumeAfter > from) prove()
     }
   } catch (error) {
     if (error instanceof AppError || signal.aborted) throw error
@@ -76,9 +78,10 @@ export async function watchResource(
     silence.cancel()
     response.destroy()
   }
-  if (clock.nowMs() - openedMs >= seconds * 1000 - timeoutSlackMs) {
-    timeout.noteLife()
-    return stream.frontier === from ? 'complete' : 'timed-out'
+  const hasLasted = (sinceMs: number) => clock.nowMs() - sinceMs >= seconds * 1000 - timeoutSlackMs
+  if (hasLasted(requestedMs)) {
+    timeout.noteLife(false)
+    return hasLasted(openedMs) && stream.resumeAfter === from ? 'complete' : 'timed-out'
   }
   if (!isProven) throw new AppError('UNREACHABLE', `The watch of ${path} ended at once.`)
   // Some proxies end a quiet stream as if the server had done so.

@@ -10,7 +10,7 @@ const shortWatches = 20
  * resume revision would then never advance. In that case the watches are shortened, so that the server ends them.
  */
 export class WatchTimeout {
-  /** Events have no watch cache, so they get no bookmarks. Other resources get them until a watch falls silent without. */
+  /** Events have no watch cache, so they get no bookmarks. Other resources get none while they are idle, unless etcd reports its progress. */
   #hasBookmarks: boolean
   #silence: { readonly sinceMs: number; readonly isTested: boolean } | null = null
   readonly #limits: ApiLimits
@@ -52,7 +52,8 @@ export class WatchTimeout {
     this.#silence = { sinceMs: this.#silence?.sinceMs ?? heardMs, isTested: this.#silence !== null }
   }
 
-  noteLife(): void {
+  noteLife(isBookmark: boolean): void {
+    this.#hasBookmarks ||= isBookmark
     this.#silence = null
   }
 

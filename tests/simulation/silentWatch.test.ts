@@ -71,3 +71,29 @@ it('gets the changes of a dead watch from a new one, without a caveat', () =>
     expect((await caveatsDuring(world, 80, 'configmaps')).filter(Boolean)).toEqual([])
     expect(await changeOf(world, revision)).toMatchObject({ name: 'held' })
   }))
+
+it('loses no change if the cache of the API server stalls, although its watches end on time', () =>
+  worlds.run(4, async (world) => {
+    world.startRecording()
+    await caveatsDuring(world, 100, 'configmaps')
+    world.server.endStalledWatches()
+    world.server.stall(configMaps.path, true)
+    const { revision } = world.objects.put(configMaps, 'held')
+    await caveatsDuring(world, 600, 'configmaps')
+    world.server.stall(configMaps.path, false)
+    await caveatsDuring(world, 20, 'configmaps')
+    expect(await changeOf(world, revision)).toMatchObject({ name: 'held' })
+  }))
+
+it('returns to long watches once bookmarks arrive again', () =>
+  worlds.run(5, async (world) => {
+    world.startRecording()
+    await caveatsDuring(world, 20, 'configmaps')
+    world.server.silence(configMaps.path)
+    await caveatsDuring(world, 300, 'configmaps')
+    const before = world.server.requests.length
+    await caveatsDuring(world, 1_200, 'configmaps')
+    const watches = world.server.requests.slice(before).filter((one) => /configmaps.*watch=true/.test(one))
+    expect(watches.length).toBeGreaterThan(0)
+    expect(watches.length).toBeLessThan(6)
+  }))

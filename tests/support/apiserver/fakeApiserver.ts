@@ -55,6 +55,8 @@ export interface FakeApiserver {
   staleLists(path: string, revision: bigint): void
   /** Pauses or resumes the delivery of events on the watches of the path. */
   stall(path: string, on: boolean): void
+  /** Makes stalled watches still end on time, as they do if the server's cache has stalled. */
+  endStalledWatches(): void
   /** Stalls only the watches of the path that are open now. */
   silence(path: string): void
   refuse(refusal: Refusal): void
@@ -87,6 +89,7 @@ export async function startApiserver(
   const refusals: Refusal[] = []
   const watches = new Set<OpenWatch>()
   const stalled = new Set<string>()
+  let endsStalled = false
   const staleAt = new Map<string, bigint>()
   const interceptors = new Map<string, Interceptor>()
   const cacheStarts = new Map<string, bigint>()
@@ -147,7 +150,7 @@ export async function startApiserver(
   /** A real server sends a last bookmark two seconds before the timeout. Events have no cache, so they get none. */
   function startTimers(watch: OpenWatch, timeoutMs: number): void {
     const mark = () => watches.has(watch) && !watch.kind.path.endsWith('/events') && sendBookmark(watch)
-    const end = () => !watch.stalled && watches.delete(watch) && watch.response.end()
+    const end = () => (!watch.stalled || endsStalled) && watches.delete(watch) && watch.response.end()
     const timers = [setInterval(mark, 60_000), setTimeout(mark, timeoutMs - 2_000), setTimeout(end, timeoutMs)]
     watch.response.on('close', () => timers.forEach(clearTimeout))
   }
@@ -253,6 +256,9 @@ export async function startApiserver(
         watch.stalled = on
         flush(watch)
       }
+    },
+    endStalledWatches() {
+      endsStalled = true
     },
     silence(path) {
       for (const watch of watches) watch.stalled ||= watch.kind.path === path
