@@ -58,12 +58,12 @@ export function createSocketOwners(read = (path: string) => readFile(path, 'lati
     return (remoteAddress === '::1' ? null : rowOf(await ipv4(), row(12))) ?? rowOf(await ipv6(), row(0))
   }
 
-  async function hasVisibleHolder(inode: string, processes: Processes): Promise<boolean> {
+  async function hasVisibleHolder(inode: string, processes: Processes, ownPort = 0): Promise<boolean> {
     if (isHeldVisibly(inode, processes)) return true
-    // An SSH session hides its sockets. So does a proxy in another container, but that one also has to listen.
+    // An SSH session hides its sockets. So does a proxy in another container, but that one also accepts connections.
     if (!hasSshSession(processes)) return false
-    const listeners = listenersOf(`${await ipv4()}${await ipv6()}`, ownUid)
-    return listeners.every((listener) => isHeldVisibly(listener, processes))
+    const serving = servingSocketsOf(`${await ipv4()}${await ipv6()}`, ownUid, ownPort)
+    return serving.every((one) => isHeldVisibly(one, processes))
   }
 
   async function lookUp(socket: Connection): Promise<Owner> {
@@ -77,7 +77,8 @@ export function createSocketOwners(read = (path: string) => readFile(path, 'lati
         // A proxy could have closed the socket just before it was searched.
         if ((await search(socket))?.inode !== row.inode) continue
       }
-      if (processes !== null && !seesAll && !(await hasVisibleHolder(row.inode, processes))) return 'unseen'
+      if (processes !== null && !seesAll && !(await hasVisibleHolder(row.inode, processes, socket.localPort)))
+        return 'unseen'
       // After a reset, the row can be that of a new connection from the same port.
       return (await isConnected(socket)) ? row.uid : null
     }
@@ -114,12 +115,17 @@ function rowOf(table: string, addresses: string): { uid: number; inode: string }
   return inode === undefined || inode === '0' ? null : { uid: Number(uid), inode }
 }
 
-/** Returns the inodes of an account's listening sockets (state 0A). */
-function listenersOf(tables: string, account: number): string[] {
-  return tables.split('\n').flatMap((row) => {
-    const [, , , state, , , , uid, , inode = ''] = row.trim().split(/ +/)
-    return state === '0A' && Number(uid) === account ? [inode] : []
+/**
+ * Returns the inodes of the sockets on which an account listens (state 0A), or that it has accepted. The workers of
+ * nginx accept on a socket of root, while sshd accepts as root.
+ */
+function servingSocketsOf(tables: string, account: number, exceptPort: number): string[] {
+  const rows = tables.split('\n').map((row) => {
+    const [, local = '', , state, , , , uid, , inode = '0'] = row.trim().split(/ +/)
+    return { port: Number.parseInt(local.slice(-4), 16), state, uid: Number(uid), inode }
   })
+  const ports = new Set(rows.flatMap(({ state, port }) => (state === '0A' && port !== exceptPort ? port : [])))
+  return rows.flatMap(({ port, uid, inode }) => (uid === account && ports.has(port) && inode !== '0' ? inode : []))
 }
 
 /** An empty write sends nothing, but fails after a reset that Node.js has not read yet. */

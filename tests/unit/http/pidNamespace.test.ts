@@ -35,13 +35,13 @@ const client = (port: string) =>
   evaluated(`console.log(await (await fetch('http://127.0.0.1:${port}', { headers: { connection: 'close' } })).text())`)
 
 /** Forwards TCP. One that begins as root hides its files, as the session of sshd does. */
-const relay = (name: string, port: string, { listensAsRoot = false } = {}) =>
+const relay = (name: string, port: string, { listensAsRoot = false, acceptsAsRoot = false } = {}) =>
   evaluated(`
     process.title = '${name}'
     const drop = () => { process.setgid(${uid}); process.setuid(${uid}) }
-    if (!${listensAsRoot}) drop()
-    const server = net.createServer((socket) => stream.pipeline(socket, net.connect(${port}, '127.0.0.1'), socket, () => {}))
-    server.listen(0, '127.0.0.1', () => { drop(); console.log(server.address().port) })`)
+    if (!${listensAsRoot || acceptsAsRoot}) drop()
+    const server = net.createServer((socket) => { drop(); stream.pipeline(socket, net.connect(${port}, '127.0.0.1'), socket, () => {}) })
+    server.listen(0, '127.0.0.1', () => { if (!${acceptsAsRoot}) drop(); console.log(server.address().port) })`)
 
 async function outside(args: string[], options: object = account): Promise<string> {
   const child = spawn(process.execPath, args, { ...options, cwd: '/', env: {} })
@@ -84,8 +84,10 @@ it("admits the owner's SSH session, but not while another container of that acco
   const { inside, port } = await container()
   const hidden = await inside(relay('unknown', port, { listensAsRoot: true }), {})
   expect(await outside(client(hidden), {})).toBe(`uid ${uid}`)
-  const tunnel = await inside(relay('sshd', port, { listensAsRoot: true }), {})
+  const tunnel = await inside(relay('sshd', port, { acceptsAsRoot: true }), {})
   expect(await outside(client(tunnel), {})).toBe('owner')
+  const withRootMaster = await outside(relay('nginx', port, { listensAsRoot: true }), {})
+  expect(await outside(client(withRootMaster), {})).toBe(`uid ${uid}`)
   const sidecar = await outside(relay('nginx', port))
   expect(await outside(client(sidecar), {})).toBe(`uid ${uid}`)
   expect(await inside(client(port))).toBe('owner')
