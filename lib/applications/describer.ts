@@ -3,6 +3,7 @@
  * redacted here, before any other code sees the value. It does not throw on any input.
  */
 
+import { defaultsInUse } from '../core/cluster/redactionRule'
 import { areComparable, withoutFingerprints } from '../core/text/placeholderText'
 import { isKubernetesProtobuf } from '../kubernetes/decode/decodeObject'
 import { keyPrefixes, parseKeyText, textOfKey } from '../kubernetes/decode/parseKey'
@@ -47,6 +48,7 @@ export function createDescriber(
 
   const emptyFingerprint = fingerprintOf(fingerprintKey, new Uint8Array(), null)
 
+  const keepsSeals = defaultsInUse(options.redact).credentials
   /** A version before this one can be from a release that recognized fewer credentials. */
   let firstRevision: bigint | undefined
 
@@ -73,7 +75,11 @@ export function createDescriber(
       const found = routine.classify({ ...redacted, key: printable, resource: resource ?? '', writer, object: null })
       return { ...redacted, ...withClass(redacted.marks, found) }
     }
-    const hidden = redactor.hideGuesses(subject, kept ?? valueForType, change.isPreviousSealed ? change.previous : null)
+    const hidden = redactor.hideGuesses(
+      subject,
+      kept ?? valueForType,
+      keepsSeals && change.isPreviousSealed ? change.previous : null,
+    )
     const stored = hidden ?? kept
     const previous = redactedPrevious(subject, change, stored !== null)
     const describeBetween = (before: Uint8Array | null, value: Uint8Array) => {

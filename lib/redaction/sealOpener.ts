@@ -1,5 +1,7 @@
+import { createBoundedCache } from '../core/boundedCache'
 import { stringifyExactJson } from '../core/json/exactJson'
 import { isJsonObject } from '../core/json/jsonObject'
+import { byteText } from '../core/text/byteText'
 import type { SealOpener, SealPathCheck } from '../history/common/scope'
 import { parseContainer } from '../kubernetes/decode/recogniseValue'
 import { isPlaceholder } from '../kubernetes/redact/placeholder'
@@ -7,6 +9,10 @@ import { countPartsAt } from '../kubernetes/redact/redactPaths'
 import type { ClusterRef, StoreReader, ValueRow } from '../store'
 import { createSeals } from '../store/value/seal'
 import { type ConfiguredClusters, currentMaskers } from './currentMaskers'
+
+/** A file is written soon after its versions are read, and an undo reads three of a key. */
+const notedBytes = 32 * 1024 * 1024
+const notedVersions = 4
 
 /** This is the only code that shows what was sealed. `reader` must return the values as stored. */
 export function sealOpener(
@@ -31,9 +37,23 @@ export function sealOpener(
     open,
     hasPath: sealPathCheck(reader, secretKeys),
     async hider(cluster) {
-      const { maskValue } = await maskerOf(cluster)
-      const value = (key: Uint8Array, opened: Uint8Array) => maskValue(key, opened) ?? new Uint8Array()
+      const { maskValue, split } = await maskerOf(cluster)
+      const sealed = createBoundedCache<string, readonly Uint8Array[]>(notedBytes)
+      function value(key: Uint8Array, opened: Uint8Array): Uint8Array {
+        let hidden = maskValue(key, opened)
+        for (const stored of sealed.get(byteText(key)) ?? []) hidden &&= split(key, hidden, stored).value
+        return hidden ?? new Uint8Array()
+      }
       return {
+        note({ key, value: stored, isSealed }) {
+          if (!isSealed || stored === null) return
+          const versions = [stored, ...(sealed.get(byteText(key)) ?? [])].slice(0, notedVersions)
+          sealed.set(
+            byteText(key),
+            versions,
+            versions.reduce((sum, { length }) => sum + length, 0),
+          )
+        },
         value,
         object(opened) {
           const hidden = parseContainer(

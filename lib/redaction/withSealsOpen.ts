@@ -11,10 +11,13 @@ export async function withSealsOpen(scope: Scope, cluster: ClusterRef, purpose: 
   if (seals === undefined)
     throw new AppError('PERMISSION_DENIED', 'Only an admin of the whole cluster can open sealed credentials.')
   await seals.record(cluster, purpose)
+  const hideOpened = await seals.hider(cluster)
   const valueAt: StoreReader['valueAt'] = async (owner, ...rest) => {
     const row = await reader.valueAt(owner, ...rest)
-    return row && owner.id === cluster.id ? ((await seals.open(owner, row)) ?? row) : row
+    if (row === null || owner.id !== cluster.id) return row
+    hideOpened.note(row)
+    return (await seals.open(owner, row)) ?? row
   }
   // Caches are kept per reader, so no other request can get an opened value from them.
-  return { ...scope, hideOpened: await seals.hider(cluster), reader: Object.assign(Object.create(reader), { valueAt }) }
+  return { ...scope, hideOpened, reader: Object.assign(Object.create(reader), { valueAt }) }
 }

@@ -48,6 +48,8 @@ export interface SealAccess {
 }
 
 export interface OpenedHider {
+  /** Call this with each version before it is opened. What it has sealed is hidden even if the detector clears it now. */
+  note(row: ValueRow): void
   value(key: Uint8Array, value: Uint8Array): Uint8Array
   object(object: JsonObject): JsonObject
 }

@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { sealedHistory, variable } from './sealedHistory'
+import { earlierRelease, sealedHistory, variable } from './sealedHistory'
 import { file, model, modelKey, writesBefore } from './upgradedValues'
 
 const storedBy = JSON.parse(readFileSync('tests/fixtures/credentials/stored-by-2.0.json', 'utf8'))
@@ -83,4 +83,17 @@ it('shows a field again once its rule is removed', async () => {
   await history.restart({})
   await history.put('/app/a', { license: 'pear-2', mode: 'slow' })
   expect(JSON.stringify(await history.request('value', { key: '/app/a' }))).toContain('pear-2')
+})
+
+it.each([
+  ['that 2.0 made of a setting', { storedBefore: [storedBy.json[3]] }, {}, '/limits/tokens/acme', '50000'],
+  ['after the detector was turned off', {}, earlierRelease, '/app/password', 'pear'],
+])('labels a file that has opened a seal %s', async (_, before, after, key, value) => {
+  const { put, restart, request } = await sealedHistory(before)
+  const at = await put(key, value)
+  await restart(after)
+  await put(key, 'true')
+  const answer = JSON.stringify(await request('rollback', { key, at, unseal: 'true' }))
+  expect(answer).toContain(value)
+  expect(answer).toContain('-with-credentials')
 })
