@@ -29,7 +29,10 @@ export function RedactionPanel({ cluster }: { cluster: string }) {
     >
       {data?.mayHaveEarlierCredentials && (
         <p className="redaction-advice">
-          <StatusMark tone="warn" /> {earlierCredentialsAdvice}
+          <StatusMark tone="warn" />
+          <span>
+            {earlierCredentialsAdvice.map((part, at) => (at % 2 === 0 ? part : <code key={part}>{part}</code>))}
+          </span>
         </p>
       )}
       {data === undefined ? (

@@ -20,7 +20,8 @@ export async function createRecordingDescriber(
   log?: Log,
 ): Promise<Describer> {
   const { first } = await writer.noteFingerprintKey(checkOfKey(options.fingerprintKey))
-  if (await writer.noteDefaults(cluster, defaultsInUse(options.redact))) log?.(earlierCredentialsAdvice, 'warn')
+  if (await writer.noteDefaults(cluster, defaultsInUse(options.redact)))
+    log?.(earlierCredentialsAdvice.join(''), 'warn')
   const fingerprintKey = keyForDatabase(options.fingerprintKey, first)
   return createDescriber({ ...options, fingerprintKey }, createSeals([secretKey], cluster.id).seal)
 }

@@ -103,6 +103,8 @@ const settings = [
   ['auth.image.tag', '3f2a9c1'],
   ['KAFKA_SSL_CLIENT_AUTH', 'requested'],
   ['PRIMARY_KEY', 'id'],
+  ['SSH_KEY_TYPE', 'ed25519'],
+  ['PASSWORD_HASHERS', 'argon2,bcrypt'],
   ['BYPASS', 'admin'],
 ]
 
@@ -189,6 +191,8 @@ describe('a command', () => {
     'curl -s -u admin:% https://shop.example',
     'etcdctl --user=root:% endpoint health',
     'kubectl create secret generic a --from-literal=stripe=%',
+    'mc alias set s3 https://s3.example backup %',
+    'rabbitmqctl add_user app %',
     'run --dbpwd % --verbose',
   ]
   const spellings = (words: string[]) => [
@@ -233,6 +237,8 @@ describe('a command', () => {
     'kubectl patch deploy web --patch={"spec":{"args":["--password","%"]}} --record=true',
     'kubectl patch deploy web --patch={spec: {env: [{name: DB_PASSWORD, value: %}]}} --record=true',
     'kubectl patch deploy web --type=json --patch=[{"op":"replace","path":"/spec/containers/0/env/1/value","value":"%"}]',
+    'kubectl patch deploy web --patch=[{"op":"replace","path":"/spec/containers/0/command/2","value":"%"}]',
+    'kubectl patch deploy web --patch=[{"op":"add","path":"/spec/containers/0/args/-","value":"--token=%"}]',
     `kubectl patch cm web --type=json --patch=[{"op": "add", "path": "/data/password", "value": "%"}] --record=true`,
   ])('in the annotation %s loses its password', (command) => {
     const pod = podWith({}, { 'kubernetes.io/change-cause': command.replace('%', 'marmalade') })
@@ -290,6 +296,14 @@ it.each([
 
 it.each([
   ['password: "%"', '-hunter-two'],
+  ['kubectl set env deploy/web DB_PASSWORD=% MODE=fast --record=true', 'two words'],
+  ['aws configure set aws_secret_access_key %\naws s3 ls', 'q7Zk2LmN9pXr4TvB8wYc'],
+  ['[OUTPUT]\n    Splunk_Token %\n', '3f2b8c1e-9d4a-4b7e-8a21-6c5d0e9f1a37'],
+  ['user bob insecure-password %\nfastcgi_pass php7:9000;\nunset db_password db_user\n', 'tango4711'],
+  ['echo % | docker login -u ci --password-stdin', 'marmalade'],
+  ['user app on >% ~* +@all', 'marmalade'],
+  ['NEO4J_AUTH=%', 'neo4j/tango2'],
+  ['https://api.telegram.org/bot%/sendMessage', '123456789:AAHq7Zk2LmN9pXr4TvB8wYc1HdF6gJs3KaE'],
   ['postgres://app:%@db/shop', 'SUPER_SECRET'],
   // biome-ignore lint/suspicious/noTemplateCurlyInString: This is a default value in Spring.
   ['password: ${DB_PASSWORD:%}', 's3cr3tPw9'],

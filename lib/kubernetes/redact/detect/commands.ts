@@ -9,6 +9,7 @@ const quote = String.raw`(?:\\{0,8}["'])?`
 export const wordGap = String.raw`(?:${quote},\s{0,80}|["']?\r?\n[ \t]{0,80}- |[ \t]{1,8}(?:\\\n[ \t]{0,80})?)`
 /** The other words of the same command. A semicolon ends it, unless it is in a quoted argument. */
 const otherWords = String.raw`(?:(?!&&| \||;["',]{0,2}\s(?![^\n"']{0,200}["'] -))[^\n]|(?<=[\\,])\n|\n(?=[ \t]{0,80}- )){0,300}?`
+const word = String.raw`${quote}[^\s"',]{1,200}${wordGap}`
 const user = String.raw`${quote}[\w.@-]{1,100}:`
 
 /** The text between a program's option and the password, by the names of the programs. `*` is any ending. */
@@ -23,6 +24,8 @@ const options: readonly (readonly [programs: string, option: string])[] = [
   ['sqlcmd mosquitto_* ipmitool', `-P${wordGap}?`],
   ['ldapsearch ldapadd ldapmodify ldapwhoami', `-w${wordGap}`],
   ['curl etcdctl', `(?:-u|--user)(?:=|${wordGap})${user}`],
+  ['rabbitmqctl', `(?:add_user|change_password)${wordGap}${word}`],
+  ['alias', `set${wordGap}${word}${quote}https?:${word}${word}`],
   ['secret', String.raw`--from-literal(?:=|${wordGap})${quote}[\w.-]{1,100}=`],
 ]
 
@@ -31,6 +34,7 @@ export const commandHints = [
   ...options.flatMap(([programs]) => programs.replaceAll('*', '').split(' ')),
   'IDENTIFIED ',
   'stats auth',
+  ' on >',
 ]
 
 const beforePassword = [
@@ -39,6 +43,8 @@ const beforePassword = [
       String.raw`\b(?:${programs.replaceAll(' ', '|').replaceAll('*', '[\\w-]{0,20}')})(?=["'\\,\s])${otherWords}(?<=[\s,]|[\s,]\\{0,8}["'])${option}`,
   ),
   String.raw`\bIDENTIFIED (?:WITH \w{1,40} )?BY (?=["'])`,
+  String.raw`\buser [\w.-]{1,100} on >`,
+  String.raw`\becho (?:-n )?(?=\S{1,300} \| [^\n|]{0,200}--password-stdin)`,
   String.raw`\bstats auth ${user}`,
 ]
 const commands = new RegExp(
@@ -55,7 +61,7 @@ export function passwordsInCommands(text: string): Span[] {
   for (let match = commands.exec(text); match !== null; match = commands.exec(text)) {
     const found = match.findLast((group) => group !== undefined) ?? ''
     const start = commands.lastIndex - found.length
-    const isInList = match[3] !== undefined && /,\s*-/.test(match[0])
+    const isInList = match[3] !== undefined && /,\s+[^\s,]*$/.test(match[0].slice(0, -found.length))
     const password = isInList ? found.replace(/[,\]]$/, '') : found
     if (!password.includes('[redacted,') && isCredential('password', password, 'text'))
       spans.push([start, start + password.length])

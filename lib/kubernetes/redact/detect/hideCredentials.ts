@@ -34,7 +34,7 @@ export const findHints = wordFinder([
   ...commandHints,
   ...fileHints,
   ...urlHints,
-  '/env/',
+  ...['/env/', '/args/', '/command/'],
   'binaryData',
 ])
 
@@ -52,6 +52,8 @@ const startsLikeJson = /^\s{0,64}[[{]/
 const maxNesting = 4
 /** The words of a list that can make the next one a password. */
 const maxCommandLength = 320
+/** Further from its program, a password needs a flag. */
+const maxPosition = 8
 const maxRemembered = 500
 const maxRememberedLength = 200
 
@@ -149,7 +151,8 @@ export function createCredentialHider(detectors: Detectors, key: Uint8Array) {
     const isWhole = !isFile && isCredential(judged, line, place)
     if (isWhole && suspicion > Suspicion.mention) return placeholderOf(text, key)
     if (parent === 'binaryData' && encodesCredential(text, name, nesting)) return placeholderOf(text, key)
-    const mayBeArgument = previous.length > 0 && (before.startsWith('-') || text.startsWith('-'))
+    const mayBeArgument =
+      previous.length > 0 && (previous.length <= maxPosition || before.startsWith('-') || text.startsWith('-'))
     const hidden = inFile(mayBeArgument ? inCommand(text, previous) : text, name, nesting)
     // Where the credential is known to be a part, as in the URL of a webhook, the rest stays readable.
     return isWhole && hidden === text ? placeholderOf(text, key) : hidden
@@ -207,7 +210,7 @@ export function createCredentialHider(detectors: Detectors, key: Uint8Array) {
     /** `name` is the name that a plain key gives its value. `previous` is its stored version before. Returns null if nothing is hidden. */
     inValue(value: Buffer, name: string, previous: Buffer | null = null): Buffer | null {
       let hidden = inValue(value, name)
-      if (previous !== null && detectors.credentials && lacksPlaceholders(hidden, previous)) {
+      if (previous !== null && lacksPlaceholders(hidden, previous)) {
         const { collect, repeat } = createEarlierSeals(key)
         eachString(previous, name, collect)
         hidden = inValue(eachString(value, name, repeat), name)

@@ -121,6 +121,11 @@ const forms: readonly Form[] = [
     after: /(?<=^|[\s,]|[\s,[{]\\{0,8}["']|\[)--?\w/y,
     inProse: true,
   },
+  // Splunk_Token x, if the name has several words and the value is the last of its line, and no word or address
+  {
+    between:
+      /(?<=[a-z][._-]\w{0,40}(?:password|token|secret|(?:access|api|secret)[._-]?key))[ \t]{1,80}(?=\S{0,200}\d)(?=[^\s:;]{6,200}[ \t]{0,8}(?:\r?\n|$))/iy,
+  },
   // requirepass x
   {
     between:
@@ -135,6 +140,9 @@ const element = /((?:(?!["']>)[^<\n])+)<\//y
 const item = String.raw`[^\s#$[{]\S{0,500}(?<!:)(?=\r?\n|$)`
 const items = new RegExp(String.raw`:\r?\n( {0,80})- (${item}(?:\r?\n\1- ${item}){0,200})`, 'y')
 
+/** kubectl records its arguments without their quotes. */
+const isRecordedCommand = (text: string) => text.startsWith('kubectl ') && text.slice(-200).includes(' --record')
+
 function valueAfter(text: string, [start, end]: Span, isProse: boolean): Span | null {
   const name = text.slice(start, end)
   const list = isCollection(name) ? matchAt(items, text, end) : null
@@ -146,6 +154,7 @@ function valueAfter(text: string, [start, end]: Span, isProse: boolean): Span | 
     if (isXml) return spanOf(matchAt(element, text, end + gap[0].length), 2)
     // A shell ends `PASSWORD=x` at the first space. Other files continue a value to the end of its line.
     const fillsLine =
+      isRecordedCommand(text) ||
       (after === variableName && gap[0].includes('\n')) ||
       (matchAt(lineStart, text, start) !== null && !/^[A-Z\d_]+=$/.test(name + gap[0]))
     const at = end + gap[0].length

@@ -26,7 +26,7 @@ const anyOf = (words: string) => `(?:${words.trim().split(/\s+/).join('|')})`
 const hint = new RegExp(nameHints.join('|').replace('key', '(?<!val|mon)key(?!cloak|space|word|board)'))
 const passwordWord = String.raw`(?:pass ?(?:wo?r?d|phrase|code)|(?<!by|com)pass|pwd?|pswd?)s?\d*\b`
 const keyOwner = anyOf('api access account app auth encryption license master private secret shared signing')
-const credentialWord = String.raw`(?:secret|token|credential|^authorization|\bcred|${keyOwner} ?key)s?\d*\b|(?:salt|pepper|(?:master|redis|rediscli|neo4j) ?auth|erlang cookie|honeycomb team)$`
+const credentialWord = String.raw`(?:secret|token|credential|^authorization|\bcred|${keyOwner} ?key)s?\d*\b|(?:salt|pepper|(?:master|redis|rediscli|neo4 ?j) ?auth|erlang cookie|honeycomb team)$`
 const hasPassword = new RegExp(passwordWord)
 const hasCredential = new RegExp(credentialWord)
 const endsWithPassword = new RegExp(`(?:${passwordWord})$`)
@@ -58,6 +58,8 @@ const isPublic = new RegExp(
   String.raw`\bpub(?:lic)? ?keys?$|\b${anyOf('page next continue continuation resume fencing')} token$|initial cluster token$`,
 )
 
+export const patchedValue = /\/(?:env\/\d+\/value|(?:args|command)\/(?:\d+|-))$/
+
 const maxNameLength = 200
 const suspicions = createBoundedCache<string, Suspicion>(1024 * 1024)
 
@@ -78,8 +80,8 @@ export const wordsOf = (name: string): string =>
     .trim()
 
 function classify(name: string): Suspicion {
-  // A JSON patch does not say which variable it sets.
-  if (/\/env\/\d+\/value$/.test(name)) return Suspicion.qualified
+  // A JSON patch does not say which variable or argument it sets.
+  if (patchedValue.test(name)) return Suspicion.qualified
   // The domain of an annotation names its owner, as in `external-secrets.io/managed`.
   const own = name.slice(name.lastIndexOf('/') + 1)
   const words = wordsOf(own).replace(transparent, '')

@@ -18,7 +18,7 @@ const weakPrefixes = list('npm_ hf_ glc_ gsk_ ntn_ SG. ya29.')
 /** Every match of `formats` contains one of these. */
 export const formatHints = [
   ...[certainPrefixes, usualPrefixes, weakPrefixes].flat(),
-  ...['eyJ', 'AKIA', 'ASIA', 'AIza', 'hooks.slack', 'Bearer ', 'Basic '],
+  ...['eyJ', 'AKIA', 'ASIA', 'AIza', 'hooks.slack', '.org/bot', 'Bearer ', 'Basic '],
 ]
 
 /** Each alternative has one group, which ends the match and is the credential. */
@@ -29,6 +29,7 @@ const formats = new RegExp(
     String.raw`(?<![\w-])(${anyOf(usualPrefixes)}(?=[\w-]{0,200}?(?:[A-Z]|[a-z\d]{20}))[\w-]{10,})`,
     String.raw`(?<![\w.-])(${anyOf(weakPrefixes)}(?=[\w.-]{0,40}?[A-Za-z\d]{20})[\w.+/=-]{30,})`,
     String.raw`hooks\.slack\.com/services/([\w/]{10,})`,
+    String.raw`telegram\.org/bot(\d{5,15}:[\w-]{30,})`,
     String.raw`discord\w{0,3}\.com/api/webhooks/\d{1,30}/([\w-]{10,})`,
     String.raw`\.office(?:365)?\.com/webhook(?:b2)?/([\w@/-]{10,})`,
     String.raw`\b(?:Bearer|Basic) ((?=[\w+/.-]{0,200}?(?:[\d=]|[a-z][A-Z]\w?[A-Z]))[\w+/=.~-]{12,})`,

@@ -1,5 +1,5 @@
 import { hasPlaceholder } from '../placeholder'
-import { nameHints, Suspicion, suspicionOf, wordsOf } from './names'
+import { nameHints, patchedValue, Suspicion, suspicionOf, wordsOf } from './names'
 import { isWords, looksRandom } from './randomText'
 
 /**
@@ -60,9 +60,11 @@ const isNumeric = matches(/^-?\d{1,9}(?:\.\d+)?$|^(?:[\d*/,?-]{1,30} ){4,5}[\w*/
 const isAddress = matches(
   /^(?:\d{1,3}(?:\.\d{1,3}){3}(?:\/\d{1,2})?,?)+$|^(?:[a-z\d-]+\.)+[a-z\d-]+:\d{2,5}$|^(?:[\w.+-]+@)?(?:[a-z\d-]+\.)+(?:com|org|net|io|local|svc|example)$/,
 )
-const isMechanism = matches(
-  /^(?:argon2(?:id?|d)?|[bs]crypt|pbkdf2|md5|(?:scram-|hmac-?)?sha-?\d{1,3}|[ehpr]s\d{3}|aes[\w-]{0,8}|rsa|jwt|oidc|oauth2?|ldap|kerberos|kubernetes|anonymous|basic|bearer|digest|plain|login|simple|sasl|m?tls|request(?:ed)?|id)$/i,
+const isOneMechanism = matches(
+  /^(?:argon2(?:id?|d)?|[bs]crypt|pbkdf2|md5|(?:scram-|hmac-?)?sha-?\d{1,3}|[ehpr]s\d{3}|aes[\w-]{0,8}|rsa|ed25519|jwt|oidc|oauth2?|ldap|kerberos|kubernetes|anonymous|basic|bearer|digest|plain|login|simple|sasl|m?tls|request(?:ed)?|id)$/i,
 )
+
+const isMechanism = (value: string) => value.split(',').every(isOneMechanism)
 
 /** As in `createdAt` and `orders.created`, but not in `changeme` and `my-secret-key`. */
 const isIdentifier = (value: string) =>
@@ -107,8 +109,9 @@ export function isCredential(name: string, value: string, place: Place): boolean
   return !evidence.some(([strongest, clears]) => suspicion <= strongest && clears(value, place))
 }
 
-/** A digest, a commit, the working directory, or the name of a Secret in a custom resource, as in `configSecret: shop-config`. */
+/** A digest, a commit, the working directory, a flag in a patch, or the name of a Secret in a custom resource, as in `configSecret: shop-config`. */
 function isExpectedReference(name: string, value: string, place: Place): boolean {
+  if (patchedValue.test(name) && /^--[a-z]/.test(value)) return true
   if (name === 'PWD') return isPath(value)
   if (
     /^checksum\/|(?:checksum|digest|fingerprint|(?:secrets?|data).?(?:hash|sha|uid)|tag|version|revision)$/i.test(name)
