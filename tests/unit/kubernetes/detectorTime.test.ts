@@ -22,6 +22,7 @@ const knownUnits = [
   ],
 ]
 const knownPairs = [
+  ['', '\\\n- mysql'],
   ['', 'name="key">'],
   ['--password -', 'Abc1'],
   ['password=-', 'Abc1'],
@@ -38,7 +39,7 @@ const fragments = [
 const random = seededRandom(168)
 const randomUnit = () =>
   Array.from({ length: 2 + random() * 6 }, () => fragments[Math.floor(random() * fragments.length)]).join('')
-const rounds = Number(process.env.DETECTOR_FUZZ_ROUNDS ?? 150)
+const rounds = 150
 
 /** The time of the process would include its garbage collector, whose work depends on the earlier tests. */
 function costOf(text: string): number {

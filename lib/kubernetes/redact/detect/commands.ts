@@ -8,7 +8,7 @@ const quote = String.raw`(?:\\{0,8}["'])?`
 /** Separates two words of a command: in a shell, in a list of YAML or JSON, or in Go's syntax. */
 export const wordGap = String.raw`(?:${quote},\s{0,80}|["']?\r?\n[ \t]{0,80}- |[ \t]{1,8}(?:\\\n[ \t]{0,80})?)`
 /** The other words of the same command. A semicolon ends it, unless it is in a quoted argument. */
-const otherWords = String.raw`(?:(?!&&| \||;["',]{0,2}\s(?![^\n"']{0,200}["'] -))[^\n]|(?<=[\\,])\n|\n(?=[ \t]{0,80}- )){0,300}?`
+const otherWords = String.raw`(?:(?!&&| \||;["',]{0,2}\s(?![^\n"']{0,200}["'] -)|(?<![\\,])\n(?![ \t]{0,80}- ))[^]){0,300}?`
 const word = String.raw`${quote}[^\s"',]{1,200}${wordGap}`
 const user = String.raw`${quote}[\w.@-]{1,100}:`
 
