@@ -10,7 +10,7 @@ import { runCli } from '../../support/product/runCli'
 import { until } from '../../support/until'
 
 const manual = readFileSync(new URL('../../../docs/operations/backup-and-upgrade.md', import.meta.url), 'utf8')
-const notes = manual.split(/^#+ /m).find((section) => section.startsWith('Purge after an upgrade from 1.x'))
+const notes = manual.split(/^#+ /m).find((section) => section.startsWith('Purge after an upgrade from 2.0'))
 
 it('removes the credentials that 1.4 stored with the commands of the upgrade notes', async () => {
   const { etcd, client } = await etcdWithClient()
