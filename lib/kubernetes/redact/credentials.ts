@@ -1,5 +1,6 @@
 import { credentialsInText } from './detect/inText'
 import { describesCredential, Suspicion, suspicionOf } from './detect/names'
+import { tokensInText } from './detect/tokenFormats'
 import { hasPlaceholder } from './placeholder'
 import { urlPasswords } from './redactText'
 
@@ -7,6 +8,7 @@ import { urlPasswords } from './redactText'
 
 /** Only the presence of a placeholder matters here, and not its fingerprint. */
 const anyKey = new Uint8Array(16)
+const hasUrlPassword = (text: string) => urlPasswords.redact(text, anyKey) !== text
 
 /** Matches long tokens of digits and mixed-case letters. Image digests contain a colon and do not match. */
 export const isMixedToken = (value: string): boolean =>
@@ -21,7 +23,7 @@ export function mayBeCredential(text: string): boolean {
   if (hasPlaceholder(text) || isMixedToken(text) || text.includes('-----BEGIN ')) return true
   // The patterns for URLs take a quote for the end of a JSON string.
   const word = /^[^\s[{]+$/.test(text) ? text.replaceAll('"', '_') : text
-  return urlPasswords.redact(word, anyKey) !== word || credentialsInText(text, false).length > 0
+  return hasUrlPassword(word) || credentialsInText(text, false).length > 0
 }
 
 const credentialWords = '(?:password|passwd|pwd|secret|token|(?:api|access|secret)[-_.]?key)'
@@ -34,5 +36,5 @@ export function withoutCredentials(text: string): string {
       new RegExp(String.raw`(${credentialWords}["']?[ \t]*[:=][ \t]*)("[^"\n]*"|'[^'\n]*'|(?!…)\S+)`, 'gi'),
       '$1…',
     )
-    .replace(/[^\s"'`]+/g, (word) => (!word.includes('…') && !isMixedToken(word) && mayBeCredential(word) ? '…' : word))
+    .replace(/[^\s"'`]+/g, (word) => (tokensInText(word).length > 0 || hasUrlPassword(word) ? '…' : word))
 }

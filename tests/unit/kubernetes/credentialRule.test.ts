@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { stringify } from 'yaml'
 import { createDescriber } from '@/lib/applications'
 import { recogniseValue } from '@/lib/kubernetes/decode/recogniseValue'
+import { withoutCredentials } from '@/lib/kubernetes/redact/credentials'
 import { objectWith } from '../../support/generators/chartSettings'
 import { protobufOf } from '../../support/generators/plantedCredentials'
 import { seededRandom } from '../../support/generators/seededRandom'
@@ -135,6 +136,8 @@ describe('a suspect name', () => {
     ['/secrets/prod/backend', 'my-super-secret', '%'],
     ['/auth/stripe', '{"live":"tango4711"}', '{"live":"%"}'],
     ['/auth-service/election/694d77aa9e38260f', 'auth-7d9f8c6b5-x2k9q', 'auth-7d9f8c6b5-x2k9q'],
+    ['/app/a', '{"imagePullSecrets":[{"password":"pear"}]}', '{"imagePullSecrets":[{"password":"%"}]}'],
+    ['/app/a', '{"topology":{"password":"pear"}}', '{"topology":{"password":"%"}}'],
     ['/auth/mode', 'fast', 'fast'],
     ['/limits/tokens/acme', '50000', '50000'],
     ['/app/a', '{"secrets":{"prod":{"stripe":"tango4711"}}}', '{"secrets":{"prod":{"stripe":"%"}}}'],
@@ -345,4 +348,10 @@ it('seals no name, label, selector or image that equals a password', () => {
   const pod = podWith({ image: 'web', env: [{ name: 'DB_PASSWORD', value: 'web' }] }, { owner: 'web' })
   Object.assign(pod.metadata, { labels: { app: 'web', password: 'web' } })
   expect(storedObject(pod).match(/redacted, /g)).toHaveLength(1)
+})
+
+it('removes from a note only what is evidently a credential, because a purge cannot be undone', () => {
+  const note = 'Ran it with --session=3f2a9c1 and sortkey=created'
+  expect(withoutCredentials(note)).toBe(note)
+  expect(withoutCredentials('Used ghp_notARealTokenAtAll for redis://a:pear@db')).toBe('Used … for …')
 })

@@ -4,8 +4,9 @@ import { isCollection, mentioningName, Suspicion, suspicionOf } from './names'
 /** Finds the name under which a field is judged. Health and causes follow the references, so those have none. */
 
 /** The values in these fields select or name other objects. */
-const selects =
-  /^(?:labels|selector|taints?|topology|requirements|auditAnnotations|tolerations|match\w+|secretKeys|imagePullSecrets)$|(?:Labels|Selector|Refs?|Affinity)$/
+const selects = /^(?:labels|selector|taints|tolerations|match\w+|secretKeys)$|(?:Labels|Selector|Refs?)$/
+/** In these, only `key` does. */
+const hasNamingKey = /^(?:items|taint|topology|requirements|auditAnnotations)$/
 /** Built-in kinds have these fields. */
 const fixedField =
   /^(?:secret(?:Name|Namespace|File)|(?:topology|matchLabel|mismatchLabel|capacity|kubeletConfig)Keys?|key(?:ring|Type|Path)|credentialBundlePath|gmsaCredentialSpec\w*|sessionAffinity)$/
@@ -26,8 +27,9 @@ export function judgedName(field: Field, isObject: boolean): string {
   const { name, parent, outer = '', isInElement } = field
   if (name === '' || selects.test(parent)) return ''
   if (isOfSchema(field)) {
-    // An ExternalSecret lists the entries of its Secret under `data`, and a volume under `items`.
-    const isEntry = (name === 'secretKey' && parent === 'data' && isInElement) || (name === 'key' && parent === 'items')
+    // An ExternalSecret lists the entries of its Secret under `data`.
+    const isEntry =
+      (name === 'secretKey' && parent === 'data' && isInElement) || (name === 'key' && hasNamingKey.test(parent))
     if (isEntry || fixedField.test(name) || identifies.test(name)) return ''
   }
   if (suspicionOf(name) >= Suspicion.credential) return name
