@@ -10,6 +10,8 @@ export interface QuoteContext {
   readonly nowMs: number
   /** False for a channel without `quoteValues` (ADR 0092). */
   readonly withValues: boolean
+  /** Set if the text leaves etcdscope, where no purge reaches it. */
+  readonly isSent?: true
   /** Gets the error of a failed read. Its quotes are left out, so that a damaged value blocks no list or channel. */
   readonly onError: (error: unknown) => void
 }

@@ -31,7 +31,7 @@ export async function renderQuotes(
   async function read(): Promise<void> {
     const cache = caches(reader)
     // The count changes with every purge and every new set of rules.
-    const version = `${id} ${await reader.purgeCount({ id, name })} ${withValues} `
+    const version = `${id} ${await reader.purgeCount({ id, name })} ${withValues} ${options.isSent} `
     const missing = new Map<string, QuoteSource>()
     for (const [source, key] of keys) {
       const known = cache.get(version + key)

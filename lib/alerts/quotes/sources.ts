@@ -26,10 +26,10 @@ export const sourceReaders: { readonly [Type in QuoteSource['type']]: ReadSource
   workload: workloadErrors,
 
   async change(context, sources) {
-    const { reader, cluster, withValues } = context
+    const { reader, cluster, withValues, isSent } = context
     return mapInBatches(await changesOf(context, sources), async (row) => {
       if (row === undefined) return null
-      const stored = row.summary ?? ''
+      const stored = isSent ? forMessage('summary', row.summary ?? '') : (row.summary ?? '')
       const text = withValues || summarySuffix(stored) === '' ? stored : await messageSummaryOf(reader, cluster, row)
       return { text, suffix: summarySuffix(text), name: row.name ?? '' }
     })

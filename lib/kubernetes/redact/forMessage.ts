@@ -30,9 +30,7 @@ export function forMessage(kind: RecordedKind, recorded: string, context = ''): 
     case 'words':
       return withoutTokens(text, context)
     case 'summary':
-      return text.replace(/[\w+/-]{24,}={0,2}/g, (word) =>
-        isMixedToken(word) || /^[\da-f]{32}$/i.test(word) ? hidden : word,
-      )
+      return text.replace(quotedValue, (word) => (isMixedToken(word) || /^[\da-f]{32}$/i.test(word) ? hidden : word))
     case 'symptom': {
       const [words = '', error] = text.split(/: (.*)/s)
       return withoutTokens(words, context) + (error === undefined ? '' : `: ${forMessage('error', error, context)}`)
@@ -41,6 +39,8 @@ export function forMessage(kind: RecordedKind, recorded: string, context = ''): 
 }
 
 export const hidden = '…'
+/** A long word on either side of an arrow, also after the name of a file's setting. */
+const quotedValue = /[\w+/-]{24,}={0,2}(?=["']? →)|(?<=→ (?:[\w.-]+ ?[:=] ?)?["']?)[\w+/-]{24,}={0,2}/g
 
 /** In a custom resource, a field named `image` can also be a download URL with a token. */
 const imageReference = /^(?!.*:\/\/)[\w.:/+-]+(@sha\d+:[\da-f]+)?$/

@@ -81,7 +81,7 @@ async function renderAlerts(options: Options, cluster: ClusterRow | null, alerts
   const changeIds = alerts.flatMap((alert) => (isChangeEvent(alert) && alert.changeId) || [])
   const [render, operations] = await Promise.all([
     reading<Render>(quoteFailure)('', (row) =>
-      renderQuotes({ reader, nowMs, withValues: quoteValues, onError }, row, alerts.flatMap(wordingsIn)),
+      renderQuotes({ reader, nowMs, withValues: quoteValues, isSent: true, onError }, row, alerts.flatMap(wordingsIn)),
     ),
     reading<ReadonlyMap<string, NotifiedAlert['operation']>>('cannot group the changes of a notification')('', (row) =>
       operationsOfChanges(scope, row.name, changeIds),

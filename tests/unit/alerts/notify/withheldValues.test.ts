@@ -181,6 +181,15 @@ it('keeps recognizable credentials out of the stored summary too', async () => {
   ])
 })
 
+it('quotes no generated value in a channel with quoteValues, although History shows it', async () => {
+  const versions = ['a1', 'b2'].map((digits) => configMap({ payment: digits.repeat(16), mode: digits }))
+  const { reader, nowMs, fired } = await recorded([versions])
+  expect((await fired())[0].summary).toContain('b2'.repeat(16))
+  const alert = notifiedAlertOf((await fired({ asStored: true }))[0])
+  const { summary } = await sentAt(reader, nowMs)(alert, 'firing', { quoteValues: true })
+  expect(summary.split(', ').sort()).toEqual(['mode a1 → b2', 'payment … → …'])
+})
+
 it('leaves out the details that it cannot read', async () => {
   const { reader, nowMs, fired } = await recorded([[plain('pear'), plain('plum')]])
   const alert = notifiedAlertOf((await fired({ asStored: true }))[0])
