@@ -17,8 +17,9 @@ const { recordPolls } = await own('lib/demo/history/recordPolls')
 
 const [databaseUrl, wanted, startMs] = [process.argv[2], Number(process.argv[3]), Number(process.argv[4])]
 const history = await openAgedHistory(databaseUrl, startMs)
-// A collector notes this when it starts, except in earlier versions.
+// A collector notes these when it starts, except in earlier versions.
 await history.writer.noteSealKey?.(1)
+await history.writer.noteDefaults?.(history.cluster, { defaults: true, credentials: true })
 const readings = []
 let changes = 0
 
