@@ -41,7 +41,7 @@ export class WatchTimeout {
     return (this.#hasBookmarks ? Math.min(seconds, bookmarkSeconds) : seconds) * 1000 + overdueMs
   }
 
-  /** The last sign of life, once a second watch has confirmed the silence. The resource is unknown since then. */
+  /** When the resource last responded, once a second watch has confirmed the silence. It is unknown since then. */
   get silentSinceMs(): number | undefined {
     return this.#silence?.isTested ? this.#silence.sinceMs : undefined
   }

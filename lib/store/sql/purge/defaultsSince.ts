@@ -9,7 +9,7 @@ const versions: Readonly<Record<keyof DefaultsInUse, string>> = {
    * A purge need not try these again (ADR 0180). The bundler sets a hash of the source, because any build can find more.
    */
   defaults: process.env.BUNDLED_SOURCE_HASH ?? 'source',
-  /** Raise this when the detector finds more. Reads then check older summaries, and the admin is told to purge. */
+  /** Raise this when the detector finds more. Reads then check older summaries, and Settings advises a purge. */
   credentials: 'rule 2',
 }
 const kinds = ['defaults', 'credentials'] as const
