@@ -127,7 +127,7 @@ const may = {
   simulation: ['core', 'etcd'],
   demo: [
     'members',
-    'incidents',
+    'history',
     'core',
     'config',
     'contract',
@@ -180,6 +180,7 @@ const folderOrders = {
     'changes',
     'explain',
     'problems',
+    'analysis',
   ],
   query: [
     'common',

@@ -162,7 +162,7 @@ const { collector, alerts, ...otherPrograms } = /** @type {Record<string, string
  */
 const partsOfAlerts = {
   'alerts-kubernetes': 'lib/kubernetes/index.ts',
-  'alerts-recorders': 'lib/incidents/record/runRecorders.ts',
+  'alerts-recorders': 'lib/history/analysis/runRecorders.ts',
 }
 
 /**

@@ -32,14 +32,27 @@ export function pixelMs({ from = '', to = 'now' }: Partial<RangeParams>, nowMs: 
 
 const once = { topic: 'recorded' } as const
 const polled = (pollMs: number) => ({ ...once, pollMs })
+/** Problems are searched every ten seconds, which leaves little time for a page to follow. */
+const problemsSoon = { everyMsByTopic: { problems: 2000 } } as const
 /** `metrics` is not enough, because incidents also change while no member can be scraped. */
-const incident = { topic: 'metrics', topics: ['members', 'state', 'leader'], everyMs: 10_000 } as const
+const incident = {
+  topic: 'metrics',
+  topics: ['members', 'state', 'leader', 'problems'],
+  everyMs: 10_000,
+  ...problemsSoon,
+} as const
 
 /** The more a response costs the server, the longer its interval. */
 export const refreshPolicies: Partial<Record<EndpointName, RefreshPolicy>> = {
   clusters: { topic: 'state', topics: ['leader', 'changes'], everyMs: SCRAPE_INTERVAL_MS },
   overview: { topics: ['leader', 'workloads'], everyMs: 5000 },
-  summary: { topic: 'alerts', topics: ['leader', 'workloads', 'state'], everyMs: 15_000, pollMs: 60_000 },
+  summary: {
+    topic: 'alerts',
+    topics: ['leader', 'workloads', 'state', 'problems'],
+    everyMs: 15_000,
+    pollMs: 60_000,
+    ...problemsSoon,
+  },
   about: { topic: 'state' },
   // `members` frames report only state changes. `metrics` updates latency, Raft lag and sizes.
   members: { topic: 'members', topics: ['leader', 'state', 'metrics'], everyMs: SCRAPE_INTERVAL_MS },
@@ -56,7 +69,7 @@ export const refreshPolicies: Partial<Record<EndpointName, RefreshPolicy>> = {
   series: { topic: 'metrics' },
   incident,
   incidents: incident,
-  triage: { topic: 'alerts', topics: ['members', 'leader'], everyMs: 3000 },
+  triage: { topic: 'alerts', topics: ['members', 'leader', 'problems'], everyMs: 3000 },
   whatChanged: { topic: 'metrics', everyMs: 60_000 },
   operations: { topic: 'metrics', everyMs: 30_000, isSum: true },
   requests: { topic: 'metrics', everyMs: 15_000, isSum: true },

@@ -1,10 +1,13 @@
 import { type Grant, needsAllClustersMessage, needsAllNamespacesMessage } from '../contract'
 import { AppError } from '../core/errors'
+import { overlaps } from '../core/time/timeSpan'
 import type { AlertRow, ChangeFilter, ClusterRef, ClusterRow, StoreReader } from '../store'
+import { spanOfEpisodes } from '../store/interfaces/problems'
 import { canAccessCluster, isLimited } from './caller'
 import { createAlertLimiter } from './limitedAlerts'
 import { withoutClient } from './limitedLogEntry'
 import { isSilenceShown } from './limitedOperator'
+import { limitedProblem } from './limitedProblem'
 import { ruleWithinClusters, ruleWithinNamespaces } from './limitedRules'
 import { kubernetesRootsOf, withVisibleScopes } from './limitedScope'
 import { withinNamespaces } from './limitedStatus'
@@ -30,6 +33,7 @@ export function limitedReader(reader: StoreReader, grant: Grant): StoreReader {
 /** Queries cache expensive results per reader, so grants with the same limits share one reader. */
 const limitedReaders = new WeakMap<StoreReader, Map<string, StoreReader>>()
 const maxCachedReaders = 200
+const maxProblemsOfAll = 100_000
 
 function limit(reader: StoreReader, grant: Grant): StoreReader {
   const { clusters, namespaces } = grant
@@ -278,9 +282,23 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     alertEngine: reader.alertEngine,
     incidents: requireAllNamespaces(reader.incidents),
     incident: requireAllNamespaces(reader.incident),
-    incidentNotes: requireAllNamespaces(reader.incidentNotes),
+    // A note is free text, and can name a cause in any namespace.
+    incidentNotes: namespaces === null ? requireCluster(reader.incidentNotes) : async () => [],
     analysisResults: requireAllNamespaces(reader.analysisResults),
     analysisProgress: requireAllNamespaces(reader.analysisProgress),
+    async problems(cluster, range, limit) {
+      if (namespaces === null) return requireCluster(reader.problems)(cluster, range, limit)
+      // The limit must not count what is hidden.
+      return (await requireCluster(reader.problems)(cluster, range, maxProblemsOfAll))
+        .flatMap((record) => limitedProblem(record, isVisible) ?? [])
+        .filter(({ episodes }) => overlaps(spanOfEpisodes(episodes), range))
+        .slice(0, limit)
+    },
+    async problem(cluster, id) {
+      const record = await requireCluster(reader.problem)(cluster, id)
+      return record && (namespaces === null ? record : limitedProblem(record, isVisible))
+    },
+    problemProgress: requireCluster(reader.problemProgress),
     operatorLog: () => Promise.reject(new AppError('PERMISSION_DENIED', needsAllClustersMessage)),
     verifyOperatorLog: () => Promise.reject(new AppError('PERMISSION_DENIED', needsAllClustersMessage)),
 

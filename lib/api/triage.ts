@@ -1,29 +1,20 @@
-import type { AnswerOf, Incident, InputOf, KubernetesProblem, ProblemSymptom, TriageItem } from '../contract'
-import {
-  endpointDenialReason,
-  healthOf,
-  incidentHref,
-  objectHref,
-  routes,
-  screenHref,
-  workloadHref,
-} from '../contract/plain'
+import type { AnswerOf, Incident, InputOf, TriageItem } from '../contract'
+import { endpointDenialReason, healthOf, incidentHref, routes } from '../contract/plain'
 import { parseRange } from '../core/time/instant'
-import { objectName, stepAuthor, stepText } from '../format/explanation'
 import { hasUnseenEnd, impactLabels, incidentDuration, isStatedByFact, unexplainedText } from '../format/incident'
 import { mainFacts } from '../format/incidentFacts'
 import { needsRecovery } from '../format/recovery/needsRecovery'
 import { bySeverity } from '../format/severity'
-import { hasCaughtUp } from '../history/common/freshness'
 import { snapshotOf, stalenessMessage } from '../history/common/recordedSnapshot'
 import { clusterOf } from '../history/common/scope'
 import { membersOf } from '../history/members/membersOf'
 import { checkedIncidents } from '../history/members/unseenAlarm'
-import { type StoppedController, stoppedControllers } from '../history/problems/stoppedControllers'
+import { listedEpisodes } from '../history/problems/read/problemWords'
 import { openIncidents } from '../incidents/findIncidents'
 import type { WriteScope } from '../query/common/writeScope'
-import { problems } from '../query/problems/problems'
+import { presentProblems } from '../query/problems/problems'
 import { alertItems, etcdAlertItems, firingAlerts } from './triageAlerts'
+import { problemItems } from './triageProblems'
 
 /** All open incidents are listed. If there are fewer than this, ended incidents fill the remaining rows. */
 const minIncidents = 2
@@ -34,15 +25,12 @@ export async function triage(scope: WriteScope, input: InputOf<'triage'>): Promi
   const { cluster } = input
   const row = await clusterOf(scope, cluster)
   const range = parseRange(input, scope.nowMs)
-  const seesIncidents = endpointDenialReason(routes.incidents, scope.caller) === null
+  const seesIncidents = endpointDenialReason(routes.members, scope.caller) === null
   const snapshot = snapshotOf(row, scope.nowMs)
-  // While the keyspace is read again, one Lease can be much older than the others.
-  const isLive = snapshot?.document.state === 'live' && hasCaughtUp(row, scope.nowMs)
-  const [open, recent, found, stopped, firing] = await Promise.all([
+  const [open, recent, found, firing] = await Promise.all([
     seesIncidents ? openIncidents(scope, row) : [],
     seesIncidents ? checkedIncidents(scope, row, range, 50) : [],
-    input.kubernetes === 'true' ? problems(scope, { cluster, at: 'now' }) : { items: [], truncated: false },
-    input.kubernetes === 'true' && isLive ? stoppedControllers(scope, row) : [],
+    input.kubernetes === 'true' ? presentProblems(scope, row) : { records: [], truncated: false },
     firingAlerts(scope, cluster),
   ])
   const ended = recent.filter(({ to, severity }) => to !== null && severity !== 'info')
@@ -58,13 +46,12 @@ export async function triage(scope: WriteScope, input: InputOf<'triage'>): Promi
   const items = [
     ...(hasLostVoter ? [] : open.map(toItem)),
     ...(await etcdAlertItems(scope, cluster, firing, [...open, ...recent])),
-    ...stopped.map((one) => controllerItem(cluster, one)),
-    ...rankProblems(cluster, found.items),
+    ...(await problemItems({ scope, cluster: row }, found.records)),
     ...alertItems(cluster, firing, recent),
     ...ended.slice(0, Math.max(0, minIncidents - open.length)).map(toItem),
   ].sort(bySeverity)
-  const otherProblems = found.items.filter(({ symptoms }) => symptoms[0]?.type !== 'workload').length + stopped.length
-  return { ...found, items: [...first, ...items], otherProblems }
+  const otherProblems = found.records.filter((record) => listedEpisodes(record)[0]?.type !== 'workload').length
+  return { truncated: found.truncated, items: [...first, ...items], otherProblems }
 }
 
 function incidentItem(cluster: string, incident: Incident, nowMs: number): TriageItem {
@@ -99,67 +86,4 @@ function incidentItem(cluster: string, incident: Incident, nowMs: number): Triag
         : null,
     related: [],
   }
-}
-
-function controllerItem(cluster: string, controller: StoppedController): TriageItem {
-  const { name, expiresAt, effect } = controller
-  return {
-    id: `controller ${name}`,
-    type: 'problem',
-    severity: 'critical',
-    since: expiresAt,
-    subject: { text: name, href: objectHref(cluster, controller, {}) },
-    symptom: `No instance renews its Lease. ${effect}`,
-    cause: null,
-    related: [],
-  }
-}
-
-const isOutage = ({ type, unavailable }: ProblemSymptom) =>
-  unavailable ?? ['service', 'webhook', 'route'].includes(type)
-
-/** Sorts by the number of outages, then by the number of affected objects. Ties keep their order. */
-function rankProblems(cluster: string, found: readonly KubernetesProblem[]): TriageItem[] {
-  const outages = ({ symptoms }: KubernetesProblem) => symptoms.filter(isOutage).length
-  const link = ({ type, key, ...named }: ProblemSymptom) => {
-    const page = key === null ? screenHref(cluster, 'history/requests') : objectHref(cluster, { key }, {})
-    return {
-      text: `${objectName(named)}${named.hasOwnCause ? ' (another change of the operation)' : ''}`,
-      href: type === 'workload' ? workloadHref(cluster, { ...named, group: '' }) : page,
-    }
-  }
-  const ranked = found.toSorted((a, b) => outages(b) - outages(a) || b.symptoms.length - a.symptoms.length)
-  return ranked.flatMap(({ id, since, symptoms, causes, suspects }) => {
-    const worst = symptoms.find(isOutage) ?? symptoms[0]
-    if (worst === undefined) return []
-    const step = causes[0] ?? suspects[0] ?? null
-    // The subject already names the object and its namespace.
-    const named = `${worst.kind} ${worst.name} `
-    const symptom = (worst.summary.startsWith(named) ? worst.summary.replace(named, 'It ') : worst.summary).replace(
-      / \(namespace \S+\)$/,
-      '',
-    )
-    return {
-      id,
-      type: 'problem',
-      severity: isOutage(worst) ? 'critical' : 'warning',
-      since,
-      subject: link(worst),
-      symptom: `${worst.unavailable ? 'Nothing is available. ' : worst.rolloutFailed ? 'The rollout failed. ' : ''}${symptom}`,
-      cause: step && {
-        text: stepText(step),
-        href: objectHref(cluster, step, { to: step.revision }),
-        confirmed: causes.length > 0,
-        step: {
-          object: objectName(step),
-          summary: step.summary,
-          isChange: step.change !== null,
-          ...(step.change && { op: step.change.op }),
-          author: stepAuthor(step),
-          reverted: step.reverted,
-        },
-      },
-      related: symptoms.filter((one) => one !== worst).map(link),
-    }
-  })
 }

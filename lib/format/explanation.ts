@@ -44,7 +44,10 @@ const suspectsText = (suspects: readonly ExplanationStep[]): string =>
     : `No cause is proven. Possibly related: ${suspects.slice(0, 2).map(stepText).join('; ')}.`
 
 /** The recent changes that are not already listed as suspects. */
-export function otherChanges({ recentChanges, suspects }: Explanation): Explanation['recentChanges'] {
+export function otherChanges({
+  recentChanges,
+  suspects,
+}: Pick<Explanation, 'recentChanges' | 'suspects'>): Explanation['recentChanges'] {
   const listed = new Set(suspects.flatMap((one) => [one, ...one.operation]).map(({ revision }) => revision))
   return recentChanges.filter(({ revision }) => !listed.has(revision))
 }

@@ -1,4 +1,5 @@
-import type { Incident, IncidentCause, IncidentDetail, IncidentNote } from '../contract'
+import type { Incident, IncidentCause, IncidentDetail, IncidentNote, ListedIncident } from '../contract'
+import { objectName } from './explanation'
 import { formatSpan } from './units'
 
 export const impactLabels: Readonly<Record<Incident['impact']['level'], string>> = {
@@ -6,6 +7,29 @@ export const impactLabels: Readonly<Record<Incident['impact']['level'], string>>
   degraded: 'Degraded',
   none: 'No impact',
   unknown: 'Impact unknown',
+}
+
+type AnyIncident = Incident & Pick<ListedIncident, 'problem'>
+
+/** Nothing shows whether requests to a workload failed. */
+export const impactLabel = ({ impact, problem }: Pick<AnyIncident, 'impact' | 'problem'>): string =>
+  problem !== undefined && impact.level === 'unavailable' ? 'Unavailable' : impactLabels[impact.level]
+
+/** The text that a confirmation stores unless its author gives one. Null if the cause is unknown. */
+export function causeToConfirm({
+  title,
+  causes,
+  problem,
+}: Pick<AnyIncident, 'title' | 'causes' | 'problem'>): string | null {
+  if (problem === undefined) return causes[0]?.kind === 'unknown' ? null : title
+  const { cause } = problem
+  return (
+    cause &&
+    (cause.change === null
+      ? `${objectName(cause)} ${cause.summary}`
+      : `The change to ${objectName(cause)} in revision ${cause.revision}`
+    ).slice(0, 300)
+  )
 }
 
 export const analyzingText = 'Part of this period is still being analyzed, so incidents may be missing.'
@@ -46,15 +70,19 @@ export function noteHeading({ by, verdict, cause }: IncidentNote): string {
 }
 
 /** Returns how long an incident lasted, such as "45 s" or "open for 3 min". */
-export function incidentDuration(incident: Pick<Incident, 'from' | 'to' | 'faults'>, nowMs: number): string {
+export function incidentDuration(
+  incident: Pick<AnyIncident, 'from' | 'to' | 'faults' | 'problem'>,
+  nowMs: number,
+): string {
   const { from, to } = incident
   const length = formatSpan(Math.max(0, (to === null ? nowMs : Date.parse(to)) - Date.parse(from)))
-  if (to === null) return `open for ${length}`
-  return hasUnseenEnd(incident) ? `at least ${length} (end not seen)` : length
+  const known = incident.problem?.isStartUnseen ? `at least ${length}` : length
+  if (to === null) return `open for ${known}`
+  return hasUnseenEnd(incident) ? `at least ${length} (end not seen)` : known
 }
 
-export const hasUnseenEnd = ({ faults = [] }: Pick<Incident, 'faults'>): boolean =>
-  faults.some(({ isEndUnseen }) => isEndUnseen)
+export const hasUnseenEnd = ({ faults = [], problem }: Pick<AnyIncident, 'faults' | 'problem'>): boolean =>
+  problem?.isEndUnseen || faults.some(({ isEndUnseen }) => isEndUnseen)
 
 /** Returns the period to chart. It starts before the incident, to show normal values, and never ends in the future. */
 export function incidentChartSpan(

@@ -12,6 +12,7 @@ export const stateHeadings: Readonly<Record<SummaryEvent['state'], string>> = {
 
 const nouns: Readonly<Record<keyof SummaryCounts, readonly [one: string, many?: string]>> = {
   incidents: ['incident'],
+  problems: ['Kubernetes problem'],
   failedDeploys: ['failed deploy'],
   leaderChanges: ['leader change'],
   alerts: ['alert'],

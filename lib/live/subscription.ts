@@ -20,6 +20,7 @@ const spacingMs: Readonly<Record<StreamTopic, number>> = {
   alerts: 250,
   workloads: 500,
   purges: 500,
+  problems: 500,
 }
 /** A client that reads nothing for this long while frames are waiting is disconnected. */
 export const stalledAfterMs = 15_000

@@ -28,8 +28,8 @@ export const unmaskedReads = [
   'channelHealth', 'outboxCounts', 'notifiedOf', 'messagesAbout', 'notifyState', 'operatorLog', 'verifyOperatorLog',
   // The inputs of redaction itself. A seal is encrypted.
   'storedNames', 'storedValues', 'sealOf', 'sealKeyIds', 'lastSealKey', 'sealingSinceMs', 'firstFingerprintKey',
-  // Alerts and messages only refer to recorded text.
-  'alerts', 'alert', 'alertHistory', 'alertTransitionsAfter', 'notifyGroups',
+  // Alerts, messages and problems only refer to recorded text.
+  'alerts', 'alert', 'alertHistory', 'alertTransitionsAfter', 'notifyGroups', 'problems', 'problem', 'problemProgress',
 ] as const satisfies readonly (keyof StoreReader)[]
 
 type UnmaskedRead = (typeof unmaskedReads)[number]

@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from 'node:util'
 import { workerData } from 'node:worker_threads'
 import { openClusterView } from '../alerts'
 import { builtInRules } from '../alerts/builtin'
@@ -9,8 +8,7 @@ import { logFormat } from '../config/server/logFormat'
 import type { Settings } from '../config/settings'
 import { logLine as log, openLog } from '../core/log'
 import { steadyClock } from '../core/time/steadyClock'
-import { forgetProblemsOfRules, problemsOfRules } from '../history/problems/currentProblems'
-import { runRecorders } from '../incidents/record/runRecorders'
+import { runRecorders } from '../history/analysis/runRecorders'
 import { maskedReader } from '../redaction/maskedReader'
 import { openAlertStores } from '../store'
 import { runChild } from './childEntry'
@@ -18,13 +16,12 @@ import { receiveSettings } from './childSettings'
 import { loadFingerprintKey } from './dataFolder'
 import type { AlertThreadData } from './messages'
 import { prepareNotifier } from './prepareNotifier'
-import { answerWithProblems, redactionOf } from './problemsChannel'
 import { startTracing } from './startTracing'
 
 /** The entry point of the main process's thread that evaluates rules and sends notifications. */
 runChild(async (child) => {
   openLog('alerts', logFormat(process.env))
-  const { owner, storePort, problemsPort }: AlertThreadData = workerData
+  const { owner, storePort }: AlertThreadData = workerData
   // The port closes when the database thread fails. `exit` ends only this thread, which restarts with a new port.
   storePort.once('close', () => process.exit(1))
   const received = await receiveSettings(child)
@@ -53,19 +50,7 @@ runChild(async (child) => {
       runRecorders({ ...share, reader, store: stores.incidents, clock: steadyClock, signal: child.signal, log }),
     log,
   })
-  answerWithProblems(
-    problemsPort,
-    () => settings.clusters,
-    async (name) => {
-      const cluster = await reader.cluster(name)
-      return cluster && problemsOfRules(cluster, steadyClock)
-    },
-  )
   const reloads = received.follow((next) => {
-    for (const { name } of next.clusters) {
-      if (!isDeepStrictEqual(redactionOf(settings.clusters, name), redactionOf(next.clusters, name)))
-        forgetProblemsOfRules(name)
-    }
     settings = next
     configured = engineSettingsOf(next)
     notifier.configure(next)

@@ -36,7 +36,6 @@ export type JobCommitMessage = z.infer<typeof jobCommitMessage>
 export interface AlertThreadData {
   readonly owner: string
   readonly storePort: MessagePort
-  readonly problemsPort: MessagePort
 }
 
 /** Sent by a child. A failed child restarts, but a `permanent` failure of the collector or demo stops the service. */

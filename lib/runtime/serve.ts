@@ -1,6 +1,5 @@
 import { hostname } from 'node:os'
 import { join } from 'node:path'
-import { MessageChannel } from 'node:worker_threads'
 import { createAccess } from '../access/access'
 import { ownerLinkPath } from '../access/ownerCredentials'
 import { createSignInLink, hasAdmin } from '../access/signInLink'
@@ -17,7 +16,6 @@ import type { Log } from '../core/log'
 import { isLoopback } from '../core/system/loopback'
 import { ownerName } from '../core/system/ownerName'
 import { shareAcceptedTime } from '../core/time/steadyClock'
-import type { ProblemsOfRules } from '../history/common/scope'
 import { createHostPolicy } from '../http/hostPolicy'
 import { RejectedBatches } from '../http/rejectedBatches'
 import { newestSeq } from '../live'
@@ -41,7 +39,6 @@ import type { AlertThreadData, ChildReport, ConfigureMessage } from './messages'
 import { loadOwnerKey } from './ownerKey'
 import { mayLogLink, recognizesBrowser } from './ownerLink'
 import { makeDatabasePrivate } from './privateDatabase'
-import { askForProblems } from './problemsChannel'
 import { reencryptSecrets } from './reencryptSecrets'
 import { renewSeals } from './renewSeals'
 import { addressLine, clusterLine, dataLine, firstAdminLine, openWarning, ownerLinkLine } from './startupLines'
@@ -170,7 +167,6 @@ function prepareAlerting(options: ServeOptions, stores: ServerStores) {
     if (isHistoryReady) alerts ??= startAlerts(options, stores)
   }
   return {
-    problemsOfRules: async (cluster: string) => (await alerts?.problemsOfRules(cluster)) ?? null,
     onLinksKnown(): void {
       areLinksKnown = true
       startWhatIsReady()
@@ -190,17 +186,14 @@ function prepareAlerting(options: ServeOptions, stores: ServerStores) {
 function startAlerts(options: ServeOptions, stores: ServerStores) {
   // A restarted thread reuses this owner name, so it does not have to wait for its previous leases to expire.
   const owner = ownerName()
-  let ask: ProblemsOfRules | undefined
   const alerts = superviseChild({
     name: 'alert engine',
     start() {
-      const { port1, port2 } = new MessageChannel()
-      ask = askForProblems(port1, () => options.configuration.settings.clusters, options.clock)
-      const workerData: AlertThreadData = { owner, storePort: stores.connect(), problemsPort: port2 }
+      const workerData: AlertThreadData = { owner, storePort: stores.connect() }
       return startThread(join(options.projectDir, 'dist/alerts.js'), {
         env: options.env,
         workerData,
-        transferList: [workerData.storePort, workerData.problemsPort],
+        transferList: [workerData.storePort],
         resourceLimits: { maxYoungGenerationSizeMb: 6 },
       })
     },
@@ -211,7 +204,7 @@ function startAlerts(options: ServeOptions, stores: ServerStores) {
     log: options.log,
   })
   options.configuration.onReload(alerts.configure)
-  return { stop: alerts.stop, problemsOfRules: (cluster: string) => ask?.(cluster) }
+  return alerts
 }
 
 async function startDemo(options: ServeOptions): Promise<DemoProcess> {
@@ -341,7 +334,6 @@ async function startWeb(
       check: async (input) => (await liveEtcd()).check(input),
     },
     connector: webConnector(configuration, options.env, reader, clock),
-    problemsOfRules: alerting?.problemsOfRules,
     version: options.version,
     startedAtMs: clock.nowMs(),
     names,

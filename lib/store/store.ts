@@ -16,6 +16,7 @@ import type { LogReader } from './interfaces/logs'
 import type { MemberStateInput, MetricImporter } from './interfaces/metricImport'
 import type { NotifyReader } from './interfaces/notify'
 import type { OperatorLogReader } from './interfaces/operatorLog'
+import type { ProblemReader } from './interfaces/problems'
 import type { DefaultsInUse } from './interfaces/purge'
 import type { RedactionReader } from './interfaces/redaction'
 import type { Repair, RepairWriter } from './interfaces/repair'
@@ -289,6 +290,7 @@ export interface StoreReader
     AuditReader,
     AuthHistoryReader,
     IncidentReader,
+    ProblemReader,
     LogReader,
     NotifyReader,
     OperatorLogReader,

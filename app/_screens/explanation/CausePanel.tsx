@@ -77,7 +77,7 @@ export function CausePanel({ cluster, objectKey, point, foot }: CausePanelProps 
   )
 }
 
-function StepRow({
+export function StepRow({
   cluster,
   step,
   isRoot,
@@ -140,7 +140,13 @@ function StepRow({
   )
 }
 
-export function NoCauseRows({ cluster, explanation }: { cluster: string; explanation: Explanation }) {
+export function NoCauseRows({
+  cluster,
+  explanation,
+}: {
+  cluster: string
+  explanation: Pick<Explanation, 'state' | 'causes' | 'suspects' | 'recentChanges'>
+}) {
   const { state, causes, suspects } = explanation
   const recentChanges = otherChanges(explanation)
   const [first, ...others] = suspects

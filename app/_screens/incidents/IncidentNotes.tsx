@@ -12,7 +12,7 @@ import { useDraftForm } from '@/app/_ui/form/useDraftForm'
 import { Panel } from '@/app/_ui/Panel'
 import { TextField } from '@/app/_ui/TextField'
 import type { IncidentDetail, IncidentNote } from '@/lib/contract'
-import { noteHeading } from '@/lib/format/incident'
+import { causeToConfirm, noteHeading } from '@/lib/format/incident'
 
 interface Props {
   readonly cluster: string
@@ -38,7 +38,7 @@ export function IncidentNotes({ cluster, incident }: Props) {
       {form === null && mayEdit && (
         <div className="flex flex-wrap gap-2">
           <Button onClick={() => setForm({ verdict: null })}>Add a note</Button>
-          {incident.causes[0]?.kind !== 'unknown' && (
+          {causeToConfirm(incident) !== null && (
             <Button onClick={() => setForm({ verdict: 'confirmed' })}>Confirm the cause</Button>
           )}
           <Button onClick={() => setForm({ verdict: 'corrected' })}>Correct the cause</Button>
@@ -48,17 +48,12 @@ export function IncidentNotes({ cluster, incident }: Props) {
   )
 }
 
-function NoteForm({
-  cluster,
-  incident: { id, title },
-  verdict,
-  onDone,
-}: Props & Pick<IncidentNote, 'verdict'> & { onDone(): void }) {
+function NoteForm({ cluster, incident, verdict, onDone }: Props & Pick<IncidentNote, 'verdict'> & { onDone(): void }) {
   const client = useQueryClient()
   const form = useDraftForm({
-    initial: { text: '', cause: verdict === 'confirmed' ? title : '' },
+    initial: { text: '', cause: verdict === 'confirmed' ? (causeToConfirm(incident) ?? '') : '' },
     send: ({ text, cause }) =>
-      write('addIncidentNote', { cluster, id, body: { text, ...(verdict && { verdict, cause }) } }),
+      write('addIncidentNote', { cluster, id: incident.id, body: { text, ...(verdict && { verdict, cause }) } }),
     onSaved: () => client.invalidateQueries({ queryKey: ['metrics', cluster] }).then(onDone),
   })
   const { text, cause } = form.draft

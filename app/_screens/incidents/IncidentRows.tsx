@@ -6,8 +6,9 @@ import { StatusMark } from '@/app/_ui/StatusMark'
 import { WithCode } from '@/app/_ui/WithCode'
 import type { IncidentCause } from '@/lib/contract'
 import { incidentHref } from '@/lib/contract/plain'
-import { impactLabels, incidentDuration, likelyCauseLabel, noteHeading } from '@/lib/format/incident'
+import { impactLabel, incidentDuration, likelyCauseLabel, noteHeading } from '@/lib/format/incident'
 import { presentStep } from '@/lib/format/presentStep'
+import { problemCauseText } from '@/lib/format/problem'
 import { severityTone } from '@/lib/format/severity'
 import type { ReviewedIncident } from './prepareIncidentLanes'
 import './incidents.css'
@@ -30,7 +31,13 @@ export function IncidentRows({ cluster, incidents }: { cluster: string; incident
               <a className="link" href={incidentHref(cluster, incident.id)}>
                 {incident.title}
               </a>
-              <p>{incident.review ? noteHeading(incident.review) : cause && causeText(cause)}</p>
+              <p>
+                {incident.review
+                  ? noteHeading(incident.review)
+                  : incident.problem
+                    ? problemCauseText(incident.problem)
+                    : cause && causeText(cause)}
+              </p>
               {step && (
                 <p>
                   {step.label}: <WithCode text={step.text} />
@@ -40,7 +47,7 @@ export function IncidentRows({ cluster, incidents }: { cluster: string; incident
             <small>
               <time dateTime={incident.from}>{formatTimestamp(Date.parse(incident.from), nowMs)}</time>
               <span>
-                {impactLabels[incident.impact.level]}, {incidentDuration(incident, nowMs)}
+                {impactLabel(incident)}, {incidentDuration(incident, nowMs)}
               </span>
             </small>
           </li>

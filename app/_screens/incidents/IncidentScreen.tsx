@@ -1,11 +1,9 @@
 'use client'
 
-import { useState } from 'react'
 import { leaderChangeLabel, termText } from '@/app/_charts/leaderChangeLabels'
 import { formatTimestamp } from '@/app/_client/format'
 import { useHasIncidents, useIncident } from '@/app/_client/incidentQueries'
-import { useRange, useScreenDefaultRange } from '@/app/_client/range'
-import { serverNowMs } from '@/app/_client/serverClock'
+import { useRange } from '@/app/_client/range'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { LinkButton } from '@/app/_ui/Button'
 import { Headline } from '@/app/_ui/Headline'
@@ -13,9 +11,9 @@ import { Folded, Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { WithCode } from '@/app/_ui/WithCode'
 import type { IncidentCause, IncidentDetail } from '@/lib/contract'
-import { incidentHref, leaderChangeHref, leaderChangeId, recoveryHref, screenHref } from '@/lib/contract/plain'
+import { leaderChangeHref, leaderChangeId, recoveryHref, screenHref } from '@/lib/contract/plain'
 import { estimatedMark } from '@/lib/format/estimatedTime'
-import { hasUnseenEnd, incidentChartSpan, incidentDuration, noteHeading } from '@/lib/format/incident'
+import { hasUnseenEnd, incidentDuration } from '@/lib/format/incident'
 import { leaderMoveText } from '@/lib/format/leaderMove'
 import { presentStep } from '@/lib/format/presentStep'
 import { needsRecovery } from '@/lib/format/recovery/needsRecovery'
@@ -31,13 +29,18 @@ import { IncidentCharts } from './IncidentCharts'
 import { IncidentFacts } from './IncidentFacts'
 import { IncidentHistory } from './IncidentHistory'
 import { IncidentNotes } from './IncidentNotes'
+import { IncidentStanding } from './IncidentStanding'
 import { LostWritesPanel } from './LostWritesPanel'
+import { ProblemIncident } from './ProblemIncident'
 import { ReportMenu } from './ReportMenu'
+import { useRangeAround } from './useRangeAround'
 import './incidents.css'
 
 /** Shows what was wrong during one incident, why, and what to do next. */
 export function IncidentScreen({ cluster, parts: [id = ''] }: ScreenProps) {
   const query = useIncident(cluster, id)
+  if (query.data?.problem !== undefined)
+    return <ProblemIncident cluster={cluster} incident={query.data} problem={query.data.problem} />
   if (query.data !== undefined) return <Incident cluster={cluster} incident={query.data} />
   return <div className="panel">{queryState(query, { failed: 'The incident could not be loaded' })}</div>
 }
@@ -83,16 +86,7 @@ function Incident({ cluster, incident }: { cluster: string; incident: IncidentDe
           {!firstStep.includes(remainingStep) && <WithCode text={remainingStep} />}
         </p>
       )}
-      {incident.review !== null && <p className="incident-next">{noteHeading(incident.review)}</p>}
-      {incident.mergedInto !== null && (
-        <p className="incident-next">
-          This turned out to be a part of{' '}
-          <a className="link underline" href={incidentHref(cluster, incident.mergedInto)}>
-            another incident
-          </a>
-          .
-        </p>
-      )}
+      <IncidentStanding cluster={cluster} incident={incident} />
       <div className="incident-diagnosis">
         <IncidentCauses cluster={cluster} incident={incident} />
         <IncidentFacts incident={incident} />
@@ -131,13 +125,3 @@ function Incident({ cluster, incident }: { cluster: string; incident: IncidentDe
 
 const isLoggedRequests = ({ kind, evidence }: IncidentCause) =>
   (kind === 'expensive-reads' || kind === 'large-values') && evidence.some(({ source }) => source === 'log')
-
-/** Sets the default range to the period around the incident. For an open incident, the range follows the clock. */
-function useRangeAround(incident: IncidentDetail) {
-  const [openedMs] = useState(serverNowMs)
-  const span = incidentChartSpan(incident, Math.max(openedMs, incident.to === null ? 0 : Date.parse(incident.to)))
-  const minutes = Math.ceil((openedMs - span.fromMs) / 60_000) + 2
-  useScreenDefaultRange(
-    incident.to === null ? { kind: 'relative', duration: `${minutes}m` } : { kind: 'absolute', ...span },
-  )
-}

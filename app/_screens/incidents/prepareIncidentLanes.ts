@@ -1,12 +1,12 @@
 import type { XScale } from '@/app/_charts/xScale'
 import { formatTimestamp } from '@/app/_client/format'
-import type { Incident, IncidentNote } from '@/lib/contract'
+import type { Incident, ListedIncident } from '@/lib/contract'
 import { groupBy } from '@/lib/core/groupBy'
 import { incidentDuration, isStatedByFact } from '@/lib/format/incident'
 
 /** Arranges incidents in one lane per kind of cause, so that repetition shows. */
 
-export type ReviewedIncident = Incident & { readonly review?: IncidentNote | null }
+export type ReviewedIncident = Incident & Partial<Pick<ListedIncident, 'review' | 'problem'>>
 
 interface IncidentBar {
   readonly id: string
@@ -38,7 +38,11 @@ const spellings: Readonly<Record<string, string>> = {
 /** A person's correction replaces the diagnosed cause. */
 const correctionOf = ({ review }: ReviewedIncident) => (review?.verdict === 'corrected' ? review.cause : null)
 
-function kindName({ causes }: Incident): string {
+function kindName({ causes, problem }: ReviewedIncident): string {
+  if (problem !== undefined) {
+    const { cause } = problem
+    return cause === null ? unknownCause : cause.change === null ? `${cause.kind} failure` : `${cause.kind} change`
+  }
   const kind = causes[0]?.kind ?? 'unknown'
   if (kind === 'unknown') return unknownCause
   const name = kind
@@ -66,7 +70,7 @@ export function prepareIncidentLanes(
 }
 
 function barOf(incident: ReviewedIncident, scale: XScale, nowMs: number): IncidentBar[] {
-  const { id, title, severity, causes, review } = incident
+  const { id, title, severity, causes, review, problem } = incident
   const fromMs = Date.parse(incident.from)
   const from = Math.max(0, scale.positionOf(fromMs))
   const to = Math.min(1, scale.positionOf(incident.to === null ? Math.max(fromMs, nowMs) : Date.parse(incident.to)))
@@ -78,7 +82,7 @@ function barOf(incident: ReviewedIncident, scale: XScale, nowMs: number): Incide
       from,
       width: to - from,
       severity,
-      isConfirmed: Boolean(review?.verdict) || isStatedByFact(causes[0]),
+      isConfirmed: Boolean(review?.verdict) || (problem?.isProven ?? isStatedByFact(causes[0])),
       label: `${correctionOf(incident) ?? title} (${severity}), ${period}`,
     },
   ]

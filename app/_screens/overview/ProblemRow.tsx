@@ -65,6 +65,11 @@ export function ProblemRow({ cluster, item }: Props) {
             Open the recovery plan
           </a>
         )}
+        {item.incident && (
+          <a className="link" href={item.incident.href} title={item.incident.text}>
+            Incident
+          </a>
+        )}
         <time dateTime={since}>{formatSpan(Math.max(0, nowMs - Date.parse(since)))} ago</time>
         <button type="button" className="link" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
           {cause?.nextStep ? 'What to do' : 'Details'}

@@ -35,7 +35,7 @@ export function ProblemsPanel({
   const isExamining = query.isPending || unfinished
   const alerts = items.find(({ type }) => type === 'alerts')?.subject.text
   const [asOfMs, storageError] = [useAsOf(cluster), useStorageError()]
-  const isLimited = useDenialReason('incidents') !== null
+  const isLimited = useDenialReason('members') !== null
   const isOutdated = !isArchive && (asOfMs !== null || storageError !== null)
   const healthProblem = useClustersSelector((clusters) => {
     const present = clusters.find(({ name }) => name === cluster)

@@ -19,7 +19,7 @@ export function overviewQueries(cluster: string, range: QueriedRange) {
   }
 }
 
-/** It polls, because a problem can begin without a change, such as when a Helm operation stays pending. */
+/** It polls, because the state of the recording and of a rollback change without a new problem. */
 export const problemsQuery = (cluster: string, hasKubernetes: boolean) =>
   apiQuery(
     'triage',

@@ -3,7 +3,14 @@ import { formatSpan, formatTimestamp } from '@/app/_client/format'
 import { keyText, showKey } from '@/app/_client/keyName'
 import { objectNameParts } from '@/app/_screens/history/objectNames'
 import type { SearchResponse, WorkloadItem } from '@/lib/contract'
-import { leaderChangeHref, leaderChangeId, objectHref, screenHref, workloadHref } from '@/lib/contract/plain'
+import {
+  incidentHref,
+  leaderChangeHref,
+  leaderChangeId,
+  objectHref,
+  screenHref,
+  workloadHref,
+} from '@/lib/contract/plain'
 import { leaderMoveText } from '@/lib/format/leaderMove'
 import type { IconName } from '../Icon'
 
@@ -116,6 +123,16 @@ export function groupResults(
           })),
       ),
       group('Objects and keys', objects(true)),
+      group('Incidents', ({ cluster, search }) =>
+        (search?.storedIncidents ?? []).map(({ id, title, from, to }) => ({
+          id: `stored incident ${cluster} ${id}`,
+          icon: 'incidents',
+          label: title,
+          alias: id,
+          note: note(cluster, [formatTimestamp(Date.parse(from), nowMs), to === null ? 'open' : null]),
+          href: incidentHref(cluster, id),
+        })),
+      ),
     ],
     gone: group('Deleted', objects(false)),
     events: group('Events', ({ cluster, search }) =>

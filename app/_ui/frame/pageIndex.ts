@@ -68,7 +68,7 @@ export function findPages(options: {
     .map((name) => ({ title: name, note: 'cluster', icon: 'members' as const, href: screenHref(name, 'overview') }))
   const found = entries
     .filter(({ screen }) => hasKubernetes || !needsKubernetes(screen))
-    .filter(({ screen }) => !isManaged || (screen !== 'incidents' && screen !== 'metrics'))
+    .filter(({ screen }) => !isManaged || screen !== 'metrics')
     .filter(({ endpoint }) => who == null || endpointDenialReason(routes[endpoint], who) === null)
     .filter((part) => cluster !== null && words.length > 0 && matches(`${part.title} ${part.keywords}`))
     .map(({ title, icon, screen, params }) => ({

@@ -1,11 +1,11 @@
-import type { Incident, IncidentCause, IncidentDetail } from '../../contract'
+import type { IncidentCause, IncidentDetail, ListedIncident } from '../../contract'
 import { hasCaveat } from '../../contract/plain'
 import { changeText } from '../../format/changedSeries'
 import { exportVariablesCommand, exportVariablesLabel } from '../../format/commandVariables'
 import {
   basisLabels,
   causeLabel,
-  impactLabels,
+  impactLabel,
   incidentDuration,
   noteHeading,
   symptomsHeading,
@@ -18,6 +18,7 @@ import type { Shell } from '../../format/shellQuote'
 import { formatTimestamp } from '../../format/units'
 import { timeHead } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
+import { problemLines } from '../problemLines'
 import { queryCommand } from '../queryCommand'
 import { severityTones } from '../severityTones'
 import { quietly } from '../source/source'
@@ -33,18 +34,29 @@ export const incidents = queryCommand(
     options: {
       from: { value: 'TIME', help: 'start time (default: 24h)' },
       to: { value: 'TIME', help: 'end time' },
+      about: { value: 'SUBJECT', help: 'etcd, kubernetes or all (default: all, and etcd with --json)' },
       ...clusterOption,
     },
     examples: [
       { line: 'etcdscope incidents', description: 'list the incidents of the last day' },
-      { line: 'etcdscope incidents --from 7d --json', description: 'print a week of incidents with their causes' },
+      {
+        line: 'etcdscope incidents --from 7d --json',
+        description: "print a week of etcd's incidents with their causes",
+      },
+      {
+        line: 'etcdscope incidents --about kubernetes --json',
+        description: 'print the incidents of Kubernetes objects',
+      },
     ],
   },
   async (values, { source, terminal, asJson, printJson }) => {
     const present = await chosenCluster(source, values.cluster)
     const cluster = present.name
-    const describeWithValues = async (incident: Incident) => {
-      const members = incident.to === null ? (await quietly(source).request('members', { cluster })).items : []
+    const describeWithValues = async (incident: Parameters<typeof describe>[0]) => {
+      const members =
+        incident.to === null && incident.problem === undefined
+          ? (await quietly(source).request('members', { cluster })).items
+          : []
       return describe(incident, (advice, cause) => exportVariablesCommand(advice, cause, present, members))
     }
     if (values.id !== undefined) {
@@ -52,14 +64,15 @@ export const incidents = queryCommand(
       return asJson ? printJson(incident) : terminal.write(visibleLines(await describeWithValues(incident)))
     }
     const from = parseTimeOption(values.from ?? '24h', 'from')
-    const response = await source.request('incidents', { cluster, from, to: parseTimeOption(values.to, 'to') })
+    const about = values.about ?? (asJson ? undefined : 'all')
+    const response = await source.request('incidents', { cluster, from, to: parseTimeOption(values.to, 'to'), about })
     if (asJson) return printJson(response)
     const { items } = response
     await terminal.write(new Table(columns, terminal).lines(items))
-    for (const open of items.filter(({ to }) => to === null))
+    for (const { problem: _, ...open } of items.filter(({ to, problem }) => to === null && problem === undefined))
       await terminal.write(visibleLines(`\n${await describeWithValues(open)}`))
     if (items.length === 0 && !hasCaveat(response, 'unfinished'))
-      terminal.note('No incident was found in the recorded metrics and logs.')
+      terminal.note('No incident was found in the recorded data.')
   },
 )
 
@@ -67,20 +80,20 @@ const maxChangedSeries = 5
 
 const timeOf = (time: string) => formatTimestamp(Date.parse(time), Date.now())
 
-const columns: readonly TerminalColumn<Incident>[] = [
+const columns: readonly TerminalColumn<ListedIncident>[] = [
   { head: 'ID', text: ({ id }) => id },
   { head: 'SEVERITY', text: ({ severity }) => severity, tone: ({ severity }) => severityTones[severity] },
   { head: timeHead('START'), text: ({ from }) => timeOf(from) },
   { head: 'DURATION', text: (incident) => incidentDuration(incident, Date.now()) },
-  { head: 'IMPACT', text: ({ impact }) => impactLabels[impact.level], wideOnly: true },
-  { head: 'CAUSE', text: ({ title }) => title, minWidth: 20 },
+  { head: 'IMPACT', text: impactLabel, wideOnly: true },
+  { head: 'TITLE', text: ({ title }) => title, minWidth: 20 },
 ]
 
 const section = (name: string, texts: readonly string[]) =>
   texts.length === 0 ? [] : ['', `${name}:`, ...texts.map((text) => `   ${text}`)]
 
 function describe(
-  incident: Incident & Partial<IncidentDetail>,
+  incident: Omit<ListedIncident, 'problem'> & Partial<IncidentDetail>,
   exportOf: (advice: string, cause: IncidentCause) => Shell | null,
 ): string {
   const { title, from, impact, causes, observations, precededBy = [], assessments = [], notes = [] } = incident
@@ -105,6 +118,7 @@ function describe(
     )
   }
   const sections = {
+    ...(incident.problem && problemLines(incident.problem, timeOf)),
     [logGroupsHeading]: unquotedLogGroups(incident).map(logGroupText),
     [symptomsHeading]: observations,
     'What changed just before': precededBy.map(({ at, summary }) => `${timeOf(at)} ${summary}`),

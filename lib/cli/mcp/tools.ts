@@ -111,14 +111,15 @@ export const tools: Readonly<Record<string, Tool>> = {
     (input, call) => call.source.request('summary', input),
   ),
   incidents: tool(
-    'List the incidents of etcd, such as slow disks, elections and lost quorum, newest first. With id, get the facts, ranked causes and next steps of one incident. Only facts were observed. Report every cause as likely, whatever its confidence, together with what it leaves unexplained.',
+    'List the incidents of etcd, such as slow disks and lost quorum, and of Kubernetes objects, such as a failed deploy, newest first. With id, get the facts, ranked causes and next steps of one incident. For etcd, only facts were observed, so report every cause as likely, whatever its confidence, together with what it leaves unexplained. A Kubernetes incident has its objects, cause, fix and timeline in the field problem, and its cause is only a suspect unless isProven is true.',
     { cluster, id: text('The ID of an incident.'), from: time('Start (default -24h)'), to: time('End') },
     async ({ id, from, to, ...input }, call) => {
       const name = await nameOf(call, input.cluster)
       if (id !== undefined)
         return { ...(await call.source.request('incident', { cluster: name, id })), charts: undefined }
-      const response = await call.source.request('incidents', { cluster: name, from, to })
-      const items = response.items.map(({ id, title, severity, from, to, impact }) => ({
+      const response = await call.source.request('incidents', { cluster: name, from, to, about: 'all' })
+      const items = response.items.map(({ id, title, severity, from, to, impact, problem }) => ({
+        about: problem === undefined ? 'etcd' : 'kubernetes',
         id,
         title,
         severity,

@@ -59,10 +59,12 @@ export async function openDatabaseSource(options: {
     if (!incidentReads.includes(name)) return
     const { evaluatedMs } = await reader.alertEngine()
     if (systemClock.nowMs() - (evaluatedMs ?? 0) < engineSilenceMs || (await reader.writeError()) !== null) return
-    const { analyzeStored } = await import('../../incidents/record/analyzeStored')
+    const { analyzeStored } = await import('../../history/analysis/analyzeStored')
     const named = 'cluster' in parameters && parameters.cluster
     const names = named ? String(named).split(',') : (await reader.clusters()).map((cluster) => cluster.name)
-    for (const one of names) await analyzeStored({ databaseUrl, clock: systemClock, reader: masked, signal }, one)
+    const onlyEtcd = name === 'recovery' || (name === 'incidents' && !('about' in parameters && parameters.about))
+    for (const one of names)
+      await analyzeStored({ databaseUrl, clock: systemClock, reader: masked, signal, onlyEtcd }, one)
   }
   return {
     async request(name, parameters) {

@@ -64,6 +64,7 @@ import {
 import {
   incidentDetail,
   incidentNoteInput,
+  incidentSubject,
   incidentsResponse,
   operationsResponse,
   whatChangedResponse,
@@ -389,7 +390,7 @@ export const endpoints = {
     clusterEndpoint(
       routes.incidents,
       'List incidents with their impact and ranked causes, newest first',
-      z.object(range),
+      z.object({ ...range, about: incidentSubject.default('etcd') }),
       incidentsResponse,
     ),
   ),

@@ -5,7 +5,17 @@ import { clusterName } from './common'
  * Frames of `/stream` name only the topic that changed, and the client refetches its queries for that topic. The SSE ID
  * is the cursor. A client that reconnects with Last-Event-ID gets one `changed` frame per topic that changed since.
  */
-export const streamTopic = z.enum(['changes', 'members', 'leader', 'metrics', 'state', 'alerts', 'workloads', 'purges'])
+export const streamTopic = z.enum([
+  'changes',
+  'members',
+  'leader',
+  'metrics',
+  'state',
+  'alerts',
+  'workloads',
+  'purges',
+  'problems',
+])
 export type StreamTopic = z.infer<typeof streamTopic>
 
 export const changedFrame = z.object({

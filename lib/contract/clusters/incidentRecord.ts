@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { pageOf, time } from '../api/common'
+import { incidentProblem, problemDetail } from '../kubernetes/problem'
 import { incident, logGroup, operation } from './incident'
 import { seriesResponse } from './series'
 
@@ -31,7 +32,15 @@ export const incidentNoteInput = z.strictObject({
 
 const reviewedIncident = incident.extend({
   review: incidentNote.nullable().describe('The latest note that confirms or corrects the cause.'),
+  problem: incidentProblem
+    .optional()
+    .describe('Present for an incident of Kubernetes objects. Its `causes` and other fields about etcd are empty.'),
 })
+export type ListedIncident = z.infer<typeof reviewedIncident>
+
+export const incidentSubject = z
+  .enum(['etcd', 'kubernetes', 'all'])
+  .describe("Whether to list etcd's incidents, those of Kubernetes objects, or both.")
 
 export const incidentsResponse = pageOf(reviewedIncident).extend(analyzed)
 
@@ -85,6 +94,7 @@ const charts = z.object({
 })
 
 export const incidentDetail = reviewedIncident.extend({
+  problem: problemDetail.optional().describe('Present for an incident of Kubernetes objects.'),
   assessments: z
     .array(assessment)
     .describe('What was believed when, oldest first. The first and the last 19 are kept.'),

@@ -22,7 +22,11 @@ export const summaryQuery = z.object({
 
 export type SummaryQuery = z.output<typeof summaryQuery>
 
-const eventKind = z.enum(['incident', 'leader-change', 'deploy', 'edit', 'rewrites', 'alert', 'check', 'gap'])
+const eventKind = z
+  .enum(['incident', 'problem', 'leader-change', 'deploy', 'edit', 'rewrites', 'alert', 'check', 'gap'])
+  .describe(
+    '`incident` is about etcd. A Kubernetes incident is a `deploy` if one is blamed for it, and otherwise a `problem`.',
+  )
 
 const eventState = z
   .enum(['open', 'over', 'routine'])
@@ -47,14 +51,15 @@ export const summaryEvent = z.object({
 export type SummaryEvent = z.infer<typeof summaryEvent>
 
 const counts = z.object({
-  incidents: z.number().int(),
+  incidents: z.number().int().describe('Those of etcd.'),
+  problems: z.number().int().describe('The Kubernetes incidents that no deploy is blamed for.'),
   leaderChanges: z.number().int().describe('Those that were not planned, and belong to no incident.'),
-  failedDeploys: z.number().int(),
+  failedDeploys: z.number().int().describe('The Kubernetes incidents whose cause or first suspect is a deploy.'),
   alerts: z.number().int().describe('The rules whose alerts belong to no other event.'),
   checks: z.number().int().describe('The checks of `doctor` that fail now.'),
   gaps: z.number().int(),
   deploys: z.number().int().describe('Those that did not fail.'),
-  edits: z.number().int().describe('The changes by people that belong to no deploy.'),
+  edits: z.number().int().describe('The changes by people that belong to no deploy and no incident.'),
 })
 export type SummaryCounts = z.infer<typeof counts>
 
@@ -64,11 +69,14 @@ export const summaryLane = z.object({
   worst: z.object({ state: eventState, severity }).nullable().describe('Of its first event. Null if it has none.'),
   marks: z
     .array(summaryEvent.pick({ kind: true, severity: true, to: true, title: true }).extend({ from: time }))
-    .describe('The most important incidents, leader changes, alerts and failed deploys.'),
+    .describe('The most important incidents, problems, leader changes, alerts and failed deploys.'),
   deploys: z
     .array(z.tuple([z.number(), z.number().int()]))
     .describe('The other deploys, as a time in milliseconds and the number of those around it.'),
   unrecorded: z.array(z.object({ from: time, to: time })),
+  unanalyzed: z
+    .array(z.object({ from: time, to: time }))
+    .describe('Recorded, but not searched for Kubernetes problems.'),
 })
 export type SummaryLane = z.infer<typeof summaryLane>
 

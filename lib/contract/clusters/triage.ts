@@ -8,7 +8,7 @@ import { incidentFact } from './incidentFact'
 export const triageQuery = z.object({
   from: instantParam.default('-24h').describe('The start of the range for ended incidents.'),
   to: instantParam.default('now'),
-  kubernetes: z.enum(['true', 'false']).default('true').describe('False skips the slower Kubernetes problems.'),
+  kubernetes: z.enum(['true', 'false']).default('true').describe('False leaves out the Kubernetes problems.'),
 })
 
 const link = z.object({ text: z.string(), href: z.string().describe('A page of the web UI.') })
@@ -34,6 +34,7 @@ const triageItem = z.object({
   ended: time.optional().describe('Present if this is an incident that has ended.'),
   needsRecovery: z.literal(true).optional().describe('Present if the recovery plan has steps for an open incident.'),
   subject: link,
+  incident: link.optional().describe('For a `problem`, the title and the page of its incident.'),
   title: z.string().optional().describe('For an `alert`, its subject with the plain title of the rule.'),
   symptom: z.string(),
   facts: z.array(incidentFact).optional().describe('The main facts that were observed in an incident.'),

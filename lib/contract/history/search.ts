@@ -43,5 +43,8 @@ export const searchResponse = z.object({
       }),
     )
     .describe('The newest leader changes, if q contains their term, a member name or "leader".'),
+  storedIncidents: z
+    .array(z.object({ id: z.string(), title: z.string(), from: time, to: time.nullable() }))
+    .describe('The newest incidents that have this ID, or whose title and objects contain all of the terms.'),
 })
 export type SearchResponse = z.infer<typeof searchResponse>

@@ -20,6 +20,7 @@ export const problemSymptom = z.object({
     'deletion',
     'workload',
     'node',
+    'controller',
   ]),
   hasOwnCause: z.literal(true).optional().describe('Present if it is traced to another change of the same operation.'),
   key: z.string().nullable().describe('The affected object. Null for a client.'),
@@ -35,6 +36,7 @@ export type ProblemSymptom = z.infer<typeof problemSymptom>
 
 export const kubernetesProblem = z.object({
   id: z.string().describe('Identifies the root cause, or else the first suspect or the failing object.'),
+  incident: z.string().optional().describe('The ID of its incident. Absent for a time that was never analyzed.'),
   since: time,
   symptoms: z.array(problemSymptom).describe('Everything that this cause affects. Workloads come last.'),
   causes: z
@@ -43,6 +45,36 @@ export const kubernetesProblem = z.object({
   suspects: z.array(suspect).describe('If no cause is proven, the possibly related changes, the most likely first.'),
 })
 export type KubernetesProblem = z.infer<typeof kubernetesProblem>
+
+/** What a Kubernetes incident has beyond the fields of every incident. */
+export const incidentProblem = z.object({
+  objects: z
+    .array(
+      problemSymptom.pick({ type: true, key: true, kind: true, namespace: true, name: true, summary: true }).extend({
+        from: time,
+        to: time.nullable().describe('Null while the object has the symptom.'),
+        periods: z.number().int().describe('More than 1 if the symptom ended and returned.'),
+      }),
+    )
+    .describe('One for each symptom. In a list, `summary` is short.'),
+  cause: explanationStep.nullable().describe('The root cause, or else the first suspect.'),
+  isProven: z.boolean().describe('False if `cause` is only possibly related.'),
+  fix: explanationStep.nullable().describe('The change that ended the incident.'),
+  isFixProven: z.boolean().describe('False if `fix` is only the last edit of an object that was involved.'),
+  isStartUnseen: z.boolean().describe('True if it was already there when the recording began or resumed.'),
+  isEndUnseen: z.boolean().describe('True if `to` is only when it was last known, and no recovery was seen.'),
+})
+export type IncidentProblem = z.infer<typeof incidentProblem>
+
+export const problemDetail = incidentProblem.extend({
+  causes: kubernetesProblem.shape.causes,
+  suspects: kubernetesProblem.shape.suspects,
+  evidence: z.array(explanationStep).describe('If no cause is proven, the part of the chain that is known.'),
+  timeline: z
+    .array(z.object({ at: time, text: z.string(), href: z.string().optional().describe('A page of the web UI.') }))
+    .describe('The cause, the symptoms, their alerts and messages, and the fix. Oldest first.'),
+})
+export type ProblemDetail = z.infer<typeof problemDetail>
 
 export const problemsResponse = z.object({
   items: z.array(kubernetesProblem).describe('Newest first.'),

@@ -10,7 +10,7 @@ import { AppError } from '../../core/errors'
 import { hexOfId } from '../../core/int64'
 import { ownerName } from '../../core/system/ownerName'
 import { scrapeMetrics } from '../../etcd'
-import { analyzeStored } from '../../incidents/record/analyzeStored'
+import { analyzeStored } from '../../history/analysis/analyzeStored'
 import { createLogIngest } from '../../logs/logIngest'
 import {
   type ClusterRef,

@@ -1,6 +1,6 @@
 import { clusterSnapshot } from '../../contract'
 import { awaitingCollector } from '../../format/overviewSummary'
-import type { RecordedSnapshot } from '../../members/statusDocument'
+import { type RecordedSnapshot, snapshotOf } from '../../members/statusDocument'
 import type { ClusterRow } from '../../store/store'
 
 export { overloadedStaleAfterMs, type RecordedSnapshot, snapshotOf } from '../../members/statusDocument'
@@ -26,3 +26,7 @@ function ageOf(seconds: number): string {
   if (seconds < 7200) return `${Math.round(seconds / 60)} min`
   return seconds < 172_800 ? `${Math.round(seconds / 3600)} h` : `${Math.round(seconds / 86_400)} days`
 }
+
+/** Whether a cluster was imported or archived, so that it has no present. */
+export const isArchived = (row: ClusterRow, nowMs: number): boolean =>
+  row.archivedMs != null || snapshotOf(row, nowMs)?.document.state === 'archived'

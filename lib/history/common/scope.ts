@@ -1,4 +1,4 @@
-import type { Caveat, ConnectInput, ConnectionInput, DemoStep, KubernetesProblem, ResponseOf } from '../../contract'
+import type { Caveat, ConnectInput, ConnectionInput, DemoStep, ResponseOf } from '../../contract'
 import type { RecordingScope } from '../../core/cluster/recordingScope'
 import type { RedactionRules } from '../../core/cluster/redactionRule'
 import { AppError } from '../../core/errors'
@@ -30,8 +30,6 @@ export interface Scope {
   readonly etcd?: Pick<LiveEtcd, 'survey'> | undefined
   /** Set until the demo has generated its history and is being recorded. */
   readonly demoStep?: DemoStep | undefined
-  /** Absent if this process evaluates no alert rules, or if the caller is limited to namespaces. */
-  readonly problemsOfRules?: ProblemsOfRules | undefined
   /** Present only for an admin who is not limited to namespaces. Use it through `withSealsOpen`. */
   readonly seals?: SealAccess | undefined
   /** It reveals no sealed value, so every caller may have it. */
@@ -58,19 +56,6 @@ export interface OpenedHider {
 export type SealPathCheck = (cluster: ClusterRef, row: ValueRow, path: readonly PathStep[]) => Promise<boolean>
 
 export type SealOpener = Omit<SealAccess, 'record'> & { readonly hasPath: SealPathCheck }
-
-/** Returns the present problems that the alert rules have found in a cluster, or null if they have no recent result. */
-export type ProblemsOfRules = (cluster: string) => Promise<FoundProblems | null>
-
-export interface FoundProblems {
-  readonly items: KubernetesProblem[]
-  /** The point at which each failing object has the summary of its symptom, by `symptomId`. */
-  readonly examinedAt?: ReadonlyMap<string, { epoch: number; revision: bigint; atMs: number }>
-  /** True if a source had too many candidates. */
-  readonly isTruncated: boolean
-  /** True if the search reached its limit before it had examined every new candidate. */
-  readonly isUnfinished: boolean
-}
 
 export interface AuditWebhook {
   readonly externalUrl: string | null

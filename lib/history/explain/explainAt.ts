@@ -168,7 +168,7 @@ async function stepsOf(
 }
 
 /** Describes a root cause or a suspect, with its operation and the state of its rollback. */
-async function blamedItem(
+export async function blamedItem(
   history: ObjectHistory,
   step: CausalStep,
   isFailing: boolean,
@@ -191,7 +191,7 @@ async function blamedItem(
   }
 }
 
-async function stepItem(history: ObjectHistory, { key, revision, state }: CausalStep): Promise<ExplanationStep> {
+export async function stepItem(history: ObjectHistory, { key, revision, state }: CausalStep): Promise<ExplanationStep> {
   const row = state === undefined ? await history.rowAt(key, revision) : null
   const by = row && (await authorsOf(history.scope, history.cluster, [row]))(row)
   const change = row && changeItem(row, undefined, by ?? undefined)

@@ -1,4 +1,6 @@
 import type { Explanation, ProblemSymptom } from '../../contract'
+import type { ExplainPoint } from '../../explain/objectHistory'
+import type { StoredPoint } from '../../store/interfaces/problems'
 import type { ClusterRow } from '../../store/store'
 import type { Scope } from '../common/scope'
 import { explainAt } from '../explain/explainAt'
@@ -6,18 +8,31 @@ import type { ChangeTails } from './changeTails'
 
 /** Problems are found in two phases. Cheap reads list suspect objects (candidates), which are then examined. */
 
-export interface Search {
+export interface Look {
   readonly scope: Scope
   readonly cluster: ClusterRow
-  readonly point: { readonly epoch: number; readonly revision: bigint; readonly atMs: number }
+  readonly point: ExplainPoint
+}
+
+export const storedPoint = ({ revision, atMs }: ExplainPoint): StoredPoint => ({ revision: String(revision), atMs })
+
+export interface Search extends Look {
   readonly tails: ChangeTails
 }
 
 export interface SymptomFinding extends Pick<Explanation, 'causes' | 'evidence' | 'suspects'> {
   readonly symptom: ProblemSymptom
-  readonly reason?: string
-  /** Where the object was examined. It is absent if the symptom's summary has only names and numbers. */
-  readonly point?: Search['point']
+  readonly reason: string
+  /** The revision at which the symptom began. */
+  readonly revision: bigint
+  /** Where the object had the symptom. */
+  readonly point: ExplainPoint
+  /** Set if a diagnosis at the point gives the summary. Any other summary has only names and numbers. */
+  readonly isDiagnosed?: true
+  /** The series of a run. */
+  readonly series?: string
+  /** Set if the symptom follows from Pods that are only starting. */
+  readonly waitsForPods?: true
   /** The share of a workload's desired replicas that is available. */
   readonly availableShare?: number
 }
@@ -69,9 +84,9 @@ export function objectCandidate(
       const type = typesByReason[symptom.reason] ?? otherType
       const { since, reason } = symptom
       const summary = withNamespace(symptom.summary, namespace)
-      return type === undefined
-        ? null
-        : { symptom: { type, key, kind, namespace, name, summary, since }, reason, point, causes, evidence, suspects }
+      if (type === undefined) return null
+      const found = { reason, revision: BigInt(symptom.revision), point, causes, evidence, suspects }
+      return { symptom: { type, key, kind, namespace, name, summary, since }, isDiagnosed: true, ...found }
     },
   }
 }

@@ -1,4 +1,3 @@
-import { timeOf } from '../../core/time/instant'
 import { shortUser } from '../../format/author'
 import type { AuditRequest } from '../../store/interfaces/audit'
 import { explainDenial } from '../explain/explainAt'
@@ -35,8 +34,15 @@ export const clientCandidates: CandidateSource = async ({ scope, cluster, point 
       const summary = `${shortUser(name)} can no longer ${verb} ${resource || detail}${namespace && ` in ${namespace}`}`
       const subject = { key: null, kind: 'User', namespace: namespace || null, name }
       // The first denial may be older than `windowMs`, so the problem is dated from the last change that caused it.
-      const since = causes.at(-1)?.at ?? timeOf(newest.atMs)
-      return { symptom: { type: 'client', ...subject, summary, since } as const, causes, evidence, suspects: [] }
+      const { at: since, revision } = causes.at(-1) ?? root
+      const found = { reason: 'RequestsDenied', revision: BigInt(revision), point: { ...point, atMs: newest.atMs } }
+      return {
+        symptom: { type: 'client', ...subject, summary, since } as const,
+        ...found,
+        causes,
+        evidence,
+        suspects: [],
+      }
     }
     return [{ id, marker: '', examine }]
   })

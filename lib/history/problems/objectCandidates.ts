@@ -43,15 +43,16 @@ export const workloadCandidates: CandidateSource = async (search) => {
   const bySeries = groupBy(suspects, (row) => (row.step.run ? seriesId(row.kind, row.namespace, row.step.run) : row))
   const present = [...bySeries.values()].flatMap(([row]): ProblemCandidate | [] => {
     if (row === undefined) return []
-    const { health, healthSinceMs, reason, available, desired } = row.step
+    const { health, healthSinceMs, reason, available, desired, run } = row.step
     const state = { unavailable: isDown(row), rolloutFailed: reason === 'ProgressDeadlineExceeded' }
     const availableShare = desired ? (available ?? 0) / desired : 1
-    const marker = `${health} ${healthSinceMs} ${state.unavailable} ${state.rolloutFailed}`
+    const marker = `${health} ${row.step.healthReason} ${healthSinceMs} ${state.unavailable} ${state.rolloutFailed}`
     const candidate = objectCandidate(search, row.key, marker, 'workload')
+    const series = run && { series: seriesId(row.kind, row.namespace, run) }
     const examine = () =>
       candidate
         .examine()
-        .then((found) => found && { ...found, availableShare, symptom: { ...found.symptom, ...state } })
+        .then((found) => found && { ...found, ...series, availableShare, symptom: { ...found.symptom, ...state } })
     return { ...candidate, examine }
   })
   const failures = rememberedAt(await failedRunsUntil(search.scope.reader, search.cluster, search.point), atMs)
@@ -66,10 +67,14 @@ async function rememberedCandidates(search: Search, failures: readonly FailedRun
     search.cluster,
     failures.map(({ keyId }) => keyId),
   )
-  return failures.flatMap(({ keyId, revision, seenMs }) => {
+  return failures.flatMap((failure) => {
+    const { keyId, revision, seenMs } = failure
     const key = names.get(keyId)?.key
     const point = { epoch: search.point.epoch, revision, atMs: seenMs }
-    return key === undefined ? [] : objectCandidate({ ...search, point }, key, `failed ${revision}`, 'workload')
+    if (key === undefined) return []
+    const candidate = objectCandidate({ ...search, point }, key, `failed ${revision}`, 'workload')
+    const examine = () => candidate.examine().then((found) => found && { ...found, series: seriesIdOf(failure) })
+    return { ...candidate, examine }
   })
 }
 

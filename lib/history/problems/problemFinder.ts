@@ -3,11 +3,13 @@ import { AppError } from '../../core/errors'
 import { hourMs } from '../../core/time/lengths'
 import { listedBy } from '../../explain/objectHistory'
 import type { ClusterRow } from '../../store/store'
-import type { FoundProblems, Scope } from '../common/scope'
-import type { CandidateSource, ProblemCandidate, Search, SymptomFinding } from './candidate'
+import { historyFor } from '../common/historyFor'
+import type { Scope } from '../common/scope'
+import { type CandidateSource, type Look, type ProblemCandidate, type SymptomFinding, storedPoint } from './candidate'
 import { ChangeTails } from './changeTails'
 import { clientCandidates } from './clientCandidates'
-import { groupByCause } from './groupByCause'
+import { controllerCandidates } from './controllerCandidates'
+import { hasSymptom } from './hasSymptom'
 import {
   drainCandidates,
   nodeCandidates,
@@ -15,6 +17,7 @@ import {
   serviceCandidates,
   workloadCandidates,
 } from './objectCandidates'
+import { startingKeys, waitsForPods } from './ordinaryWork'
 import { runawayCandidates } from './runawayCandidates'
 import {
   autoscalerCandidates,
@@ -24,38 +27,35 @@ import {
   volumeCandidates,
 } from './screenedCandidates'
 
-const sourcesByType: Readonly<Record<ProblemSymptom['type'], readonly CandidateSource[]>> = {
-  webhook: [serviceCandidates],
-  drain: [drainCandidates],
-  release: [releaseCandidates],
-  runaway: [workloadCandidates, runawayCandidates],
-  client: [clientCandidates],
-  service: [serviceCandidates],
-  route: [routeCandidates, portCandidates],
-  autoscaler: [autoscalerCandidates],
-  volume: [volumeCandidates],
-  deletion: [deletionCandidates],
-  workload: [workloadCandidates],
-  node: [nodeCandidates],
-}
+const sources: readonly CandidateSource[] = [
+  serviceCandidates,
+  drainCandidates,
+  releaseCandidates,
+  workloadCandidates,
+  runawayCandidates,
+  clientCandidates,
+  routeCandidates,
+  portCandidates,
+  autoscalerCandidates,
+  volumeCandidates,
+  deletionCandidates,
+  nodeCandidates,
+  controllerCandidates,
+]
 
 const maxCandidatesPerSource = 200
 /** Concurrent examinations share round trips to the store, but each holds its objects in memory. */
 const examinedAtOnce = 4
-/** A search with `ExaminationLimits` also ends once it has read this many objects (mostly Nodes) to build lists. */
+/** A limited search also ends once it has read this many objects (mostly Nodes) to build lists. */
 const maxListedReads = 2_500
 /** A new result is rechecked after this time, because Events and audit data arrive late. The interval then doubles. */
 const firstRecheckMs = 15_000
 const maxRecheckMs = 120_000
 
-/**
- * The maximum number of candidates that one search examines. `ifPartial` replaces `usual` if the result will be
- * incomplete anyway: more than `usual` candidates are due, or a source's list was truncated.
- */
-interface ExaminationLimits {
-  readonly usual: number
-  readonly ifPartial: number
-}
+/** The marker of these types changes with their health. */
+const tracked: readonly ProblemSymptom['type'][] = ['workload', 'node', 'service']
+/** Other symptoms can end through any object, so each search checks this many of them without their causes. */
+const maxProbes = 20
 
 interface Examined {
   readonly marker: string
@@ -64,28 +64,43 @@ interface Examined {
   readonly recheckMs: number
 }
 
-/** Finds a cluster's problems. Results are cached, so successive searches must move forward within one epoch. */
+export interface FoundSymptoms {
+  readonly findings: readonly SymptomFinding[]
+  /** True if a source had too many candidates. */
+  readonly isTruncated: boolean
+  /** True if the search reached its limit before it had examined every new candidate. */
+  readonly isUnfinished: boolean
+}
+
+/** Finds a cluster's symptoms. Results are cached, so successive searches must move forward within one epoch. */
 export class ProblemFinder {
   readonly #tails: ChangeTails
-  readonly #sources: readonly CandidateSource[]
   #examined = new Map<string, Examined>()
 
-  /** If `type` is given, only the sources for that type are searched, so other problems can be missing. */
-  constructor(reader: Scope['reader'], cluster: ClusterRow, type?: ProblemSymptom['type']) {
+  constructor(reader: Scope['reader'], cluster: ClusterRow) {
     this.#tails = new ChangeTails(reader, cluster)
-    this.#sources = type === undefined ? [...new Set(Object.values(sourcesByType).flat())] : sourcesByType[type]
   }
 
-  async find(where: Omit<Search, 'tails'>, limits?: ExaminationLimits): Promise<FoundProblems> {
-    const { atMs, epoch } = where.point
-    const lists = await Promise.all(this.#sources.map((source) => source({ ...where, tails: this.#tails })))
+  async find(look: Look, maxExamined = Number.POSITIVE_INFINITY): Promise<FoundSymptoms> {
+    const { atMs } = look.point
+    const search = { ...look, tails: this.#tails }
+    const lists = await Promise.all(sources.map((source) => source(search)))
     const candidates = lists.flatMap((list) => list.slice(0, maxCandidatesPerSource))
+    const starting = candidates.length === 0 ? new Set<string>() : await startingKeys(search)
     const examined = new Map<string, Examined>()
     const due: { candidate: ProblemCandidate; dueMs: number; recheckMs: number }[] = []
+    let probes = 0
+    const isOutdated = async (finding: SymptomFinding | null) => {
+      if (finding?.waitsForPods && !waitsForPods(finding, starting)) return true
+      if (!finding?.isDiagnosed || tracked.includes(finding.symptom.type) || ++probes > maxProbes) return false
+      const history = historyFor(look.scope, look.cluster, look.point, finding.symptom.key ?? '')
+      return !(await hasSymptom(history, { ...finding.symptom, ...finding, point: storedPoint(finding.point) }))
+    }
     for (const candidate of candidates) {
       const last = this.#examined.get(candidate.id)
       if (last !== undefined) examined.set(candidate.id, last)
-      if (last?.marker !== candidate.marker) due.push({ candidate, dueMs: last?.atMs ?? 0, recheckMs: firstRecheckMs })
+      if (last?.marker !== candidate.marker || (await isOutdated(last.finding)))
+        due.push({ candidate, dueMs: last?.atMs ?? 0, recheckMs: firstRecheckMs })
       else if (atMs >= last.atMs + last.recheckMs) {
         due.push({
           candidate,
@@ -94,37 +109,35 @@ export class ProblemFinder {
         })
       }
     }
-    const isTruncated = lists.some(({ length }) => length > maxCandidatesPerSource)
-    const limit = limits && (isTruncated || due.length > limits.usual ? limits.ifPartial : limits.usual)
-    const queue = due.sort((a, b) => a.dueMs - b.dueMs).slice(0, limit)
-    const maxReads = limits === undefined ? Number.POSITIVE_INFINITY : listedBy(where.scope).reads + maxListedReads
-    while (queue.length > 0 && listedBy(where.scope).reads < maxReads) {
+    const queue = due.sort((a, b) => a.dueMs - b.dueMs).slice(0, maxExamined)
+    const maxReads = Number.isFinite(maxExamined) ? listedBy(look.scope).reads + maxListedReads : maxExamined
+    while (queue.length > 0 && listedBy(look.scope).reads < maxReads) {
       await Promise.all(
         queue.splice(0, examinedAtOnce).map(async ({ candidate, recheckMs }) => {
-          const finding = await candidate.examine().catch(nullIfNotRecorded)
-          const last = examined.get(candidate.id)?.finding
-          const kept = finding && withStablePoint(finding, last)
+          const found = await candidate.examine().catch(nullIfNotRecorded)
+          const finding = found && waitsForPods(found, starting) ? { ...found, waitsForPods: true as const } : found
+          const kept = finding && withStablePoint(finding, examined.get(candidate.id)?.finding)
           examined.set(candidate.id, { marker: candidate.marker, finding: kept, atMs, recheckMs })
         }),
       )
+      // The alert rules share this thread, and its reads do not yield.
+      if (queue.length > 0) await new Promise(setImmediate)
     }
     this.#examined = examined
-    const findings = candidates.flatMap(({ id }) => examined.get(id)?.finding ?? [])
     return {
-      items: groupByCause(findings, epoch),
-      examinedAt: new Map(findings.flatMap(({ symptom, point }) => (point ? [[symptomId(symptom), point]] : []))),
-      isTruncated,
+      findings: candidates.flatMap(({ id }) => examined.get(id)?.finding ?? []),
+      isTruncated: lists.some(({ length }) => length > maxCandidatesPerSource),
       isUnfinished: candidates.some(({ id }) => !examined.has(id)),
     }
   }
 }
 
-export const symptomId = ({ type, key, summary }: ProblemSymptom): string => `${type} ${key} ${summary}`
-
-/** Alerts quote a symptom by its point, and each new point costs their readers a diagnosis. An old one could expire. */
+/** A new point rewrites the incident, and costs each of its readers a diagnosis. An old one could expire. */
 function withStablePoint(finding: SymptomFinding, last: SymptomFinding | null | undefined): SymptomFinding {
-  const point = last?.symptom.summary === finding.symptom.summary ? last.point : undefined
-  return point && finding.point && finding.point.atMs - point.atMs < hourMs ? { ...finding, point } : finding
+  const gist = ({ symptom, revision, causes, suspects }: SymptomFinding) =>
+    [symptom.summary, revision, ...[...causes, ...suspects].map((step) => step.revision)].join()
+  const isSame = last?.isDiagnosed && gist(last) === gist(finding) && finding.point.atMs - last.point.atMs < hourMs
+  return isSame ? { ...finding, point: last.point } : finding
 }
 
 /** One object whose history was pruned must not hide the problems of the others. */

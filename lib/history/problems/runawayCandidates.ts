@@ -44,7 +44,13 @@ export const runawayCandidates: CandidateSource = async ({ tails, point }) => {
       summary: `${rows.length} ${resource} named ${subject} were created${writer} in ${windowMinutes} minutes`,
       since: timeOf(oldest.atMs),
     }
-    return [{ id, marker: '', examine: async () => ({ symptom, causes: [], evidence: [], suspects: [] }) }]
+    const found = {
+      symptom,
+      reason: 'ObjectsPileUp',
+      revision: oldest.revision,
+      point: { ...point, atMs: newest.atMs },
+    }
+    return [{ id, marker: '', examine: async () => ({ ...found, causes: [], evidence: [], suspects: [] }) }]
   })
 }
 

@@ -1,6 +1,6 @@
 import type { AnswerOf, ClusterSearchResult, InputOf } from '../../contract'
 import { ofCluster } from '../../history/common/caveats'
-import { snapshotOf } from '../../history/common/recordedSnapshot'
+import { isArchived } from '../../history/common/recordedSnapshot'
 import type { Scope } from '../../history/common/scope'
 import type { ClusterRow } from '../../store/store'
 import { search } from '../changes/search'
@@ -40,4 +40,3 @@ async function searchCluster(
 
 const watchedFirst = (nowMs: number) => (a: ClusterRow, b: ClusterRow) =>
   Number(isArchived(a, nowMs)) - Number(isArchived(b, nowMs))
-const isArchived = (row: ClusterRow, nowMs: number) => snapshotOf(row, nowMs)?.document.state === 'archived'

@@ -13,16 +13,18 @@ import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
 import type { ClusterRow, FoundKey } from '../../store/store'
 import { readsRange } from '../caveats/reads'
 import { kindNames } from '../common/kinds'
+import { searchIncidents } from '../incidents/searchIncidents'
 
 export async function search(scope: Scope, input: InputOf<'search'>): Promise<AnswerOf<'search'>> {
   const cluster = await clusterOf(scope, input.cluster)
   await readsRange(scope, cluster, { significances: ['spec', 'metadata'] })
-  const [objects, changes, incidents] = await Promise.all([
+  const [objects, changes, incidents, storedIncidents] = await Promise.all([
     objectsOf(scope, cluster, input),
     changesOf(scope, cluster, input),
     incidentsOf(scope, cluster, input),
+    searchIncidents(scope, cluster, input.q),
   ])
-  return { objects, changes, incidents }
+  return { objects, changes, incidents, storedIncidents }
 }
 
 type SearchParams = Pick<InputOf<'search'>, 'q' | 'limit'>

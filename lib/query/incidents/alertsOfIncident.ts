@@ -1,7 +1,9 @@
 import type { Incident } from '../../contract'
 import { minuteMs } from '../../core/time/lengths'
 import { contains, type TimeSpan, widened } from '../../core/time/timeSpan'
+import { episodeOfAlert } from '../../history/problems/read/problemOutline'
 import type { AcknowledgeableAlert } from '../../store'
+import type { ProblemRecord } from '../../store/interfaces/problems'
 
 type Timed = Pick<Incident, 'id' | 'from' | 'to'>
 
@@ -17,4 +19,12 @@ export function isAboutIncident(alert: AcknowledgeableAlert, incident: Timed, no
   const isAboutKeys = (namespace ?? name ?? resource ?? alert.changeId) !== undefined
   const outlastsIt = alert.endsMs === null && incident.to !== null
   return !isAboutKeys && !outlastsIt && contains(widened(spanOfIncident(incident, nowMs), minuteMs), alert.activeMs)
+}
+
+/** Whether an alert fired about an object of a Kubernetes incident while that object had its symptom. */
+export function isAboutProblem(alert: AcknowledgeableAlert, record: ProblemRecord): boolean {
+  const { startsMs, activeMs, endsMs } = alert
+  // An alert ends some seconds after its symptom, and must not join the next incident through those.
+  const toMs = endsMs === null ? Number.POSITIVE_INFINITY : Math.max(startsMs ?? activeMs, endsMs - minuteMs)
+  return episodeOfAlert(record, alert, { fromMs: (startsMs ?? activeMs) - minuteMs / 2, toMs }) !== undefined
 }

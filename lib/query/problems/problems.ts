@@ -1,38 +1,44 @@
 import type { AnswerOf, InputOf } from '../../contract'
 import { addCaveat } from '../../history/common/caveats'
+import { mapInBatches } from '../../history/common/mapInBatches'
 import { prunedAt } from '../../history/common/pruned'
-import { clusterOf, type FoundProblems, type Scope } from '../../history/common/scope'
+import { isArchived } from '../../history/common/recordedSnapshot'
+import { clusterOf, type Scope } from '../../history/common/scope'
+import { episodesAt } from '../../history/problems/read/problemOutline'
+import { examiningText, unexaminedText } from '../../history/problems/read/problemsWithin'
+import { problemItem } from '../../history/problems/read/problemWords'
+import { openProblems, pastProblems } from '../../history/problems/read/storedProblems'
 import { resolveTimedPoint } from '../../history/workloads/span'
 import type { ClusterRow } from '../../store/store'
 import { readsState } from '../caveats/reads'
 
 export async function problems(scope: Scope, input: InputOf<'problems'>): Promise<AnswerOf<'problems'>> {
   const cluster = await clusterOf(scope, input.cluster)
-  const { items, isTruncated, isUnfinished } =
-    input.at === 'now' ? await presentProblems(scope, cluster) : await pastProblems(scope, cluster, input.at)
-  if (input.at === 'now') await readsState(scope, cluster, {})
-  if (input.at === 'now' && isUnfinished)
-    addCaveat(scope, 'unfinished', 'More objects are being examined for problems.')
-  else if (isTruncated || isUnfinished)
-    addCaveat(scope, 'limit', 'Some objects that may have a problem were not examined.')
-  return { items, truncated: isTruncated || isUnfinished }
+  if (input.at !== 'now' || isArchived(cluster, scope.nowMs)) return problemsAt(scope, cluster, input.at)
+  const { records, truncated } = await presentProblems(scope, cluster)
+  return { items: await mapInBatches(records, (record) => problemItem({ scope, cluster }, record)), truncated }
 }
 
-/** The search is imported only where it is needed, because loading its code would delay the first page. */
-async function presentProblems(scope: Scope, cluster: ClusterRow): Promise<FoundProblems> {
-  const found = await scope.problemsOfRules?.(cluster.name)
-  return found ?? (await import('../../history/problems/currentProblems')).currentProblems(scope, cluster)
+/** Returns the open incidents of Kubernetes objects, and adds the caveats of that list. */
+export async function presentProblems(scope: Scope, cluster: ClusterRow) {
+  const { records, isTruncated, isUnfinished } = await openProblems(scope, cluster)
+  await readsState(scope, cluster, {})
+  if (isUnfinished) addCaveat(scope, 'unfinished', examiningText)
+  else if (isTruncated) addCaveat(scope, 'limit', unexaminedText)
+  return { records, truncated: isTruncated || isUnfinished }
 }
 
-/** These limits keep the search short. */
-const examinations = { usual: 200, ifPartial: 32 }
-
-async function pastProblems(scope: Scope, cluster: ClusterRow, at: string): Promise<FoundProblems> {
+async function problemsAt(scope: Scope, cluster: ClusterRow, at: string): Promise<AnswerOf<'problems'>> {
   const point = await resolveTimedPoint(scope, cluster, at, {})
   await readsState(scope, cluster, {}, { point: { ...point, at } })
-  const { ProblemFinder } = await import('../../history/problems/problemFinder')
-  const found = await new ProblemFinder(scope.reader, cluster).find({ scope, cluster, point }, examinations)
-  // A problem is found from the status of its objects.
-  const isPruned = (await prunedAt(scope, cluster, [point])).some((horizon) => horizon.class === 'status')
-  return { ...found, isTruncated: found.isTruncated || isPruned }
+  const { records, isTruncated, isStored } = await pastProblems(scope, cluster, {
+    fromMs: point.atMs,
+    toMs: point.atMs,
+  })
+  // A search finds a problem from the status of its objects.
+  const isPruned = !isStored && (await prunedAt(scope, cluster, [point])).some((horizon) => horizon.class === 'status')
+  if (isTruncated || isPruned) addCaveat(scope, 'limit', unexaminedText)
+  const lasting = records.filter((record) => episodesAt(record, point.atMs).length > 0)
+  const items = await mapInBatches(lasting, (record) => problemItem({ scope, cluster, point }, record))
+  return { items, truncated: isTruncated || isPruned }
 }

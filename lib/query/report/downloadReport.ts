@@ -1,11 +1,14 @@
 import { type Caveat, type InputOf, maxEventsPerState, type SummaryQuery } from '../../contract'
 import { allClustersHref, screenHref } from '../../contract/plain'
 import { badRequest } from '../../core/errors'
+import { timeOf } from '../../core/time/instant'
+import { incidentChartSpan } from '../../format/incident'
 import { listOfCaveats, withCaveats } from '../../history/common/caveats'
 import { clusterOf } from '../../history/common/scope'
+import { isProblemId } from '../../incidents/incidentIds'
 import { readsMembers } from '../caveats/readsMembers'
 import { spanOfIncident } from '../incidents/alertsOfIncident'
-import { incident } from '../incidents/incidents'
+import { incident, readsProblems } from '../incidents/incidents'
 import type { Export } from '../restore/exportSource'
 import { rangeParam, type SummaryScope } from '../summary/happening'
 import { summary } from '../summary/summary'
@@ -33,9 +36,14 @@ export async function report(scope: SummaryScope, input: InputOf<'report'>): Pro
     throw badRequest('mask', 'Only an HTML report can be masked. Leave out the mask or the format.')
   if (format === 'markdown' && input.incident !== undefined) {
     const row = await clusterOf(scope, cluster)
-    const found = await incident(scope, { cluster, id: input.incident })
-    await readsMembers(scope, row, spanOfIncident(found, scope.nowMs))
+    const found = await incident(scope, { cluster, id: input.incident }, { withValues: false })
+    await (found.problem ? readsProblems : readsMembers)(scope, row, spanOfIncident(found, scope.nowMs))
     return fileOf(found.from, 'md', await postmortem(scope, row, found, listOfCaveats(scope.caveats ?? [])))
+  }
+  if (input.incident !== undefined && isProblemId(input.incident)) {
+    // The file has the incident's row in its summary, and shows what etcd did at that time.
+    const { fromMs, toMs } = incidentChartSpan(await incident(scope, { cluster, id: input.incident }), scope.nowMs)
+    return report(scope, { ...input, incident: undefined, from: timeOf(fromMs), to: timeOf(toMs) })
   }
   const found = input.incident === undefined ? await summaryForReport(scope, { cluster: [cluster], from, to }) : null
   const ofSummary = found?.caveats.map(({ cluster: _cluster, ...caveat }): Caveat => caveat) ?? []

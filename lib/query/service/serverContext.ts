@@ -4,14 +4,7 @@ import type { ConfigurationStatus, DemoStep, Grant } from '../../contract'
 import { mayUnseal } from '../../contract/access/permissions'
 import { AppError } from '../../core/errors'
 import { steadyClock } from '../../core/time/steadyClock'
-import type {
-  AuditWebhook,
-  Connector,
-  LiveEtcd,
-  ProblemsOfRules,
-  RedactedCluster,
-  SealOpener,
-} from '../../history/common/scope'
+import type { AuditWebhook, Connector, LiveEtcd, RedactedCluster, SealOpener } from '../../history/common/scope'
 import { Admission } from '../../http/admission'
 import type { HostPolicy } from '../../http/hostPolicy'
 import { SharedAnswers } from '../../http/sharedAnswers'
@@ -43,7 +36,6 @@ export interface ServerContextInput {
   readonly access: Access
   readonly etcd?: LiveEtcd
   readonly connector?: Connector
-  readonly problemsOfRules?: ProblemsOfRules | undefined
   readonly version: string
   readonly startedAtMs: number
   readonly settings: {
@@ -174,7 +166,5 @@ export function scopeOf(context: RequestContext, signal?: AbortSignal): WriteSco
     seals:
       context.sealOpener && mayUnseal(caller) ? { ...context.sealOpener, record: operator.recordUnsealing } : undefined,
     sealHasPath: context.sealOpener?.hasPath,
-    // The rules see all namespaces.
-    problemsOfRules: caller.namespaces === null ? context.problemsOfRules : undefined,
   }
 }

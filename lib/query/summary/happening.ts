@@ -33,7 +33,7 @@ export interface Happening {
   readonly count?: number
   /** Its parts, if it has pauses. A lane draws these instead. */
   readonly spans?: readonly { readonly fromMs: number; readonly toMs: number | null }[]
-  /** For a deploy. Its severity can also come from an alert. */
+  /** For a deploy that is the cause or the first suspect of an incident. */
   readonly hasFailed?: boolean
   /** Events of different clusters share a row if this is equal, and their times are close. */
   readonly sharedAs?: string

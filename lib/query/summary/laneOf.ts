@@ -12,18 +12,25 @@ export function laneOf(
   { cluster, span }: Source,
   events: readonly Happening[],
   holes: readonly TimeSpan[],
+  unanalyzed: readonly TimeSpan[],
 ): SummaryLane {
   const slotMs = lengthOf(span) / slots
   const countOf = (kind: Happening['kind'], test = (_event: Happening) => true) =>
     events.filter((event) => event.kind === kind && test(event)).reduce((sum, { count = 1 }) => sum + count, 0)
   const isRoutine = (event: Happening) => stateOf(event) === 'routine'
   const deploys = events.filter((event) => event.kind === 'deploy' && isRoutine(event))
-  const bySlot = groupBy(deploys, ({ fromMs }) => Math.floor((fromMs ?? 0) / slotMs))
+  const starts = deploys.map(({ fromMs }) => Math.max(fromMs ?? 0, span.fromMs))
+  const bySlot = groupBy(starts, (ms) => Math.floor(ms / slotMs))
+  const periodsOf = (spans: readonly TimeSpan[]) =>
+    chained(spans, slotMs / 4)
+      .map(hullOf)
+      .map(({ fromMs, toMs }) => ({ from: timeOf(fromMs), to: timeOf(toMs) }))
   const [first] = events
   return {
     cluster: cluster.name,
     counts: {
       incidents: countOf('incident'),
+      problems: countOf('problem'),
       leaderChanges: countOf('leader-change'),
       failedDeploys: countOf('deploy', ({ hasFailed = false }) => hasFailed),
       alerts: countOf('alert'),
@@ -45,9 +52,8 @@ export function laneOf(
         })),
       )
       .slice(0, maxMarks),
-    deploys: [...bySlot.values()].map((own) => [own[0]?.fromMs ?? 0, own.length]),
-    unrecorded: chained(holes, slotMs / 4)
-      .map(hullOf)
-      .map(({ fromMs, toMs }) => ({ from: timeOf(fromMs), to: timeOf(toMs) })),
+    deploys: [...bySlot.values()].map((own) => [own[0] ?? 0, own.length]),
+    unrecorded: periodsOf(holes),
+    unanalyzed: periodsOf(unanalyzed),
   }
 }

@@ -6,18 +6,23 @@ import { bySeverity } from '../../format/severity'
 import { addCaveat, ofCluster } from '../../history/common/caveats'
 import { ifAllowed } from '../../history/common/ifAllowed'
 import { mapInBatches } from '../../history/common/mapInBatches'
+import { problemsWithin } from '../../history/problems/read/problemsWithin'
+import { spanOfEpisodes } from '../../store/interfaces/problems'
 import { isExpected, selectClusters } from '../common/selectClusters'
+import { notListedBefore } from '../incidents/incidents'
 import { type FiredAlert, readFiredAlerts, withAlerts } from './alertEvents'
 import { checkEvents } from './checkEvents'
-import { deployEvents } from './deployEvents'
+import { deployEvent, withEdits } from './deployEvents'
 import { editEvents, rewritesEvent } from './editEvents'
 import { etcdEvents } from './etcdEvents'
 import { gapEvents, readHoles, unreadableEvent } from './gapEvents'
 import { type Happening, type Source, type SummaryScope, stateOf } from './happening'
 import { laneOf } from './laneOf'
+import { problemEvents } from './problemEvents'
 import { readDeploys } from './readDeploys'
 import { readEdits } from './readEdits'
 
+const maxProblems = 2_000
 const states = ['open', 'over', 'routine'] as const
 
 const byImportance = (a: Happening, b: Happening) =>
@@ -59,27 +64,32 @@ async function readCluster(source: Source, alerts: readonly FiredAlert[]) {
   if (cluster.storageError !== undefined) {
     addCaveat(scope, 'gap', cluster.storageError)
     const events = withAlerts(source, [unreadableEvent(source, cluster.storageError)], alerts).sort(byImportance)
-    return { events, lane: laneOf(source, events, [span]) }
+    return { events, lane: laneOf(source, events, [span], []) }
   }
-  const [ofEtcd, checks, deploys, { edits, rewritten }, holes] = await Promise.all([
+  const [ofEtcd, checks, { records, unanalyzed }, rollouts, { edits, rewritten }, holes] = await Promise.all([
     ifAllowed(etcdEvents(source)),
     ifAllowed(checkEvents(source)),
+    problemsWithin(scope, cluster, span, maxProblems),
     readDeploys(source),
     readEdits(source),
     readHoles(source),
   ])
   if (ofEtcd === null) addCaveat(scope, 'scope', "Your access does not include etcd's incidents and checks.")
-  const { events: deployed, otherEdits } = deployEvents(source, deploys, edits)
+  const oldest = records[maxProblems - 1]
+  if (oldest !== undefined)
+    notListedBefore(scope, 'Kubernetes problems', timeOf(spanOfEpisodes(oldest.episodes).fromMs))
+  const problems = problemEvents(source, records, withEdits(rollouts, edits))
   const found = [
     ...(ofEtcd ?? []),
     ...(checks ?? []),
-    ...deployed,
-    ...editEvents(source, otherEdits),
+    ...problems.events,
+    ...problems.deploys.flatMap((deploy) => deployEvent(source, deploy)),
+    ...editEvents(source, problems.edits),
     ...rewritesEvent(source, rewritten),
     ...gapEvents(source, holes, ofEtcd ?? []),
   ]
   const events = withAlerts(source, found, alerts).sort(byImportance)
-  return { events, lane: laneOf(source, events, holes) }
+  return { events, lane: laneOf(source, events, holes, unanalyzed) }
 }
 
 type Row = [lead: Happening, ...others: Happening[]]

@@ -1,6 +1,7 @@
 import type { BackupCheck, Incident, IncidentDetail, IncidentNote, LeaderChange, Operation } from '../../contract'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { ClusterRef } from './identity'
+import type { ProblemWriter } from './problems'
 
 /** The results of the incident engine (ADR 0047). */
 
@@ -73,7 +74,7 @@ export interface AnalysisUpdate extends AnalysisProgress {
   readonly done?: readonly QueuedChunk[]
 }
 
-export interface IncidentStore {
+export interface IncidentStore extends ProblemWriter {
   /** Writes nothing and returns false if the stored version differs, because another process has written since. */
   saveAnalysis(cluster: ClusterRef, update: AnalysisUpdate): Promise<boolean>
   close(): Promise<void>

@@ -12,6 +12,7 @@ import type { Database } from './engine/database'
 import { databasePath, openForWriting, storeError } from './engine/openDatabase'
 import { createBackupCheckWriter } from './incidents/backupCheckWriter'
 import { createIncidentWriter } from './incidents/incidentWriter'
+import { createProblemWriter } from './incidents/problemWriter'
 import { createLogWriter } from './logs/logWriter'
 
 /** These stores open an existing, migrated database. Their transactions are short, so they do not delay the collector. */
@@ -42,4 +43,5 @@ export const openAuditStore = (options: Options): Promise<AuditStore> =>
     (parts) => ({ ...createAuditWriter(parts), ...createLogWriter(parts), ...createBackupCheckWriter(parts) }),
     true,
   )
-export const openIncidentStore = (options: Options): Promise<IncidentStore> => open(options, createIncidentWriter, true)
+export const openIncidentStore = (options: Options): Promise<IncidentStore> =>
+  open(options, (parts) => ({ ...createIncidentWriter(parts), ...createProblemWriter(parts) }), true)

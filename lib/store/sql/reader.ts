@@ -47,6 +47,7 @@ import {
 } from './engine/openDatabase'
 import { createStatements } from './engine/statements'
 import { createIncidentReader } from './incidents/incidentReader'
+import { createProblemReader } from './incidents/problemReader'
 import { createLogReader } from './logs/logReader'
 import { createPrunedState } from './retention/prunedState'
 import { createRetentionReader } from './retention/retentionReader'
@@ -172,6 +173,7 @@ function createQueries(db: Database): Queries {
     ...createAlertReader(statements),
     ...createAuditReader(statements),
     ...createIncidentReader(statements),
+    ...createProblemReader(statements),
     ...createLogReader(statements),
     ...createNotifyReader(statements),
     ...createWorkloadReader(parts),
@@ -214,4 +216,5 @@ const topics: readonly StreamTopic[] = [
   'alerts',
   'workloads',
   'purges',
+  'problems',
 ]

@@ -69,7 +69,7 @@ export const readerMethods = methodTable<AsyncReader>('reader')({
     'trackedPage', 'provisionalPage', 'workloadDeltas', 'deadlineLanes', 'terminatingPods', 'usedSpace', 'latestRollouts',
     'sealOf', 'sealKeyIds', 'lastSealKey', 'sealingSinceMs', 'firstFingerprintKey', 'trackedVersions', 'topicCounters', 'changeKinds', 'failedRuns', 'lastSuccessMs',
     'rollouts', 'ownedBy', 'lastVersions', 'podSteps', 'keyNames', 'apiResources', 'changeCounters', 'writeError', 'verify',
-    'authChanges', 'authState',
+    'authChanges', 'authState', 'problems', 'problem', 'problemProgress',
   ],
 })
 

@@ -1,6 +1,6 @@
 import type { Clock } from '../../../lib/core/clock'
+import { analyzeStored } from '../../../lib/history/analysis/analyzeStored'
 import type { Scope } from '../../../lib/history/common/scope'
-import { analyzeStored } from '../../../lib/incidents/record/analyzeStored'
 import { incident, incidents } from '../../../lib/query/incidents/incidents'
 import { operations } from '../../../lib/query/incidents/operations'
 

@@ -12,7 +12,8 @@ import { requestOf } from '@/lib/audit/requestOf'
 import { createChangeWriter } from '@/lib/collector/ingest/changeWriter'
 import { endpoints } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
-import { openAlertStore, openAuditStore } from '@/lib/store'
+import { ProblemRecorder } from '@/lib/history/problems/record/problemRecorder'
+import { openAlertStore, openAuditStore, openIncidentStore } from '@/lib/store'
 import { createDeriver } from '@/lib/workloads/deriver'
 import { testDatabase } from '../../unit/store/testDatabase'
 import { firedAlerts, quoting } from '../alerts/sentTexts'
@@ -57,11 +58,12 @@ export async function replayedCluster(replay: Replay) {
   const database = await testDatabase(clock, replay)
   const { reader, writer, cluster, databaseUrl } = database
   const ownership = await writer.acquire(cluster, 'test', 400 * 86_400_000, nowMs)
-  const [auditStore, alerts] = [
+  const [auditStore, alerts, incidents] = [
     await openAuditStore({ databaseUrl, clock }),
     await openAlertStore({ databaseUrl, clock }),
+    await openIncidentStore({ databaseUrl, clock }),
   ]
-  onTestFinished(async () => void (await Promise.all([auditStore.close(), alerts.close()])))
+  onTestFinished(async () => void (await Promise.all([auditStore.close(), alerts.close(), incidents.close()])))
   const shared = await alerts.shareAlerts('test', [cluster.id], 400 * 86_400_000, { evaluatedMs: null, error: null })
   const { signal } = new AbortController()
   const target = { cluster, epoch: 1, ownership }
@@ -87,6 +89,7 @@ export async function replayedCluster(replay: Replay) {
     }),
   })
   let collector = start()
+  const problems = new ProblemRecorder(reader, incidents, cluster)
   const attributor = createAttributor({ reader, store: auditStore, cluster, signal })
   const engine = new ClusterRules(
     cluster,
@@ -147,6 +150,7 @@ export async function replayedCluster(replay: Replay) {
     await collector.deriver.catchUp()
     const position = { revision: String(revision), storedRevision: String(revision) }
     await writer.writeStatusDocument(cluster, liveStatus(nowMs, { ...position, ...settings }))
+    await problems.recordPresent(nowMs)
     // A longer time between two samples would count as a pause of the recording.
     for (; rules.length > 0 && sampledMs <= nowMs; sampledMs += 20_000)
       await writer.writeSamples(cluster, sampledMs, [reachable])
@@ -160,6 +164,7 @@ export async function replayedCluster(replay: Replay) {
   }
 
   async function request(name: string, query: object = {}, caller = quoting(reader)) {
+    if (['summary', 'incidents'].includes(name)) await problems.catchUp(nowMs)
     const input = {
       ...query,
       ...endpoints[name].query?.parse(query),

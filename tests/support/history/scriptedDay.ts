@@ -4,7 +4,7 @@ import { minuteMs } from '../../../lib/core/time/lengths'
 import { recordMetrics } from '../../../lib/demo/history/recordMetrics'
 import { recordPolls } from '../../../lib/demo/history/recordPolls'
 import { createRandom } from '../../../lib/demo/random'
-import { analyzeStored } from '../../../lib/incidents/record/analyzeStored'
+import { analyzeStored } from '../../../lib/history/analysis/analyzeStored'
 import { createCluster } from './agedCluster'
 import { replayedCluster } from './replayedCluster'
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { stoppedControllers } from '@/lib/history/problems/stoppedControllers'
+import { controllerCandidates } from '@/lib/history/problems/controllerCandidates'
 import { applications } from '@/lib/query/applications/applications'
 import { leaseHolders } from '@/lib/query/changes/leaseHolders'
 import { etcdUsers, leases } from '@/lib/query/members/liveEtcd'
@@ -75,13 +75,15 @@ it.each([
   ['does not list it if no Lease was recorded afterwards', 'kube-scheduler', 15, 50_000, 0],
   ['does not list it while its Lease is valid', 'kube-scheduler', 600, 80_000, 0],
   ['does not list the old Lease of an uninstalled operator', 'kube-vip', 15, 80_000, 0],
-])('stoppedControllers %s', async (_case, name, leaseDurationSeconds, nodeRenewedMs, count) => {
+])('controllerCandidates %s', async (_case, name, leaseDurationSeconds, nodeRenewedMs, count) => {
   const spec = { holderIdentity: 'b', leaseTransitions: 1, leaseDurationSeconds }
   const scope = scopeOf([
     { ...leaseRow('kube-system', name, 30, spec), atMs: 30_000 },
     { ...leaseRow('kube-node-lease', 'node-1', 50, { holderIdentity: 'node-1' }), atMs: nodeRenewedMs },
   ])
-  expect(await stoppedControllers(scope, await scope.reader.cluster('prod'))).toHaveLength(count)
+  const cluster = await scope.reader.cluster('prod')
+  const point = { epoch: 1, revision: cluster.epochs[0].storedRevision, atMs: scope.nowMs }
+  expect(await controllerCandidates({ scope, cluster, point })).toHaveLength(count)
 })
 
 describe('live etcd queries', () => {

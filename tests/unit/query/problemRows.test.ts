@@ -3,8 +3,12 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { triage } from '@/lib/api/triage'
 import { affectedText } from '@/lib/format/explanation'
-import { groupByCause } from '@/lib/history/problems/groupByCause'
 import { ProblemFinder } from '@/lib/history/problems/problemFinder'
+import { outlineOf } from '@/lib/history/problems/read/problemOutline'
+import { listedEpisodes, symptomItem } from '@/lib/history/problems/read/problemWords'
+import { episodeOf } from '@/lib/history/problems/record/episodesOf'
+import { regroup } from '@/lib/history/problems/record/regroup'
+import { recordProblems } from '../../support/history/recordProblems'
 import { openWorkloadDatabase, recordedChanges } from '../../support/history/workloadDatabase'
 
 /** Records these objects, each as a key below `/registry`, a kind and a content. */
@@ -27,17 +31,18 @@ async function recorded(objects) {
   const cluster = await database.reader.cluster('prod')
   return {
     rows: async () => {
+      await recordProblems(database, atMs)
       const scope = { ...scopeAt(atMs), caller: { role: 'viewer', clusters: null, namespaces: null } }
       return (await triage(scope, { cluster: 'prod', from: '-1h', to: 'now', kubernetes: 'true' })).items
     },
     symptomsAfter: async (ms: number) => {
       const point = { epoch: 1, revision, atMs: atMs + ms }
-      const { items } = await new ProblemFinder(database.reader, cluster).find({
+      const { findings } = await new ProblemFinder(database.reader, cluster).find({
         scope: scopeAt(point.atMs),
         cluster,
         point,
       })
-      return items.flatMap(({ symptoms }) => symptoms.map(({ summary }) => summary))
+      return findings.map(({ symptom }) => symptom.summary)
     },
   }
 }
@@ -70,18 +75,29 @@ it('says that a rollout has failed while its old Pods are available', async () =
 
 const finding = (type: string, name: string, rest = {}) => ({
   symptom: { type, key: name, kind: type, namespace: null, name, since: '2026-01-01T00:00:00Z' },
-  ...{ causes: [], evidence: [], suspects: [] },
+  ...{ causes: [], evidence: [], suspects: [], reason: 'Failing', revision: 9n, isDiagnosed: true },
+  point: { epoch: 1, revision: 9n, atMs: Date.parse('2026-01-01T00:01:00Z') },
   ...rest,
 })
 const step = (key: string, revision: string, operation: string[] = []) => ({
-  ...{ key, revision, release: null, change: null },
+  ...{ key, revision, release: null, change: {}, at: '2026-01-01T00:00:00Z' },
   operation: operation.map((one) => ({ revision: one })),
 })
+
+function grouped(findings) {
+  return regroup(
+    [],
+    findings.map((one) => episodeOf(one, findings)),
+  ).map((record) => {
+    const { lead } = outlineOf(record)
+    return { ...lead.blame, symptoms: listedEpisodes(record).map((one) => symptomItem(one, lead, '')) }
+  })
+}
 
 it('leads the workloads of one command with the one that has the fewest replicas, and with its own change', () => {
   const web = finding('workload', 'web', { availableShare: 1, suspects: [step('web', '7', ['8'])] })
   const db = finding('workload', 'db', { availableShare: 1 / 3, suspects: [step('db', '8', ['7'])] })
-  expect(groupByCause([web, db], 1)).toMatchObject([
+  expect(grouped([web, db])).toMatchObject([
     { symptoms: [{ name: 'db' }, { name: 'web', hasOwnCause: true }], suspects: [{ key: 'db' }] },
   ])
 })
@@ -92,13 +108,13 @@ it('does not count a workload as affected by the creation of another', () => {
     finding('workload', 'web', { causes: [step('web', '8', ['7'])] }),
     finding('route', 'shop', { causes: [step('db', '7', ['8'])] }),
   ]
-  expect(groupByCause([db, web, route], 1).map(affectedText)).toEqual([
+  expect(grouped([db, web, route]).map(affectedText)).toEqual([
     'Affected: route shop, workload db. Traced to other changes of the same operation: workload web.',
   ])
 })
 
 it('gives a Node no row of its own if it is the cause of another symptom', () => {
-  const web = finding('workload', 'web', { causes: [step('a', '5')] })
-  const problems = groupByCause([finding('node', 'a'), finding('node', 'b'), web], 1)
+  const web = finding('workload', 'web', { causes: [{ ...step('a', '5'), change: null, summary: 'is not ready' }] })
+  const problems = grouped([finding('node', 'a'), finding('node', 'b'), web])
   expect(problems.map(({ symptoms }) => symptoms.map(({ name }) => name))).toEqual([['web'], ['b']])
 })

@@ -27,8 +27,8 @@ async function symptomsOf(everyMs: number, nameOf: (index: number) => string, { 
     const found = []
     for (const { revision, atMs } of [changes[changes.length / 2], changes.at(-1)]) {
       const scope = { reader, nowMs: atMs, version: '' }
-      const { items } = await finder.find({ scope, cluster, point: { epoch: 1, revision, atMs } })
-      found.push(items.flatMap(({ symptoms }) => symptoms.map(({ summary }) => summary)))
+      const { findings } = await finder.find({ scope, cluster, point: { epoch: 1, revision, atMs } })
+      found.push(findings.map(({ symptom }) => symptom.summary))
     }
     return found
   } finally {

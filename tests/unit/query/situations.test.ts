@@ -17,6 +17,7 @@ import { objectName, problemText } from '@/lib/format/explanation'
 import { problems } from '@/lib/query/problems/problems'
 import { sentAt } from '@/tests/support/alerts/sentTexts'
 import { openSituations, type RecordedSituations } from '../../support/history/recordedSituations'
+import { recordProblems } from '../../support/history/recordProblems'
 import { scoreExplanations } from '../../support/history/scoreExplanations'
 import { readRecording } from '../../support/history/situationRecording'
 
@@ -51,15 +52,6 @@ describe('problems', () => {
     atEnd = await problemsAt(recording.endMs + 30_000)
   })
 
-  it('searches again after a search has failed', async () => {
-    const { reader, quietUntilMs } = histories.etcd
-    const flaky = { ...reader, trackedAt: () => Promise.reject(new Error('closed')) }
-    const current = () => problems({ reader: flaky, nowMs: quietUntilMs, version: '' }, { cluster: 'prod', at: 'now' })
-    await expect(current()).rejects.toThrow('closed')
-    flaky.trackedAt = reader.trackedAt
-    expect((await current()).items.length).toBeGreaterThan(0)
-  })
-
   it.each([
     ['podguard', ['webhook podguard', 'service admission', 'workload invoices', 'workload mailer']],
     ['certs', ['webhook certs', 'workload indexer']],
@@ -92,6 +84,7 @@ describe('problems', () => {
 
   it('puts the alerts of one cause into one group, and notifies the cause', async () => {
     const { reader, cluster, quietUntilMs: nowMs } = histories.etcd
+    await recordProblems(histories.etcd, nowMs)
     const rules = new ClusterRules(cluster, openClusterView(reader, cluster), [])
     const names = [...problemRules.map(({ rule }) => rule.name), 'WorkloadNotConverged']
     rules.setRules(effectiveRules(builtInRules, []).filter(({ rule }) => names.includes(rule.name)))

@@ -11,21 +11,22 @@ import { isIdleService } from '@/lib/history/problems/idleService'
 import { workloads } from '@/lib/query/workloads/list'
 import { kindsOf } from '../../support/history/caveats'
 import { openSituations, type RecordedSituations } from '../../support/history/recordedSituations'
+import { recordProblems } from '../../support/history/recordProblems'
 import { openWorkloadDatabase, recordedChanges } from '../../support/history/workloadDatabase'
 
 let history: RecordedSituations
 beforeAll(async () => {
   history = await openSituations('etcd')
+  await recordProblems(history, history.quietUntilMs)
 })
 afterAll(() => history.close())
 
 async function ranked(namespaces: string[] | null) {
   const caller = { role: 'viewer', clusters: null, namespaces } as const
   const scope = { reader: limitedReader(history.reader, caller), caller, nowMs: history.quietUntilMs, version: '' }
-  for (; ; scope.nowMs++) {
-    const response = await withCaveats(triage)(scope, { cluster: 'prod', ...endpoints.triage.query.parse({}) })
-    if (!kindsOf(response).includes('unfinished')) return endpoints.triage.response.parse(response).items
-  }
+  const response = await withCaveats(triage)(scope, { cluster: 'prod', ...endpoints.triage.query.parse({}) })
+  expect(kindsOf(response)).not.toContain('unfinished')
+  return endpoints.triage.response.parse(response).items
 }
 
 it('puts the outages of a recorded cluster first, on the overview and in the workload list', async () => {

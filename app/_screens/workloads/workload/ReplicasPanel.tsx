@@ -24,6 +24,7 @@ import {
 interface ReplicasPanelProps {
   readonly cluster: string
   readonly workload: WorkloadResponse
+  readonly title?: string
   readonly endMs: number
   readonly selected: string | null
   readonly onSelect: (generation: string | null) => void
@@ -33,7 +34,7 @@ interface ReplicasPanelProps {
 const MAX_SERVICE_TRACKS = 3
 
 /** Charts desired and actual replicas, pod phases and Service endpoints on one time axis. */
-export function ReplicasPanel({ cluster, workload, endMs, selected, onSelect }: ReplicasPanelProps) {
+export function ReplicasPanel({ cluster, workload, title, endMs, selected, onSelect }: ReplicasPanelProps) {
   const { marks } = useChartScope()
   const own = useMemo(() => rolloutMarks(workload.rollouts), [workload.rollouts])
   const all = useMemo(() => [...marks, ...own], [marks, own])
@@ -52,7 +53,7 @@ export function ReplicasPanel({ cluster, workload, endMs, selected, onSelect }: 
   return (
     <Panel
       className="replicas-panel"
-      title={workload.podsTotal > 0 ? 'Replicas and pods' : 'State'}
+      title={title ?? (workload.podsTotal > 0 ? 'Replicas and pods' : 'State')}
       note={noteOf(workload, existingPods)}
       foot={omissionsOf(workload)}
       actions={

@@ -12,7 +12,7 @@ import type { Context, Notification, NotifiedAlert } from '../notification'
 import type { QueuedMessage } from '../outbox/queuedMessage'
 import { bestEffort } from './bestEffort'
 import { type DescribedChanges, describedChanges } from './describedChanges'
-import { problemContext, workloadContext } from './objectContext'
+import { objectContext } from './objectContext'
 import { ruleFinder, withRuleTexts } from './ruleTexts'
 import { shownGroupKey } from './shownGroupKey'
 
@@ -95,12 +95,7 @@ async function renderAlerts(options: Options, cluster: ClusterRow | null, alerts
   // A message that has waited explains the failure as it was.
   const at = nowMs - createdMs < minuteMs ? 'now' : timeOf(createdMs)
   const explanationOf = (alert: NotifiedAlert) =>
-    explanations(alert.id, async ({ name }) => {
-      const renamed = { ...alert, cluster: name }
-      const { problem } = alert.annotations
-      const ofProblem = problem === undefined ? null : await problemContext(scope, renamed, problem, quoteValues)
-      return ofProblem ?? workloadContext(scope, renamed, at, quoteValues)
-    })
+    explanations(alert.id, ({ name }) => objectContext(scope, { ...alert, cluster: name }, at, quoteValues))
 
   async function renderAlert(queued: NotifiedAlert): Promise<NotifiedAlert> {
     if (!quotesHistory(queued)) return queued

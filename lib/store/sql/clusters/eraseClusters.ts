@@ -45,7 +45,7 @@ export const clusterTables: readonly OwnedTable[] = [
   ...by('cluster_id', 'chain_link', 'activity', 'member_state', 'leader_change', 'api_resource', 'workload_checkpoint'),
   ...by('cluster_id', 'audit_page', 'audit_notable', 'audit_load', 'log_line', 'log_count', 'log_source'),
   ...by('cluster_id', 'incident', 'incident_note', 'analysis_result', 'analysis_progress', 'analysis_queue'),
-  ...by('cluster_id', 'auth_change', 'auth_state'),
+  ...by('cluster_id', 'auth_change', 'auth_state', 'problem', 'problem_progress'),
 ]
 
 /** These bound the time for which one transaction delays other writers. */

@@ -11,7 +11,11 @@ import { createAnalysisQueue } from './analysisQueue'
 /** Operations are chart markers, so they are kept for as long as the coarsest samples. */
 const operationsKeptMs = 400 * dayMs
 
-export function createIncidentWriter({ statements, counters, write }: OperatorParts): Omit<IncidentStore, 'close'> {
+export function createIncidentWriter({
+  statements,
+  counters,
+  write,
+}: OperatorParts): Pick<IncidentStore, 'saveAnalysis'> {
   const run = (sql: string, ...values: unknown[]) => statements.run(sql).run(...values)
   const enqueue = createAnalysisQueue(statements)
   const saveResult = statements.inserter({
@@ -55,6 +59,7 @@ export function createIncidentWriter({ statements, counters, write }: OperatorPa
 
 /** Deletes the incidents that ended before a time, and lets their log lines expire. It needs a transaction. */
 export function dropIncidents({ run }: Statements, { id }: ClusterRef, beforeMs: number): void {
+  run("DELETE FROM problem WHERE cluster_id = ? AND state <> 'open' AND to_ms < ?").run(id, beforeMs)
   const { changes } = run("DELETE FROM incident WHERE cluster_id = ? AND state <> 'open' AND to_ms < ?").run(
     id,
     beforeMs,

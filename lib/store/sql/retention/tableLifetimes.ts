@@ -48,7 +48,7 @@ export const tableLifetimes: Readonly<Record<SpaceUse, Readonly<Record<string, r
     '400 days after the alert has resolved': ['alert', 'alert_transition', 'alert_acknowledgement', 'earlier_text'],
     '7 days after it was sent': ['notification', 'notification_alert'],
     '30 days after its end': ['silence'],
-    'As long as configuration': ['incident'],
+    'As long as configuration': ['incident', 'problem'],
     'Forever, but operations for 400 days, and only the newest backup checks': ['analysis_result', 'incident_note'],
     'Until a user deletes it': ['alert_rule', 'channel'],
     'Until it is replaced': [
@@ -61,6 +61,7 @@ export const tableLifetimes: Readonly<Record<SpaceUse, Readonly<Record<string, r
       'notify_state',
       'analysis_progress',
       'analysis_queue',
+      'problem_progress',
     ],
   },
   other: {

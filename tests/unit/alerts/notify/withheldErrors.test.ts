@@ -5,11 +5,11 @@ import { builtInRules } from '@/lib/alerts/builtin'
 import { notifiedAlertOf } from '@/lib/alerts/notify/notification'
 import { effectiveRules } from '@/lib/alerts/rules/effectiveRules'
 import { systemClock } from '@/lib/core/clock'
-import { currentProblems } from '@/lib/history/problems/currentProblems'
 import { knownPartsOf } from '@/lib/kubernetes/redact/knownErrors'
 import { createDeriver } from '@/lib/workloads/deriver'
 import { sentAt } from '@/tests/support/alerts/sentTexts'
 import { feedHistory } from '@/tests/support/history/feedHistory'
+import { recordProblems } from '../../../support/history/recordProblems'
 import { change, deployment, pod, replicaSet, timeOf, waiting } from '../../workloads/testObjects'
 
 const error = 'pear was refused: DB=pear is not allowed'
@@ -60,7 +60,7 @@ async function firing(ruleName: string, objects: object) {
   const { rule } = effectiveRules(builtInRules, []).find((one) => one.rule.name === ruleName)
   history.nowMs = timeOf(3_600)
   history.save({ ...rule, thresholds: [{ severity: 'warning', value: 0, forMs: 0 }] })
-  await currentProblems(history.scope(), await reader.cluster(cluster.name))
+  await recordProblems(history, history.nowMs, cluster)
   await history.evaluate()
   return { reader, nowMs: history.nowMs, alert: notifiedAlertOf((await history.fired({ asStored: true }))[0]) }
 }

@@ -1,6 +1,7 @@
 import type { Clock } from '../../core/clock'
+import { IncidentRecorder } from '../../incidents/record/recorder'
 import { openIncidentStore, type StoreReader } from '../../store'
-import { IncidentRecorder } from './recorder'
+import { ProblemRecorder } from '../problems/record/problemRecorder'
 
 /** Records a cluster's incidents once, for commands that do not depend on a running server. */
 export async function analyzeStored(
@@ -9,6 +10,7 @@ export async function analyzeStored(
     readonly clock: Clock
     readonly reader: StoreReader
     readonly signal?: AbortSignal
+    readonly onlyEtcd?: boolean
   },
   name: string,
 ): Promise<void> {
@@ -16,5 +18,10 @@ export async function analyzeStored(
   const cluster = await reader.cluster(name)
   if (cluster === null) return
   const store = await openIncidentStore(options)
-  await new IncidentRecorder(reader, store, cluster).catchUp(clock.nowMs(), signal).finally(store.close)
+  try {
+    await new IncidentRecorder(reader, store, cluster).catchUp(clock.nowMs(), signal)
+    if (!options.onlyEtcd) await new ProblemRecorder(reader, store, cluster).catchUp(clock.nowMs(), signal)
+  } finally {
+    await store.close()
+  }
 }

@@ -3,8 +3,9 @@ import { errorMessage } from '../../core/errors'
 import { FailureLog } from '../../core/failureLog'
 import type { Log } from '../../core/log'
 import { nextTick } from '../../core/time/scheduler'
+import { IncidentRecorder } from '../../incidents/record/recorder'
 import type { ClusterRef, IncidentStore, StoreReader } from '../../store'
-import { IncidentRecorder } from './recorder'
+import { ProblemRecorder } from '../problems/record/problemRecorder'
 
 interface Options {
   readonly reader: StoreReader
@@ -20,20 +21,43 @@ interface Options {
   readonly onCycle: (error: string | null) => void
 }
 
+interface Recorder {
+  hasQueue: boolean
+  recordPresent(nowMs: number): Promise<unknown>
+  recordQueued(nowMs: number, restMs: number): Promise<void>
+}
+
 const intervalMs = 10_000
 /** Queued work may take this much of each interval, because it shares its thread with the alert rules. */
 const queueBudgetMs = 3_000
 /** Archived clusters receive no live data. They are checked for the data of an earlier version or an interrupted import. */
 const archivedEveryMs = 600_000
 
-/** Records incidents until the signal aborts. */
+/** Records incidents until the signal aborts. etcd has its own loop, so that a slow search of objects cannot delay a page. */
 export async function runRecorders(options: Options): Promise<void> {
-  const { reader, store, clock, signal, log, leased, configured } = options
+  const { reader, store } = options
+  const errors = new Map<string, string | null>()
+  const run = (what: string, create: (cluster: ClusterRef) => Recorder) =>
+    runLoop(what, create, {
+      ...options,
+      onCycle(error) {
+        errors.set(what, error)
+        options.onCycle(errors.values().find((one) => one !== null) ?? null)
+      },
+    })
+  await Promise.all([
+    run('incidents', (cluster) => new IncidentRecorder(reader, store, cluster)),
+    run('Kubernetes problems', (cluster) => new ProblemRecorder(reader, store, cluster)),
+  ])
+}
+
+async function runLoop(what: string, create: (cluster: ClusterRef) => Recorder, options: Options): Promise<void> {
+  const { reader, clock, signal, log, leased, configured } = options
   const errors: string[] = []
   const failures = new FailureLog(log)
-  const recorders = new Map<ClusterRef, IncidentRecorder>()
-  async function attempt({ name }: ClusterRef, work: (nowMs: number) => Promise<void>) {
-    const failure = `${name}: cannot record incidents`
+  const recorders = new Map<ClusterRef, Recorder>()
+  async function attempt({ name }: ClusterRef, work: (nowMs: number) => Promise<unknown>) {
+    const failure = `${name}: cannot record ${what}`
     try {
       if (!signal.aborted) await work(clock.nowMs())
       failures.succeeded(failure)
@@ -53,7 +77,7 @@ export async function runRecorders(options: Options): Promise<void> {
       })
     }
     for (const cluster of due) {
-      const recorder = recorders.get(cluster) ?? new IncidentRecorder(reader, store, cluster)
+      const recorder = recorders.get(cluster) ?? create(cluster)
       recorders.set(cluster, recorder)
       await attempt(cluster, (nowMs) => recorder.recordPresent(nowMs))
     }

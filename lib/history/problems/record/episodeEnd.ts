@@ -1,0 +1,77 @@
+import { failureMemoryMs } from '../../../core/cluster/runs'
+import type { ExplainPoint } from '../../../explain/objectHistory'
+import { currentStepOf } from '../../../explain/ownership'
+import type { Episode } from '../../../store/interfaces/problems'
+import { historyFor } from '../../common/historyFor'
+import { failedRunsUntil, seriesIdOf } from '../../workloads/seriesFailures'
+import type { Look } from '../candidate'
+import { hasSymptom } from '../hasSymptom'
+import { fixOf } from './fixOf'
+
+/** Dates the end of an episode from the history, whenever that end is noticed. */
+
+const precisionMs = 250
+
+export const lastsAt = ({ scope, cluster, point }: Look, episode: Episode): Promise<boolean> =>
+  hasSymptom(historyFor(scope, cluster, point, episode.key ?? ''), episode)
+
+export const endedUnseen = (episode: Episode, atMs: number): Episode => ({
+  ...episode,
+  toMs: Math.max(episode.fromMs, atMs),
+  isEndUnseen: true,
+})
+
+/** Ends an episode whose symptom is gone at the point of the look. */
+export async function ended(look: Look, episode: Episode): Promise<Episode> {
+  const { scope, cluster } = look
+  // Denials and creations have no state, so they end with the last one.
+  if (episode.text !== undefined && episode.type !== 'controller')
+    return { ...episode, toMs: Math.max(episode.fromMs, episode.point.atMs) }
+  const failedRun = await endOfFailedRun(look, episode)
+  if (failedRun !== null) return failedRun
+  const end = await firstPointWithout(look, episode)
+  const history = historyFor(scope, cluster, end, episode.key ?? '')
+  const version = await history.at(episode.key ?? '', end.revision)
+  const step = episode.type === 'workload' && version ? await currentStepOf(history, version, end.revision) : null
+  const isInGap = cluster.gaps.some(
+    ({ epoch, fromRevision, toRevision, keyPrefixes = [''] }) =>
+      epoch === end.epoch &&
+      fromRevision <= end.revision &&
+      end.revision <= toRevision &&
+      keyPrefixes.some((prefix) => episode.key?.startsWith(prefix)),
+  )
+  // A run that works again is Progressing. A paused or unreadable workload shows neither a failure nor its end.
+  if (isInGap || history.isIncomplete || step?.health === 'Unknown' || step?.health === 'Suspended')
+    return endedUnseen(episode, end.atMs)
+  const fix = await fixOf(history, episode)
+  return { ...episode, toMs: Math.max(episode.fromMs, end.atMs), ...(fix && { fix }) }
+}
+
+async function firstPointWithout(look: Look, episode: Episode): Promise<ExplainPoint> {
+  const { scope, cluster, point } = look
+  let [knownMs, end] = [episode.point.atMs, point]
+  while (end.atMs - knownMs > precisionMs) {
+    const atMs = Math.round((knownMs + end.atMs) / 2)
+    const revision = (await scope.reader.revisionAt(cluster, point.epoch, atMs)) ?? BigInt(episode.point.revision)
+    const middle = { epoch: point.epoch, revision: revision < end.revision ? revision : end.revision, atMs }
+    if (await lastsAt({ ...look, point: middle }, episode)) knownMs = atMs
+    else end = middle
+  }
+  // Without a write in between, time alone has ended it.
+  const writtenMs = (await scope.reader.timeOf(cluster, point.epoch, end.revision)) ?? 0
+  return writtenMs > knownMs && writtenMs < end.atMs ? { ...end, atMs: writtenMs } : end
+}
+
+/** A series remembers a failure after its run is gone, until the same work succeeds. */
+async function endOfFailedRun({ scope, cluster, point }: Look, episode: Episode): Promise<Episode | null> {
+  if (episode.series === undefined) return null
+  const failure = (await failedRunsUntil(scope.reader, cluster, point, episode.point.atMs))
+    .filter((one) => seriesIdOf(one) === episode.series && one.seenMs >= episode.fromMs)
+    .toSorted((a, b) => a.seenMs - b.seenMs)
+    .at(-1)
+  if (failure === undefined) return null
+  const { repairedMs, namespaceDeletedMs, leftMs, endedMs } = failure
+  const toMs = namespaceDeletedMs ?? repairedMs
+  if (toMs !== null) return { ...episode, toMs: Math.max(episode.fromMs, toMs) }
+  return endedUnseen(episode, Math.min(point.atMs, Math.max(leftMs ?? 0, endedMs + failureMemoryMs)))
+}
