@@ -6,7 +6,7 @@ import { controllerOf } from '../kubernetes/decode/identity'
 import { resolveTypedResource } from '../kubernetes/decode/typedResource'
 import { isSame, labelsOf, objectIn, textIn } from '../kubernetes/dependencies/paths'
 import { templateOf } from '../kubernetes/dependencies/podSpec'
-import { type PodStepRow, stepAt, type WorkloadStepRow } from '../store/interfaces/workloads'
+import { changedSteps, type PodStepRow, stepAt, type WorkloadStepRow } from '../store/interfaces/workloads'
 import { derivedUntil } from '../workloads/derivedUntil'
 import { descendantsOf, textOfKey } from '../workloads/descendants'
 import type { KeySource } from './lastBreak'
@@ -116,19 +116,26 @@ export async function healthStepsOf(
   const tracked = await findTracked(history, workload)
   if (tracked === null) return []
   const { scope, cluster, now } = history
-  return history.cached(`steps ${to} ${workload.key}`, () =>
-    scope.reader.workloadSteps(cluster, now.epoch, tracked.keyId, { from: 0n, to, limit: 200 }),
-  )
+  return history.cached(`steps ${to} ${workload.key}`, async () => {
+    const range = { from: 0n, to, limit: 200, withHealthChanges: true }
+    const steps = await scope.reader.workloadSteps(cluster, now.epoch, tracked.keyId, range)
+    const [last, current] = [steps.at(-1), await scope.reader.trackedStep(cluster, now.epoch, tracked.keyId, to)]
+    if (last === undefined || current === null || current.insights.length === 0) return steps
+    return [...steps, ...changedSteps(last, current.insights, await knownAt(history, to, last))]
+  })
 }
 
-/** Returns a workload's state with its insights, including a run that has become overdue since its last transition. */
+/** Returns a workload's state with its insights, including what time has changed since its last transition. */
 export async function currentStepOf(history: ObjectHistory, workload: ObjectVersion, at: bigint) {
   const { scope, cluster, now } = history
   const tracked = await findTracked(history, workload)
   const step = tracked && (await scope.reader.trackedStep(cluster, now.epoch, tracked.keyId, at))
-  if (step === null) return null
+  return step && stepAt(step, await knownAt(history, at, step))
+}
+
+async function knownAt({ scope, cluster, now }: ObjectHistory, at: bigint, step: WorkloadStepRow): Promise<number> {
   const atMs = at === now.revision ? now.atMs : ((await scope.reader.timeOf(cluster, now.epoch, at)) ?? step.atMs)
-  return stepAt(step, await derivedUntil(scope.reader, cluster, { epoch: now.epoch, revision: at, atMs }))
+  return derivedUntil(scope.reader, cluster, { epoch: now.epoch, revision: at, atMs })
 }
 
 /** The newest Pods that the workload owned in [from, to], oldest first. */

@@ -18,7 +18,9 @@ export interface CrashLoop {
 /** Returns the workload's last crash loop after one more transition. */
 export function nextCrashLoop(known: CrashLoop | null, step: WorkloadStepRow): CrashLoop | null {
   if (step.healthReason === 'PodsCrashing') return { sinceMs: step.healthSinceMs, recoveredMs: null }
-  return known?.recoveredMs === null && step.health === 'Healthy' ? { ...known, recoveredMs: step.atMs } : known
+  return known?.recoveredMs === null && step.health === 'Healthy'
+    ? { ...known, recoveredMs: step.healthSinceMs }
+    : known
 }
 
 /** Returns the start of the period that a relapse continues, or null if the workload's Pods have not relapsed. */

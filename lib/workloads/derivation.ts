@@ -17,13 +17,22 @@ import type {
   TrackedRole,
   WorkloadStepRow,
 } from '../store'
-import { stepAt } from '../store/interfaces/workloads'
+import { healthChangesOf, stepAt } from '../store/interfaces/workloads'
 import type { Checkpoint } from './checkpoint'
 import { type CrashLoop, nextCrashLoop } from './crashLoops'
 import { gapAffects } from './gaps'
 import { flapWindowMs, insightsOf } from './insights'
 import { type Entry, type EntryIdentity, WorkloadModel } from './model'
 import { OwnerLinks } from './ownerLinks'
+import {
+  type IdleWorkload,
+  rowOf,
+  rowWithForecast,
+  stateAt,
+  stateOfRow,
+  type TimedState,
+  timeless,
+} from './passingTime'
 import { readFacts } from './readFacts'
 import { type RevisionTime, RolloutTracker } from './rollouts'
 import { byStartOfRun, Series } from './series'
@@ -47,8 +56,9 @@ interface Track {
   last: WorkloadStepRow | null
   /** Null for objects that have no rollouts. */
   readonly rollouts: RolloutTracker | null
-  insights: readonly StoredInsight[]
-  /** The revision of the last insight row that was written. */
+  timed: TimedState
+  /** The last insight row that was written, and its revision. Time rewrites that row, until a write starts another. */
+  insightRow: readonly StoredInsight[]
   insightRevision: bigint
   departures: number[]
   runs: number[]
@@ -64,11 +74,15 @@ export class Derivation {
   readonly #series: Series
   readonly #tracks = new Map<number, Track>()
   readonly #links = new OwnerLinks((row) => this.#out.owned.push(row))
-  /** When to re-evaluate each workload even if nothing changes. */
-  readonly #dueMs = new Map<number, number>()
+  /** The workloads that time will change. */
+  readonly #waiting = new Set<Track>()
   #nextDueMs = Number.POSITIVE_INFINITY
-  /** Workloads whose health may have changed with time. A step needs a revision, so they wait for the next change. */
-  readonly #timed = new Set<number>()
+  /** The workloads that time has changed. A step needs a revision, so theirs is stored with the next change. */
+  readonly #timed = new Set<Track>()
+  /** The workloads that need a new forecast. Most forecasts are outdated within a batch, so `take` computes them. */
+  readonly #evaluated = new Set<Track>()
+  /** The workloads whose insight row can have a time that is not announced yet. */
+  readonly #unannounced = new Set<Track>()
   #out = emptyOutput()
 
   constructor(
@@ -101,8 +115,11 @@ export class Derivation {
       // because a gap of a single revision leaves no `unrecorded` transition.
       const continuousFrom = relevantGaps.map(({ toRevision }) => toRevision).reduce(maxBigInt, 0n)
       track.last = known.recent.at(-1) ?? null
-      track.insights = track.last?.insights ?? noInsights
-      track.insightRevision = known.insightRevision ?? known.firstRevision
+      track.insightRow = track.last?.insights ?? noInsights
+      // An earlier object of the same name can have left a row.
+      track.insightRevision = maxBigInt(known.insightRevision ?? 0n, known.firstRevision)
+      if (known.role === 'workload' && track.last !== null)
+        this.#setTimed(track, stateOfRow(track.insightRow, Math.max(saved.atMs, track.last.atMs)))
       const continuous = known.recent.filter(({ revision }) => revision >= continuousFrom)
       track.departures = departuresIn(continuous)
       track.crashLoop = continuous.reduce(nextCrashLoop, null)
@@ -115,9 +132,6 @@ export class Derivation {
       if (this.#model.unrecorded.has(resource ?? '')) resetAfterGap(track)
     }
     this.#links.restore(saved.owned)
-    // Re-evaluate every workload at the next advance, to reschedule time-based insights.
-    for (const keyId of this.#tracks.keys()) this.#dueMs.set(keyId, Number.NEGATIVE_INFINITY)
-    this.#nextDueMs = Number.NEGATIVE_INFINITY
   }
 
   /**
@@ -166,34 +180,45 @@ export class Derivation {
     this.advance(at.atMs)
     const touched = new Set<Entry>()
     for (const row of rows) this.#applyChange(row, at, touched)
-    for (const keyId of this.#timed) {
-      const [entry, track] = [this.#model.entries.get(keyId), this.#tracks.get(keyId)]
-      if (entry === undefined || track?.last == null || touched.has(entry)) continue
-      const { identity, insights, last, succeededMs } = track
-      const { health, healthReason } = stepOf(entry, identity.role, this.#model, insights, last, at, succeededMs)
-      if (health !== track.last.health || healthReason !== track.last.healthReason) touched.add(entry)
+    for (const { identity, last, timed } of this.#timed) {
+      const entry = this.#model.entries.get(identity.keyId)
+      if (entry === undefined || last === null) continue
+      if (timed.healthChanges.length > 0 || !sameStep(last, stepAt(last, at.atMs))) touched.add(entry)
     }
     this.#timed.clear()
     this.#evaluate(touched, at)
   }
 
-  /** Emits the time-based insights that are due by `toMs`. Every change before that time must already be applied. */
+  /** Applies what time has changed by `toMs`, the time of a stored change. Every earlier change must be applied. */
   advance(toMs: number): void {
     if (toMs < this.#nextDueMs) return
-    const due = [...this.#dueMs].filter(([, dueMs]) => dueMs <= toMs).map(([keyId]) => keyId)
-    for (const keyId of due.sort((a, b) => a - b)) {
-      const entry = this.#model.entries.get(keyId)
-      const track = this.#tracks.get(keyId)
-      this.#timed.add(keyId)
-      if (entry === undefined || track === undefined || this.#isLost(entry)) this.#dueMs.delete(keyId)
-      else {
-        // Overwrite the last insight row. That is safe, because each insight states the time from which it applies.
-        const insights = this.#updateInsights(entry, track, null, { revision: track.insightRevision, atMs: toMs })
-        track.last &&= { ...track.last, insights }
-      }
-    }
     this.#nextDueMs = Number.POSITIVE_INFINITY
-    for (const dueMs of this.#dueMs.values()) this.#nextDueMs = Math.min(this.#nextDueMs, dueMs)
+    for (const track of this.#waiting) {
+      const workload = this.#idle(track)
+      const state = workload === null ? timeless : stateAt(workload, track.timed, toMs)
+      if (workload !== null && state !== track.timed) {
+        track.last = { ...workload.last, insights: rowOf(state) }
+        this.#timed.add(track)
+        this.#evaluated.add(track)
+      }
+      this.#setTimed(track, state)
+    }
+  }
+
+  /**
+   * Writes the rows again in which something was due in (fromMs, toMs]. They are unchanged, but their commit makes open
+   * pages and caches read them again. Returns the next such time.
+   */
+  announce(fromMs: number, toMs: number): number {
+    let nextMs = Number.POSITIVE_INFINITY
+    for (const track of this.#unannounced) {
+      const { identity, insightRow: insights, insightRevision: revision } = track
+      const timesMs = dueTimesOf(insights).filter((ms) => ms > fromMs)
+      if (timesMs.length === 0) this.#unannounced.delete(track)
+      if (timesMs.some((ms) => ms <= toMs)) this.#out.insights.push({ keyId: identity.keyId, revision, insights })
+      nextMs = Math.min(nextMs, ...timesMs.filter((ms) => ms > toMs))
+    }
+    return nextMs
   }
 
   /** Marks all objects as unrecorded until {@link begin} is called. */
@@ -233,12 +258,18 @@ export class Derivation {
 
   /** Returns the rows derived since the last call. */
   take(): Derived {
+    for (const track of this.#evaluated) {
+      const workload = this.#idle(track)
+      if (workload !== null) this.#writeInsights(track, rowWithForecast(workload, track.timed))
+      if (track.insightRow.length > 0) this.#unannounced.add(track)
+    }
+    this.#evaluated.clear()
     const { tracked, steps, insights, podSteps, rollouts, owned } = this.#out
     this.#out = emptyOutput()
     return {
       tracked: [...tracked.values()],
       steps: [...new Map(steps.map((row) => [`${row.keyId} ${row.revision}`, row])).values()],
-      insights,
+      insights: [...new Map(insights.map((row) => [`${row.keyId} ${row.revision}`, row])).values()],
       podSteps,
       // If a row was written several times, keep only its last version.
       rollouts: [...new Map(rollouts.map((row) => [`${row.keyId} ${row.fromRevision}`, row])).values()],
@@ -342,15 +373,18 @@ export class Derivation {
       const track = known ?? this.#trackFor(entry, role, at)
       this.#recordPodFailures(entry, track, at)
       this.#recordDeparture(entry, track, at)
-      const insights = role === 'workload' ? this.#updateInsights(entry, track, track.departures, at) : noInsights
+      const insights = role === 'workload' ? this.#updateInsights(entry, track, at) : noInsights
       const step = stepOf(entry, role, this.#model, insights, track.last, at, track.succeededMs)
       this.#writeStep(track, role === 'workload' ? this.#withRun(entry, step) : step)
     }
   }
 
   #writeStep(track: Track, step: WorkloadStepRow): void {
-    // The end of an overdue period needs a step, even if no write gave it one at its start.
-    if (track.last === null || !sameStep(track.last, step) || stepAt(track.last, step.atMs).health !== step.health) {
+    const { last } = track
+    // The end of a period needs a step, even if no write gave it one at its start.
+    const endsPeriod =
+      last !== null && (healthChangesOf(last.insights).length > 0 || stepAt(last, step.atMs).health !== step.health)
+    if (last === null || endsPeriod || !sameStep(last, step)) {
       this.#out.steps.push(step)
       track.crashLoop = nextCrashLoop(track.crashLoop, step)
     }
@@ -372,33 +406,48 @@ export class Derivation {
   }
 
   /** Computes a workload's insights, and writes them at the revision if they have changed. */
-  #updateInsights(
-    entry: Entry,
-    track: Track,
-    departures: readonly number[] | null,
-    at: RevisionTime,
-  ): readonly StoredInsight[] {
-    const { insights, nextMs } = insightsOf(entry, {
-      model: this.#model,
-      runs: track.runs,
-      succeededMs: track.succeededMs,
-      failedMs: track.failedMs,
-      crashLoop: track.crashLoop,
-      departures,
-      previous: track.insights,
-      atMs: at.atMs,
-    })
-    if (nextMs === null) this.#dueMs.delete(entry.keyId)
-    else {
-      this.#dueMs.set(entry.keyId, nextMs)
-      this.#nextDueMs = Math.min(this.#nextDueMs, nextMs)
-    }
-    if (!sameInsights(track.insights, insights)) {
-      track.insights = insights
-      track.insightRevision = at.revision
-      this.#out.insights.push({ keyId: entry.keyId, revision: at.revision, insights })
-    }
+  #updateInsights(entry: Entry, track: Track, at: RevisionTime): readonly StoredInsight[] {
+    const { departures, timed } = track
+    const context = { ...this.#contextOf(track), departures, previous: timed.insights, atMs: at.atMs }
+    const { insights, nextMs } = insightsOf(entry, context)
+    this.#setInsights(track, insights, nextMs, at)
+    if (nextMs !== null || track.insightRow.length > 0) this.#evaluated.add(track)
     return insights
+  }
+
+  #setInsights(track: Track, insights: readonly StoredInsight[], nextMs: number | null, at: RevisionTime): void {
+    if (track.timed.healthChanges.length > 0 || !sameInsights(track.timed.insights, insights)) {
+      // The row that ends here keeps what has happened, and loses its forecast.
+      this.#writeInsights(track, rowOf(track.timed))
+      track.insightRevision = at.revision
+      track.insightRow = insights
+      this.#out.insights.push({ keyId: track.identity.keyId, revision: at.revision, insights })
+    }
+    this.#setTimed(track, { insights, healthChanges: timeless.healthChanges, nextMs })
+  }
+
+  #writeInsights(track: Track, insights: readonly StoredInsight[]): void {
+    if (sameInsights(track.insightRow, insights)) return
+    track.insightRow = insights
+    this.#out.insights.push({ keyId: track.identity.keyId, revision: track.insightRevision, insights })
+  }
+
+  #setTimed(track: Track, timed: TimedState): void {
+    track.timed = timed
+    if (timed.nextMs === null) this.#waiting.delete(track)
+    else this.#waiting.add(track)
+    this.#nextDueMs = Math.min(this.#nextDueMs, timed.nextMs ?? Number.POSITIVE_INFINITY)
+  }
+
+  #contextOf({ runs, succeededMs, failedMs, crashLoop }: Track): IdleWorkload['context'] {
+    return { model: this.#model, runs, succeededMs, failedMs, crashLoop }
+  }
+
+  /** Null if the workload is not being recorded, so that time says nothing about it. */
+  #idle(track: Track): IdleWorkload | null {
+    const entry = this.#model.entries.get(track.identity.keyId)
+    if (entry === undefined || track.last === null || this.#isLost(entry)) return null
+    return { entry, last: track.last, context: this.#contextOf(track) }
   }
 
   #recordPodFailures(entry: Entry, track: Track, at: RevisionTime): void {
@@ -466,7 +515,8 @@ export class Derivation {
       identity,
       last: null,
       rollouts,
-      insights: noInsights,
+      timed: timeless,
+      insightRow: noInsights,
       insightRevision: firstRevision,
       departures: [],
       runs: [],
@@ -491,9 +541,11 @@ export class Derivation {
     // A run keeps its result through a gap.
     const { run, healthSinceMs } = (status === 'unrecorded' && track.last) || { run: null, healthSinceMs: 0 }
     this.#out.steps.push({ ...emptyStep(keyId, status, at), ...(run && { run, healthSinceMs }) })
-    if (track.insights.length > 0) {
-      this.#out.insights.push({ keyId, revision: at.revision, insights: [] })
-    }
+    this.#setInsights(track, noInsights, null, at)
+    this.#writeInsights(track, noInsights)
+    this.#evaluated.delete(track)
+    this.#timed.delete(track)
+    this.#unannounced.delete(track)
   }
 
   #writeRollouts(rows: readonly RolloutRow[] | undefined): void {
@@ -516,8 +568,13 @@ function resetAfterGap(track: Track): void {
   track.departures = []
   track.crashLoop = null
   track.last = null
-  track.insights = noInsights
+  track.timed = timeless
 }
+
+const dueTimesOf = (insights: readonly StoredInsight[]): number[] => [
+  ...insights.flatMap(({ fromMs, untilMs }) => [fromMs ?? 0, untilMs ?? 0]),
+  ...healthChangesOf(insights).map(({ atMs }) => atMs),
+]
 
 function identityOf({ keyId, resource, namespace, name, createRevision }: ObjectRow): EntryIdentity {
   return { keyId, resource: resource ?? '', namespace: namespace ?? '', name: name ?? '', createRevision }

@@ -54,8 +54,8 @@ interface AppendedBatch {
 
 export interface Deriver {
   /**
-   * Signals that changes were stored. Pass the batch if it came from the watch. The deriver then assumes that the
-   * history includes every write up to now, and reuses the batch's values instead of reading and decoding them again.
+   * Signals that changes were stored. Pass the batch if it came from the watch. The deriver then reuses the batch's
+   * values instead of reading and decoding them again.
    */
   wake(appended?: AppendedBatch): void
   /** Lists the workloads among the changes that a first read has staged, until their state is derived. */
@@ -80,11 +80,13 @@ const minRewindIntervalMs = 5_000
 const idleWriteMs = 1_000
 /** New changes wake the deriver. Polling is needed only to notice what retention removes. */
 const pollIntervalMs = 60_000
+/** A reader shows what is due only when the collector has reported that time as recorded, which takes a few seconds. */
+const announceDelayMs = 5_000
 const retryMs = 5_000
 const minCheckpointIntervalMs = 300_000
 
 /** Raise this when the built-in rules or conventions change. Every stored history is then derived again. */
-const healthVersion = 8
+const healthVersion = 9
 
 interface Position {
   readonly epoch: number
@@ -114,17 +116,17 @@ export function createDeriver(context: DeriverContext): Deriver {
   let idleSleep = new AbortController()
   let woken = true
   let isRewindDue = false
-  /** The history is known to be complete up to this time. */
-  let completeUntilMs = Number.NEGATIVE_INFINITY
+  let announcedMs = clock.nowMs() - announceDelayMs
 
   let lastAppended: AppendedBatch | undefined
   /** Set while the only wake call since the last pass was for renewals. */
   let onlyRenewals: AppendedBatch | undefined
 
   /** Moves past a batch of renewals without reading it, if everything before it is derived. */
-  function skipRenewals({ epoch, renewals }: Partial<AppendedBatch> = {}): boolean {
+  function skipRenewals({ epoch, renewals, changes }: Partial<AppendedBatch> = {}): boolean {
     if (isRewindDue || current === null || current.epoch !== epoch || current.through !== renewals?.after) return false
     current.through = renewals.through
+    current.derivation.advance(changes?.at(-1)?.atMs ?? 0)
     return true
   }
 
@@ -279,8 +281,16 @@ export function createDeriver(context: DeriverContext): Deriver {
     applyGapEdges(position, partial)
     while (position.through < end && !signal.aborted) {
       const range = { after: position.through, through: partial.nextEdge(position.through, end) }
-      const { rows, through } = await writer.objectChanges(cluster, position.epoch, range, filter, rowsPerBatch, known)
+      const { rows, through, throughMs } = await writer.objectChanges(
+        cluster,
+        position.epoch,
+        range,
+        filter,
+        rowsPerBatch,
+        known,
+      )
       for (const revision of byRevision(await withScripts(rows))) position.derivation.apply(revision)
+      position.derivation.advance(throughMs)
       position.through = through
       // Apply gap boundaries before writing, because a resumed derivation assumes that they were applied.
       applyGapEdges(position, partial)
@@ -317,7 +327,6 @@ export function createDeriver(context: DeriverContext): Deriver {
       onlyRenewals = woken ? undefined : appended
       woken = true
       lastAppended = appended
-      if (appended !== undefined) completeUntilMs = clock.nowMs()
       idleSleep.abort()
     },
     async listProvisionally(read, changes) {
@@ -341,12 +350,14 @@ export function createDeriver(context: DeriverContext): Deriver {
         const isSkipped = skipRenewals(onlyRenewals)
         onlyRenewals = undefined
         woken = false
+        let nextDueMs = Number.POSITIVE_INFINITY
         try {
-          const untilMs = completeUntilMs
           if (isSkipped && current !== null) await writeCheckpoint(current)
           else await catchUp()
           if (current !== null) {
-            current.derivation.advance(untilMs)
+            const untilMs = clock.nowMs() - announceDelayMs
+            nextDueMs = current.derivation.announce(announcedMs, untilMs)
+            announcedMs = untilMs
             await write(current, current.through)
           }
           failureLog.succeeded(failureLabel)
@@ -362,7 +373,8 @@ export function createDeriver(context: DeriverContext): Deriver {
         lastAppended = undefined
         idleSleep = new AbortController()
         const hasMore = isRewindDue || (current !== null && current.written < current.through)
-        await clock.sleep(hasMore ? idleWriteMs : pollIntervalMs, idleSleep.signal)
+        const untilDueMs = Math.max(0, nextDueMs + announceDelayMs - clock.nowMs())
+        await clock.sleep(Math.min(untilDueMs, hasMore ? idleWriteMs : pollIntervalMs), idleSleep.signal)
       }
     },
   }

@@ -100,8 +100,8 @@ export function sameInsights(a: readonly StoredInsight[], b: readonly StoredInsi
   return a.length === 0 || JSON.stringify(a.map(listOf)) === JSON.stringify(b.map(listOf))
 }
 
-function listOf({ kind, fromMs, untilMs, count, detail, keyIds }: StoredInsight) {
-  return [kind, fromMs, untilMs, count, detail, keyIds]
+function listOf({ kind, fromMs, untilMs, count, detail, keyIds, isForecast, healthChanges }: StoredInsight) {
+  return [kind, fromMs, untilMs, count, detail, keyIds, isForecast, healthChanges]
 }
 
 /** Checks for a transition from Current to a worse status. Deletion is intentional and does not count. */

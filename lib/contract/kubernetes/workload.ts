@@ -518,6 +518,9 @@ export const workloadResponse = z.object({
   rollouts: z.array(rollout).describe('The newest 500 rollouts that overlap the range, newest first.'),
   rolloutsTotal: z.number().int().optional().describe('The number of all rollouts that overlap the range.'),
   lastRolloutAt: time.nullable().describe('When the latest rollout started, which may be before the range.'),
+  lastRolloutFollows: time
+    .optional()
+    .describe('If the workload had not converged when that rollout started, since when.'),
   converge: percentiles.describe(
     'Durations of all rollouts that had converged by the end of the range, excluding scaling.',
   ),

@@ -1,6 +1,7 @@
 import { groupBy } from '../../core/groupBy'
 import {
   type DeadlineStep,
+  healthChangesOf,
   type StatusLane,
   type StoredInsight,
   stepAt,
@@ -12,7 +13,7 @@ import { stateCoverage } from '../common/coverage'
 import { snapshotOf } from '../common/recordedSnapshot'
 import type { EpochSpan } from './span'
 
-/** Applies the stored deadlines to a read, because no transition is stored at the time of a deadline (ADR 0095). */
+/** Applies to a read what time has changed, because no transition is stored without a write (ADR 0006). */
 
 interface Point {
   readonly epoch: number
@@ -21,7 +22,8 @@ interface Point {
 }
 
 interface OverdueRow extends TrackedRow {
-  readonly storedHealth: TrackedRow['step']['health']
+  /** The stored transition, followed by a step for each change since. `step` is the last of them. */
+  readonly steps: readonly TrackedRow['step'][]
 }
 
 /** Returns the time up to which the absence of a run is evidence. Later writes may not be recorded or derived yet. */
@@ -32,27 +34,29 @@ export async function knownUntil(reader: StoreReader, cluster: ClusterRow, { epo
   return Math.min(covered?.toMs ?? 0, await derivedUntil(reader, cluster, { epoch, revision, atMs }))
 }
 
-/** Returns the workloads whose health at the point differs from that of their stored transition. */
+/** Returns the workloads whose health has changed since their stored transition, for better or worse. */
 export async function overdueWorkloads(reader: StoreReader, cluster: ClusterRow, point: Point): Promise<OverdueRow[]> {
   const rows = await reader.trackedAt(cluster, point.epoch, point.revision, 'workload', { that: 'haveDeadline' })
   if (rows.length === 0) return []
   const untilMs = await knownUntil(reader, cluster, point)
   return rows.flatMap((row) => {
-    const step = stepAt(row.step, untilMs)
-    const atMs = Math.max(step.atMs, step.healthSinceMs)
-    return step.health === row.step.health ? [] : { ...row, step: { ...step, atMs }, storedHealth: row.step.health }
+    const later = laterSteps(row.step, row.step.insights, untilMs)
+    const atMs = later.at(-1)?.atMs
+    return atMs === undefined
+      ? []
+      : { ...row, step: { ...stepAt(row.step, untilMs), atMs }, steps: [row.step, ...later] }
   })
 }
 
 /** Ends the lane of each overdue workload with that state. */
-export function withOverdue(lanes: readonly StatusLane[], overdue: readonly TrackedRow[]): readonly StatusLane[] {
+export function withOverdue(lanes: readonly StatusLane[], overdue: readonly OverdueRow[]): readonly StatusLane[] {
   if (overdue.length === 0) return lanes
-  const added = overdue.map(({ keyId, kind, namespace, name, step }) => ({
+  const added = overdue.map(({ keyId, kind, namespace, name, steps }) => ({
     keyId,
     kind,
     namespace,
     name: name ?? '',
-    steps: [step],
+    steps: steps.slice(1),
   }))
   return [...groupBy<StatusLane, number>([...lanes, ...added], ({ keyId }) => keyId).values()].flatMap((parts) =>
     parts[0] === undefined ? [] : { ...parts[0], steps: parts.flatMap(({ steps }) => steps) },
@@ -60,7 +64,7 @@ export function withOverdue(lanes: readonly StatusLane[], overdue: readonly Trac
 }
 
 /**
- * Adds a step for each deadline that passed between two stored steps, or after the last one. The steps must have been
+ * Adds a step for each change that time made between two stored steps, or after the last one. The steps must have been
  * read `withEarlierInsights`. `end` has the last insights, and the result of `knownUntil`.
  */
 export function withDeadlineSteps<Step extends DeadlineStep>(
@@ -80,15 +84,26 @@ export function withDeadlineSteps<Step extends DeadlineStep>(
               epoch === end.epoch && fromRevision <= next.revision && next.revision <= toRevision,
           )
         : undefined
-    const untilMs = Math.min(atMs, gap?.beforeMs ?? atMs)
-    const timesMs = insights.flatMap(({ fromMs }) => (fromMs !== null && fromMs < untilMs ? fromMs : []))
-    const shown = [step]
-    for (const dueMs of timesMs.sort((a, b) => a - b)) {
-      const later = stepAt({ ...step, insights }, dueMs)
-      if (later.health !== shown.at(-1)?.health) shown.push({ ...later, atMs: Math.max(step.atMs, dueMs) })
-    }
-    return shown
+    return [step, ...laterSteps(step, insights, Math.min(next === undefined ? atMs : atMs - 1, gap?.beforeMs ?? atMs))]
   })
+}
+
+function laterSteps<Step extends DeadlineStep>(
+  step: Step,
+  insights: readonly StoredInsight[],
+  untilMs: number,
+): Step[] {
+  const timesMs = [
+    ...insights.flatMap(({ fromMs }) => fromMs ?? []),
+    ...healthChangesOf(insights).map(({ atMs }) => atMs),
+  ]
+  const shown = [step]
+  for (const dueMs of timesMs.filter((ms) => ms <= untilMs).sort((a, b) => a - b)) {
+    const atMs = Math.max(step.atMs, dueMs)
+    const [later, last] = [stepAt({ ...step, insights }, atMs), shown.at(-1)]
+    if (later.health !== last?.health || later.healthReason !== last.healthReason) shown.push({ ...later, atMs })
+  }
+  return shown.slice(1)
 }
 
 /**

@@ -1,4 +1,5 @@
 import type { AnswerOf, InputOf } from '../../contract'
+import { needsAttention } from '../../core/cluster/healthRule'
 import { AppError } from '../../core/errors'
 import { durationSince } from '../../core/time/fittedRange'
 import { timeOf } from '../../core/time/instant'
@@ -7,7 +8,13 @@ import { withAddedInsights } from '../../history/workloads/addedInsights'
 import { knownUntil, withDeadlineSteps } from '../../history/workloads/deadlines'
 import { eventsAbout } from '../../history/workloads/events'
 import { type EpochSpan, spanOf, startingAt } from '../../history/workloads/span'
-import type { StoredKeyName, TrackedRow, WorkloadStepRow } from '../../store/interfaces/workloads'
+import {
+  type RolloutRow,
+  type StoredKeyName,
+  stepAt,
+  type TrackedRow,
+  type WorkloadStepRow,
+} from '../../store/interfaces/workloads'
 import type { ClusterRow } from '../../store/store'
 import { descendantsOf, endedBy, textOfKey } from '../../workloads/descendants'
 import { readsState } from '../caveats/reads'
@@ -38,8 +45,11 @@ export async function workload(scope: Scope, input: InputOf<'workload'>): Promis
   const rollouts = rolloutsAsOf(await reader.rollouts(cluster, epoch, [found.keyId], to, 'run'), to)
   const lastRollout = rollouts.at(-1)
   const step = await reader.trackedStep(cluster, epoch, found.keyId, to)
-  const cause = step && (await workloadCauseOf(scope, cluster, requested, { ...found, step }))
-  const timesMs = [lastRollout?.startedMs, cause && step?.healthSinceMs].filter((ms) => ms != null)
+  const knownMs = await knownUntil(reader, cluster, { epoch, revision: to, atMs: requested.toMs })
+  const present = step && stepAt(step, knownMs)
+  const cause = present && (await workloadCauseOf(scope, cluster, requested, { ...found, step: present }))
+  const beganMs = lastRollout && (await beginningOf(scope, cluster, epoch, lastRollout))
+  const timesMs = [beganMs, cause && present?.healthSinceMs].filter((ms) => ms != null)
   const fitted = input.fit === 'true' ? durationSince(timesMs, scope.nowMs) : null
   const span = fitted === null ? requested : await startingAt(scope, cluster, requested, `-${fitted}`)
   const source = { reader, cluster, span }
@@ -50,7 +60,6 @@ export async function workload(scope: Scope, input: InputOf<'workload'>): Promis
     limit: maxSteps + 1,
     withEarlierInsights: true,
   })
-  const knownMs = await knownUntil(reader, cluster, { epoch, revision: to, atMs: span.toMs })
   const end = { epoch, atMs: knownMs, insights: step?.insights ?? [] }
   const steps = withDeadlineSteps(cluster, read.slice(-maxSteps), end)
   const last = steps.at(-1)
@@ -95,6 +104,7 @@ export async function workload(scope: Scope, input: InputOf<'workload'>): Promis
     rollouts: await rolloutItems(scope, cluster, span, found.key, rollouts, isBrief ? briefLimits.rollouts : undefined),
     rolloutsTotal,
     lastRolloutAt: lastRollout === undefined ? null : timeOf(lastRollout.startedMs),
+    ...(beganMs !== undefined && beganMs !== lastRollout?.startedMs && { lastRolloutFollows: timeOf(beganMs) }),
     converge: percentilesOf(convergedBy(rollouts, to)),
     pods: await podLanes(source, isBrief ? { ...descendants, pods: firstPods(descendants.pods, to) } : descendants),
     podsTotal: descendants.podsTotal,
@@ -105,6 +115,13 @@ export async function workload(scope: Scope, input: InputOf<'workload'>): Promis
     services,
     ...(await relatedObjectsOf(source, found, descendants, isBrief ? null : services)),
   }
+}
+
+/** A rollout that answers a problem belongs to it, so a fitted range begins with the problem. */
+async function beginningOf({ reader }: Scope, cluster: ClusterRow, epoch: number, rollout: RolloutRow) {
+  const stored = await reader.trackedStep(cluster, epoch, rollout.keyId, rollout.fromRevision - 1n)
+  const before = stored && stepAt(stored, rollout.startedMs)
+  return before !== null && needsAttention(before.health) ? before.healthSinceMs : rollout.startedMs
 }
 
 /** Rejects with NOT_FOUND if the workload was never recorded in this epoch. */

@@ -72,18 +72,17 @@ export async function workloadSummary(
   }
 }
 
-/** No transition is stored when a run becomes overdue, or while its series remembers a failure. */
+/** No transition is stored when time changes a health, or while a series remembers a failure. */
 async function unstoredDeltas(reader: StoreReader, cluster: ClusterRow, span: EpochSpan, by: 'namespace' | 'kind') {
   const end = { epoch: span.epoch, revision: span.to, atMs: span.toMs }
   const deltas: StateDelta[] = []
-  for (const lane of await lanesWithDeadlines(reader, cluster, span)) {
+  const overdue = (await overdueWorkloads(reader, cluster, end)).map((row) => ({
+    ...row,
+    stored: row.steps.slice(0, 1),
+  }))
+  for (const lane of [...(await lanesWithDeadlines(reader, cluster, span)), ...overdue]) {
     for (const delta of deltasOfLane(lane.steps, lane[by], span.fromMs)) deltas.push(delta)
     for (const delta of deltasOfLane(lane.stored, lane[by], span.fromMs)) deltas.push({ ...delta, count: -delta.count })
-  }
-  for (const row of await overdueWorkloads(reader, cluster, end)) {
-    const state = { label: row[by], status: row.step.status, atMs: Math.max(row.step.atMs, span.fromMs) }
-    deltas.push({ ...state, health: row.step.health, count: 1 })
-    if (row.step.run === null) deltas.push({ ...state, health: row.storedHealth, count: -1 })
   }
   for (const period of rememberedPeriods(await failedRunsUntil(reader, cluster, end), span)) {
     const state = { label: period[by], status: 'Failed', health: 'Degraded' } as const

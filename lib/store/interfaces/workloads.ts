@@ -34,16 +34,29 @@ export interface StoredInsight {
   readonly count: number
   readonly detail: RecordedText
   readonly keyIds: readonly number[]
+  /** Set if it will apply unless something is written before. It then replaces an earlier insight of its kind. */
+  readonly isForecast?: true
+  /** What time alone does to the workload's health, oldest first. The first insight of a row has them for all. */
+  readonly healthChanges?: readonly HealthChange[]
 }
+
+/** A change of health without a write. It has no revision, so it is stored with the insights (ADR 0006). */
+export interface HealthChange extends Omit<StepHealth, 'run'> {
+  readonly atMs: number
+}
+
+export const healthChangesOf = (insights: readonly StoredInsight[]): HealthChange[] =>
+  insights.flatMap(({ healthChanges = [] }) => healthChanges)
 
 /** Whether an insight of this kind, or a failure with this reason, has the message of a health script. */
 export const isFromScript = (reason: string): boolean => reason === 'HealthCheck' || reason === 'HealthCheckFailed'
 
 /** Returns the insights that apply at the given time. */
 export function insightsAt(insights: readonly StoredInsight[], atMs: number): StoredInsight[] {
-  return insights.filter(
-    ({ fromMs, untilMs }) => (fromMs === null || fromMs <= atMs) && (untilMs === null || atMs < untilMs),
-  )
+  const begun = insights.filter(({ fromMs }) => fromMs === null || fromMs <= atMs)
+  const isReplaced = ({ kind }: StoredInsight, index: number) =>
+    begun.some((other, at) => at > index && other.isForecast && other.kind === kind)
+  return begun.filter((one, index) => (one.untilMs === null || atMs < one.untilMs) && !isReplaced(one, index))
 }
 
 /** These only take away the evidence that a workload is healthy. */
@@ -59,6 +72,9 @@ type JudgedStep = StepHealth & Pick<WorkloadStepRow, 'status' | 'insights'>
 
 export const isDeadline = ({ kind }: StoredInsight) => deadlineInsights.includes(kind)
 
+/** Whether `stepAt` needs this insight. */
+export const isTimed = (one: StoredInsight) => isDeadline(one) || one.isForecast || one.healthChanges !== undefined
+
 /** Returns the current insight whose deadline decides the health of a workload in this state, with that health. */
 export function passedDeadline(
   { health, status }: Pick<JudgedStep, 'health' | 'status'>,
@@ -73,14 +89,28 @@ export function passedDeadline(
 }
 
 /** Returns a stored state as it is at a later time, if nothing has been written by then. */
-export function stepAt<Step extends JudgedStep>(step: Step, atMs: number): Step {
-  if (!step.insights.some(isDeadline)) return step
-  const insights = step.insights.filter((insight) => !isDeadline(insight) || (insight.fromMs ?? atMs) <= atMs)
+export function stepAt<Step extends JudgedStep>(stored: Step, atMs: number): Step {
+  if (!stored.insights.some(isTimed)) return stored
+  const insights = stored.insights.filter((one) => !(one.isForecast || isDeadline(one)) || (one.fromMs ?? atMs) <= atMs)
+  const change = healthChangesOf(stored.insights).findLast((one) => one.atMs <= atMs)
+  const { health, healthReason, healthSinceMs: sinceMs } = change ?? stored
+  const step = { ...stored, health, healthReason, healthSinceMs: sinceMs }
   const passed = passedDeadline(step, insights)
   if (passed === undefined) return { ...step, insights }
   const dueMs = passed.fromMs ?? atMs
   const healthSinceMs = isTroubled(step, dueMs - 1) ? step.healthSinceMs : Math.max(dueMs, step.healthSinceMs)
   return { ...step, insights, health: passed.health, healthReason: passed.kind, healthSinceMs }
+}
+
+/** Returns a step for each change of health in `insights` after a stored step and up to `untilMs`. */
+export function changedSteps<Step extends StatusStepRow>(
+  step: Step,
+  insights: readonly StoredInsight[],
+  untilMs: number,
+): Step[] {
+  return healthChangesOf(insights)
+    .filter(({ atMs }) => step.atMs < atMs && atMs <= untilMs)
+    .map((change) => ({ ...step, ...change }))
 }
 
 /** The object's Pod counts. For a Service, `current` counts all endpoints and `ready` counts the ready endpoints. */
@@ -260,6 +290,8 @@ export interface DerivationResumeState {
   readonly tracked: readonly TrackedResumeState[]
   /** The links from owners to owned objects that have not ended. */
   readonly owned: readonly OwnedRow[]
+  /** The time of the newest derived change. */
+  readonly atMs: number
 }
 
 export interface DerivedBatch {
@@ -340,7 +372,7 @@ export interface WorkloadWriter {
     skipsValue: (version: Pick<ObjectRow, 'keyId' | 'revision'>) => boolean,
   ): AsyncIterable<readonly ObjectRow[]>
   checkpointPage(cluster: ClusterRef, page: number): Promise<Uint8Array | null>
-  /** About `limit` versions in (after, through], as complete revisions. Also returns the last revision covered. */
+  /** About `limit` versions in (after, through], as complete revisions. Also returns the last revision covered, and its time. */
   objectChanges(
     cluster: ClusterRef,
     epoch: number,
@@ -348,7 +380,7 @@ export interface WorkloadWriter {
     filter: ObjectFilter,
     limit: number,
     known?: KnownValues,
-  ): Promise<{ rows: ObjectRow[]; through: bigint }>
+  ): Promise<{ rows: ObjectRow[]; through: bigint; throughMs: number }>
   writeDerived(batch: DerivedBatch): Promise<void>
   addProvisional(batch: ProvisionalBatch): Promise<void>
   /** Deletes the state derived from revisions after `to.through`, so that it is derived again with late changes. */
@@ -544,15 +576,19 @@ export interface WorkloadReader {
   ): Promise<(StoredKeyName & { readonly kind: string; readonly group: string }) | null>
   /**
    * The transition in effect at `from` and the later ones up to `to`, oldest first. `limit` drops the oldest. They have no
-   * insights, except that `withEarlierInsights` gives each those of the revision before it.
+   * insights, except that `withEarlierInsights` gives each those of the revision before it. `withHealthChanges` adds a
+   * step for each change of health between two transitions, with the revision of the first.
    */
   workloadSteps(
     cluster: ClusterRef,
     epoch: number,
     keyId: number,
-    range: { from: bigint; to: bigint; limit: number; withEarlierInsights?: boolean },
+    range: { from: bigint; to: bigint; limit: number; withEarlierInsights?: boolean; withHealthChanges?: boolean },
   ): Promise<WorkloadStepRow[]>
-  /** The status changes of the objects that needed attention or were unreadable at some time in the range. */
+  /**
+   * The status changes of the objects that needed attention or were unreadable at some time in the range. They include
+   * the changes of health between two transitions, but no deadlines and nothing after the last transition.
+   */
   troubledLanes(
     cluster: ClusterRef,
     epoch: number,
@@ -560,7 +596,7 @@ export interface WorkloadReader {
     /** `withoutBriefRuns` leaves out the runs that neither failed nor lasted long enough to be overdue. */
     range: { from: bigint; to: bigint; withoutBriefRuns?: boolean },
   ): Promise<StatusLane[]>
-  /** The status changes of the workloads that passed a deadline between two transitions of the range. */
+  /** The status changes of the workloads whose health changed with time between two transitions of the range. */
   deadlineLanes(cluster: ClusterRef, epoch: number, range: { from: bigint; to: bigint }): Promise<DeadlineLane[]>
   /** The failures of the runs that existed in the range, in no particular order. */
   failedRuns(

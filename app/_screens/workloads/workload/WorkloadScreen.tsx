@@ -91,12 +91,14 @@ export function WorkloadScreen({ cluster, parts }: ScreenProps) {
   )
 }
 
-/** Returns a default range that includes the newest rollout and the current problem. Returns null for an archive. */
+/** Returns a default range that includes the newest rollout, and the problem before or after it. Null for an archive. */
 function useSinceRollout(cluster: string, workload: WorkloadResponse | undefined): string | null {
   const { nowMs } = useRange()
   const isArchive = useCluster(cluster).data?.state === 'archived'
   const problemAt = workload?.cause ? workload.current?.healthSince : null
-  const timesMs = [workload?.lastRolloutAt, problemAt].filter((time) => time != null).map(Date.parse)
+  const timesMs = [workload?.lastRolloutAt, workload?.lastRolloutFollows, problemAt]
+    .filter((time) => time != null)
+    .map(Date.parse)
   return isArchive ? null : durationSince(timesMs, nowMs)
 }
 

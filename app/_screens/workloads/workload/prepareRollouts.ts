@@ -43,10 +43,12 @@ export function compareWithUsual({
   ratio,
   usualMs,
   outcome,
-}: Pick<Rollout, 'ratio' | 'usualMs' | 'outcome'>): string | null {
+  cause,
+}: Pick<Rollout, 'ratio' | 'usualMs' | 'outcome' | 'cause'>): string | null {
   if (usualMs === null || ratio === null) return null
-  const usual = formatDuration(usualMs)
-  if (outcome !== 'converged' && outcome !== 'in-progress' && ratio < 1) return `usually ${usual}`
+  // Scaling is compared only with scaling, which does not count among the completed rollouts.
+  const usual = `${formatDuration(usualMs)}${cause === 'scale' ? ' for scaling' : ''}`
+  if (outcome !== 'converged' && outcome !== 'in-progress' && ratio < 1.5) return `usually ${usual}`
   if (ratio >= 1.5) return `${formatNumber(Number(ratio.toPrecision(2)))} times the usual ${usual}`
   if (ratio <= 0.67) return `faster than the usual ${usual}`
   return `as usual, ${usual}`

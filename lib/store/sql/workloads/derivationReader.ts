@@ -71,6 +71,10 @@ export function createDerivationReader(parts: {
   /** A corrupt value is treated as unreadable, so that it does not block the others. Verification reports it. */
   const readable = (valueId: number) => values.readUnlessCorrupt(valueId)?.raw ?? null
 
+  const newestMs = statements
+    .select(int('at_ms'))
+    .from('change WHERE epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1')
+
   const newestSteps = statements
     .select(stepColumns(labels))
     .from('workload_step AS s WHERE s.key_id = ? AND s.epoch_id = ? ORDER BY s.revision DESC LIMIT ?')
@@ -274,12 +278,9 @@ export function createDerivationReader(parts: {
            JOIN label AS kind ON kind.id = w.kind_id JOIN label AS grp ON grp.id = w.group_id
            WHERE w.epoch_id = ? AND w.ended_revision IS NULL`)
         .all(epochId)
-      const newestMs = statements
-        .select(int('at_ms'))
-        .from(`change WHERE epoch_id = ? AND revision <= (SELECT through FROM derivation WHERE epoch_id = ?)
-           ORDER BY revision DESC LIMIT 1`)
-        .get(epochId, epochId)
-      const sinceMs = (newestMs ?? 0) - recentMs
+      const through = statements.select(int64('through')).from('derivation WHERE epoch_id = ?').get(epochId)
+      const atMs = newestMs.get(epochId, through ?? 0n) ?? 0
+      const sinceMs = atMs - recentMs
       const newestInsights = statements
         .select({ insights: insightsColumn, revision: int64 })
         .from('workload_insight WHERE key_id = ? AND epoch_id = ? ORDER BY revision DESC LIMIT 1')
@@ -308,7 +309,7 @@ export function createDerivationReader(parts: {
         .select(ownedColumns(labels))
         .from('owned_object WHERE epoch_id = ? AND to_revision IS NULL')
         .all(epochId)
-      return { tracked, owned }
+      return { tracked, owned, atMs }
     },
 
     checkpointPage: async (cluster, page) =>
@@ -356,7 +357,8 @@ export function createDerivationReader(parts: {
         rows =
           complete.length > 0 ? complete : select.all(epochId, after, cut, all, withHeartbeats, Number.MAX_SAFE_INTEGER)
       }
-      return { rows: objectsOf(rows, known), through: reached }
+      const throughMs = last?.revision === reached ? last.atMs : (newestMs.get(epochId, reached) ?? 0)
+      return { rows: objectsOf(rows, known), through: reached, throughMs }
     },
   }
 }

@@ -10,7 +10,7 @@ import type {
   TrackedRole,
   WorkloadReader,
 } from '../../interfaces/workloads'
-import { isDeadline } from '../../interfaces/workloads'
+import { changedSteps, healthChangesOf, isTimed } from '../../interfaces/workloads'
 import type { ClusterRef } from '../../store'
 import type { ReadParts } from '../changes/changeColumns'
 import { code, flag, int, mapped, ofTable, type RowOf, type RowShape } from '../engine/columns'
@@ -19,6 +19,7 @@ import { failedRunsOf, type RunStep } from './failedRuns'
 import type { WorkloadCaches } from './keptRows'
 import {
   hasDeadlineSql,
+  hasHealthChangesSql,
   healthColumns,
   healthSinceSql,
   healthSql,
@@ -54,11 +55,15 @@ const isBriefRun = `(s.run IS NOT NULL AND NOT ${isDegradedSql} AND coalesce((SE
   WHERE n.key_id = s.key_id AND n.epoch_id = s.epoch_id AND n.revision > s.revision AND n.revision <= span.last
   ORDER BY n.revision LIMIT 1) < s.at_ms - s.health_since + ${earliestOverdueMs}, false))`
 
-/** Whether the object `w` had a deadline at some time in the range. */
-const hasDeadlineInRange = `(SELECT 1 FROM workload_insight AS i
+/** Whether the insights of the object `w` met a condition at some time in the range. */
+const hadInsights = (condition: string) => `(SELECT 1 FROM workload_insight AS i
   WHERE i.key_id = w.key_id AND i.epoch_id = w.epoch_id AND i.revision <= span.last AND i.revision >= coalesce(
     (SELECT revision FROM workload_insight WHERE key_id = w.key_id AND epoch_id = w.epoch_id AND revision <= span.first
-     ORDER BY revision DESC LIMIT 1), 0) AND ${hasDeadlineSql} LIMIT 1) = 1`
+     ORDER BY revision DESC LIMIT 1), 0) AND ${condition} LIMIT 1) = 1`
+
+/** Whether the health changed with time before the transition `s`, which then need not differ from the previous one. */
+const followsHealthChange = `coalesce((SELECT ${hasHealthChangesSql} FROM workload_insight
+  WHERE key_id = s.key_id AND epoch_id = s.epoch_id AND revision < s.revision ORDER BY revision DESC LIMIT 1), false)`
 
 /** A lane has a transition wherever one of these changes. */
 const laneFields = ['s.status', healthSql, 'coalesce(s.run, -1)']
@@ -109,6 +114,8 @@ export function createRangeReader(
     ...healthColumns(labels),
   }
 
+  const earlierInsights = insightsAt('s.key_id', 's.epoch_id', 's.revision - 1')
+
   /** Runs a query for each batch of the objects `w` that existed in the range `span`. `rest` can refer to both. */
   async function scan<S extends RowShape>(
     { epochId, role, from: wantedFrom, to, keyIds }: ScannedRange,
@@ -145,31 +152,40 @@ export function createRangeReader(
 
   return {
     async troubledLanes(cluster, epoch, role, range) {
-      const columns = { ...laneColumns, step: laneStep }
       const troubled = `(${needsAttentionSql} OR s.status = ${codeOf(stepStatusCodes, 'Unknown')})`
-      const rest = `AND (SELECT 1 FROM workload_step AS s WHERE ${inRange} AND ${troubled}
-          ${range.withoutBriefRuns ? `AND NOT ${isBriefRun}` : ''} LIMIT 1) = 1
-        AND ${differsIn(...laneFields)}
+      const wasTroubled = `(SELECT 1 FROM workload_step AS s WHERE ${inRange} AND (
+        ${troubled} ${range.withoutBriefRuns ? `AND NOT ${isBriefRun}` : ''}
+        OR s.revision > span.first AND ${followsHealthChange}) LIMIT 1) = 1`
+      const columns = { ...laneColumns, step: laneStep, earlierInsights }
+      const rest = `AND ${wasTroubled} AND (${differsIn(...laneFields)} OR ${followsHealthChange})
         ORDER BY w.key_id, s.revision`
       const lanes: GrowingLane<StatusStepRow>[] = []
       const at = { epochId: epochIdOf(cluster, epoch), role, ...range }
-      await scan(at, columns, { joins: `${withKey} ${withSteps}`, rest }, (row) => addToLanes(lanes, row))
+      await scan(at, columns, { joins: `${withKey} ${withSteps}`, rest }, (row) => {
+        const { keyId, steps = [] } = lanes.at(-1) ?? {}
+        const previous = keyId === row.keyId ? steps.at(-1) : undefined
+        if (previous !== undefined) steps.push(...changedSteps(previous, row.earlierInsights, row.step.atMs))
+        addToLanes(lanes, row)
+      })
       return lanes
     },
 
     async deadlineLanes(cluster, epoch, range) {
-      const insights = mapped(insightsAt('s.key_id', 's.epoch_id', 's.revision - 1'), (all) =>
-        all.filter(isDeadline).map((one) => ({ ...one, detail: '', keyIds: [] })),
+      const insights = mapped(earlierInsights, (all) =>
+        all.filter(isTimed).map((one) => ({ ...one, detail: '', keyIds: [] })),
       )
       const columns = { ...laneColumns, step: { ...laneStep, revision: stepColumns(labels).revision, insights } }
       // An overdue period restarts the time of every health except Progressing.
-      const rest = `AND ${hasDeadlineInRange}
-        AND (${healthSql} = ${codeOf(healthCodes, 'Progressing')} OR ${differsIn(...laneFields, healthSinceSql)})
+      const rest = `AND ${hadInsights(hasDeadlineSql)}
+        AND (${healthSql} = ${codeOf(healthCodes, 'Progressing')} OR ${differsIn(...laneFields, healthSinceSql)}
+          OR ${followsHealthChange})
         ORDER BY w.key_id, s.revision`
       const lanes: GrowingLane<DeadlineStep>[] = []
       const at = { epochId: epochIdOf(cluster, epoch), role: 'workload', ...range } as const
       await scan(at, columns, { joins: `${withKey} ${withSteps}`, rest }, (row) => addToLanes(lanes, row))
-      const isLate = ({ insights, atMs }: DeadlineStep) => insights.some(({ fromMs }) => (fromMs ?? atMs) < atMs)
+      const isLate = ({ insights, atMs }: DeadlineStep) =>
+        insights.some(({ fromMs }) => (fromMs ?? atMs) < atMs) ||
+        healthChangesOf(insights).some((one) => one.atMs < atMs)
       return lanes.filter(({ steps }) => steps.slice(1).some(isLate))
     },
 

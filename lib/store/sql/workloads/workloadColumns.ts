@@ -43,8 +43,10 @@ export const insightsAt = (keyId: string, epochId: string, revision: string) =>
     insightsOfText,
   )
 
-/** Whether the column `insights` has a deadline. Its text has a list for each insight, which starts with the code. */
-export const hasDeadlineSql = `(${deadlineInsights.map((kind) => `insights LIKE '%[${codeOf(insightCodes, kind)},%'`).join(' OR ')})`
+export const hasHealthChangesSql = `insights LIKE '%"healthChanges":%'`
+
+/** Whether time can change the health in the column `insights`. Its text has a list per insight, which starts with the code. */
+export const hasDeadlineSql = `(${hasHealthChangesSql} OR ${deadlineInsights.map((kind) => `insights LIKE '%[${codeOf(insightCodes, kind)},%'`).join(' OR ')})`
 
 /** Older rows have no health, so it is mapped from the status. Rows of pruned history cannot be derived again. */
 export const healthSql = 'coalesce(s.health, CASE WHEN s.status = 3 THEN 1 WHEN s.status > 3 THEN 4 ELSE s.status END)'
@@ -55,8 +57,8 @@ export const isDegradedSql = `${healthSql} = ${codeOf(healthCodes, 'Degraded')}`
 const isPassedSql = (start: string) => `instr(i.insights, '${start}') > 0 AND
   substr(i.insights, CAST(instr(i.insights, '${start}') AS INTEGER) + ${start.length}, 13) <= CAST(s.at_ms AS TEXT)`
 
-/** Whether the step `s` ends a failure that began at a deadline, and so has no step of its own. */
-const endsOverdueSql = `(SELECT ${failureDeadlines.map((kind) => isPassedSql(`[${codeOf(insightCodes, kind)},`)).join(' OR ')}
+/** Whether the step `s` ends a failure that began without a write, and so has no step of its own. */
+const endsOverdueSql = `(SELECT i.insights LIKE '%"health":"Degraded"%' OR ${failureDeadlines.map((kind) => isPassedSql(`[${codeOf(insightCodes, kind)},`)).join(' OR ')}
   FROM workload_insight AS i WHERE i.key_id = s.key_id AND i.epoch_id = s.epoch_id AND i.revision < s.revision
   ORDER BY i.revision DESC LIMIT 1)`
 
@@ -118,7 +120,9 @@ export const stepColumns = (labels: LabelReader, insights = noInsights) =>
     insights,
   })
 
-/** Encodes insights as `[[code, fromMs, untilMs, count, detail, ...keyIds], …]`, or null if there are none. */
+type Timing = Pick<StoredInsight, 'isForecast' | 'healthChanges'>
+
+/** Encodes insights as `[[code, fromMs, untilMs, count, detail, ...keyIds, timing?], …]`, or null if there are none. */
 export function textOfInsights(insights: readonly StoredInsight[]): string | null {
   if (insights.length === 0) return null
   return JSON.stringify(
@@ -129,6 +133,9 @@ export function textOfInsights(insights: readonly StoredInsight[]): string | nul
       one.count,
       one.detail,
       ...one.keyIds,
+      ...(one.isForecast || one.healthChanges
+        ? [{ isForecast: one.isForecast, healthChanges: one.healthChanges }]
+        : []),
     ]),
   )
 }
@@ -136,14 +143,15 @@ export function textOfInsights(insights: readonly StoredInsight[]): string | nul
 export function insightsOfText(text: string | null): readonly StoredInsight[] {
   if (text === null) return none
   // The cast is safe, because only textOfInsights writes this JSON.
-  const stored = JSON.parse(text) as [number, number, number, number, string, ...number[]][]
-  return stored.map(([code, fromMs, untilMs, count, detail, ...keyIds]) => ({
+  const stored = JSON.parse(text) as [number, number, number, number, string, ...(number | Timing)[]][]
+  return stored.map(([code, fromMs, untilMs, count, detail, ...rest]) => ({
     kind: fromCode(insightCodes, code),
     fromMs: fromMs || null,
     untilMs: untilMs || null,
     count,
     detail,
-    keyIds,
+    keyIds: rest.filter((one) => typeof one === 'number'),
+    ...rest.find((one) => typeof one === 'object'),
   }))
 }
 

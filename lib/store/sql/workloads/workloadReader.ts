@@ -1,6 +1,13 @@
 import { minBigInt } from '@/lib/core/int64'
 import { causeCodes, codeOf, OP_DELETE, opCodes, stepStatusCodes } from '../../codes'
-import type { ObjectRow, OwnedRow, WorkloadIdentity, WorkloadReader } from '../../interfaces/workloads'
+import {
+  changedSteps,
+  type ObjectRow,
+  type OwnedRow,
+  type WorkloadIdentity,
+  type WorkloadReader,
+  type WorkloadStepRow,
+} from '../../interfaces/workloads'
 import type { ClusterRef } from '../../store'
 import type { ReadParts } from '../changes/changeColumns'
 import { existingKeys } from '../changes/existingKeys'
@@ -126,12 +133,15 @@ export function createWorkloadReader(parts: ReadParts): WorkloadReader {
       const withInsights = statements
         .select(stepColumns(labels, insightsAt('s.key_id', 's.epoch_id', 's.revision - 1')))
         .from(source)
-      const found = statements.each(calls, ([cluster, epoch, keyId, { from, to, limit, withEarlierInsights }]) => {
-        const select = withEarlierInsights ? withInsights : plain
+      const found = statements.each(calls, ([cluster, epoch, keyId, { from, to, limit, ...wanted }]) => {
+        const select = wanted.withEarlierInsights || wanted.withHealthChanges ? withInsights : plain
         const epochId = epochIdOf(cluster, epoch)
         return [select, keyId, epochId, to, keyId, epochId, minBigInt(from, to), limit]
       })
-      return (at) => (found[at] ?? []).toReversed()
+      return (at) => {
+        const steps = (found[at] ?? []).toReversed()
+        return calls[at]?.[3].withHealthChanges ? withHealthChanges(steps) : steps
+      }
     }),
 
     async rollouts(cluster, epoch, keyIds, through, without) {
@@ -222,6 +232,14 @@ export function createWorkloadReader(parts: ReadParts): WorkloadReader {
       return new Map(found.map((one) => [one.keyId, one]))
     },
   }
+}
+
+/** Replaces the earlier insights of each transition with the steps that they had. */
+function withHealthChanges(steps: readonly WorkloadStepRow[]): WorkloadStepRow[] {
+  return steps.flatMap((stored, index) => {
+    const [step, next] = [{ ...stored, insights: [] }, steps[index + 1]]
+    return next === undefined ? step : [step, ...changedSteps(step, next.insights, next.atMs)]
+  })
 }
 
 /** The transitions `s` from the one in effect at `from` up to `to`. Binds: key, epoch, to, key, epoch, from. */

@@ -235,6 +235,8 @@ describe('rollout duration', () => {
     [done(20_000, 0.4), 'faster than the usual 48 s'],
     [rollout('9', { ratio: null, usualMs: null }), null],
     [rollout('9', { ratio: 0.5, outcome: 'superseded' }), 'usually 48 s'],
+    [rollout('9', { ratio: 1.3, outcome: 'superseded' }), 'usually 48 s'],
+    [{ ...done(52_000, 1.08), cause: 'scale' }, 'as usual, 48 s for scaling'],
   ] as const)('describes the duration relative to the usual one', (one, text) => {
     expect(compareWithUsual(one)).toBe(text)
   })
