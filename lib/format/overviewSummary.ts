@@ -24,6 +24,8 @@ export interface ClusterFacts {
   /** The firing alerts that are neither silenced nor inhibited. */
   readonly alerts: readonly Pick<Alert, 'severity' | 'rule'>[] | null | undefined
   readonly incidents?: readonly Pick<Incident, 'severity' | 'title'>[] | null | undefined
+  /** The open incidents of Kubernetes objects. */
+  readonly problems?: readonly Pick<Incident, 'severity' | 'title'>[] | undefined
 }
 
 interface Reason {
@@ -54,7 +56,10 @@ export function attentionReasons(cluster: Cluster, facts: ClusterFacts, nowMs: n
       text: `had ${unplanned.length === 1 ? 'an unplanned leader change' : `${unplanned.length} unplanned leader changes in an hour, the last`} at ${formatTimestamp(Date.parse(last.at), nowMs)}`,
     })
   const degraded = facts.workloads?.healthCounts.Degraded ?? 0
-  if (degraded > 0) reasons.push({ tone: 'critical', text: `has ${plural(degraded, 'degraded workload')}` })
+  const open = facts.problems ?? []
+  const tone = highestSeverity(open) === 'critical' ? 'critical' : 'warn'
+  if (open.length > 0) reasons.push({ tone, text: `has ${plural(open.length, 'open Kubernetes problem')}` })
+  else if (degraded > 0) reasons.push({ tone: 'critical', text: `has ${plural(degraded, 'degraded workload')}` })
   const alert = alertReason(facts.alerts ?? [])
   return alert === null ? reasons : [...reasons, alert]
 }
@@ -116,21 +121,18 @@ function healthSummary(
     .filter(({ reasons }) => reasons.length > 0)
   if (affected.length === 0) {
     const isKnown = clusters.every(({ name }) => {
-      const { leaderChanges, workloads, alerts } = factsOf(name)
-      return leaderChanges !== undefined && workloads !== undefined && alerts !== undefined
+      const { leaderChanges, workloads, alerts, problems } = factsOf(name)
+      return [leaderChanges, workloads, alerts, problems].every((one) => one !== undefined)
     })
     const healthy = healthySummary(clusters, nowMs)
-    // While data is still loading, the tone is `unknown` instead of `ok`.
-    return isKnown ? healthy : { ...healthy, tone: 'unknown' }
+    if (isKnown || healthy.tone === 'unknown') return healthy
+    const subject = clusters.length === 1 ? clusters[0]?.name : `${clusters.length} clusters`
+    return { tone: 'unknown', sentence: `The health of ${subject} is not known yet`, reasons: '' }
   }
   const critical = affected.some(({ reasons }) => reasons.some((reason) => reason.tone === 'critical'))
-  // The summary names only the most severely affected clusters. The cluster list shows the others.
-  const named = affected
-    .toSorted((a, b) => severityRank(b.reasons) - severityRank(a.reasons))
-    .slice(0, maxNamedClusters)
-  const sentences = named.map(({ cluster, reasons }) => `${cluster.name} ${joinClauses(reasons.map((r) => r.text))}.`)
-  const others = affected.length - named.length
-  if (others > 0) sentences.push(`${plural(others, 'other cluster')} too.`)
+  // The headline has one line, so it names only the worst reason. The lanes and the list show the others.
+  const all = affected.flatMap(({ cluster, reasons }) => reasons.map((reason) => ({ ...reason, name: cluster.name })))
+  const worst = all.find(({ tone }) => tone === 'critical') ?? all[0]
   const [only] = clusters
   return {
     tone: critical ? 'critical' : 'warn',
@@ -138,12 +140,9 @@ function healthSummary(
       clusters.length === 1 && only !== undefined
         ? `${only.name} needs attention`
         : `${affected.length} of ${clusters.length} clusters ${affected.length === 1 ? 'needs' : 'need'} attention`,
-    reasons: sentences.join(' '),
+    reasons: worst === undefined ? '' : `${worst.name} ${worst.text}.`,
   }
 }
-
-const maxNamedClusters = 4
-const severityRank = (reasons: readonly Reason[]) => (reasons.some(({ tone }) => tone === 'critical') ? 1 : 0)
 
 function healthySummary(clusters: readonly Cluster[], nowMs: number): HeadlineText {
   const [only] = clusters
@@ -157,14 +156,8 @@ function healthySummary(clusters: readonly Cluster[], nowMs: number): HeadlineTe
   return {
     tone: 'ok',
     sentence: `${unknown.length === 0 ? 'All' : `${clusters.length - unknown.length} of`} ${clusters.length} clusters are healthy`,
-    reasons: unknown.length === 0 ? '' : `The health of ${joinClauses(unknown.map((one) => one.name))} is unknown.`,
+    reasons: unknown.length === 0 ? '' : `The health of ${listText(unknown.map((one) => one.name))} is unknown.`,
   }
-}
-
-/** Joins clauses: "tolerates no further failure, has 7 degraded workloads and 3 critical alerts". */
-function joinClauses(parts: readonly string[]): string {
-  const clauses = parts.map((part, i) => (parts[i - 1]?.startsWith('has ') ? part.replace(/^has /, '') : part))
-  return listText(clauses)
 }
 
 /** A cluster's `error` until its collector first reports. */

@@ -33,10 +33,16 @@ export function countTexts(lanes: readonly SummaryLane[]): string[] {
   })
 }
 
-export const quietText = 'No incident, alert, deploy or change by a person was recorded'
+/** Says what an empty range means. */
+export function quietText(lanes: readonly SummaryLane[]): string {
+  if (!lanes.some(({ isRecorded }) => isRecorded)) return 'Nothing was recorded in this range'
+  return lanes.some(({ unanalyzed }) => unanalyzed.length > 0)
+    ? 'Nothing was found, but part of this range is not analyzed for Kubernetes problems'
+    : 'No incident, alert, deploy or change by a person was recorded'
+}
 
 export const totalsText = ({ lanes }: { readonly lanes: readonly SummaryLane[] }): string =>
-  lanes.length === 0 ? 'No cluster is being recorded' : countTexts(lanes).join(', ') || quietText
+  lanes.length === 0 ? 'No cluster is being recorded' : countTexts(lanes).join(', ') || quietText(lanes)
 
 /** Returns "Still firing: A. Also fired: B", or an empty text. */
 export function alertsText({ alerts }: Pick<SummaryEvent, 'alerts'>): string {

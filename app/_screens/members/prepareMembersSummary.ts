@@ -68,7 +68,7 @@ export function alarmMessages({ alarms }: SteadyCluster, members: readonly Membe
  * Returns when the current leader was elected, or null if that was not observed. Falls back to the recorded leader
  * changes for an election before the collector started. They must include the newest one.
  */
-export function leaderSince(cluster: SteadyCluster, changes: readonly LeaderChange[]): string | null {
+export function leaderSince(cluster: SteadyCluster, changes: readonly Omit<LeaderChange, 'causes'>[]): string | null {
   const { leader, raftTerm } = cluster
   if (leader === null || leader.since !== null) return leader?.since ?? null
   // A restore resets the term, so an earlier epoch can have another election with the same term and leader.

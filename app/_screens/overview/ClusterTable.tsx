@@ -17,6 +17,7 @@ import { labelCaptions } from '@/lib/core/cluster/clusterLabels'
 import { clusterHealth, detailWithMemberCount } from '@/lib/format/clusterHealth'
 import { formatRecordingStatus, quotaStatus, workloadsStatus } from '@/lib/format/clusterStatus'
 import { highestSeverity, severityTone } from '@/lib/format/severity'
+import { leaderSince } from '../members/prepareMembersSummary'
 import { groupClusters } from './clusterLabels'
 import { newestRate } from './newestRate'
 import type { OverviewFacts } from './useClusterFacts'
@@ -73,6 +74,7 @@ function ClusterRow({ cluster, facts }: { cluster: Cluster; facts: OverviewFacts
   const gaps = useMemo(() => historyGaps(cluster, outer), [cluster, outer])
   const recordingGaps = gaps.filter((gap) => gap.kind !== 'before')
   const recordingStatus = formatRecordingStatus(cluster, recordingGaps)
+  const since = leaderSince(cluster, facts.lastLeaderChange ? [facts.lastLeaderChange] : [])
   const isNotRecording = cluster.state === 'stopped' || cluster.state === 'reconnecting'
   return (
     <tr>
@@ -101,9 +103,7 @@ function ClusterRow({ cluster, facts }: { cluster: Cluster; facts: OverviewFacts
               {cluster.leader.name}
             </span>
             <small suppressHydrationWarning>
-              {cluster.leader.since === null
-                ? 'since unknown'
-                : formatSpan(Math.max(0, nowMs - Date.parse(cluster.leader.since)))}
+              {since === null ? 'since unknown' : formatSpan(Math.max(0, nowMs - Date.parse(since)))}
               {cluster.raftTerm === null ? '' : `, term ${cluster.raftTerm}`}
             </small>
           </>

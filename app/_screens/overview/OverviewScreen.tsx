@@ -14,7 +14,6 @@ import { EmptyState, queryState } from '@/app/_ui/States'
 import type { Cluster } from '@/lib/contract'
 import { defaultRangeMs } from '@/lib/core/time/fittedRange'
 import { attentionReasons, overviewSummary } from '@/lib/format/overviewSummary'
-import { countTexts } from '@/lib/format/summary'
 import { ClusterBar } from './ClusterBar'
 import { ClusterTable } from './ClusterTable'
 import { withLabels } from './clusterLabels'
@@ -64,17 +63,12 @@ export function OverviewScreen() {
     )
   }
   const { tone, sentence, reasons } = overviewSummary(labelled, factsOf, nowMs)
-  const totals = countTexts(summary.data?.lanes ?? []).join(', ')
   const demo = clusters.find((cluster) => cluster.demo)
   const fullest = fullestOf(clusters)
   return (
     <>
       {demo !== undefined && <DemoBanner cluster={demo.name} />}
-      <Headline
-        tone={tone}
-        sentence={sentence}
-        reasons={[reasons, totals && `In this range: ${totals}.`].filter(Boolean).join(' ') || undefined}
-      />
+      <Headline tone={tone} sentence={sentence} reasons={reasons || undefined} isOneLine />
       <ClusterBar clusters={query.data ?? []} attentionCount={needingAttention.length} />
       {clusters.length > 0 && (
         <SummaryPanel

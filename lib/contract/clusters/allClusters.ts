@@ -34,6 +34,14 @@ export const overviewQuery = z.object({
 export const overviewItem = z.object({
   cluster: clusterName,
   incidents: z.array(incident).nullable().optional().describe('Open incidents, most severe first.'),
+  problems: z
+    .array(incident.pick({ id: true, severity: true, title: true }))
+    .optional()
+    .describe('Open incidents of Kubernetes objects. Absent while the present is not analyzed.'),
+  lastLeaderChange: leaderChange
+    .omit({ causes: true })
+    .optional()
+    .describe('The newest leader change, whatever its age.'),
   leaderChanges: z
     .array(leaderChange.omit({ causes: true }))
     .nullable()

@@ -73,6 +73,7 @@ export const summaryLane = z.object({
   deploys: z
     .array(z.tuple([z.number(), z.number().int()]))
     .describe('The other deploys, as a time in milliseconds and the number of those around it.'),
+  isRecorded: z.boolean().describe('False if no time of the range is recorded.'),
   unrecorded: z.array(z.object({ from: time, to: time })),
   unanalyzed: z
     .array(z.object({ from: time, to: time }))

@@ -36,18 +36,18 @@ const archivedEveryMs = 600_000
 /** Records incidents until the signal aborts. etcd has its own loop, so that a slow search of objects cannot delay a page. */
 export async function runRecorders(options: Options): Promise<void> {
   const { reader, store } = options
-  const errors = new Map<string, string | null>()
-  const run = (what: string, create: (cluster: ClusterRef) => Recorder) =>
-    runLoop(what, create, {
+  let ofProblems: string | null = null
+  await Promise.all([
+    runLoop('incidents', (cluster) => new IncidentRecorder(reader, store, cluster), {
+      ...options,
+      onCycle: (error) => options.onCycle(error ?? ofProblems),
+    }),
+    runLoop('Kubernetes problems', (cluster) => new ProblemRecorder(reader, store, cluster), {
       ...options,
       onCycle(error) {
-        errors.set(what, error)
-        options.onCycle(errors.values().find((one) => one !== null) ?? null)
+        ofProblems = error
       },
-    })
-  await Promise.all([
-    run('incidents', (cluster) => new IncidentRecorder(reader, store, cluster)),
-    run('Kubernetes problems', (cluster) => new ProblemRecorder(reader, store, cluster)),
+    }),
   ])
 }
 

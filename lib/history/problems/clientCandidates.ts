@@ -1,5 +1,6 @@
 import { shortUser } from '../../format/author'
 import type { AuditRequest } from '../../store/interfaces/audit'
+import { denialWindowMs } from '../../store/interfaces/problems'
 import { explainDenial } from '../explain/explainAt'
 import type { CandidateSource, ProblemCandidate } from './candidate'
 
@@ -8,12 +9,12 @@ import type { CandidateSource, ProblemCandidate } from './candidate'
  * recorded change caused it. Users who may not see that change are not shown the problem.
  */
 
-const windowMs = 5 * 60_000
 const minDenials = 3
 const maxRequests = 2_000
+const rbacResources = ['roles', 'rolebindings', 'clusterroles', 'clusterrolebindings']
 
 export const clientCandidates: CandidateSource = async ({ scope, cluster, point }) => {
-  const range = { fromMs: point.atMs - windowMs, toMs: point.atMs + 1, limit: maxRequests, before: null }
+  const range = { fromMs: point.atMs - denialWindowMs, toMs: point.atMs + 1, limit: maxRequests, before: null }
   const byClient = new Map<string, AuditRequest[]>()
   for (const { request } of await scope.reader.notableRequests(cluster, { kind: 'refused', ...range })) {
     if (request.denial !== 'Authorization') continue
@@ -22,6 +23,9 @@ export const clientCandidates: CandidateSource = async ({ scope, cluster, point 
     byClient.set(id, requests)
     requests.push(request)
   }
+  if (![...byClient.values()].some(({ length }) => length >= minDenials)) return []
+  const filter = { epoch: point.epoch, resources: rbacResources, toRevision: point.revision }
+  const [lastEdit] = await scope.reader.changes(cluster, filter, { order: 'desc', limit: 1, after: null })
   return [...byClient].flatMap(([id, requests]): ProblemCandidate[] => {
     const [newest] = requests
     if (newest === undefined || requests.length < minDenials) return []
@@ -33,7 +37,7 @@ export const clientCandidates: CandidateSource = async ({ scope, cluster, point 
       const name = newest.actingAs || newest.user
       const summary = `${shortUser(name)} can no longer ${verb} ${resource || detail}${namespace && ` in ${namespace}`}`
       const subject = { key: null, kind: 'User', namespace: namespace || null, name }
-      // The first denial may be older than `windowMs`, so the problem is dated from the last change that caused it.
+      // The first denial may be older than `denialWindowMs`, so the problem is dated from the last change that caused it.
       const { at: since, revision } = causes.at(-1) ?? root
       const found = { reason: 'RequestsDenied', revision: BigInt(revision), point: { ...point, atMs: newest.atMs } }
       return {
@@ -44,6 +48,6 @@ export const clientCandidates: CandidateSource = async ({ scope, cluster, point 
         suspects: [],
       }
     }
-    return [{ id, marker: '', examine }]
+    return [{ id, marker: String(lastEdit?.revision), examine }]
   })
 }

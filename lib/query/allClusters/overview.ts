@@ -4,7 +4,10 @@ import { dayMs } from '../../core/time/lengths'
 import { ratesOfCounts } from '../../format/countRates'
 import { ofCluster } from '../../history/common/caveats'
 import { ifAllowed } from '../../history/common/ifAllowed'
+import { snapshotOf } from '../../history/common/recordedSnapshot'
 import type { Scope } from '../../history/common/scope'
+import { outlineOf } from '../../history/problems/read/problemOutline'
+import { openProblems } from '../../history/problems/read/storedProblems'
 import { leaderChangeItem } from '../../incidents/elections/leaderChangeItem'
 import { openIncidents } from '../../incidents/findIncidents'
 import type { ClusterRow } from '../../store/store'
@@ -37,6 +40,7 @@ export async function overview(given: Scope, input: InputOf<'overview'>): Promis
     const incidents = await ofEach((cluster) => ifAllowed(openIncidents(scope, cluster)))
     const written = await ofEach((cluster) => ifKnown(ifAllowed(writeActivityOf(scope, cluster, input))))
     const leaderChanges = await ofEach((cluster) => ifAllowed(leaderChangesOf(scope, cluster)))
+    const problems = await ofEach((cluster) => problemsOf(scope, cluster))
     const workloads = await ofEach((cluster) =>
       ifKnown(ifAllowed(workloadCounts(scope, cluster, derived.get(cluster.name)))),
     )
@@ -46,7 +50,8 @@ export async function overview(given: Scope, input: InputOf<'overview'>): Promis
       items.push({
         cluster: cluster.name,
         incidents: incidents[at],
-        leaderChanges: leaderChanges[at] ?? null,
+        problems: problems[at],
+        ...(leaderChanges[at] ?? { leaderChanges: null }),
         ...workloadFields(workloads[at]),
         written: written[at],
       })
@@ -69,7 +74,20 @@ async function ifKnown<T>(result: Promise<T>): Promise<T | undefined> {
 
 async function leaderChangesOf(scope: Scope, cluster: ClusterRow) {
   const rows = await scope.reader.leaderChanges(cluster, scope.nowMs - dayMs, scope.nowMs)
-  return rows.map(leaderChangeItem).sort((a, b) => (a.at < b.at ? 1 : -1))
+  // The collector knows only the elections since its own start.
+  const isNeeded = rows.length === 0 && snapshotOf(cluster, scope.nowMs)?.document.leader?.since === null
+  const older = isNeeded ? await scope.reader.leaderChanges(cluster, 0, scope.nowMs) : []
+  const [last] = [...rows, ...older].sort((a, b) => b.atMs - a.atMs)
+  return {
+    leaderChanges: rows.map(leaderChangeItem).sort((a, b) => (a.at < b.at ? 1 : -1)),
+    lastLeaderChange: last && leaderChangeItem(last),
+  }
+}
+
+async function problemsOf(scope: Scope, cluster: ClusterRow): Promise<OverviewItem['problems']> {
+  const { records, isUnfinished } = await openProblems(scope, cluster)
+  if (isUnfinished) return undefined
+  return records.map(outlineOf).map(({ id, severity, title }) => ({ id, severity, title }))
 }
 
 async function writeActivityOf(scope: Scope, cluster: ClusterRow, { from, to, step }: InputOf<'overview'>) {

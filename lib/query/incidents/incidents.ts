@@ -12,7 +12,8 @@ import { snapshotOf, stalenessMessage } from '../../history/common/recordedSnaps
 import { clusterOf, type Scope } from '../../history/common/scope'
 import { membersOf } from '../../history/members/membersOf'
 import { checkedIncident, checkedIncidents } from '../../history/members/unseenAlarm'
-import { hasKubernetes, problemsWithin } from '../../history/problems/read/problemsWithin'
+import { hasKubernetes } from '../../history/problems/read/analyzedTime'
+import { problemsWithin } from '../../history/problems/read/problemsWithin'
 import { isAnalyzing } from '../../incidents/findIncidents'
 import { isProblemId, timeOfId } from '../../incidents/incidentIds'
 import type { ClusterRef, ClusterRow } from '../../store'
@@ -31,8 +32,7 @@ export async function incidents(
   const { about = 'etcd' } = input
   const cluster = await clusterOf(scope, input.cluster)
   const range = parseRange(input, scope.nowMs)
-  const ofEtcd = () => etcdIncidents(scope, cluster, range)
-  const aboutEtcd = about === 'kubernetes' ? [] : await (about === 'all' ? ifAllowed(ofEtcd()) : ofEtcd())
+  const aboutEtcd = about === 'kubernetes' ? [] : await ifAllowed(etcdIncidents(scope, cluster, range))
   if (aboutEtcd === null) addCaveat(scope, 'scope', "Your access does not include etcd's incidents.")
   const records = about === 'etcd' ? [] : (await problemsWithin(scope, cluster, range, maxIncidents + 1)).records
   if (about !== 'etcd') await readsProblems(scope, cluster, range)

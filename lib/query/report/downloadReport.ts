@@ -4,6 +4,7 @@ import { badRequest } from '../../core/errors'
 import { timeOf } from '../../core/time/instant'
 import { incidentChartSpan } from '../../format/incident'
 import { listOfCaveats, withCaveats } from '../../history/common/caveats'
+import { ifAllowed } from '../../history/common/ifAllowed'
 import { clusterOf } from '../../history/common/scope'
 import { isProblemId } from '../../incidents/incidentIds'
 import { readsMembers } from '../caveats/readsMembers'
@@ -52,7 +53,12 @@ export async function report(scope: SummaryScope, input: InputOf<'report'>): Pro
     const href = screenHref(cluster, 'overview', rangeOf(found))
     return fileOf(found.from, 'md', summaryMarkdown(found, ofSummary, scope.externalUrl ?? '', href))
   }
-  const data = await reportData(scope, input)
+  const data = await ifAllowed(reportData(scope, input))
+  if (data === null)
+    throw badRequest(
+      'format',
+      'An HTML report shows the whole cluster, and you are limited to some namespaces. Ask for Markdown.',
+    )
   const caveats = listOfCaveats([...data.caveats, ...ofSummary])
   scope.caveats?.push(...caveats)
   return fileOf(new Date(data.span.fromMs).toISOString(), 'html', reportPage({ ...data, caveats, summary: found }))

@@ -62,7 +62,9 @@ export async function etcdEvents({ scope, cluster, span }: Source): Promise<Happ
 function incidentEvent(cluster: string, incident: Incident, nowMs: number): Happening {
   const { fromMs, toMs } = spanOfIncident(incident, nowMs)
   const length = formatSpan(Math.max(0, toMs - fromMs))
-  const ended = hasUnseenEnd(incident) ? `End not seen, after ${length}` : `Over after ${length}`
+  // A mass deletion can be one request.
+  const over = toMs - fromMs < 1_000 ? 'Over' : `Over after ${length}`
+  const ended = hasUnseenEnd(incident) ? `End not seen, after ${length}` : over
   const moves = incident.leaderChanges.length
   return {
     kind: 'incident',

@@ -11,7 +11,7 @@ const [maxMarks, slots] = [30, 120]
 export function laneOf(
   { cluster, span }: Source,
   events: readonly Happening[],
-  holes: readonly TimeSpan[],
+  holes: readonly (TimeSpan & { readonly of?: string })[],
   unanalyzed: readonly TimeSpan[],
 ): SummaryLane {
   const slotMs = lengthOf(span) / slots
@@ -25,6 +25,10 @@ export function laneOf(
     chained(spans, slotMs / 4)
       .map(hullOf)
       .map(({ fromMs, toMs }) => ({ from: timeOf(fromMs), to: timeOf(toMs) }))
+  const missingMs = chained(
+    holes.filter(({ of }) => of !== 'members'),
+    0,
+  ).reduce((sum, own) => sum + lengthOf(hullOf(own)), 0)
   const [first] = events
   return {
     cluster: cluster.name,
@@ -53,6 +57,7 @@ export function laneOf(
       )
       .slice(0, maxMarks),
     deploys: [...bySlot.values()].map((own) => [own[0] ?? 0, own.length]),
+    isRecorded: lengthOf(span) > missingMs,
     unrecorded: periodsOf(holes),
     unanalyzed: periodsOf(unanalyzed),
   }

@@ -35,13 +35,15 @@ export function problemEvents(
   const events = records.map((record) => {
     const outline = outlineOf(record)
     const { lead, cause, fix } = outline
-    const [causeId = '', fixId = ''] = [cause, fix?.isProven ? fix : undefined].map((step) =>
+    const [causeId = '', fixId = ''] = [cause, fix].map((step) =>
       step === undefined || step.state !== undefined ? '' : revisionId(lead.epoch, step.revision),
     )
     const [deploy, repair] = [byRevision.get(causeId), byRevision.get(fixId)]
     // Any other deploy that has ended an incident has brought more than its repair.
     const rollback = repair?.rollouts[0]?.cause === 'rollback' ? repair : undefined
-    const own = [deploy, rollback, edits.get(causeId), edits.get(fixId)].filter((one) => one !== undefined)
+    const own = [deploy, rollback, edits.get(causeId), fix?.isProven ? edits.get(fixId) : undefined].filter(
+      (one) => one !== undefined,
+    )
     for (const one of own) taken.add(one)
     const changes = new Set(own.flatMap((one) => ('edits' in one ? one.edits : one)).map(({ row }) => changeIdOf(row)))
     return problemEvent(source, record, outline, { deploy, isRolledBack: rollback !== undefined, changes })

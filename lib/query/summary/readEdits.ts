@@ -48,7 +48,11 @@ export async function readEdits(source: Source): Promise<{ edits: Edit[]; rewrit
     const folded = await rewritesIn(source, rows)
     for (const row of folded) rewritten.getOrInsert(Buffer.from(row.key).toString('latin1'), row)
     // A time before the range is an estimate, which the caveats cover.
-    kept.push(...rows.filter((row) => !folded.has(row) && row.atMs >= span.fromMs && !isOfSession(row)))
+    kept.push(
+      ...rows.filter(
+        (row) => !folded.has(row) && row.atMs >= span.fromMs && !isOfSession(row) && !isFromBefore(cluster, row),
+      ),
+    )
     after = rows[maxEdits - 1] ?? null
     if (after === null) break
     const readsOn = folded.size > 0 && reads < maxReads
@@ -64,6 +68,10 @@ export async function readEdits(source: Source): Promise<{ edits: Edit[]; rewrit
   })
   return { edits, rewritten: [...rewritten.values()] }
 }
+
+/** The first read finds the last version of each key, which shows neither who changed it nor how. */
+const isFromBefore = ({ gaps }: Source['cluster'], { origin, epoch, revision }: ChangeRow) =>
+  origin === 'resync' && gaps.some((gap) => gap.epoch === epoch && gap.beforeMs === null && revision <= gap.toRevision)
 
 /** A key with a lease is a session or a lock. Only the write that gave a permanent key its lease is configuration. */
 const isOfSession = ({ name, leaseId, significance }: ChangeRow) =>

@@ -81,6 +81,12 @@ export function spanOfEpisodes(episodes: readonly Episode[], nowMs = Number.POSI
   }
 }
 
+/** Denials and creations leave no state that could be examined, so they last until the last one. */
+export const isStateless = ({ type, text }: Episode): boolean => text !== undefined && type !== 'controller'
+
+/** A client counts as denied for this long after its requests, unless its permission is restored. */
+export const denialWindowMs = 5 * 60_000
+
 export const isOpenEpisode = ({ toMs }: Episode): boolean => toMs === null
 
 export interface ProblemProgress {

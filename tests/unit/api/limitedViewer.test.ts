@@ -117,6 +117,8 @@ const backtests = [promql, refused, ...builtInRules.map(({ name }) => name)].map
 
 /** The parameters that a route needs. The test fails for a new route whose required parameters are not listed. */
 const queries: Partial<Record<EndpointName, Record<string, string>[]>> = {
+  incidents: [{}, { about: 'all' }],
+  report: [{ format: 'markdown' }],
   search: [{ q: 'web' }, { q: 'leader' }],
   searchClusters: [{ q: 'web' }, { q: 'leader' }],
   value: [{ key }],
@@ -168,6 +170,7 @@ it('shows a namespace-limited viewer no hidden data on any route', async () => {
     return !(name === 'backtestAlertRule' ? [200, 403] : isOpen ? [200, 404, 503] : [403]).includes(status)
   })
   expect(unexpected).toEqual([])
+  expect((await callRoute('report', {})).status).toBe(400)
 })
 
 it('lets such a viewer backtest workloads, but not metrics or incidents', async () => {

@@ -219,6 +219,10 @@ describe('a caller limited to one namespace', () => {
       'rollback',
       // This is tested in query/situations.test.ts.
       'problems',
+      // These are tested in incidents/kubernetesIncidents.test.ts.
+      'incidents',
+      'incident',
+      'report',
       // This is tested in query/triage.test.ts.
       'triage',
       // These are tested in query/explain.test.ts.

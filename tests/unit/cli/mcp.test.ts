@@ -82,8 +82,11 @@ it("says that etcd's users are unknown if they were never read", async () => {
 })
 
 it('tells what happened, and compares two namespaces', async () => {
-  const { items } = await call('summary', { from: '2020-01-01T00:00:00Z' })
-  expect(items).toContainEqual(expect.objectContaining({ state: 'open', title: expect.stringContaining('media/') }))
+  const { items, caveats } = await call('summary', { from: '2020-01-01T00:00:00Z' })
+  expect(items).toContainEqual(expect.objectContaining({ state: 'open', title: 'Rollout failed, 3 alerts' }))
+  expect(items).toContainEqual(expect.objectContaining({ kind: 'deploy', title: expect.stringContaining('media/') }))
+  // Only a collector derives the workloads of so old a database again, which the analysis needs.
+  expect(JSON.stringify(caveats)).toContain('Kubernetes problems may be missing')
   const compared = await call('compare', {
     prefix: '/registry/deployments/',
     namespace: 'media',

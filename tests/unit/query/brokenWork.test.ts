@@ -9,9 +9,9 @@ import { scriptedWrites } from '../../support/history/scriptedWrites'
 
 const isoOf = (time: string) => `2027-01-02T${time}Z`
 
-async function recorded(keys: RegExp) {
+async function recorded(keys: RegExp, until = '11:26:00') {
   const cluster = await replayedCluster({ ...brokenRecording(keys), rules: [] })
-  await cluster.runUntil(Date.parse(isoOf('11:26:00')), 300_000)
+  await cluster.runUntil(Date.parse(isoOf(until)), 300_000)
   return {
     ...cluster,
     problemsAt: async (time: string) => (await cluster.request('problems', { at: isoOf(time) })).items,
@@ -34,7 +34,9 @@ it('keeps the start and the cause of a failing CronJob, during its runs and betw
 }, 60_000)
 
 it('explains broken objects of cert-manager, and lists none of its requests', async () => {
-  const { problemsAt, request, changes } = await recorded(/\/pki\//)
+  const { problemsAt, request, changes, problems, runUntil } = await recorded(/\/pki\//, '11:23:00')
+  expect((await problems()).map(({ name }) => name)).not.toContain('blog')
+  await runUntil(Date.parse(isoOf('11:26:00')), 300_000)
   const problemOf = async (name: string, time: string) =>
     (await problemsAt(time)).find(({ symptoms }) => symptoms.some((symptom) => symptom.name === name))
 
@@ -44,7 +46,6 @@ it('explains broken objects of cert-manager, and lists none of its requests', as
     'Issuer ext is degraded (ErrGetKeyPair): … secret … not found …',
   )
   expect((await problemOf('short', '11:13:00')).suspects[0].key).toBe('/registry/cert-manager.io/issuers/pki/ca2')
-  expect(await problemOf('blog', '11:23:00')).toBeUndefined()
   expect((await problemOf('blog', '11:25:00')).symptoms).toMatchObject([{ kind: 'Certificate' }])
 
   const kindsOf = async (query: object) =>

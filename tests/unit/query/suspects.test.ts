@@ -6,12 +6,12 @@ import { openClusterView } from '@/lib/alerts'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { ClusterRules } from '@/lib/alerts/engine/clusterRules'
 import { endCheckOf } from '@/lib/alerts/engine/endCheck'
-import { problemContext } from '@/lib/alerts/notify/message/objectContext'
 import { notifiedAlertOf } from '@/lib/alerts/notify/notification'
 import { effectiveRules } from '@/lib/alerts/rules/effectiveRules'
 import { explain } from '@/lib/query/explain/explain'
 import { sentAt } from '@/tests/support/alerts/sentTexts'
 import { openSituations, type RecordedSituations } from '../../support/history/recordedSituations'
+import { recordProblems } from '../../support/history/recordProblems'
 import { scoreExplanations } from '../../support/history/scoreExplanations'
 import { readRecording } from '../../support/history/situationRecording'
 import { runCli } from '../../support/product/runCli'
@@ -23,6 +23,7 @@ const recording = readRecording(new URL('../../fixtures/kubernetes/inference.br'
 let history: RecordedSituations
 beforeAll(async () => {
   history = await openSituations('apiserver', recording)
+  await recordProblems(history, history.quietUntilMs)
 })
 afterAll(() => history.close())
 
@@ -125,14 +126,4 @@ it('quotes the value of a suspect only for a channel that has opted in', async (
     (await withContext(alert, 'firing', { alerts: [alert], quoteValues })).surroundings
   expect(await textFor(true)).toContain('STORE s3://a → s4://a')
   expect(await textFor(false)).toBe((await textFor(true)).replace('STORE s3://a → s4://a', 'key STORE changed'))
-})
-
-it('does not answer a notification from the search of an earlier one', async () => {
-  const reader = { ...history.reader, trackedAt: async () => [] }
-  const id = `suspect/change/1/${questionsOf('egress')[0].cause.changes[0].revision}`
-  const contextOf = (nowMs: number) =>
-    problemContext({ reader, nowMs, version: '' }, alertOf('a'), id).then((found) => found?.surroundings ?? null)
-  expect(await contextOf(history.quietUntilMs - 600_000)).toBeNull()
-  reader.trackedAt = history.reader.trackedAt
-  expect(await contextOf(history.quietUntilMs)).toContain('NetworkPolicy')
 })

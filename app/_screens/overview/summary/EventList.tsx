@@ -1,7 +1,9 @@
 'use client'
 
+import { useState } from 'react'
 import { formatCount } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
+import { Icon } from '@/app/_ui/Icon'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import { WithCode } from '@/app/_ui/WithCode'
 import type { Summary, SummaryEvent } from '@/lib/contract'
@@ -35,12 +37,14 @@ export function EventList({ onMore, ...summary }: EventListProps) {
   ))
 }
 
+/** A row has one line until it is opened. */
 function EventRow({ event }: { event: SummaryEvent }) {
   const { nowMs } = useRange()
   const { kind, state, severity, clusters, from, title, author, outcome, href } = event
   const detail = detailText(event)
+  const [isOpen, setOpen] = useState(false)
   return (
-    <li data-severity={severity}>
+    <li data-severity={severity} data-open={isOpen}>
       <StatusMark tone={state === 'routine' ? null : severityTone[severity]} />
       <time dateTime={from ?? undefined}>
         {from === null ? (kind === 'check' ? 'Now' : '') : formatTimestampShort(Date.parse(from), nowMs)}
@@ -48,7 +52,7 @@ function EventRow({ event }: { event: SummaryEvent }) {
       <bdi className="summary-cluster" title={clusters.join(', ')}>
         {clustersText(clusters)}
       </bdi>
-      <a href={href}>
+      <a href={href} title={detail || undefined}>
         <b>{title}</b>
         {author !== null && (
           <>
@@ -56,9 +60,12 @@ function EventRow({ event }: { event: SummaryEvent }) {
             by <bdi>{author}</bdi>
           </>
         )}
-        {detail !== '' && <small title={detail}>{kind === 'check' ? <WithCode text={detail} /> : detail}</small>}
       </a>
       <span className="summary-outcome">{outcome}</span>
+      <button type="button" aria-label={`Details of ${title}`} aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+        <Icon name="right" size={12} />
+      </button>
+      {isOpen && detail !== '' && <small>{kind === 'check' ? <WithCode text={detail} /> : detail}</small>}
     </li>
   )
 }

@@ -8,7 +8,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { useCopyMarkdown } from '@/app/_ui/useCopyMarkdown'
 import type { Summary } from '@/lib/contract'
-import { quietText } from '@/lib/format/summary'
+import { countTexts, quietText } from '@/lib/format/summary'
 import { ClusterLanes } from './ClusterLanes'
 import { EventList } from './EventList'
 import './summary.css'
@@ -29,6 +29,7 @@ export function SummaryPanel({ query, report, onMore }: SummaryPanelProps) {
   return (
     <Panel
       title="In this range"
+      note={countTexts(summary?.lanes ?? []).join(', ') || undefined}
       className="summary-panel"
       flush
       actions={
@@ -42,7 +43,7 @@ export function SummaryPanel({ query, report, onMore }: SummaryPanelProps) {
           <>
             <ClusterLanes {...summary} />
             {summary.items.length === 0 ? (
-              <p className="summary-quiet">{quietText}.</p>
+              <p className="summary-quiet">{quietText(summary.lanes)}.</p>
             ) : (
               <EventList items={summary.items} omitted={summary.omitted} onMore={onMore} />
             )}

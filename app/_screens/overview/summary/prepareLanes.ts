@@ -21,22 +21,30 @@ export function shownLanes(lanes: readonly SummaryLane[]) {
 export const laneTone = ({ worst }: SummaryLane): StatusTone | null =>
   worst?.state === 'open' ? severityTone[worst.severity] : null
 
-export const laneText = (lanes: readonly SummaryLane[]): string =>
-  countTexts(lanes).join(', ') ||
-  (lanes.some(({ unrecorded }) => unrecorded.length > 0) ? 'quiet while recorded' : 'quiet')
+export const laneText = (lanes: readonly SummaryLane[]): string => countTexts(lanes).join(', ') || emptyLaneText(lanes)
+
+function emptyLaneText(lanes: readonly SummaryLane[]): string {
+  if (!lanes.some(({ isRecorded }) => isRecorded)) return 'not recorded'
+  if (lanes.some(({ unanalyzed }) => unanalyzed.length > 0)) return 'not fully analyzed'
+  return lanes.every(({ isRecorded, unrecorded }) => isRecorded && unrecorded.length === 0)
+    ? 'quiet'
+    : 'quiet while recorded'
+}
 
 export function placed(span: TimeSpan, fromMs: number, toMs = fromMs) {
   const percentOf = (ms: number) => 100 * Math.min(1, Math.max(0, (ms - span.fromMs) / lengthOf(span)))
   return { left: `${percentOf(fromMs)}%`, ...(toMs > fromMs && { width: `${percentOf(toMs) - percentOf(fromMs)}%` }) }
 }
 
-const labels = { incident: 'Incident', deploy: 'Deploy with trouble', 'leader-change': 'Leader change', alert: 'Alert' }
+const labels = { incident: 'Incident', deploy: 'Failed deploy', 'leader-change': 'Leader change', alert: 'Alert' }
+
+const drawnAs: Partial<Record<SummaryLane['marks'][number]['kind'], string>> = { edit: 'alert', problem: 'incident' }
 
 /** Lists only what is drawn. An edit is drawn if an alert is about it. */
 export function legendOf(lanes: readonly SummaryLane[]) {
   const marks = lanes.flatMap((lane) => lane.marks).sort((a, b) => severityRank[b.severity] - severityRank[a.severity])
   const kinds = Object.entries(labels).flatMap(([kind, label]) => {
-    const mark = marks.find((one) => (one.kind === 'edit' ? 'alert' : one.kind) === kind)
+    const mark = marks.find((one) => (drawnAs[one.kind] ?? one.kind) === kind)
     return mark === undefined ? [] : { kind, label, severity: mark.severity }
   })
   const other = (kind: string, label: string, isDrawn: boolean) => (isDrawn ? [{ kind, label, severity: 'info' }] : [])

@@ -1,9 +1,9 @@
 import { AppError } from '@/lib/core/errors'
+import { widened } from '@/lib/core/time/timeSpan'
 import { episodesAt, outlineOf } from '@/lib/history/problems/read/problemOutline'
-import { hasKubernetes } from '@/lib/history/problems/read/problemsWithin'
 import { openProblems, pastProblems } from '@/lib/history/problems/read/storedProblems'
 import type { ClusterRow, StoreReader } from '@/lib/store'
-import { type Episode, isOpenEpisode, type ProblemRecord } from '@/lib/store/interfaces/problems'
+import { denialWindowMs, type Episode, isOpenEpisode, type ProblemRecord } from '@/lib/store/interfaces/problems'
 import { quoteOf } from '../../rules/wording'
 import type { Measured } from '../measured'
 import type { RecordedState, StateRange } from './state'
@@ -20,17 +20,25 @@ export const problemSeconds = (type: Episode['type']): RecordedState => ({
     if (row === null) return () => []
     const scope = { reader, nowMs: range.toMs, version: '' }
     if (!range.isNow) {
-      const { records } = await pastProblems(scope, row, range)
+      const records = (await pastProblems(scope, row, widened(range, denialWindowMs, 0))).records.map(asKnownThen)
       return ({ nowMs }) => records.flatMap((record) => measure(record, episodesAt(record, nowMs), type, nowMs))
     }
     const { records, isUnfinished } = await openProblems(scope, row)
     // Thrown during the evaluation, an error fails only this rule, and its open alerts stay open.
-    if (isUnfinished && (await hasKubernetes(scope, row)))
+    if (isUnfinished)
       return () => {
         throw new AppError('NOT_COVERED', 'Objects are still being examined. This rule continues afterwards.')
       }
     return ({ nowMs }) => records.flatMap((record) => measure(record, episodesAt(record), type, nowMs))
   },
+})
+
+/** The live rule learns only afterwards that a denial was the last one. */
+const asKnownThen = (record: ProblemRecord): ProblemRecord => ({
+  ...record,
+  episodes: record.episodes.map((one) =>
+    one.type === 'client' && one.toMs !== null && !one.fix ? { ...one, toMs: one.toMs + denialWindowMs } : one,
+  ),
 })
 
 function measure(

@@ -1,9 +1,11 @@
+import { isApplicationResource } from '../../../core/cluster/resourceLabel'
 import { minuteMs } from '../../../core/time/lengths'
 import { intersect, type TimeSpan } from '../../../core/time/timeSpan'
 import type { ProblemProgress } from '../../../store/interfaces/problems'
 import type { ClusterRow } from '../../../store/store'
 import { stateCoverage, writesRecordedFromMs } from '../../common/coverage'
 import { snapshotOf } from '../../common/recordedSnapshot'
+import type { Scope } from '../../common/scope'
 
 /** Says for which times the stored incidents are complete. */
 
@@ -14,6 +16,10 @@ const maxLagMs = progressEveryMs + 45_000
 
 export const recordedUntilMs = (cluster: ClusterRow, nowMs: number): number | null =>
   stateCoverage(cluster, snapshotOf(cluster, nowMs)).at(-1)?.toMs ?? null
+
+/** Any other cluster is never searched, and lacks nothing. */
+export const hasKubernetes = async ({ reader }: Pick<Scope, 'reader'>, cluster: ClusterRow): Promise<boolean> =>
+  (await reader.resourcesOf(cluster)).some((resource) => !isApplicationResource(resource))
 
 export interface Unanalyzed {
   /** The recorded time before the first analysis. It stays unanalyzed. */

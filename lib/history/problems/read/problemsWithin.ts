@@ -4,7 +4,7 @@ import type { ProblemRecord } from '../../../store/interfaces/problems'
 import type { ClusterRow } from '../../../store/store'
 import { addCaveat } from '../../common/caveats'
 import type { Scope } from '../../common/scope'
-import { unanalyzedIn } from './analyzedTime'
+import { hasKubernetes, unanalyzedIn } from './analyzedTime'
 
 export const examiningText = 'More objects are being examined for problems.'
 export const unexaminedText = 'Some objects that may have a problem were not examined.'
@@ -36,17 +36,3 @@ export async function problemsWithin(
   }
   return { records, unanalyzed }
 }
-
-const kubernetesResources = [
-  'namespaces',
-  'nodes',
-  'services',
-  'pods',
-  'deployments',
-  'statefulsets',
-  'daemonsets',
-  'jobs',
-]
-
-export const hasKubernetes = async ({ reader }: Pick<Scope, 'reader'>, cluster: ClusterRow): Promise<boolean> =>
-  (await reader.resourcesOf(cluster)).some((one) => kubernetesResources.includes(one) || one.includes('.'))

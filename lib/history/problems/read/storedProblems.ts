@@ -4,7 +4,7 @@ import { isOpenEpisode, type ProblemRecord } from '../../../store/interfaces/pro
 import type { ClusterRow } from '../../../store/store'
 import { cacheFor } from '../../common/readerCache'
 import type { Scope } from '../../common/scope'
-import { recordedUntilMs, unanalyzedIn } from './analyzedTime'
+import { hasKubernetes, recordedUntilMs, unanalyzedIn } from './analyzedTime'
 
 export interface KnownProblems {
   readonly records: readonly ProblemRecord[]
@@ -27,7 +27,11 @@ export async function openProblems(
   )
   const atMs = recordedUntilMs(cluster, nowMs) ?? 0
   const { pending } = unanalyzedIn(cluster, progress, { fromMs: atMs, toMs: atMs }, nowMs)
-  return { records, isTruncated: progress?.isTruncated ?? false, isUnfinished: pending.length > 0 }
+  return {
+    records,
+    isTruncated: progress?.isTruncated ?? false,
+    isUnfinished: pending.length > 0 && (await hasKubernetes({ reader }, cluster)),
+  }
 }
 
 /** Returns the incidents that overlap a past range. A time that no recorder has analyzed is searched, and its incidents have no ID. */
@@ -43,7 +47,8 @@ export async function pastProblems(
   ])
   const { earlier, pending } = unanalyzedIn(cluster, progress, range, nowMs)
   const missing = [...(earlier === null ? [] : [earlier]), ...pending]
-  if (missing.length === 0) return { records, isTruncated: progress?.isTruncated ?? false, isStored: true }
+  if (missing.length === 0 || !(await hasKubernetes(scope, cluster)))
+    return { records, isTruncated: progress?.isTruncated ?? false, isStored: true }
   // The search is imported only where it is needed, because loading its code would delay the first page.
   const [{ analyzePast }, { regroup }] = await Promise.all([
     import('../record/analyzePast'),

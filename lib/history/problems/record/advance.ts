@@ -1,5 +1,5 @@
 import { groupBy } from '../../../core/groupBy'
-import type { Episode } from '../../../store/interfaces/problems'
+import { type Episode, isStateless } from '../../../store/interfaces/problems'
 import type { Look } from '../candidate'
 import { mayBeOrdinary } from '../ordinaryWork'
 import type { FoundSymptoms } from '../problemFinder'
@@ -30,8 +30,7 @@ export async function advance(
       return endedUnseen(episode, cluster.epochs.find(({ epoch }) => epoch === episode.epoch)?.lastMs ?? beforeMs)
     const [sighting] = unmatched.get(subjectOf(episode)) ?? []
     if (sighting === undefined) {
-      const isStateless = episode.text !== undefined && episode.type !== 'controller'
-      if (isStateless) return isUnfinished ? episode : ended(look, episode)
+      if (isStateless(episode)) return isUnfinished ? episode : ended(look, episode)
       if (!(await lastsAt(look, episode))) return ended(look, episode)
       // Other symptoms stop being listed while they last, such as that of a Service which is no longer used.
       const mayLast = episode.type === 'workload' || isTruncated || isUnfinished

@@ -75,9 +75,11 @@ async function searchTimes({ reader }: Scope, cluster: ClusterRow, epoch: number
     ...(await lanesWithDeadlines(reader, cluster, { epoch, ...revisions, ...span })),
   ]
   const times = lanes.flatMap(({ steps }) =>
-    steps.flatMap(({ health, healthSinceMs }, at) => {
+    steps.flatMap(({ atMs, health, healthSinceMs }, at) => {
       const endMs = (steps[at + 1]?.atMs ?? Number.NaN) - 1
-      return health === 'Degraded' || (health === 'Progressing' && endMs - healthSinceMs >= 3 * spacingMs) ? endMs : []
+      // Time alone can end the last state.
+      if (health === 'Degraded') return Number.isNaN(endMs) ? atMs + spacingMs : endMs
+      return health === 'Progressing' && endMs - healthSinceMs >= 3 * spacingMs ? endMs : []
     }),
   )
   for (let ms = span.fromMs + gridMs - (span.fromMs % gridMs); ms < span.toMs; ms += gridMs) times.push(ms)

@@ -1,7 +1,7 @@
 import { failureMemoryMs } from '../../../core/cluster/runs'
 import type { ExplainPoint } from '../../../explain/objectHistory'
 import { currentStepOf } from '../../../explain/ownership'
-import type { Episode } from '../../../store/interfaces/problems'
+import { denialWindowMs, type Episode, isStateless } from '../../../store/interfaces/problems'
 import { historyFor } from '../../common/historyFor'
 import { failedRunsUntil, seriesIdOf } from '../../workloads/seriesFailures'
 import type { Look } from '../candidate'
@@ -24,9 +24,15 @@ export const endedUnseen = (episode: Episode, atMs: number): Episode => ({
 /** Ends an episode whose symptom is gone at the point of the look. */
 export async function ended(look: Look, episode: Episode): Promise<Episode> {
   const { scope, cluster } = look
-  // Denials and creations have no state, so they end with the last one.
-  if (episode.text !== undefined && episode.type !== 'controller')
-    return { ...episode, toMs: Math.max(episode.fromMs, episode.point.atMs) }
+  if (isStateless(episode)) {
+    const fix = episode.type === 'client' ? await fixOf(historyFor(scope, cluster, look.point, ''), episode) : undefined
+    const isRestored = fix?.isProven && fix.atMs < episode.point.atMs + denialWindowMs
+    return {
+      ...episode,
+      toMs: Math.max(episode.fromMs, episode.point.atMs, isRestored ? fix.atMs : 0),
+      ...(isRestored && { fix }),
+    }
+  }
   const failedRun = await endOfFailedRun(look, episode)
   if (failedRun !== null) return failedRun
   const end = await firstPointWithout(look, episode)

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
+import { minBigInt } from '../../../core/int64'
 import { dayMs, hourMs, minuteMs } from '../../../core/time/lengths'
 import { chained, hullOf, type TimeSpan, widened } from '../../../core/time/timeSpan'
 import type { ExplainPoint } from '../../../explain/objectHistory'
@@ -14,8 +15,9 @@ import type { ClusterRef, ClusterRow, StoreReader } from '../../../store/store'
 import { derivedUntil } from '../../../workloads/derivedUntil'
 import { writesRecordedFromMs } from '../../common/coverage'
 import { isArchived } from '../../common/recordedSnapshot'
+import { overdueWorkloads } from '../../workloads/deadlines'
 import { ProblemFinder } from '../problemFinder'
-import { progressEveryMs, recordedUntilMs } from '../read/analyzedTime'
+import { hasKubernetes, progressEveryMs, recordedUntilMs } from '../read/analyzedTime'
 import { advance } from './advance'
 import { analyzePast, type PastProblems } from './analyzePast'
 import { endedUnseen } from './episodeEnd'
@@ -35,6 +37,13 @@ const maxPauseMs = 1.5 * quietEveryMs
 const maxExamined = 50
 const maxRecords = 10_000
 
+interface Past {
+  readonly period: TimeSpan
+  /** The states of workloads must be derived up to here. */
+  readonly end: ExplainPoint
+  readonly searches: AsyncGenerator<void, PastProblems>
+}
+
 interface Live {
   readonly finder: ProblemFinder
   readonly point: ExplainPoint
@@ -51,7 +60,7 @@ export class ProblemRecorder {
   /** Whether `recordQueued` may find work, as of the last call of either method. */
   hasQueue = false
   #live: Live | null = null
-  #past: { readonly period: TimeSpan; readonly searches: AsyncGenerator<void, PastProblems> } | null = null
+  #past: Past | null = null
 
   constructor(
     private readonly reader: StoreReader,
@@ -63,13 +72,14 @@ export class ProblemRecorder {
   async recordPresent(nowMs: number): Promise<boolean> {
     const { reader } = this
     const cluster = await reader.cluster(this.cluster.name)
-    const point = cluster && (await this.#presentPoint(cluster, nowMs))
-    if (!cluster || !point) return false
+    if (cluster === null || (this.#live === null && !(await hasKubernetes({ reader }, cluster)))) return false
+    const point = await this.#presentPoint(cluster, nowMs)
+    if (point === null) return false
     const stored = await reader.problemProgress(cluster)
     const last =
       this.#live?.point.epoch === point.epoch && this.#live.point.revision <= point.revision ? this.#live : null
     const isOwn = last !== null && last.version === stored?.version
-    const activeMs = last && !(await this.#hasWrites(last.point, point)) ? last.activeMs : point.atMs
+    const activeMs = last && !(await this.#hasChanged(cluster, last.point, point)) ? last.activeMs : point.atMs
     const isQuiet = isOwn && point.atMs - activeMs > activeForMs && point.atMs - last.point.atMs < quietEveryMs - 1_000
     this.hasQueue = (stored?.queued.length ?? 0) > 0
     if (isOwn && !stored.isUnfinished && (isQuiet || isDeepStrictEqual(point, last.point))) return false
@@ -92,6 +102,8 @@ export class ProblemRecorder {
       ({ fromMs, blame }, at) => fromMs !== before[at]?.fromMs || blame.group !== before[at].blame.group,
     )
     const records = isSame ? [] : await this.#changedRecords(open, updated, begun, moved)
+
+    if (records.length > 0 && !(await this.#isDerived(point))) return false
 
     const missed = point.atMs - beforeMs > maxPauseMs ? [{ fromMs: beforeMs, toMs: point.atMs }] : []
     const { isTruncated, isUnfinished } = found
@@ -117,15 +129,22 @@ export class ProblemRecorder {
       const [cluster, stored] = [await reader.cluster(this.cluster.name), await reader.problemProgress(this.cluster)]
       const newest = stored?.queued.at(-1)
       this.hasQueue = false
-      if (cluster === null || newest === undefined || (await this.#presentPoint(cluster, nowMs)) === null) return
+      const point = cluster && newest && (await this.#presentPoint(cluster, nowMs))
+      if (!point || point.atMs < newest.toMs) return
       const period = { fromMs: Math.max(newest.fromMs, newest.toMs - periodMs), toMs: newest.toMs }
-      this.#past = { period, searches: analyzePast({ reader, nowMs, version: '' }, cluster, period) }
+      const revision = (await reader.revisionAt(cluster, point.epoch, period.toMs)) ?? 0n
+      this.#past = {
+        period,
+        end: { ...point, revision: minBigInt(revision, point.revision) },
+        searches: analyzePast({ reader, nowMs, version: '' }, cluster, period),
+      }
     }
     const past = this.#past
     // A failed search ends the generator, so the period then starts again.
     this.#past = null
     const { done, value } = await past.searches.next()
     this.hasQueue = true
+    if (!(await this.#isDerived(past.end))) return
     if (!done) {
       this.#past = past
       return
@@ -156,7 +175,18 @@ export class ProblemRecorder {
       : { epoch, revision: derived, atMs: await derivedUntil(reader, cluster, stored) }
   }
 
-  async #hasWrites(from: ExplainPoint, { epoch, revision }: ExplainPoint): Promise<boolean> {
+  /** A late change or an upgrade deletes the derived states and derives them again. A search meanwhile finds nothing. */
+  async #isDerived({ epoch, revision }: ExplainPoint): Promise<boolean> {
+    const { reader, cluster } = this
+    return (
+      ((await reader.derivedThrough(cluster, epoch)) ?? 0n) >= revision && !(await reader.isRebuilding(cluster, epoch))
+    )
+  }
+
+  /** Whether time has changed the health of a workload, or anything but a heartbeat was written. */
+  async #hasChanged(cluster: ClusterRow, from: ExplainPoint, to: ExplainPoint): Promise<boolean> {
+    const { epoch, revision } = to
+    if ((await overdueWorkloads(this.reader, cluster, to)).some(({ step }) => step.atMs > from.atMs)) return true
     if (revision === from.revision) return false
     const significances = ['spec', 'metadata', 'status'] as const
     const filter = {

@@ -43,17 +43,19 @@ it('has one row for each cause of a bad morning, and what still fails comes firs
   const summary = await day.request('summary', { from: '-2h' })
   const [ben, argo] = ['ben@shop.example', 'argocd/argocd-application-controller']
   expect(rowsOf(summary)).toEqual([
-    ['open', 105, 'Deploy of Deployment shop/payments', argo, 'Failing for 14 min'],
+    ['open', 105, 'Deployment shop/payments cannot pull its image', argo, 'Open for 14 min'],
     ['over', 89, "etcd's health was not recorded for 10 min", null, 'Recording resumed'],
     ['over', 69, expect.stringContaining('etcd-1'), null, 'Over after 2 min'],
-    ['over', 20, 'Deploy of Deployment shop/checkout', ben, 'Failed, rolled back after 13 min'],
+    ['over', 20, 'Deployment shop/checkout has Pods that crash', null, 'Rolled back, over after 12 min'],
     ['routine', 60, 'Changed ConfigMap shop/search-config', ben, ''],
     ['routine', 50, 'Changed ConfigMap shop/search-config', ben, ''],
     ['routine', 5, 'Deploy of Deployment shop/search', ben, 'Rolled out'],
   ])
   const [failing, , incident, undone, edit] = summary.items
   expect(failing.alerts).toEqual([{ rule: 'WorkloadRolloutFailed', isFiring: true }])
-  expect(undone.detail).toMatch(/2\.0-debug.*CrashLoopBackOff.*ada@shop\.example.*ConfigMap shop\/checkout-config/)
+  expect(undone.detail).toMatch(
+    /^Possibly related: .*by ben@shop\.example.*Deploy of Deployment shop\/checkout.*ended by.*2\.0-debug → 1\.9\.3.*ada@shop\.example/,
+  )
   expect(edit.detail).toContain('plum')
   const [lane] = summary.lanes
   expect(lane.counts).toMatchObject({ incidents: 1, leaderChanges: 0, failedDeploys: 2, deploys: 1, edits: 2 })
@@ -61,9 +63,9 @@ it('has one row for each cause of a bad morning, and what still fails comes firs
 
   // A past range knows how its events ended, and a limit hides no trouble behind routine work.
   const early = await day.request('summary', { from: `${day.msOf(10)}`, to: `${day.msOf(25)}` })
-  expect(rowsOf(early)).toEqual([['over', 20, undone.title, ben, 'Failed']])
+  expect(rowsOf(early)).toEqual([['over', 20, undone.title, null, 'Over after 12 min']])
   const late = await day.request('summary', { from: '-5m' })
-  expect(rowsOf(late)).toEqual([['open', 107, 'Rollout failed', null, 'Firing for 13 min']])
+  expect(rowsOf(late)).toEqual([['open', 105, failing.title, argo, 'Open for 14 min']])
   const short = await day.request('summary', { from: '-2h', limit: '1' })
   expect([short.items.map(({ state }) => state), short.omitted]).toEqual([
     ['open', 'over', 'routine'],
@@ -193,7 +195,7 @@ it('reports as many events as the screen can list, and counts the others', async
   expect(keysIn(await textOf(day, 'report', { from: '-24h' }))).toEqual(expect.arrayContaining(listed))
 })
 
-it('does not say "Rolled out" of a command that was partly undone, or whose Pods then crash', async () => {
+it('does not say "Rolled out" of a command that was partly undone, and keeps a later failure apart from it', async () => {
   const write = (second: number, name: string, generation: number, tag: string, ready: number, more = {}) => ({
     atMs: startMs + second * 1_000,
     key: `/registry/deployments/${name === 'solo' ? 'data' : 'shop'}/${name}`,
@@ -234,7 +236,8 @@ it('does not say "Rolled out" of a command that was partly undone, or whose Pods
   await day.runUntil(startMs + 5 * minuteMs)
   expect((await day.request('summary')).items).toEqual(
     expect.arrayContaining([
-      expect.objectContaining({ state: 'open', outcome: expect.stringMatching(/^Rolled out, then failing/) }),
+      expect.objectContaining({ state: 'open', kind: 'problem', title: 'Deployment data/solo cannot create its Pods' }),
+      expect.objectContaining({ state: 'routine', title: 'Deploy of Deployment data/solo' }),
       expect.objectContaining({ title: 'Deploy of Deployment shop/api and 1 more', outcome: 'Rolled back' }),
     ]),
   )

@@ -169,7 +169,7 @@ it('says what was seen last while the API server is down, and blames no unrelate
 })
 
 describe('overview headline', () => {
-  const quiet: ClusterFacts = { leaderChanges: [], workloads: null, alerts: [] }
+  const quiet: ClusterFacts = { leaderChanges: [], workloads: null, alerts: [], problems: [] }
   const summarize = (clusters: readonly Cluster[], leaderChanges: readonly LeaderChange[] = []) =>
     overviewSummary(clusters, (name) => (name === 'prod' ? { ...quiet, leaderChanges } : quiet), now)
 
@@ -252,7 +252,7 @@ describe('overview headline', () => {
       'degraded workloads and an alert',
       { workloads: { healthCounts }, alerts: alertsWith('critical') },
       'critical',
-      'prod has 7 degraded workloads and 1 critical alert.',
+      'prod has 7 degraded workloads.',
     ],
     [
       'an open incident',
@@ -262,9 +262,22 @@ describe('overview headline', () => {
     ],
     ['an info incident', { incidents: [{ severity: 'info', title: 'Election' }] }, 'ok', ''],
     ['an info alert', { alerts: alertsWith('info') }, 'ok', ''],
-    ['workloads that are still loading', { workloads: undefined }, 'unknown', ''],
+    [
+      'a Service that no alert reports yet',
+      { problems: [{ severity: 'critical' }] },
+      'critical',
+      'prod has 1 open Kubernetes problem.',
+    ],
   ])('reflects %s', (_, facts, tone, reasons) => {
     expect(overviewSummary([cluster()], () => ({ ...quiet, ...facts }), now)).toMatchObject({ tone, reasons })
+  })
+
+  it.each(['leaderChanges', 'workloads', 'alerts', 'problems'])('calls no cluster healthy without its %s', (fact) => {
+    const factsOf = (name: string) => (name === 'b' ? { ...quiet, [fact]: undefined } : quiet)
+    expect(overviewSummary([cluster(), cluster({ name: 'b' })], factsOf, now)).toMatchObject({
+      tone: 'unknown',
+      sentence: 'The health of 2 clusters is not known yet',
+    })
   })
 
   it('reports the recording lag in addition to the current health', () => {
