@@ -1,3 +1,4 @@
+import type { Remedy } from './remedy'
 import type { ObjectVersion } from './version'
 
 /** A change to an object or, if `state` is set, a state that the object entered at this revision. */
@@ -5,6 +6,8 @@ export interface CausalStep {
   readonly key: string
   readonly revision: bigint
   readonly state?: string
+  /** Set for a state that lasts until someone takes this step. */
+  readonly remedy?: Remedy
 }
 
 /** A reason for a suspicion or, if its weight is negative, against it. Weights order suspects and are never shown. */
@@ -41,6 +44,7 @@ export interface ObjectFinding {
   /** Set if the problem began at another time: without a write, or with an earlier run. */
   readonly sinceMs?: number
   readonly subject: Pick<ObjectVersion, 'key'>
+  readonly remedy?: Remedy
   cause(): Promise<Chain>
 }
 
@@ -94,7 +98,7 @@ export async function chainTo(finding: ObjectFinding): Promise<Chain> {
   const isInOrder = (chain.steps[0]?.revision ?? 0n) <= finding.since
   return leadingTo(
     isInOrder ? chain : unproven((chain.suspects ?? []).filter(({ step }) => step.revision <= finding.since)),
-    stateOf(finding.subject, finding.since, finding.summary),
+    { ...stateOf(finding.subject, finding.since, finding.summary), ...(finding.remedy && { remedy: finding.remedy }) },
   )
 }
 

@@ -2,6 +2,7 @@ import { typeAsEdit } from '../contract/history/routine'
 import type { JsonObject } from '../kubernetes/decode/decodeObject'
 import { isGone, isSame, labelsOf, objectIn } from '../kubernetes/dependencies/paths'
 import { type Difference, differences } from '../kubernetes/describe/differences'
+import { undoPatch } from '../kubernetes/restore/undoPatch'
 import { type CausalStep, type Chain, noCause, type Reason, rootOf, type Suspicion, unproven, weightOf } from './chain'
 import { originOf } from './follow'
 import { editsOf, readObjectChange } from './lastBreak'
@@ -140,6 +141,16 @@ const overlap = (a: Difference, b: Difference) =>
     // An added element that has no key can have been edited since.
     return a.path[at] === b.path[at] || (typeof step.item === 'object' && !step.isKeyed)
   })
+
+/** Whether the change was undone by revision `by`, or a later one stands in the way of its undo (ADR 0078). */
+export async function isSuperseded(history: ObjectHistory, change: ObjectChange, by: bigint): Promise<boolean> {
+  if (await isReverted(history, change, by)) return true
+  const [before, after] = [change.before?.object, change.after?.object]
+  // Other values, such as a redacted Secret, have no fields to compare.
+  if (before?.kind === undefined || after?.kind === undefined || isGone(after)) return false
+  const live = (await history.at(change.key, by))?.object
+  return live === undefined || undoPatch({ before, after, live }).conflicts.length > 0
+}
 
 /** Whether every field that a change altered has its earlier value again at revision `by`. */
 export async function isReverted(

@@ -12,3 +12,4 @@ describe('paging', async () => void (await import('../unit/workloads/paging.test
 describe('provisional', async () => void (await import('../unit/workloads/provisional.test')))
 describe('checkpoint', async () => void (await import('../unit/workloads/checkpoint.test')))
 describe('keptRows', async () => void (await import('../unit/workloads/keptRows.test')))
+describe('quietCluster', async () => void (await import('../unit/workloads/quietCluster.test')))

@@ -24,6 +24,7 @@ import { RollBackChange } from '../compare/RollBackChange'
 import { GitopsRows } from '../history/change/GitopsRows'
 import { objectTitle } from '../history/objectNames'
 import { EffectRows } from './EffectRows'
+import { RemedyRow } from './RemedyRow'
 import { type ExplainedPoint, useExplanation } from './useExplanation'
 import './explanation.css'
 
@@ -46,6 +47,7 @@ export function CausePanel({ cluster, objectKey, point, foot }: CausePanelProps 
   }
   if (explanation?.symptom == null) return null
   const [root] = explanation.causes
+  const { remedy } = root ?? explanation.evidence[0] ?? {}
   return (
     <Panel title="Cause" note={point && `At revision ${point.at}`} foot={foot}>
       <ol className="cause-chain">
@@ -59,6 +61,7 @@ export function CausePanel({ cluster, objectKey, point, foot }: CausePanelProps 
         ))}
       </ol>
       <dl className="kv cause-rows">
+        {remedy && <RemedyRow cluster={cluster} remedy={remedy} />}
         {root === undefined ? (
           <NoCauseRows cluster={cluster} explanation={explanation} />
         ) : (

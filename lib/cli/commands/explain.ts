@@ -1,5 +1,6 @@
 import type { Explanation, ExplanationStep } from '../../contract'
 import { authorOrManager } from '../../format/author'
+import { contextNote } from '../../format/clusterCommands'
 import {
   noKnownCauseText,
   objectName,
@@ -41,7 +42,7 @@ export const explain = queryCommand(
     ],
   },
   async ({ key, cluster, namespace, at, since }, { source, terminal, asJson, printJson }) => {
-    const { name } = await chosenCluster(source, cluster)
+    const { name, commandTarget } = await chosenCluster(source, cluster)
     const resolved = await resolveKey(source, name, key, namespace)
     const result = await source.request('explain', {
       cluster: name,
@@ -66,6 +67,11 @@ export const explain = queryCommand(
     if (symptom === null) terminal.note(`${objectName(result)} ${withoutSymptom(result)}`)
     else await writeRows(new Table(stepColumns, terminal), shownSteps(result), terminal)
     if (symptom === null && since === undefined) return terminal.note('If it fails anyway, add --since TIME.')
+    const { remedy } = root ?? result.evidence[0] ?? {}
+    const remedyLines = remedy
+      ? [remedy.text, `Run: ${remedy.command}`, commandTarget && contextNote(commandTarget)]
+      : []
+    for (const line of remedyLines) if (line) terminal.note(visibleLines(line))
     if (root?.reverted) terminal.note(`The root cause was ${revertedText}.`)
     if (root !== undefined) for (const line of advice(root)) terminal.note(visibleLines(line))
     else terminal.note(suspects.length > 0 ? 'No cause is proven.' : noKnownCauseText)

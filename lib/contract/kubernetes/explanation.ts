@@ -41,7 +41,13 @@ export const explanationStep = z.object({
   reverted: z
     .boolean()
     .describe('True if the change was recently undone, and the symptom remains until the next retry.'),
-  canRollBack: z.boolean().describe('True for a root cause or a suspect that has a rollback to apply.'),
+  canRollBack: z
+    .boolean()
+    .describe('True for a root cause or a suspect that has a rollback to apply, and that was not corrected since.'),
+  remedy: z
+    .object({ text: z.string(), command: z.string() })
+    .optional()
+    .describe('Set on the first step of a chain if Kubernetes does not continue until someone takes this step.'),
 })
 export type ExplanationStep = z.infer<typeof explanationStep>
 

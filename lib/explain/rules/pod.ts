@@ -20,11 +20,13 @@ import { lastBreakOf, onsetOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
 import { podsOf, templateSourceOf, workloadOf } from '../ownership'
 import type { ObjectVersion } from '../version'
+import { deadlockFinding } from './blockedRollout'
 import { evictionFinding } from './eviction'
+import { keptPodFinding } from './keptPod'
 import { isNodeDown, nodeFailureCause } from './nodeState'
 import { podEventsOf } from './podEvents'
 import { unmetReference } from './references'
-import { imageCause, programCause } from './runtime'
+import { imageCause, programCause, setupCause } from './runtime'
 import { scalingSuspects } from './scaling'
 import { schedulingCause } from './scheduling'
 import { stoppedComponentFinding } from './stoppedComponent'
@@ -65,7 +67,7 @@ export async function podFinding(
   }
   const nodeName = textIn(object, 'spec.nodeName')
   const node = nodeName === '' ? null : await history.get('nodes', null, nodeName, at)
-  if (node === null || !isNodeDown(node.object)) return own
+  if (node === null || !isNodeDown(node.object)) return own && ((await keptPodFinding(history, pod, own, at)) ?? own)
   // If the Pod's problem began before the Node failed, report that problem instead.
   const down = await onsetOf(history, node, isNodeDown)
   if (own?.state === 'problem' && own.since < down.revision) return own
@@ -130,7 +132,7 @@ async function ownFinding(history: ObjectHistory, pod: ObjectVersion, at: bigint
     const claim = /persistentvolumeclaim/i.test(message) ? await unmetReference(history, pod, since.revision) : null
     // The text after "preemption:" repeats the Node counts.
     const summary = `cannot be scheduled: ${textIn(unscheduled, 'message').replace(/ (no new claims|preemption:).*/, '')}`
-    return problem(
+    const finding = problem(
       pod,
       since.revision,
       'PodsUnschedulable',
@@ -141,6 +143,7 @@ async function ownFinding(history: ObjectHistory, pod: ObjectVersion, at: bigint
             ? sharedClaimCause(history, since)
             : schedulingCause(history, since, message)),
     )
+    return (await deadlockFinding(history, pod, finding, textIn(unscheduled, 'message'), at)) ?? finding
   }
 
   const since = await onset((one) => !isFine(one))
@@ -176,11 +179,13 @@ async function ownFinding(history: ObjectHistory, pod: ObjectVersion, at: bigint
         loss,
         async () => (/Multi-Attach/.test(warnings.join()) ? sharedClaimCause(history, since) : noCause),
         async () => (/volume/i.test(warnings.join()) ? volumeSuspects(history, since) : noCause),
-        // Any field of the template can keep the kubelet from setting the Pod up.
-        async () =>
-          isInitializing || warnings.length > 0 ? programCause(history, pod, warnings.join(' '), false) : noCause,
+        async () => {
+          if (isInitializing) return programCause(history, pod, warnings.join(' '), false)
+          return warnings.length > 0 ? setupCause(history, pod, warnings.join(' ')) : noCause
+        },
       )
-    return { ...problem(pod, since.revision, 'PodsNotStarted', summary, cause), state }
+    const finding = problem(pod, since.revision, 'PodsNotStarted', summary, cause)
+    return (await deadlockFinding(history, pod, finding, warnings.join(), at)) ?? { ...finding, state }
   }
 
   const statuses = { statuses: statusesOf(object) }

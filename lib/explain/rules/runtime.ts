@@ -1,6 +1,6 @@
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
-import { isSame, objectsIn, textIn, textsIn } from '../../kubernetes/dependencies/paths'
-import { containersOf, entriesOf, podSpecOf, serviceAccountOf } from '../../kubernetes/dependencies/podSpec'
+import { isSame, labelsOf, objectIn, objectsIn, textIn, textsIn } from '../../kubernetes/dependencies/paths'
+import { containersOf, entriesOf, podSpecOf, serviceAccountOf, templateOf } from '../../kubernetes/dependencies/podSpec'
 import { deniedRequestIn } from '../../kubernetes/dependencies/rbac'
 import {
   type Chain,
@@ -18,6 +18,7 @@ import { DependencyWalk } from '../inference/dependencyWalk'
 import { failedAt, workedAt } from '../inference/exposure'
 import { lastBreakOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
+import { changeAt } from '../operation'
 import { createdAt, healthStepsOf, type PodLifetime, podsOf, templateSourceOf, workloadOf } from '../ownership'
 import { isReverted, ranked, soleCause, suspecting, suspectsIn } from '../suspects'
 import type { ObjectVersion } from '../version'
@@ -105,6 +106,32 @@ export async function programCause(
     return blamed !== undefined && (await isReverted(history, blamed, created)) ? causeFrom(pod) : chain
   }
   return causeFrom(pod)
+}
+
+/** Explains a Pod that the kubelet cannot set up. Any field of the template can cause that, except for the program's. */
+export async function setupCause(history: ObjectHistory, pod: ObjectVersion, message: string): Promise<Chain> {
+  const chain = await programCause(history, pod, message, false)
+  // The kubelet can report a failed pull before it updates the Pod's status.
+  if (/image/i.test(message)) return chain
+  const suspects = []
+  for (const suspect of chain.suspects ?? []) {
+    const change = await changeAt(history, suspect.step)
+    const [before, after] = [change?.before, change?.after].map((version) => templateOf(version?.object ?? null))
+    const isProgramOnly = before && after && !isSame(before, after) && isSame(setupOf(before), setupOf(after))
+    if (!isProgramOnly) suspects.push(suspect)
+  }
+  return { ...chain, suspects }
+}
+
+const programFields = ['image', 'command', 'args', 'env', 'envFrom', 'livenessProbe', 'readinessProbe', 'startupProbe']
+
+function setupOf(template: JsonObject) {
+  const spec = objectIn(template, 'spec')
+  const containers = containersOf(spec).map((one) =>
+    Object.entries(one).filter(([name]) => !programFields.includes(name)),
+  )
+  const annotations = { ...objectIn(template, 'metadata.annotations'), 'kubectl.kubernetes.io/restartedAt': '' }
+  return [{ ...spec, initContainers: null, containers }, annotations, labelsOf(template)]
 }
 
 const programOf = ({ object }: ObjectVersion) =>

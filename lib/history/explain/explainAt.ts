@@ -1,4 +1,4 @@
-import type { Change, Explanation, ExplanationStep } from '../../contract'
+import { type Change, commandTargetOf, type Explanation, type ExplanationStep } from '../../contract'
 import { AppError } from '../../core/errors'
 import { maxBigInt } from '../../core/int64'
 import { bytesOfText } from '../../core/text/keyBytes'
@@ -17,12 +17,13 @@ import type { Moment } from '../../explain/inference/failure'
 import { reportedSuspects } from '../../explain/inference/reportedFailure'
 import { readObjectChange } from '../../explain/lastBreak'
 import { leadingWithCause } from '../../explain/leadingField'
-import type { ExplainPoint, ObjectHistory } from '../../explain/objectHistory'
+import { type ExplainPoint, ObjectHistory } from '../../explain/objectHistory'
 import { changeAt, derivedResources, operationOf } from '../../explain/operation'
+import { describeRemedy } from '../../explain/remedy'
 import { deniedRequestCause } from '../../explain/rules/permissions'
 import { releaseIn, releaseOf } from '../../explain/rules/release'
 import { isReverted, ranked } from '../../explain/suspects'
-import { isGone, textIn } from '../../kubernetes/dependencies/paths'
+import { isGone, isSame, textIn } from '../../kubernetes/dependencies/paths'
 import { describeObjects } from '../../kubernetes/describe/netSummary'
 import type { AuditRequest } from '../../store'
 import type { ChangeRow, ClusterRow } from '../../store/store'
@@ -85,6 +86,8 @@ async function unrevertedChainTo(history: ObjectHistory, finding: ObjectFinding)
   const chain = await chainTo(finding)
   const root = rootOf(chain)
   const retried = await history.revisionBefore(history.now, retryMs)
+  // A Pod that is kept explains why the rollback has not helped.
+  if (chain.steps.some(({ remedy }) => remedy)) return chain
   if (root === undefined || finding.state === 'deleted' || !(await isReverted(history, root, retried))) return chain
   return { steps: chain.steps.slice(-1), isRooted: false, suspects: suspectsOf(chain, 'It started the problem.') }
 }
@@ -134,6 +137,10 @@ async function stepsOf(
     earlier.state === undefined &&
     isGone((await history.at(step.key, earlier.revision))?.object ?? null) &&
     (await history.at(step.key, step.revision)) === null
+  const blocked = chain.steps.find((step) => step.remedy)
+  const remedy = blocked?.remedy
+  // No retry follows a revert while the controller is blocked.
+  const isRetried = isFailing && remedy === undefined
   const symptom = chain.steps.map(({ state }) => state ?? '').join('\n')
   const distinct: CausalStep[] = []
   for (const step of chain.steps) {
@@ -145,9 +152,11 @@ async function stepsOf(
   }
   const steps = await Promise.all(
     distinct.map((step) =>
-      step === rootOf(chain) ? blamedItem(history, step, isFailing, symptom) : stepItem(history, step),
+      step === rootOf(chain) ? blamedItem(history, step, isRetried, symptom) : stepItem(history, step),
     ),
   )
+  if (steps[0] && remedy && (await isStillBlocked(history, blocked)))
+    steps[0] = { ...steps[0], remedy: describeRemedy(remedy, commandTargetOf(history.cluster)) }
   const proven = chain.isRooted
     ? steps.flatMap((step) => [step, ...step.operation]).map(({ revision }) => revision)
     : []
@@ -156,7 +165,7 @@ async function stepsOf(
   )
   const suspects = await Promise.all(
     others.map(async ({ step, reasons }) => {
-      const item = await blamedItem(history, step, isFailing, symptom)
+      const item = await blamedItem(history, step, isRetried, symptom)
       const texts = (isFor: boolean) => [
         ...new Set(reasons.filter(([weight]) => weight >= 0 === isFor).map(([, text]) => text)),
       ]
@@ -165,6 +174,17 @@ async function stepsOf(
     }),
   )
   return chain.isRooted ? { causes: steps, evidence: [], suspects } : { causes: [], evidence: steps, suspects }
+}
+
+/** A command acts on the cluster as it is now, also if an earlier time is being explained. */
+async function isStillBlocked(history: ObjectHistory, { key, remedy }: CausalStep): Promise<boolean> {
+  const { scope, cluster, now, root, rules, unreadable } = history
+  const newest = cluster.epochs.at(-1)
+  if (newest?.epoch !== now.epoch) return false
+  if (newest.storedRevision <= now.revision) return true
+  const point = { epoch: now.epoch, revision: newest.storedRevision, atMs: newest.lastMs ?? now.atMs }
+  const present = new ObjectHistory(scope, cluster, point, root, rules, unreadable)
+  return isSame((await diagnose(present, key))?.remedy, remedy)
 }
 
 /** Describes a root cause or a suspect, with its operation and the state of its rollback. */

@@ -2,7 +2,7 @@ import { routineMarkOf } from '../../contract/history/routine'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import type { ObjectHistory } from '../../explain/objectHistory'
 import { lastDeployed, releaseIn, releaseOf } from '../../explain/rules/release'
-import { isReverted } from '../../explain/suspects'
+import { isSuperseded } from '../../explain/suspects'
 import type { ObjectChange } from '../../explain/version'
 import { objectsIn } from '../../kubernetes/dependencies/paths'
 import { deleteCommandOf, isShellSafe } from './deleteCommand'
@@ -21,7 +21,9 @@ export async function helmTargetOf(history: ObjectHistory, change: ObjectChange)
 
 export async function canRollBack(history: ObjectHistory, change: ObjectChange): Promise<boolean> {
   const { key, revision, row, before, after } = change
-  if (await isReverted(history, change)) return false
+  // A rollback acts on the cluster as it is now, also if an earlier time is being explained.
+  const present = history.cluster.epochs.find(({ epoch }) => epoch === history.now.epoch)?.storedRevision
+  if (await isSuperseded(history, change, present ?? history.now.revision)) return false
   // Undoing an autoscaler's step would take capacity from a workload under load.
   if (routineMarkOf(row) === 'routine-scaling') return false
   if ((await helmTargetOf(history, change))?.target) return true

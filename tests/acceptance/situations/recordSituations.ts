@@ -8,6 +8,7 @@ import type { ExplainCase, SituationRecording, SourceRecording } from '../../sup
 import { until } from '../../support/until'
 import { admissionSituations } from './admissionSituations'
 import { benchmarkSituations } from './benchmarkSituations'
+import { blockedSituations } from './blockedSituations'
 import { type Cluster, people, startCluster } from './cluster'
 import { evidenceSituations } from './evidenceSituations'
 import { helmSituations } from './helmSituations'
@@ -27,6 +28,7 @@ export const allSituations = {
   ...podSituations,
   ...reportedSituations,
   ...benchmarkSituations,
+  ...blockedSituations,
 }
 
 /** The Nodes of a recording, and the order in which the situations run on them. */

@@ -817,3 +817,36 @@ it('does not blame whoever restores a Service without its deleted workload', asy
   ]
   expect(await blamed(writes, '/registry/services/specs/shop/db')).toBe(100)
 })
+
+it.each([
+  ['the image', { container }, []],
+  ['a sysctl', { spec: { securityContext: { sysctls: [{ name: 'net.core.somaxconn', value: '1' }] } } }, ['100']],
+])('suspects only what can keep a Pod from being set up, after an edit of %s', async (_name, edit, suspected) => {
+  const event = {
+    type: 'Warning',
+    reason: 'FailedCreatePodSandBox',
+    involvedObject: { kind: 'Pod', name: 'web-2-a' },
+    message: 'Failed to create pod sandbox: failed to set up the network',
+  }
+  const stuck = podOf('web-2-a', 'web-2', { phase: 'Pending' }, edit.container)
+  Object.assign(stuck.spec, edit.spec)
+  const history = await recorded([
+    ...healthyStart(),
+    [100, webWith(0, edit)],
+    [101, replicaSetOf('web-2', webWith(0, edit)), status],
+    [102, stuck, status],
+    [103, object('Event', 'web-2-a.1', event), status],
+  ])
+  const { state, suspects } = await history.explain(web)
+  expect([state, suspects.map(({ revision }) => revision)]).toEqual(['problem', suspected])
+})
+
+it('offers no rollback of a change whose field was changed again', async () => {
+  const history = await recorded([
+    ...healthyStart(),
+    ...badImage(),
+    [110, webWith(0, { container: { image: 'app:3' } })],
+  ])
+  expect((await history.explain(web)).causes[0]).toMatchObject({ revision: '100', canRollBack: false })
+  expect((await history.undo(web, 100)).patch.conflicts).not.toEqual([])
+})

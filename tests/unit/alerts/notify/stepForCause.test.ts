@@ -18,3 +18,12 @@ it("leaves the rule's step if the object itself was changed, or the cause is unk
   expect(stepForCause({ kind: 'Service', namespace: 'argocd', name: 'metrics', change: {} }, service)).toBeUndefined()
   expect(stepForCause(undefined, service)).toBeUndefined()
 })
+
+it.each([
+  [{ canRollBack: false }, /and correct it\.$/],
+  [{ canRollBack: false, reverted: true }, /^Wait/],
+])("replaces the rule's advice to roll back a change of the object itself with %o", (state, step) => {
+  expect(
+    stepForCause({ kind: 'Service', namespace: 'argocd', name: 'metrics', change: {}, ...state }, service),
+  ).toMatch(step)
+})
