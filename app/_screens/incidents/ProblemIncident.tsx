@@ -13,6 +13,7 @@ import { incidentDuration } from '@/lib/format/incident'
 import { fixHeading } from '@/lib/format/problem'
 import { severityTone } from '@/lib/format/severity'
 import { NoCauseRows, StepRow } from '../explanation/CausePanel'
+import { RemedyRow } from '../explanation/RemedyRow'
 import { IncidentNotes } from './IncidentNotes'
 import { IncidentStanding } from './IncidentStanding'
 import { ProblemReplicas } from './ProblemReplicas'
@@ -73,6 +74,7 @@ export function ProblemIncident({ cluster, incident, problem }: Props & { readon
 function Cause({ cluster, problem, isOpen }: Props & { readonly isOpen: boolean }) {
   const { causes, fix, isFixProven, isEndUnseen } = problem
   const [root] = causes
+  const { remedy } = root ?? problem.evidence[0] ?? {}
   return (
     <Panel title="Cause">
       <ol className="cause-chain">
@@ -86,6 +88,7 @@ function Cause({ cluster, problem, isOpen }: Props & { readonly isOpen: boolean 
         ))}
       </ol>
       <dl className="kv cause-rows">
+        {remedy && <RemedyRow cluster={cluster} remedy={remedy} />}
         {root === undefined && (
           <NoCauseRows cluster={cluster} explanation={{ ...problem, state: 'problem', recentChanges: [] }} />
         )}

@@ -46,7 +46,7 @@ export const workloadCandidates: CandidateSource = async (search) => {
     const { health, healthSinceMs, reason, available, desired, run } = row.step
     const state = { unavailable: isDown(row), rolloutFailed: reason === 'ProgressDeadlineExceeded' }
     const availableShare = desired ? (available ?? 0) / desired : 1
-    const marker = `${health} ${row.step.healthReason} ${healthSinceMs} ${state.unavailable} ${state.rolloutFailed}`
+    const marker = `${health} ${row.step.healthReason} ${row.step.generation} ${healthSinceMs} ${state.unavailable} ${state.rolloutFailed}`
     const candidate = objectCandidate(search, row.key, marker, 'workload')
     const series = run && { series: seriesId(row.kind, row.namespace, run) }
     const examine = () =>

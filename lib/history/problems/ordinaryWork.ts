@@ -1,24 +1,35 @@
 import { minuteMs } from '../../core/time/lengths'
 import { keyTextOf } from '../../explain/objectHistory'
-import type { Search, SymptomFinding } from './candidate'
+import { livePodsOf } from '../../explain/ownership'
+import { historyFor } from '../common/historyFor'
+import type { Look, SymptomFinding } from './candidate'
 
 /**
- * Rollouts, scalings and drains pass through states that look like symptoms: a Service waits for its new Pod, and a
- * budget for a replacement. Such a state becomes a problem only if it lasts. Its start is then the true one.
+ * Rollouts, scalings and drains pass through states that look like symptoms: a program loads before it is ready, its
+ * Service waits for it, and so does a budget. Such a state becomes a problem only if it lasts, but with its true start.
  */
 
-/** Controllers follow each other within this time, as when a Service is deleted after its workload. */
+/** Controllers follow each other within this time. */
 const settleMs = 3_000
+/** The objects of an application are deleted one after the other, within this time. */
+const teardownMs = 30_000
 /** No built-in rule notifies sooner about the same type of symptom. */
 const patienceMs = ({ symptom }: SymptomFinding) => (symptom.type === 'webhook' ? 2 : 5) * minuteMs
 
 const maxStarting = 2_000
+const maxExaminedPods = 12
+/** The cluster autoscaler and Karpenter report with these Events that they add a Node for a Pod. */
+const newNodeReasons = ['TriggeredScaleUp', 'Nominated']
 
 /** Returns the keys of the workloads whose Pods are starting without a failure, and of the Services that wait for them. */
-export async function startingKeys({ scope: { reader }, cluster, point }: Search): Promise<ReadonlySet<string>> {
+export async function startingKeys({ scope: { reader }, cluster, point }: Look): Promise<ReadonlySet<string>> {
   const filter = { that: 'needAttention', newest: maxStarting } as const
-  const rows = await reader.trackedAt(cluster, point.epoch, point.revision, 'workload', filter)
-  const starting = rows.filter(({ step }) => step.health === 'Progressing')
+  // A Service or a budget can be the last to learn that a Pod is ready.
+  const earlier = (await reader.revisionAt(cluster, point.epoch, point.atMs - settleMs)) ?? point.revision
+  const [present = [], before = []] = await Promise.all(
+    [...new Set([point.revision, earlier])].map((at) => reader.trackedAt(cluster, point.epoch, at, 'workload', filter)),
+  )
+  const starting = [...present, ...before].filter(({ step }) => step.health === 'Progressing')
   const waiting = starting.flatMap(({ step }) =>
     step.insights.flatMap(({ kind, keyIds }) => (kind === 'EndpointsEmpty' ? keyIds : [])),
   )
@@ -26,20 +37,45 @@ export async function startingKeys({ scope: { reader }, cluster, point }: Search
   return new Set([...starting, ...services].map(keyTextOf))
 }
 
-/** A workload's own finding says whether it is only starting. */
-export const waitsForPods = ({ symptom, causes, evidence }: SymptomFinding, starting: ReadonlySet<string>): boolean =>
-  symptom.type !== 'workload' &&
-  symptom.type !== 'runaway' &&
+/** Whether the chain of a symptom leads through an object that is only starting. */
+export const followsStart = ({ causes, evidence }: SymptomFinding, starting: ReadonlySet<string>): boolean =>
   [...causes, ...evidence].some(({ key, change }) => change === null && starting.has(key))
+
+/** Whether a symptom follows from Pods that are starting, and for which nothing shows a failure. */
+export async function waitsForPods(
+  look: Look,
+  finding: SymptomFinding,
+  starting: ReadonlySet<string>,
+): Promise<boolean> {
+  const { symptom, reason, causes, point } = finding
+  if (symptom.type !== 'workload') return symptom.type !== 'runaway' && followsStart(finding, starting)
+  const isSlow = causes.length === 0 && ['PodsNotReady', 'PodsNotStarted'].includes(reason)
+  if (symptom.key === null || !(reason === 'PodsUnschedulable' || (isSlow && starting.has(symptom.key)))) return false
+  const history = historyFor(look.scope, look.cluster, point, symptom.key)
+  const workload = await history.at(symptom.key, point.revision)
+  const pods = (workload === null ? [] : await livePodsOf(history, workload, point.revision)).filter(
+    ({ steps }) => !['ready', 'succeeded', 'terminating'].includes(steps.at(-1)?.phase ?? ''),
+  )
+  if (isSlow)
+    return pods.every(({ steps }) => steps.every(({ phase, restarts }) => phase !== 'ready' && restarts === 0))
+  for (const { key } of pods.slice(0, maxExaminedPods)) {
+    const pod = await history.at(key, point.revision)
+    const events = pod === null ? [] : await history.events(pod, point.revision)
+    if (events.some(({ object }) => newNodeReasons.some((one) => one === object.reason))) return true
+  }
+  return false
+}
 
 /** Whether a finding is still too young to be told from ordinary work. */
 export function mayBeOrdinary(finding: SymptomFinding, atMs: number): boolean {
   const { symptom, causes } = finding
-  if (symptom.type === 'workload') return false
   const [root] = causes
+  const ageMs = atMs - Date.parse(symptom.since)
   // A new route waits for its certificate, and an autoscaler for the first metrics of new Pods.
-  const isNew =
-    root?.key === symptom.key && root?.change?.op === 'create' && ['route', 'autoscaler'].includes(symptom.type)
-  const mayPass = finding.waitsForPods || isNew || (symptom.type === 'autoscaler' && root === undefined)
-  return atMs - Date.parse(symptom.since) < (mayPass ? patienceMs(finding) : settleMs)
+  const isNew = root?.key === symptom.key && root?.change?.op === 'create'
+  const mayPass = { route: isNew, autoscaler: isNew || root === undefined, drain: root === undefined }
+  if (finding.waitsForPods || Object.entries(mayPass).some(([type, may]) => may && type === symptom.type))
+    return ageMs < patienceMs(finding)
+  if (symptom.type === 'workload') return false
+  return ageMs < (root?.change?.op === 'delete' ? teardownMs : settleMs)
 }

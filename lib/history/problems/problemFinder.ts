@@ -17,7 +17,7 @@ import {
   serviceCandidates,
   workloadCandidates,
 } from './objectCandidates'
-import { startingKeys, waitsForPods } from './ordinaryWork'
+import { followsStart, startingKeys, waitsForPods } from './ordinaryWork'
 import { runawayCandidates } from './runawayCandidates'
 import {
   autoscalerCandidates,
@@ -91,7 +91,7 @@ export class ProblemFinder {
     const due: { candidate: ProblemCandidate; dueMs: number; recheckMs: number }[] = []
     let probes = 0
     const isOutdated = async (finding: SymptomFinding | null) => {
-      if (finding?.waitsForPods && !waitsForPods(finding, starting)) return true
+      if (finding?.waitsForPods && finding.symptom.type !== 'workload' && !followsStart(finding, starting)) return true
       if (!finding?.isDiagnosed || tracked.includes(finding.symptom.type) || ++probes > maxProbes) return false
       const history = historyFor(look.scope, look.cluster, look.point, finding.symptom.key ?? '')
       return !(await hasSymptom(history, { ...finding.symptom, ...finding, point: storedPoint(finding.point) }))
@@ -115,7 +115,8 @@ export class ProblemFinder {
       await Promise.all(
         queue.splice(0, examinedAtOnce).map(async ({ candidate, recheckMs }) => {
           const found = await candidate.examine().catch(nullIfNotRecorded)
-          const finding = found && waitsForPods(found, starting) ? { ...found, waitsForPods: true as const } : found
+          const finding =
+            found && (await waitsForPods(look, found, starting)) ? { ...found, waitsForPods: true as const } : found
           const kept = finding && withStablePoint(finding, examined.get(candidate.id)?.finding)
           examined.set(candidate.id, { marker: candidate.marker, finding: kept, atMs, recheckMs })
         }),

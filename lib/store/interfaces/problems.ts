@@ -56,6 +56,8 @@ export interface Episode
   readonly isOutage?: true
   /** The share of a workload's desired replicas that was available. */
   readonly availableShare?: number
+  /** Set if Kubernetes does not continue by itself, even if the cause is reverted. */
+  readonly isBlocked?: true
   /** Set if it can have begun earlier. */
   readonly isStartUnseen?: true
   /** Set if `toMs` is only when it was last known, or when it stopped being looked at. */

@@ -69,9 +69,9 @@ function chainContext(steps: Steps, alert: NotifiedAlert): Context | null {
   return surroundings === null ? null : { surroundings, brief: { ...rootOf(steps, alert), impact } }
 }
 
-function rootOf({ causes: [root], suspects: [suspect] }: Steps, { labels }: NotifiedAlert) {
+function rootOf({ causes: [root], evidence: [deepest], suspects: [suspect] }: Steps, { labels }: NotifiedAlert) {
   return {
-    next: stepForCause(root, { labels }),
+    next: stepForCause(root ?? (deepest?.remedy && deepest), { labels }),
     cause: root ? `${stepText(root)}.` : suspect && `Unknown. Possibly related: ${stepText(suspect)}.`,
   }
 }

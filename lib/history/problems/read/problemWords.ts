@@ -81,7 +81,7 @@ export async function briefStep(source: WordSource, episode: Episode, step: Stor
   return {
     ...item,
     summary: change.row.op === 'update' ? leadingWithCause(item.summary, change, symptomWords(episode)) : item.summary,
-    reverted: isOpenEpisode(episode) && (await isReverted(history, change)),
+    reverted: isOpenEpisode(episode) && !episode.isBlocked && (await isReverted(history, change)),
   }
 }
 
@@ -92,7 +92,7 @@ export async function chainOf(source: WordSource, episode: Episode): Promise<Cha
   const { scope, cluster } = source
   const { key, blame, text } = episode
   const history = presentOf(source, episode)
-  const isFailing = source.point !== undefined || isOpenEpisode(episode)
+  const isRetried = (source.point !== undefined || isOpenEpisode(episode)) && !episode.isBlocked
   const explained =
     text === undefined && key !== null
       ? await explainAt({ ...scope, caveats: undefined }, cluster, pointOf(episode, blame.point), key).catch(
@@ -109,8 +109,8 @@ export async function chainOf(source: WordSource, episode: Episode): Promise<Cha
   async function blamed(step: StoredStep, then: ExplanationStep | undefined): Promise<ExplanationStep> {
     const change = await storedChange(history, step)
     if (change === null) return then ?? stepWithoutChange(step)
-    const item = await blamedItem(history, change, isFailing, symptomWords(episode))
-    return { ...item, summary: then?.summary ?? item.summary }
+    const item = await blamedItem(history, change, isRetried, symptomWords(episode))
+    return { ...item, summary: then?.summary ?? item.summary, ...(then?.remedy && { remedy: then.remedy }) }
   }
   const suspects = await Promise.all(
     blame.suspects.map(async (step) => {

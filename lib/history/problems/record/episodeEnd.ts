@@ -1,7 +1,8 @@
 import { failureMemoryMs } from '../../../core/cluster/runs'
 import type { ExplainPoint } from '../../../explain/objectHistory'
-import { currentStepOf } from '../../../explain/ownership'
+import { currentStepOf, healthStepsOf } from '../../../explain/ownership'
 import { denialWindowMs, type Episode, isStateless } from '../../../store/interfaces/problems'
+import type { WorkloadStepRow } from '../../../store/interfaces/workloads'
 import { historyFor } from '../../common/historyFor'
 import { failedRunsUntil, seriesIdOf } from '../../workloads/seriesFailures'
 import type { Look } from '../candidate'
@@ -50,7 +51,20 @@ export async function ended(look: Look, episode: Episode): Promise<Episode> {
   if (isInGap || history.isIncomplete || step?.health === 'Unknown' || step?.health === 'Suspended')
     return endedUnseen(episode, end.atMs)
   const fix = await fixOf(history, episode)
-  return { ...episode, toMs: Math.max(episode.fromMs, end.atMs), ...(fix && { fix }) }
+  const toMs =
+    (step && version && episode.reason === 'PodsCrashing'
+      ? recoveredMs(await healthStepsOf(history, version, end.revision), episode)
+      : undefined) ?? end.atMs
+  return { ...episode, toMs: Math.max(episode.fromMs, toMs), ...(fix && { fix }) }
+}
+
+/** A workload whose Pods have crashed stays Degraded until they have run for a while. It has worked since they started. */
+function recoveredMs(steps: readonly WorkloadStepRow[], { fromMs }: Episode): number | undefined {
+  const lastShortfall = steps.findLastIndex(
+    ({ status, desired, available }) => status !== 'Current' || (available ?? 0) < (desired ?? 0),
+  )
+  const atMs = lastShortfall < 0 ? undefined : steps[lastShortfall + 1]?.atMs
+  return atMs !== undefined && atMs > fromMs ? atMs : undefined
 }
 
 async function firstPointWithout(look: Look, episode: Episode): Promise<ExplainPoint> {

@@ -31,6 +31,7 @@ export function episodeOf(finding: SymptomFinding, all: readonly SymptomFinding[
     ...(isOutage(symptom) && { isOutage: true }),
     ...(availableShare !== undefined && { availableShare }),
     ...((finding.causes.at(-1) ?? finding.evidence.at(-1))?.atIsBound && { isStartUnseen: true }),
+    ...((finding.causes[0] ?? finding.evidence[0])?.remedy && { isBlocked: true }),
     blame: blameOf(proof ?? finding, symptom.key),
   }
 }
@@ -58,9 +59,12 @@ const operationId = ({ release, revision, operation: [first] }: ExplanationStep,
     ? `change/${epoch}/${minBigInt(BigInt(revision), BigInt(first?.revision ?? revision))}`
     : `release/${release.namespace}/${release.name}/${release.version}`
 
-/** Only a failed Node or a stopped component is a cause without a change, and their states have no recorded text. */
+/** The states of a Node and of a Lease have fixed words. That of a blocked rollout can have a value, such as a port. */
+const wordsOfState = ({ kind, summary }: ExplanationStep) =>
+  ['Node', 'Lease'].includes(kind) ? summary : 'keeps an old Pod that holds what its new Pod needs'
+
 function storedStep(step: ExplanationStep, isCause: boolean): StoredStep {
-  const { key, kind, namespace, name, revision, at, change, summary } = step
-  const state = change === null && { state: isCause ? forMessage('words', summary.split(': ')[0] ?? '') : '' }
+  const { key, kind, namespace, name, revision, at, change } = step
+  const state = change === null && { state: isCause ? wordsOfState(step) : '' }
   return { key, kind, namespace, name, revision, atMs: Date.parse(at), ...state }
 }

@@ -43,8 +43,8 @@ export async function fixOf(history: ObjectHistory, episode: Episode): Promise<E
   const deletion = edits.find((row) => keyTextOf(row) === key)
   if (deletion?.op === 'delete') return stepOf(deletion, true)
   // A Node that returns is repaired outside the cluster, and its taints only follow.
-  if (blamed?.state !== undefined) return undefined
-  const cause = blamed && (await changeAt(history, { key: blamed.key, revision: BigInt(blamed.revision) }))
+  if (blamed?.state !== undefined && ['Node', 'Lease'].includes(blamed.kind)) return undefined
+  const cause = blamed && (await changeAt(history, { ...blamed, revision: BigInt(blamed.revision) }))
   for (const row of edits.filter((one) => keyTextOf(one) === cause?.key)) {
     if (cause && (await altersAgain(history, cause, row))) return stepOf(row, blame.causes.length > 0)
   }
