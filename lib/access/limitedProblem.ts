@@ -9,7 +9,7 @@ export function limitedProblem(record: ProblemRecord, isVisible: IsVisible): Pro
     .map((episode) => limitedEpisode(episode, record.id, isVisible))
     // A denial is a problem only because of its cause.
     .filter(({ type, blame }) => type !== 'client' || blame.causes.length > 0)
-  return episodes.length === 0 ? null : { ...record, episodes }
+  return episodes.length === 0 ? null : { id: record.id, mergedInto: record.mergedInto, episodes }
 }
 
 function limitedEpisode({ blame, fix, ...episode }: Episode, id: string, isVisible: IsVisible): Episode {

@@ -33,7 +33,8 @@ export function limitedReader(reader: StoreReader, grant: Grant): StoreReader {
 /** Queries cache expensive results per reader, so grants with the same limits share one reader. */
 const limitedReaders = new WeakMap<StoreReader, Map<string, StoreReader>>()
 const maxCachedReaders = 200
-const maxProblemsOfAll = 100_000
+/** The incidents of other namespaces are read and dropped, up to this many for each one that is asked for. */
+const hiddenPerShown = 25
 
 function limit(reader: StoreReader, grant: Grant): StoreReader {
   const { clusters, namespaces } = grant
@@ -289,7 +290,7 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     async problems(cluster, range, limit) {
       if (namespaces === null) return requireCluster(reader.problems)(cluster, range, limit)
       // The limit must not count what is hidden.
-      return (await requireCluster(reader.problems)(cluster, range, maxProblemsOfAll))
+      return (await requireCluster(reader.problems)(cluster, range, hiddenPerShown * limit))
         .flatMap((record) => limitedProblem(record, isVisible) ?? [])
         .filter(({ episodes }) => overlaps(spanOfEpisodes(episodes), range))
         .slice(0, limit)

@@ -64,3 +64,9 @@ export const fixHeading = (isProven: boolean): string => (isProven ? 'Ended by' 
 
 export const problemCauseText = ({ cause, isProven }: Pick<IncidentProblem, 'cause' | 'isProven'>): string =>
   cause === null ? noKnownCauseText : `${causeHeading(isProven)}: ${stepText(cause)}.`
+
+/** Says how an incident ended if no change is known to have ended it. */
+export function noFixText({ isReplaced, isEndUnseen }: Pick<IncidentProblem, 'isReplaced' | 'isEndUnseen'>): string {
+  if (isReplaced) return 'Another failure of the same object followed, without a recovery in between.'
+  return isEndUnseen ? 'No recovery was seen.' : 'No change is known to have ended it.'
+}

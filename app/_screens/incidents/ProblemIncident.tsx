@@ -10,7 +10,7 @@ import type { IncidentDetail, ProblemDetail } from '@/lib/contract'
 import { objectHref, screenHref, workloadHref } from '@/lib/contract/plain'
 import { objectName, shownSteps } from '@/lib/format/explanation'
 import { incidentDuration } from '@/lib/format/incident'
-import { fixHeading } from '@/lib/format/problem'
+import { fixHeading, noFixText } from '@/lib/format/problem'
 import { severityTone } from '@/lib/format/severity'
 import { NoCauseRows, StepRow } from '../explanation/CausePanel'
 import { RemedyRow } from '../explanation/RemedyRow'
@@ -72,7 +72,7 @@ export function ProblemIncident({ cluster, incident, problem }: Props & { readon
 }
 
 function Cause({ cluster, problem, isOpen }: Props & { readonly isOpen: boolean }) {
-  const { causes, fix, isFixProven, isEndUnseen } = problem
+  const { causes, fix, isFixProven } = problem
   const [root] = causes
   const { remedy } = root ?? problem.evidence[0] ?? {}
   return (
@@ -97,9 +97,7 @@ function Cause({ cluster, problem, isOpen }: Props & { readonly isOpen: boolean 
             <dt>{fixHeading(fix === null || isFixProven)}</dt>
             <dd>
               {fix === null ? (
-                <span className="mid">
-                  {isEndUnseen ? 'No recovery was seen.' : 'No change is known to have ended it.'}
-                </span>
+                <span className="mid">{noFixText(problem)}</span>
               ) : (
                 <ol>
                   <StepRow cluster={cluster} step={fix} isRoot={false} />

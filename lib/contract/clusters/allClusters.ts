@@ -37,7 +37,7 @@ export const overviewItem = z.object({
   problems: z
     .array(incident.pick({ id: true, severity: true, title: true }))
     .optional()
-    .describe('Open incidents of Kubernetes objects. Absent while the present is not analyzed.'),
+    .describe('Open incidents of Kubernetes objects. Absent if none is known, and the present is not analyzed.'),
   lastLeaderChange: leaderChange
     .omit({ causes: true })
     .optional()

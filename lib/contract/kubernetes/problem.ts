@@ -63,6 +63,7 @@ export const incidentProblem = z.object({
   isFixProven: z.boolean().describe('False if `fix` is only the last edit of an object that was involved.'),
   isStartUnseen: z.boolean().describe('True if it was already there when the recording began or resumed.'),
   isEndUnseen: z.boolean().describe('True if `to` is only when it was last known, and no recovery was seen.'),
+  isReplaced: z.boolean().describe('True if it ended only because another failure of the same object followed.'),
 })
 export type IncidentProblem = z.infer<typeof incidentProblem>
 

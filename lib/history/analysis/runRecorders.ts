@@ -82,12 +82,14 @@ async function runLoop(what: string, create: (cluster: ClusterRef) => Recorder, 
       await attempt(cluster, (nowMs) => recorder.recordPresent(nowMs))
     }
     const untilMs = performance.now() + queueBudgetMs
-    for (const [cluster, recorder] of recorders) {
-      while (recorder.hasQueue && performance.now() < untilMs) {
-        // After a failure, the cluster waits for the next interval.
-        recorder.hasQueue = false
-        await attempt(cluster, (nowMs) => recorder.recordQueued(nowMs, intervalMs))
-      }
+    // The clusters take turns, so that each gets its newest time first.
+    const waiting = [...recorders].filter(([, { hasQueue }]) => hasQueue)
+    for (let turn = waiting.shift(); turn !== undefined && performance.now() < untilMs; turn = waiting.shift()) {
+      const [cluster, recorder] = turn
+      // After a failure, the cluster waits for the next interval.
+      recorder.hasQueue = false
+      await attempt(cluster, (nowMs) => recorder.recordQueued(nowMs, intervalMs))
+      if (recorder.hasQueue) waiting.push(turn)
     }
     options.onCycle(errors.splice(0)[0] ?? null)
   }

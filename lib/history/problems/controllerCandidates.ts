@@ -1,6 +1,8 @@
 import { timeOf } from '../../core/time/instant'
+import { dayMs } from '../../core/time/lengths'
 import { type Component, expiredLeaseOf } from '../../explain/rules/stoppedComponent'
 import { keyPrefixes } from '../../kubernetes/decode/parseKey'
+import { writesRecordedFromMs } from '../common/coverage'
 import { historyFor } from '../common/historyFor'
 import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import type { CandidateSource, ProblemCandidate, SymptomFinding } from './candidate'
@@ -16,7 +18,8 @@ export const controllerCandidates: CandidateSource = async ({ scope, cluster, po
   const found = keyPrefixes(kubernetesPrefixesOf(scope, cluster)).flatMap((prefix) =>
     [...controllerEffects].map(async ([name, effect]): Promise<ProblemCandidate | []> => {
       const lease = await expiredLeaseOf(historyFor(scope, cluster, point, prefix), name)
-      if (lease === null) return []
+      // A Lease that was abandoned long before the recording can be left from when leader election was turned off.
+      if (lease === null || lease.atMs < (writesRecordedFromMs(cluster) ?? 0) - dayMs) return []
       const { key, namespace, revision, expiredMs } = lease
       const summary = `No instance renews its Lease. ${effect}`
       const finding: SymptomFinding = {

@@ -86,7 +86,7 @@ async function leaderChangesOf(scope: Scope, cluster: ClusterRow) {
 
 async function problemsOf(scope: Scope, cluster: ClusterRow): Promise<OverviewItem['problems']> {
   const { records, isUnfinished } = await openProblems(scope, cluster)
-  if (isUnfinished) return undefined
+  if (isUnfinished && records.length === 0) return undefined
   return records.map(outlineOf).map(({ id, severity, title }) => ({ id, severity, title }))
 }
 

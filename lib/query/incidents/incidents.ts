@@ -1,4 +1,4 @@
-import type { AnswerOf, Incident, InputOf, ListedIncident, ResponseOf } from '../../contract'
+import type { AnswerOf, Incident, IncidentNote, InputOf, ListedIncident, ResponseOf } from '../../contract'
 import { etcdInputs, healthOf } from '../../contract/plain'
 import { AppError, badRequest } from '../../core/errors'
 import { parseRange } from '../../core/time/instant'
@@ -47,13 +47,13 @@ export async function incidents(
     found.slice(0, maxIncidents),
     ({ read }): Promise<Omit<ListedIncident, 'review'>> => read(),
   )
-  const notes = await scope.reader.incidentNotes(
-    cluster,
-    listed.map(({ id }) => id),
-  )
+  const absorbed = new Map(records.map(({ id, absorbed }) => [id, absorbed]))
+  const idsOf = ({ id }: { readonly id: string }) => [id, ...(absorbed.get(id) ?? [])]
+  const notes = byTime(await scope.reader.incidentNotes(cluster, listed.flatMap(idsOf)))
   const items = listed.map((one) => ({
     ...one,
-    review: notes.findLast(({ incidentId, note }) => incidentId === one.id && note.verdict !== null)?.note ?? null,
+    review:
+      notes.findLast(({ incidentId, note }) => idsOf(one).includes(incidentId) && note.verdict !== null)?.note ?? null,
   }))
   const truncatedBefore = found.length > maxIncidents ? (items.at(-1)?.from ?? null) : null
   if (truncatedBefore !== null) notListedBefore(scope, 'Incidents', truncatedBefore)
@@ -91,10 +91,10 @@ export async function incident(
   { withValues = true } = {},
 ): Promise<ResponseOf<'incident'>> {
   const cluster = await clusterOf(scope, input.cluster)
-  const found = isProblemId(input.id)
+  const { noteIds, ...found } = isProblemId(input.id)
     ? await problemIncident(scope, cluster, input.id, withValues)
     : await etcdIncident(scope, cluster, input.id)
-  const notes = (await scope.reader.incidentNotes(cluster, [found.id])).map(({ note }) => note)
+  const notes = byTime(await scope.reader.incidentNotes(cluster, noteIds)).map(({ note }) => note)
   return { ...found, review: notes.findLast(({ verdict }) => verdict !== null) ?? null, notes }
 }
 
@@ -102,7 +102,7 @@ async function etcdIncident(scope: Scope, cluster: ClusterRow, id: string) {
   const { record, metrics } = await storedIncident(scope, cluster, id)
   const { assessments, mergedInto, isOpen } = record
   const checked = await checkedIncident(scope, cluster, record)
-  return { ...checked, assessments, mergedInto, ...metrics, ...(isOpen && { charts: null }) }
+  return { ...checked, noteIds: [id], assessments, mergedInto, ...metrics, ...(isOpen && { charts: null }) }
 }
 
 async function problemIncident(scope: Scope, cluster: ClusterRow, id: string, withValues: boolean) {
@@ -117,7 +117,8 @@ async function problemIncident(scope: Scope, cluster: ClusterRow, id: string, wi
   }
   const found = await (await import('./problemIncidents')).detailedProblem({ scope, cluster }, record, withValues)
   const mergedInto = record === asked ? null : record.id
-  return { ...found, id, mergedInto, assessments: [], charts: null, baseline: null, comparison: [] }
+  const noteIds = [record.id, ...(record.absorbed ?? [])]
+  return { ...found, id, noteIds, mergedInto, assessments: [], charts: null, baseline: null, comparison: [] }
 }
 
 export async function addIncidentNote(
@@ -134,6 +135,9 @@ export async function addIncidentNote(
   await scope.operator.addIncidentNote(cluster, found.id, { by: scope.caller.name, text, verdict, cause })
   return incident(scope, input)
 }
+
+const byTime = <T extends { readonly note: IncidentNote }>(notes: readonly T[]) =>
+  notes.toSorted((a, b) => a.note.at.localeCompare(b.note.at))
 
 const notFound = (id: string, hint: string) =>
   new AppError('NOT_FOUND', `Incident ${JSON.stringify(id)} was not found.${hint}`, { subject: 'id' })

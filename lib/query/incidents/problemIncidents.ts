@@ -27,7 +27,7 @@ const maxNamed = 3
 const maxDiagnosed = 20
 
 export async function listedProblem(source: WordSource, record: ProblemRecord): Promise<Unreviewed<IncidentProblem>> {
-  const { id, title, severity, fromMs, toMs, lead, cause, isProven, fix, isStartUnseen, isEndUnseen } =
+  const { id, title, severity, fromMs, toMs, lead, cause, isProven, fix, isStartUnseen, isEndUnseen, isReplaced } =
     outlineOf(record)
   const objects = symptomsOf(record.episodes).flatMap((own) => {
     const last = own.at(-1)
@@ -55,6 +55,7 @@ export async function listedProblem(source: WordSource, record: ProblemRecord): 
       isFixProven: fix?.isProven ?? false,
       isStartUnseen,
       isEndUnseen,
+      isReplaced,
     },
   }
 }
@@ -102,10 +103,15 @@ export async function detailedProblem(
 }
 
 function episodeMoments(episode: Episode): Moment[] {
-  const { fromMs, toMs, isStartUnseen, isEndUnseen, fix, key } = episode
-  const end = isEndUnseen ? 'was not seen to recover' : fix?.key === key && fix.isDeletion ? 'is gone' : 'has recovered'
+  const { fromMs, toMs, isStartUnseen } = episode
   return [
     { atMs: fromMs, text: `${symptomTitle(episode)}${isStartUnseen ? ', possibly since an earlier time' : ''}` },
-    ...(toMs === null ? [] : [{ atMs: toMs, text: `${objectName(episode)} ${end}` }]),
+    ...(toMs === null ? [] : [{ atMs: toMs, text: `${objectName(episode)} ${endWords(episode)}` }]),
   ]
+}
+
+function endWords({ isEndUnseen, isReplaced, fix, key }: Episode): string {
+  if (isReplaced) return 'failed in another way'
+  if (isEndUnseen) return 'was not seen to recover'
+  return fix?.key === key && fix.isDeletion ? 'is gone' : 'has recovered'
 }

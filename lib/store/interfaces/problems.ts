@@ -62,6 +62,8 @@ export interface Episode
   readonly isStartUnseen?: true
   /** Set if `toMs` is only when it was last known, or when it stopped being looked at. */
   readonly isEndUnseen?: true
+  /** Set if it ended because another failure of the object followed. */
+  readonly isReplaced?: true
   readonly blame: Blame
   /** The change that ended it. Without `isProven`, it is only the last edit of an object that was involved. */
   readonly fix?: StoredStep & { readonly isProven: boolean; readonly isDeletion: boolean }
@@ -73,6 +75,8 @@ export interface ProblemRecord {
   readonly episodes: readonly Episode[]
   /** The ID of the incident that this one turned out to be a part of. */
   readonly mergedInto: string | null
+  /** The IDs of the incidents that were merged into this one. Their notes count as its own. */
+  readonly absorbed?: readonly string[]
 }
 
 /** Returns when an incident or an episode began and ended. An open one ends at `nowMs`. */

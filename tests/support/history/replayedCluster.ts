@@ -43,6 +43,8 @@ export interface Replay {
   readonly rules?: readonly object[]
   /** If set, the objects of `setup` have no known version or creation, as from an API server. */
   readonly isListed?: boolean
+  /** If set, problems are searched only once a request needs them, as after an upgrade. */
+  readonly withoutProblems?: boolean
   /** Returns fields that replace those in the description of a write. */
   readonly overrule?: (write: ReplayedWrite) => object | undefined
 }
@@ -150,7 +152,7 @@ export async function replayedCluster(replay: Replay) {
     await collector.deriver.catchUp()
     const position = { revision: String(revision), storedRevision: String(revision) }
     await writer.writeStatusDocument(cluster, liveStatus(nowMs, { ...position, ...settings }))
-    await problems.recordPresent(nowMs)
+    if (!replay.withoutProblems) await problems.recordPresent(nowMs)
     // A longer time between two samples would count as a pause of the recording.
     for (; rules.length > 0 && sampledMs <= nowMs; sampledMs += 20_000)
       await writer.writeSamples(cluster, sampledMs, [reachable])

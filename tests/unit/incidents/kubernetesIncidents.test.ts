@@ -73,7 +73,7 @@ it('has a list, a page, notes, Markdown, the search and the CLI, and stays out o
     /payments cannot pull its image.*ada confirmed the cause: The change to Deployment.*Root cause.*Ended by.*has recovered.*A typo/s,
   )
 
-  const cli = (...args: string[]) => runCli(['incidents', ...args], { env: { ETCDSCOPE_DATABASE_URL: databaseUrl } })
+  const cli = (...args: string[]) => runCli(['incidents', ...args], { env: { DATABASE_URL: databaseUrl } })
   const range = ['--from', '2026-01-01T00:00:00Z']
   expect((await cli(...range)).out).toContain(title)
   expect(JSON.parse((await cli(...range, '--json')).out).items).toEqual([])
@@ -132,4 +132,33 @@ it('is shown to a viewer of its namespace without its notes, and to no other vie
   expect((await ask('incidents', { about: 'all' }, viewerOf('data'))).items).toEqual([])
   expect((await ask('search', { q: 'payments image' }, viewerOf('data'))).storedIncidents).toEqual([])
   await expect(ask('incident', { id }, viewerOf('data'))).rejects.toMatchObject({ code: 'NOT_FOUND' })
+})
+
+it('does not say that a workload recovered if another failure followed', { timeout }, async () => {
+  const script = { 5: setImage('payments', image('5.0-rcl')), 9: setImage('payments', image('5.1-rcl')) }
+  const day = await scriptedDay({ startMs, minutes: 15, script })
+  const { items } = await day.request('incidents', { about: 'kubernetes' })
+  expect(items.map(({ to, problem }) => [to === null, problem.cause.summary.split(' → ')[1]])).toEqual([
+    [true, '5.1-rcl'],
+    [false, '5.0-rcl'],
+  ])
+  const { problem } = await day.request('incident', { id: items[1].id })
+  expect(problem.timeline.map(({ text }) => text).join()).toMatch(/^(?!.*recovered).*payments failed in another way/)
+  expect((await day.request('summary')).items[1].outcome).toMatch(/^Followed by another failure/)
+})
+
+it('leaves a healthy deploy its own row, although its author broke another workload seconds later', {
+  timeout,
+}, async () => {
+  const both = (world) => {
+    setImage('search', 'registry.example.com/shop/search:1.0.0')(world)
+    setImage('payments', image('5.0-rcl'))(world)
+  }
+  const day = await scriptedDay({ startMs, minutes: 12, script: { 5: both } })
+  const { items, lanes } = await day.request('summary')
+  expect(items.filter(({ kind }) => kind === 'deploy')).toMatchObject([
+    { state: 'open', title, detail: expect.not.stringMatching(/search|1 more/) },
+    { state: 'routine', title: 'Deploy of Deployment shop/search', outcome: 'Rolled out' },
+  ])
+  expect(lanes[0].counts).toMatchObject({ failedDeploys: 1, deploys: 1 })
 })

@@ -102,3 +102,21 @@ it('bounds the periods of an object that flaps all day, and keeps its first star
   const [{ episodes }, ...others] = regroup([], periods)
   expect([others, episodes.length, episodes[0].fromMs, episodes.at(-1).toMs]).toEqual([[], 20, 10, periods.at(-1).toMs])
 })
+
+it('never dates an open period earlier, because a rule measures its age', () => {
+  const period = (at: number, toMs: number | null) =>
+    sighting({ name: 'web', cause: 5, fromMs: 10 + at * minuteMs }, toMs, 20_000 + at * minuteMs)
+  const ended = Array.from({ length: 20 }, (_, at) => period(2 * at, 20_000 + 2 * at * minuteMs))
+  const open = period(39, null)
+  expect(regroup([], [...ended, open])[0].episodes.at(-1)).toEqual(open)
+})
+
+it('remembers the incidents that it has taken over, for their notes', () => {
+  const [a, b] = regroup(
+    [],
+    ['web', 'api'].map((name) => sighting({ name, fromMs: 10 }, null, 20)),
+  )
+  const found = ['web', 'api'].map((name) => sighting({ name, cause: 5, fromMs: 10 }, null, 30))
+  const [kept, merged] = regroup([a, b], found)
+  expect([kept.absorbed, merged.mergedInto]).toEqual([[merged.id], kept.id])
+})

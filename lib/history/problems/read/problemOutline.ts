@@ -53,6 +53,7 @@ export function outlineOf({ id, episodes }: ProblemRecord) {
     toMs: isOpen ? null : span.toMs,
     isStartUnseen: episodes.some(({ fromMs, isStartUnseen }) => isStartUnseen && fromMs === span.fromMs),
     isEndUnseen: episodes.some(({ toMs, isEndUnseen }) => isEndUnseen && toMs === span.toMs),
+    isReplaced: episodes.some(({ toMs, isReplaced }) => isReplaced && toMs === span.toMs),
     lead,
     cause: blamedStep(lead),
     isProven: lead.blame.causes.length > 0,

@@ -54,7 +54,7 @@ export async function pastProblems(
     import('../record/analyzePast'),
     import('../record/regroup'),
   ])
-  const searches = analyzePast(scope, cluster, hullOf(missing))
+  const searches = analyzePast(scope, cluster, hullOf(missing), { isSampled: true })
   for (;;) {
     const { done, value } = await searches.next()
     if (!done) continue

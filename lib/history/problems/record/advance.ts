@@ -3,7 +3,7 @@ import { type Episode, isStateless } from '../../../store/interfaces/problems'
 import type { Look } from '../candidate'
 import { mayBeOrdinary } from '../ordinaryWork'
 import type { FoundSymptoms } from '../problemFinder'
-import { ended, endedUnseen, lastsAt } from './episodeEnd'
+import { endBefore, ended, endedUnseen, isBlindSince, lastsAt } from './episodeEnd'
 import { episodeOf } from './episodesOf'
 import { joined, startsAnew, subjectOf } from './joinEpisodes'
 
@@ -30,24 +30,29 @@ export async function advance(
       return endedUnseen(episode, cluster.epochs.find(({ epoch }) => epoch === episode.epoch)?.lastMs ?? beforeMs)
     const [sighting] = unmatched.get(subjectOf(episode)) ?? []
     if (sighting === undefined) {
-      if (isStateless(episode)) return isUnfinished ? episode : ended(look, episode)
-      if (!(await lastsAt(look, episode))) return ended(look, episode)
+      if (isStateless(episode)) return isUnfinished ? episode : ended(look, episode, beforeMs)
+      if (!(await lastsAt(look, episode))) return isBlindSince(look, episode) ? episode : ended(look, episode, beforeMs)
       // Other symptoms stop being listed while they last, such as that of a Service which is no longer used.
       const mayLast = episode.type === 'workload' || isTruncated || isUnfinished
       return mayLast ? episode : endedUnseen(episode, point.atMs)
     }
     const seen = sighting.episode
-    const isUnbroken = seen.fromMs <= episode.point.atMs || seen.series !== undefined || (await lastsAt(look, episode))
-    if (!isUnbroken) return ended(look, episode)
+    const end = seen.fromMs > episode.point.atMs && (await endBefore(look, episode, seen, beforeMs))
+    if (end) return end
     if (!sighting.finding.waitsForPods && startsAnew(episode, seen))
-      return { ...episode, toMs: Math.max(seen.fromMs, Math.min(beforeMs, episode.point.atMs)) }
+      return { ...episode, toMs: Math.max(seen.fromMs, Math.min(beforeMs, episode.point.atMs)), isReplaced: true }
     unmatched.delete(subjectOf(episode))
     // While a repair starts new Pods, the explanation would blame that repair.
     return sighting.finding.waitsForPods ? episode : joined(episode, seen)
   }
 
   const continued: Episode[] = []
-  for (const episode of open) continued.push(await follow(episode))
+  for (const episode of open) {
+    const next = await follow(episode)
+    continued.push(next)
+    // An end costs many reads, which do not yield to the alert rules of this thread.
+    if (next.toMs !== null) await new Promise(setImmediate)
+  }
   const begun = [...unmatched.values()].flatMap(([first]) =>
     first === undefined || mayBeOrdinary(first.finding, point.atMs) ? [] : first.episode,
   )

@@ -17,7 +17,7 @@ import { endedUnseen } from './episodeEnd'
  * search once while each lasts: just before a troubled object changes its state, after edits, and now and then.
  */
 
-const gridMs = 10 * minuteMs
+const gridMs = 5 * minuteMs
 /** Searches that are closer than this are one. The live recorder searches as often. */
 const spacingMs = 10_000
 /** A minute with edits is followed by these searches, because some symptoms count only once they have lasted. */
@@ -29,11 +29,12 @@ export interface PastProblems {
   readonly isTruncated: boolean
 }
 
-/** Yields after each search, so that the caller can let other work run. */
+/** Yields after each search, so that the caller can let other work run. `isSampled` is faster, but misses short episodes. */
 export async function* analyzePast(
   scope: Scope,
   cluster: ClusterRow,
   range: TimeSpan,
+  { isSampled = false } = {},
 ): AsyncGenerator<void, PastProblems> {
   const { reader } = scope
   const episodes: Episode[] = []
@@ -45,7 +46,8 @@ export async function* analyzePast(
     if (span.fromMs > span.toMs) continue
     const finder = new ProblemFinder(reader, cluster)
     let [open, beforeMs]: [Episode[], number] = [[], span.fromMs]
-    for (const atMs of await searchTimes(scope, cluster, epoch, span)) {
+    const times = isSampled || span.fromMs === span.toMs ? [] : await eventfulTimes(scope, cluster, epoch, span)
+    for (const atMs of withGrid(times, span)) {
       scope.signal?.throwIfAborted()
       const revision = await reader.revisionAt(cluster, epoch, atMs)
       if (revision === null) continue
@@ -63,8 +65,7 @@ export async function* analyzePast(
   return { episodes, isTruncated }
 }
 
-async function searchTimes({ reader }: Scope, cluster: ClusterRow, epoch: number, span: TimeSpan): Promise<number[]> {
-  if (span.fromMs === span.toMs) return [span.toMs]
+async function eventfulTimes({ reader }: Scope, cluster: ClusterRow, epoch: number, span: TimeSpan): Promise<number[]> {
   const [from, to] = await Promise.all(
     [span.fromMs, span.toMs].map(async (ms) => (await reader.revisionAt(cluster, epoch, ms)) ?? 0n),
   )
@@ -82,7 +83,6 @@ async function searchTimes({ reader }: Scope, cluster: ClusterRow, epoch: number
       return health === 'Progressing' && endMs - healthSinceMs >= 3 * spacingMs ? endMs : []
     }),
   )
-  for (let ms = span.fromMs + gridMs - (span.fromMs % gridMs); ms < span.toMs; ms += gridMs) times.push(ms)
   const edits = {
     epoch,
     significances: ['spec', 'metadata'] as const,
@@ -97,6 +97,12 @@ async function searchTimes({ reader }: Scope, cluster: ClusterRow, epoch: number
     times.push(edit.atMs + spacingMs, ...afterEditsMs.map((ms) => minuteStartMs + ms))
     fromMs = minuteStartMs + minuteMs
   }
+  return times
+}
+
+function withGrid(eventful: readonly number[], span: TimeSpan): number[] {
+  const times = [...eventful]
+  for (let ms = span.fromMs + gridMs - (span.fromMs % gridMs); ms < span.toMs; ms += gridMs) times.push(ms)
   const sorted = times.filter((ms) => contains(span, ms)).sort((a, b) => a - b)
   const spaced = [span.fromMs]
   // The earlier of two close times stays, because it is the last at which its symptom is there.

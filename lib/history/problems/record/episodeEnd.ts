@@ -1,4 +1,5 @@
 import { failureMemoryMs } from '../../../core/cluster/runs'
+import { contains } from '../../../core/time/timeSpan'
 import type { ExplainPoint } from '../../../explain/objectHistory'
 import { currentStepOf, healthStepsOf } from '../../../explain/ownership'
 import { denialWindowMs, type Episode, isStateless } from '../../../store/interfaces/problems'
@@ -22,8 +23,29 @@ export const endedUnseen = (episode: Episode, atMs: number): Episode => ({
   isEndUnseen: true,
 })
 
-/** Ends an episode whose symptom is gone at the point of the look. */
-export async function ended(look: Look, episode: Episode): Promise<Episode> {
+/** The symptoms of Services and of what uses them are read from EndpointSlices. Without those, they only seem to end. */
+export function isBlindSince({ scope, cluster, point }: Look, { type, point: known }: Episode): boolean {
+  const { unreadable } = historyFor(scope, cluster, point, '')
+  const isLost = ({ resource, since }: (typeof unreadable)[number]) =>
+    /endpointslices|^\*\.discovery\./.test(resource) &&
+    contains({ fromMs: known.atMs, toMs: point.atMs }, Date.parse(since))
+  return ['service', 'route', 'webhook'].includes(type) && unreadable.some(isLost)
+}
+
+/** Returns the episode with its end if it was over before `next` began, and null if they are one. */
+export async function endBefore(
+  look: Look,
+  episode: Episode,
+  next: Episode,
+  beforeMs: number,
+): Promise<Episode | null> {
+  if (episode.series === undefined) return (await lastsAt(look, episode)) ? null : ended(look, episode, beforeMs)
+  const end = await endOfFailedRun(look, episode)
+  return end !== null && !end.isEndUnseen && (end.toMs ?? Infinity) < next.fromMs ? end : null
+}
+
+/** Ends an episode whose symptom is gone at the point of the look. It probably still lasted at `beforeMs`. */
+export async function ended(look: Look, episode: Episode, beforeMs: number): Promise<Episode> {
   const { scope, cluster } = look
   if (isStateless(episode)) {
     const fix = episode.type === 'client' ? await fixOf(historyFor(scope, cluster, look.point, ''), episode) : undefined
@@ -36,7 +58,7 @@ export async function ended(look: Look, episode: Episode): Promise<Episode> {
   }
   const failedRun = await endOfFailedRun(look, episode)
   if (failedRun !== null) return failedRun
-  const end = await firstPointWithout(look, episode)
+  const end = await firstPointWithout(look, episode, beforeMs)
   const history = historyFor(scope, cluster, end, episode.key ?? '')
   const version = await history.at(episode.key ?? '', end.revision)
   const step = episode.type === 'workload' && version ? await currentStepOf(history, version, end.revision) : null
@@ -51,10 +73,10 @@ export async function ended(look: Look, episode: Episode): Promise<Episode> {
   if (isInGap || history.isIncomplete || step?.health === 'Unknown' || step?.health === 'Suspended')
     return endedUnseen(episode, end.atMs)
   const fix = await fixOf(history, episode)
+  const steps =
+    step && version && episode.reason === 'PodsCrashing' ? await healthStepsOf(history, version, end.revision) : []
   const toMs =
-    (step && version && episode.reason === 'PodsCrashing'
-      ? recoveredMs(await healthStepsOf(history, version, end.revision), episode)
-      : undefined) ?? end.atMs
+    recoveredMs(steps, episode) ?? (step?.health === 'Healthy' ? Math.min(step.healthSinceMs, end.atMs) : end.atMs)
   return { ...episode, toMs: Math.max(episode.fromMs, toMs), ...(fix && { fix }) }
 }
 
@@ -67,11 +89,11 @@ function recoveredMs(steps: readonly WorkloadStepRow[], { fromMs }: Episode): nu
   return atMs !== undefined && atMs > fromMs ? atMs : undefined
 }
 
-async function firstPointWithout(look: Look, episode: Episode): Promise<ExplainPoint> {
+async function firstPointWithout(look: Look, episode: Episode, beforeMs: number): Promise<ExplainPoint> {
   const { scope, cluster, point } = look
   let [knownMs, end] = [episode.point.atMs, point]
   while (end.atMs - knownMs > precisionMs) {
-    const atMs = Math.round((knownMs + end.atMs) / 2)
+    const atMs = knownMs < beforeMs && beforeMs < end.atMs ? beforeMs : Math.round((knownMs + end.atMs) / 2)
     const revision = (await scope.reader.revisionAt(cluster, point.epoch, atMs)) ?? BigInt(episode.point.revision)
     const middle = { epoch: point.epoch, revision: revision < end.revision ? revision : end.revision, atMs }
     if (await lastsAt({ ...look, point: middle }, episode)) knownMs = atMs
@@ -86,7 +108,11 @@ async function firstPointWithout(look: Look, episode: Episode): Promise<ExplainP
 async function endOfFailedRun({ scope, cluster, point }: Look, episode: Episode): Promise<Episode | null> {
   if (episode.series === undefined) return null
   const failure = (await failedRunsUntil(scope.reader, cluster, point, episode.point.atMs))
-    .filter((one) => seriesIdOf(one) === episode.series && one.seenMs >= episode.fromMs)
+    .filter(
+      (one) =>
+        seriesIdOf(one) === episode.series &&
+        contains({ fromMs: episode.fromMs, toMs: episode.point.atMs }, one.seenMs),
+    )
     .toSorted((a, b) => a.seenMs - b.seenMs)
     .at(-1)
   if (failure === undefined) return null

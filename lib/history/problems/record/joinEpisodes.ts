@@ -28,9 +28,9 @@ export function joined(a: Episode, b: Episode): Episode {
   const [older, newer] = a.point.atMs <= b.point.atMs ? [a, b] : [b, a]
   const first = b.fromMs < a.fromMs ? b : a
   const last = spanOfEpisodes([b]).toMs > spanOfEpisodes([a]).toMs ? b : a
-  const { isStartUnseen: _start, isEndUnseen: _end, fix: _fix, ...present } = newer
+  const { isStartUnseen: _start, isEndUnseen: _end, isReplaced: _replaced, fix: _fix, ...present } = newer
   const { fromMs, revision, isStartUnseen } = first
-  const { toMs, isEndUnseen, fix } = last
+  const { toMs, isEndUnseen, isReplaced, fix } = last
   return {
     ...present,
     fromMs,
@@ -38,6 +38,7 @@ export function joined(a: Episode, b: Episode): Episode {
     toMs,
     ...(isStartUnseen && { isStartUnseen }),
     ...(isEndUnseen && { isEndUnseen }),
+    ...(isReplaced && { isReplaced }),
     ...(fix && { fix }),
     ...(older.isOutage && { isOutage: true }),
     blame: (isBetterInformed(newer, older, first) ? newer : older).blame,

@@ -86,7 +86,8 @@ export class ProblemRecorder {
 
     const look = { scope: { reader, nowMs, version: '' }, cluster, point }
     const finder = last?.finder ?? new ProblemFinder(reader, cluster)
-    const found = await finder.find(look, maxExamined)
+    // An archive is searched only now and then, by a new recorder.
+    const found = await finder.find(look, isArchived(cluster, nowMs) ? undefined : maxExamined)
     const beforeMs = isOwn ? last.point.atMs : (stored?.throughMs ?? firstMsOf(cluster, point))
     const open = await reader.problems(cluster, { fromMs: maxTime, toMs: maxTime }, maxRecords)
     const before = open.flatMap(({ episodes }) => episodes.filter(isOpenEpisode))

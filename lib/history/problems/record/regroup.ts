@@ -60,7 +60,13 @@ export function regroup(records: readonly ProblemRecord[], added: readonly Episo
   const merged = records
     .filter(({ id }) => !taken.has(id))
     .map((record) => ({ ...record, mergedInto: successors.get(record.id) ?? null }))
-  return [...kept, ...merged]
+  const absorbedBy = (id: string) =>
+    [...records.filter((one) => one.id === id), ...merged.filter(({ mergedInto }) => mergedInto === id)]
+      .flatMap((one) => [one.id, ...(one.absorbed ?? [])])
+      .filter((one) => one !== id)
+  const withAbsorbed = (record: ProblemRecord, absorbed = absorbedBy(record.id)) =>
+    absorbed.length === 0 ? record : { ...record, absorbed }
+  return [...kept.map((record) => withAbsorbed(record)), ...merged]
 }
 
 /** Many incidents can begin in one second, and a number would show a limited viewer how many. */
@@ -82,7 +88,10 @@ function withoutRepeats(members: readonly Member[]): Member[] {
 
 function withFewFlaps(members: readonly Member[]): readonly Member[] {
   if (members.length <= maxPerSymptom) return members
-  const pauses = members.slice(1).map((next, at) => next.episode.fromMs - spanOf(members[at] ?? next).toMs)
+  // A rule measures the age of an open episode, so that one keeps its start.
+  const pauses = members
+    .slice(1)
+    .map(({ episode }, at) => (episode.toMs === null ? Infinity : episode.fromMs - (members[at]?.episode.toMs ?? 0)))
   const at = pauses.indexOf(Math.min(...pauses))
   return withFewFlaps(members.toSpliced(at, 2, members.slice(at, at + 2).reduce(union)))
 }
