@@ -147,10 +147,9 @@ export class Judge {
       else if (this.#ids.has(fault)) this.#note(`${fault.name}: its incident has disappeared.`)
       else if (spansOf(fault).some((span) => this.#hasLasted(span))) this.#note(`${fault.name}: it has no incident.`)
     }
-    const main = ({ id, title, from, to, severity, problem }) => ({ id, title, from, to, severity, problem })
-    for (const [index, incident] of incidents.entries())
-      if (!isDeepStrictEqual(main(incident), main(pages[index])))
-        this.#note(`The page of an incident differs from its row: ${incident.title}`)
+    for (const page of pages)
+      if (!isDeepStrictEqual(outlineOf(page), outlineOf(incidents.find(({ id }) => id === page.id))))
+        this.#note(`The page of an incident differs from its row: ${page.title}`)
   }
 
   #incident(fault: Fault, incident): void {
@@ -221,20 +220,23 @@ export class Judge {
         this.#note(`The summary has trouble that is no incident: ${kind} "${title}"`)
     for (const incident of incidents) {
       const fault = this.#faultOfIncident(incident)
-      const what = `${fault?.name ?? incident.title}: the summary`
+      if (fault === undefined) continue
+      const what = `${fault.name}: the summary`
       const [event, ...others] = byIncident.get(incident) ?? []
       if (event === undefined || others.length > 0) {
         this.#note(`${what} has ${event ? 'several events' : 'no event'} for its incident.`)
         continue
       }
-      const { cause } = incident.problem
+      const { cause, isProven } = incident.problem
       for (const field of ['title', 'from', 'to'])
         if (event[field] !== incident[field]) this.#note(`${what} and the incident differ in "${field}".`)
       if (event.state !== (incident.to === null ? 'open' : 'over')) this.#note(`${what} has the state ${event.state}.`)
-      if (cause?.user ? !event.author?.includes(cause.user) : !cause?.change && event.author !== null)
+      // The author of a suspect may stand in the detail only, next to the doubt.
+      const named = event.author ?? (isProven ? null : /, by (\w+)/.exec(event.detail)?.[1])
+      if (cause?.user ? !named?.includes(cause.user) : !cause?.change && event.author !== null)
         this.#note(`${what} has the author ${event.author}, unlike the incident.`)
       // A person's edit of a Pod template can count as either.
-      const isDeploy = Boolean(cause?.change) && fault?.cause?.user === 'ci'
+      const isDeploy = Boolean(cause?.change) && fault.cause?.user === 'ci'
       const mayBeDeploy = Boolean(cause?.change) && isWorkload(cause) && !/replicas/.test(cause.summary)
       if (event.kind === 'deploy' ? !isDeploy && !mayBeDeploy : isDeploy || event.kind !== 'problem')
         this.#note(`${what} has the kind ${event.kind}.`)
@@ -337,3 +339,10 @@ function names(text: string, action: Action | null): boolean {
 
 const isSameCause = (text: string | undefined, step) =>
   step === null ? !text : Boolean(text?.includes(step.name) && text.includes(step.user ?? ''))
+
+/** A page has longer texts than a row. */
+const outlineOf = ({ title, from, to, severity, problem: { objects, cause, isProven, fix } }) => ({
+  ...{ title, from, to, severity, isProven },
+  objects: objects.map(({ key, from, to }) => [key, from, to]),
+  steps: [cause, fix].map((step) => step && [step.key, step.revision, step.user]),
+})

@@ -21,6 +21,8 @@ export async function playLive(recording: DayRecording, source: DaySource, Recor
   const judge = new Judge(recording, day.startMs)
   const viewers = new LimitedViewers(recording, day, judge)
   let downtime = recording.faults.length > 0 ? downtimeOf(recording) : null
+  const known = new Set<string>()
+  const hasBegunOrEnded = ({ id, to }) => !known.has(id + to) && Boolean(known.add(id + to))
   let thread = await startAlertsThread(day, Recorder)
   try {
     for (let nowMs = day.startMs; nowMs < recording.endMs + quietMs;) {
@@ -34,12 +36,13 @@ export async function playLive(recording: DayRecording, source: DaySource, Recor
         await thread.catchUp()
       } else await day.advance(nowMs)
       const messages = await thread.cycle()
-      const surfaces = await readSurfaces(day)
+      const surfaces = await readSurfaces(day, { opensPage: hasBegunOrEnded })
       judge.compare(surfaces)
       judge.compareMessages(messages, surfaces)
       await viewers.compareDue(nowMs)
     }
     const last = await readSurfaces(day)
+    judge.compare(last)
     judge.compareAtEnd(last)
     judge.compareChannelAtEnd(last)
     await viewers.compareAll()
@@ -91,7 +94,7 @@ class LimitedViewers {
 
   async #compare(namespace: string): Promise<void> {
     const namesIn = (text: string) => this.#foreignNames.get(namespace).filter((name) => text.includes(name))
-    this.#judge.compareLimited(namespace, await readSurfaces(this.#day, [namespace]), namesIn)
+    this.#judge.compareLimited(namespace, await readSurfaces(this.#day, { namespaces: [namespace] }), namesIn)
   }
 }
 

@@ -5,8 +5,14 @@ import type { ReplayedDay } from './replayedDay'
 
 export type Surfaces = Awaited<ReturnType<typeof readSurfaces>>
 
-/** Asks the API's handlers what a viewer sees now. `namespaces` limits the viewer. */
-export async function readSurfaces({ reader, cluster, options }: ReplayedDay, namespaces: string[] | null = null) {
+/**
+ * Asks the API's handlers what a viewer sees now. `namespaces` limits the viewer. An incident's page is costly, so
+ * `opensPage` can skip it.
+ */
+export async function readSurfaces(
+  { reader, cluster, options }: ReplayedDay,
+  { namespaces = null, opensPage = (_incident) => true } = {},
+) {
   const nowMs = options.clock.nowMs()
   const caller = { role: 'viewer', clusters: null, namespaces } as const
   const scope = { reader: limitedReader(reader, caller), caller, nowMs, version: '' }
@@ -19,7 +25,9 @@ export async function readSurfaces({ reader, cluster, options }: ReplayedDay, na
   return {
     nowMs,
     incidents,
-    pages: await Promise.all(incidents.map(({ id }) => ask('incident', {}, { cluster: cluster.name, id }))),
+    pages: await Promise.all(
+      incidents.filter(opensPage).map(({ id }) => ask('incident', {}, { cluster: cluster.name, id })),
+    ),
     etcdIncidents: namespaces === null ? (await ask('incidents', { from: '-24h' })).items : [],
     workloads: (await ask('workloads', { limit: '500' })).items,
     overview: (await ask('triage', {})).items.filter(({ type }) => type === 'problem'),

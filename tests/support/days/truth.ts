@@ -17,7 +17,8 @@ export function hullOf(spans: readonly Span[]): Span {
 }
 export const timeOf = (fault: Fault) => hullOf(spansOf(fault))
 
-export const mustShow = (span: Span, nowMs: number) => nowMs >= span.fromMs + patienceMs && nowMs < endOf(span)
+export const mustShow = (span: Span, nowMs: number) =>
+  nowMs >= span.fromMs + patienceMs && nowMs < endOf(span) - toleranceMs
 export const mayShow = (span: Span, nowMs: number) =>
   nowMs >= span.fromMs - toleranceMs && nowMs <= endOf(span) + toleranceMs
 
